@@ -273,8 +273,22 @@ cc_library(
 )
 
 cc_library(
-    name = "process_number",
-    hdrs = ["process_number.h"],
+    name = "witness",
+    srcs = ["witness.cc"],
+    hdrs = ["witness.h"],
+    deps = [
+        ":address",
+        ":fingerprint",
+        ":ids",
+        ":instant",
+        ":limits",
+        ":saved_state",
+        "//engine/wire:message",
+        "@com_google_absl//absl/algorithm:container",
+        "@com_google_absl//absl/container:btree",
+        "@com_google_absl//absl/functional:function_ref",
+        "@com_google_absl//absl/time",
+    ],
 )
 
 cc_library(
@@ -339,11 +353,11 @@ cc_library(
         ":origin",
         ":outbox",
         ":overloaded",
-        ":process_number",
         ":random",
         ":request",
         ":saved_state",
         ":survival",
+        ":witness",
         "//engine/birth",
         "//engine/birth:loss_proof",
         "//engine/birth:merge",

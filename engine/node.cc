@@ -11,7 +11,6 @@
 #include "engine/check.h"
 #include "engine/limits.h"
 #include "engine/overloaded.h"
-#include "engine/process_number.h"
 #include "engine/wire/codec.h"
 
 // The step, and what the machines tell each other in it. What comes in is in
@@ -197,12 +196,9 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     table = *std::move(decoded);
   }
   Node node(std::move(options), now, saved->identity);
-  if (node.options_.memory.has_value()) {
-    node.process_ = ProcessNumber(node.memory_.starts,
-                                  Random(node.options_.seed, "process").Next());
-  }
   node.table_ = std::move(table);
   node.consensus_.Restore(now.slow, *saved);
+  node.RestoreWitness(*saved);
   node.ComeBackToCluster();
   node.identity_saved_ = true;
   node.tokens_seen_ = std::max(node.tokens_seen_, saved->identity.token_base);
@@ -444,6 +440,7 @@ void Node::Settle(Outbox& out) {
   NoteLeadership();
   WatchMajority(out);
   AskForFormerVotes(out);
+  AskWitnesses(out);
   NoteMemory();
   Announce();
   const bool has_proposals =
@@ -538,6 +535,10 @@ void Node::Flush(Outbox& out) {
       save->change.identity = identity_;
     }
     if (!std::exchange(memory_is_saved_, true)) save->change.memory = memory_;
+    if (options_.keeps_log) {
+      save->change.witnessed = witness_.NoteOrdered(
+          save->save, consensus_.promised(), consensus_.configuration());
+    }
     actions_.push_back(*std::move(save));
   }
   for (auto& [peer, gathered] : replies_) {
@@ -662,9 +663,7 @@ void Node::Emit(Outgoing outgoing) {
                     .from_address = options_.address,
                     .message = std::move(outgoing.message)};
   if (outgoing.channel != Outgoing::Channel::kDatagram) {
-    envelope.from_process = process_;
-    const auto known = processes_.find(outgoing.to);
-    if (known != processes_.end()) envelope.to_process = known->second;
+    witness_.Stamp(envelope);
   }
   std::string bytes = Encode(envelope);
   switch (outgoing.channel) {

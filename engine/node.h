@@ -39,6 +39,7 @@
 #include "engine/saved_state.h"
 #include "engine/survival.h"
 #include "engine/wire/message.h"
+#include "engine/witness.h"
 
 namespace cachalot {
 
@@ -286,6 +287,8 @@ class Node {
   static FencingToken AboveUnheard(FencingToken heard);
   FencingToken AboveSilence(FencingToken heard) const;
   void AskToJoin(const Origin& origin, Outbox& out);
+  void RestoreWitness(const SavedState& saved);
+  void AskWitnesses(Outbox& out);
   bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin,
                          Outbox& out);
   void GiveUpOldId(const Origin& origin);
@@ -426,12 +429,8 @@ class Node {
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
   bool identity_saved_ = false;
-  // Which process of its id this is (D5): its ProcessNumber(). 0: the id was
-  // new, or there is no memory to count in. Fixed.
-  uint64_t process_ = 0;
-  // The latest process that this node has heard of each id. At most
-  // limits::kMembersMax. No entry: of none but the first one.
-  absl::btree_map<NodeId, uint64_t> processes_;
+  // Whether this process, or another one, has an old copy of a directory (D5).
+  Witness witness_;
   // Moves from kSeeking to kMember to kLeaving to kLeft, or leaves some out;
   // StartOver() alone goes back, to kSeeking.
   Phase phase_ = Phase::kSeeking;

@@ -783,6 +783,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
                          options_.observer);
   consensus_.NumberSavesFrom(last_save);
   identity_saved_ = false;
+  witness_.StartOver();
   DropDecoder();
   ReplaceTable(LockTable());
   client_.Dissolve(now_.fast, identity_.node);

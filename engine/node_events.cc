@@ -28,6 +28,7 @@ void Node::Handle(const LinkChanged& event, Outbox& out) {
     deserted_.erase(event.peer);
     return;
   }
+  if (event.is_refused) witness_.NoteAbsent(event.peer);
   NodeId peer;
   for (const auto& [id, fact] : membership_.others()) {
     if (fact.address != event.peer) continue;
@@ -63,6 +64,7 @@ void Node::Handle(const SeedsResolved& event, Outbox& /*out*/) {
 }
 
 void Node::Handle(const StateSaved& event, Outbox& out) {
+  witness_.NoteSaved(event.save);
   consensus_.NoteSaved(now_.slow, event.save, out);
   while (!withheld_.empty() && withheld_.front().after <= event.save) {
     Emit(std::move(withheld_.front()));
@@ -156,6 +158,7 @@ void Node::Dispatch(Envelope envelope, const Origin& origin, Outbox& out) {
   };
   const auto to_consensus = [&](auto m) {
     membership_.NoteSpeaker(now_.slow, from, origin);
+    if (witness_.IsInDoubt(now_.slow)) return;  // as if it were lost (D5)
     consensus_.Receive(now_.slow, from, std::move(m), out);
     if (consensus_.has_lost_entries()) GiveUpOldId(origin);
   };

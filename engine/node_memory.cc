@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -13,7 +14,7 @@
 #include "engine/limits.h"
 #include "engine/locks/token_counter.h"
 #include "engine/node.h"
-#include "engine/process_number.h"
+#include "engine/witness.h"
 
 // What a node remembers of its cluster, and how those who have lost their logs
 // prove with it that the cluster is lost (engine/birth/README.md, B6 to B9);
@@ -170,33 +171,51 @@ void Node::RememberLeaving() {
 
 // --- Copied directories ------------------------------------------------------
 
+// Without a memory nobody counts the starts.
+void Node::RestoreWitness(const SavedState& saved) {
+  if (!options_.memory.has_value()) return;
+  const uint64_t process = Witness::ProcessNumber(
+      memory_.starts, Random(options_.seed, "process").Next());
+  witness_ = Witness(process, consensus_.promised(), saved.witnessed);
+  const Configuration& configuration = consensus_.configuration();
+  std::vector<Voter> others;
+  absl::c_set_union(configuration.voters, configuration.outgoing,
+                    std::back_inserter(others));
+  std::erase_if(others, [this](const Voter& voter) {
+    return voter.id == identity_.node;
+  });
+  witness_.Await(std::move(others));
+}
+
+// In the first step: with many locks that is long after Create() read the
+// clock.
+void Node::AskWitnesses(Outbox& out) {
+  for (const Voter& voter :
+       witness_.TakeUnasked(now_.slow, options_.consensus.election_timeout)) {
+    membership_.Ask(voter.id, voter.address, out);
+  }
+}
+
 // A directory that was copied, or restored from a backup, brings an id back
-// without what later processes have promised under it (D5). Everybody tells a
-// process which one of its id it has heard last, and hears no earlier one.
+// without all that was promised under it (D5).
 bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin,
                              Outbox& out) {
-  if (IsOutdated(process_, envelope.to_process)) {
-    GiveUpOldId(origin);
-    return false;
+  const auto is_member = [this](NodeId id) {
+    return consensus_.IsVoter(id) || membership_.others().contains(id);
+  };
+  switch (witness_.Hear(envelope, is_member)) {
+    case Witness::Verdict::kCurrent:
+      return true;
+    case Witness::Verdict::kSenderIsOutdated:
+      ++stats_.misaddressed;
+      // The envelope of the answer tells it.
+      AnswerStranger(envelope.from, origin, PushPull{.is_reply = true}, out);
+      break;
+    case Witness::Verdict::kReceiverIsOutdated:
+      GiveUpOldId(origin);
+      break;
   }
-  const auto known = processes_.find(envelope.from);
-  if (known == processes_.end()) {
-    if (envelope.from_process == 0) return true;
-    if (processes_.size() >= limits::kMembersMax) {
-      absl::erase_if(processes_, [this](const auto& process) {
-        return !membership_.others().contains(process.first);
-      });
-    }
-    processes_.emplace(envelope.from, envelope.from_process);
-    return true;
-  }
-  if (IsOutdated(envelope.from_process, known->second)) {
-    ++stats_.misaddressed;
-    AnswerStranger(envelope.from, origin, PushPull{.is_reply = true}, out);
-    return false;
-  }
-  known->second = envelope.from_process;
-  return true;
+  return false;
 }
 
 // To the others the node has crashed for good. It proves nothing about its

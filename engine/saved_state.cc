@@ -54,13 +54,33 @@ std::ostream& operator<<(std::ostream& out, const Configuration& config) {
   return out;
 }
 
+bool SnapshotPart::IsOfSameSnapshot(const SnapshotPart& other) const {
+  return from == other.from && total == other.total &&
+         snapshot.index == other.snapshot.index &&
+         snapshot.term == other.snapshot.term &&
+         snapshot.time == other.snapshot.time &&
+         snapshot.configuration == other.snapshot.configuration;
+}
+
 void SavedState::Apply(const StateChange& change) {
   if (change.identity.has_value()) {
     *this = SavedState{.memory = std::move(memory)};
     identity = *change.identity;
   }
+  for (const SnapshotPart& part : change.parts) {
+    if (part.offset == 0) {
+      incoming = part;
+      continue;
+    }
+    CHECK(incoming.has_value() && incoming->end() == part.offset)
+        << "a gap before byte " << part.offset;
+    incoming->snapshot.table.Append(part.snapshot.table);
+  }
   if (change.snapshot.has_value()) {
     snapshot = change.snapshot;
+    if (incoming.has_value() && incoming->snapshot.index <= snapshot->index) {
+      incoming.reset();
+    }
     const LogIndex next = snapshot->index.Next();
     if (first < next) {
       const uint64_t covered = next.value() - first.value();
@@ -91,6 +111,7 @@ void SavedState::Apply(const StateChange& change) {
     vote = change.vote;
   }
   if (change.memory.has_value()) memory = change.memory;
+  if (!change.witnessed.empty()) witnessed = change.witnessed;
 }
 
 }  // namespace cachalot

@@ -1,6 +1,7 @@
 #ifndef ENGINE_SAVED_STATE_H_
 #define ENGINE_SAVED_STATE_H_
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <ostream>
@@ -76,6 +77,40 @@ struct Snapshot {
   friend bool operator==(const Snapshot&, const Snapshot&) = default;
 };
 
+// Some bytes of a snapshot that a leader sends. They are saved as they come, so
+// that the next process asks only for the rest.
+struct SnapshotPart {
+  NodeId from;
+  Snapshot snapshot;    // its table has these bytes alone
+  uint64_t offset = 0;  // of the first of them in the whole table
+  uint64_t total = 0;   // bytes of the whole table
+
+  uint64_t end() const { return offset + snapshot.table.size(); }
+  bool IsOfSameSnapshot(const SnapshotPart& other) const;
+  friend bool operator==(const SnapshotPart&, const SnapshotPart&) = default;
+};
+
+// How far the promises of a node go. Only its vote and entries of the present
+// term are counted by others (engine/consensus/README.md, rule 1), and within
+// that term it takes neither back. So under one id this never falls, in the
+// order of the fields, unless a disk has lost something (engine/README.md, D5).
+struct Promised {
+  Term term;
+  LogIndex index;          // of the last entry, if that is of `term`; else 0
+  bool has_voted = false;  // in `term`
+
+  friend auto operator<=>(const Promised&, const Promised&) = default;
+};
+
+// The latest that a node has heard from another one.
+struct Witnessed {
+  NodeId id;
+  uint64_t process = 0;  // Witness::ProcessNumber()
+  Promised promised;     // by that process, and saved there
+
+  friend bool operator==(const Witnessed&, const Witnessed&) = default;
+};
+
 // Who the node is. Saving a new identity deletes all that was saved under the
 // earlier one, but for the memory.
 struct Identity {
@@ -92,6 +127,8 @@ struct Identity {
 // the order of the fields.
 struct StateChange {
   std::optional<Identity> identity;
+  // Each goes on where SavedState::incoming ends, or replaces it from offset 0.
+  std::vector<SnapshotPart> parts;
   std::optional<Snapshot> snapshot;  // drops the entries up to its index,
   bool drops_log = false;            // or, if set, every entry
   // If `entries` is not empty: they stand at first, first + 1, ...; whatever
@@ -104,6 +141,8 @@ struct StateChange {
   // Replaces what was remembered, of whatever identity. A driver that keeps
   // only a memory saves this part and no other.
   std::optional<Memory> memory;
+  // If not empty, it replaces what was saved of the other voters.
+  std::vector<Witnessed> witnessed;
 };
 
 // All that is on stable storage when a process starts.
@@ -115,6 +154,11 @@ struct SavedState {
   LogIndex first = LogIndex(1);  // index of entries.front()
   std::vector<Entry> entries;
   std::optional<Memory> memory;
+  // What has arrived of a snapshot, from offset 0. Saving a snapshot of the
+  // same or a later entry drops it.
+  std::optional<SnapshotPart> incoming;
+  // At most 2 * limits::kVotersMax.
+  std::vector<Witnessed> witnessed;
 
   // Applies one change. A driver that saves to memory needs nothing else.
   void Apply(const StateChange& change);

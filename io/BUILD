@@ -703,6 +703,7 @@ cc_library(
         ":quiet_thread",
         ":socket",
         ":unshared",
+        "//engine:check",
         "//engine:saved_state",
         "//engine/storage:journal",
         "@com_google_absl//absl/algorithm:container",
@@ -1059,6 +1060,7 @@ cc_library(
         "//engine:demand",
         "//engine:observer",
         "//engine:options",
+        "@com_google_absl//absl/status",
         "@com_google_absl//absl/time",
     ],
 )

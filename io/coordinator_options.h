@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/demand.h"
 #include "engine/observer.h"
@@ -113,6 +114,12 @@ struct CoordinatorOptions {
   // process to end at once without leaving (`cachalot stop`): destroy the
   // coordinator, in another thread. Null: such programs are refused.
   std::function<void()> on_stop;
+  // Called once, on another thread, when a sync has failed that a save of the
+  // log in `data_dir` waited for. The member saves and promises nothing more:
+  // destroy the coordinator, in another thread, or end the process. Must not
+  // block. Null: the member never uses that file again, writes its whole log to
+  // a new one, and goes on when that has worked.
+  std::function<void(const absl::Status&)> on_failed_sync;
   // Gets what happens to this node, at `log_level` and above, one record at a
   // time, on a thread of its own: it may wait for a disk or a pipe. What it is
   // too slow for is lost, counted and told of. Must not throw. Not called any

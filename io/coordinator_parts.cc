@@ -167,7 +167,8 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
                   .cluster = options.cluster,
                   .bootstrap = options.bootstrap,
                   .force_bootstrap = options.force_bootstrap,
-                  .salt = *seed},
+                  .salt = *seed,
+                  .on_failed_sync = std::move(options.on_failed_sync)},
                  *log);
   if (!kept.ok()) return kept.status();
   const bool remembers_cluster =

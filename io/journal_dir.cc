@@ -19,6 +19,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "engine/check.h"
 #include "io/disk_error.h"
 #include "io/escape.h"
 #include "io/file_bytes.h"
@@ -32,13 +33,24 @@ constexpr absl::string_view kPrefix = "journal.";
 constexpr absl::string_view kGivenUpPrefix = "given-up-";
 constexpr absl::string_view kNewSuffix = ".new";
 
-// The disk is asked for so much at a time: a full one is noticed before
-// anything is written, and a sync need not save the file's size.
-constexpr uint64_t kReserveBytes = uint64_t{1} << 20;
+// A file grows by so many zeros at a time, so a full disk is noticed before a
+// record is written. They are written, not only allocated: otherwise each sync
+// of a new block has to save the file's extents, too, and takes twice as long.
+constexpr uint64_t kReserveBytes = uint64_t{256} << 10;
+// For a write as large as this the zeros would cost more than they save: so
+// much is only allocated behind it.
+constexpr size_t kLargeWriteBytes = size_t{32} << 10;
+constexpr uint64_t kAllocateBytes = uint64_t{2} << 20;
 
-// The next file is synced after each piece, so that no save waits for much of
-// it.
-constexpr size_t kPieceBytes = size_t{1} << 20;
+// Of records that wait for room. Snapshots may follow each other meanwhile, and
+// a new file needs only the last.
+constexpr size_t kUnwrittenBytesMax = size_t{64} << 20;
+
+// The kernel may have dropped the bytes and forgotten that ("fsyncgate", 2018),
+// whatever the reason was.
+absl::Status SyncFailed(absl::string_view call) {
+  return absl::DataLossError(DiskError(call, errno).message());
+}
 
 std::string NameOf(uint64_t file) { return absl::StrCat(kPrefix, file); }
 
@@ -106,17 +118,6 @@ absl::StatusOr<std::vector<uint64_t>> ListFiles(int directory,
   }
   std::sort(files.begin(), files.end(), std::greater<>());
   return files;
-}
-
-absl::StatusOr<FileDescriptor> CreateFile(int directory,
-                                          const std::string& name) {
-  FileDescriptor file(
-      openat(directory, name.c_str(),
-             O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
-  if (!file.is_open()) return DiskError(absl::StrCat("create ", name), errno);
-  // Else one that lives on keeps the room of a file that is removed.
-  CloseInChildren(file.get());
-  return file;
 }
 
 absl::StatusOr<FileDescriptor> OpenDirectory(const std::string& path) {
@@ -200,6 +201,18 @@ absl::Status Unusable(const absl::Status& status, absl::string_view file) {
                       absl::StrCat(file, " ", status.message(), advice));
 }
 
+absl::StatusOr<SavedState> ReadState(int directory, const std::string& path,
+                                     absl::string_view cluster_name,
+                                     uint64_t number) {
+  const absl::StatusOr<JournalDir::File> file =
+      ReadFile(directory, path, number);
+  if (!file.ok()) return file.status();
+  absl::StatusOr<JournalContents> contents =
+      ReadJournalFile(cluster_name, number, file->bytes);
+  if (!contents.ok()) return Unusable(contents.status(), file->name);
+  return std::move(contents->state);
+}
+
 }  // namespace
 
 absl::StatusOr<bool> JournalDir::HasFiles(const std::string& path) {
@@ -249,7 +262,7 @@ absl::StatusOr<std::vector<JournalDir::File>> JournalDir::ReadFiles(
   return files;
 }
 
-// The newest file that is whole has the state. Of older ones nothing is needed,
+// The newest file has the state. Of older ones nothing is needed,
 // so they may be damaged; and only one file at a time is in memory.
 absl::StatusOr<std::unique_ptr<JournalDir>> JournalDir::Open(
     const std::string& path, absl::string_view cluster_name,
@@ -260,41 +273,32 @@ absl::StatusOr<std::unique_ptr<JournalDir>> JournalDir::Open(
       ListFiles(directory->get(), path);
   if (!numbers.ok()) return numbers.status();
   SavedState state;
-  uint64_t read = 0;
-  std::vector<std::string> unfinished;
-  std::string given_up;
-  for (const uint64_t number : *numbers) {
-    const absl::StatusOr<File> file = ReadFile(directory->get(), path, number);
-    if (!file.ok() && read != 0) break;
-    if (!file.ok()) return file.status();
-    absl::StatusOr<std::optional<JournalContents>> contents =
-        ReadJournalFile(cluster_name, number, file->bytes);
-    if (read != 0) {
-      const bool is_whole = contents.ok() && contents->has_value();
-      if (is_whole && WasGivenUp((*contents)->state, state)) {
-        given_up = NameOf(number);
-      }
-      break;
-    }
-    if (!contents.ok()) return Unusable(contents.status(), file->name);
-    if (!contents->has_value()) {
-      unfinished.push_back(NameOf(number));
-      continue;
-    }
-    state = std::move((*contents)->state);
-    read = number;
-  }
   const uint64_t last = numbers->empty() ? 0 : numbers->front();
+  if (last != 0) {
+    absl::StatusOr<SavedState> found =
+        ReadState(directory->get(), path, cluster_name, last);
+    if (!found.ok()) return found.status();
+    state = *std::move(found);
+  }
+  std::string given_up;
+  if (numbers->size() > 1) {
+    const uint64_t before = (*numbers)[1];
+    const absl::StatusOr<SavedState> former =
+        ReadState(directory->get(), path, cluster_name, before);
+    if (former.ok() && WasGivenUp(*former, state)) given_up = NameOf(before);
+  }
   return std::unique_ptr<JournalDir>(new JournalDir(
       path, *std::move(directory), options.syncs,
       Journal(std::string(cluster_name), std::move(state), last, options.salt),
-      read, std::move(unfinished), std::move(given_up)));
+      last, std::move(given_up)));
 }
 
 JournalDir::~JournalDir() {
+  AwaitCloser();
   GiveUpSuccessor();
   // Closed already, and the number may be another file's.
   if (fork_guard_.IsForked()) output_.file.Release();
+  output_.Take();
 }
 
 absl::Status JournalDir::Save(absl::Span<const StateChange> changes) {
@@ -304,6 +308,7 @@ absl::Status JournalDir::Save(absl::Span<const StateChange> changes) {
     if (file_ != 0) given_up_ = NameOf(file_);
     journal_.BeginFile();
   }
+  if (unwritten_.bytes.size() > kUnwrittenBytesMax) journal_.BeginFile();
   JournalWrite write = journal_.Add(changes);
   // A new file has all of it.
   if (write.offset != 0 || write.bytes.empty()) {
@@ -322,14 +327,7 @@ absl::Status JournalDir::Save(absl::Span<const StateChange> changes) {
   if (write.offset != 0) {
     // Nothing is written yet: this file stays good, and a little room is enough
     // to go on.
-    const uint64_t end = write.offset + write.bytes.size();
-    absl::Status reserved = output_.Reserve(end);
-    if (!reserved.ok() && successor_ != nullptr) {
-      // It may be what fills the disk.
-      GiveUpSuccessor();
-      journal_.DropSuccessor();
-      reserved = output_.Reserve(end);
-    }
+    const absl::Status reserved = MakeRoom(write);
     if (absl::IsResourceExhausted(reserved)) {
       unwritten_ = std::move(write);
       return error(reserved);
@@ -353,70 +351,112 @@ absl::Status JournalDir::Save(absl::Span<const StateChange> changes) {
   return absl::OkStatus();
 }
 
+// The size is on the disk before a record is written: see kJournalRoomBytes.
+absl::Status JournalDir::MakeRoom(const JournalWrite& write) {
+  const uint64_t before = output_.size;
+  const uint64_t end = write.offset + write.bytes.size();
+  if (write.bytes.size() >= kLargeWriteBytes) output_.Allocate(end);
+  absl::Status reserved = output_.Reserve(end);
+  if (!reserved.ok() && successor_ != nullptr) {
+    // It may be what fills the disk.
+    GiveUpSuccessor();
+    journal_.DropSuccessor();
+    reserved = output_.Reserve(end);
+  }
+  return syncs_ && output_.size != before ? output_.Sync() : reserved;
+}
+
 // For a later reader: damage up to here is no write that was cut off.
 void JournalDir::Mark() {
-  JournalWrite mark = journal_.NoteSynced();
-  absl::Status written = output_.Reserve(mark.offset + mark.bytes.size());
-  if (absl::IsResourceExhausted(written)) {
-    unwritten_ = std::move(mark);
-    return;
-  }
-  if (written.ok()) {
-    written = WriteBytes(output_.file.get(), mark.offset, mark.bytes, "");
-  }
+  const JournalWrite mark = journal_.NoteSynced();
+  const absl::Status written =
+      WriteBytes(output_.file.get(), mark.offset, mark.bytes, "");
   if (!written.ok()) journal_.NoteFailed();
 }
 
 // The changes are promised to others when this returns, so a sync that failed
-// is never tried again on the same file: the kernel may have dropped the bytes
-// and forgotten that ("fsyncgate", 2018).
+// is never tried again on the same file.
 absl::Status JournalDir::Write(const JournalWrite& write) {
   if (write.offset == 0) return BeginFile(write);
   const absl::Status written =
       WriteBytes(output_.file.get(), write.offset, write.bytes, "write");
-  if (!written.ok()) return written;
-  if (syncs_ && fdatasync(output_.file.get()) != 0) {
-    return DiskError("fdatasync", errno);
-  }
-  return absl::OkStatus();
+  return written.ok() && syncs_ ? output_.Sync() : written;
 }
 
 absl::Status JournalDir::BeginFile(const JournalWrite& write) {
-  const std::string name = NameOf(write.file);
-  absl::StatusOr<FileDescriptor> created = CreateFile(directory_.get(), name);
-  if (!created.ok()) return created.status();
-  output_ = {.file = *std::move(created)};
-  absl::Status status = output_.Reserve(write.bytes.size());
-  if (status.ok()) {
-    status = WriteBytes(output_.file.get(), 0, write.bytes, "write");
-  }
-  if (status.ok() && fsync(output_.file.get()) != 0) {
-    status = DiskError(absl::StrCat("fsync ", name), errno);
-  }
-  if (status.ok() && fsync(directory_.get()) != 0) {
-    status = DiskError("fsync", errno);
-  }
+  const std::string name = NewNameOf(write.file);
+  absl::Status status = output_.Create(directory_.get(), name);
+  if (!status.ok()) return status;
+  status = output_.Finish(write.bytes);
+  if (status.ok()) status = Name(write.file);
   // It may be what fills the disk, and does so until it is closed, too.
   if (!status.ok()) {
     unlinkat(directory_.get(), name.c_str(), 0);
-    output_ = Output();
+    unlinkat(directory_.get(), NameOf(write.file).c_str(), 0);
+    output_.Take();
   }
   return status;
 }
 
-// Not every file system can: then the place is taken by the writes.
-absl::Status JournalDir::Output::Reserve(uint64_t end) {
-  if (end <= reserved) return absl::OkStatus();
-  const uint64_t size =
-      std::max(end - reserved, kReserveBytes - reserved % kReserveBytes);
-  while (fallocate(file.get(), 0, static_cast<off_t>(reserved),
-                   static_cast<off_t>(size)) != 0) {
-    if (errno == EINTR) continue;
-    if (errno == EOPNOTSUPP || errno == ENOSYS) break;
-    return DiskError("reserve space", errno);
+// From now on the file counts. After an error it may or may not.
+absl::Status JournalDir::Name(uint64_t file) {
+  const std::string name = NewNameOf(file);
+  if (renameat(directory_.get(), name.c_str(), directory_.get(),
+               NameOf(file).c_str()) != 0) {
+    return DiskError(absl::StrCat("rename ", name), errno);
   }
-  reserved += size;
+  return fsync(directory_.get()) == 0 ? absl::OkStatus() : SyncFailed("fsync");
+}
+
+absl::Status JournalDir::Output::Create(int directory,
+                                        const std::string& name) {
+  Take();
+  file = FileDescriptor(
+      openat(directory, name.c_str(),
+             O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (!file.is_open()) return DiskError(absl::StrCat("create ", name), errno);
+  // Else one that lives on keeps the room of a file that is removed.
+  CloseInChildren(file.get());
   return absl::OkStatus();
+}
+
+FileDescriptor JournalDir::Output::Take() {
+  if (file.is_open()) KeepInChildren(file.get());
+  size = 0;
+  return std::move(file);
+}
+
+absl::Status JournalDir::Output::Append(absl::string_view bytes) {
+  const absl::Status written = WriteBytes(file.get(), size, bytes, "write");
+  if (written.ok()) size += bytes.size();
+  return written;
+}
+
+absl::Status JournalDir::Output::Reserve(uint64_t end) {
+  const uint64_t needed = end + kJournalRoomBytes;
+  if (needed <= size) return absl::OkStatus();
+  const uint64_t wanted = (needed / kReserveBytes + 1) * kReserveBytes;
+  return Append(std::string(wanted - size, '\0'));
+}
+
+void JournalDir::Output::Allocate(uint64_t end) {
+  if (end + kJournalRoomBytes <= size) return;
+  const uint64_t more = end + kAllocateBytes - size;
+  if (fallocate(file.get(), 0, static_cast<off_t>(size),
+                static_cast<off_t>(more)) == 0) {
+    size += more;
+  }
+}
+
+absl::Status JournalDir::Output::Sync() const {
+  return fdatasync(file.get()) == 0 ? absl::OkStatus()
+                                    : SyncFailed("fdatasync");
+}
+
+absl::Status JournalDir::Output::Finish(absl::string_view bytes) {
+  absl::Status status = Append(bytes);
+  if (status.ok()) status = Reserve(size);
+  return status.ok() ? Sync() : status;
 }
 
 // --- The next file -----------------------------------------------------------
@@ -455,22 +495,18 @@ void JournalDir::BeginSuccessor() {
 }
 
 absl::Status JournalDir::Successor::Write(int directory) {
-  const std::string bytes = content.Encode();
   const std::string name = NewNameOf(content.number());
   unlinkat(directory, name.c_str(), 0);  // of an earlier process
-  absl::StatusOr<FileDescriptor> created = CreateFile(directory, name);
-  if (!created.ok()) return created.status();
-  output.file = *std::move(created);
-  absl::Status status = output.Reserve(bytes.size());
-  for (size_t at = 0; at < bytes.size() && status.ok(); at += kPieceBytes) {
-    if (is_given_up) return absl::CancelledError();
-    status = WriteBytes(output.file.get(), at,
-                        absl::string_view(bytes).substr(at, kPieceBytes), "");
-    if (status.ok() && fdatasync(output.file.get()) != 0) {
-      status = DiskError("", errno);
-    }
+  const absl::Status created = output.Create(directory, name);
+  if (!created.ok()) return created;
+  while (!is_given_up) {
+    const std::string piece = content.EncodeMore();
+    if (piece.empty()) return absl::OkStatus();
+    absl::Status status = output.Append(piece);
+    if (status.ok()) status = output.Sync();
+    if (!status.ok()) return status;
   }
-  return status;
+  return absl::CancelledError();
 }
 
 // Once the file has its name it counts, whether the name is on the disk or not:
@@ -478,30 +514,39 @@ absl::Status JournalDir::Successor::Write(int directory) {
 absl::Status JournalDir::GoOver() {
   const JournalWrite missed = journal_.CatchUp(successor_->content);
   Output& output = successor_->output;
-  absl::Status status = output.Reserve(missed.offset + missed.bytes.size());
-  if (status.ok()) {
-    status = WriteBytes(output.file.get(), missed.offset, missed.bytes, "");
-  }
-  if (!status.ok()) return status;
-  if (fsync(output.file.get()) != 0) return DiskError("", errno);
-  const std::string name = NameOf(missed.file);
-  if (renameat(directory_.get(), NewNameOf(missed.file).c_str(),
-               directory_.get(), name.c_str()) != 0) {
-    // Over a network it may have been done all the same.
+  CHECK(missed.offset == output.size);
+  const absl::Status finished = output.Finish(missed.bytes);
+  if (!finished.ok()) return finished;
+  const absl::Status named = Name(missed.file);
+  if (!named.ok()) {
     journal_.NoteFailed();
-    return DiskError("", errno);
+    return named;
   }
   journal_.GoOver();
-  output_ = std::move(output);
-  unwritten_ = JournalWrite();
+  std::swap(output_, output);
   file_ = missed.file;
-  if (fsync(directory_.get()) == 0) {
-    RemoveOthers(missed.file);
-    Mark();
-  } else {
-    journal_.NoteFailed();
-  }
+  RemoveOthers(missed.file);
+  CloseElsewhere(output.Take());
+  Mark();
   return absl::OkStatus();
+}
+
+// A file without a name gives its room back when it is closed. With a million
+// locks that takes some 100 ms, and no save is to wait for it.
+void JournalDir::CloseElsewhere(FileDescriptor file) {
+  AwaitCloser();
+  absl::StatusOr<std::thread> thread =
+      StartQuietThread([fd = file.get()] { close(fd); });
+  if (!thread.ok()) return;
+  file.Release();
+  closer_ = std::make_unique<std::thread>(*std::move(thread));
+}
+
+void JournalDir::AwaitCloser() {
+  // As in GiveUpSuccessor().
+  if (fork_guard_.IsForked()) static_cast<void>(closer_.release());
+  if (closer_ != nullptr) closer_->join();
+  closer_.reset();
 }
 
 void JournalDir::GiveUpSuccessor() {
@@ -516,15 +561,13 @@ void JournalDir::GiveUpSuccessor() {
   // There is none if the file has its name.
   unlinkat(directory_.get(), NewNameOf(successor_->content.number()).c_str(),
            0);
+  successor_->output.Take();
   successor_.reset();
 }
 
 // Also that of an earlier process.
 void JournalDir::DropUnfinished() {
   GiveUpSuccessor();
-  for (const std::string& name : std::exchange(unfinished_, {})) {
-    unlinkat(directory_.get(), name.c_str(), 0);
-  }
   DropSuccessors(directory_.get());
 }
 

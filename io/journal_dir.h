@@ -21,8 +21,8 @@
 namespace cachalot {
 
 // A journal as files in a directory: `journal.1`, `journal.2`, and so on, of
-// which mostly the last one is there (engine/storage/README.md). While the next
-// one is written, by a thread of its own, it is called `journal.N.new`. The log
+// which mostly the last one is there (engine/storage/README.md). Until the next
+// one is whole and synced it is called `journal.N.new`. The log
 // of a cluster that was given up for another stays, as `given-up-journal.N`,
 // until the next time: nobody reads it but people.
 //
@@ -80,10 +80,11 @@ class JournalDir {
   // that earlier calls could not save. When it returns OK, all are there even
   // after a loss of power. Waits for the disk.
   //
-  // Errors: FailedPrecondition (in a child of fork()), and those of
-  // DiskError(). Then call it again, maybe without new changes. If there was no
-  // room, it goes on in the same file; after any other error it writes the
-  // whole state to a new one, since nobody knows what became of the last one.
+  // Errors: FailedPrecondition (in a child of fork()), DataLoss (a sync
+  // failed), and those of DiskError(). Then call it again, maybe without new
+  // changes. If there was no room, it goes on in the same file; after any other
+  // error it writes the whole state to a new one, since nobody knows what
+  // became of the last one.
   absl::Status Save(absl::Span<const StateChange> changes);
   // Waits until the next file is written, if one is on its way: the next Save()
   // goes over to it. For tests.
@@ -93,15 +94,25 @@ class JournalDir {
   // A file that is being written.
   struct Output {
     FileDescriptor file;
-    uint64_t reserved = 0;  // so many bytes of it have their place on the disk
+    uint64_t size = 0;  // in bytes
 
+    absl::Status Create(int directory, const std::string& name);
+    // The file, which is closed with what is returned.
+    FileDescriptor Take();
+    absl::Status Append(absl::string_view bytes);
+    // Appends zeros until a write up to `end` has its room.
     absl::Status Reserve(uint64_t end);
+    // The same without writing them, if the file system can.
+    void Allocate(uint64_t end);
+    absl::Status Sync() const;
+    // Appends the last records of a new file and their room, and syncs it.
+    absl::Status Finish(absl::string_view bytes);
   };
   // The next file, on its way to the disk.
   struct Successor {
     explicit Successor(JournalSuccessor begun) : content(std::move(begun)) {}
 
-    // In pieces, so that saves have their turn.
+    // Syncs after each piece, so that no save waits for much of it.
     absl::Status Write(int directory);
 
     JournalSuccessor content;
@@ -113,22 +124,24 @@ class JournalDir {
   };
 
   JournalDir(std::string path, FileDescriptor directory, bool syncs,
-             Journal journal, uint64_t file,
-             std::vector<std::string> unfinished, std::string given_up)
+             Journal journal, uint64_t file, std::string given_up)
       : path_(std::move(path)),
         syncs_(syncs),
         directory_(std::move(directory)),
         journal_(std::move(journal)),
         file_(file),
-        unfinished_(std::move(unfinished)),
         given_up_(std::move(given_up)) {}
 
+  absl::Status MakeRoom(const JournalWrite& write);
   absl::Status Write(const JournalWrite& write);
   absl::Status BeginFile(const JournalWrite& write);
+  absl::Status Name(uint64_t file);
   void Mark();
   void Succeed();
   void BeginSuccessor();
   absl::Status GoOver();
+  void CloseElsewhere(FileDescriptor file);
+  void AwaitCloser();
   void GiveUpSuccessor();
   void DropUnfinished();
   void RemoveOthers(uint64_t file);
@@ -141,12 +154,11 @@ class JournalDir {
   Journal journal_;
   // The number of the file that has the state; 0: there is none.
   uint64_t file_;
-  // Newer files that processes began and did not finish. Nobody relies on them.
-  std::vector<std::string> unfinished_;
   Output output_;  // the one that is written
   // For which there was no room in it.
   JournalWrite unwritten_;
   std::unique_ptr<Successor> successor_;
+  std::unique_ptr<std::thread> closer_;  // of the file before
   // The name of the file that has the log of a cluster that was given up, until
   // it is set aside. Empty: there is none.
   std::string given_up_;

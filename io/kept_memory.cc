@@ -161,6 +161,8 @@ absl::StatusOr<std::shared_ptr<JournalDir>> OpenJournal(
     start.identity = Identity();
   }
   const absl::Status begun = journal->Save({start});
+  // A sync has failed: nothing is damaged, and it may work the next time.
+  if (absl::IsDataLoss(begun)) return absl::UnavailableError(begun.message());
   if (!begun.ok()) return begun;
   return journal;
 }
@@ -247,7 +249,8 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
   absl::StatusOr<std::unique_ptr<SaveWriter>> writer =
       SaveWriter::Create({.write = journal != nullptr ? SaveAll(state, journal)
                                                       : SaveMemories(state),
-                          .log = std::move(log)});
+                          .log = std::move(log),
+                          .on_failed_sync = choice.on_failed_sync});
   if (!writer.ok()) return writer.status();
   kept.writer = *std::move(writer);
   return kept;

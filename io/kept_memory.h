@@ -2,10 +2,12 @@
 #define IO_KEPT_MEMORY_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "engine/memory.h"
 #include "engine/saved_state.h"
@@ -24,6 +26,7 @@ struct MemoryChoice {
   bool bootstrap = false;
   bool force_bootstrap = false;
   uint64_t salt = 0;  // drawn at random: see JournalDir
+  std::function<void(const absl::Status&)> on_failed_sync;
 };
 
 // What a member finds of its memory when it starts.

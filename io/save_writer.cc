@@ -25,7 +25,8 @@ SteadyTime SteadyNow() { return std::chrono::steady_clock::now(); }
 
 bool HasOnlyMemory(const StateChange& change) {
   return !change.identity.has_value() && !change.snapshot.has_value() &&
-         change.entries.empty() && !change.term.has_value();
+         change.entries.empty() && !change.term.has_value() &&
+         change.parts.empty() && change.witnessed.empty();
 }
 
 absl::Duration Since(SteadyTime time) {
@@ -53,6 +54,7 @@ struct SaveWriter::State {
   void Run();
   void NoteWritten(SaveId save, absl::Duration took);
   void NoteFailed(const absl::Status& status);
+  void GiveUp(const absl::Status& status);
 
   const Options options;
   std::thread thread;              // of the writer
@@ -61,6 +63,7 @@ struct SaveWriter::State {
   // Held during the calls, so that Stop() can end them.
   std::mutex callback_mutex;
   std::function<void(SaveId)> on_saved;  // guarded by callback_mutex
+  bool may_call = true;                  // guarded by callback_mutex
 
   // The standard library's, because a timed wait of Abseil's goes by the wall
   // clock. It guards what follows.
@@ -92,6 +95,9 @@ void SaveWriter::State::Run() {
     const absl::Status status = options.write(job.changes);
     if (status.ok()) {
       NoteWritten(job.save, Since(begun));
+    } else if (absl::IsDataLoss(status) && options.on_failed_sync != nullptr) {
+      GiveUp(status);
+      break;
     } else {
       NoteFailed(status);
     }
@@ -122,7 +128,7 @@ void SaveWriter::State::NoteWritten(SaveId save, absl::Duration took) {
     times.longest = std::max(times.longest, took);
   }
   const std::lock_guard<std::mutex> lock(callback_mutex);
-  if (on_saved != nullptr) on_saved(save);
+  if (may_call && on_saved != nullptr) on_saved(save);
 }
 
 void SaveWriter::State::NoteFailed(const absl::Status& status) {
@@ -152,6 +158,16 @@ void SaveWriter::State::NoteFailed(const absl::Status& status) {
   });
 }
 
+void SaveWriter::State::GiveUp(const absl::Status& status) {
+  {
+    const std::lock_guard<std::mutex> lock(mutex);
+    problem = status;
+    is_stopping = true;
+  }
+  const std::lock_guard<std::mutex> lock(callback_mutex);
+  if (may_call) options.on_failed_sync(status);
+}
+
 absl::StatusOr<std::unique_ptr<SaveWriter>> SaveWriter::Create(
     Options options) {
   auto state = std::make_shared<State>(std::move(options));
@@ -172,15 +188,17 @@ void SaveWriter::set_on_saved(std::function<void(SaveId)> on_saved) {
 
 void SaveWriter::Save(SaveId save, StateChange change) {
   if (fork_guard_.IsForked()) return;
-  const std::lock_guard<std::mutex> lock(state_->mutex);
+  std::unique_lock<std::mutex> lock(state_->mutex);
   if (state_->is_stopping) return;
   if (!state_->pending.has_value()) state_->pending.emplace();
   state_->pending->save = save;
   std::vector<StateChange>& changes = state_->pending->changes;
-  const bool replaces = HasOnlyMemory(change) && !changes.empty() &&
-                        HasOnlyMemory(changes.back());
+  const bool replaces = change.memory.has_value() && HasOnlyMemory(change) &&
+                        !changes.empty() && HasOnlyMemory(changes.back());
   if (replaces) changes.pop_back();
   changes.push_back(std::move(change));
+  // Or the thread would wake only to wait for the mutex.
+  lock.unlock();
   state_->has_changed.notify_all();
 }
 
@@ -220,7 +238,7 @@ bool SaveWriter::Stop(absl::Duration patience) {
     state_->thread.detach();
   }
   const std::lock_guard<std::mutex> callback_lock(state_->callback_mutex);
-  state_->on_saved = nullptr;
+  state_->may_call = false;
   return is_saved;
 }
 

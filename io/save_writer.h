@@ -37,6 +37,9 @@ class SaveWriter {
     // may outlive the writer: see Stop().
     std::function<absl::Status(absl::Span<const StateChange>)> write;
     std::shared_ptr<Logger> log;  // may be null
+    // If set, a write that returns DataLoss is the last one, and this is called
+    // with its status, as the function of set_on_saved() is.
+    std::function<void(const absl::Status&)> on_failed_sync;
     // A write that failed is tried again after this, doubled each time.
     absl::Duration retry_min = absl::Milliseconds(100);
     absl::Duration retry_max = absl::Seconds(10);

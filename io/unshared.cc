@@ -27,6 +27,11 @@ class Unshared {
     }
   }
 
+  void Remove(int fd) {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    std::erase_if(files_, [fd](const File& file) { return file.fd == fd; });
+  }
+
  private:
   struct File {
     int fd;
@@ -62,5 +67,7 @@ class Unshared {
 }  // namespace
 
 void CloseInChildren(int fd) { Unshared::OfThisProcess().Add(fd); }
+
+void KeepInChildren(int fd) { Unshared::OfThisProcess().Remove(fd); }
 
 }  // namespace cachalot

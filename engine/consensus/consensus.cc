@@ -110,6 +110,7 @@ void Consensus::Restore(SlowInstant now, const SavedState& saved) {
   term_ = std::max(saved.term, log_.last_term());
   vote_ = term_ == saved.term ? saved.vote : NodeId();
   stable_ = log_.last_index();
+  incoming_ = saved.incoming;
   anchor_ = now;
   ResetElectionTimer(now);
 }
@@ -379,6 +380,12 @@ Consensus::Role Consensus::role() const {
                     role_);
 }
 
+Promised Consensus::promised() const {
+  return {.term = term_,
+          .index = log_.last_term() == term_ ? log_.last_index() : LogIndex(),
+          .has_voted = !vote_.IsNone()};
+}
+
 void Consensus::ObserveVoters(const Configuration& configuration) const {
   Observe([&] {
     VotersChanged changed;
@@ -474,7 +481,7 @@ uint64_t Consensus::Fingerprint() const {
   hash.Add(arrived_from_).Add(uint64_t{arrived_.has_value()});
   if (incoming_.has_value()) {
     hash.Add(incoming_->from).Add(incoming_->snapshot.index);
-    hash.Add(uint64_t{incoming_->bytes.size()});
+    hash.Add(incoming_->end());
   }
   for (const uint64_t read : lost_reads_) hash.Add(read);
   for (const auto& [index, read] : waiting_reads_) hash.Add(index).Add(read);

@@ -213,6 +213,8 @@ class Consensus {
   bool leads() const { return std::holds_alternative<Leader>(role_); }
   Term term() const { return term_; }
   NodeId vote() const { return vote_; }
+  // With what is not saved yet.
+  Promised promised() const;
   // None if unknown. This node itself, if it leads.
   NodeId leader() const { return leader_; }
   LogIndex commit() const { return commit_; }
@@ -509,16 +511,9 @@ class Consensus {
 
   // --- A snapshot on its way in ---------------------------------------------
 
-  struct Incoming {
-    NodeId from;
-    Snapshot snapshot;   // without its table
-    uint64_t total = 0;  // bytes of the table
-    absl::Cord bytes;    // of the table, from its start; at most `total`
-    friend bool operator==(const Incoming&, const Incoming&) = default;
-  };
-  // The snapshot whose chunks are being gathered. A chunk of another leader,
-  // snapshot or size starts again from nothing.
-  std::optional<Incoming> incoming_;
+  // The snapshot whose chunks are being gathered, from offset 0; each is saved,
+  // too. A chunk of another leader, snapshot or size starts again from nothing.
+  std::optional<SnapshotPart> incoming_;
   // A complete snapshot, and who sent it. The node takes some time to decode
   // it, and then installs or rejects it.
   std::optional<Snapshot> arrived_;

@@ -205,32 +205,32 @@ void Consensus::Handle(SlowInstant now, NodeId from, const SnapshotChunk& m,
   }
   if (arrived_snapshot() != nullptr) return;
   arrived_.reset();
-  const bool goes_on = incoming_.has_value() && incoming_->from == from &&
-                       incoming_->snapshot.index == m.index &&
-                       incoming_->snapshot.term == m.index_term &&
-                       incoming_->snapshot.time == m.time &&
-                       incoming_->snapshot.configuration == m.configuration &&
-                       incoming_->total == m.total;
-  if (!goes_on) {
-    incoming_ = Incoming();
-    incoming_->from = from;
-    incoming_->snapshot.index = m.index;
-    incoming_->snapshot.term = m.index_term;
-    incoming_->snapshot.time = m.time;
-    incoming_->snapshot.configuration = m.configuration;
-    incoming_->total = m.total;
+  SnapshotPart part = {.from = from,
+                       .snapshot = {.index = m.index,
+                                    .term = m.index_term,
+                                    .time = m.time,
+                                    .configuration = m.configuration},
+                       .total = m.total};
+  const bool goes_on =
+      incoming_.has_value() && incoming_->IsOfSameSnapshot(part);
+  if (!goes_on) incoming_ = part;
+  const bool fits =
+      m.offset == incoming_->end() && m.bytes.size() <= m.total - m.offset;
+  if (fits && !m.bytes.empty()) {
+    part.offset = m.offset;
+    part.snapshot.table = m.bytes;
+    incoming_->snapshot.table.Append(part.snapshot.table);
+    pending_.parts.push_back(std::move(part));
+    has_pending_ = true;
   }
-  const bool fits = m.offset == incoming_->bytes.size() &&
-                    m.bytes.size() <= m.total - m.offset;
-  if (fits) incoming_->bytes.Append(m.bytes);
-  if (incoming_->bytes.size() == m.total) {
-    incoming_->snapshot.table = std::move(incoming_->bytes);
+  if (incoming_->end() == m.total) {
     arrived_ = std::move(incoming_->snapshot);
     arrived_from_ = from;
     incoming_.reset();
     return;  // answered when it is installed
   }
-  reply.received = incoming_->bytes.size();
+  // No promise: a process that finds less on its disk says so (rule 23).
+  reply.received = incoming_->end();
   Send(from, reply, SaveId(), out);
 }
 

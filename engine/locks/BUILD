@@ -13,6 +13,16 @@ cc_library(
 )
 
 cc_library(
+    name = "label",
+    hdrs = ["label.h"],
+    visibility = ["//visibility:private"],
+    deps = [
+        "//engine:check",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+cc_library(
     name = "token_counter",
     srcs = ["token_counter.cc"],
     hdrs = ["token_counter.h"],
@@ -43,6 +53,7 @@ cc_library(
     hdrs = ["holders.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":label",
         ":slots",
         "//engine:check",
         "//engine:cluster_time",

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -14,6 +13,7 @@
 #include "engine/cluster_time.h"
 #include "engine/demand.h"
 #include "engine/ids.h"
+#include "engine/locks/label.h"
 #include "engine/locks/slots.h"
 
 namespace cachalot {
@@ -24,7 +24,7 @@ struct Claim {
   absl::Duration ttl;  // of the lease, from the grant on
   Sequence acquire;    // its number in that session
   Demand demand;
-  std::string owner;  // the label given with the request; may be empty
+  Label owner;  // given with the request; may be empty
 };
 
 // A claim that was granted.
@@ -38,7 +38,7 @@ struct Holder {
   Claim claim;
   // Why the grant is revoked, so that it can no longer be renewed. Empty: it is
   // not revoked. Set once: the first reason stays.
-  std::string revoke_reason;
+  Label revoke_reason;
 };
 
 // Who holds one lock, in the order of their tokens. Most locks have one holder,

@@ -150,11 +150,12 @@ void Locks::Extend(LockSlot slot, FencingToken token, ClusterTime deadline) {
   deadlines_.insert(DeadlineOf(slot, holder));
 }
 
-void Locks::Revoke(LockSlot slot, FencingToken token, std::string reason) {
+void Locks::Revoke(LockSlot slot, FencingToken token,
+                   absl::string_view reason) {
   KeepFrozen(slot);
   Holder& holder = *locks_[slot].holders.Find(token);
   bytes_ += reason.size() - holder.revoke_reason.size();
-  holder.revoke_reason = std::move(reason);
+  holder.revoke_reason = Label(reason);
 }
 
 Ticket Locks::Enqueue(LockSlot slot, Waiter waiter) {

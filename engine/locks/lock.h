@@ -107,7 +107,7 @@ class Locks {
   void End(LockSlot slot, FencingToken token);
   // Moves the deadline, never to an earlier time.
   void Extend(LockSlot slot, FencingToken token, ClusterTime deadline);
-  void Revoke(LockSlot slot, FencingToken token, std::string reason);
+  void Revoke(LockSlot slot, FencingToken token, absl::string_view reason);
 
   // To the end of the queue; but whoever has the lock already comes before
   // those who do not.

@@ -209,7 +209,8 @@ std::vector<WaiterInfo> LockTable::ListWaiters(
     }
     const Claim& claim = waiter.claim;
     const Session& session = sessions_[claim.session];
-    page.push_back({session.id, session.name, claim.owner, claim.demand});
+    page.push_back(
+        {session.id, session.name, claim.owner.ToString(), claim.demand});
   }
   return page;
 }
@@ -316,7 +317,7 @@ void LockTable::Do(const Acquire& command, Turn& turn) {
               .ttl = command.ttl,
               .acquire = command.sequence,
               .demand = command.demand,
-              .owner = command.owner};
+              .owner = Label(command.owner)};
   const LockSlot slot = locks_.FindOrAdd(command.key);
   const Lock& lock = locks_[slot];
   if (lock.holders.empty()) return Grant(slot, std::move(claim), turn);
@@ -674,7 +675,7 @@ bool LockTable::RefuseDeadlock(const Place& place, Turn& turn) {
     }
     const Claim& holder = lock.holders.Find(grant.token)->claim;
     absl::StrAppend(&seen.text, sessions_[holder.session].name,
-                    holder.owner.empty() ? "" : " for ", holder.owner);
+                    holder.owner.empty() ? "" : " for ", holder.owner.view());
   }
   if (!is_own(ring.back())) {
     absl::StrAppend(&seen.text, ", who waits for ", locks_[place.lock].key,
@@ -757,14 +758,14 @@ void LockTable::TellRevoked(LockSlot slot, FencingToken token,
   if (reply == nullptr) return;
   reply->token = token;
   reply->key = lock.key;
-  reply->text = holder.revoke_reason;
+  reply->text = holder.revoke_reason.ToString();
 }
 
 HolderSeen LockTable::See(const Holder& holder, ClusterTime time) const {
   const Session& session = sessions_[holder.claim.session];
   return {.session = session.id,
           .name = session.name,
-          .owner = holder.claim.owner,
+          .owner = holder.claim.owner.ToString(),
           .token = holder.token,
           .lease_remaining = holder.deadline - time,
           .session_remaining = session.deadline - time,
@@ -778,12 +779,12 @@ LockInfo LockTable::Describe(const Lock& lock, const Holder& holder,
           .token = holder.token,
           .holder = session.id,
           .holder_name = session.name,
-          .owner = holder.claim.owner,
+          .owner = holder.claim.owner.ToString(),
           .remaining = std::min(holder.deadline, session.deadline) - time,
           .lease_remaining = holder.deadline - time,
           .session_remaining = session.deadline - time,
           .waiters = static_cast<uint32_t>(lock.queue.size()),
-          .revoke_reason = holder.revoke_reason,
+          .revoke_reason = holder.revoke_reason.ToString(),
           .demand = holder.claim.demand};
 }
 

@@ -218,7 +218,7 @@ struct LockTableDecoder::PageRest {
                 .ttl = absl::Nanoseconds(saved.ttl_ns()),
                 .acquire = Sequence(saved.acquire()),
                 .demand = TakeDemand(),
-                .owner = *std::move(owner)};
+                .owner = Label(*owner)};
     if (!IsTtl(claim.ttl) || !claim.demand.IsValid()) return std::nullopt;
     return claim;
   }
@@ -491,7 +491,7 @@ absl::Status LockTableDecoder::LoadHolder(LockSlot slot, Holder holder,
     awaited_.erase(awaited);
   }
   holder.claim = *std::move(taken);
-  holder.revoke_reason = *std::move(reason);
+  holder.revoke_reason = Label(*reason);
   const SessionSlot session = holder.claim.session;
   table_.sessions_.held(session).emplace(token, slot);
   if (!holder.revoke_reason.empty()) {

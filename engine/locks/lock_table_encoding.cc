@@ -103,11 +103,11 @@ class LocksEncoder {
     texts_.append(lock.key);
     const Holder& first = lock.holders.first();
     const saved::Claim holder = Add(first.claim);
-    texts_.append(first.revoke_reason);
+    Add(first.revoke_reason);
     for (const Holder* other = lock.holders.After(first.token);
          other != nullptr; other = lock.holders.After(other->token)) {
       const saved::Claim claim = Add(other->claim);
-      texts_.append(other->revoke_reason);
+      Add(other->revoke_reason);
       other_holders_.emplace_back(
           other->token.number(), other->granted_at.value(),
           other->deadline.nanoseconds(), claim,
@@ -153,7 +153,7 @@ class LocksEncoder {
 
  private:
   saved::Claim Add(const Claim& claim) {
-    texts_.append(claim.owner);
+    Add(claim.owner);
     if (!claim.demand.IsPlain()) {
       demands_.emplace_back(claims_, claim.demand.permits, claim.demand.takes,
                             static_cast<uint8_t>(claim.demand.mode));
@@ -163,7 +163,12 @@ class LocksEncoder {
             places_[static_cast<size_t>(claim.session)], SizeOf(claim.owner)};
   }
 
-  static uint32_t SizeOf(const std::string& text) {
+  void Add(const Label& label) {
+    texts_.append(label.view().data(), label.size());
+  }
+
+  template <typename Text>
+  static uint32_t SizeOf(const Text& text) {
     return static_cast<uint32_t>(text.size());
   }
 

@@ -125,7 +125,7 @@ class LockTable::Hasher {
       Add(holder->granted_at.value());
       Add(holder->claim);
       Add(holder->deadline);
-      Add(holder->revoke_reason);
+      Add(holder->revoke_reason.view());
     }
     Add(lock.queue.size());
     for (const auto& [ticket, waiter] : lock.queue) {
@@ -140,7 +140,7 @@ class LockTable::Hasher {
     Add(table_.sessions_[claim.session].id);
     Add(claim.acquire.value());
     Add(claim.ttl);
-    Add(claim.owner);
+    Add(claim.owner.view());
     Add(claim.demand);
   }
 

@@ -36,6 +36,9 @@ class ByteWriter {
     for (const absl::string_view chunk : text.Chunks()) Text(chunk);
   }
 
+  // So many more bytes can be added without moving those that are there.
+  void Reserve(size_t more) { bytes_.reserve(bytes_.size() + more); }
+
   const std::string& bytes() const { return bytes_; }
   std::string Take() { return std::move(bytes_); }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -23,9 +24,10 @@ constexpr uint64_t kDropsLog = 4;
 constexpr uint64_t kEntries = 8;
 constexpr uint64_t kTerm = 16;
 constexpr uint64_t kMemory = 32;
-constexpr uint64_t kPartsMax = 63;
+constexpr uint64_t kSnapshotParts = 64;
+constexpr uint64_t kWitnessed = 128;
+constexpr uint64_t kPartsMax = 255;
 
-constexpr size_t kEntryBytesMin = 25;  // with an empty payload
 // Above any index that can be reached.
 constexpr uint64_t kIndexMax = uint64_t{1} << 62;
 
@@ -50,6 +52,27 @@ void Put(const Entry& entry, ByteWriter& writer) {
   writer.Number(entry.time.nanoseconds(), 8);
   writer.Number(static_cast<uint8_t>(entry.kind), 1);
   writer.Sized(entry.payload.view());
+}
+
+void Put(const SnapshotPart& part, ByteWriter& writer) {
+  writer.Id(part.from);
+  writer.Number(part.offset, 8);
+  writer.Number(part.total, 8);
+  Put(part.snapshot, writer);
+}
+
+void Put(const Witnessed& other, ByteWriter& writer) {
+  writer.Id(other.id);
+  writer.Number(other.process, 8);
+  writer.Number(other.promised.term.value(), 8);
+  writer.Number(other.promised.index.value(), 8);
+  writer.Number(other.promised.has_voted ? 1 : 0, 1);
+}
+
+template <typename Item>
+void Put(const std::vector<Item>& items, ByteWriter& writer) {
+  writer.Number(items.size(), 8);
+  for (const Item& item : items) Put(item, writer);
 }
 
 absl::Status Senseless() {
@@ -90,6 +113,33 @@ bool Take(ByteReader& reader, Entry& entry) {
   return kind <= static_cast<uint64_t>(EntryKind::kConfiguration);
 }
 
+bool Take(ByteReader& reader, SnapshotPart& part) {
+  part.from = reader.ReadId<NodeId>();
+  part.offset = reader.Number(8);
+  part.total = reader.Number(8);
+  return Take(reader, part.snapshot) && part.offset <= part.total &&
+         part.snapshot.table.size() <= part.total - part.offset;
+}
+
+bool Take(ByteReader& reader, Witnessed& other) {
+  other.id = reader.ReadId<NodeId>();
+  other.process = reader.Number(8);
+  other.promised.term = Term(reader.Number(8));
+  other.promised.index = LogIndex(reader.Number(8));
+  const uint64_t has_voted = reader.Number(1);
+  other.promised.has_voted = has_voted == 1;
+  return has_voted <= 1 && other.promised.index.value() <= kIndexMax;
+}
+
+// At least one. Whatever their count says, they end with the bytes.
+template <typename Item>
+bool Take(ByteReader& reader, std::vector<Item>& items) {
+  for (uint64_t count = reader.Number(8); count > 0; --count) {
+    if (!Take(reader, items.emplace_back()) || !reader.is_whole()) return false;
+  }
+  return !items.empty();
+}
+
 }  // namespace
 
 std::string EncodeChange(absl::string_view cluster_name,
@@ -100,14 +150,15 @@ std::string EncodeChange(absl::string_view cluster_name,
                     (change.drops_log ? kDropsLog : 0) |
                     (change.entries.empty() ? 0 : kEntries) |
                     (change.term.has_value() ? kTerm : 0) |
-                    (change.memory.has_value() ? kMemory : 0),
+                    (change.memory.has_value() ? kMemory : 0) |
+                    (change.parts.empty() ? 0 : kSnapshotParts) |
+                    (change.witnessed.empty() ? 0 : kWitnessed),
                 8);
   if (change.identity.has_value()) Put(*change.identity, writer);
   if (change.snapshot.has_value()) Put(*change.snapshot, writer);
   if (!change.entries.empty()) {
     writer.Number(change.first.value(), 8);
-    writer.Number(change.entries.size(), 8);
-    for (const Entry& entry : change.entries) Put(entry, writer);
+    Put(change.entries, writer);
   }
   if (change.term.has_value()) {
     writer.Number(change.term->value(), 8);
@@ -116,6 +167,8 @@ std::string EncodeChange(absl::string_view cluster_name,
   if (change.memory.has_value()) {
     writer.Sized(EncodeMemory(cluster_name, *change.memory));
   }
+  if (!change.parts.empty()) Put(change.parts, writer);
+  if (!change.witnessed.empty()) Put(change.witnessed, writer);
   return writer.Take();
 }
 
@@ -134,12 +187,8 @@ absl::StatusOr<StateChange> DecodeChange(absl::string_view cluster_name,
   change.drops_log = (parts & kDropsLog) != 0;
   if ((parts & kEntries) != 0) {
     change.first = LogIndex(reader.Number(8));
-    const uint64_t count = reader.Number(8);
-    is_sound = is_sound && change.first.value() <= kIndexMax && count > 0 &&
-               count <= bytes.size() / kEntryBytesMin;
-    for (uint64_t i = 0; is_sound && i < count; ++i) {
-      is_sound = Take(reader, change.entries.emplace_back());
-    }
+    is_sound = is_sound && change.first.value() <= kIndexMax &&
+               Take(reader, change.entries);
   }
   if (!is_sound) return Senseless();
   if ((parts & kTerm) != 0) {
@@ -151,7 +200,11 @@ absl::StatusOr<StateChange> DecodeChange(absl::string_view cluster_name,
     if (!memory.ok()) return memory.status();
     change.memory = *std::move(memory);
   }
-  if (!reader.IsDone()) return Senseless();
+  if ((parts & kSnapshotParts) != 0) is_sound = Take(reader, change.parts);
+  if ((parts & kWitnessed) != 0) {
+    is_sound = is_sound && Take(reader, change.witnessed);
+  }
+  if (!is_sound || !reader.IsDone()) return Senseless();
   return change;
 }
 

@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/check.h"
@@ -28,6 +29,16 @@ constexpr size_t kAlignment = 8;
 // Kinds of records.
 constexpr uint64_t kChange = 1;
 constexpr uint64_t kMark = 2;  // says only how much is synced
+// A change that is part of the state with which the file begins. The first
+// kChange completes that state.
+constexpr uint64_t kBeginning = 3;
+
+constexpr size_t kMarkBytes = kRecordHeaderBytes + kChecksumBytes;
+static_assert(kJournalRoomBytes == 2 * kMarkBytes);
+
+// A state is written in records of about this size: nobody needs a second copy
+// of all of it.
+constexpr size_t kPieceBytes = size_t{1} << 20;
 
 // A file that is longer than this, and than twice the state that it began with,
 // is followed by another.
@@ -35,12 +46,18 @@ constexpr uint64_t kFileBytesMax = uint64_t{64} << 20;
 
 struct Record {
   uint64_t kind = 0;
+  uint64_t size = 0;      // of the payload
   uint64_t previous = 0;  // the checksum of the record before, or the header's
   uint64_t synced = 0;    // bytes of the file that were synced before it
   absl::string_view payload;
   uint64_t checksum = 0;
   uint64_t salt = 0;  // of the file, if the record is whole
   size_t end = 0;     // its offset in the file
+
+  // REQUIRES: `bytes` have room for a mark.
+  bool FitsInto(absl::string_view bytes) const {
+    return size <= (bytes.size() - kMarkBytes) / kAlignment * kAlignment;
+  }
 };
 
 size_t Align(size_t size) {
@@ -51,22 +68,28 @@ uint64_t NumberAt(absl::string_view bytes, size_t offset) {
   return ByteReader(bytes.substr(offset)).Number(8);
 }
 
+// Without what follows the header.
+std::optional<Record> ReadRecordHeader(absl::string_view bytes) {
+  ByteReader reader(bytes);
+  if (reader.Number(8) != kRecordMagic) return std::nullopt;
+  Record record;
+  record.kind = reader.Number(8);
+  record.size = reader.Number(8);
+  record.previous = reader.Number(8);
+  record.synced = reader.Number(8);
+  return record;
+}
+
 // What stands at `offset`, if it looks like a record. It is one if its salt is
 // the file's.
 std::optional<Record> FindRecord(absl::string_view bytes, size_t offset) {
   const absl::string_view rest = bytes.substr(std::min(offset, bytes.size()));
-  if (rest.size() < kRecordHeaderBytes + kChecksumBytes) return std::nullopt;
-  ByteReader reader(rest);
-  if (reader.Number(8) != kRecordMagic) return std::nullopt;
-  Record record;
-  record.kind = reader.Number(8);
-  const uint64_t size = reader.Number(8);
-  record.previous = reader.Number(8);
-  record.synced = reader.Number(8);
-  const size_t size_max = rest.size() - kRecordHeaderBytes - kChecksumBytes;
-  if (size > size_max || Align(size) > size_max) return std::nullopt;
-  record.payload = rest.substr(kRecordHeaderBytes, size);
-  const size_t body = kRecordHeaderBytes + Align(size);
+  if (rest.size() < kMarkBytes) return std::nullopt;
+  const std::optional<Record> header = ReadRecordHeader(rest);
+  if (!header.has_value() || !header->FitsInto(rest)) return std::nullopt;
+  Record record = *header;
+  record.payload = rest.substr(kRecordHeaderBytes, record.size);
+  const size_t body = kRecordHeaderBytes + Align(record.size);
   record.checksum = NumberAt(rest, body);
   record.salt = Checksum(rest.substr(0, body)) ^ record.checksum;
   record.end = offset + body + kChecksumBytes;
@@ -92,8 +115,32 @@ bool WasSynced(absl::string_view bytes, size_t end,
   return false;
 }
 
+// Whether the file ends where its driver would have left room: behind the
+// record with the checksum `previous`, which ends at `end`, or within the next.
+bool IsCutShort(absl::string_view bytes, size_t end, uint64_t previous) {
+  const absl::string_view rest = bytes.substr(end);
+  if (rest.size() < kMarkBytes) return true;
+  const Record next = ReadRecordHeader(rest).value_or(Record());
+  return next.previous == previous && !next.FitsInto(rest);
+}
+
+// Whether each part begins a snapshot, or goes on where the last one ended.
+bool PartsFit(const SavedState& state, const StateChange& change) {
+  const bool has_one =
+      state.incoming.has_value() && !change.identity.has_value();
+  const SnapshotPart* last = has_one ? &*state.incoming : nullptr;
+  for (const SnapshotPart& part : change.parts) {
+    const bool goes_on = last != nullptr && last->IsOfSameSnapshot(part) &&
+                         last->end() == part.offset;
+    if (part.offset != 0 && !goes_on) return false;
+    last = &part;
+  }
+  return true;
+}
+
 // SavedState::Apply() takes no other.
 bool Fits(const SavedState& state, const StateChange& change) {
+  if (!PartsFit(state, change)) return false;
   LogIndex first = state.first;
   uint64_t size = state.entries.size();
   if (change.identity.has_value()) {
@@ -115,15 +162,55 @@ bool Fits(const SavedState& state, const StateChange& change) {
          change.first.value() - first.value() <= size;
 }
 
-// All of `state` as a change of an empty one.
-StateChange WholeOf(const SavedState& state) {
-  return {.identity = state.identity,
-          .snapshot = state.snapshot,
-          .first = state.first,
-          .entries = state.entries,
-          .term = state.term,
-          .vote = state.vote,
-          .memory = state.memory};
+// The table of the snapshot of `change`, if all of it was saved in parts,
+// before or with the change. Then a record leaves it out. REQUIRES: PartsFit().
+std::optional<absl::Cord> FindTableInParts(const SavedState& state,
+                                           const StateChange& change) {
+  if (!change.snapshot.has_value()) return std::nullopt;
+  SavedState parts = {.incoming = state.incoming};
+  parts.Apply({.identity = change.identity, .parts = change.parts});
+  const std::optional<SnapshotPart>& all = parts.incoming;
+  const bool is_whole = all.has_value() && all->end() == all->total &&
+                        all->snapshot.index == change.snapshot->index;
+  if (!is_whole) return std::nullopt;
+  return all->snapshot.table;
+}
+
+void AddInPieces(const SnapshotPart& all, std::deque<StateChange>& changes) {
+  for (size_t at = 0; at < all.end(); at += kPieceBytes) {
+    SnapshotPart piece = all;
+    piece.offset = at;
+    piece.snapshot.table = all.snapshot.table.Subcord(at, kPieceBytes);
+    changes.push_back({.parts = {std::move(piece)}});
+  }
+}
+
+// All of `state` as small changes of an empty one. They share its bytes.
+std::deque<StateChange> PiecesOf(const SavedState& state) {
+  std::deque<StateChange> changes = {{.identity = state.identity}};
+  if (const std::optional<Snapshot>& snapshot = state.snapshot) {
+    AddInPieces({.snapshot = *snapshot, .total = snapshot->table.size()},
+                changes);
+    changes.push_back({.snapshot = snapshot});
+    changes.back().snapshot->table.Clear();
+  }
+  LogIndex index = state.first;
+  size_t bytes = kPieceBytes;
+  for (const Entry& entry : state.entries) {
+    if (bytes >= kPieceBytes) {
+      changes.push_back({.first = index});
+      bytes = 0;
+    }
+    changes.back().entries.push_back(entry);
+    bytes += entry.payload.size();
+    index = index.Next();
+  }
+  if (state.incoming.has_value()) AddInPieces(*state.incoming, changes);
+  changes.push_back({.term = state.term,
+                     .vote = state.vote,
+                     .memory = state.memory,
+                     .witnessed = state.witnessed});
+  return changes;
 }
 
 LogIndex SnapshotOf(const SavedState& state) {
@@ -145,9 +232,15 @@ bool LeadsToSnapshot(const SavedState& state, const StateChange& change) {
   return state.first <= change.snapshot->index && change.snapshot->index < end;
 }
 
+bool IsSavedInParts(const SavedState& state, const StateChange& change) {
+  return change.snapshot.has_value() && !change.identity.has_value() &&
+         FindTableInParts(state, change) == change.snapshot->table;
+}
+
 void AppendRecord(uint64_t kind, absl::string_view payload, uint64_t salt,
                   JournalFile& file, ByteWriter& writer) {
   const size_t begin = writer.bytes().size();
+  writer.Reserve(kMarkBytes + Align(payload.size()));
   writer.Number(kRecordMagic, 8);
   writer.Number(kind, 8);
   writer.Number(payload.size(), 8);
@@ -173,10 +266,7 @@ std::string EncodeChanges(absl::string_view cluster_name, uint64_t salt,
   return writer.Take();
 }
 
-// A new file, with the header and the whole state.
-std::string EncodeFile(absl::string_view cluster_name, uint64_t salt,
-                       const SavedState& state, JournalFile& file) {
-  ByteWriter writer;
+void AppendHeader(uint64_t salt, JournalFile& file, ByteWriter& writer) {
   writer.Text(kMagic);
   writer.Number(kJournalFormat, 8);
   writer.Number(file.number, 8);
@@ -184,11 +274,6 @@ std::string EncodeFile(absl::string_view cluster_name, uint64_t salt,
   file.last_checksum = Checksum(writer.bytes());
   writer.Number(file.last_checksum, kChecksumBytes);
   file.end = writer.bytes().size();
-  AppendRecord(kChange, EncodeChange(cluster_name, WholeOf(state)), salt, file,
-               writer);
-  file.begun_with = file.end;
-  file.snapshot = SnapshotOf(state);
-  return writer.Take();
 }
 
 absl::Status Damaged(absl::string_view how) {
@@ -196,24 +281,63 @@ absl::Status Damaged(absl::string_view how) {
 }
 
 // `state`: what comes before the damage.
+absl::Status Damaged(absl::string_view how, const SavedState& state) {
+  const uint64_t last = state.first.value() + state.entries.size() - 1;
+  if (last == 0) return Damaged(how);
+  return Damaged(absl::StrCat(how, "; the log is missing behind entry ", last));
+}
+
 absl::Status DamagedAt(size_t offset, const SavedState& state) {
-  const std::string sound =
-      state.entries.empty()
-          ? ""
-          : absl::StrCat("; before them it has the entries ",
-                         state.first.value(), " to ",
-                         state.first.value() + state.entries.size() - 1);
   return Damaged(absl::StrCat("its bytes from ", offset,
-                              " on are not those that were saved", sound));
+                              " on are not those that were saved"),
+                 state);
+}
+
+// Makes the change that a record has. Returns it.
+absl::StatusOr<StateChange> Replay(absl::string_view cluster_name,
+                                   const Record& record, SavedState& state) {
+  absl::StatusOr<StateChange> change =
+      DecodeChange(cluster_name, record.payload);
+  if (!change.ok()) return change;
+  if (!Fits(state, *change)) {
+    return Damaged("a record does not fit the one before");
+  }
+  if (change->snapshot.has_value() && change->snapshot->table.empty()) {
+    change->snapshot->table =
+        FindTableInParts(state, *change).value_or(absl::Cord());
+  }
+  state.Apply(*change);
+  return change;
 }
 
 }  // namespace
 
 // --- Writing -----------------------------------------------------------------
 
+JournalSuccessor::JournalSuccessor(uint64_t number, std::string cluster_name,
+                                   uint64_t salt, const SavedState& state)
+    : cluster_name_(std::move(cluster_name)),
+      salt_(salt),
+      rest_(PiecesOf(state)),
+      file_({.number = number, .snapshot = SnapshotOf(state)}) {}
+
+std::string JournalSuccessor::EncodeMore() {
+  ByteWriter writer;
+  if (file_.end == 0) AppendHeader(salt_, file_, writer);
+  while (!rest_.empty() && writer.bytes().size() < kPieceBytes) {
+    AppendRecord(rest_.size() == 1 ? kChange : kBeginning,
+                 EncodeChange(cluster_name_, rest_.front()), salt_, file_,
+                 writer);
+    rest_.pop_front();
+  }
+  file_.begun_with = file_.end;
+  return writer.Take();
+}
+
 std::string JournalSuccessor::Encode() {
-  CHECK(file_.end == 0);
-  return EncodeFile(cluster_name_, salt_, state_, file_);
+  std::string bytes;
+  while (!rest_.empty()) bytes += EncodeMore();
+  return bytes;
 }
 
 Journal::Journal(std::string cluster_name, SavedState state, uint64_t last_file,
@@ -231,6 +355,8 @@ JournalWrite Journal::Add(absl::Span<const StateChange> changes) {
     to_write.push_back(change);
     if (LeadsToSnapshot(state_, change)) {
       to_write.back().snapshot.reset();
+    } else if (IsSavedInParts(state_, change)) {
+      to_write.back().snapshot->table.Clear();
     } else if (change.identity.has_value() || change.snapshot.has_value()) {
       // What was there before is of no more use.
       has_file = false;
@@ -240,9 +366,9 @@ JournalWrite Journal::Add(absl::Span<const StateChange> changes) {
   if (!has_file) {
     successor_.reset();
     missed_.clear();
-    file_ = JournalFile{.number = ++last_file_};
-    JournalWrite write = {.file = last_file_};
-    write.bytes = EncodeFile(cluster_name_, salt_, state_, *file_);
+    JournalSuccessor next(++last_file_, cluster_name_, salt_, state_);
+    JournalWrite write = {.file = last_file_, .bytes = next.Encode()};
+    file_ = next.file_;
     return write;
   }
   JournalWrite write = {.file = file_->number, .offset = file_->end};
@@ -278,7 +404,7 @@ JournalSuccessor Journal::BeginSuccessor() {
 }
 
 JournalWrite Journal::CatchUp(const JournalSuccessor& successor) {
-  CHECK(IsWanted(successor) && successor.file_.end > 0);
+  CHECK(IsWanted(successor) && successor.rest_.empty());
   caught_up_ = successor.file_;
   JournalWrite write = {.file = caught_up_.number, .offset = caught_up_.end};
   write.bytes = EncodeChanges(cluster_name_, salt_, missed_, caught_up_);
@@ -302,7 +428,7 @@ void Journal::DropSuccessor() {
 
 // --- Reading -----------------------------------------------------------------
 
-absl::StatusOr<std::optional<JournalContents>> ReadJournalFile(
+absl::StatusOr<JournalContents> ReadJournalFile(
     absl::string_view cluster_name, uint64_t file, absl::string_view bytes,
     const std::function<void(const JournalRecord&)>& observe) {
   const absl::string_view header = bytes.substr(0, kHeaderBytes);
@@ -315,15 +441,14 @@ absl::StatusOr<std::optional<JournalContents>> ReadJournalFile(
   }
   if (header.size() < kHeaderBytes ||
       Checksum(header.substr(0, body)) != NumberAt(header, body)) {
-    if (WasSynced(bytes, 0, /*salt=*/std::nullopt)) return DamagedAt(0, {});
-    return std::nullopt;
+    return DamagedAt(0, {});
   }
   ByteReader reader(header);
   reader.Text(kMagic.size());
   const uint64_t format = reader.Number(8);
-  if (format != kJournalFormat) {
+  if (format == 0 || format > kJournalFormat) {
     return absl::UnimplementedError(
-        absl::StrCat("has format ", format, ", and this version reads ",
+        absl::StrCat("has format ", format, ", and this version reads 1 to ",
                      kJournalFormat, ": another version of Cachalot wrote it"));
   }
   if (reader.Number(8) != file) {
@@ -344,15 +469,11 @@ absl::StatusOr<std::optional<JournalContents>> ReadJournalFile(
     }
     JournalRecord seen = {
         .offset = end, .size = record->end - end, .synced = record->synced};
-    if (record->kind == kChange) {
+    if (record->kind != kMark) {
       absl::StatusOr<StateChange> change =
-          DecodeChange(cluster_name, record->payload);
+          Replay(cluster_name, *record, contents.state);
       if (!change.ok()) return change.status();
-      if (!Fits(contents.state, *change)) {
-        return Damaged("a record does not fit the one before");
-      }
-      contents.state.Apply(*change);
-      has_state = true;
+      if (record->kind == kChange) has_state = true;
       if (observe) seen.change = *std::move(change);
     }
     if (observe) observe(seen);
@@ -360,7 +481,13 @@ absl::StatusOr<std::optional<JournalContents>> ReadJournalFile(
     end = record->end;
   }
   if (WasSynced(bytes, end, salt)) return DamagedAt(end, contents.state);
-  if (!has_state) return std::nullopt;
+  // Files of format 1 may have no room at their ends.
+  if (format > 1 && IsCutShort(bytes, end, previous)) {
+    return Damaged(absl::StrCat("it ends after ", bytes.size(),
+                                " bytes, like a copy that was not finished"),
+                   contents.state);
+  }
+  if (!has_state) return DamagedAt(end, contents.state);
   const size_t last = bytes.find_last_not_of('\0');
   if (last != bytes.npos && last >= end) {
     contents.unfinished_bytes = last + 1 - end;

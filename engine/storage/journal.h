@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <string>
@@ -19,19 +20,26 @@ namespace cachalot {
 
 // The journal of a node: all that it has saved, as the bytes of numbered files.
 // A file begins with the whole state, and goes on with the changes to it. So
-// the last file that has its first record is all that a process needs;
+// the last file is all that a process needs;
 // README.md has the format, byte by byte, and the rules for damage.
 //
 // A snapshot of many locks is long, and nobody waits for it: the log that is
 // saved leads to the same state. It goes into the file's successor, which the
-// driver writes beside the saves.
+// driver writes beside the saves. A snapshot that another node sends is saved
+// part by part, and then a small record says that the log begins behind it.
 
-inline constexpr uint32_t kJournalFormat = 1;
+inline constexpr uint32_t kJournalFormat = 2;
+
+// Before a write, the driver makes the file so much longer than the write will,
+// on stable storage. That is room for the mark, and for as many zeros behind
+// it: so a file that ends with a record, or within one, was cut short.
+inline constexpr uint64_t kJournalRoomBytes = 96;
 
 // What is to be written next, and then synced.
 struct JournalWrite {
   uint64_t file = 0;  // its number, from 1
-  // Zero: a new file. Once it is synced, with its name, all others can go.
+  // Zero: a new file. It gets its name when it is synced; once the name is
+  // synced, too, all others can go.
   uint64_t offset = 0;
   std::string bytes;  // empty: nothing
 };
@@ -51,21 +59,20 @@ struct JournalFile {
 class JournalSuccessor {
  public:
   uint64_t number() const { return file_.number; }
-  // Its bytes. Takes long if there are many locks. To be called once.
+  // Its next bytes, about 1 MiB; empty: there are no more.
+  std::string EncodeMore();
+  // All of them at once.
   std::string Encode();
 
  private:
   friend class Journal;
   JournalSuccessor(uint64_t number, std::string cluster_name, uint64_t salt,
-                   SavedState state)
-      : cluster_name_(std::move(cluster_name)),
-        salt_(salt),
-        state_(std::move(state)),
-        file_({.number = number}) {}
+                   const SavedState& state);
 
   std::string cluster_name_;
   uint64_t salt_;
-  SavedState state_;
+  // What is not encoded yet of the state, as changes of an empty one.
+  std::deque<StateChange> rest_;
   JournalFile file_;
 };
 
@@ -112,7 +119,7 @@ class Journal {
     return successor_ == successor.number();
   }
   // What has changed since it began, to be written at its end.
-  // REQUIRES: IsWanted(), and Encode() was called.
+  // REQUIRES: IsWanted(), and all of it is encoded.
   JournalWrite CatchUp(const JournalSuccessor& successor);
   // All of it is on stable storage, with its name. REQUIRES: CatchUp() was the
   // last call.
@@ -150,16 +157,14 @@ struct JournalContents {
   uint64_t unfinished_bytes = 0;
 };
 
-// What a journal file says. Unset: not even its first record is whole, and
-// nobody has relied on it. Then the file before it has the state, if there is
-// one.
+// What a journal file says.
 //
 // Errors, as the end of a sentence that begins with the file's name: DataLoss
 // (what was synced is damaged), Unimplemented (of a later format),
 // InvalidArgument (of another number), FailedPrecondition (of a cluster of
 // another name). `observe`, if there is one, is called with each record up to
 // there.
-absl::StatusOr<std::optional<JournalContents>> ReadJournalFile(
+absl::StatusOr<JournalContents> ReadJournalFile(
     absl::string_view cluster_name, uint64_t file, absl::string_view bytes,
     const std::function<void(const JournalRecord&)>& observe = nullptr);
 

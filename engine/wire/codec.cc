@@ -212,14 +212,30 @@ Message FromUnion(Reader& reader, const wire::Envelope& envelope) {
   return {};
 }
 
+wire::Promised ToStruct(const Promised& promised) {
+  return {promised.term.value(),
+          2 * promised.index.value() + (promised.has_voted ? 1 : 0)};
+}
+
+Promised FromStruct(Reader& reader, const wire::Promised* promised) {
+  if (promised == nullptr) return {};
+  return {.term = reader.Ordinal<Term>(promised->term()),
+          .index = reader.Ordinal<LogIndex>(promised->index_and_vote() / 2),
+          .has_voted = promised->index_and_vote() % 2 == 1};
+}
+
 Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
-  Envelope result = {.cluster_name = envelope.cluster_name(),
-                     .cluster = codec::ToId<ClusterId>(envelope.cluster()),
-                     .from = codec::ToId<NodeId>(envelope.from()),
-                     .to = codec::ToId<NodeId>(envelope.to()),
-                     .from_address = codec::ToAddress(envelope.from_address()),
-                     .from_process = envelope.from_process(),
-                     .to_process = envelope.to_process()};
+  Envelope result = {
+      .cluster_name = envelope.cluster_name(),
+      .cluster = codec::ToId<ClusterId>(envelope.cluster()),
+      .from = codec::ToId<NodeId>(envelope.from()),
+      .to = codec::ToId<NodeId>(envelope.to()),
+      .from_address = codec::ToAddress(envelope.from_address()),
+      .from_process = envelope.from_process(),
+      .to_process = envelope.to_process(),
+      .from_found = FromStruct(reader, envelope.from_found()),
+      .from_promised = FromStruct(reader, envelope.from_promised()),
+      .to_promised = FromStruct(reader, envelope.to_promised())};
   // The verifier accepts a kind without its table.
   if (reader.Require(envelope.message() != nullptr, "message")) {
     result.message = FromUnion(reader, envelope);
@@ -259,7 +275,11 @@ std::string Encode(const Envelope& envelope) {
       codec::UnlessNone(envelope.from_address,
                         codec::ToWire(envelope.from_address)),
       message.kind, message.table, envelope.cluster_name, envelope.from_process,
-      envelope.to_process);
+      envelope.to_process,
+      codec::UnlessNone(envelope.from_found, ToStruct(envelope.from_found)),
+      codec::UnlessNone(envelope.from_promised,
+                        ToStruct(envelope.from_promised)),
+      codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)));
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 

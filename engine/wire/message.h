@@ -372,6 +372,11 @@ struct Envelope {
   // the first one, or none.
   uint64_t from_process = 0;
   uint64_t to_process = 0;
+  // On streams, of processes that keep their logs: what the sender found on its
+  // disk at its start, what it has saved by now, and what `to_process` had.
+  Promised from_found;
+  Promised from_promised;
+  Promised to_promised;
   Message message;
 
   friend bool operator==(const Envelope&, const Envelope&) = default;

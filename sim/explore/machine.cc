@@ -68,6 +68,7 @@ void AddTo(Hash& hash, const SavedState& disk) {
   AddTo(hash, disk.snapshot);
   AddTo(hash, disk.entries);
   AddTo(hash, disk.memory);
+  if (disk.incoming.has_value()) hash.Add(disk.incoming->end());
 }
 
 void AddTo(Hash& hash, const SaveState& order) {
@@ -80,6 +81,7 @@ void AddTo(Hash& hash, const SaveState& order) {
   hash.Add(uint64_t{change.term.has_value()});
   if (change.term.has_value()) hash.Add(*change.term).Add(change.vote);
   AddTo(hash, change.memory);
+  for (const SnapshotPart& part : change.parts) hash.Add(part.end());
 }
 
 void AddTo(Hash& hash, const Event& event) {

@@ -63,7 +63,10 @@ void Judge::Started(const World& world, HostId host) {
   process.node = process.saves_as = node.id();
   const std::optional<SavedState> kept = world.disk(host).Kept();
   const bool goes_on = kept.has_value() && kept->identity.node == node.id();
-  saved_[node.id()] = goes_on ? SavedLog(*kept) : SavedLog();
+  process.is_outdated = world.IsOutdated(host);
+  if (!process.is_outdated) {
+    saved_[node.id()] = goes_on ? SavedLog(*kept) : SavedLog();
+  }
   process.is_saved_as = goes_on;
   if (goes_on) {
     LogIndex index = kept->first;
@@ -90,8 +93,14 @@ void Judge::Started(const World& world, HostId host) {
   }
 }
 
-void Judge::Observed(const World&, HostId host,
+void Judge::Observed(const World& world, HostId host,
                      const Observation& observation) {
+  const auto* const dissolved = std::get_if<ClusterDissolved>(&observation);
+  if (dissolved != nullptr &&
+      dissolved->reason == ClusterDissolved::Reason::kOldState &&
+      !processes_.at(host).is_outdated) {
+    Complain(world, host, "takes its disk for an old copy, and it is none");
+  }
   const bool is_lost = std::holds_alternative<MajorityLost>(observation);
   if (!is_lost && !std::holds_alternative<MajorityBack>(observation)) return;
   const auto found = processes_.find(host);
@@ -195,6 +204,7 @@ void Judge::CheckGivenUp(const Step& step) {
   // How long a node waits is by its own clock.
   if (!options_.clocks_in_bound || !CouldElect(step)) return;
   const Named& named = step.process;
+  if (named.is_outdated) return;
   Endings::GivenUp given_up = {.cluster = step.cluster,
                                .took_part = named.commit > LogIndex()};
   if (named.led_at.has_value()) {
@@ -388,6 +398,10 @@ void Judge::NotePromise(const Step& step, NodeId from,
 void Judge::CheckName(const Step& step, NodeId from) {
   ++counters_.promises;
   const Process& process = step.process;
+  if (step.world.disk(step.host).IsOldCopyOf(from)) {
+    return Fail(step,
+                Say(from, " made a promise with an old copy of its disk"));
+  }
   if (process.is_saved_as && process.saves_as == from) return;
   Complain(step.world, step.host,
            Say(from, " made a promise before its id was saved"));
@@ -491,8 +505,8 @@ void Judge::NoteDeparture(const Step& step) {
                             cluster->second.configurations.last().HasKicked(id);
     if (fact.state > MemberState::kSuspect || was_kicked) continue;
     for (const auto& [host, other] : processes_) {
-      const bool stays =
-          other.node == id && !other.leaves && other.cluster == process.cluster;
+      const bool stays = other.node == id && !other.leaves &&
+                         !other.is_outdated && other.cluster == process.cluster;
       departure.somebody_stays |= stays;
     }
   }
@@ -515,7 +529,7 @@ void Judge::NoteDeparture(const Step& step) {
       cluster != clusters_.end() &&
       cluster->second.configurations.last().HasKicked(process.node);
   step.process.fate = FateOf(departure);
-  Check(step, CheckDeparture(departure));
+  if (!process.is_outdated) Check(step, CheckDeparture(departure));
 }
 
 // --- The majority ------------------------------------------------------------
@@ -524,7 +538,7 @@ void Judge::NoteMajority(const Step& step) {
   Process& process = step.process;
   const std::vector<bool> news = std::exchange(process.majority_news, {});
   // How long a node waits is by its own clock.
-  if (!options_.clocks_in_bound) return;
+  if (!options_.clocks_in_bound || process.is_outdated) return;
   const Node& node = step.node;
   const bool follows = !node.consensus().leader().IsNone();
   const bool is_led = process.cluster.IsNone() || !node.leader().IsNone();
@@ -558,7 +572,7 @@ MajorityReports::Facts Judge::FindMajorityFacts(const Step& step) const {
       MajorityReports::Voter& seen = list.emplace_back();
       seen.id = voter.id;
       for (const auto& [host, other] : processes_) {
-        const bool is_it = other.node == voter.id &&
+        const bool is_it = other.node == voter.id && !other.is_outdated &&
                            other.cluster == step.process.cluster &&
                            !world.node(host)->has_left();
         if (!is_it) continue;

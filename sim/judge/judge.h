@@ -215,6 +215,7 @@ class Judge : public Watcher {
     std::optional<RealInstant> led_at;  // it last knew a leader then
     // Whether it is a learner of the leader that it knew last.
     bool has_followed = false;
+    bool is_outdated = false;  // it has the id from an old copy of a disk
     // Entries as they were ordered to be saved, from commit on.
     absl::btree_map<LogIndex, Entry> appended;
   };

@@ -222,6 +222,7 @@ absl::btree_set<NodeId> Judge::FindAble(const World& world,
                                         ClusterId cluster) const {
   absl::btree_set<NodeId> able;
   for (const HostId host : world.hosts()) {
+    if (world.IsOutdated(host)) continue;
     const Node* const node = world.node(host);
     if (node != nullptr && node->identity().cluster == cluster) {
       able.insert(node->id());

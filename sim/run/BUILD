@@ -8,7 +8,10 @@ package(default_visibility = [
 
 cc_library(
     name = "nemesis",
-    srcs = ["nemesis.cc"],
+    srcs = [
+        "nemesis.cc",
+        "nemesis_disks.cc",
+    ],
     hdrs = ["nemesis.h"],
     deps = [
         "//engine:address",
@@ -17,6 +20,7 @@ cc_library(
         "//engine:node",
         "//engine:options",
         "//engine:request",
+        "//engine:saved_state",
         "//engine/consensus",
         "//sim/world",
         "//sim/world:agenda",

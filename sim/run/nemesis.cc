@@ -109,6 +109,7 @@ void Nemesis::UndoAll(World& world) {
 
 void Nemesis::Handle(World& world, const NextSlot&) {
   GiveOrders(world);
+  HarmDisks(world);
   chance_ = Chance(choices_, "fault", slots_++);
   const std::optional<Fault> fault = DrawFault();
   if (fault.has_value()) {
@@ -555,10 +556,11 @@ void Nemesis::Handle(World& world, const Restart& due) {
     world.Disarm(due.host);
     return;
   }
-  // The world counts these itself.
-  const bool is_counted = due.fault == Fault::kCrashInSave ||
-                          due.fault == Fault::kFailedSave ||
-                          due.fault == Fault::kKick;
+  // These are counted elsewhere.
+  const bool is_counted =
+      due.fault == Fault::kCrashInSave || due.fault == Fault::kFailedSave ||
+      due.fault == Fault::kKick || due.fault == Fault::kRollback ||
+      due.fault == Fault::kClone;
   if (!is_counted) world.fault_counts().AddObserved(due.fault);
   world.Start(due.host);
 }
@@ -613,7 +615,7 @@ bool Nemesis::SlowDisk(World& world) {
 }
 
 void Nemesis::Handle(World& world, const SpeedUp& due) {
-  const bool is_disk = due.fault == Fault::kSlowDisk;
+  const bool is_disk = due.fault != Fault::kSlowNode;
   const uint64_t seen = is_disk ? world.disk(due.host).saves() : world.steps();
   if (seen > due.seen) world.fault_counts().AddObserved(due.fault);
   if (is_disk) {

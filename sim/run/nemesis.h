@@ -3,12 +3,15 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/ids.h"
+#include "engine/saved_state.h"
 #include "sim/world/agenda.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"
@@ -48,6 +51,10 @@ struct NemesisOptions {
   // in one time slot.
   Rate transfers;
   Rate kicks;
+  // How often a disk is full, and how often one is copied to be put back later:
+  // in one time slot.
+  Rate full_disks;
+  Rate backups;
   // Nobody dies, so leaving never loses the majority: `down_max` and
   // `state_loss_interval` do not limit it, and all machines but one may be
   // gone.
@@ -96,6 +103,10 @@ class Nemesis {
   struct ClogHost {
     HostId host;
   };
+  struct PutBack {
+    HostId from;
+    std::shared_ptr<const SavedState> copy;
+  };
   // The structs from here on undo a fault. `seen` is the value of a counter
   // when the fault was injected: if it has grown since, a node has noticed the
   // fault.
@@ -126,9 +137,13 @@ class Nemesis {
     HostId host;
     uint64_t seen;
   };
-  using Due =
-      std::variant<NextSlot, FaultDue, Flap, CrashInTurn, ClogHost, Mend,
-                   Unclog, Restart, Resume, SpeedUp, EndOtherVersion>;
+  struct EndOldCopy {
+    NodeId id;
+    Fault fault;
+  };
+  using Due = std::variant<NextSlot, FaultDue, Flap, CrashInTurn, ClogHost,
+                           PutBack, Mend, Unclog, Restart, Resume, SpeedUp,
+                           EndOtherVersion, EndOldCopy>;
 
   void Handle(World& world, const NextSlot& due);
   void Handle(World& world, const FaultDue& due);
@@ -141,6 +156,11 @@ class Nemesis {
   void Handle(World& world, const Resume& due);
   void Handle(World& world, const SpeedUp& due);
   void Handle(World& world, const EndOtherVersion& due);
+
+  // Full disks and old copies, from a stream of their own (nemesis_disks.cc).
+  void HarmDisks(World& world);
+  void Handle(World& world, const PutBack& due);
+  void Handle(World& world, const EndOldCopy& due);
 
   // What administrators order, from a stream of its own.
   void GiveOrders(World& world);

@@ -417,6 +417,23 @@ void DrawRecovery(Plan& plan, ChoiceSource* choices) {
   }
 }
 
+void DrawDiskFaults(Plan& plan, ChoiceSource* choices) {
+  if (!plan.hosts[0].keeps_disk) return;
+  Chance chance(choices, "plan-disks");
+  const uint64_t speed =
+      chance.Pick(std::vector<uint64_t>{0, 100'000'000, 1'000'000});
+  for (HostOptions& host : plan.hosts) host.save_bytes_per_second = speed;
+  if (plan.only_leaves) return;
+  if (chance.Happens(Rate::Percent(25))) plan.nemesis.full_disks = Rate{8000};
+  // An old memory is worse than none (engine/birth/README.md): nobody founds a
+  // cluster with it.
+  const bool founds =
+      plan.founds_again || plan.recovers || plan.recovers_by_itself;
+  if (chance.Happens(Rate::Percent(70)) && SurvivesOneLoss(plan) && !founds) {
+    plan.nemesis.backups = Rate::Percent(15);
+  }
+}
+
 std::optional<HostId> DrawVictim(const Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-mortal");
   if (!chance.Happens(Rate::Percent(15))) return std::nullopt;
@@ -469,6 +486,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
         power.Between(absl::ZeroDuration(), absl::Seconds(15));
   }
   DrawRecovery(plan, choices);
+  DrawDiskFaults(plan, choices);
   plan.judge.rate_bound_ppm = plan.hosts[0].node.lease.rate_bound_ppm;
   plan.judge.tables_every = chance.Pick(std::vector<uint64_t>{8, 1, 2, 32});
   plan.quiet = chance.Between(absl::Milliseconds(10), absl::Seconds(4));

@@ -302,12 +302,14 @@ void Runner::Heal() {
 }
 
 // Whether the machines must found another cluster if theirs is lost: all run,
-// and none has lost its memory, or has a damaged log, which proves nothing.
+// and none has lost its memory, or has a damaged or old log, which proves
+// nothing.
 bool Runner::CanFoundAgain() const {
-  return plan_.survives_power_failures &&
-         world_.fault_counts().At(Fault::kWipe).applied == 0 &&
-         world_.fault_counts().At(Fault::kRot).applied == 0 &&
-         world_.fault_counts().At(Fault::kDisaster).applied == 0;
+  for (const Fault loss : {Fault::kWipe, Fault::kRot, Fault::kDisaster,
+                           Fault::kRollback, Fault::kClone}) {
+    if (world_.fault_counts().At(loss).applied > 0) return false;
+  }
+  return plan_.survives_power_failures;
 }
 
 // A cluster that keeps its state in memory is lost with the majority of its

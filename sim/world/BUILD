@@ -89,6 +89,7 @@ cc_library(
         "//engine/storage:memory_file",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/time",
     ],
 )
 
@@ -216,6 +217,7 @@ cc_library(
         "//engine:request",
         "//engine:saved_state",
         "//engine/locks:token_counter",
+        "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",

@@ -25,10 +25,14 @@ std::string Torn(const std::string& before, const std::string& after,
 }  // namespace
 
 void CrashingFiles::Write(const JournalWrite& write) {
-  std::string& bytes = files_[write.file].written;
-  CHECK(write.offset == 0 ? bytes.empty() : write.offset <= bytes.size());
-  bytes.resize(std::max(bytes.size(), write.offset + write.bytes.size()), '\0');
-  bytes.replace(write.offset, write.bytes.size(), write.bytes);
+  if (write.offset == 0) {
+    CHECK(!files_.contains(write.file));
+    return Name(write.file, write.bytes, /*removes_others=*/false);
+  }
+  File& file = files_.at(write.file);
+  CHECK(write.offset + kJournalRoomBytes == file.written.size());
+  file.written.insert(write.offset, write.bytes);
+  file.synced.resize(file.written.size());
 }
 
 void CrashingFiles::Sync(const JournalWrite& write) {
@@ -44,6 +48,7 @@ void CrashingFiles::Sync(const JournalWrite& write) {
 void CrashingFiles::Name(uint64_t file, std::string bytes,
                          bool removes_others) {
   if (removes_others) files_.clear();
+  bytes.resize(bytes.size() + kJournalRoomBytes);
   files_[file] = {
       .written = bytes, .synced = bytes, .is_named = removes_others};
 }

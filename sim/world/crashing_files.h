@@ -15,7 +15,8 @@ namespace cachalot::sim {
 // "All File Systems Are Not Created Equal", OSDI 2014).
 class CrashingFiles {
  public:
-  // What a driver does with a write before the sync.
+  // What a driver does with a write before the sync. A new file is whole
+  // before it has a name, and the room for a write is there before the write.
   void Write(const JournalWrite& write);
   // Syncs the file, and its name; if it is new, removes the others.
   void Sync(const JournalWrite& write);

@@ -319,6 +319,9 @@ std::string Describer::Describe(const Action& action) const {
             return absl::StrCat(
                 "save ", a.save.value(), ":",
                 a.change.identity.has_value() ? " identity" : "",
+                a.change.parts.empty()
+                    ? ""
+                    : absl::StrCat(" chunks to ", a.change.parts.back().end()),
                 a.change.snapshot.has_value()
                     ? absl::StrCat(" snapshot ",
                                    a.change.snapshot->index.value())

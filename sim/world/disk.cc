@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "engine/check.h"
 #include "engine/memory.h"
 #include "engine/random.h"
@@ -24,6 +25,16 @@ constexpr char kClusterName[] = "simulated";
 void CheckReadable(const Memory& memory) {
   const std::string bytes = EncodeMemory(kClusterName, memory);
   CHECK(DecodeMemory(kClusterName, bytes).value() == memory);
+}
+
+// A snapshot is written beside the saves, or has come in parts.
+uint64_t BytesWaitedFor(const StateChange& change) {
+  uint64_t bytes = 0;
+  for (const Entry& entry : change.entries) bytes += entry.payload.size();
+  for (const SnapshotPart& part : change.parts) {
+    bytes += part.snapshot.table.size();
+  }
+  return bytes;
 }
 
 }  // namespace
@@ -75,8 +86,12 @@ RealInstant Disk::Save(RealInstant now, SaveState order) {
   if (order.change.memory.has_value()) CheckReadable(*order.change.memory);
   ++saves_;
   chance_.BeginItem();
-  RealInstant done = now + chance_.Draw(delay_);
+  RealInstant done = std::max(now, full_until_) + chance_.Draw(delay_);
   if (!open_.empty()) done = std::max(done, open_.back().done);
+  if (bytes_per_second_ != 0) {
+    done = done + absl::Seconds(BytesWaitedFor(order.change)) /
+                      static_cast<int64_t>(bytes_per_second_);
+  }
   open_.push_back({done, std::move(order)});
   return done;
 }
@@ -143,19 +158,15 @@ size_t Disk::CrashInWrite() {
 uint64_t Disk::Recover(uint64_t file) {
   uint64_t end = 0;
   contents_ = SavedState();
-  for (auto it = files_.files().rbegin(); it != files_.files().rend(); ++it) {
-    const absl::StatusOr<std::optional<JournalContents>> found =
-        ReadJournalFile(kClusterName, it->first, it->second.synced,
-                        [&](const JournalRecord& record) {
-                          if (it->first == file) {
-                            end = record.offset + record.size;
-                          }
-                        });
-    CHECK(found.ok()) << found.status();
-    if (!found->has_value()) continue;
-    contents_ = (*found)->state;
-    break;
-  }
+  if (files_.files().empty()) return end;
+  const uint64_t last = files_.last();
+  const absl::StatusOr<JournalContents> found =
+      ReadJournalFile(kClusterName, last, files_.files().at(last).synced,
+                      [&](const JournalRecord& record) {
+                        if (last == file) end = record.offset + record.size;
+                      });
+  CHECK(found.ok()) << found.status();
+  contents_ = found->state;
   return end;
 }
 
@@ -167,9 +178,10 @@ bool Disk::Rot(Random& random) {
         kClusterName, file.first, file.second.synced,
         [&last](const JournalRecord& record) { last = record; });
   };
-  auto file = files_.files().rbegin();
-  while (file != files_.files().rend() && !read(*file)->has_value()) ++file;
-  if (file == files_.files().rend() || last.synced == 0) return false;
+  if (files_.files().empty()) return false;
+  const auto file = files_.files().rbegin();
+  CHECK(read(*file).ok());
+  if (last.synced == 0) return false;
   std::string& bytes = file->second.synced;
   const std::string was = bytes;
   const size_t place = random.Below(last.synced);
@@ -194,7 +206,12 @@ bool Disk::Rot(Random& random) {
   if (bytes == was) return false;
   const absl::Status status = read(*file).status();
   CHECK(absl::IsDataLoss(status)) << status << " after damage at " << place;
-  // As OpenMemory() does in io/kept_memory.cc.
+  GiveUpLog();
+  return true;
+}
+
+// As OpenMemory() does in io/kept_memory.cc.
+void Disk::GiveUpLog() {
   std::optional<Memory> memory = contents_.memory;
   if (memory.has_value()) {
     memory->ForgetVotes();
@@ -202,7 +219,13 @@ bool Disk::Rot(Random& random) {
   }
   Wipe();
   contents_.memory = std::move(memory);
-  return true;
+}
+
+void Disk::Restore(SavedState copy, std::vector<NodeId> witnesses) {
+  Wipe();
+  contents_ = std::move(copy);
+  restored_ = contents_.identity.node;
+  witnesses_ = std::move(witnesses);
 }
 
 void Disk::FailLast() {
@@ -223,6 +246,8 @@ void Disk::SwapContents(Disk& other) {
   CHECK(!journal_.has_value() && !other.journal_.has_value());
   std::swap(files_, other.files_);
   std::swap(contents_, other.contents_);
+  std::swap(restored_, other.restored_);
+  std::swap(witnesses_, other.witnesses_);
 }
 
 void Disk::ForgetLog() {
@@ -231,6 +256,19 @@ void Disk::ForgetLog() {
   successor_.reset();
   journal_.reset();
   contents_ = SavedState{.memory = std::move(contents_.memory)};
+}
+
+bool Disk::Outdates(const SavedState& copy) const {
+  Term last_term = copy.snapshot.has_value() ? copy.snapshot->term : Term();
+  if (!copy.entries.empty()) last_term = copy.entries.back().term;
+  const LogIndex last(copy.first.value() + copy.entries.size() - 1);
+  const Promised has = {copy.term, last_term == copy.term ? last : LogIndex(),
+                        !copy.vote.IsNone()};
+  return std::any_of(contents_.witnessed.begin(), contents_.witnessed.end(),
+                     [&](const Witnessed& other) {
+                       return other.id == copy.identity.node &&
+                              other.promised > has;
+                     });
 }
 
 std::optional<SavedState> Disk::Kept() const {

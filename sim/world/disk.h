@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <vector>
 
 #include "engine/action.h"
 #include "engine/ids.h"
@@ -49,6 +50,15 @@ class Disk {
   void SwapContents(Disk& other);
   // Everything is gone but the memory.
   void ForgetLog();
+  // The same, and the memory proves nothing about its votes: what a driver does
+  // with a damaged log.
+  void GiveUpLog();
+  // Everything is replaced by `copy`, which lacks promises of its id that
+  // `witnesses` have heard. REQUIRES: the process is gone.
+  void Restore(SavedState copy, std::vector<NodeId> witnesses);
+  // Whether that is where the disk has `id` from.
+  bool IsOldCopyOf(NodeId id) const { return !id.IsNone() && id == restored_; }
+  const std::vector<NodeId>& witnesses() const { return witnesses_; }
   // Written and saved before anything else happens, as a driver does when it
   // starts.
   void Remember(const Memory& memory) { Write({.memory = memory}); }
@@ -57,12 +67,18 @@ class Disk {
   // saved.
   std::optional<SavedState> Kept() const;
   const SavedState& contents() const { return contents_; }
+  // Whether this disk knows of a promise that `copy`, of another node, lacks.
+  bool Outdates(const SavedState& copy) const;
   // How many saves were ever ordered.
   uint64_t saves() const { return saves_; }
   // Saves that were ordered and have not finished.
   size_t orders_open() const { return open_.size(); }
 
   void set_delay(Delay delay) { delay_ = delay; }
+  // A save takes longer by the bytes that it waits for. 0: it does not.
+  void set_bytes_per_second(uint64_t rate) { bytes_per_second_ = rate; }
+  // No save that is ordered from now on is done before `until`.
+  void Fill(RealInstant until) { full_until_ = until; }
   // How often the disk returns other bytes than it was given, after a crash:
   // with a bit that differs, or a sector of zeros or from elsewhere.
   void set_rot(Rate rate) { rot_ = rate; }
@@ -89,6 +105,8 @@ class Disk {
   Delay delay_;
   Chance chance_;
   bool writes_bytes_;
+  uint64_t bytes_per_second_ = 0;
+  RealInstant full_until_;
   Rate rot_;
   bool has_rotted_ = false;
   CrashingFiles files_;
@@ -98,6 +116,9 @@ class Disk {
   uint64_t saves_ = 0;
   std::deque<Order> open_;
   SavedState contents_;
+  // Of the last Restore().
+  NodeId restored_;
+  std::vector<NodeId> witnesses_;
 };
 
 }  // namespace cachalot::sim

@@ -42,7 +42,10 @@ const char* FaultName(Fault fault) {
       "recovery",
       "portions",
       "rot",
-      "move"};
+      "move",
+      "full disk",
+      "rollback",
+      "clone"};
   return kNames[static_cast<size_t>(fault)];
 }
 

@@ -51,9 +51,12 @@ enum class Fault : uint8_t {
   kPortions,      // little is sent and taken at a time
   kRot,           // a disk returns other bytes than it was given
   kMove,          // two machines have each other's disks, after a power failure
+  kFullDisk,      // nothing is saved for a while, on one machine or on all
+  kRollback,      // a machine starts with an old copy of its disk
+  kClone,         // or with one of another machine, which runs on
 };
 inline constexpr size_t kNemesisFaultCount = 21;
-inline constexpr size_t kFaultCount = 39;
+inline constexpr size_t kFaultCount = 42;
 
 const char* FaultName(Fault fault);
 

@@ -116,6 +116,10 @@ void Add(TraceHash& hash, const StateChange& change) {
   }
   if (change.term.has_value()) hash.Add(change.term->value());
   Add(hash, change.vote);
+  for (const SnapshotPart& part : change.parts) hash.Add(part.end());
+  for (const Witnessed& other : change.witnessed) {
+    hash.Add(other.promised.index.value());
+  }
 }
 
 void Add(TraceHash& hash, const Answer& answer) {

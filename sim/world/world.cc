@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/check.h"
@@ -56,6 +57,7 @@ HostId World::AddHost(HostOptions options) {
   Disk disk(options.save_delay, Chance(choices_, "disk", id.value()),
             options.writes_bytes);
   disk.set_rot(options.rot);
+  disk.set_bytes_per_second(options.save_bytes_per_second);
   hosts_.push_back(Host{.options = std::move(options),
                         .disk = std::move(disk),
                         .chance = Chance(choices_, "turn", id.value()),
@@ -224,6 +226,51 @@ void World::SwapDisks(HostId a, HostId b) {
   At(a).disk.SwapContents(At(b).disk);
 }
 
+std::vector<NodeId> World::FindWitnesses(const SavedState& copy) const {
+  std::vector<NodeId> witnesses;
+  for (const Host& host : hosts_) {
+    if (!host.disk.Outdates(copy)) continue;
+    witnesses.push_back(host.disk.contents().identity.node);
+  }
+  return witnesses;
+}
+
+void World::RestoreDisk(HostId id, SavedState copy) {
+  CHECK(node(id) == nullptr);
+  NoteIntervention(id, absl::StrCat("has an old copy of the disk of ",
+                                    copy.identity.node.ToShortString()));
+  WipeDisk(id);
+  has_old_copies_ = true;
+  std::vector<NodeId> witnesses = FindWitnesses(copy);
+  At(id).disk.Restore(std::move(copy), std::move(witnesses));
+}
+
+bool World::IsOutdated(HostId id) const {
+  const Host& host = At(id);
+  return host.disk.IsOldCopyOf(host.node.has_value()
+                                   ? host.node->id()
+                                   : host.disk.contents().identity.node);
+}
+
+bool World::MayTalk(HostId id, const Address& other) const {
+  if (!has_old_copies_) return true;
+  const auto knows_of = [this](HostId witness, HostId old) {
+    if (!IsOutdated(old)) return true;
+    const std::vector<NodeId>& witnesses = disk(old).witnesses();
+    return node(witness) != nullptr &&
+           absl::c_linear_search(witnesses, node(witness)->id()) &&
+           disk(witness).Outdates(disk(old).contents());
+  };
+  const std::optional<HostId> peer = HostAt(other);
+  return !peer.has_value() || (knows_of(id, *peer) && knows_of(*peer, id));
+}
+
+void World::FillDisk(HostId id, absl::Duration time) {
+  NoteIntervention(
+      id, absl::StrCat("has a full disk for ", absl::FormatDuration(time)));
+  At(id).disk.Fill(now_ + time);
+}
+
 void World::SlowDisk(HostId id, Delay delay) { At(id).disk.set_delay(delay); }
 
 void World::SpeedUpDisk(HostId id) {
@@ -336,6 +383,8 @@ void World::RunNext() {
   if (!arrival.has_value()) return;
   const std::optional<HostId> host = HostAt(arrival->to);
   if (!host.has_value()) return;
+  const auto* const frame = std::get_if<FrameReceived>(&arrival->what);
+  if (frame != nullptr && !MayTalk(*host, frame->from)) return;
   std::visit([&](auto&& what) { Enqueue(*host, Event(std::move(what))); },
              std::move(arrival->what));
 }
@@ -510,10 +559,12 @@ void World::Perform(HostId id, const Action& action) {
                  },
                  // The simulated network has one stream in each direction.
                  [&](const AnswerFrame& answer) {
+                   if (!MayTalk(id, answer.to)) return;
                    network_.SendFrame(now_, self, answer.to,
                                       InVersionOf(host, answer.bytes));
                  },
                  [&](const SendFrame& send) {
+                   if (!MayTalk(id, send.to)) return;
                    network_.SendFrame(now_, self, send.to,
                                       InVersionOf(host, send.bytes));
                  },

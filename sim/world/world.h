@@ -38,6 +38,7 @@ struct HostOptions {
   NodeOptions node;
   ClockPair clock = {Clock(0, 0), Clock(0, 0)};
   Delay save_delay;
+  uint64_t save_bytes_per_second = 0;  // see Disk
   // If false, each process starts with an empty disk and a new identity.
   bool keeps_disk = false;
   bool writes_bytes = false;  // with `keeps_disk`: see Disk
@@ -128,6 +129,14 @@ class World {
   // What was saved at one address goes on at the other. REQUIRES: no process
   // runs at either.
   void SwapDisks(HostId a, HostId b);
+  // The nodes whose disks know that `copy` is an old one.
+  std::vector<NodeId> FindWitnesses(const SavedState& copy) const;
+  // The next process finds `copy`. Until it gives up that id, it exchanges
+  // frames with witnesses alone: nobody else could know better (README.md,
+  // "Assumptions"). REQUIRES: no process runs there.
+  void RestoreDisk(HostId host, SavedState copy);
+  void GiveUpLog(HostId host) { At(host).disk.GiveUpLog(); }
+  void FillDisk(HostId host, absl::Duration time);
   void SlowDisk(HostId host, Delay delay);
   void SpeedUpDisk(HostId host);  // to what its options say
   void SetClockRates(HostId host, int64_t slow_ppm, int64_t fast_ppm);
@@ -178,6 +187,8 @@ class World {
   // Null if no process runs there.
   const Node* node(HostId host) const;
   bool IsPaused(HostId host) const { return At(host).is_paused; }
+  // Whether its process, or the next one, speaks for the id of an old copy.
+  bool IsOutdated(HostId host) const;
   // Events that have arrived and were not handled yet.
   size_t EventsWaiting(HostId host) const { return At(host).inbox.size(); }
   bool WasStarted(HostId host) const { return At(host).process > 0; }
@@ -264,6 +275,9 @@ class World {
   Host& At(HostId host);
   const Host& At(HostId host) const;
 
+  // See RestoreDisk().
+  bool MayTalk(HostId host, const Address& other) const;
+
   void Handle(const TurnDue& due);
   void Handle(const WakeDue& due);
   void Handle(const SaveDue& due);
@@ -305,6 +319,7 @@ class World {
   std::vector<Host> hosts_;
   absl::Duration latest_wall_clock_;  // that any machine has shown at a start
   bool memory_was_lost_ = false;      // of a machine that keeps one
+  bool has_old_copies_ = false;       // RestoreDisk() was called
   std::vector<Notice> notices_;
   uint64_t next_request_ = 1;
   bool line_is_traced_ = false;  // the current step has a line in the trace

@@ -59,17 +59,27 @@ cc_test(
 cc_test(
     name = "durable_test",
     srcs = ["durable_test.cc"],
+    data = [":failing_sync.so"],
     tags = ["exclusive"],
     deps = [
         "//engine:ids",
+        "//io:coordinator",
         "//tools/base:child_process",
         "//tools/cli:agent_cluster",
         "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
         "@nlohmann_json//:json",
     ],
+)
+
+cc_binary(
+    name = "failing_sync.so",
+    testonly = True,
+    srcs = ["failing_sync.cc"],
+    linkshared = True,
 )
 
 cc_library(

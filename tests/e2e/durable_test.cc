@@ -1,22 +1,26 @@
 // Real agents that keep their logs on disk, and all die at once.
 
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "engine/ids.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "io/coordinator.h"
 #include "nlohmann/json.hpp"
 #include "tools/base/child_process.h"
 #include "tools/cli/agent_cluster.h"
@@ -51,6 +55,27 @@ class DurableTest : public testing::Test {
   }
   Reply Ask(int agent, std::vector<std::string> command) {
     return cluster_.Ask(agent, std::move(command), Patience());
+  }
+  void Terminate(int agent) {
+    cluster_.ProcessOf(agent).Signal(SIGTERM);
+    const Reply ended = AwaitEnd(agent);
+    EXPECT_TRUE(ended.exit_status.ok()) << ended.text;
+  }
+  Reply AwaitEnd(int agent) {
+    return AgentCluster::Finish(cluster_.ProcessOf(agent),
+                                absl::Now() + Patience());
+  }
+  std::string IdOf(int agent) {
+    return Ask(agent, {"status"}).body.value("id", "");
+  }
+  // Until it has a session, and is told that another holds the key.
+  void AwaitRefusal(int agent, const std::string& key) {
+    const absl::Status told = Eventually("the lock's holder", Patience(), [&] {
+      const Reply reply = Ask(agent, {"try", key});
+      EXPECT_FALSE(reply.exit_status.ok()) << "granted twice";
+      return reply.exit_status.value == 1;
+    });
+    ASSERT_TRUE(told.ok()) << told;
   }
   std::string ClusterOf(int agent) {
     return Ask(agent, {"status"}).body.value("cluster", "");
@@ -101,14 +126,13 @@ TEST_F(DurableTest, AllThatAreToldToStopAreTheSameClusterAgain) {
   const std::string cluster = ClusterOf(0);
   std::vector<std::string> ids;
   for (int i = 0; i < 3; ++i) {
-    ids.push_back(Ask(i, {"status"}).body.value("id", ""));
+    ids.push_back(IdOf(i));
   }
   const Reply held = Ask(0, {"try", "printer", "--ttl", "1h"});
   ASSERT_TRUE(held.exit_status.ok()) << held.text;
   for (int i = 0; i < 3; ++i) cluster_.ProcessOf(i).Signal(SIGTERM);
   for (int i = 0; i < 3; ++i) {
-    const Reply ended =
-        AgentCluster::Finish(cluster_.ProcessOf(i), absl::Now() + Patience());
+    const Reply ended = AwaitEnd(i);
     EXPECT_TRUE(ended.exit_status.ok()) << ended.text;
   }
   StartAll();
@@ -119,8 +143,82 @@ TEST_F(DurableTest, AllThatAreToldToStopAreTheSameClusterAgain) {
   EXPECT_GT(TokenOf(next), TokenOf(held));
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(ClusterOf(i), cluster);
-    EXPECT_EQ(Ask(i, {"status"}).body.value("id", ""), ids[i]);
+    EXPECT_EQ(IdOf(i), ids[i]);
   }
+}
+
+TEST_F(DurableTest, AProgramThatLivesOnKeepsItsLockOverAllRestarts) {
+  StartAll();
+  CoordinatorOptions options;
+  options.bind = "127.0.0.1:0";
+  options.seeds = {cluster_.AddressOf(0)};
+  options.lease.session_ttl = Patience();
+  const std::unique_ptr<Coordinator> program =
+      Coordinator::Create(options).value();
+  ASSERT_TRUE(program->Connect(Patience()).ok());
+  HeldLock lock = program->Lock("printer", absl::Hours(1)).value();
+  for (int i = 0; i < 3; ++i) {
+    Terminate(i);
+    EXPECT_EQ(lock.Renew(absl::Hours(1)), absl::OkStatus());
+    ASSERT_TRUE(cluster_.Start(i).ok());
+    AwaitRefusal(i, "printer");
+  }
+  KillAll();
+  ASSERT_TRUE(cluster_.StartAll().ok());
+  AwaitRefusal(0, "printer");
+  EXPECT_EQ(lock.Renew(absl::Hours(1)), absl::OkStatus());
+  const FencingToken token = lock.token();
+  EXPECT_EQ(lock.Release(), absl::OkStatus());
+  EXPECT_GT(TokenOf(Ask(0, {"try", "printer"})), token);
+}
+
+// As tools/operations.md says.
+TEST_F(DurableTest, AClusterMovesToDisksAndBackAgentByAgent) {
+  cluster_.set_keeps_log(false);
+  StartAll();
+  const std::string cluster = ClusterOf(0);
+  for (const bool keeps_log : {true, false}) {
+    cluster_.set_keeps_log(keeps_log);
+    for (int i = 0; i < 3; ++i) {
+      const std::string key = absl::StrCat("printer-", keeps_log, i);
+      ASSERT_TRUE(
+          Ask((i + 1) % 3, {"try", key, "--ttl", "1h"}).exit_status.ok());
+      Terminate(i);
+      for (const fs::path& file : JournalOf(i)) fs::remove(file);
+      ASSERT_TRUE(cluster_.Start(i).ok());
+      ASSERT_EQ(cluster_.AwaitVoters(i, Patience()), absl::OkStatus());
+      AwaitRefusal(i, key);
+    }
+    if (keeps_log) {
+      KillAll();
+      StartAll();
+    }
+    EXPECT_EQ(ClusterOf(0), cluster);
+  }
+}
+
+TEST_F(DurableTest, AFailedSyncEndsTheAgent) {
+  StartAll();
+  const std::string id = IdOf(2);
+  const std::string trigger = absl::StrCat(cluster_.DirectoryOf(2), ".fails");
+  cluster_.Kill(2);
+  setenv("FAILING_SYNC", trigger.c_str(), 1);
+  setenv("ASAN_OPTIONS", "verify_asan_link_order=0", 1);
+  setenv("LD_PRELOAD", "tests/e2e/failing_sync.so", 1);
+  const absl::Status started = cluster_.Start(2);
+  unsetenv("LD_PRELOAD");
+  ASSERT_TRUE(started.ok()) << started;
+  ASSERT_TRUE(cluster_.AwaitVoters(2, Patience()).ok());
+  std::ofstream(trigger).flush();
+  EXPECT_TRUE(Ask(0, {"try", "printer", "--ttl", "1h"}).exit_status.ok());
+  const Reply ended = AwaitEnd(2);
+  EXPECT_EQ(ended.exit_status.value, 4) << ended.text;
+  EXPECT_THAT(ended.text,
+              AllOf(HasSubstr(cluster_.DirectoryOf(2)), HasSubstr("fdatasync"),
+                    HasSubstr("Check the disk")));
+  ASSERT_TRUE(cluster_.Start(2).ok());
+  AwaitRefusal(2, "printer");
+  EXPECT_EQ(IdOf(2), id);
 }
 
 // Killed in the midst of what it does: nothing that was granted is forgotten.
@@ -149,7 +247,7 @@ TEST_F(DurableTest, TokensRiseOverEveryRestart) {
 
 TEST_F(DurableTest, WhoseLogIsDamagedSaysSoAndComesBackWithoutIt) {
   StartAll();
-  const std::string id = Ask(2, {"status"}).body.value("id", "");
+  const std::string id = IdOf(2);
   const Reply held = Ask(0, {"try", "printer", "--ttl", "1h"});
   ASSERT_TRUE(held.exit_status.ok()) << held.text;
   cluster_.Kill(2);
@@ -157,14 +255,10 @@ TEST_F(DurableTest, WhoseLogIsDamagedSaysSoAndComesBackWithoutIt) {
   ASSERT_EQ(files.size(), 1);
   Damage(2);
   ASSERT_TRUE(cluster_.Start(2).ok());
-  const absl::Status back = Eventually("the lock's holder", Patience(), [&] {
-    return Ask(2, {"try", "printer"}).exit_status.value == 1;
-  });
-  ASSERT_TRUE(back.ok()) << back;
-  EXPECT_NE(Ask(2, {"status"}).body.value("id", ""), id);
+  AwaitRefusal(2, "printer");
+  EXPECT_NE(IdOf(2), id);
   cluster_.Kill(2);
-  const Reply said =
-      AgentCluster::Finish(cluster_.ProcessOf(2), absl::Now() + Patience());
+  const Reply said = AwaitEnd(2);
   EXPECT_THAT(said.text,
               AllOf(HasSubstr("log_damaged"), HasSubstr(files[0].string())));
 }
@@ -222,14 +316,14 @@ TEST_F(DurableTest, AFullDiskRefusesWorkAndLosesNothing) {
 // machine.
 TEST_F(DurableTest, ABackupOfADirectorySpeaksForNobody) {
   StartAll();
-  const std::string id = Ask(2, {"status"}).body.value("id", "");
+  const std::string id = IdOf(2);
   cluster_.Kill(2);
   const fs::path directory = cluster_.DirectoryOf(2);
   const fs::path backup = absl::StrCat(directory.string(), ".backup");
   fs::copy(directory, backup);
   ASSERT_TRUE(cluster_.Start(2).ok());
   ASSERT_TRUE(cluster_.AwaitVoters(2, Patience()).ok());
-  EXPECT_EQ(Ask(2, {"status"}).body.value("id", ""), id);
+  EXPECT_EQ(IdOf(2), id);
   const Reply held = Ask(0, {"try", "printer", "--ttl", "1h"});
   ASSERT_TRUE(held.exit_status.ok()) << held.text;
   cluster_.Kill(2);
@@ -237,7 +331,7 @@ TEST_F(DurableTest, ABackupOfADirectorySpeaksForNobody) {
   fs::rename(backup, directory);
   ASSERT_TRUE(cluster_.Start(2).ok());
   const absl::Status back = Eventually("another id", Patience(), [&] {
-    const std::string now = Ask(2, {"status"}).body.value("id", "");
+    const std::string now = IdOf(2);
     return !now.empty() && now != id;
   });
   ASSERT_TRUE(back.ok()) << back;
@@ -249,7 +343,7 @@ TEST_F(DurableTest, ThePeopleWhoLookAtAJournalSeeWhatItSays) {
   StartAll();
   const Reply held = Ask(0, {"try", "printer", "--ttl", "1h"});
   ASSERT_TRUE(held.exit_status.ok()) << held.text;
-  const std::string id = Ask(0, {"status"}).body.value("id", "");
+  const std::string id = IdOf(0);
   const auto look = [this](const std::string& what) {
     return RunCommand({FindCachalot().value(), "journal", what,
                        cluster_.DirectoryOf(0)},

@@ -55,6 +55,13 @@ constexpr absl::Duration Patience() { return absl::Seconds(60); }
 
 void RunFor(absl::Duration time) { absl::SleepFor(time); }
 
+// Without the zeros at its end: most of a short journal.
+size_t UsedBytesOf(const fs::path& path) {
+  std::ifstream file(path, std::ios::binary);
+  const std::string bytes{std::istreambuf_iterator<char>(file), {}};
+  return bytes.find_last_not_of('\0') + 1;
+}
+
 // Does things to agents. At most one at a time loses what it has saved, and the
 // next fault waits until all vote again: more than a minority of the disks is
 // for a person.
@@ -75,8 +82,10 @@ class Faults {
         {"restart one", &Faults::RestartOne},
         {"stop one", &Faults::StopOne},
         {"flip a bit", &Faults::FlipBit},
+        {"cut a journal short", &Faults::CutShort},
         {"remove a directory", &Faults::RemoveDirectory},
         {"put an old directory back", &Faults::PutOldDirectoryBack},
+        {"kill all, and roll one back", &Faults::RollBack},
         {"swap directories", &Faults::SwapDirectories},
         {"fill a disk", &Faults::FillDisk},
         {"fill all disks", &Faults::FillAllDisks},
@@ -137,13 +146,13 @@ class Faults {
     std::vector<fs::path> files;
     for (const auto& file :
          fs::directory_iterator(cluster_.DirectoryOf(agent))) {
-      if (file.file_size() > 0) files.push_back(file.path());
+      if (UsedBytesOf(file.path()) > 0) files.push_back(file.path());
     }
     std::sort(files.begin(), files.end());
     const fs::path& path =
         files[static_cast<size_t>(random_.Below(files.size()))];
     const auto at =
-        static_cast<std::streamoff>(random_.Below(fs::file_size(path)));
+        static_cast<std::streamoff>(random_.Below(UsedBytesOf(path)));
     std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
     const int byte = file.seekg(at).get();
     file.seekp(at).put(static_cast<char>(byte ^ 1 << random_.Below(8)));
@@ -162,6 +171,16 @@ class Faults {
     Start(agent);
   }
 
+  void CutShort(int agent) {
+    cluster_.Kill(agent);
+    for (const fs::path file :
+         fs::directory_iterator(cluster_.DirectoryOf(agent))) {
+      if (!absl::StartsWith(file.filename().string(), "journal.")) continue;
+      fs::resize_file(file, random_.Below(UsedBytesOf(file) + 1));
+    }
+    Start(agent);
+  }
+
   void RemoveDirectory(int agent) {
     cluster_.Kill(agent);
     fs::remove_all(cluster_.DirectoryOf(agent));
@@ -169,16 +188,51 @@ class Faults {
   }
 
   void PutOldDirectoryBack(int agent) {
-    const fs::path directory = cluster_.DirectoryOf(agent);
-    const fs::path backup = absl::StrCat(directory.string(), ".backup");
     cluster_.Kill(agent);
-    fs::copy(directory, backup, fs::copy_options::recursive);
+    BackUp(agent);
     Start(agent);
     ASSERT_TRUE(cluster_.AwaitVoters(agent, Patience()).ok());
     Wait(absl::Seconds(1));
     cluster_.Kill(agent);
-    fs::remove_all(directory);
-    fs::rename(backup, directory);
+    StartWithBackup(agent);
+  }
+
+  // To a snapshot of a machine that ran. Only the disks of the others know that
+  // it has promised more since.
+  void RollBack(int agent) {
+    const std::string id = cluster_.Ask(agent, {"status"}).body.value("id", "");
+    cluster_.ProcessOf(agent).Signal(SIGSTOP);
+    BackUp(agent);
+    cluster_.ProcessOf(agent).Signal(SIGCONT);
+    const auto saves = [&] {
+      return cluster_.Ask(agent, {"status"}).body.value("saves", 0);
+    };
+    const int enough = saves() + 50;
+    ASSERT_TRUE(
+        Eventually("saves", Patience(), [&] { return saves() > enough; }).ok());
+    for (int i = 0; i < kAgents; ++i) cluster_.Kill(i);
+    for (int i = 1; i < kAgents; ++i) Start((agent + i) % kAgents);
+    for (int i = 1; i < kAgents; ++i) {
+      ASSERT_TRUE(Eventually("a witness", Patience(), [&] {
+                    return cluster_.Ask((agent + i) % kAgents, {"status"})
+                        .body.contains("id");
+                  }).ok());
+    }
+    StartWithBackup(agent);
+    ASSERT_TRUE(cluster_.AwaitVoters(agent, Patience()).ok());
+    EXPECT_NE(cluster_.Ask(agent, {"status"}).body.value("id", ""), id)
+        << Story();
+  }
+
+  fs::path BackupOf(int agent) {
+    return absl::StrCat(cluster_.DirectoryOf(agent), ".backup");
+  }
+  void BackUp(int agent) {
+    fs::copy(cluster_.DirectoryOf(agent), BackupOf(agent));
+  }
+  void StartWithBackup(int agent) {
+    fs::remove_all(cluster_.DirectoryOf(agent));
+    fs::rename(BackupOf(agent), cluster_.DirectoryOf(agent));
     Start(agent);
   }
 

@@ -377,3 +377,19 @@ test_of_mutants(
         "@com_google_googletest//:gtest_main",
     ],
 )
+
+cc_test(
+    name = "witness_test",
+    size = "small",
+    srcs = ["witness_test.cc"],
+    deps = [
+        "//engine:address",
+        "//engine:ids",
+        "//engine:instant",
+        "//engine:saved_state",
+        "//engine:witness",
+        "//engine/wire:message",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)

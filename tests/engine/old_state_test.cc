@@ -25,12 +25,15 @@
 namespace cachalot {
 namespace {
 
+void KeepLog(NodeOptions& options) { options.keeps_log = true; }
+
 class OldStateTest : public testing::Test {
  protected:
   OldStateTest() {
     for (const int node : {1, 2, 3}) {
       cluster_.Start(node, {1}, [](NodeOptions& options) {
         options.memory = Memory{.starts = 1};
+        KeepLog(options);
       });
     }
     EXPECT_TRUE(cluster_.RunUntil([this] {
@@ -46,9 +49,17 @@ class OldStateTest : public testing::Test {
   }
   void Restart(int node, std::optional<SavedState> disk = std::nullopt) {
     if (cluster_.has(node)) cluster_.Kill(node);
-    cluster_.StartWithDisk(node, disk.value_or(cluster_.DiskOf(node)));
+    cluster_.StartWithDisk(node, disk.value_or(cluster_.DiskOf(node)), KeepLog);
   }
   NodeId IdOf(int node) { return cluster_.node(node).id(); }
+
+  // A copy of the disk of a process that runs, and then promises more.
+  SavedState CopyAndGoOn(int node) {
+    const SavedState copy = cluster_.DiskOf(node);
+    for (const char* const key : {"a", "b", "c"}) Lock(cluster_.Leader(), key);
+    return copy;
+  }
+  int Follower() { return cluster_.Leader() % 3 + 1; }
 
   // What only a process may say that knows all promises of `id`.
   void CountPromisesOf(NodeId id) {
@@ -126,7 +137,7 @@ TEST_F(OldStateTest, ABackupCanLeave) {
 
 TEST_F(OldStateTest, OfTwoCopiesOneGivesWay) {
   const NodeId id = IdOf(3);
-  cluster_.StartWithDisk(4, cluster_.DiskOf(3));
+  cluster_.StartWithDisk(4, cluster_.DiskOf(3), KeepLog);
   ASSERT_TRUE(cluster_.RunUntil([this] {
     return AllVote(cluster_, {1, 2, 3, 4}) || IdOf(3) != IdOf(4);
   }));
@@ -140,9 +151,11 @@ TEST_F(OldStateTest, OfTwoCopiesOneGivesWay) {
   }
 }
 
-// The last process had told the leader that more was saved.
+// The last process had told the leader that more was saved, by its answers
+// alone, as earlier versions do.
 TEST_F(OldStateTest, WhoLostItsLastWritesIsNoVoterAnyMore) {
-  Restart(3);
+  cluster_.Kill(3);
+  cluster_.StartWithDisk(3, cluster_.DiskOf(3));
   ASSERT_TRUE(cluster_.RunUntil([this] {
     return AllVote(cluster_, {1, 2, 3});
   }));
@@ -157,6 +170,86 @@ TEST_F(OldStateTest, WhoLostItsLastWritesIsNoVoterAnyMore) {
     EXPECT_EQ(cluster_.Ask(3, Try(absl::StrCat("key ", i))).outcome,
               Outcome::kHeld);
   }
+}
+
+// Nobody but the leader and this follower has the last grants. With the vote of
+// the copy, the third would lead and grant the same locks again.
+TEST_F(OldStateTest, ACopyElectsNobodyWhoLacksWhatItPromised) {
+  const int leader = cluster_.Leader();
+  const int copied = Follower();
+  const int third = copied % 3 + 1;
+  const NodeId id = IdOf(copied);
+  cluster_.CutOff(third);
+  const SavedState copy = CopyAndGoOn(copied);
+  cluster_.Kill(copied);
+  cluster_.Run(absl::Seconds(1));  // nobody leads any more
+  // The copy starts just as the third asks it; the leader is far away.
+  bool is_asked = false;
+  cluster_.Reconnect(third);
+  cluster_.CutOff(leader);
+  cluster_.filter = [&](int from, const Address&, const std::string& sent) {
+    is_asked |= from == third &&
+                std::holds_alternative<VoteRequest>(Decode(sent)->message);
+    return true;
+  };
+  ASSERT_TRUE(cluster_.RunUntil([&] { return is_asked; }));
+  Restart(copied, copy);
+  CountPromisesOf(id);
+  cluster_.Run(absl::Milliseconds(20));
+  cluster_.Reconnect(leader);
+  cluster_.Run(absl::Seconds(5));
+  EXPECT_EQ(promises_, 0);
+  EXPECT_EQ(cluster_.Ask(third, Try("c")).outcome, Outcome::kHeld);
+  ExpectReplaced(copied, id);
+}
+
+// As when a virtual machine is rolled back.
+TEST_F(OldStateTest, ACopyOfTheLeaderIsNoticed) {
+  const int node = cluster_.Leader();
+  const NodeId id = IdOf(node);
+  Restart(node, CopyAndGoOn(node));
+  cluster_.Run(absl::Milliseconds(10));
+  EXPECT_NE(IdOf(node), id);
+  ExpectReplaced(node, id);
+}
+
+TEST_F(OldStateTest, ACopyIsNoticedAfterAllHaveRestarted) {
+  const int copied = Follower();
+  const NodeId id = IdOf(copied);
+  const SavedState copy = CopyAndGoOn(copied);
+  for (const int node : {1, 2, 3}) Restart(node);
+  Restart(copied, copy);
+  ExpectReplaced(copied, id);
+}
+
+// It has been started more often than the process that it was copied from.
+TEST_F(OldStateTest, ACopyIsNoticedHoweverOftenItStarts) {
+  const int node = cluster_.Leader();
+  const NodeId id = IdOf(node);
+  const SavedState copy = CopyAndGoOn(node);
+  Restart(node);
+  cluster_.Run(absl::Seconds(2));
+  cluster_.CutOff(node);
+  Restart(node, copy);
+  for (int i = 0; i < 3; ++i) Restart(node);
+  Restart(cluster_.Leader());
+  cluster_.Reconnect(node);
+  ExpectReplaced(node, id);
+}
+
+// What was ordered and not saved is no promise.
+TEST_F(OldStateTest, WhoLostOnlyWhatWasNotSavedStays) {
+  const int node = Follower();
+  const NodeId id = IdOf(node);
+  cluster_.HangDisk(node);
+  const SavedState saved = CopyAndGoOn(node);
+  cluster_.Run(absl::Milliseconds(500));
+  cluster_.CutOff(node);
+  cluster_.FreeDisk(node);
+  Restart(node, saved);
+  cluster_.Reconnect(node);
+  cluster_.Run(absl::Seconds(2));
+  EXPECT_EQ(IdOf(node), id);
 }
 
 // Any of the disks that a node has had, at any time.

@@ -515,6 +515,7 @@ test_of_mutants(
         ":failing_disk",
         "//engine:random",
         "//engine:saved_state",
+        "//engine:shared_bytes",
         "//io:journal_dir",
         "//tests/engine/storage:change_generator",
         "@com_google_absl//absl/status:statusor",
@@ -528,6 +529,7 @@ cc_test(
     size = "small",
     srcs = ["journal_conformance_test.cc"],
     deps = [
+        ":failing_disk",
         "//engine:action",
         "//engine:ids",
         "//engine:random",
@@ -538,6 +540,7 @@ cc_test(
         "//sim/world:disk",
         "//sim/world:instant",
         "//tests/engine/storage:change_generator",
+        "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
         "@com_google_googletest//:gtest_main",

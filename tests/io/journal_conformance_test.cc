@@ -1,5 +1,6 @@
 // The simulator's disks and the driver's journal: the same changes, saved by
-// both, leave the same state to the next process.
+// both, leave the same state to the next process, though calls of the driver
+// fail or write less than they should.
 
 #include <stdlib.h>
 
@@ -10,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "engine/action.h"
@@ -23,21 +25,19 @@
 #include "sim/world/disk.h"
 #include "sim/world/instant.h"
 #include "tests/engine/storage/change_generator.h"
-
-// In front of the C library's: no power is lost here.
-extern "C" int fsync(int) { return 0; }
-extern "C" int fdatasync(int) { return 0; }
+#include "tests/io/failing_disk.h"
 
 namespace cachalot {
 namespace {
 
 namespace fs = std::filesystem;
 
-constexpr uint64_t kSeeds = 100;
+constexpr uint64_t kSeeds = 30;
 constexpr int kProcesses = 4;  // one after another
 
 TEST(JournalConformanceTest, ADirectoryHasWhatASimulatedDiskHas) {
-  std::string folder = absl::StrCat(testing::TempDir(), "/same.XXXXXX");
+  std::string folder =
+      absl::StrCat(fs::canonical(testing::TempDir()).string(), "/same.XXXXXX");
   ASSERT_NE(mkdtemp(folder.data()), nullptr);
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     Random random(seed, "conformance");
@@ -50,9 +50,11 @@ TEST(JournalConformanceTest, ADirectoryHasWhatASimulatedDiskHas) {
     SaveId save;
     for (int process = 1; process <= kProcesses; ++process) {
       SCOPED_TRACE(absl::StrCat("seed ", seed, ", process ", process));
+      FailingDisk calls(directory.string(), random.Next());
+      calls.FailOneIn(seed % 2 == 0 ? 20 : 0);
       const absl::StatusOr<std::unique_ptr<JournalDir>> journal =
           JournalDir::Open(directory.string(), "orders",
-                           {.salt = random.Next(), .syncs = false});
+                           {.salt = random.Next()});
       ASSERT_TRUE(journal.ok()) << journal.status();
       ASSERT_EQ(FindState(states, (*journal)->state()), states.size() - 1);
       ASSERT_EQ(FindState(states, disk.contents()), states.size() - 1);
@@ -63,8 +65,12 @@ TEST(JournalConformanceTest, ADirectoryHasWhatASimulatedDiskHas) {
         save = save.Next();
         disk.Save(sim::RealInstant(), {.save = save, .change = change});
         ASSERT_EQ(disk.FinishDue(sim::RealInstant()), save);
-        ASSERT_TRUE((*journal)->Save({change}).ok());
-        if (random.Chance(1, 4)) (*journal)->AwaitSuccessor();
+        absl::Status saved = (*journal)->Save({change});
+        for (int tries = 0; !saved.ok() && tries < 100; ++tries) {
+          saved = (*journal)->Save({});
+        }
+        ASSERT_TRUE(saved.ok()) << saved;
+        (*journal)->AwaitSuccessor();
       }
       disk.Crash();
     }

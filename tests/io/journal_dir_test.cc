@@ -106,24 +106,27 @@ TEST_F(JournalDirTest, TheNextProcessFindsWhatWasSaved) {
   EXPECT_TRUE(JournalDir::HasFiles(dir_.string()).value());
 }
 
-TEST_F(JournalDirTest, AFileThatWasNotFinishedMeansNothing) {
+// Not even if there is an older one: that lacks what was promised since.
+TEST_F(JournalDirTest, AFileWithItsNameIsNeverTakenForUnfinished) {
   ASSERT_TRUE(Open().value()->Save({EntryAt(1, "a")}).ok());
-  std::ofstream(dir_ / "journal.2") << "Cachalot jou";
-  EXPECT_THAT(Found(), ElementsAre("a"));
+  fs::copy(dir_ / "journal.1", dir_ / "old");
   ASSERT_TRUE(Open().value()->Save({EntryAt(2, "b")}).ok());
-  EXPECT_THAT(Files(), ElementsAre("journal.3"));
+  fs::rename(dir_ / "old", dir_ / "journal.1");
+  for (const uintmax_t size : {200u, 20u, 0u}) {
+    fs::resize_file(dir_ / "journal.2", size);
+    EXPECT_TRUE(absl::IsDataLoss(Open().status())) << size;
+  }
 }
 
 // A process that was killed has left it, and it may be what fills the disk.
 TEST_F(JournalDirTest, WhatIsUnfinishedGoesBeforeSomethingIsWritten) {
   ASSERT_TRUE(Open().value()->Save({EntryAt(1, "a")}).ok());
   std::ofstream(dir_ / "journal.7.new") << std::string(1 << 20, 'x');
-  std::ofstream(dir_ / "journal.2") << "Cachalot jou";
   const std::unique_ptr<JournalDir> journal = Open().value();
-  fs::create_directory(dir_ / "journal.3");  // so that the save fails
+  fs::create_directory(dir_ / "journal.2");  // so that the save fails
   EXPECT_FALSE(journal->Save({EntryAt(2, "b")}).ok());
-  EXPECT_THAT(Files(), UnorderedElementsAre("journal.1", "journal.3"));
-  fs::remove(dir_ / "journal.3");
+  EXPECT_THAT(Files(), UnorderedElementsAre("journal.1", "journal.2"));
+  fs::remove(dir_ / "journal.2");
   EXPECT_TRUE(journal->Save({}).ok());
   EXPECT_THAT(Found(), ElementsAre("a", "b"));
 }
@@ -167,6 +170,22 @@ TEST_F(JournalDirTest, AChildHasNoneOfItsFiles) {
   EXPECT_EQ(status, 0);
 }
 
+// They may have the descriptor and the inode that a file of the journal had.
+TEST_F(JournalDirTest, AChildHasTheFilesOfTheProgram) {
+  ASSERT_TRUE(Open().value()->Save({EntryAt(1, "a")}).ok());
+  std::vector<std::ifstream> files;
+  for (int i = 0; i < 4; ++i) files.emplace_back(dir_ / "journal.1");
+  const pid_t child = fork();
+  if (child == 0) {
+    int closed = 0;
+    for (std::ifstream& file : files) closed += file.get() != 'C';
+    _exit(closed);
+  }
+  int status = -1;
+  ASSERT_EQ(waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
+}
+
 TEST_F(JournalDirTest, ASnapshotGoesToTheNextFileBesideTheSaves) {
   const std::unique_ptr<JournalDir> journal = Open().value();
   ASSERT_TRUE(journal->Save({SnapshotAt(0)}).ok());
@@ -188,10 +207,10 @@ TEST_F(JournalDirTest, DamageInTheNextFileIsNoWriteThatWasCutOff) {
     ASSERT_TRUE(journal->Save({EntryAt(1, "a"), EntryAt(2, "b")}).ok());
     ASSERT_TRUE(journal->Save({SnapshotAt(2)}).ok());
     journal->AwaitSuccessor();
-    ASSERT_TRUE(journal->Save({EntryAt(3, "c")}).ok());
+    ASSERT_TRUE(journal->Save({EntryAt(3, std::string(4000, 'c'))}).ok());
   }
   ASSERT_THAT(Files(), ElementsAre("journal.2"));
-  Damage("journal.2", 100);
+  Damage("journal.2", 3000);
   EXPECT_TRUE(absl::IsDataLoss(Open().status())) << Open().status();
 }
 

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/random.h"
 #include "engine/saved_state.h"
+#include "engine/shared_bytes.h"
 #include "gtest/gtest.h"
 #include "io/journal_dir.h"
 #include "tests/engine/storage/change_generator.h"
@@ -43,6 +44,11 @@ Past SaveUntilLoss(FailingDisk& disk, JournalDir& journal, Random& random) {
     SavedState state = past.states.back();
     for (uint64_t i = random.Below(4); i > 0; --i) {
       changes.push_back(DrawChange(state, random));
+      // So that files have to grow.
+      if (!changes.back().entries.empty() && random.Chance(1, 20)) {
+        changes.back().entries[0].payload =
+            SharedBytes(std::string(270'000, 'l'));
+      }
       state.Apply(changes.back());
       past.states.push_back(state);
     }

@@ -145,6 +145,10 @@ mutants(
         "//engine/wire:consensus_codec.cc": [
             "time_cut_on_the_wire",
         ],
+        "//engine:witness.cc": [
+            "old_copy_goes_on",
+            "unsaved_promise_witnessed",
+        ],
     },
     program = "//tools/simulator:simulate_main",
 )
@@ -250,6 +254,7 @@ mutants(
     patches = {
         "//sim/world:disk.cc": [
             "crash_keeps_every_save",
+            "full_disk_saves",
         ],
     },
     program = "//tests/sim/world:disk_test_body",
@@ -788,12 +793,19 @@ mutants(
         "//engine:node_memory.cc": [
             "backup_proves_its_votes_ended",
             "backup_speaks_for_its_id",
+            "witness_forgets_at_a_restart",
         ],
         "//engine:node_duties.cc": [
             "disk_voter_replaced_soon",
         ],
         "//engine/consensus:consensus_follower.cc": [
             "lost_writes_not_noticed",
+        ],
+        "//engine:witness.cc": [
+            "copy_judged_by_its_starts_alone",
+        ],
+        "//engine:node_events.cc": [
+            "copy_votes_before_it_has_asked",
         ],
     },
     program = "//tests/engine:old_state_test_body",
@@ -803,6 +815,7 @@ mutants(
     name = "of_snapshots",
     patches = {
         "//engine/consensus:consensus.cc": [
+            "chunks_forgotten_by_restart",
             "log_cut_while_a_snapshot_is_sent",
             "replaced_entries_come_back_from_the_disk",
         ],
@@ -828,7 +841,11 @@ mutants(
     name = "of_journal",
     patches = {
         "//engine/storage:journal.cc": [
+            "damaged_beginning_means_nothing",
             "damaged_promise_taken_for_a_torn_tail",
+            "half_a_copy_taken_for_a_torn_tail",
+            "next_file_without_the_chunks",
+            "received_snapshot_written_at_once",
             "record_in_a_payload_believed",
             "record_that_follows_no_other_believed",
             "successor_misses_what_was_saved_meanwhile",
@@ -841,6 +858,8 @@ mutants(
     name = "of_journal_dir",
     patches = {
         "//io:journal_dir.cc": [
+            "child_loses_a_file_of_the_program",
+            "emptied_journal_means_nothing",
             "failed_file_written_on",
             "files_of_a_person_removed",
             "next_file_without_a_mark",
@@ -887,6 +906,7 @@ mutants(
     patches = {
         "//io:journal_dir.cc": [
             "failed_sync_ignored",
+            "record_written_before_its_room",
             "successor_named_before_it_is_synced",
         ],
     },

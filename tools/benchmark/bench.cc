@@ -2,6 +2,7 @@
 //
 //   bazel run -c opt //tools:bench -- --clients=1,64,256 --seconds=3 --json
 //   bazel run -c opt //tools:bench -- --workload=contended --clients=16
+//   bazel run -c opt //tools:bench -- --table=1000000 --mode=disk --clients=64
 //   bazel run -c opt //tools:bench -- --workload=held --seconds=20 --json
 //   bazel run -c opt //tools:bench -- --workload=failover_kill --mode=disk
 //
@@ -10,6 +11,7 @@
 // lock to the answer to its release. With `contended`, `shared` and `mixed` all
 // want the same lock, and what is measured is how long they wait for it.
 
+#include <algorithm>
 #include <cmath>
 #include <cstdint>
 #include <cstdio>
@@ -47,6 +49,7 @@ struct Options {
   double seconds = 3;
   double rate = 0;
   int runs = 5;
+  int table = 0;
   bool json = false;
 
   bool wants_one_key() const { return workload != "uncontended"; }
@@ -159,9 +162,35 @@ absl::StatusOr<AgentCluster> StartCluster(const Options& options) {
   return cluster;
 }
 
+// The highest of a figure in the status of all agents.
+int64_t Highest(const AgentCluster& cluster, const char* figure) {
+  int64_t highest = 0;
+  for (int i = 0; i < cluster.size(); ++i) {
+    const nlohmann::json status = cluster.Ask(i, {"status"}).body;
+    if (!status.is_object()) continue;
+    highest = std::max(highest, status.value(figure, int64_t{0}));
+  }
+  return highest;
+}
+
+// What a large table has cost the agents, from their start on.
+void PrintStalls(const Options& options, const AgentCluster& cluster,
+                 int64_t first_term) {
+  nlohmann::ordered_json line;
+  for (const char* const figure :
+       {"locks", "longest_turn_ms", "busiest_turn_ms", "longest_save_ms"}) {
+    line[figure] = Highest(cluster, figure);
+  }
+  line["elections"] = Highest(cluster, "term") - first_term;
+  std::printf("%s\n", line.dump(options.json ? -1 : 2).c_str());
+}
+
 absl::Status RunPairs(const Options& options) {
   absl::StatusOr<AgentCluster> cluster = StartCluster(options);
   if (!cluster.ok()) return cluster.status();
+  const int64_t first_term = Highest(*cluster, "term");
+  const absl::Status filled = FillTable(cluster->AddressOf(0), options.table);
+  if (!filled.ok()) return filled;
   PrintTitles(options);
   for (const int clients : options.clients) {
     if (Interrupted()) return absl::CancelledError("interrupted");
@@ -174,6 +203,7 @@ absl::Status RunPairs(const Options& options) {
     if (!figures.ok()) return figures.status();
     Print(options, clients, *figures);
   }
+  if (options.table > 0) PrintStalls(options, *cluster, first_term);
   return absl::OkStatus();
 }
 
@@ -297,6 +327,10 @@ ExitCode Main(int argc, char** argv) {
                  "held, renewed: how many, each in turn")
       ->delimiter(',')
       ->check(CLI::Range(1, 1'000'000));
+  app.add_option("--table", options.table,
+                 "uncontended, contended, shared, mixed: so many other locks "
+                 "are held meanwhile; says what they cost the agents")
+      ->check(CLI::Range(0, 4'000'000));
   app.add_option("--via", options.via,
                  "the agents that clients are connected to; a single client "
                  "takes the leader's")

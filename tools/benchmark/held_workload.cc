@@ -52,11 +52,12 @@ absl::StatusOr<Members> StartMembers(int count, const std::string& folder) {
 // Many locks of one member.
 class Holder {
  public:
-  Holder(Coordinator* member, int locks, bool renews)
+  // Those with the numbers from `first` on, below `end`, as many as it may.
+  Holder(Coordinator* member, int first, int end, bool renews)
       : member_(member),
-        prefix_(absl::StrCat("held/", member->address().port, "/")),
+        first_(static_cast<size_t>(first)),
         renews_(renews),
-        locks_(static_cast<size_t>(locks)) {}
+        locks_(static_cast<size_t>(std::min(kLocksPerMember, end - first))) {}
 
   absl::Status TakeAll() {
     for (size_t i = 0; i < locks_.size(); ++i) {
@@ -98,7 +99,8 @@ class Holder {
       if (change.belief == Belief::kLost) ++lost_;
     };
     const absl::Duration ttl = renews_ ? absl::Seconds(30) : absl::Hours(1);
-    member_->LockAsync(absl::StrCat(prefix_, i), ttl, std::move(options),
+    member_->LockAsync(absl::StrCat("held/", first_ + i), ttl,
+                       std::move(options),
                        [this, i](absl::StatusOr<HeldLock> lock) {
                          const absl::MutexLock guard(&mutex_);
                          --in_flight_;
@@ -108,7 +110,7 @@ class Holder {
   }
 
   Coordinator* const member_;
-  const std::string prefix_;  // of its keys
+  const size_t first_;
   const bool renews_;
   std::atomic<uint64_t> lost_{0};
   absl::Mutex mutex_;
@@ -138,9 +140,9 @@ absl::StatusOr<HeldFigures> MeasureHeld(const HeldPlan& plan) {
     std::vector<std::unique_ptr<Holder>> all;
     const absl::Time begun = absl::Now();
     for (int i = 0; i < holders; ++i) {
-      const int share = plan.locks / holders + (i < plan.locks % holders);
       all.push_back(std::make_unique<Holder>(
-          (*members)[static_cast<size_t>(2 + i)].get(), share, plan.renews));
+          (*members)[static_cast<size_t>(2 + i)].get(), i * kLocksPerMember,
+          plan.locks, plan.renews));
       const absl::Status taken = all.back()->TakeAll();
       if (!taken.ok()) return taken;
     }
@@ -164,6 +166,24 @@ absl::StatusOr<HeldFigures> MeasureHeld(const HeldPlan& plan) {
     figures.busiest_turn = Largest(*members, &AgentStatus::busiest_turn);
   }
   return figures;
+}
+
+absl::Status FillTable(const std::string& seed, int locks) {
+  for (int first = 0; first < locks; first += kLocksPerMember) {
+    CoordinatorOptions options;
+    options.bind = "127.0.0.1:0";
+    options.seeds = {seed};
+    options.lease.session_ttl = absl::Hours(1);
+    absl::StatusOr<std::unique_ptr<Coordinator>> member =
+        Coordinator::Create(std::move(options));
+    if (!member.ok()) return member.status();
+    Holder holder(member->get(), first, locks, /*renews=*/false);
+    absl::Status status = (*member)->Connect(Patience());
+    if (status.ok()) status = holder.TakeAll();
+    member->reset();  // before the holder, which would release them
+    if (!status.ok()) return status;
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace cachalot::tools

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 
@@ -35,6 +36,11 @@ struct HeldPlan {
 // as many more as they need. Holds them for the duration, looks at each again,
 // and gives all up at once.
 absl::StatusOr<HeldFigures> MeasureHeld(const HeldPlan& plan);
+
+// Has so many locks held for an hour in the cluster of the member at `seed`.
+// Members take them and end without leaving: so the voters carry the table, and
+// no holder takes CPU time from them.
+absl::Status FillTable(const std::string& seed, int locks);
 
 }  // namespace cachalot::tools
 

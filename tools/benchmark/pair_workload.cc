@@ -208,12 +208,14 @@ absl::Duration CpuTimeOf(pid_t process) {
                        static_cast<double>(sysconf(_SC_CLK_TCK)));
 }
 
-double ResidentMibOf(pid_t process) {
-  std::ifstream file(absl::StrCat("/proc/", process, "/statm"));
-  double size = 0;
-  double resident = 0;
-  file >> size >> resident;
-  return resident * static_cast<double>(sysconf(_SC_PAGESIZE)) / (1 << 20);
+double PeakMibOf(pid_t process) {
+  std::ifstream file(absl::StrCat("/proc/", process, "/status"));
+  std::string word;
+  while (file >> word && word != "VmHWM:") {
+  }
+  double kib = 0;
+  file >> kib;
+  return kib / 1024;
 }
 
 absl::Duration CpuTimeOfAll(AgentCluster& cluster) {
@@ -269,8 +271,8 @@ absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
   const absl::Duration taken = absl::FromChrono(Clock::now() - schedule.first);
   figures.cores = absl::FDivDuration(CpuTimeOfAll(cluster) - cpu_before, taken);
   for (int i = 0; i < cluster.size(); ++i) {
-    figures.largest_mib = std::max(figures.largest_mib,
-                                   ResidentMibOf(cluster.ProcessOf(i).pid()));
+    figures.largest_mib =
+        std::max(figures.largest_mib, PeakMibOf(cluster.ProcessOf(i).pid()));
   }
   for (size_t i = 0; i < loads.size(); ++i) {
     if (!statuses[i].ok()) return statuses[i];

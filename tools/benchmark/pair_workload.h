@@ -39,7 +39,7 @@ struct PairFigures {
   Histogram waits;
   std::vector<uint64_t> pairs;  // of each client
   double cores = 0;             // that all agents together kept busy
-  double largest_mib = 0;       // resident memory of the agent with the most
+  double largest_mib = 0;       // the most resident memory that one has had
 };
 
 // Lets clients take a lock and release it, again and again. Those of one agent

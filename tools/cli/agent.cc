@@ -245,13 +245,19 @@ absl::Status RunMember(CoordinatorOptions options, Logger& log) {
   const bool has_keys = !options.key_file.empty();
   options.on_left = [&end] { end.Raise(); };
   options.on_stop = [&end] { end.Raise(); };
+  options.on_failed_sync = [&end](const absl::Status& status) {
+    end.Raise(absl::UnavailableError(absl::StrCat(
+        status.message(),
+        ". This agent ends, since nobody knows what a failed sync has saved. "
+        "Check the disk, then start it again")));
+  };
   const absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
       Coordinator::Create(std::move(options));
   if (!coordinator.ok()) return AboutFile(coordinator.status());
   const bool is_over = AwaitEnd(**coordinator, has_keys, end, manager, log);
   manager.Tell("STOPPING=1");
   LetNextInterruptEndTheProcess();
-  if (is_over) return absl::OkStatus();
+  if (is_over) return end.Await();
   // `cachalot stop` ends one that cannot do that, too.
   (*coordinator)->ShutdownAsync([&end](const absl::Status& status) {
     end.Raise(status);

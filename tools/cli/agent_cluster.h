@@ -50,6 +50,8 @@ class AgentCluster {
   absl::Status Start(int agent, std::vector<std::string> flags = {},
                      std::vector<std::string> join = {});
   absl::Status StartAll();
+  // For agents that are started from now on.
+  void set_keeps_log(bool keeps_log) { options_.keeps_log = keeps_log; }
   // Waits until, as `agent` is told by the leader, all are alive and vote.
   // Errors: DeadlineExceeded, Cancelled (interrupted); what the agent printed
   // is in the text.

@@ -34,6 +34,11 @@ std::string InWords(const StateChange& change) {
                                        " in cluster ",
                                        change.identity->cluster.ToString()));
   }
+  for (const SnapshotPart& part : change.parts) {
+    parts.push_back(absl::StrCat("bytes ", part.offset, " to ", part.end(),
+                                 " of the locks as of entry ",
+                                 part.snapshot.index.value()));
+  }
   if (change.snapshot.has_value()) {
     parts.push_back(absl::StrCat("locks as of entry ",
                                  change.snapshot->index.value(), ", ",
@@ -52,6 +57,11 @@ std::string InWords(const StateChange& change) {
   }
   if (change.memory.has_value()) {
     parts.push_back(absl::StrCat("memory of start ", change.memory->starts));
+  }
+  for (const Witnessed& other : change.witnessed) {
+    parts.push_back(absl::StrCat(other.id.ToShortString(), " has saved term ",
+                                 other.promised.term.value(), ", entry ",
+                                 other.promised.index.value()));
   }
   return parts.empty() ? "nothing" : absl::StrJoin(parts, "; ");
 }
@@ -81,16 +91,14 @@ struct Summary {
 };
 
 Json ToJson(const File& file, const Summary& summary,
-            const std::optional<JournalContents>& contents) {
+            const JournalContents& contents) {
   Json line;
   AddText(line, "path", file.name);
   line["file"] = file.number;
   line["records"] = summary.records;
   line["bytes"] = summary.end;
-  line["is_begun"] = contents.has_value();
-  if (!contents.has_value()) return line;
-  const SavedState& state = contents->state;
-  line["unfinished_bytes"] = contents->unfinished_bytes;
+  const SavedState& state = contents.state;
+  line["unfinished_bytes"] = contents.unfinished_bytes;
   line["node"] = state.identity.node.ToString();
   line["cluster"] = state.identity.cluster.ToString();
   line["term"] = state.term.value();
@@ -100,16 +108,12 @@ Json ToJson(const File& file, const Summary& summary,
 }
 
 std::string ToText(const File& file, const Summary& summary,
-                   const std::optional<JournalContents>& contents) {
-  if (!contents.has_value()) {
-    return absl::StrCat(file.name,
-                        " is sound: it was not finished, and means nothing\n");
-  }
-  const SavedState& state = contents->state;
+                   const JournalContents& contents) {
+  const SavedState& state = contents.state;
   std::string text = absl::StrCat(file.name, " is sound: ", summary.records,
                                   " records in ", summary.end, " bytes");
-  if (contents->unfinished_bytes > 0) {
-    absl::StrAppend(&text, ", and ", contents->unfinished_bytes,
+  if (contents.unfinished_bytes > 0) {
+    absl::StrAppend(&text, ", and ", contents.unfinished_bytes,
                     " bytes of a write that was cut off");
   }
   if (state.identity.cluster.IsNone()) {
@@ -129,19 +133,18 @@ struct Shown {
 Shown Show(const File& file, const JournalArguments& arguments) {
   Summary summary;
   std::string records;
-  const absl::StatusOr<std::optional<JournalContents>> contents =
-      ReadJournalFile(arguments.cluster, file.number, file.bytes,
-                      [&](const JournalRecord& record) {
-                        ++summary.records;
-                        summary.end = record.offset + record.size;
-                        if (arguments.what != "dump") return;
-                        if (arguments.json) {
-                          absl::StrAppend(&records,
-                                          ToLine(ToJson(file, record)), "\n");
-                        } else {
-                          absl::StrAppend(&records, ToText(record));
-                        }
-                      });
+  const absl::StatusOr<JournalContents> contents = ReadJournalFile(
+      arguments.cluster, file.number, file.bytes,
+      [&](const JournalRecord& record) {
+        ++summary.records;
+        summary.end = record.offset + record.size;
+        if (arguments.what != "dump") return;
+        if (arguments.json) {
+          absl::StrAppend(&records, ToLine(ToJson(file, record)), "\n");
+        } else {
+          absl::StrAppend(&records, ToText(record));
+        }
+      });
   if (!contents.ok()) {
     return {
         absl::Status(contents.status().code(),

@@ -101,6 +101,25 @@ TEST(SnapshotInTest, AsksForWhatIsMissingWhateverComes) {
   EXPECT_EQ(lone.machine().arrived_snapshot()->table, Table());
 }
 
+TEST(SnapshotInTest, TheNextProcessAsksForWhatWasNotSaved) {
+  LoneConsensus lone = Newcomer();
+  lone.Receive(2, Chunk(0));
+  lone.SaveAll();
+  lone.Receive(2, Chunk(1));
+  lone.CrashAndRestore();
+  lone.Ignore();
+  lone.Receive(2, Chunk(2));
+  EXPECT_EQ(Received(lone), limits::kSnapshotChunkBytes);
+  lone.Receive(2, Chunk(1));
+  lone.Receive(2, Chunk(2));
+  lone.SaveAll();
+  // It has all of it, and has not installed it.
+  lone.CrashAndRestore();
+  lone.Receive(2, Chunk(0));
+  ASSERT_NE(lone.machine().arrived_snapshot(), nullptr);
+  EXPECT_EQ(lone.machine().arrived_snapshot()->table, Table());
+}
+
 TEST(SnapshotInTest, AnotherSnapshotBeginsAnew) {
   LoneConsensus lone = Newcomer();
   lone.Receive(2, Chunk(0));

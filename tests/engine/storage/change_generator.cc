@@ -1,5 +1,6 @@
 #include "tests/engine/storage/change_generator.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -25,10 +26,29 @@ Configuration Voters(uint64_t count) {
 // `found` as it is once it has the snapshot of `state`: its log may lead there.
 std::string TextAsOf(const SavedState& state, SavedState found) {
   if (state.snapshot.has_value() && found.snapshot.has_value() &&
-      found.snapshot->index < state.snapshot->index) {
+      found.snapshot->index < state.snapshot->index &&
+      state.snapshot->index.value() <
+          found.first.value() + found.entries.size()) {
     found.Apply({.snapshot = state.snapshot});
   }
   return TextOf(found);
+}
+
+// Of a snapshot that is ahead of the log: the next, or the first of another.
+SnapshotPart DrawPart(const SavedState& state, LogIndex end, Random& random) {
+  SnapshotPart part = {.from = {1, random.Between(1, 3)},
+                       .snapshot = {.index = LogIndex(end.value() + 1000),
+                                    .configuration = Voters(3)},
+                       .total = random.Between(1, 3000)};
+  const std::optional<SnapshotPart>& begun = state.incoming;
+  if (begun.has_value() && begun->end() < begun->total && random.Chance(7, 8)) {
+    part = *begun;
+    part.offset = begun->end();
+  }
+  part.snapshot.table =
+      std::string(std::min(random.Between(1, 1500), part.total - part.offset),
+                  static_cast<char>('a' + random.Below(26)));
+  return part;
 }
 
 }  // namespace
@@ -55,6 +75,21 @@ StateChange DrawChange(const SavedState& state, Random& random) {
     first = index.Next();
     change.drops_log = random.Chance(1, 4);
     if (change.drops_log) last = first;
+  } else if (random.Chance(1, 6)) {
+    change.parts = {DrawPart(state, end, random)};
+  }
+  SavedState next = {.incoming = state.incoming};
+  next.Apply(change);
+  const bool has_arrived =
+      next.incoming.has_value() && next.incoming->end() == next.incoming->total;
+  if (has_arrived && random.Chance(1, 2)) {
+    change.snapshot = next.incoming->snapshot;
+    change.drops_log = true;
+    first = last = change.snapshot->index.Next();
+  }
+  if (random.Chance(1, 4)) {
+    change.witnessed = {
+        {{1, 2}, random.Next(), {state.term, end, random.Chance(1, 2)}}};
   }
   if (random.Chance(2, 3)) {
     change.first = LogIndex(random.Chance(1, 8)
@@ -78,13 +113,17 @@ StateChange DrawChange(const SavedState& state, Random& random) {
 }
 
 std::string TextOf(const SavedState& state) {
+  std::vector<SnapshotPart> parts;
+  if (state.incoming.has_value()) parts = {*state.incoming};
   return EncodeChange("orders", {.identity = state.identity,
+                                 .parts = parts,
                                  .snapshot = state.snapshot,
                                  .first = state.first,
                                  .entries = state.entries,
                                  .term = state.term,
                                  .vote = state.vote,
-                                 .memory = state.memory});
+                                 .memory = state.memory,
+                                 .witnessed = state.witnessed});
 }
 
 std::optional<size_t> FindState(const std::vector<SavedState>& states,

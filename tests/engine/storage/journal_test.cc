@@ -33,15 +33,12 @@ constexpr char kCluster[] = "orders";
 constexpr uint64_t kSalt = 0x5a17;
 constexpr size_t kHeader = 48;  // bytes
 
-// As a driver does: the last file that says something.
+// As a driver does.
 absl::StatusOr<SavedState> Recover(CrashingFiles& disk) {
-  for (auto it = disk.files().rbegin(); it != disk.files().rend(); ++it) {
-    absl::StatusOr<std::optional<JournalContents>> contents =
-        ReadJournalFile(kCluster, it->first, it->second.synced);
-    if (!contents.ok()) return contents.status();
-    if (contents->has_value()) return (*contents)->state;
-  }
-  return SavedState();
+  const absl::StatusOr<JournalContents> contents =
+      ReadJournalFile(kCluster, disk.last(), disk.files()[disk.last()].synced);
+  if (!contents.ok()) return contents.status();
+  return contents->state;
 }
 
 // A process that saves, and whose machine loses power.
@@ -70,7 +67,9 @@ class JournalTest : public testing::Test {
     journal_->GoOver();
   }
   std::string& Bytes() { return disk_.files().rbegin()->second.written; }
-  absl::StatusOr<std::optional<JournalContents>> Read() {
+  // Of the last record.
+  size_t End() { return Bytes().size() - kJournalRoomBytes; }
+  absl::StatusOr<JournalContents> Read() {
     return ReadJournalFile(kCluster, disk_.last(), Bytes());
   }
   void ExpectRefused(absl::StatusCode code, const std::string& text) {
@@ -150,30 +149,66 @@ TEST_F(JournalTest, ASnapshotIsWrittenBesideTheSaves) {
   Save({{.snapshot = Snapshot()}});
   SaveEntry("first", 1);
   SaveEntry("second", 2);
-  const size_t end = Bytes().size();
+  const size_t end = End();
   Save({{.snapshot = snapshot_at(2),
          .first = LogIndex(3),
          .entries = {{.payload = SharedBytes("third")}}}});
-  EXPECT_LT(Bytes().size() - end, 1000);
+  EXPECT_LT(End() - end, 1000);
   ASSERT_TRUE(journal_->wants_successor());
   JournalSuccessor successor = journal_->BeginSuccessor();
   EXPECT_FALSE(journal_->wants_successor());
   SaveEntry("fourth", 4);
-  EXPECT_EQ(Read().value().value().state.entries.size(), 4);
+  EXPECT_EQ(Read().value().state.entries.size(), 4);
   GoOver(std::move(successor));
   SaveEntry("fifth", 5);
   EXPECT_FALSE(journal_->wants_successor());
   EXPECT_EQ(disk_.files().size(), 1);
-  EXPECT_EQ(Read().value().value().state.snapshot, snapshot_at(2));
-  EXPECT_EQ(Read().value().value().state.entries.size(), 3);
+  EXPECT_EQ(Read().value().state.snapshot, snapshot_at(2));
+  EXPECT_EQ(Read().value().state.entries.size(), 3);
+}
+
+TEST_F(JournalTest, ASnapshotThatCameInPartsIsNotWrittenAgain) {
+  Begin();
+  Snapshot snapshot = {.index = LogIndex(9)};
+  for (const char letter : {'a', 'b', 'c'}) {
+    SnapshotPart part = {
+        .snapshot = snapshot, .offset = snapshot.table.size(), .total = 30000};
+    part.snapshot.table = std::string(10000, letter);
+    snapshot.table.Append(part.snapshot.table);
+    Save({{.parts = {part}}});
+    Begin(Read().value().state);  // the next process
+  }
+  const JournalWrite write =
+      journal_->Add({{.snapshot = snapshot, .drops_log = true}});
+  EXPECT_LT(write.bytes.size(), 200);
+  disk_.Write(write);
+  EXPECT_EQ(Read().value().state.snapshot, snapshot);
+  EXPECT_FALSE(Read().value().state.incoming.has_value());
+}
+
+TEST_F(JournalTest, ALargeStateIsEncodedInPieces) {
+  Begin({.snapshot = Snapshot()});
+  std::string table;
+  for (int i = 0; i < 800'000; ++i) absl::StrAppend(&table, i);
+  for (uint64_t i = 1; i <= 12; ++i) SaveEntry(table.substr(i, 400'000), i);
+  Save({{.snapshot =
+             Snapshot{.index = LogIndex(1), .table = absl::Cord(table)}}});
+  const JournalSuccessor successor = journal_->BeginSuccessor();
+  JournalSuccessor copy = successor;
+  for (std::string piece; !(piece = copy.EncodeMore()).empty();) {
+    EXPECT_LT(piece.size(), size_t{3} << 20);
+  }
+  GoOver(successor);
+  EXPECT_TRUE(TextOf(Read().value().state) == TextOf(journal_->state()));
 }
 
 TEST_F(JournalTest, AWriteThatWasCutOffIsTold) {
   Begin();
-  const size_t end = Bytes().size();
+  const size_t end = End();
   disk_.Write(journal_->Add({{.term = Term(3)}}));
-  Bytes().resize(end + 30);
-  const JournalContents contents = Read().value().value();
+  std::fill(Bytes().begin() + static_cast<ptrdiff_t>(end) + 30, Bytes().end(),
+            0);
+  const JournalContents contents = Read().value();
   EXPECT_EQ(contents.state.term, Term());
   EXPECT_EQ(contents.unfinished_bytes, 30);
 }
@@ -194,20 +229,38 @@ TEST_F(JournalTest, EachDamagedBitOfWhatWasSyncedIsSeen) {
     const auto contents = Read();
     if (contents.ok()) {
       // Of the last mark, of which nobody needs more.
-      ASSERT_TRUE(contents->has_value()) << bit;
-      ASSERT_EQ(TextOf((*contents)->state), state) << bit;
+      ASSERT_EQ(TextOf(contents->state), state) << bit;
     } else {
       ++refused;
     }
   }
-  EXPECT_GE(refused, 8 * (whole.size() - kHeader));
+  EXPECT_GE(refused, 8 * (End() - kHeader));
+}
+
+// As by a copy that was interrupted.
+TEST_F(JournalTest, AFileThatWasCutShortIsNoWriteThatWasCutOff) {
+  Begin();
+  SaveEntry(std::string(300, '\0'), 1);
+  SaveEntry("second", 2);
+  for (size_t size = End(); size >= kHeader && !HasFailure(); --size) {
+    SCOPED_TRACE(size);
+    Bytes().resize(size);
+    ExpectRefused(absl::StatusCode::kDataLoss, "a copy that was not finished");
+  }
+}
+
+// No record says that it was synced, but the file would have no name otherwise.
+TEST_F(JournalTest, DamageInTheBeginningIsSeenWithoutAMark) {
+  disk_.Write(Journal(kCluster, {}, 0, kSalt).Add({}));
+  ++Bytes()[End() - 1];
+  ExpectRefused(absl::StatusCode::kDataLoss, "not those that were saved");
 }
 
 TEST_F(JournalTest, AWriteThatNeverReachedTheDiskIsSeen) {
   Begin();
-  const size_t begin = Bytes().size();
+  const size_t begin = End();
   SaveEntry(std::string(2000, 'a'), 1);
-  const size_t end = Bytes().size();
+  const size_t end = End();
   SaveEntry(std::string(2000, 'b'), 2);
   Bytes().replace(begin, end - begin, end - begin, '\0');
   ExpectRefused(absl::StatusCode::kDataLoss,
@@ -216,9 +269,9 @@ TEST_F(JournalTest, AWriteThatNeverReachedTheDiskIsSeen) {
 
 TEST_F(JournalTest, AWriteThatWentElsewhereIsSeen) {
   Begin();
-  const size_t first = Bytes().size();
+  const size_t first = End();
   SaveEntry("first", 1);
-  const size_t second = Bytes().size();
+  const size_t second = End();
   SaveEntry("other", 2);
   SaveEntry("third", 3);
   Bytes().replace(second, second - first,
@@ -239,12 +292,12 @@ TEST_F(JournalTest, ARecordInAPayloadIsNotBelieved) {
   for (int shift = 0; shift < 8; ++shift) {
     payload += forged + std::string(1, 'x');
   }
-  const size_t end = Bytes().size();
+  const size_t end = End();
   disk_.Write(journal_->Add(
       {{.first = LogIndex(1),
         .entries = {{.payload = SharedBytes(std::move(payload))}}}}));
   Bytes()[end] = '\0';  // it was cut off
-  EXPECT_EQ(TextOf(Read().value().value().state), state);
+  EXPECT_EQ(TextOf(Read().value().state), state);
 }
 
 TEST_F(JournalTest, WhatIsNoJournalIsRefused) {
@@ -281,8 +334,8 @@ TEST_F(JournalTest, OneFileIsLeftAndItIsNotMuchLongerThanTheState) {
     if (journal_->wants_successor()) GoOver(journal_->BeginSuccessor());
     ASSERT_EQ(disk_.files().size(), 1);
   }
-  EXPECT_LT(Bytes().size(), size_t{70} << 20);
-  EXPECT_EQ(Read().value().value().state.entries.size(), 1);
+  EXPECT_LT(End(), size_t{70} << 20);
+  EXPECT_EQ(Read().value().state.entries.size(), 1);
 }
 
 }  // namespace

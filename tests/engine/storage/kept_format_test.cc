@@ -100,22 +100,31 @@ class KeptFormatTest : public LockTableTest {
         .memory = Memory{.starts = 3,
                          .cluster = {2, 2},
                          .votes = {.ids = {{1, 1}}, .voters = {{1, 1}, {1, 2}}},
-                         .tokens_seen = FencingToken(1234)}};
+                         .tokens_seen = FencingToken(1234)},
+        .incoming = SnapshotPart{.from = {1, 2},
+                                 .snapshot = {.index = LogIndex(99),
+                                              .configuration = Voters(),
+                                              .table = absl::Cord("half")},
+                                 .total = 8},
+        .witnessed = {{{1, 2}, 5 << 16, {Term(4), LogIndex(7), true}}}};
   }
 
   void ExpectRead(uint32_t format) {
     std::ifstream file(PathOf(format), std::ios::binary);
     const std::string bytes{std::istreambuf_iterator<char>(file), {}};
-    const absl::StatusOr<std::optional<JournalContents>> contents =
+    const absl::StatusOr<JournalContents> contents =
         ReadJournalFile(kCluster, /*file=*/1, bytes);
     ASSERT_TRUE(contents.ok()) << contents.status();
-    ASSERT_TRUE(contents->has_value());
-    const SavedState& found = (*contents)->state;
+    const SavedState& found = contents->state;
     const SavedState expected = State();
     EXPECT_EQ(found.identity, expected.identity);
     EXPECT_EQ(found.term, expected.term);
     EXPECT_EQ(found.vote, expected.vote);
     EXPECT_EQ(found.memory, expected.memory);
+    if (format >= 2) {
+      EXPECT_EQ(found.incoming, expected.incoming);
+      EXPECT_EQ(found.witnessed, expected.witnessed);
+    }
     ASSERT_TRUE(found.snapshot.has_value());
     EXPECT_EQ(found.snapshot->configuration, Voters());
     const absl::StatusOr<LockTable> table =
@@ -144,7 +153,7 @@ class WriteFormat : public KeptFormatTest {
   void TestBody() override {
     Journal journal(kCluster, State(), /*last_file=*/0, /*salt=*/7);
     std::ofstream(PathOf(kJournalFormat), std::ios::binary)
-        << journal.Add({}).bytes;
+        << journal.Add({}).bytes << std::string(kJournalRoomBytes, '\0');
   }
 };
 

@@ -16,7 +16,15 @@ Envelope MessageGenerator::DrawEnvelope(size_t kind) {
           .from_address = DrawAddress(),
           .from_process = DrawBool() ? random_.Next() : 0,
           .to_process = DrawBool() ? random_.Next() : 0,
+          .from_found = DrawPromised(),
+          .from_promised = DrawPromised(),
+          .to_promised = DrawPromised(),
           .message = DrawMessage(kind)};
+}
+
+Promised MessageGenerator::DrawPromised() {
+  if (DrawBool()) return {};
+  return {Term(DrawOrdinal()), LogIndex(DrawOrdinal()), DrawBool()};
 }
 
 LockCommand MessageGenerator::DrawCommand(size_t kind) {

@@ -57,6 +57,17 @@ TEST(DiskTest, FinishesNoSaveBeforeItIsDue) {
   EXPECT_EQ(disk.FinishDue(done), SaveId(1));
 }
 
+TEST(DiskTest, ASaveWaitsForRoomAndForItsBytes) {
+  ChoiceSource choices(2);
+  Disk disk(Delay{}, Chance(&choices, "disk"));
+  disk.set_bytes_per_second(1000);
+  disk.Fill(RealInstant() + absl::Seconds(2));
+  SaveState order = TermOrder(1, 7);
+  order.change.entries = {{.payload = SharedBytes(std::string(500, 'e'))}};
+  EXPECT_EQ(disk.Save(RealInstant(), order) - RealInstant(),
+            absl::Milliseconds(2500));
+}
+
 TEST(DiskTest, KeepsARandomPrefixAtACrash) {
   std::set<uint64_t> kept;
   for (uint64_t seed = 1; seed <= 100; ++seed) {
