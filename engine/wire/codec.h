@@ -57,7 +57,7 @@ size_t EncodedSizeMax(const MemberFact& fact);
 // share of the list.
 size_t EncodedSizeMax(const LockCommand& command);
 // The most bytes that an envelope and its message take without facts or
-// commands.
+// commands, and without the promises that only frames have.
 inline constexpr size_t kEnvelopeBytesMax = 256;
 
 }  // namespace cachalot

@@ -173,8 +173,9 @@ class Faults {
 
   void CutShort(int agent) {
     cluster_.Kill(agent);
-    for (const fs::path file :
+    for (const auto& entry :
          fs::directory_iterator(cluster_.DirectoryOf(agent))) {
+      const fs::path& file = entry.path();
       if (!absl::StartsWith(file.filename().string(), "journal.")) continue;
       fs::resize_file(file, random_.Below(UsedBytesOf(file) + 1));
     }

@@ -119,7 +119,9 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
   for (int i = 0; i < kDraws; ++i) {
     for (size_t kind = 0; kind < std::variant_size_v<MembershipMessage>;
          ++kind) {
-      const Envelope envelope = generator.DrawEnvelope(kind);
+      Envelope envelope = generator.DrawEnvelope(kind);
+      // No datagram has them.
+      envelope.from_found = envelope.from_promised = envelope.to_promised = {};
       size_t size_max = kEnvelopeBytesMax;
       std::visit(
           [&](const auto& body) {
