@@ -37,10 +37,6 @@ constexpr absl::string_view kNewSuffix = ".new";
 // record is written. They are written, not only allocated: otherwise each sync
 // of a new block has to save the file's extents, too, and takes twice as long.
 constexpr uint64_t kReserveBytes = uint64_t{256} << 10;
-// For a write as large as this the zeros would cost more than they save: so
-// much is only allocated behind it.
-constexpr size_t kLargeWriteBytes = size_t{32} << 10;
-constexpr uint64_t kAllocateBytes = uint64_t{2} << 20;
 
 // Of records that wait for room. Snapshots may follow each other meanwhile, and
 // a new file needs only the last.
@@ -118,6 +114,16 @@ absl::StatusOr<std::vector<uint64_t>> ListFiles(int directory,
   }
   std::sort(files.begin(), files.end(), std::greater<>());
   return files;
+}
+
+// Closes a file. If it has no name, its room is given back piece by piece: a
+// disk that is told of all at once holds up every sync meanwhile.
+void Discard(FileDescriptor file) {
+  constexpr off_t kPieceBytes = 2 << 20;
+  struct stat status;
+  if (fstat(file.get(), &status) != 0 || status.st_nlink > 0) return;
+  off_t size = status.st_size - kPieceBytes;
+  while (size > 0 && ftruncate(file.get(), size) == 0) size -= kPieceBytes;
 }
 
 absl::StatusOr<FileDescriptor> OpenDirectory(const std::string& path) {
@@ -355,7 +361,6 @@ absl::Status JournalDir::Save(absl::Span<const StateChange> changes) {
 absl::Status JournalDir::MakeRoom(const JournalWrite& write) {
   const uint64_t before = output_.size;
   const uint64_t end = write.offset + write.bytes.size();
-  if (write.bytes.size() >= kLargeWriteBytes) output_.Allocate(end);
   absl::Status reserved = output_.Reserve(end);
   if (!reserved.ok() && successor_ != nullptr) {
     // It may be what fills the disk.
@@ -437,15 +442,6 @@ absl::Status JournalDir::Output::Reserve(uint64_t end) {
   if (needed <= size) return absl::OkStatus();
   const uint64_t wanted = (needed / kReserveBytes + 1) * kReserveBytes;
   return Append(std::string(wanted - size, '\0'));
-}
-
-void JournalDir::Output::Allocate(uint64_t end) {
-  if (end + kJournalRoomBytes <= size) return;
-  const uint64_t more = end + kAllocateBytes - size;
-  if (fallocate(file.get(), 0, static_cast<off_t>(size),
-                static_cast<off_t>(more)) == 0) {
-    size += more;
-  }
 }
 
 absl::Status JournalDir::Output::Sync() const {
@@ -531,12 +527,11 @@ absl::Status JournalDir::GoOver() {
   return absl::OkStatus();
 }
 
-// A file without a name gives its room back when it is closed. With a million
-// locks that takes some 100 ms, and no save is to wait for it.
+// With a million locks that takes some 100 ms, and no save is to wait for it.
 void JournalDir::CloseElsewhere(FileDescriptor file) {
   AwaitCloser();
   absl::StatusOr<std::thread> thread =
-      StartQuietThread([fd = file.get()] { close(fd); });
+      StartQuietThread([fd = file.get()] { Discard(FileDescriptor(fd)); });
   if (!thread.ok()) return;
   file.Release();
   closer_ = std::make_unique<std::thread>(*std::move(thread));

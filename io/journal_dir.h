@@ -102,8 +102,6 @@ class JournalDir {
     absl::Status Append(absl::string_view bytes);
     // Appends zeros until a write up to `end` has its room.
     absl::Status Reserve(uint64_t end);
-    // The same without writing them, if the file system can.
-    void Allocate(uint64_t end);
     absl::Status Sync() const;
     // Appends the last records of a new file and their room, and syncs it.
     absl::Status Finish(absl::string_view bytes);

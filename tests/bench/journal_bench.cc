@@ -76,7 +76,7 @@ void BM_JournalSave(benchmark::State& state) {
 BENCHMARK(BM_JournalSave)->Arg(128)->Arg(4096)->Arg(65536)->UseRealTime();
 
 // The same bytes, written and synced by nothing but the two calls. The file has
-// its place on the disk before, as the journal's has.
+// its place on the disk before, by fallocate().
 void BM_BareSave(benchmark::State& state) {
   const std::string bytes(static_cast<size_t>(state.range(0)), 'x');
   const Folder folder;

@@ -171,15 +171,6 @@ ssize_t FailingDisk::Write(int fd, const void* bytes, size_t size,
   return syscall(SYS_pwrite64, fd, bytes, size, offset);
 }
 
-int FailingDisk::Reserve(int fd, off_t offset, off_t size) {
-  const std::lock_guard lock(mutex_);
-  if (Begin()) return Fail(random_.Chance(1, 2) ? ENOSPC : EOPNOTSUPP);
-  File& file = FileOf(fd);
-  file.written.resize(
-      std::max(file.written.size(), static_cast<size_t>(offset + size)));
-  return static_cast<int>(syscall(SYS_fallocate, fd, 0, offset, size));
-}
-
 int FailingDisk::Sync(int fd) {
   const std::lock_guard lock(mutex_);
   const bool fails = Begin();
@@ -226,13 +217,6 @@ ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
     return found->Write(fd, bytes, size, offset);
   }
   return syscall(SYS_pwrite64, fd, bytes, size, offset);
-}
-
-int fallocate(int fd, int mode, off_t offset, off_t size) {
-  if (auto* const found = cachalot::DiskOf(fd)) {
-    return found->Reserve(fd, offset, size);
-  }
-  return static_cast<int>(syscall(SYS_fallocate, fd, mode, offset, size));
 }
 
 int fsync(int fd) {

@@ -17,7 +17,7 @@
 namespace cachalot {
 
 // The files of one directory on a disk that fails and loses power. It stands in
-// front of the C library: pwrite, fallocate, fsync, fdatasync, renameat and
+// front of the C library: pwrite, fsync, fdatasync, renameat and
 // unlinkat of this process. So what is tested is the code that runs in
 // production. One at a time. Thread-safe.
 //
@@ -46,7 +46,6 @@ class FailingDisk {
 
   // The calls. As those of the C library, with errno.
   ssize_t Write(int fd, const void* bytes, size_t size, off_t offset);
-  int Reserve(int fd, off_t offset, off_t size);
   int Sync(int fd);
   int Rename(const char* from, const char* to);
   int Unlink(const char* name);

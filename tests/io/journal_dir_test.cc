@@ -199,6 +199,20 @@ TEST_F(JournalDirTest, ASnapshotGoesToTheNextFileBesideTheSaves) {
   EXPECT_THAT(Found(), ElementsAre("c", "d", "e"));
 }
 
+TEST_F(JournalDirTest, AFileThatAPersonHasLinkedStaysWhole) {
+  const std::string large(3 << 20, 'a');
+  {
+    const std::unique_ptr<JournalDir> journal = Open().value();
+    ASSERT_TRUE(journal->Save({SnapshotAt(0), EntryAt(1, large)}).ok());
+    fs::create_hard_link(dir_ / "journal.1", dir_ / "kept");
+    ASSERT_TRUE(journal->Save({SnapshotAt(1)}).ok());
+    journal->AwaitSuccessor();
+    ASSERT_TRUE(journal->Save({EntryAt(2, "b")}).ok());
+  }
+  EXPECT_THAT(Files(), UnorderedElementsAre("kept", "journal.2"));
+  EXPECT_GT(fs::file_size(dir_ / "kept"), large.size());
+}
+
 // Nothing was saved since the journal went over to it.
 TEST_F(JournalDirTest, DamageInTheNextFileIsNoWriteThatWasCutOff) {
   {
