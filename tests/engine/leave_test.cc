@@ -101,6 +101,30 @@ TEST(LeaveTest, TheLastVoterLeavesToOneThatItNeverProbed) {
   EXPECT_TRUE(CanLock(cluster, last, "a"));
 }
 
+// Only a member that is proven can be left the last vote.
+TEST(LeaveTest, AVoterThatHasSpokenNeedsNoProbe) {
+  TestCluster cluster;
+  // Of each other, 2 and 3 get nothing but the messages of Raft.
+  cluster.filter = [](int from, const Address& to, const std::string& sent) {
+    return from == 1 || to == TestCluster::AddressOf(1) ||
+           KindOfEncoded(sent) >= std::variant_size_v<MembershipMessage>;
+  };
+  for (const int node : {1, 2, 3}) {
+    cluster.Start(node, {1}, [](NodeOptions& options) {
+      options.membership.probe_interval = absl::Minutes(1);
+    });
+  }
+  ASSERT_TRUE(cluster.RunUntil([&] { return AllVote(cluster, {1, 2, 3}); }));
+  const auto is_proven = [&] {
+    return cluster.node(2).membership().ProvenSince(cluster.node(3).id()) !=
+           SlowInstant::Never();
+  };
+  ASSERT_FALSE(is_proven());
+  cluster.Kill(1);
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.Leader() != 0; }));
+  EXPECT_TRUE(is_proven());
+}
+
 // The first alone votes, and is followed by one that knows the other by gossip.
 TEST(LeaveTest, ALeaderLeavesToOneThatItNeverHeard) {
   TestCluster cluster;

@@ -42,6 +42,33 @@ TEST(NodeTest, ThreeNodesFindEachOtherAndAllVote) {
   }
 }
 
+TEST(NodeTest, AnAnswerThatWaitedDuringAPauseRevivesNoBelief) {
+  TestCluster cluster;
+  StartThree(cluster);
+  const int holder = cluster.Leader() % 3 + 1;
+  ASSERT_EQ(cluster.Ask(holder, Try("a", absl::Hours(1))).outcome,
+            Outcome::kOk);
+  std::optional<FrameReceived> kept;  // the answer to the next keep-alive
+  cluster.filter = [&](int from, const Address& to, const std::string& sent) {
+    if (to == TestCluster::AddressOf(holder) &&
+        std::holds_alternative<Replies>(Decode(sent)->message)) {
+      kept = FrameReceived{TestCluster::AddressOf(from), sent};
+    }
+    return !kept.has_value();
+  };
+  ASSERT_TRUE(cluster.RunUntil([&] { return kept.has_value(); }));
+  const Now now = cluster.NowAt();
+  const FastInstant end = cluster.node(holder).client().session_belief_end();
+  for (const bool is_late : {false, true}) {
+    Node node = cluster.node(holder);
+    const absl::Duration pause =
+        end - now.fast - absl::Nanoseconds(is_late ? 0 : 1);
+    static_cast<void>(node.Step({now.slow + pause, now.fast + pause}, *kept));
+    EXPECT_GT(node.client().session_belief_end(), end);
+    EXPECT_EQ(node.client().held_count(), is_late ? 0u : 1u);
+  }
+}
+
 // An entry cannot be divided, and a slow link carries nothing else meanwhile.
 TEST(NodeTest, ThousandsOfExpiriesAreManyEntries) {
   TestCluster cluster;

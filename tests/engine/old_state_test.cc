@@ -165,6 +165,8 @@ TEST_F(OldStateTest, WhoLostItsLastWritesIsNoVoterAnyMore) {
   for (int i = 0; i < 5; ++i) Lock(other, absl::StrCat("key ", i));
   ASSERT_NE(cluster_.Leader(), 3);
   Restart(3, early);
+  cluster_.Run(absl::Milliseconds(200));
+  ASSERT_NE(IdOf(3), id);
   ExpectReplaced(3, id);
   for (int i = 0; i < 5; ++i) {
     EXPECT_EQ(cluster_.Ask(3, Try(absl::StrCat("key ", i))).outcome,
@@ -217,8 +219,11 @@ TEST_F(OldStateTest, ACopyIsNoticedAfterAllHaveRestarted) {
   const int copied = Follower();
   const NodeId id = IdOf(copied);
   const SavedState copy = CopyAndGoOn(copied);
-  for (const int node : {1, 2, 3}) Restart(node);
-  Restart(copied, copy);
+  for (const int node : {1, 2, 3}) cluster_.Kill(node);
+  cluster_.Run(absl::Seconds(1));
+  for (const int node : {1, 2, 3}) {
+    Restart(node, node == copied ? copy : cluster_.DiskOf(node));
+  }
   ExpectReplaced(copied, id);
 }
 

@@ -100,5 +100,24 @@ TEST(JournalDiskTest, WhatWasSavedIsThereAfterAnyLossOfPower) {
   EXPECT_GT(saved, 10 * kSeeds);
 }
 
+TEST(JournalDiskTest, AFileThatWasGrowingDoesNotLookCutShort) {
+  const fs::path folder = fs::canonical(testing::TempDir()) / "growing";
+  const StateChange large = {
+      .first = LogIndex(1),
+      .entries = {{.payload = SharedBytes(std::string(300'000, 'l'))}}};
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    ASSERT_TRUE(fs::create_directories(folder / "live"));
+    FailingDisk disk(folder / "live", seed);
+    const auto journal =
+        JournalDir::Open(folder / "live", "orders", {}).value();
+    ASSERT_TRUE(journal->Save({}).ok());
+    disk.LosePowerAfter(seed % 4, folder / "left");
+    ASSERT_TRUE(journal->Save({large}).ok());
+    const auto next = JournalDir::Open(folder / "left", "orders", {});
+    EXPECT_TRUE(next.ok()) << "seed " << seed << ": " << next.status();
+    fs::remove_all(folder);
+  }
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -7,7 +7,6 @@ mutants(
     name = "of_engine",
     patches = {
         "//engine:node.cc": [
-            "answers_before_what_is_due",
             "identity_saved_without_its_cluster",
             "moved_voter_sought_where_it_was",
             "session_announced_with_answers_alone",
@@ -667,6 +666,7 @@ mutants(
     patches = {
         "//engine:node.cc": [
             "all_is_asked_of_a_guess",
+            "answers_before_what_is_due",
             "granted_before_the_loss_is_told",
         ],
         "//engine:node_callers.cc": [

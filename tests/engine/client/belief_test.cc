@@ -431,6 +431,7 @@ TEST(ManyLocksTest, ThatAreLostTogetherAreLostInParts) {
   while (left > 0) {
     EXPECT_EQ(lone.CountOf<CloseSession>(), 0u);
     lone.Kept(last, 20'000);  // too late
+    EXPECT_LE(lone.client().session_belief_end(), lone.now());
     lone.SessionGone();
     lone.Pass(absl::Milliseconds(1));
     const size_t now_left = lone.client().held_count();
@@ -471,6 +472,7 @@ TEST(ManyLocksTest, AreLostBeforeTheirSessionIsClosed) {
   LoneClient lone;
   lone.Open();
   const std::vector<RequestId> requests = TakeMany(lone);
+  lone.Pass(absl::Seconds(1));  // so that a new leader is asked at once
   lone.Do([](Client& client, FastInstant now) { client.Leave(now); });
   EXPECT_TRUE(lone.Find(requests.back()).has_value());
   while (lone.client().held_count() > 0) {
