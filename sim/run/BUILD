@@ -17,6 +17,7 @@ cc_library(
         "//engine:address",
         "//engine:ids",
         "//engine:member",
+        "//engine:memory",
         "//engine:node",
         "//engine:options",
         "//engine:request",

@@ -312,7 +312,9 @@ test_of_mutants(
     name = "leave_test",
     deps = [
         ":test_cluster",
+        "//engine:memory",
         "//engine:node",
+        "//engine:options",
         "//engine/wire:codec",
         "//engine/wire:message",
         "@com_google_absl//absl/status:statusor",
