@@ -22,9 +22,9 @@ namespace cachalot {
 
 // A journal as files in a directory: `journal.1`, `journal.2`, and so on, of
 // which mostly the last one is there (engine/storage/README.md). Until the next
-// one is whole and synced it is called `journal.N.new`. The log
-// of a cluster that was given up for another stays, as `given-up-journal.N`,
-// until the next time: nobody reads it but people.
+// one is whole and synced it is called `journal.N.new`. The log of a cluster
+// that was given up for another stays, as `given-up-journal.N`, until the next
+// time: nobody reads it but people.
 //
 // For one thread at a time.
 class JournalDir {

@@ -20,8 +20,8 @@ namespace cachalot {
 
 // The journal of a node: all that it has saved, as the bytes of numbered files.
 // A file begins with the whole state, and goes on with the changes to it. So
-// the last file is all that a process needs;
-// README.md has the format, byte by byte, and the rules for damage.
+// the last file is all that a process needs; README.md has the format, byte by
+// byte, and the rules for damage.
 //
 // A snapshot of many locks is long, and nobody waits for it: the log that is
 // saved leads to the same state. It goes into the file's successor, which the

@@ -143,7 +143,7 @@ TEST_F(DurableTest, AllThatAreToldToStopAreTheSameClusterAgain) {
   EXPECT_GT(TokenOf(next), TokenOf(held));
   for (int i = 0; i < 3; ++i) {
     EXPECT_EQ(ClusterOf(i), cluster);
-    EXPECT_EQ(IdOf(i), ids[i]);
+    EXPECT_EQ(IdOf(i), ids[static_cast<size_t>(i)]);
   }
 }
 

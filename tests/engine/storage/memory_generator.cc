@@ -95,7 +95,8 @@ NamedMemory DrawMemory(uint64_t seed) {
 std::string WithNumber(std::string bytes, size_t offset, size_t size,
                        uint64_t value) {
   for (size_t i = 0; i < size; ++i) {
-    bytes.at(offset + i) = static_cast<char>(value >> (8 * i) & 0xff);
+    bytes.at(offset + i) = static_cast<char>(value & 0xff);
+    value >>= 8;
   }
   return bytes;
 }
