@@ -78,7 +78,7 @@ TEST_F(ListingTest, AnyKeyIsPrintedAndReadWithoutLoss) {
 }
 
 TEST_F(ListingTest, ASharedLockIsListedOnceForEachHolder) {
-  const auto token_of = [this](int agent, std::vector<std::string> demand) {
+  const auto token_of = [&](int agent, std::vector<std::string> demand) {
     demand.insert(demand.begin(), {"try", "file"});
     return ReadText(AskInJson(agent, std::move(demand)), "token");
   };

@@ -97,7 +97,7 @@ TEST_F(FenceGuardTest, ATokenIsSafeBeforeItsFirstWrite) {
              Write(guard, token + 1).ok();
     };
   };
-  for (const uint64_t token : {5, 6}) {
+  for (const uint64_t token : {5u, 6u}) {
     WatchedSave save(write(token));
     EXPECT_THAT(save.Finish(), ElementsAre("write", "fdatasync", "fsync",
                                            "write", "fdatasync"));

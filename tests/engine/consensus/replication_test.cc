@@ -436,7 +436,7 @@ TEST_F(WindowTest, FollowsHowSoonTheLinkAnswers) {
 TEST_F(WindowTest, GrowsOverALongLink) {
   AnswerHeartbeatAfter(absl::Milliseconds(80));
   ProposeMany();
-  for (const uint64_t expected : {16, 32, 64, 128}) {
+  for (const uint64_t expected : {16u, 32u, 64u, 128u}) {
     EXPECT_EQ(Send(), expected);
     lone_.Pass(absl::Milliseconds(80));
     Answer();
@@ -483,7 +483,7 @@ TEST_F(WindowTest, IsNotFooledByHeartbeatsThatComeTogether) {
 TEST_F(WindowTest, GrowsThoughTheDiskIsSlow) {
   ProposeMany();
   const LogIndex saved = last_;
-  for (const uint64_t expected : {16, 32, 64}) {
+  for (const uint64_t expected : {16u, 32u, 64u}) {
     EXPECT_EQ(Send(), expected);
     const LogIndex wanted = last_;
     for (int heartbeat = 0; heartbeat < 4; ++heartbeat) {

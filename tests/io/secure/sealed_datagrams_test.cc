@@ -18,7 +18,7 @@ TEST(SealedDatagramsTest, ArriveAsTheyWereAndAreSecret) {
   const KeyRing ring = NewRing();
   SealedDatagrams a(ring);
   SealedDatagrams b(ring);
-  for (const size_t size : {0, 1, 15, 16, 1400}) {
+  for (const size_t size : {0u, 1u, 15u, 16u, 1400u}) {
     const std::string text(size, 'x');
     const std::string sealed(a.Seal(text));
     EXPECT_EQ(sealed.size(), size + SealedDatagrams::kOverheadBytes);
@@ -34,10 +34,10 @@ TEST(SealedDatagramsTest, NoneIsTakenTwice) {
   std::vector<std::string> sent;
   for (int i = 0; i < 100; ++i) sent.emplace_back(a.Seal(absl::StrCat(i)));
   // The network changes their order.
-  for (const size_t i : {40, 3, 99, 98, 50}) {
+  for (const size_t i : {40u, 3u, 99u, 98u, 50u}) {
     EXPECT_EQ(b.Open(sent[i]), absl::StrCat(i));
   }
-  for (const size_t i : {40, 3, 99, 98, 50}) {
+  for (const size_t i : {40u, 3u, 99u, 98u, 50u}) {
     EXPECT_EQ(b.Open(sent[i]), std::nullopt) << i;
   }
   EXPECT_EQ(b.Open(sent[97]), "97");
