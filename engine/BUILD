@@ -136,6 +136,7 @@ cc_library(
         ":demand",
         ":ids",
         ":instant",
+        ":lock_event",
         ":member",
         "@com_google_absl//absl/time",
     ],
@@ -154,6 +155,7 @@ cc_library(
         ":ids",
         ":limits",
         ":request",
+        ":shared_bytes",
         "@com_google_absl//absl/time",
     ],
 )
@@ -357,6 +359,7 @@ cc_library(
         ":request",
         ":saved_state",
         ":survival",
+        ":watches",
         ":witness",
         "//engine/birth",
         "//engine/birth:loss_proof",
@@ -366,6 +369,7 @@ cc_library(
         "//engine/consensus",
         "//engine/consensus:quorum",
         "//engine/consensus:voters",
+        "//engine/locks:lock_history",
         "//engine/locks:lock_table",
         "//engine/locks:token_counter",
         "//engine/membership",
@@ -380,5 +384,32 @@ cc_library(
         "@com_google_absl//absl/strings:cord",
         "@com_google_absl//absl/time",
         "@com_google_absl//absl/types:span",
+    ],
+)
+
+cc_library(
+    name = "lock_event",
+    srcs = ["lock_event.cc"],
+    hdrs = ["lock_event.h"],
+    deps = [
+        ":demand",
+        ":ids",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "watches",
+    srcs = ["watches.cc"],
+    hdrs = ["watches.h"],
+    deps = [
+        ":ids",
+        ":instant",
+        ":limits",
+        ":lock_event",
+        ":request",
+        "//engine/locks:lock_history",
+        "@com_google_absl//absl/container:btree",
+        "@com_google_absl//absl/strings",
     ],
 )

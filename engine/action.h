@@ -64,6 +64,9 @@ struct NotifyHolder {
   // A renewal that was answered kUnknown took effect and moved the lease's end.
   // `belief` may be the same as before.
   bool lease_moved = false;
+  // Another wants this cached lock (AcquireRequest::is_cached). `belief` is the
+  // same as before. May be told more than once.
+  bool is_wanted = false;
   // Until when the holder may believe in the lock's own lease, on the node's
   // fast clock; has no meaning with kLost. A lease never becomes shorter: of
   // all ends that are told of one grant, here and in answers, the latest

@@ -22,6 +22,8 @@ const char* ReplyKindName(Reply::Kind kind) {
       return "must release";
     case Reply::Kind::kQuarantined:
       return "quarantined";
+    case Reply::Kind::kWanted:
+      return "wanted";
   }
   return "?";
 }

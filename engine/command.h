@@ -13,6 +13,7 @@
 #include "engine/ids.h"
 #include "engine/limits.h"
 #include "engine/request.h"
+#include "engine/shared_bytes.h"
 
 namespace cachalot {
 
@@ -66,6 +67,10 @@ struct Acquire {
   // is not in its way, and a ring of those who wait for each other is found. If
   // one of them ends, the wait does.
   std::vector<FencingToken> holding;
+  // As in AcquireRequest.
+  std::vector<KeyDemand> also;
+  uint16_t delay_ms = 0;
+  bool is_cached = false;
 
   friend bool operator==(const Acquire&, const Acquire&) = default;
 };
@@ -89,8 +94,28 @@ struct Release {
   Sequence first_outstanding;
   std::string key;
   FencingToken token;
+  // Who is granted `key` next, out of turn: the first among the first
+  // limits::kListWaitersMax waiters whose member or owner has this name, who
+  // waits for this key alone, and whom the lock admits. Empty, or nobody: the
+  // queue is served as usual.
+  std::string heir;
+  bool is_lost = false;  // the delay of the grant begins
 
   friend bool operator==(const Release&, const Release&) = default;
+};
+
+// Effective if `token` holds `key` for this session in a mode that keeps other
+// writers out, and no later request of that grant has written the value.
+struct SetValue {
+  SessionId session;
+  Sequence sequence;
+  Sequence first_outstanding;
+  std::string key;
+  FencingToken token;
+  SharedBytes value;
+  bool stays = false;
+
+  friend bool operator==(const SetValue&, const SetValue&) = default;
 };
 
 // Takes back the Acquire numbered `acquire`: it leaves the queue if it waits,
@@ -119,8 +144,8 @@ struct Expire {
   };
   struct OfLock {
     std::string key;
-    // None: go on granting the lock to those who wait (see
-    // BeginTerm::frees_per_entry).
+    // None: end its delay if that is due, and go on granting the lock to those
+    // who wait (see BeginTerm::frees_per_entry).
     FencingToken token;
 
     friend bool operator==(const OfLock&, const OfLock&) = default;
@@ -193,7 +218,7 @@ struct EndCluster {
 
 using LockCommand = std::variant<OpenSession, KeepAlive, CloseSession, Acquire,
                                  Renew, Release, Withdraw, Expire, BeginTerm,
-                                 Revoke, WelcomeCluster, EndCluster>;
+                                 Revoke, WelcomeCluster, EndCluster, SetValue>;
 
 // The limit (engine/limits.h) for which a request was told kBusy.
 enum class Limit : uint8_t {
@@ -206,6 +231,8 @@ enum class Limit : uint8_t {
   kWaitersPerSession,
   kRequestsPerSession,
   kLockBytes,
+  kValues,
+  kValueBytes,
 };
 
 // What the leader tells a session's node: the result of one of its commands, or
@@ -222,6 +249,7 @@ struct Reply {
     kMustRelease,  // `token` of `key` is revoked, because of `text`: to be
                    // released by the session
     kQuarantined,  // no session may open yet; `session_remaining`: for how long
+    kWanted,       // another wants `key`, which `token` holds as a cached lock
   };
   Kind kind = Kind::kAnswered;
   SessionId session;
@@ -237,11 +265,12 @@ struct Reply {
   // answer is repeated. A send that was answered at a lower index came before
   // the grant.
   LogIndex granted_at;
-  std::string key;  // with kRevoked and kMustRelease
+  std::string key;  // with kRevoked, kMustRelease and kWanted
   // With kHeld, kDeadlock, kQueued, and of a Revoke: who holds the lock, and
   // what is left of the two leases. With kInvalid too, if that is because the
   // holder has it with another number of permits. With kQuarantined, what is
-  // left of the quarantine.
+  // left of the quarantine. If nobody holds the lock, `lease_remaining` is what
+  // is left of its delay.
   absl::Duration lease_remaining;
   absl::Duration session_remaining;
   SessionId holder;
@@ -250,6 +279,10 @@ struct Reply {
   Limit limit = Limit::kNone;  // with kBusy
   std::string text;            // with kMustRelease and kDeadlock
   Demand demand;               // of the holder, if one is shown
+  bool is_cached = false;      // the same
+  // Which key of the Acquire is shown: 0 is `key`, 1 the first of `also`.
+  uint8_t part = 0;
+  std::vector<SharedBytes> values;  // with a grant: as Answer::values
 
   friend bool operator==(const Reply&, const Reply&) = default;
 };

@@ -54,6 +54,14 @@ struct Demand {
   friend constexpr bool operator==(const Demand&, const Demand&) = default;
 };
 
+// One more lock that a request wants.
+struct KeyDemand {
+  std::string key;
+  Demand demand;
+
+  friend bool operator==(const KeyDemand&, const KeyDemand&) = default;
+};
+
 // Whether one lock has room for both, if nobody else holds it.
 // REQUIRES: they say the same number of permits.
 bool AreCompatible(const Demand& a, const Demand& b);

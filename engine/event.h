@@ -67,7 +67,8 @@ struct RequestSubmitted {
 
 // The caller is gone or no longer interested. An AcquireRequest without an
 // answer is answered kWithdrawn, and a grant that still arrives is released.
-// Other requests go on and are answered as usual.
+// A WatchRequest is answered kWithdrawn, too. Other requests go on and are
+// answered as usual.
 struct RequestWithdrawn {
   RequestId request;
 };

@@ -14,6 +14,14 @@ inline constexpr size_t kKeyBytesMax = 1024;
 inline constexpr size_t kNameBytesMax = 64;     // a member's name
 inline constexpr size_t kOwnerBytesMax = 64;    // a caller's label
 inline constexpr size_t kReasonBytesMax = 256;  // why a lock is revoked
+inline constexpr size_t kValueBytesMax = 4096;  // a lock's value
+inline constexpr size_t kKeysPerClaimMax = 16;  // locked in one request
+
+// How long a lock may stay closed after its holder has lost it, as in Chubby.
+inline constexpr absl::Duration DelayMax() { return absl::Minutes(1); }
+// How many tokens after its own a cached grant may give to callers of its node.
+// They are below the next grant's (engine/locks/token_counter.h).
+inline constexpr uint64_t kCachedTokensMax = 65535;
 
 // A lock's and a session's time to live.
 inline constexpr absl::Duration TtlMin() { return absl::Milliseconds(100); }
@@ -61,14 +69,18 @@ inline constexpr size_t kOrdersMax = 16;
 
 // Limits of the whole cluster, and of one node's share of it, so that a faulty
 // or hostile node leaves room for the others.
-inline constexpr size_t kSessionsMax = 65536;
+inline constexpr size_t kSessionsMax = 131072;
 inline constexpr size_t kSessionsPerNodeMax = 8;
 inline constexpr size_t kLocksMax = size_t{1} << 22;
 inline constexpr size_t kLocksPerSessionMax = size_t{1} << 18;
 // What all locks take in a snapshot, with their holders and waiters: less than
 // FlatBuffers can address, even if it is one lock that has all the waiters.
 inline constexpr uint32_t kLockBytesMax = uint32_t{15} << 27;
+// How many locks have a value, and the bytes of all values.
+inline constexpr size_t kValuesMax = size_t{1} << 17;
+inline constexpr size_t kAllValueBytesMax = size_t{256} << 20;
 inline constexpr size_t kWaitersPerLockMax = 65536;
+// Each key of a request counts, here and in kLocksPerSessionMax.
 inline constexpr size_t kWaitersPerSessionMax = kWaitersPerLockMax / 4;
 // How many grants an Acquire may say that its caller holds; how far deadlocks
 // are looked for in one entry; and how long the description of one is.
@@ -83,6 +95,14 @@ inline constexpr size_t kFreesPerEntryMax = 4096;
 inline constexpr size_t kRequestsPerSessionMax = 16384;
 inline constexpr size_t kListLocksMax = 1000;
 inline constexpr size_t kListWaitersMax = 1000;
+// Events in one answer, and the bytes after which no other is added to it.
+inline constexpr size_t kListEventsMax = 1000;
+inline constexpr size_t kListEventBytes = size_t{64} << 10;
+// Watches that wait at the leader, and those of one node's callers.
+inline constexpr size_t kWatchesMax = 65536;
+inline constexpr size_t kWatchesPerNodeMax = 1024;
+// How long the leader lets a watch wait before it says that nothing happened.
+inline constexpr absl::Duration WatchRoundMax() { return absl::Seconds(1); }
 
 // Commands that wait for the end of the turn: a Forward beyond them is answered
 // with Redirect::busy. And bytes that are appended but not committed: commands

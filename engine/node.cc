@@ -47,6 +47,12 @@ Membership MakeMembership(const NodeOptions& options, NodeId self,
 constexpr size_t kRepliesPerFrame = 2048;
 constexpr size_t kReadsPerFrame = 1024;  // two keys each
 
+// As how many replies one counts in a frame.
+size_t WeightOf(const Reply& reply) {
+  return 1 +
+         reply.values.size() * (limits::kValueBytesMax / limits::kKeyBytesMax);
+}
+
 // Calls `take` with the items, in order, in as few parts as their sizes allow.
 template <typename Item, typename SizeOf, typename Take>
 void ForEachPart(absl::Span<Item> items, const SizeOf& size_of, size_t part_max,
@@ -197,6 +203,7 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
   }
   Node node(std::move(options), now, saved->identity);
   node.table_ = std::move(table);
+  node.RestartHistory();
   node.consensus_.Restore(now.slow, *saved);
   node.RestoreWitness(*saved);
   node.ComeBackToCluster();
@@ -367,7 +374,8 @@ Deadline Node::FindDeadline() const {
   deadline.slow =
       std::min({membership_.NextDeadline(), consensus_.NextDeadline(),
                 majority_.NextDeadline(), survivors_.NextDeadline(), unbind_at_,
-                leave_by_, flush_by_, next_expiry_, next_turn_});
+                leave_by_, flush_by_, next_expiry_, next_turn_,
+                watches_.NextDeadline()});
   if (phase_ == Phase::kSeeking) {
     deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
     if (birth_.takes_part() && !membership_.others().empty()) {
@@ -543,13 +551,14 @@ void Node::Flush(Outbox& out) {
   }
   for (auto& [peer, gathered] : replies_) {
     const NodeId node = peer;
-    if (gathered.replies.size() <= kRepliesPerFrame) {
+    size_t weight = 0;
+    for (const Reply& reply : gathered.replies) weight += WeightOf(reply);
+    if (weight <= kRepliesPerFrame) {
       out.Send({.to = node, .message = std::move(gathered)});
       continue;
     }
     ForEachPart(
-        absl::MakeSpan(gathered.replies), [](const Reply&) { return 1; },
-        kRepliesPerFrame,
+        absl::MakeSpan(gathered.replies), WeightOf, kRepliesPerFrame,
         [&](absl::Span<Reply> part) {
           out.Send({.to = node, .message = Replies{.replies = MoveOut(part)}});
         });

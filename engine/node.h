@@ -24,6 +24,7 @@
 #include "engine/ids.h"
 #include "engine/instant.h"
 #include "engine/limits.h"
+#include "engine/locks/lock_history.h"
 #include "engine/locks/lock_table.h"
 #include "engine/locks/lock_table_decoder.h"
 #include "engine/majority_watch.h"
@@ -38,6 +39,7 @@
 #include "engine/request.h"
 #include "engine/saved_state.h"
 #include "engine/survival.h"
+#include "engine/watches.h"
 #include "engine/wire/message.h"
 #include "engine/witness.h"
 
@@ -155,6 +157,9 @@ class Node {
   // Locks as this node's copy of the table has them. Local: it may lag.
   // kUnavailable if it has none.
   Answer LocalLocks(const ListLocksRequest& request, const Now& now) const;
+  Answer LocalLock(const GetRequest& request, const Now& now) const;
+  // How full the limits are, as far as this node knows.
+  std::vector<LimitUse> ListLimits() const;
   // How many deaths the cluster survives. Local: it may lag behind the cluster.
   Survival FindSurvival() const;
   // Why this node knows no leader.
@@ -340,6 +345,7 @@ class Node {
   void ApplyCommitted();
   void FireSnapshot();
   void ReplaceTable(LockTable table);
+  void RestartHistory();
   void DropTable(LockTable table);
   void DropDecoder();
   void DestroyOldTables();
@@ -364,6 +370,8 @@ class Node {
   void NoteKicked();
 
   void AnswerReads(Outbox& out);
+  Answer RefuseLocalRead() const;
+  Answer GetLock(const GetRequest& request, ClusterTime time) const;
   std::pair<NodeId, Read> TakeOpenRead(uint64_t number);
   // Orders are carried out and not looked up.
   void LookUp(const TransferLeaderRequest&, ReadResult&) const {}
@@ -371,6 +379,11 @@ class Node {
   void LookUp(const ListLocksRequest& what, ReadResult& result) const;
   void LookUp(const ListMembersRequest& what, ReadResult& result) const;
   void LookUp(const ListWaitersRequest& what, ReadResult& result) const;
+  void LookUp(const GetRequest& what, ReadResult& result);
+  void LookUp(const WatchRequest& what, ReadResult& result);
+  // Answers it; or lets it wait, if it is a watch for which nothing has
+  // happened.
+  void CarryOutRead(NodeId from, const Read& read, Outbox& out);
   void UpdateLeader();
   void AnnounceSessionEnd();
   void DrainClient();
@@ -446,6 +459,9 @@ class Node {
   Consensus consensus_;
   // As of consensus_.applied(): ApplyCommitted() and TakeSnapshot() change it.
   LockTable table_;
+  // The latest events of table_, and who waits for the next ones.
+  LockHistory history_{options_.consensus.portions.events_kept};
+  Watches watches_;
   // Those that nobody uses any more, until they are destroyed.
   std::vector<LockTable> old_tables_;
   // While the table is being encoded for a snapshot: the last entry that the

@@ -4,6 +4,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/check.h"
 #include "engine/limits.h"
 #include "engine/node.h"
@@ -25,6 +26,8 @@ absl::Duration GuessPatience(const ConsensusOptions& options) {
 constexpr size_t kAskedMax = 8;
 // After so many locks, members or waiters no other list is begun in a turn.
 constexpr size_t kListedPerTurn = 4 * limits::kListLocksMax;
+// To look at so many events takes about as long as to list one lock.
+constexpr size_t kEventsPerListed = 32;
 
 // The session to which the command belongs; nothing: it is the leader's own.
 std::optional<SessionId> SessionOf(const LockCommand& command) {
@@ -156,6 +159,13 @@ void Node::OnRedirect(NodeId from, const Redirect& redirect) {
 
 // A few lists at a time: many may have been confirmed together.
 void Node::AnswerReads(Outbox& out) {
+  watches_.Notice(now_.slow, history_);
+  // Half of a turn: busy watches must not keep other reads waiting.
+  while (watches_.has_due() && listed_in_turn_ < kListedPerTurn / 2) {
+    Watches::Watch watch = *watches_.TakeDue();
+    CarryOutRead(watch.from, {watch.number, std::move(watch.request)}, out);
+  }
+  if (watches_.has_due()) GoOnNextTurn();
   if (reads_.empty()) return;
   for (const uint64_t lost : consensus_.TakeLostReads()) TakeOpenRead(lost);
   for (const uint64_t ready : consensus_.TakeReads()) {
@@ -165,12 +175,27 @@ void Node::AnswerReads(Outbox& out) {
     if (listed_in_turn_ >= kListedPerTurn) return GoOnNextTurn();
     const auto [from, read] = TakeOpenRead(ready_reads_.front());
     ready_reads_.pop_front();
-    ReadResult result{.number = read.number};
-    std::visit([&](const auto& what) { LookUp(what, result); }, read.what);
-    listed_in_turn_ +=
-        result.locks.size() + result.members.size() + result.waiters.size();
-    AnswerRead(from, std::move(result), out);
+    CarryOutRead(from, read, out);
   }
+}
+
+void Node::CarryOutRead(NodeId from, const Read& read, Outbox& out) {
+  // Its caller asks the next leader, and must not take this node for it.
+  if (read.IsWatch() && !consensus_.leads()) return;
+  ReadResult result{.number = read.number};
+  std::visit([&](const auto& what) { LookUp(what, result); }, read.what);
+  listed_in_turn_ += result.locks.size() + result.members.size() +
+                     result.waiters.size() + result.news.events.size();
+  const auto* const watch = std::get_if<WatchRequest>(&read.what);
+  if (watch != nullptr && watch->wait > absl::ZeroDuration() &&
+      result.news.events.empty() && !result.news.missed) {
+    if (watches_.Add(now_.slow, {from, read.number, *watch})) return;
+    result.outcome = Outcome::kBusy;
+    result.text = absl::StrCat(
+        "too many watches wait at the leader, which takes ",
+        limits::kWatchesMax, ": watch a prefix instead of many keys");
+  }
+  AnswerRead(from, std::move(result), out);
 }
 
 // REQUIRES: `number` is one of reads_.
@@ -206,6 +231,34 @@ void Node::LookUp(const ListWaitersRequest& what, ReadResult& result) const {
   result.waiters = table_.ListWaiters(what, &result.more);
 }
 
+void Node::LookUp(const GetRequest& what, ReadResult& result) {
+  Answer answer = GetLock(what, consensus_.TimeAt(now_.slow));
+  result.locks = std::move(answer.locks);
+  result.waiters = std::move(answer.waiters);
+  result.more = answer.more;
+  if (!answer.values.empty()) result.value = std::move(answer.values.front());
+  result.news = std::move(answer.news);
+  if (what.with_events)
+    listed_in_turn_ += history_.CountFrom({}) / kEventsPerListed;
+}
+
+void Node::LookUp(const WatchRequest& what, ReadResult& result) {
+  result.news =
+      history_.Read(what, identity_.cluster, consensus_.TimeAt(now_.slow));
+  listed_in_turn_ +=
+      1 + (result.news.missed
+               ? 0
+               : history_.CountFrom(what.from.place) / kEventsPerListed);
+}
+
+Answer Node::GetLock(const GetRequest& request, ClusterTime time) const {
+  Answer answer = table_.Get(request, time);
+  answer.news.next = {identity_.cluster, history_.end()};
+  if (request.with_events)
+    answer.news.events = history_.LastOf(request.key, time);
+  return answer;
+}
+
 void Node::NoteAsked(NodeId leader) {
   const auto place = std::find(asked_.begin(), asked_.end(), leader);
   if (place != asked_.end()) {
@@ -214,7 +267,12 @@ void Node::NoteAsked(NodeId leader) {
     asked_.insert(asked_.begin(), leader);
     if (asked_.size() > kAskedMax) asked_.pop_back();
   }
-  if (consensus_.leader().IsNone()) {
+  // A leader lets a watch wait.
+  const bool is_answer_due =
+      !forward_.commands.empty() ||
+      !std::all_of(forward_.reads.begin(), forward_.reads.end(),
+                   [](const Read& read) { return read.IsWatch(); });
+  if (consensus_.leader().IsNone() && is_answer_due) {
     next_guess_ =
         std::min(next_guess_, now_.slow + GuessPatience(options_.consensus));
   }
@@ -232,18 +290,32 @@ bool Node::has_table_copy() const {
   return consensus_.IsVoter(identity_.node) || !consensus_.leader().IsNone();
 }
 
+Answer Node::RefuseLocalRead() const {
+  return {
+      .outcome = Outcome::kUnavailable,
+      .text = identity_.cluster.IsNone()
+                  ? "this member has not found its cluster yet"
+                  : "this member keeps no copy of the table of locks: ask the "
+                    "leader, with GetLocks() or without --local"};
+}
+
+Answer Node::LocalLock(const GetRequest& request, const Now& now) const {
+  if (!has_table_copy()) return RefuseLocalRead();
+  return GetLock(request, consensus_.TimeAt(now.slow));
+}
+
+std::vector<LimitUse> Node::ListLimits() const {
+  std::vector<LimitUse> uses;
+  if (has_table_copy()) uses = table_.ListLimits(client_.session());
+  uses.push_back({"watches", watches_.size(), limits::kWatchesMax});
+  uses.push_back(
+      {"member_watches", client_.watch_count(), limits::kWatchesPerNodeMax});
+  return uses;
+}
+
 Answer Node::LocalLocks(const ListLocksRequest& request, const Now& now) const {
-  Answer answer;
-  if (!has_table_copy()) {
-    answer.outcome = Outcome::kUnavailable;
-    answer.text =
-        identity_.cluster.IsNone()
-            ? "this member has not found its cluster yet"
-            : "this member keeps no copy of the table of locks: ask the "
-              "leader, with GetLocks() or without --local";
-    return answer;
-  }
-  answer.outcome = Outcome::kOk;
+  if (!has_table_copy()) return RefuseLocalRead();
+  Answer answer = {.outcome = Outcome::kOk};
   answer.locks =
       table_.List(request, consensus_.TimeAt(now.slow), &answer.more);
   return answer;

@@ -79,9 +79,9 @@ void Node::ApplyCommitted() {
       }
       std::vector<Reply> replies;
       if (consensus_.leads()) {
-        replies = table_.Apply(index, entry->time, *commands);
+        replies = table_.Apply(index, entry->time, *commands, &history_);
       } else {
-        table_.ApplyWithoutReplies(index, entry->time, *commands);
+        table_.ApplyWithoutReplies(index, entry->time, *commands, &history_);
       }
       applied_in_turn_ += table_.last_work();
       consensus_.AdvanceApplied();
@@ -116,7 +116,15 @@ void Node::FireSnapshot() {
 
 void Node::ReplaceTable(LockTable table) {
   DropTable(std::exchange(table_, std::move(table)));
+  RestartHistory();
   DestroyOldTables();
+}
+
+// A snapshot has no events.
+void Node::RestartHistory() {
+  history_ =
+      LockHistory(options_.consensus.portions.events_kept, table_.applied());
+  watches_ = Watches();
 }
 
 void Node::DropTable(LockTable table) {

@@ -71,6 +71,7 @@ struct Portions {
   uint32_t lock_bytes = uint32_t{15} << 27;
   uint32_t locks_per_slice = 1024;    // encoded for a snapshot at a time
   uint32_t commands_per_turn = 1024;  // applied; the last entry counts in full
+  uint32_t events_kept = 16384;       // the latest, for watches (LockHistory)
 
   friend bool operator==(const Portions&, const Portions&) = default;
 };

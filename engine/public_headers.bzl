@@ -7,6 +7,7 @@ ENGINE_HEADERS = [
     "demand",
     "ids",
     "instant",
+    "lock_event",
     "member",
     "memory",
     "observer",

@@ -12,6 +12,7 @@
 #include "engine/demand.h"
 #include "engine/ids.h"
 #include "engine/instant.h"
+#include "engine/lock_event.h"
 #include "engine/member.h"
 
 namespace cachalot {
@@ -37,6 +38,20 @@ struct AcquireRequest {
   // lock again, or in another mode. If to wait for it would be a deadlock, the
   // caller is told so at once. If one of them ends, the wait does: kNotHeld.
   std::vector<FencingToken> holding;
+  // More locks, to be granted together with `key` or not at all, under one
+  // token and one lease; `key` names the grant. No key twice, and
+  // limits::kKeysPerClaimMax in all.
+  std::vector<KeyDemand> also;
+  // If the grant ends without a release by its holder, nobody is granted its
+  // locks for so long, except this node for the same `owner`, if that is not
+  // empty.
+  // [0, limits::DelayMax()]
+  absl::Duration delay;
+  // The caller keeps the lock between uses, and releases it when another wants
+  // it (NotifyHolder::is_wanted). Each use gets one of the
+  // limits::kCachedTokensMax tokens after the grant's. Only for one exclusive
+  // lock, without `holding` and `delay`.
+  bool is_cached = false;
 };
 
 // Extends the lease that `token` names to `ttl` from now. Never shortens it.
@@ -51,6 +66,21 @@ struct RenewRequest {
 struct ReleaseRequest {
   std::string key;
   FencingToken token;
+  // Hands the lock to the first waiter whose member or owner has this name,
+  // before all others (Release::heir). Answer::token is then the heir's.
+  std::string heir;
+  // Not the holder's own decision: AcquireRequest::delay applies.
+  bool is_lost = false;
+};
+
+// Writes the value of a lock that `token` holds, exclusively or as
+// kProtectedWrite. Each later grant comes with the value.
+struct SetValueRequest {
+  std::string key;  // any of the grant's
+  FencingToken token;
+  std::string value;  // up to limits::kValueBytesMax bytes; empty: none
+  // The value stays when nobody holds the lock or waits for it any more.
+  bool stays = false;
 };
 
 // Takes a lock from whoever holds it. Its holder is told, stops believing in
@@ -67,7 +97,8 @@ struct RevokeRequest {
 };
 
 // Lists locks in the order of their keys. A lock that several hold is listed
-// once for each of them, in the order of their tokens.
+// once for each of them, in the order of their tokens. A lock without holder is
+// listed once, without a token, if it has waiters, a value or a delay.
 struct ListLocksRequest {
   std::string prefix;  // only keys that begin with it
   // To read on: only keys after it, and those holders of `after` itself whose
@@ -89,6 +120,29 @@ struct ListWaitersRequest {
 
   friend bool operator==(const ListWaitersRequest&,
                          const ListWaitersRequest&) = default;
+};
+
+// Reads one lock at one instant: the first page of its holders (as a list has
+// them) and of its waiters, its value, and the cursor for a watch.
+struct GetRequest {
+  std::string key;
+  // Reads only the holder with this token, if there is one.
+  FencingToken token;
+  bool with_events = false;  // also its last events, as far as they are kept
+
+  friend bool operator==(const GetRequest&, const GetRequest&) = default;
+};
+
+// Asks for the events from a cursor on, and waits if there is none. kOk without
+// events when the wait has ended; kUnavailable when no leader has answered for
+// LeaseOptions::request_timeout.
+struct WatchRequest {
+  std::string key;
+  bool is_prefix = false;  // of all locks whose keys begin with `key`
+  EventCursor from;
+  absl::Duration wait;
+
+  friend bool operator==(const WatchRequest&, const WatchRequest&) = default;
 };
 
 // The leader's view of the members and the agreed voters.
@@ -124,13 +178,14 @@ struct KickRequest {
 using Request =
     std::variant<AcquireRequest, RenewRequest, ReleaseRequest, ListLocksRequest,
                  ListMembersRequest, RevokeRequest, ListWaitersRequest,
-                 TransferLeaderRequest, KickRequest>;
+                 TransferLeaderRequest, KickRequest, SetValueRequest,
+                 GetRequest, WatchRequest>;
 
 enum class Outcome : uint8_t {
   kOk,
   // Refused: nothing was changed, and nobody will change it later.
   // A try found the lock held, or wanted by others who came first;
-  // Answer::holder says who holds it.
+  // Answer::holder says who holds it, or Answer::text why nobody does.
   kHeld,
   kTimedOut,  // the wait ended first; the lock is not held by this caller
   // Renew, release or revoke of what this token does not hold; acquire: what
@@ -159,7 +214,7 @@ std::ostream& operator<<(std::ostream& out, Outcome outcome);
 // One lock and one who holds it, as the replicated table shows them.
 struct LockInfo {
   std::string key;
-  FencingToken token;
+  FencingToken token;  // none: nobody holds it
   SessionId holder;
   std::string holder_name;  // the member's name
   std::string owner;        // the label given with the request
@@ -175,7 +230,14 @@ struct LockInfo {
   // Why it was revoked, if its holder has not released it yet. Empty: it was
   // not revoked.
   std::string revoke_reason;
-  Demand demand;  // with which it holds the lock
+  Demand demand;           // with which it holds the lock
+  bool is_cached = false;  // AcquireRequest::is_cached
+  // In lists and of GetRequest.
+  bool has_value = false;
+  bool value_stays = false;
+  absl::Duration delay_remaining;  // AcquireRequest::delay; zero: none
+  // Of GetRequest: a key for which the holder waits while it keeps this one.
+  std::string waits_for;
 
   friend bool operator==(const LockInfo&, const LockInfo&) = default;
 };
@@ -186,6 +248,8 @@ struct WaiterInfo {
   std::string name;   // the member's
   std::string owner;  // the label given with the request
   Demand demand;
+  // Of GetRequest: another key of the same request that cannot be granted yet.
+  std::string waits_for;
 
   friend bool operator==(const WaiterInfo&, const WaiterInfo&) = default;
 };
@@ -201,8 +265,8 @@ struct Answer {
   // RevokeRequest: the holder from whom it was taken. Of ListWaitersRequest:
   // the holder; nothing if the lock is free.
   std::optional<LockInfo> holder;
-  std::vector<LockInfo> locks;      // of ListLocksRequest
-  std::vector<WaiterInfo> waiters;  // of ListWaitersRequest
+  std::vector<LockInfo> locks;      // of ListLocksRequest, GetRequest
+  std::vector<WaiterInfo> waiters;  // of ListWaitersRequest, GetRequest
   bool more = false;                // locks, waiters: more come after the last
   // Of ListMembersRequest. Of TransferLeaderRequest: the new leader. Of
   // KickRequest: the member, if the leader knows it.
@@ -213,6 +277,19 @@ struct Answer {
   // locks yet. Zero: it holds none. A change of leader may prolong a session
   // once, as ever (BeginTerm).
   absl::Duration remaining;
+  // Of a grant: the value of each of its keys, in their order; empty if none
+  // has a value. The same of GetRequest.
+  std::vector<std::string> values;
+  LockEvents news;  // of WatchRequest and GetRequest
+};
+
+// How much of one limit (engine/limits.h) is used.
+struct LimitUse {
+  std::string name;  // "locks", "value_bytes"
+  uint64_t used = 0;
+  uint64_t max = 0;
+
+  friend bool operator==(const LimitUse&, const LimitUse&) = default;
 };
 
 // How sure this node is of a lock it was granted (engine/client/README.md).

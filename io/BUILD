@@ -25,6 +25,7 @@ exports_files(
 exports_files(
     [
         "async_coordinator.cc",
+        "cron_schedule.cc",
         "directory_lock.cc",
         "endpoints.cc",
         "fence_guard.cc",
@@ -34,6 +35,7 @@ exports_files(
         "kept_memory.cc",
         "link.cc",
         "local_network.cc",
+        "lock_cache.cc",
         "lock_service.cc",
         "peer_watch.cc",
         "reachability.cc",
@@ -506,6 +508,7 @@ cc_library(
         "//engine:address",
         "//engine:ids",
         "//engine:member",
+        "//engine:request",
         "//engine:survival",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
@@ -879,10 +882,13 @@ cc_library(
         ":coordinator",
         ":grant",
         ":held_lock",
+        ":lock_query",
         ":time_span",
+        ":watch_until",
         "//engine:ids",
         "//engine:request",
         "@com_google_absl//absl/base:core_headers",
+        "@com_google_absl//absl/functional:function_ref",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
@@ -929,7 +935,10 @@ cc_library(
 
 cc_library(
     name = "lock_service",
-    srcs = ["lock_service.cc"],
+    srcs = [
+        "lock_service.cc",
+        "lock_service_status.cc",
+    ],
     hdrs = ["lock_service.h"],
     deps = [
         ":agent_status",
@@ -938,6 +947,7 @@ cc_library(
         ":event_loop",
         ":fork_guard",
         ":grant",
+        ":lock_cache",
         ":lock_scope",
         ":question_queue",
         ":renewal_schedule",
@@ -958,7 +968,9 @@ cc_library(
         "//engine:request",
         "//engine:sharded_map",
         "//engine:survival",
+        "//engine/client:refusals",
         "@com_google_absl//absl/container:btree",
+        "@com_google_absl//absl/container:inlined_vector",
         "@com_google_absl//absl/functional:any_invocable",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
@@ -1013,9 +1025,12 @@ cc_library(
         ":status_codes",
         ":time_span",
         "//engine:ids",
+        "//engine:limits",
         "//engine:request",
         "@com_google_absl//absl/functional:any_invocable",
         "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
     ],
 )
@@ -1111,12 +1126,14 @@ cc_library(
         ":fork_guard",
         ":grant",
         ":held_lock",
+        ":lock_query",
         ":lock_service",
         ":status_codes",
         ":time_span",
         "//engine:address",
         "//engine:ids",
         "//engine:limits",
+        "//engine:lock_event",
         "//engine:member",
         "//engine:request",
         "//io/secure:key_ring",
@@ -1124,6 +1141,7 @@ cc_library(
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
     ],
 )
 
@@ -1200,6 +1218,116 @@ cc_library(
         ":seed_watch",
         ":seeds",
         "//engine:event",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+cc_library(
+    name = "lock_query",
+    srcs = ["lock_query.cc"],
+    hdrs = ["lock_query.h"],
+    visibility = ["//visibility:public"],
+    deps = [
+        ":time_span",
+        "//engine:ids",
+        "//engine:lock_event",
+        "//engine:request",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "barrier",
+    srcs = ["barrier.cc"],
+    hdrs = ["barrier.h"],
+    visibility = ["//visibility:public"],
+    deps = [
+        ":coordinator",
+        ":held_lock",
+        ":time_span",
+        ":watch_until",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "cron_schedule",
+    srcs = ["cron_schedule.cc"],
+    hdrs = ["cron_schedule.h"],
+    visibility = ["//visibility:public"],
+    deps = [
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "cron",
+    srcs = ["cron.cc"],
+    hdrs = ["cron.h"],
+    visibility = ["//visibility:public"],
+    deps = [
+        ":coordinator",
+        ":cron_schedule",
+        ":held_lock",
+        ":time_span",
+        "@com_google_absl//absl/functional:function_ref",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "work_queue",
+    srcs = ["work_queue.cc"],
+    hdrs = ["work_queue.h"],
+    visibility = ["//visibility:public"],
+    deps = [
+        ":coordinator",
+        ":held_lock",
+        ":time_span",
+        ":watch_until",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "lock_cache",
+    srcs = ["lock_cache.cc"],
+    hdrs = ["lock_cache.h"],
+    deps = [
+        ":grant",
+        "//engine:ids",
+        "//engine:instant",
+        "//engine:limits",
+        "@com_google_absl//absl/container:flat_hash_map",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+# What the recipes wait with.
+cc_library(
+    name = "watch_until",
+    srcs = ["watch_until.cc"],
+    hdrs = ["watch_until.h"],
+    deps = [
+        ":coordinator",
+        ":lock_query",
+        ":wait_deadline",
+        "@com_google_absl//absl/functional:function_ref",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",

@@ -11,6 +11,7 @@
 #include "engine/address.h"
 #include "engine/ids.h"
 #include "engine/member.h"
+#include "engine/request.h"
 #include "engine/survival.h"
 #include "io/save_times.h"
 
@@ -97,6 +98,7 @@ struct AgentStatus {
   uint64_t local_malformed = 0;  // connections to the local socket, closed
   // What is wrong at present with addresses and names, a sentence each.
   std::vector<std::string> problems;
+  std::vector<LimitUse> limits;
 };
 
 // Whether locks can be taken through that node.

@@ -31,18 +31,20 @@ HeldClaim ByToken(absl::string_view key, FencingToken token) {
   return {.key = std::string(key), .token = token};
 }
 
-// Collects a list that comes in pages, one after the other. `ask(read, done)`
-// asks for the page after what was read; `page` is where an answer has it.
+// Collects a list that comes in pages, one after the other. `ask(last, count,
+// done)` asks for the page after the `count` items that were read; `page` is
+// where an answer has it.
 template <typename Item>
 class PageReader : public std::enable_shared_from_this<PageReader<Item>> {
  public:
   using Done = absl::AnyInvocable<void(absl::StatusOr<std::vector<Item>>)>;
-  using Ask = absl::AnyInvocable<void(const std::vector<Item>& read,
+  using Ask = absl::AnyInvocable<void(const Item& last, size_t count,
                                       LockService::AnswerCallback done)>;
   struct Source {
     Ask ask;
     std::vector<Item> Answer::*page;
     size_t items_max = std::numeric_limits<size_t>::max();
+    std::function<bool(const Item&)> accepts;  // null: all
   };
 
   static void Read(Source source, Done done) {
@@ -54,9 +56,10 @@ class PageReader : public std::enable_shared_from_this<PageReader<Item>> {
 
  private:
   void ReadOn() {
-    source_.ask(items_, [self = this->shared_from_this()](Answer answer) {
-      self->Take(std::move(answer));
-    });
+    source_.ask(last_, count_,
+                [self = this->shared_from_this()](Answer answer) {
+                  self->Take(std::move(answer));
+                });
   }
 
   void Take(Answer answer) {
@@ -66,7 +69,14 @@ class PageReader : public std::enable_shared_from_this<PageReader<Item>> {
     }
     std::vector<Item>& page = answer.*source_.page;
     const bool is_last = !answer.more || page.empty();
-    std::move(page.begin(), page.end(), std::back_inserter(items_));
+    if (!is_last) last_ = page.back();
+    count_ += page.size();
+    for (Item& item : page) {
+      if (items_.size() == source_.items_max) break;
+      if (source_.accepts == nullptr || source_.accepts(item)) {
+        items_.push_back(std::move(item));
+      }
+    }
     if (is_last || items_.size() >= source_.items_max) {
       done_(std::move(items_));
     } else {
@@ -75,6 +85,8 @@ class PageReader : public std::enable_shared_from_this<PageReader<Item>> {
   }
 
   Source source_;
+  Item last_;
+  size_t count_ = 0;
   std::vector<Item> items_;
   Done done_;
 };
@@ -97,6 +109,25 @@ absl::StatusOr<Demand> ToDemand(const LockOptions& options) {
                 .takes = static_cast<uint16_t>(options.takes)};
 }
 
+// Whatever else is asked for with `cache` is refused on the usual way.
+bool MayComeFromCache(const LockOptions& options) {
+  return options.cache && options.mode == LockMode::kExclusive &&
+         options.permits == 0 && options.takes <= 1 &&
+         options.holding.empty() && options.also.empty() &&
+         !options.must_progress &&
+         absl::Duration(options.delay) == absl::ZeroDuration() &&
+         absl::Duration(options.max_hold) == absl::InfiniteDuration();
+}
+
+std::optional<HeldLock> TakeFromCache(
+    const std::shared_ptr<LockService>& service, absl::string_view key,
+    absl::Duration ttl, absl::string_view owner, ChangeCallback& on_change) {
+  std::shared_ptr<Grant> use = service->cache().Take(
+      key, ttl, owner, service->ReadClock().fast, on_change);
+  if (use == nullptr) return std::nullopt;
+  return HeldLock(service, std::move(use));
+}
+
 absl::StatusOr<std::vector<LockInfo>> ReadLocalPages(LockService& service,
                                                      absl::string_view prefix) {
   std::vector<LockInfo> locks;
@@ -108,10 +139,13 @@ absl::StatusOr<std::vector<LockInfo>> ReadLocalPages(LockService& service,
     }
     const bool is_last = !page.more || page.locks.empty();
     std::move(page.locks.begin(), page.locks.end(), std::back_inserter(locks));
-    if (is_last) return locks;
+    if (is_last) break;
     request.after = locks.back().key;
     request.after_token = locks.back().token;
   }
+  std::erase_if(locks,
+                [](const LockInfo& lock) { return lock.token.IsNone(); });
+  return locks;
 }
 
 // Reads something on the driver's thread. Callbacks may: it waits for nothing.
@@ -136,20 +170,26 @@ absl::Status Cancelled() {
   return absl::CancelledError("cancelled by the caller; the lock is not held");
 }
 
+absl::Status WatchCancelled() {
+  return absl::CancelledError("cancelled by the caller");
+}
+
 // `done`, with `request` withdrawn when `stop` trips before the answer.
-AsyncCoordinator::LockCallback Cancellable(
+template <typename Result>
+absl::AnyInvocable<void(Result)> Cancellable(
     const std::shared_ptr<LockService>& service, RequestId request,
-    std::stop_token stop, AsyncCoordinator::LockCallback done) {
+    std::stop_token stop, absl::AnyInvocable<void(Result)> done,
+    absl::Status (*cancelled)()) {
   if (!stop.stop_possible() || service->is_forked()) return done;
   using OnStop = std::stop_callback<std::function<void()>>;
   auto on_stop = std::make_unique<OnStop>(
       stop, [service, request] { PostWithdraw(*service, request); });
-  return [on_stop = std::move(on_stop), stop = std::move(stop),
-          done = std::move(done)](absl::StatusOr<HeldLock> lock) mutable {
+  return [on_stop = std::move(on_stop), cancelled, stop = std::move(stop),
+          done = std::move(done)](Result result) mutable {
     on_stop.reset();
     // Granted and stopped at one time: given back.
-    if (lock.ok() && stop.stop_requested()) lock = Cancelled();
-    done(std::move(lock));
+    if (result.ok() && stop.stop_requested()) result = cancelled();
+    done(std::move(result));
   };
 }
 
@@ -210,6 +250,16 @@ absl::Status AsyncCoordinator::ReloadKeys() {
   return is_open ? absl::OkStatus() : service()->ClosedError();
 }
 
+std::optional<HeldLock> AsyncCoordinator::TakeCached(absl::string_view key,
+                                                     absl::Duration ttl,
+                                                     LockOptions& options) {
+  if (!MayComeFromCache(options) || options.stop.stop_requested() ||
+      service()->is_forked()) {
+    return std::nullopt;
+  }
+  return TakeFromCache(service(), key, ttl, options.owner, options.on_change);
+}
+
 RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
                                       LockOptions options, LockCallback done) {
   const RequestId request = service()->NewRequest();
@@ -219,6 +269,7 @@ RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
              [status = demand.status()](LockCallback done) { done(status); });
     return request;
   }
+  const bool may_be_cached = MayComeFromCache(options);
   AcquireRequest body = {
       .key = std::string(key),
       .ttl = ttl,
@@ -226,18 +277,27 @@ RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
                                          limits::WaitMax()),
       .owner = std::move(options.owner),
       .demand = *demand,
-      .holding = std::move(options.holding)};
-  done = Cancellable(service(), request, options.stop, std::move(done));
+      .holding = std::move(options.holding),
+      .also = std::move(options.also),
+      .delay = options.delay,
+      .is_cached = options.cache};
+  done =
+      Cancellable(service(), request, options.stop, std::move(done), Cancelled);
   PostCall(*service(), std::move(done),
-           [service = service(), request, body = std::move(body),
+           [service = service(), request, may_be_cached, body = std::move(body),
             stop = std::move(options.stop),
             terms = HoldTerms{.on_change = std::move(options.on_change),
-                              .renew = options.renew,
+                              .renew = options.renew || options.cache,
                               .max_hold = options.max_hold,
                               .must_progress = options.must_progress}](
                LockCallback done) mutable {
              // A withdrawal was posted before this, and has found nothing.
              if (stop.stop_requested()) return done(Cancelled());
+             if (may_be_cached) {
+               std::optional<HeldLock> lock = TakeFromCache(
+                   service, body.key, body.ttl, body.owner, terms.on_change);
+               if (lock.has_value()) return done(*std::move(lock));
+             }
              LockService::GrantCallback answer =
                  [service, done = std::move(done)](
                      const Answer& answer,
@@ -289,43 +349,83 @@ void AsyncCoordinator::ReleaseAsync(absl::string_view key, FencingToken token,
 
 void AsyncCoordinator::GetLocksAsync(absl::string_view prefix,
                                      LocksCallback done) {
+  FindLocksAsync({.prefix = std::string(prefix)}, std::move(done));
+}
+
+void AsyncCoordinator::FindLocksAsync(LockFilter filter, LocksCallback done) {
+  auto ask = [service = service().get(), prefix = filter.prefix](
+                 const LockInfo& last, size_t,
+                 LockService::AnswerCallback answer) {
+    service->ListLocks(
+        {.prefix = prefix, .after = last.key, .after_token = last.token},
+        std::move(answer));
+  };
+  PageReader<LockInfo>::Source source = {
+      .ask = std::move(ask),
+      .page = &Answer::locks,
+      .items_max = filter.limit,
+      .accepts = std::bind_front(&LockFilter::Accepts, filter)};
   PostCall(*service(), std::move(done),
-           [service = service().get(),
-            prefix = std::string(prefix)](LocksCallback done) {
-             PageReader<LockInfo>::Read(
-                 {.ask =
-                      [service, prefix](const std::vector<LockInfo>& read,
-                                        LockService::AnswerCallback answer) {
-                        service->ListLocks(
-                            {.prefix = prefix,
-                             .after = read.empty() ? "" : read.back().key,
-                             .after_token = read.empty() ? FencingToken()
-                                                         : read.back().token},
-                            std::move(answer));
-                      },
-                  .page = &Answer::locks},
-                 std::move(done));
+           [source = std::move(source)](LocksCallback done) mutable {
+             PageReader<LockInfo>::Read(std::move(source), std::move(done));
+           });
+}
+
+void AsyncCoordinator::GetAsync(absl::string_view key, GetOptions options,
+                                StateCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get(), key = std::string(key),
+            options](StateCallback done) {
+             service->Get({.key = key, .with_events = options.with_events},
+                          options.local,
+                          AnswerWith(std::move(done), LockState::From));
+           });
+}
+
+void AsyncCoordinator::VerifyAsync(absl::string_view key, FencingToken token,
+                                   StatusCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get(), key = std::string(key),
+            token](StatusCallback done) {
+             service->Verify(key, token, AnswerWithStatus(std::move(done)));
+           });
+}
+
+void AsyncCoordinator::WatchAsync(absl::string_view key, WatchOptions options,
+                                  EventsCallback done) {
+  const RequestId request = service()->NewRequest();
+  done = Cancellable(service(), request, options.stop, std::move(done),
+                     WatchCancelled);
+  PostCall(*service(), std::move(done),
+           [service = service().get(), request, key = std::string(key),
+            options](EventsCallback done) {
+             if (options.stop.stop_requested()) return done(WatchCancelled());
+             const auto news = [](Answer answer) {
+               return std::move(answer.news);
+             };
+             service->Watch(request,
+                            {key, options.prefix, options.from, options.wait},
+                            AnswerWith(std::move(done), news));
            });
 }
 
 void AsyncCoordinator::GetWaitersAsync(absl::string_view key,
                                        WaitersCallback done) {
-  PostCall(
-      *service(), std::move(done),
-      [service = service().get(),
-       key = std::string(key)](WaitersCallback done) {
-        PageReader<WaiterInfo>::Read(
-            {.ask =
-                 [service, key](const std::vector<WaiterInfo>& read,
-                                LockService::AnswerCallback answer) {
-                   service->ListWaiters(
-                       {.key = key, .skip = static_cast<uint32_t>(read.size())},
-                       std::move(answer));
-                 },
-             .page = &Answer::waiters,
-             .items_max = limits::kWaitersPerLockMax},
-            std::move(done));
-      });
+  PostCall(*service(), std::move(done),
+           [service = service().get(),
+            key = std::string(key)](WaitersCallback done) {
+             PageReader<WaiterInfo>::Read(
+                 {.ask =
+                      [service, key](const WaiterInfo&, size_t count,
+                                     LockService::AnswerCallback answer) {
+                        service->ListWaiters(
+                            {.key = key, .skip = static_cast<uint32_t>(count)},
+                            std::move(answer));
+                      },
+                  .page = &Answer::waiters,
+                  .items_max = limits::kWaitersPerLockMax},
+                 std::move(done));
+           });
 }
 
 void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
@@ -351,17 +451,12 @@ void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
 }
 
 void AsyncCoordinator::GetMembersAsync(MembersCallback done) {
-  PostCall(
-      *service(), std::move(done),
-      [service = service().get()](MembersCallback done) {
-        service->ListMembers([done = std::move(done)](Answer answer) mutable {
-          if (answer.outcome == Outcome::kOk) {
-            done(std::move(answer.members));
-          } else {
-            done(ToStatus(answer));
-          }
-        });
-      });
+  PostCall(*service(), std::move(done),
+           [service = service().get()](MembersCallback done) {
+             service->ListMembers(AnswerWith(
+                 std::move(done),
+                 [](Answer answer) { return std::move(answer.members); }));
+           });
 }
 
 void AsyncCoordinator::TransferLeadershipAsync(absl::string_view who,
@@ -371,29 +466,23 @@ void AsyncCoordinator::TransferLeadershipAsync(absl::string_view who,
             who = std::string(who)](LeaderCallback done) mutable {
              TransferLeader(
                  *service, std::move(who),
-                 [done = std::move(done)](const Answer& answer) mutable {
-                   if (answer.outcome != Outcome::kOk) {
-                     return done(ToStatus(answer));
-                   }
-                   done(NewLeader{.member = FirstOf(answer.members),
-                                  .term = answer.term});
-                 });
+                 AnswerWith(std::move(done), [](const Answer& answer) {
+                   return NewLeader{FirstOf(answer.members), answer.term};
+                 }));
            });
 }
 
 void AsyncCoordinator::KickAsync(absl::string_view who, KickedCallback done) {
-  PostCall(*service(), std::move(done),
-           [service = service().get(),
-            who = std::string(who)](KickedCallback done) mutable {
-             KickMember(*service, std::move(who),
-                        [done = std::move(done)](const Answer& answer) mutable {
-                          if (answer.outcome != Outcome::kOk) {
-                            return done(ToStatus(answer));
-                          }
-                          done(KickedMember{.member = FirstOf(answer.members),
-                                            .remaining = answer.remaining});
-                        });
-           });
+  PostCall(
+      *service(), std::move(done),
+      [service = service().get(),
+       who = std::string(who)](KickedCallback done) mutable {
+        KickMember(
+            *service, std::move(who),
+            AnswerWith(std::move(done), [](const Answer& answer) {
+              return KickedMember{FirstOf(answer.members), answer.remaining};
+            }));
+      });
 }
 
 void AsyncCoordinator::LeaveAsync(StatusCallback done) {

@@ -2,6 +2,7 @@
 #define IO_ASYNC_COORDINATOR_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,12 +13,14 @@
 #include "absl/time/time.h"
 #include "engine/address.h"
 #include "engine/ids.h"
+#include "engine/lock_event.h"
 #include "engine/member.h"
 #include "engine/request.h"
 #include "io/agent_status.h"
 #include "io/coordinator_options.h"
 #include "io/grant.h"
 #include "io/held_lock.h"
+#include "io/lock_query.h"
 #include "io/status_codes.h"
 #include "io/time_span.h"
 
@@ -88,6 +91,8 @@ class AsyncCoordinator {
       absl::AnyInvocable<void(absl::StatusOr<std::vector<WaiterInfo>>)>;
   using MembersCallback =
       absl::AnyInvocable<void(absl::StatusOr<std::vector<MemberInfo>>)>;
+  using StateCallback = absl::AnyInvocable<void(absl::StatusOr<LockState>)>;
+  using EventsCallback = absl::AnyInvocable<void(absl::StatusOr<LockEvents>)>;
   using LeaderCallback = absl::AnyInvocable<void(absl::StatusOr<NewLeader>)>;
   using KickedCallback = absl::AnyInvocable<void(absl::StatusOr<KickedMember>)>;
 
@@ -134,6 +139,32 @@ class AsyncCoordinator {
   // them: linearizable, up to 1000 locks; more come in pages, each of which is.
   // Errors: Unavailable, FailedPrecondition.
   void GetLocksAsync(absl::string_view prefix, LocksCallback done);
+  // The same by holder, session and more.
+  void FindLocksAsync(LockFilter filter, LocksCallback done);
+
+  // One lock with its holders, waiters and value: linearizable, unless
+  // GetOptions::local. Errors: InvalidArgument (`key`), Unavailable,
+  // FailedPrecondition.
+  void GetAsync(absl::string_view key, GetOptions options, StateCallback done);
+
+  // OK if `token` held `key` at the leader at some instant of the call: for a
+  // resource that cannot remember tokens (tools/fencing.md). The uses of one
+  // cached grant are not told apart.
+  // Errors: FailedPrecondition (it did not), InvalidArgument, Unavailable.
+  void VerifyAsync(absl::string_view key, FencingToken token,
+                   StatusCallback done);
+
+  // The next events of `key` from WatchOptions::from on, up to 1000; waits for
+  // the first. No events: the wait has ended. Call it again with
+  // LockEvents::next: then each event comes once and in order, whoever leads,
+  // or LockEvents::missed says that some do not.
+  //
+  // Errors, after which the same cursor can be used again: Cancelled,
+  // InvalidArgument, ResourceExhausted (1024 watches of this member wait),
+  // Unavailable (no leader has answered for LeaseOptions::request_timeout),
+  // FailedPrecondition.
+  void WatchAsync(absl::string_view key, WatchOptions options,
+                  EventsCallback done);
 
   // Who waits for `key`, as the leader has it: whoever is served first comes
   // first. In pages, between which the queue may move.
@@ -228,6 +259,9 @@ class AsyncCoordinator {
 
   const CoordinatorParts& parts() const { return *parts_; }
   const std::shared_ptr<LockService>& service() const;
+  // The lock, if LockOptions::cache asks for it and the cache has it.
+  std::optional<HeldLock> TakeCached(absl::string_view key, absl::Duration ttl,
+                                     LockOptions& options);
 
  private:
   const std::unique_ptr<CoordinatorParts> parts_;

@@ -80,6 +80,15 @@ inline LockService::AnswerCallback AnswerWithStatus(
   };
 }
 
+// An answer of which `done` gets what `read` makes of it, if it is kOk.
+template <typename Callback, typename Read>
+LockService::AnswerCallback AnswerWith(Callback done, Read read) {
+  return [done = std::move(done), read](Answer answer) mutable {
+    if (answer.outcome != Outcome::kOk) return done(ToStatus(answer));
+    done(read(std::move(answer)));
+  };
+}
+
 }  // namespace cachalot
 
 #endif  // IO_BLOCKING_H_

@@ -151,6 +151,15 @@ CoordinatorOptions ToOptions(const cachalot_member_options& given) {
   return options;
 }
 
+absl::StatusOr<LockMode> ToMode(const char* name) {
+  if (Text(name).empty()) return LockMode::kExclusive;
+  const std::optional<LockMode> mode = cachalot::ParseLockMode(name);
+  if (mode.has_value()) return *mode;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "\"", cachalot::Escape(name), "\" is not a mode: say exclusive, ",
+      "shared, or another one of <cachalot/engine/demand.h>"));
+}
+
 // How a lock is taken.
 struct Terms {
   absl::Duration ttl;
@@ -170,16 +179,17 @@ absl::StatusOr<Terms> ToTerms(const cachalot_lock_options* options) {
   terms.options.owner = Text(given->owner);
   terms.options.renew = given->renew != 0;
   terms.options.must_progress = given->must_progress != 0;
-  const std::string mode = Text(given->mode);
-  if (!mode.empty()) {
-    const std::optional<LockMode> parsed = cachalot::ParseLockMode(mode);
-    if (!parsed.has_value()) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "\"", cachalot::Escape(mode), "\" is not a mode: say exclusive, ",
-          "shared, or another one of <cachalot/engine/demand.h>"));
-    }
-    terms.options.mode = *parsed;
+  const absl::StatusOr<LockMode> mode = ToMode(given->mode);
+  if (!mode.ok()) return mode.status();
+  terms.options.mode = *mode;
+  for (size_t i = 0; i < given->also_count; ++i) {
+    const absl::StatusOr<LockMode> other =
+        ToMode(given->also_modes == nullptr ? nullptr : given->also_modes[i]);
+    if (!other.ok()) return other.status();
+    terms.options.also.push_back({Text(given->also[i]), {.mode = *other}});
   }
+  terms.options.delay = absl::Milliseconds(given->delay_ms);
+  terms.options.cache = given->cache != 0;
   terms.options.permits = given->permits;
   if (given->takes > 0) terms.options.takes = given->takes;
   for (size_t i = 0; i < given->holding_count; ++i) {
@@ -235,6 +245,12 @@ cachalot_status cachalot_member_create(const cachalot_member_options* options,
 cachalot_status cachalot_member_connect(cachalot_member* member,
                                         int64_t timeout_ms) {
   return Return(member->coordinator->Connect(Timeout(timeout_ms)));
+}
+
+cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,
+                                       uint64_t token) {
+  return Return(member->coordinator->Verify(
+      Text(key), FencingToken(token > FencingToken::kMax ? 0 : token)));
 }
 
 cachalot_status cachalot_member_leave(cachalot_member* member) {
@@ -324,6 +340,20 @@ int64_t cachalot_lock_remaining_ns(const cachalot_lock* lock) {
   return absl::ToInt64Nanoseconds(lock->held.remaining());
 }
 
+const void* cachalot_lock_value(const cachalot_lock* lock, size_t number,
+                                size_t* size) {
+  const absl::string_view value = lock->held.value(number);
+  *size = value.size();
+  return value.data();
+}
+
+cachalot_status cachalot_lock_set_value(cachalot_lock* lock, const char* key,
+                                        const void* value, size_t size,
+                                        int32_t stays) {
+  return Return(lock->held.SetValue({static_cast<const char*>(value), size},
+                                    {.stays = stays != 0, .key = Text(key)}));
+}
+
 void cachalot_lock_made_progress(cachalot_lock* lock) {
   lock->held.MadeProgress();
 }
@@ -334,6 +364,13 @@ cachalot_status cachalot_lock_renew(cachalot_lock* lock, int64_t ttl_ms) {
 
 cachalot_status cachalot_lock_release(cachalot_lock* lock) {
   return Return(lock->held.Release());
+}
+
+cachalot_status cachalot_lock_hand_over(cachalot_lock* lock, const char* heir,
+                                        int32_t* has_heir) {
+  const absl::StatusOr<bool> handed = lock->held.HandOver(Text(heir));
+  *has_heir = handed.value_or(false);
+  return Return(handed.status());
 }
 
 void cachalot_lock_destroy(cachalot_lock* lock) { delete lock; }

@@ -107,6 +107,10 @@ cachalot_status cachalot_member_create(const cachalot_member_options* options,
  * Not needed: taking a lock waits by itself. */
 cachalot_status cachalot_member_connect(cachalot_member* member,
                                         int64_t timeout_ms);
+/* Asks the leader whether `token` holds `key`; CACHALOT_FAILED_PRECONDITION if
+ * it does not. The uses of one cached grant are not told apart. */
+cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,
+                                       uint64_t token);
 /* Releases all locks and leaves the cluster. Then only destroying it is of
  * use. */
 cachalot_status cachalot_member_leave(cachalot_member* member);
@@ -153,6 +157,17 @@ typedef struct cachalot_lock_options {
    * was called since the last time, so that a holder that hangs loses the lock.
    */
   int32_t must_progress;
+  /* Up to 15 more keys, granted together with the first or not at all, under
+   * one token and one lease; and the mode of each, NULL: all exclusive. */
+  const char* const* also;
+  const char* const* also_modes;
+  size_t also_count;
+  /* If the lock is lost and not released, nobody else gets it for so long after
+   * its end; a minute at most. */
+  int64_t delay_ms;
+  /* Not 0: the lock stays with this member after its release until another
+   * wants it, and is taken again without the network. Includes `renew`. */
+  int32_t cache;
 } cachalot_lock_options;
 
 /* Takes `key` (1 to 1024 bytes), waiting in the order of arrival. `options` may
@@ -176,12 +191,23 @@ cachalot_status cachalot_call_wait(cachalot_call* call, int64_t timeout_ms,
  * nothing. */
 void cachalot_call_destroy(cachalot_call* call);
 
-/* Higher than that of every earlier grant in the cluster. Hand it to what the
- * lock protects, which is to refuse lower ones than it has seen. */
+/* Higher than that of every earlier grant in the cluster; with `cache`, of this
+ * lock. Hand it to what the lock protects, which is to refuse lower ones than
+ * it has seen. */
 uint64_t cachalot_lock_token(const cachalot_lock* lock);
 /* For how many nanoseconds nobody else can hold the lock, by a fresh look at
  * the clock. 0 once it is lost, and from then on. */
 int64_t cachalot_lock_remaining_ns(const cachalot_lock* lock);
+/* The value that the lock had when it was granted: `*size` bytes, valid as long
+ * as the lock. `number`: 0 is its key, 1 the first of `also`. */
+const void* cachalot_lock_value(const cachalot_lock* lock, size_t number,
+                                size_t* size);
+/* Writes the value, up to 4096 bytes, for the next holders. `key`: one of
+ * `also`, or NULL. `stays`, not 0: also when nobody holds the lock or waits any
+ * more. */
+cachalot_status cachalot_lock_set_value(cachalot_lock* lock, const char* key,
+                                        const void* value, size_t size,
+                                        int32_t stays);
 /* The holder gets on with its work: see cachalot_lock_options.must_progress. */
 void cachalot_lock_made_progress(cachalot_lock* lock);
 /* Extends the lease to `ttl_ms` from now; never shortens it. */
@@ -189,6 +215,10 @@ cachalot_status cachalot_lock_renew(cachalot_lock* lock, int64_t ttl_ms);
 /* Gives the lock up, and waits until others can have it. It is lost from the
  * call on, whatever is returned. `on_change` does not come any more. */
 cachalot_status cachalot_lock_release(cachalot_lock* lock);
+/* The same, and the first waiter whose member or owner is called `heir` gets
+ * the lock out of turn; `*has_heir` says whether there was one. */
+cachalot_status cachalot_lock_hand_over(cachalot_lock* lock, const char* heir,
+                                        int32_t* has_heir);
 /* Gives the lock up, if that was not done, without waiting. Waits for a call of
  * `on_change` that runs in another thread. NULL: nothing. */
 void cachalot_lock_destroy(cachalot_lock* lock);

@@ -53,6 +53,9 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
 
 absl::StatusOr<HeldLock> Coordinator::Lock(absl::string_view key, TimeSpan ttl,
                                            LockOptions options) {
+  if (std::optional<HeldLock> lock = TakeCached(key, ttl, options)) {
+    return *std::move(lock);
+  }
   return RunBlocking<absl::StatusOr<HeldLock>>(
       service(), [&](LockCallback done) {
         LockAsync(key, ttl, std::move(options), std::move(done));
@@ -98,6 +101,35 @@ absl::StatusOr<std::vector<LockInfo>> Coordinator::GetLocks(
   return RunBlocking<absl::StatusOr<std::vector<LockInfo>>>(
       service(),
       [&](LocksCallback done) { GetLocksAsync(prefix, std::move(done)); });
+}
+
+absl::StatusOr<std::vector<LockInfo>> Coordinator::FindLocks(
+    LockFilter filter) {
+  return RunBlocking<absl::StatusOr<std::vector<LockInfo>>>(
+      service(), [&](LocksCallback done) {
+        FindLocksAsync(std::move(filter), std::move(done));
+      });
+}
+
+absl::StatusOr<LockState> Coordinator::Get(absl::string_view key,
+                                           GetOptions options) {
+  return RunBlocking<absl::StatusOr<LockState>>(
+      service(),
+      [&](StateCallback done) { GetAsync(key, options, std::move(done)); });
+}
+
+absl::Status Coordinator::Verify(absl::string_view key, FencingToken token) {
+  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
+    VerifyAsync(key, token, std::move(done));
+  });
+}
+
+absl::StatusOr<LockEvents> Coordinator::Watch(absl::string_view key,
+                                              WatchOptions options) {
+  return RunBlocking<absl::StatusOr<LockEvents>>(
+      service(), [&](EventsCallback done) {
+        WatchAsync(key, std::move(options), std::move(done));
+      });
 }
 
 absl::StatusOr<std::vector<WaiterInfo>> Coordinator::GetWaiters(

@@ -74,6 +74,10 @@ class Coordinator : public AsyncCoordinator {
   absl::Status Release(absl::string_view key, absl::string_view owner = "");
   absl::Status Release(absl::string_view key, FencingToken token);
   absl::StatusOr<std::vector<LockInfo>> GetLocks(absl::string_view prefix = "");
+  absl::StatusOr<std::vector<LockInfo>> FindLocks(LockFilter filter);
+  absl::StatusOr<LockState> Get(absl::string_view key, GetOptions options = {});
+  absl::Status Verify(absl::string_view key, FencingToken token);
+  absl::StatusOr<LockEvents> Watch(absl::string_view key, WatchOptions options);
   absl::StatusOr<std::vector<WaiterInfo>> GetWaiters(absl::string_view key);
   absl::StatusOr<LockInfo> ForceRelease(absl::string_view key,
                                         absl::string_view reason,

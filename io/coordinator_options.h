@@ -179,6 +179,24 @@ struct LockOptions {
   // holds, it is refused with Aborted at once. If one of them ends, so does the
   // wait.
   std::vector<FencingToken> holding;
+  // Up to 15 more locks, each with its mode or permits, to be granted together
+  // with the first or not at all: one HeldLock, one token, one lease. Nothing
+  // is held during the wait, so the order of the keys causes no deadlock.
+  std::vector<KeyDemand> also;
+  // If the lock is lost and not released, nobody else is granted it for so long
+  // after its end: time for requests that are under way to a resource that
+  // checks no tokens. This member may take it again at once for the same
+  // `owner`, if there is one, unless it was taken by force or lost twice. A
+  // delay ends with its cluster. [0, 1 min]
+  TimeSpan delay = absl::ZeroDuration();
+  // After its release the lock stays with this member, and the next Lock() with
+  // `cache`, the same ttl and the same owner takes it without the network,
+  // under a higher token. It goes back when anybody else asks for it, or when
+  // it has not been used for a third of the ttl or two. Includes `renew`. Only
+  // for one exclusive lock, without `max_hold`, `must_progress`, `holding` and
+  // `delay`; it cannot be renewed or released by its owner's name. A use that
+  // renews it, sets its value or names it in `holding` is its last.
+  bool cache = false;
 };
 
 }  // namespace cachalot

@@ -2,11 +2,12 @@
 
 #include <cstddef>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "io/grant.h"
+#include "io/watch_until.h"
 
 namespace cachalot {
 namespace {
@@ -15,6 +16,21 @@ constexpr absl::string_view kKeyPrefix = "election/";
 constexpr size_t kNameBytesMax = 1000;
 
 }  // namespace
+
+Leadership Leadership::Of(const LockState& lock) {
+  if (lock.holders.empty()) return {};
+  const LockInfo& leader = lock.holders.front();
+  absl::string_view value = lock.value;
+  if (!absl::ConsumePrefix(&value, ToLockValue(leader.token, ""))) value = "";
+  return {leader.token,
+          leader.owner.empty() ? leader.holder_name : leader.owner,
+          std::string(value)};
+}
+
+std::string Leadership::ToLockValue(FencingToken token,
+                                    absl::string_view value) {
+  return absl::StrCat(token.ToString(), " ", value);
+}
 
 Election::Election(Coordinator* coordinator, std::string name,
                    ElectionOptions options)
@@ -35,14 +51,14 @@ absl::Status Election::CheckName() const {
 absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
   const absl::Status named = CheckName();
   if (!named.ok()) return named;
-  std::optional<HeldLock> lost;
+  std::shared_ptr<HeldLock> lost;
   {
     const absl::MutexLock lock(&mutex_);
     if (is_campaigning_) {
       return absl::FailedPreconditionError(
           "this candidate campaigns in another thread");
     }
-    if (lock_.has_value() && lock_->state() != Belief::kLost) {
+    if (lock_ != nullptr && lock_->state() != Belief::kLost) {
       return absl::OkStatus();
     }
     is_campaigning_ = true;
@@ -69,14 +85,26 @@ absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
   const absl::MutexLock lock(&mutex_);
   is_campaigning_ = false;
   if (!won.ok()) return won.status();
-  lock_ = *std::move(won);
+  lock_ = std::make_shared<HeldLock>(*std::move(won));
   while_leading_ = while_leading;
   return absl::OkStatus();
 }
 
+absl::Status Election::Proclaim(absl::string_view value) {
+  std::shared_ptr<HeldLock> held;
+  {
+    const absl::MutexLock lock(&mutex_);
+    held = lock_;
+  }
+  if (held == nullptr) {
+    return absl::FailedPreconditionError("this candidate does not lead");
+  }
+  return held->SetValue(Leadership::ToLockValue(held->token(), value));
+}
+
 absl::Status Election::Resign() {
-  std::optional<HeldLock> lock = TakeLock();
-  if (!lock.has_value() || lock->state() == Belief::kLost) {
+  std::shared_ptr<HeldLock> lock = TakeLock();
+  if (lock == nullptr || lock->state() == Belief::kLost) {
     return absl::OkStatus();
   }
   return lock->Release();
@@ -84,19 +112,19 @@ absl::Status Election::Resign() {
 
 bool Election::is_leader() const {
   const absl::MutexLock lock(&mutex_);
-  return lock_.has_value() && lock_->state() != Belief::kLost;
+  return lock_ != nullptr && lock_->state() != Belief::kLost;
 }
 
 FencingToken Election::token() const {
   const absl::MutexLock lock(&mutex_);
-  const bool leads = lock_.has_value() && lock_->state() != Belief::kLost;
+  const bool leads = lock_ != nullptr && lock_->state() != Belief::kLost;
   return leads ? lock_->token() : FencingToken();
 }
 
 std::stop_token Election::stop_token() const {
   {
     const absl::MutexLock lock(&mutex_);
-    const bool leads = lock_.has_value() && lock_->state() != Belief::kLost;
+    const bool leads = lock_ != nullptr && lock_->state() != Belief::kLost;
     if (leads) return while_leading_;
   }
   std::stop_source none;
@@ -107,17 +135,29 @@ std::stop_token Election::stop_token() const {
 absl::StatusOr<std::optional<std::string>> Election::Leader() const {
   const absl::Status named = CheckName();
   if (!named.ok()) return named;
-  const absl::StatusOr<std::vector<LockInfo>> locks =
-      coordinator_->GetLocks(key_);
-  if (!locks.ok()) return locks.status();
-  for (const LockInfo& lock : *locks) {
-    if (lock.key == key_) return std::optional<std::string>(lock.owner);
-  }
-  return std::optional<std::string>();
+  const absl::StatusOr<LockState> lock = coordinator_->Get(key_);
+  if (!lock.ok()) return lock.status();
+  if (lock->holders.empty()) return std::optional<std::string>();
+  return std::optional(Leadership::Of(*lock).label);
 }
 
-std::optional<HeldLock> Election::TakeLock() {
-  std::optional<HeldLock> taken;
+absl::Status Election::Observe(absl::FunctionRef<void(const Leadership&)> tell,
+                               std::stop_token stop) const {
+  const absl::Status named = CheckName();
+  if (!named.ok()) return named;
+  std::optional<Leadership> told;
+  const auto look = [&]() -> absl::StatusOr<bool> {
+    const absl::StatusOr<LockState> lock = coordinator_->Get(key_);
+    if (!lock.ok()) return lock.status();
+    const Leadership now = Leadership::Of(*lock);
+    if (std::exchange(told, now) != now) tell(now);
+    return false;
+  };
+  return WatchUntil(*coordinator_, key_, {.stop = std::move(stop)}, look);
+}
+
+std::shared_ptr<HeldLock> Election::TakeLock() {
+  std::shared_ptr<HeldLock> taken;
   const absl::MutexLock lock(&mutex_);
   taken.swap(lock_);
   return taken;

@@ -2,19 +2,23 @@
 #define IO_ELECTION_H_
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
 
 #include "absl/base/thread_annotations.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "engine/ids.h"
 #include "engine/request.h"
 #include "io/coordinator.h"
 #include "io/held_lock.h"
+#include "io/lock_query.h"
 #include "io/time_span.h"
 
 namespace cachalot {
@@ -30,6 +34,21 @@ struct ElectionOptions {
   // candidate notices first and campaigns again. As LockOptions::on_change: on
   // the member's thread, must not block or throw.
   std::function<void(LossReason)> on_lost;
+};
+
+// Who leads, as observers see it.
+struct Leadership {
+  // Reads it from the lock of an election.
+  static Leadership Of(const LockState& lock);
+  // The value of that lock when the leader with `token` has proclaimed `value`.
+  // It names the token, since the next leader inherits it.
+  static std::string ToLockValue(FencingToken token, absl::string_view value);
+
+  FencingToken token;  // none: nobody leads
+  std::string label;
+  std::string value;  // what this leader has proclaimed
+
+  friend bool operator==(const Leadership&, const Leadership&) = default;
 };
 
 // One candidate for the leadership of `name`: the leader holds the lock
@@ -56,6 +75,10 @@ class Election {
   // Coordinator::Lock().
   absl::Status Campaign(TimeSpan wait = absl::InfiniteDuration(),
                         std::stop_token stop = {}) ABSL_LOCKS_EXCLUDED(mutex_);
+  // Tells observers `value`, up to 4076 bytes: the leader's address, for
+  // example. Errors: FailedPrecondition (it does not lead), those of
+  // HeldLock::SetValue().
+  absl::Status Proclaim(absl::string_view value) ABSL_LOCKS_EXCLUDED(mutex_);
   // Lets the next one lead. Without effect if this one does not.
   // Errors: Unavailable, Unknown (the next one may have to wait for the lease).
   absl::Status Resign() ABSL_LOCKS_EXCLUDED(mutex_);
@@ -70,15 +93,22 @@ class Election {
 
   // The label of whoever leads now, as the cluster's leader knows it; nothing
   // if nobody leads.
-  // Errors: InvalidArgument (the name), those of Coordinator::GetLocks().
+  // Errors: InvalidArgument (the name), those of Coordinator::Get().
   absl::StatusOr<std::optional<std::string>> Leader() const;
+  // Tells who leads now, and then each change, in this thread until `stop`
+  // trips. Of changes that follow each other closely it tells the last. An
+  // observer need not campaign.
+  // Errors: Cancelled, InvalidArgument (the name), ResourceExhausted,
+  // FailedPrecondition (closed).
+  absl::Status Observe(absl::FunctionRef<void(const Leadership&)> tell,
+                       std::stop_token stop) const;
 
  private:
   // Errors: InvalidArgument.
   absl::Status CheckName() const;
   // Takes the lock out of this object: it must not be given up under `mutex_`,
   // which its callback may want.
-  std::optional<HeldLock> TakeLock() ABSL_LOCKS_EXCLUDED(mutex_);
+  std::shared_ptr<HeldLock> TakeLock() ABSL_LOCKS_EXCLUDED(mutex_);
 
   Coordinator* const coordinator_;
   const std::string key_;
@@ -86,7 +116,7 @@ class Election {
 
   mutable absl::Mutex mutex_;
   bool is_campaigning_ ABSL_GUARDED_BY(mutex_) = false;
-  std::optional<HeldLock> lock_ ABSL_GUARDED_BY(mutex_);
+  std::shared_ptr<HeldLock> lock_ ABSL_GUARDED_BY(mutex_);
   std::stop_token while_leading_ ABSL_GUARDED_BY(mutex_);  // of `lock_`
 };
 

@@ -6,6 +6,13 @@ namespace cachalot {
 
 absl::Duration Grant::Remaining(FastInstant now) {
   if (belief_.load() == Belief::kLost) return absl::ZeroDuration();
+  if (is_use()) {
+    const absl::Duration left = cached_->Remaining(now);
+    if (left > absl::ZeroDuration()) return left;
+    const LockLoss loss = cached_->loss();
+    LoseBecause(loss.reason, loss.text);
+    return left;
+  }
   const int64_t end =
       std::min({lease_end_.load(), session_end_->load(), end_by_.load()});
   const absl::Duration left = FastInstant::FromNanoseconds(end) - now;
@@ -16,6 +23,7 @@ absl::Duration Grant::Remaining(FastInstant now) {
 
 absl::Duration Grant::LeaseRemaining(FastInstant now) {
   if (Remaining(now) == absl::ZeroDuration()) return absl::ZeroDuration();
+  if (is_use()) return cached_->LeaseRemaining(now);
   const absl::Duration left =
       FastInstant::FromNanoseconds(lease_end_.load()) - now;
   return std::max(left, absl::ZeroDuration());
@@ -108,6 +116,7 @@ void Grant::Tell(const LockChange& change) {
 }
 
 void Grant::Silence() {
+  if (on_change_ == nullptr) return;
   const absl::MutexLock lock(&mutex_);
   is_silent_ = true;
   if (teller_ == std::this_thread::get_id()) return;

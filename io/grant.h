@@ -10,6 +10,7 @@
 #include <string>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/strings/string_view.h"
@@ -55,6 +56,8 @@ class Grant {
     FencingToken token;
     // It is renewed only while its holder makes progress.
     bool must_progress = false;
+    bool is_cached = false;  // it is in the LockCache, and callers get its uses
+    std::vector<std::string> values;  // Answer::values
   };
 
   // The end of belief in the session's lease, in nanoseconds: one for all
@@ -67,14 +70,23 @@ class Grant {
         on_change_(std::move(on_change)),
         session_end_(std::move(session_end)),
         lease_end_(lease_end.nanoseconds()) {}
+  // One use of a cached grant, which ends with that one at the latest.
+  Grant(std::shared_ptr<Grant> cached, FencingToken token,
+        ChangeCallback on_change)
+      : identity_{.token = token},
+        on_change_(std::move(on_change)),
+        cached_(std::move(cached)) {}
   Grant(const Grant&) = delete;
   Grant& operator=(const Grant&) = delete;
 
   RequestId request() const { return identity_.request; }
-  const std::string& key() const { return identity_.key; }
-  const std::string& owner() const { return identity_.owner; }
+  const std::string& key() const { return granted().key; }
+  const std::string& owner() const { return granted().owner; }
   LockScope scope() const { return identity_.scope; }
   FencingToken token() const { return identity_.token; }
+  const std::vector<std::string>& values() const { return granted().values; }
+  bool is_cached() const { return identity_.is_cached; }
+  bool is_use() const { return cached_ != nullptr; }
 
   // For how much longer nobody else can hold the lock; zero if it is lost.
   // `now` must be a fresh reading. Once zero, always zero: who was told that
@@ -125,6 +137,9 @@ class Grant {
       ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
+  const Identity& granted() const {
+    return is_use() ? cached_->identity_ : identity_;
+  }
   // Returns the reason that stands.
   LockLoss LoseBecause(LossReason reason, absl::string_view text)
       ABSL_LOCKS_EXCLUDED(mutex_);
@@ -132,6 +147,8 @@ class Grant {
 
   const Identity identity_;
   const ChangeCallback on_change_;
+  const std::shared_ptr<Grant>
+      cached_;  // of a use, which has no ends of its own
   const std::shared_ptr<const SessionEnd> session_end_;
   std::atomic<int64_t> lease_end_;
   std::atomic<int64_t> end_by_{FastInstant::Never().nanoseconds()};

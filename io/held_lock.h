@@ -8,6 +8,8 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/ids.h"
 #include "engine/request.h"
@@ -19,6 +21,13 @@ namespace cachalot {
 class LockService;
 
 using StatusCallback = absl::AnyInvocable<void(absl::Status)>;
+
+struct ValueOptions {
+  // The value stays when nobody holds the lock or waits for it any more, until
+  // an empty one is written or the cluster ends.
+  bool stays = false;
+  std::string key;  // one of LockOptions::also; empty: the first
+};
 
 // A lock that this process was granted. Gives it up when destroyed, without
 // waiting for that to be done.
@@ -41,9 +50,13 @@ class [[nodiscard]] HeldLock {
 
   const std::string& key() const { return grant_->key(); }
   const std::string& owner() const { return grant_->owner(); }
-  // Higher than that of every earlier grant in the cluster. To be handed to
+  // Higher than that of every earlier grant in the cluster; with
+  // LockOptions::cache, of every earlier one of this lock. To be handed to
   // what the lock protects, which refuses lower ones than it has seen.
   FencingToken token() const { return grant_->token(); }
+  // The value that the lock had when it was granted; empty: none. `number`: 1
+  // is the first of LockOptions::also. Valid as long as this object.
+  absl::string_view value(size_t number = 0) const;
 
   // For how much longer nobody else can hold the lock, by a fresh look at the
   // clock. Zero once it is lost, and from then on.
@@ -81,6 +94,14 @@ class [[nodiscard]] HeldLock {
   absl::Status Renew(TimeSpan ttl);
   void RenewAsync(TimeSpan ttl, StatusCallback done);
 
+  // Writes the value, up to 4096 bytes, that the next holders get and everybody
+  // can read. Of two calls the later one counts.
+  // Errors: FailedPrecondition (lost), InvalidArgument (too long; not held as
+  // kExclusive or kProtectedWrite), ResourceExhausted, Unavailable, Unknown.
+  absl::Status SetValue(absl::string_view value, ValueOptions options = {});
+  void SetValueAsync(absl::string_view value, ValueOptions options,
+                     StatusCallback done);
+
   // The holder gets on with its work (LockOptions::must_progress). Costs
   // nothing: call it wherever that is true.
   void MadeProgress() { grant_->NoteProgress(); }
@@ -91,12 +112,22 @@ class [[nodiscard]] HeldLock {
   // Errors: FailedPrecondition (lost before), Unavailable, Unknown.
   absl::Status Release();
   void ReleaseAsync(StatusCallback done);
+  // The same, and the first waiter whose member or owner is called `heir` gets
+  // the lock out of turn. False: no such waiter could have it, and the queue is
+  // served as usual. Errors: also InvalidArgument (`heir` has not 1 to 64
+  // bytes; the lock stays held).
+  absl::StatusOr<bool> HandOver(absl::string_view heir);
+  void HandOverAsync(absl::string_view heir,
+                     absl::AnyInvocable<void(absl::StatusOr<bool>)> done);
 
   // Lets go of the handle and keeps the lock, until it is released by its key
   // or its lease ends. `on_change` goes on being called.
   void Detach();
 
  private:
+  void EndBelief();
+  // Releases a use of a cached lock without the cluster, if the lock may stay.
+  bool PutBack();
   void GiveUp();
 
   std::shared_ptr<LockService> service_;

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/client/refusals.h"
 #include "engine/limits.h"
 #include "engine/survival.h"
 #include "io/service_log.h"
-#include "io/split_text.h"
 #include "io/survival_text.h"
 #include "io/wait_deadline.h"
 
@@ -194,6 +194,11 @@ Answer LockService::CheckAcquire(const AcquireRequest& body,
                      "; it must not be below the ttl, ",
                      absl::FormatDuration(body.ttl)));
   }
+  if (body.is_cached &&
+      (terms.must_progress || terms.max_hold != absl::InfiniteDuration())) {
+    return Refused(Outcome::kInvalid,
+                   "a lock with must_progress or max_hold cannot be cached");
+  }
   if (terms.must_progress && !terms.renew) {
     return Refused(Outcome::kInvalid,
                    "must_progress is for locks that are renewed: say renew");
@@ -239,7 +244,9 @@ void LockService::Acquire(RequestId request, AcquireRequest body,
   LogWaiting(driver_->log(), body);
   CountOwner(terms.scope, body.owner);
   body.releases_itself = terms.releases_itself;
+  for (FencingToken& token : body.holding) token = cache_.Resolve(token);
   Acquisition acquisition;
+  acquisition.is_cached = body.is_cached;
   acquisition.key = body.key;
   acquisition.owner = body.owner;
   acquisition.ttl = body.ttl;
@@ -276,22 +283,72 @@ void LockService::KeepRenewed(const Grant& grant, FastInstant granted,
   schedule_.Add(granted, grant.request(), ttl, FastInstant::Never());
 }
 
-void LockService::Release(const HeldClaim& claim, AnswerCallback done) {
+void LockService::Release(const HeldClaim& claim, AnswerCallback done,
+                          ReleaseRequest how) {
   const absl::StatusOr<FencingToken> token = Find(claim);
   if (!token.ok()) {
     done(Refusal(token.status()));
     return;
+  }
+  how.key = claim.key;
+  how.token = *token;
+  // Before the lock is taken off the schedule: it stays held.
+  if (std::string fault = how.heir.empty() ? "" : FindFault(how);
+      !fault.empty()) {
+    return done(Refused(Outcome::kInvalid, std::move(fault)));
   }
   // The engine ends belief, says so in a notice, and then sends the release.
   const std::shared_ptr<Grant> grant = FindGrant(claim.key, *token);
   QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies;
   if (grant != nullptr) {
     schedule_.Remove(grant->request());
+    how.is_lost |= grant->loss_reason() == LossReason::kExpired;
     // One for each grant: as many as there are grants.
     if (grant->BeginRelease()) limit = QuestionQueue::Limit::kNone;
   }
-  Ask(ReleaseRequest{.key = claim.key, .token = *token}, std::move(done),
-      limit);
+  Ask(std::move(how), std::move(done), limit);
+}
+
+void LockService::GiveBack(const Grant& grant) {
+  Release({.key = grant.key(), .token = grant.token()}, [](const Answer&) {});
+}
+
+void LockService::SetValue(const HeldClaim& claim, std::string value,
+                           bool stays, AnswerCallback done) {
+  const absl::StatusOr<FencingToken> token = Find(claim);
+  if (!token.ok()) return done(Refusal(token.status()));
+  // Lists show the token of a cached grant, but it is no caller's.
+  const std::shared_ptr<Grant> named = FindGrant(claim.key, claim.token);
+  if (named != nullptr && named->is_cached())
+    return done({.outcome = Outcome::kNotHeld});
+  Ask(SetValueRequest{claim.key, *token, std::move(value), stays},
+      std::move(done));
+}
+
+void LockService::Get(GetRequest body, bool is_local, AnswerCallback done) {
+  if (is_local) return done(node().LocalLock(body, ReadClock()));
+  Ask(std::move(body), std::move(done));
+}
+
+void LockService::Verify(std::string key, FencingToken token,
+                         AnswerCallback done) {
+  if (token.IsNone())
+    return done(Refused(Outcome::kInvalid, "no token is given"));
+  Ask(GetRequest{std::move(key), token},
+      [done = std::move(done)](Answer answer) mutable {
+        if (answer.outcome == Outcome::kOk && answer.locks.empty()) {
+          answer = Refused(Outcome::kNotHeld,
+                           "the lock is not held under this token");
+        }
+        done(std::move(answer));
+      });
+}
+
+void LockService::Watch(RequestId request, WatchRequest body,
+                        AnswerCallback done) {
+  if (has_left_) return done(Left());
+  watches_[request] = std::move(done);
+  Submit(request, std::move(body));
 }
 
 void LockService::Revoke(RevokeRequest body, AnswerCallback done) {
@@ -415,8 +472,8 @@ void LockService::LeaveIfDue(FastInstant now) {
   driver_->Learn(LeaveRequested{.comes_back = comes_back_});
 }
 
-absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) const {
-  if (!claim.token.IsNone()) return claim.token;
+absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
+  if (!claim.token.IsNone()) return cache_.Resolve(claim.token);
   if (claim.owner.empty()) {
     return absl::InvalidArgumentError(
         "only its holder may renew or release a lock: name the token or the "
@@ -427,6 +484,10 @@ absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) const {
     return absl::FailedPreconditionError("not held by this process");
   }
   for (const std::shared_ptr<Grant>& grant : *held) {
+    if (grant->is_cached()) {
+      return absl::FailedPreconditionError(
+          "a cached lock goes by its token only");
+    }
     if (grant->owner() == claim.owner && grant->scope() == claim.scope) {
       return grant->token();
     }
@@ -440,104 +501,6 @@ Answer LockService::LocalLocks(const ListLocksRequest& body) {
 
 std::vector<MemberInfo> LockService::LocalMembers() const {
   return driver_->node().Members();
-}
-
-namespace {
-
-// Because it remembers one.
-bool FoundsNoOther(const Node& node) {
-  return node.memory().remembers_cluster();
-}
-
-}  // namespace
-
-AgentStatus LockService::Status() const {
-  const Node& node = driver_->node();
-  const TransportStats& transport = driver_->transport_stats();
-  AgentStatus status = {
-      .id = node.id(),
-      .name = name_,
-      .address = address_,
-      .cluster = node.identity().cluster,
-      .cluster_name = node.options().cluster,
-      .token_base = node.identity().token_base,
-      .standing = standing_,
-      .is_leaving = !leavers_.empty() || has_left_,
-      .term = node.consensus().term(),
-      .leader = node.leader(),
-      .commit = node.consensus().commit(),
-      .applied = node.consensus().applied(),
-      .memory = {.state_dir = state_dir_,
-                 .cluster =
-                     FoundsNoOther(node) ? node.memory().cluster : ClusterId(),
-                 .has_left = node.memory().has_left,
-                 .awaited_voters = node.identity().cluster.IsNone()
-                                       ? node.FindLoss().missing
-                                       : 0},
-      .seeds = node.options().seeds,
-      .session_ttl_max = node.FindSessionTtlMax(),
-      .survival = node.FindSurvival(),
-      .outage = node.FindOutage(),
-      .locks = node.table().lock_count(),
-      .elections_won = node.consensus().counters().elections_won,
-      .snapshots_sent = node.consensus().counters().snapshots_sent,
-      .snapshots_installed = node.consensus().counters().snapshots_installed,
-      .undecodable = node.stats().undecodable,
-      .other_version = node.stats().other_version,
-      .other_cluster = node.stats().other_cluster,
-      .other_name = node.stats().other_name,
-      .misaddressed = node.stats().misaddressed,
-      .impersonations = node.stats().impersonations,
-      .unasked = node.stats().unasked,
-      .streams_malformed = transport.streams_malformed,
-      .without_key = transport.streams_unproven + transport.datagrams_unproven,
-      .strangers_refused = node.stats().lists_in_datagrams +
-                           node.stats().strangers + node.stats().implausible +
-                           node.stats().misadvertised,
-      .members_refused = node.membership().stats().implausible +
-                         node.membership().stats().refused +
-                         node.membership().stats().misplaced +
-                         node.membership().stats().invented,
-      .streams_closed = transport.streams_evicted + transport.streams_stalled +
-                        transport.streams_greedy,
-      .streams_refused = transport.streams_refused,
-      .links_stuck = transport.links.stuck,
-      .frames_received = transport.frames_received,
-      .datagrams_received = transport.datagrams_received,
-      .longest_turn = driver_->loop() == nullptr
-                          ? absl::ZeroDuration()
-                          : driver_->loop()->longest_turn(),
-      .busiest_turn = driver_->loop() == nullptr
-                          ? absl::ZeroDuration()
-                          : driver_->loop()->busiest_turn(),
-      .saves = driver_->save_times(),
-  };
-  // Over as soon as there is a session.
-  if (!standing_.has_session) {
-    status.quarantine =
-        std::max(absl::ZeroDuration(),
-                 node.client().quarantine_end() - driver_->ReadClock().fast);
-  }
-  for (const auto& [cluster, contact] : node.other_clusters()) {
-    status.problems.push_back(
-        DescribeSplit({.ours = status.cluster,
-                       .other = cluster,
-                       .address = contact.address,
-                       .merges = node.options().on_split == OnSplit::kMerge}));
-  }
-  status.problems.insert(status.problems.end(), seed_problems_.always.begin(),
-                         seed_problems_.always.end());
-  if (status.cluster.IsNone() && !seed_problems_.without_cluster.empty()) {
-    status.problems.push_back(seed_problems_.without_cluster);
-  }
-  for (std::string& problem : driver_->Problems()) {
-    status.problems.push_back(std::move(problem));
-  }
-  for (const MemberInfo& member : node.Members()) {
-    if (member.id == status.id) status.role = member.role;
-    if (member.state == MemberState::kAlive) ++status.members_alive;
-  }
-  return status;
 }
 
 void LockService::Submit(RequestId request, Request body) {
@@ -567,14 +530,23 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
     schedule_.Add(std::min(now, answer.lease_end - acquisition.ttl), request,
                   acquisition.ttl, until);
   }
+  ChangeCallback on_change = std::move(acquisition.terms.on_change);
+  ChangeCallback of_first_use;
+  if (acquisition.is_cached) {
+    of_first_use = std::exchange(on_change, [this](const LockChange& change) {
+      cache_.OnChange(change);
+    });
+  }
   auto grant = std::make_shared<Grant>(
       Grant::Identity{.request = request,
                       .key = std::move(acquisition.key),
                       .owner = std::move(acquisition.owner),
                       .scope = terms.scope,
                       .token = answer.token,
-                      .must_progress = terms.must_progress},
-      answer.lease_end, session_end_, std::move(acquisition.terms.on_change));
+                      .must_progress = terms.must_progress,
+                      .is_cached = acquisition.is_cached,
+                      .values = answer.values},
+      answer.lease_end, session_end_, std::move(on_change));
   if (terms.releases_itself) self_releasing_.insert(request);
   grants_.Put(request, grant);
   GrantsOfKey* held = grants_by_key_.Find(grant->key());
@@ -583,7 +555,8 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
   } else {
     held->insert(PlaceOf(*held, grant->token()), grant);
   }
-  return grant;
+  if (!acquisition.is_cached) return grant;
+  return cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
 }
 
 void LockService::RenewDue(FastInstant now) {
@@ -598,9 +571,9 @@ void LockService::RenewNow(FastInstant now, const RenewalSchedule::Due& due) {
   const std::shared_ptr<Grant> grant = *grants_.Find(due.grant);
   // Its holder has seen by a later look at the clock that it is lost, and does
   // not believe in it any more, whatever the cluster says.
-  if (grant->loss_reason() == LossReason::kExpired) {
-    return Release({.key = grant->key(), .token = grant->token()},
-                   [](const Answer&) {});
+  if (grant->loss_reason() == LossReason::kExpired) return GiveBack(*grant);
+  if (grant->is_cached() && cache_.RecallIfIdle(grant->token())) {
+    return GiveBack(*grant);
   }
   if (!grant->TakeProgress()) return schedule_.Retry(now, due.grant);
   renewals_.Ask(
@@ -650,6 +623,9 @@ void LockService::AbandonCalls() {
     acquisition.done(Closed(Outcome::kUnknown), nullptr);
   }
   questions_.Abandon(kClosed);
+  for (auto& [request, done] : std::exchange(watches_, {})) {
+    done(Closed(Outcome::kLeaving));
+  }
   for (AnswerCallback& done : leavers) done(Closed(Outcome::kUnknown));
 }
 
@@ -685,6 +661,9 @@ void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (renewals_.OnAnswer(request, answer)) return;
   AddOutage(answer);
   if (questions_.OnAnswer(request, answer)) return;
+  if (auto watch = watches_.extract(request); !watch.empty()) {
+    return watch.mapped()(std::move(answer));
+  }
   Acquisition* const found = acquisitions_.Find(request);
   if (found == nullptr) return;
   Acquisition acquisition = std::move(*found);
@@ -708,6 +687,10 @@ void LockService::OnHolderNotified(const NotifyHolder& notice) {
   const std::shared_ptr<Grant>* const found = grants_.Find(notice.request);
   if (found == nullptr) return;
   const std::shared_ptr<Grant> grant = *found;
+  if (notice.is_wanted) {
+    if (cache_.Recall(grant->token())) GiveBack(*grant);
+    return;
+  }
   if (notice.belief == Belief::kLost) {
     grants_.Erase(notice.request);
     DropGrant(*grant);

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
@@ -36,6 +37,7 @@
 #include "io/event_loop.h"
 #include "io/fork_guard.h"
 #include "io/grant.h"
+#include "io/lock_cache.h"
 #include "io/lock_scope.h"
 #include "io/question_queue.h"
 #include "io/renewal_schedule.h"
@@ -125,9 +127,10 @@ class LockService : private EngineDriver::Delegate {
   absl::Status WaitUntilReady(absl::Duration timeout, std::stop_token stop);
   // Waits until no CallerScope of another thread is left. After Stop().
   void AwaitCallers();
-  // For Acquire() and Withdraw().
+  // For Acquire(), Watch() and Withdraw().
   RequestId NewRequest() { return RequestId(++last_request_); }
 
+  LockCache& cache() { return cache_; }
   const Address& address() const { return address_; }
   const std::string& name() const { return name_; }
 
@@ -147,7 +150,16 @@ class LockService : private EngineDriver::Delegate {
            limits_.acquires_max - limits_.acquires_max / 7;
   }
   // Never refused for there being too much at once, the first time.
-  void Release(const HeldClaim& claim, AnswerCallback done);
+  // Of `how`, the key and the token are not read.
+  void Release(const HeldClaim& claim, AnswerCallback done,
+               ReleaseRequest how = {});
+  void SetValue(const HeldClaim& claim, std::string value, bool stays,
+                AnswerCallback done);
+  // `is_local`: from this member's copy of the table.
+  void Get(GetRequest body, bool is_local, AnswerCallback done);
+  // kNotHeld unless `token` holds `key` at the leader.
+  void Verify(std::string key, FencingToken token, AnswerCallback done);
+  void Watch(RequestId request, WatchRequest body, AnswerCallback done);
   void Revoke(RevokeRequest body, AnswerCallback done);
   void ListLocks(ListLocksRequest body, AnswerCallback done);
   void ListWaiters(ListWaitersRequest body, AnswerCallback done);
@@ -171,7 +183,7 @@ class LockService : private EngineDriver::Delegate {
   // is for the engine to say.
   // Errors: InvalidArgument (neither token nor owner), FailedPrecondition (not
   // held here), PermissionDenied (held by another owner or in another scope).
-  absl::StatusOr<FencingToken> Find(const HeldClaim& claim) const;
+  absl::StatusOr<FencingToken> Find(const HeldClaim& claim);
 
   Answer LocalLocks(const ListLocksRequest& body);
   std::vector<MemberInfo> LocalMembers() const;
@@ -202,6 +214,7 @@ class LockService : private EngineDriver::Delegate {
     std::string owner;
     absl::Duration ttl;
     HoldTerms terms;
+    bool is_cached = false;
     GrantCallback done;
   };
 
@@ -215,6 +228,7 @@ class LockService : private EngineDriver::Delegate {
   Answer CheckAcquire(const AcquireRequest& body, const HoldTerms& terms) const;
   void CountOwner(LockScope scope, const std::string& owner);
   void UncountOwner(LockScope scope, const std::string& owner);
+  void GiveBack(const Grant& grant);
   // Renews what keeps itself and is due.
   void RenewDue(FastInstant now);
   void RenewNow(FastInstant now, const RenewalSchedule::Due& due);
@@ -257,11 +271,14 @@ class LockService : private EngineDriver::Delegate {
   const std::string name_;
   std::atomic<uint64_t> last_request_{0};
   std::atomic<size_t> posted_calls_{0};
+  LockCache cache_;
 
   // Of the driver's thread.
   ShardedMap<RequestId, Acquisition> acquisitions_;
   QuestionQueue questions_;
   QuestionQueue renewals_;  // those of schedule_
+  // The engine limits their number.
+  absl::btree_map<RequestId, AnswerCallback> watches_;
   ShardedMap<RequestId, std::shared_ptr<Grant>> grants_;
   // By token: of one key several may be held (engine/demand.h).
   using GrantsOfKey = absl::InlinedVector<std::shared_ptr<Grant>, 1>;

@@ -20,6 +20,7 @@ void QuestionQueue::Ask(absl::FunctionRef<FastInstant()> clock,
   questions_.Put(request,
                  {.is_read = std::holds_alternative<ListLocksRequest>(body) ||
                              std::holds_alternative<ListWaitersRequest>(body) ||
+                             std::holds_alternative<GetRequest>(body) ||
                              std::holds_alternative<ListMembersRequest>(body),
                   .is_release = std::holds_alternative<ReleaseRequest>(body),
                   .is_asked = is_asked,

@@ -28,7 +28,11 @@ absl::Status ToStatus(const Answer& answer) {
     case Outcome::kOk:
       return absl::OkStatus();
     case Outcome::kHeld:
-      return absl::AlreadyExistsError(HolderText(answer));
+      if (answer.text.empty())
+        return absl::AlreadyExistsError(HolderText(answer));
+      return absl::AlreadyExistsError(absl::StrCat(
+          answer.text,
+          answer.holder.has_value() ? ": " + HolderText(answer) : ""));
     case Outcome::kTimedOut:
       return absl::DeadlineExceededError(
           Explain(answer, "the wait ended first; the lock is not held")

@@ -10,10 +10,12 @@ cc_library(
     srcs = [
         "client.cc",
         "client_belief.cc",
+        "client_reads.cc",
         "client_requests.cc",
     ],
     hdrs = ["client.h"],
     deps = [
+        ":refusals",
         "//engine:action",
         "//engine:check",
         "//engine:command",
@@ -30,6 +32,26 @@ cc_library(
         "//engine/wire:message",
         "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/container:btree",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+# Why requests are refused, for people.
+cc_library(
+    name = "refusals",
+    srcs = ["refusals.cc"],
+    hdrs = ["refusals.h"],
+    visibility = [
+        "//io:__pkg__",
+        "//tests:__subpackages__",
+    ],
+    deps = [
+        "//engine:command",
+        "//engine:demand",
+        "//engine:limits",
+        "//engine:request",
+        "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
     ],

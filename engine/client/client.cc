@@ -6,14 +6,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/check.h"
+#include "engine/client/refusals.h"
 #include "engine/demand.h"
 #include "engine/fingerprint.h"
 #include "engine/limits.h"
 #include "engine/overloaded.h"
 
 // The session, and what is sent to and heard from the leader. Callers' requests
-// are in client_requests.cc, what the node believes of its locks in
-// client_belief.cc.
+// are in client_requests.cc and client_reads.cc, what the node believes of its
+// locks in client_belief.cc.
 
 namespace cachalot {
 namespace {
@@ -37,42 +38,6 @@ void SetHeader(Command& command, SessionId session, Sequence sequence) {
   command.sequence = sequence;
 }
 
-// Which limit was reached, for a person.
-std::string LimitText(Limit limit) {
-  switch (limit) {
-    case Limit::kNone:
-      return "";
-    case Limit::kSessions:
-      return absl::StrCat("the cluster has ", limits::kSessionsMax,
-                          " sessions, the most that it may have");
-    case Limit::kSessionsPerNode:
-      return absl::StrCat("this member has ", limits::kSessionsPerNodeMax,
-                          " sessions, the most that one may have: they end "
-                          "when they are not kept alive");
-    case Limit::kLocks:
-      return absl::StrCat("the cluster has ", limits::kLocksMax,
-                          " locks, the most that it may have");
-    case Limit::kLocksPerSession:
-      return absl::StrCat("this member holds ", limits::kLocksPerSessionMax,
-                          " locks, the most that one may hold");
-    case Limit::kWaitersPerLock:
-      return absl::StrCat(limits::kWaitersPerLockMax,
-                          " requests wait for this lock, the most that may");
-    case Limit::kWaitersPerSession:
-      return absl::StrCat(limits::kWaitersPerSessionMax,
-                          " requests of this member wait for locks, the most "
-                          "that may");
-    case Limit::kRequestsPerSession:
-      return absl::StrCat("this member has ", limits::kRequestsPerSessionMax,
-                          " requests that are not done, the most that one may "
-                          "have");
-    case Limit::kLockBytes:
-      return "the cluster's locks take as many bytes as they may, with their "
-             "keys, holders and waiters: use shorter keys";
-  }
-  return "";
-}
-
 // Who holds `key`, as `reply` says.
 LockInfo HolderOf(const std::string& key, const Reply& reply) {
   return {.key = key,
@@ -83,19 +48,14 @@ LockInfo HolderOf(const std::string& key, const Reply& reply) {
           .remaining = std::min(reply.lease_remaining, reply.session_remaining),
           .lease_remaining = reply.lease_remaining,
           .session_remaining = reply.session_remaining,
-          .demand = reply.demand};
+          .demand = reply.demand,
+          .is_cached = reply.is_cached};
 }
 
-// Why an Acquire is refused, for a person.
-std::string RefusalText(const Demand& demand, const Reply& reply) {
-  if (reply.outcome == Outcome::kNotHeld) {
-    return "a lock that the caller was to hold meanwhile has ended";
-  }
-  const bool disagrees =
-      reply.outcome == Outcome::kInvalid && !reply.holder.IsNone();
-  if (!disagrees) return LimitText(reply.limit);
-  return absl::StrCat("others have this lock as ", Describe(reply.demand),
-                      ", so it cannot be had as ", Describe(demand));
+// Who is in the way of `acquire`; nothing if nobody holds that lock.
+std::optional<LockInfo> HolderOf(const Acquire& acquire, const Reply& reply) {
+  if (reply.token.IsNone()) return std::nullopt;
+  return HolderOf(PartOf(acquire, reply).key, reply);
 }
 
 }  // namespace
@@ -269,6 +229,11 @@ void Client::OnSessionGone(FastInstant now) {
     } else if (operation.confirms.has_value()) {
       TryAgain(now, operation.request, *std::move(operation.confirms),
                operation.answer_by);
+    } else if (std::holds_alternative<SetValue>(operation.command) &&
+               operation.first_sent != FastInstant::Never()) {
+      Answer(operation.request, Outcome::kUnknown,
+             "the session ended before the answer came; the value may have "
+             "been written");
     } else if (!std::holds_alternative<Revoke>(operation.command)) {
       Answer(operation.request, Outcome::kNotHeld, "the session has expired");
     } else if (operation.first_sent == FastInstant::Never()) {
@@ -372,14 +337,10 @@ void Client::SendDue(FastInstant now) {
   if (IsServed()) SendOperations(now);
   size_t lists = 0;
   for (auto& [number, pending] : reads_) {
+    const bool is_list = !pending.read.IsOrder() && !pending.read.IsWatch();
     // The others follow when these are answered.
-    if (!pending.read.IsOrder() && ++lists > kListsAtATime) continue;
-    if (pending.next_send <= now) {
-      output_.reads.push_back(pending.read);
-      pending.was_sent = true;
-      pending.next_send = now + pending.backoff;
-      pending.backoff = std::min(pending.backoff * 2, options_.retry_max);
-    }
+    if (is_list && ++lists > kListsAtATime) continue;
+    if (pending.next_send <= now) SendRead(now, pending);
     next_send_ = std::min(next_send_, pending.next_send);
   }
 }
@@ -488,7 +449,7 @@ void Client::Receive(FastInstant now, const Reply& reply) {
       const auto* acquire = std::get_if<Acquire>(&operation.command);
       if (acquire == nullptr || !acquire->waits) return;
       operation.queued = true;
-      operation.holder = HolderOf(acquire->key, reply);
+      operation.holder = HolderOf(*acquire, reply);
       operation.holder_seen = now;
       operation.next_send = NextLook(now, operation);
       next_send_ = std::min(next_send_, operation.next_send);
@@ -508,6 +469,9 @@ void Client::Receive(FastInstant now, const Reply& reply) {
       return;
     case Reply::Kind::kMustRelease:
       OnMustRelease(now, reply);
+      return;
+    case Reply::Kind::kWanted:
+      OnWanted(reply);
       return;
     case Reply::Kind::kQuarantined:
       if (state_ != State::kOpening) return;
@@ -587,14 +551,9 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
         OnGranted(now, reply);
         return;
       case Outcome::kHeld:
-      case Outcome::kDeadlock: {
-        Answer(request, reply.outcome, reply.text);
-        cachalot::Answer& answer = output_.answers.back().answer;
-        answer.token = reply.token;
-        answer.holder = HolderOf(acquire->key, reply);
-        Finish(reply.sequence);
+      case Outcome::kDeadlock:
+        OnHeld(now, reply);
         return;
-      }
       case Outcome::kWithdrawn: {
         // Only what waited can be forgotten before this node hears of it.
         if (!operation.queued) return OnForgotten(now);
@@ -613,7 +572,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
       case Outcome::kLeaving:
       case Outcome::kBusy:
       case Outcome::kRefused:
-        Answer(request, reply.outcome, RefusalText(acquire->demand, reply));
+        Answer(request, reply.outcome, RefusalText(*acquire, reply));
         // The cluster does not remember this refusal: a copy that is still
         // under way may be granted the lock.
         if (reply.limit == Limit::kRequestsPerSession) {
@@ -643,6 +602,16 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
     Finish(reply.sequence);
     return;
   }
+  if (std::holds_alternative<SetValue>(operation.command)) {
+    if (reply.limit == Limit::kRequestsPerSession) return;  // as for a Revoke
+    Answer(request, reply.outcome,
+           reply.outcome == Outcome::kInvalid
+               ? "only a holder in the mode exclusive or protected-write may "
+                 "write the value"
+               : LimitText(reply.limit));
+    Finish(reply.sequence);
+    return;
+  }
   if (auto* renew = std::get_if<Renew>(&operation.command)) {
     if (operation.confirms.has_value()) {
       if (reply.outcome == Outcome::kBusy) return;  // sent again
@@ -665,7 +634,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
       Lose(SequenceOf(*grant), LossReason::kRevoked);
       grant = nullptr;
       // If it was revoked, nobody gets it before it is released.
-      GiveBack(now, renew->key, renew->token);
+      GiveBack(now, renew->key, renew->token, /*is_lost=*/true);
     }
     const bool lost = grant == nullptr && reply.outcome == Outcome::kOk;
     Answer(request, lost ? Outcome::kNotHeld : reply.outcome);
@@ -682,25 +651,29 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
   // given up the lock, and nothing else would release it.
   if (reply.outcome == Outcome::kBusy) return;
   Answer(request, reply.outcome);
+  if (request != RequestId()) output_.answers.back().answer.token = reply.token;
   Finish(reply.sequence);
 }
 
-void Client::Receive(FastInstant now, const ReadResult& result) {
-  const auto found = reads_.find(result.number);
-  if (found == reads_.end()) return;
-  Answer(found->second.request, result.outcome, result.text);
+// An Acquire is refused because of others.
+void Client::OnHeld(FastInstant now, const Reply& reply) {
+  Operation& operation = operations_.at(reply.sequence);
+  const RequestId request = operation.request;
+  const FastInstant answer_by = operation.answer_by;
+  Acquire acquire = std::get<Acquire>(std::move(operation.command));
+  Finish(reply.sequence);
+  // Perhaps nobody uses the lock. Then its node gives it back now: that takes
+  // two round trips.
+  if (reply.is_cached && !acquire.waits) {
+    acquire.waits = true;
+    recalling_.insert(request);
+    return TryAgain(now, request, std::move(acquire),
+                    std::min(answer_by, now + 2 * FirstRetry()));
+  }
+  Answer(request, reply.outcome, RefusalText(acquire, reply));
   cachalot::Answer& answer = output_.answers.back().answer;
-  answer.locks = result.locks;
-  answer.more = result.more;
-  answer.members = result.members;
-  answer.waiters = result.waiters;
-  answer.holder = result.holder;
-  answer.term = result.term;
-  answer.remaining = result.remaining;
-  reads_.erase(found);
-  if (reads_.size() < kListsAtATime) return;
-  next_send_ = now;
-  SendDue(now);
+  answer.token = reply.token;
+  answer.holder = HolderOf(acquire, reply);
 }
 
 // --- Timers -----------------------------------------------------------------

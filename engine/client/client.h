@@ -155,6 +155,7 @@ class Client {
   // Until when the cluster opens no session, as far as this node was told; in
   // the past if it was told nothing.
   FastInstant quarantine_end() const { return quarantine_end_; }
+  size_t watch_count() const { return watches_.size(); }
   size_t requests_in_flight() const { return operations_.size(); }
 
   void CheckInvariants() const;
@@ -174,7 +175,7 @@ class Client {
   // A command on its way, until its outcome is known.
   struct Operation {
     RequestId request;    // none (0): nobody waits for it
-    LockCommand command;  // Acquire, Renew, Release, Withdraw or Revoke
+    LockCommand command;  // one of those with a sequence
     // The moment before it was sent for the first time; never if it was not
     // sent. Set once: belief counts from it (engine/client/README.md, lemma 3).
     FastInstant first_sent = FastInstant::Never();
@@ -194,6 +195,7 @@ class Client {
     // Renew: it renews a grant of which too little is left before the grant is
     // handed out; the caller of this Acquire is answered when it is done.
     std::optional<Acquire> confirms;
+    std::vector<SharedBytes> values;  // that came with that grant
   };
 
   // A grant whose caller was told.
@@ -225,6 +227,7 @@ class Client {
     absl::Duration backoff;
     FastInstant answer_by;
     bool was_sent = false;
+    FastInstant watch_end;  // of a watch: until when its caller waits
   };
 
   // Requests.
@@ -236,22 +239,36 @@ class Client {
                      const ReleaseRequest& body);
   void SubmitRevoke(FastInstant now, RequestId request,
                     const RevokeRequest& body);
-  void SubmitRead(FastInstant now, RequestId request, Read read);
+  void SubmitSetValue(FastInstant now, RequestId request,
+                      const SetValueRequest& body);
   Sequence Begin(FastInstant now, RequestId request, LockCommand command,
                  FastInstant answer_by);
   void Answer(RequestId request, Outcome outcome, std::string text = {});
   void AnswerAllAsLeaving();
   void Abandon(FastInstant now, Sequence sequence);
-  void GiveBack(FastInstant now, const std::string& key, FencingToken token);
+  // `is_lost`: a caller has had the grant, and did not release it.
+  void GiveBack(FastInstant now, const std::string& key, FencingToken token,
+                bool is_lost = false);
   void OnDeadline(FastInstant now, Sequence sequence);
   std::string NotSentText() const;
   void AnswerLate(FastInstant now, const Operation& operation);
-  void AnswerLate(const PendingRead& pending);
   // When an Acquire that waits in the queue is sent again.
   FastInstant NextLook(FastInstant now, const Operation& operation) const;
   void Finish(Sequence sequence);
   void TryAgain(FastInstant now, RequestId request, Acquire&& acquire,
                 FastInstant answer_by);
+
+  // Reads.
+  PendingRead& AddRead(FastInstant now, RequestId request, Read read);
+  void SubmitRead(FastInstant now, RequestId request, Read read);
+  void SubmitWatch(FastInstant now, RequestId request,
+                   const WatchRequest& body);
+  // Asks for one round of a watch whose caller waits until `end`.
+  void Watch(FastInstant now, RequestId request, WatchRequest watch,
+             FastInstant end);
+  void WithdrawWatch(RequestId request);
+  void SendRead(FastInstant now, PendingRead& pending);
+  void AnswerLate(const PendingRead& pending);
 
   // Sending.
   bool CanSend() const { return !leader_.IsNone(); }
@@ -271,6 +288,8 @@ class Client {
   void OnAnswered(FastInstant now, const Reply& reply);
   void OnGranted(FastInstant now, const Reply& reply);
   void OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome);
+  void OnHeld(FastInstant now, const Reply& reply);
+  void OnWanted(const Reply& reply);
   void OnMustRelease(FastInstant now, const Reply& reply);
   void TellRevoked(FastInstant now, Sequence sequence,
                    const std::string& reason);
@@ -284,7 +303,8 @@ class Client {
 
   // Belief.
   void Hold(FastInstant now, RequestId request, const Acquire& acquire,
-            FencingToken token, FastInstant lease_end);
+            FencingToken token, FastInstant lease_end,
+            const std::vector<SharedBytes>& values);
   FastInstant EarnedBefore(FastInstant first_sent, LogIndex grant) const;
   Held Describe(const Grant& grant) const;
   FastInstant BeliefEnd(const Grant& grant) const;
@@ -398,8 +418,12 @@ class Client {
   // The AcquireRequests with releases_itself whose callers are not answered
   // yet, or hold the lock.
   absl::btree_set<RequestId> self_releasing_;
+  // The tries that wait for a moment, for the recall of a cached lock.
+  absl::btree_set<RequestId> recalling_;
   // Reads without an answer, by their numbers.
   absl::btree_map<uint64_t, PendingRead> reads_;
+  // The numbers of those that are watches.
+  absl::btree_map<RequestId, uint64_t> watches_;
   // The number of the last read. Rises by one.
   uint64_t last_read_ = 0;
   // Lower bounds of the next time at which an operation or a read is to be

@@ -7,6 +7,7 @@
 #include "engine/check.h"
 #include "engine/client/client.h"
 #include "engine/fingerprint.h"
+#include "engine/limits.h"
 
 // What this node believes of the locks it was granted (README.md of this
 // folder: why belief ends before anybody else is granted the lock).
@@ -37,6 +38,14 @@ void AddTo(Fingerprint& hash, const LockCommand& command) {
           hash.Add(static_cast<uint64_t>(c.demand.mode));
           hash.Add(uint64_t{c.demand.permits}).Add(uint64_t{c.demand.takes});
           for (const FencingToken& token : c.holding) hash.Add(token);
+          for (const KeyDemand& other : c.also) hash.Add(other.key);
+          hash.Add(uint64_t{c.delay_ms} << 1 | c.is_cached);
+        }
+        if constexpr (requires { c.heir; }) {
+          hash.Add(c.heir).Add(uint64_t{c.is_lost});
+        }
+        if constexpr (requires { c.stays; }) {
+          hash.Add(c.value.view()).Add(uint64_t{c.stays});
         }
       },
       command);
@@ -79,7 +88,7 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
   Finish(sequence);
   const FastInstant end = std::min(lease_end, session_belief_end_);
   if (lease_end - now >= span / 2 && end > now) {
-    Hold(now, request, acquire, token, lease_end);
+    Hold(now, request, acquire, token, lease_end, reply.values);
     return;
   }
   // Too little of the lease is known to be left: a waiter counts from the last
@@ -95,6 +104,7 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
   renew.ttl = acquire.ttl;
   const Sequence renewal = Begin(now, request, std::move(renew), answer_by);
   operations_.at(renewal).confirms = acquire;
+  operations_.at(renewal).values = reply.values;
   by_request_[request] = renewal;
 }
 
@@ -102,6 +112,7 @@ void Client::OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome) {
   Operation& operation = operations_.at(sequence);
   const Renew renew = std::get<Renew>(operation.command);
   Acquire acquire = *std::move(operation.confirms);
+  const std::vector<SharedBytes> values = std::move(operation.values);
   const RequestId request = operation.request;
   const FastInstant answer_by = operation.answer_by;
   const FastInstant lease_end =
@@ -112,7 +123,7 @@ void Client::OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome) {
     return;
   }
   if (std::min(lease_end, session_belief_end_) > now) {
-    Hold(now, request, acquire, renew.token, lease_end);
+    Hold(now, request, acquire, renew.token, lease_end, values);
     return;
   }
   Answer(request, Outcome::kUnavailable,
@@ -121,9 +132,11 @@ void Client::OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome) {
 }
 
 void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
-                  FencingToken token, FastInstant lease_end) {
-  // Or this node has the lock already, in another way.
-  const bool is_shared = !acquire.demand.IsPlain() || !acquire.holding.empty();
+                  FencingToken token, FastInstant lease_end,
+                  const std::vector<SharedBytes>& values) {
+  // Or this node has the lock already, in another way; or it has several keys.
+  const bool is_shared = !acquire.demand.IsPlain() ||
+                         !acquire.holding.empty() || !acquire.also.empty();
   const Sequence* const other = is_shared ? nullptr : by_key_.Find(acquire.key);
   // The cluster took the old grant away; our belief in it was about to end.
   if (other != nullptr) Lose(*other, LossReason::kRevoked);
@@ -131,8 +144,14 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   Answer(request, Outcome::kOk);
   output_.answers.back().answer.token = token;
   output_.answers.back().answer.lease_end = lease_end;
+  for (const SharedBytes& value : values) {
+    output_.answers.back().answer.values.emplace_back(value.view());
+  }
   // If this node joins another cluster, that one's tokens are to be above ours.
-  tokens_seen_ = std::max(tokens_seen_, token);
+  const uint64_t last =
+      token.number() + (acquire.is_cached ? limits::kCachedTokensMax : 0);
+  tokens_seen_ =
+      std::max(tokens_seen_, FencingToken(std::min(last, FencingToken::kMax)));
   const Sequence sequence = acquire.sequence;
   Grant& grant = grants_[sequence];
   grant.request = request;
@@ -152,6 +171,17 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   Reconsider(now, sequence);
 }
 
+void Client::OnWanted(const Reply& reply) {
+  const Grant* const grant = FindGrant(reply.key, reply.token);
+  if (grant == nullptr) return;
+  output_.notices.push_back(NotifyHolder{.request = grant->request,
+                                         .key = grant->key,
+                                         .token = grant->token,
+                                         .belief = grant->belief,
+                                         .is_wanted = true,
+                                         .lease_end = grant->lease_end});
+}
+
 // An administrator took the lock. Nobody else is granted it before this node
 // releases it.
 void Client::OnMustRelease(FastInstant now, const Reply& reply) {
@@ -162,7 +192,7 @@ void Client::OnMustRelease(FastInstant now, const Reply& reply) {
       TellRevoked(now, sequence, reply.text);
     } else {
       Lose(sequence, LossReason::kRevoked, reply.text);
-      GiveBack(now, reply.key, reply.token);
+      GiveBack(now, reply.key, reply.token, /*is_lost=*/true);
     }
     return;
   }
@@ -221,7 +251,7 @@ void Client::Reconsider(FastInstant now, Sequence sequence) {
     Lose(sequence, reason.empty() ? LossReason::kExpired : LossReason::kRevoked,
          reason);
     // For the cluster the lease may still run: release what nobody uses.
-    GiveBack(now, key, token);
+    GiveBack(now, key, token, /*is_lost=*/true);
     return;
   }
   const FastInstant lease_suspect_from = grant.lease_end - grant.ttl / 3;
@@ -437,6 +467,7 @@ uint64_t Client::Fingerprint() const {
     hash.Add(static_cast<uint64_t>(grant.belief)).Add(grant.revoke_reason);
   }
   for (const RequestId request : self_releasing_) hash.Add(request);
+  for (const RequestId request : recalling_) hash.Add(request);
   hash.Add(uint64_t{session_is_suspect_}).Add(tell_at_);
   hash.Add(untold_from_.value_or(Sequence(UINT64_MAX)));
   hash.Add(static_cast<uint64_t>(ending_.value_or(LossReason::kNone)));

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/client/client.h"
+#include "engine/client/refusals.h"
 #include "engine/demand.h"
 #include "engine/limits.h"
 #include "engine/overloaded.h"
@@ -20,33 +21,6 @@ namespace {
 // are for undoing requests whose callers no longer wait.
 constexpr size_t kCallersRequestsMax = limits::kRequestsPerSessionMax / 2;
 
-std::string CheckKey(const std::string& key) {
-  if (!key.empty() && key.size() <= limits::kKeyBytesMax) return "";
-  return absl::StrCat("the key has ", key.size(), " bytes; it must have 1 to ",
-                      limits::kKeyBytesMax);
-}
-
-std::string CheckTtl(absl::Duration ttl) {
-  if (ttl >= limits::TtlMin() && ttl <= limits::TtlMax()) return "";
-  return absl::StrCat("the ttl is ", absl::FormatDuration(ttl),
-                      "; it must lie in ",
-                      absl::FormatDuration(limits::TtlMin()), " to ",
-                      absl::FormatDuration(limits::TtlMax()));
-}
-
-std::string CheckDemand(const Demand& demand) {
-  if (demand.IsValid()) return "";
-  if (demand.permits == 0) {
-    return "it takes permits of a lock that has none: say how many it has";
-  }
-  if (demand.mode != LockMode::kExclusive) {
-    return absl::StrCat("a lock with permits has no mode ",
-                        LockModeName(demand.mode));
-  }
-  return absl::StrCat("it takes ", demand.takes, " permits; it must take 1 to ",
-                      demand.permits, ", as many as the lock has");
-}
-
 }  // namespace
 
 void Client::Submit(FastInstant now, RequestId request, const Request& body) {
@@ -56,11 +30,17 @@ void Client::Submit(FastInstant now, RequestId request, const Request& body) {
   }
   // Nothing else would give the lock back before its lease ends.
   const bool gives_back = std::holds_alternative<ReleaseRequest>(body);
-  if (!gives_back &&
-      operations_.size() + reads_.size() >= kCallersRequestsMax) {
+  // Watches have a limit of their own.
+  if (!gives_back && !std::holds_alternative<WatchRequest>(body) &&
+      operations_.size() + reads_.size() - watches_.size() >=
+          kCallersRequestsMax) {
     Answer(request, Outcome::kBusy,
            absl::StrCat("more than ", kCallersRequestsMax,
                         " requests of this node are open"));
+    return;
+  }
+  if (std::string fault = FindFault(body); !fault.empty()) {
+    Answer(request, Outcome::kInvalid, std::move(fault));
     return;
   }
   std::visit(
@@ -69,59 +49,14 @@ void Client::Submit(FastInstant now, RequestId request, const Request& body) {
           [&](const RenewRequest& r) { SubmitRenew(now, request, r); },
           [&](const ReleaseRequest& r) { SubmitRelease(now, request, r); },
           [&](const RevokeRequest& r) { SubmitRevoke(now, request, r); },
-          [&](const ListLocksRequest& r) {
-            // No key begins with a longer one.
-            if (r.prefix.size() > limits::kKeyBytesMax ||
-                r.after.size() > limits::kKeyBytesMax) {
-              Answer(request, Outcome::kInvalid,
-                     absl::StrCat("the prefix, or the key after which the list "
-                                  "begins, has more than ",
-                                  limits::kKeyBytesMax, " bytes"));
-              return;
-            }
-            SubmitRead(now, request, Read{.what = r});
-          },
-          [&](const ListMembersRequest& r) {
-            SubmitRead(now, request, Read{.what = r});
-          },
-          [&](const TransferLeaderRequest& r) {
-            SubmitRead(now, request, Read{.what = r});
-          },
-          [&](const KickRequest& r) {
-            SubmitRead(now, request, Read{.what = r});
-          },
-          [&](const ListWaitersRequest& r) {
-            std::string wrong = CheckKey(r.key);
-            if (!wrong.empty()) {
-              Answer(request, Outcome::kInvalid, std::move(wrong));
-              return;
-            }
-            SubmitRead(now, request, Read{.what = r});
-          }},
+          [&](const SetValueRequest& r) { SubmitSetValue(now, request, r); },
+          [&](const WatchRequest& r) { SubmitWatch(now, request, r); },
+          [&](const auto& r) { SubmitRead(now, request, Read{.what = r}); }},
       body);
 }
 
 void Client::SubmitAcquire(FastInstant now, RequestId request,
                            const AcquireRequest& body) {
-  std::string wrong = CheckKey(body.key);
-  if (wrong.empty()) wrong = CheckTtl(body.ttl);
-  if (wrong.empty() && body.owner.size() > limits::kOwnerBytesMax) {
-    wrong = absl::StrCat("the owner has ", body.owner.size(),
-                         " bytes; it may have ", limits::kOwnerBytesMax);
-  }
-  if (wrong.empty()) wrong = CheckDemand(body.demand);
-  if (wrong.empty() && body.wait < absl::ZeroDuration()) {
-    wrong = "the wait is negative";
-  }
-  if (wrong.empty() && body.holding.size() > limits::kHoldingMax) {
-    wrong = absl::StrCat("it names ", body.holding.size(),
-                         " locks that the caller holds; it may name ",
-                         limits::kHoldingMax);
-  }
-  if (!wrong.empty()) {
-    Answer(request, Outcome::kInvalid, std::move(wrong));
-    return;
-  }
   const bool waits = body.wait > absl::ZeroDuration();
   const absl::Duration patience =
       waits ? std::min(body.wait, limits::WaitMax()) : options_.request_timeout;
@@ -136,6 +71,11 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
   acquire.holding.erase(
       std::unique(acquire.holding.begin(), acquire.holding.end()),
       acquire.holding.end());
+  acquire.also = body.also;
+  // Rounded up.
+  acquire.delay_ms = static_cast<uint16_t>(
+      absl::ToInt64Milliseconds(body.delay + absl::Nanoseconds(999'999)));
+  acquire.is_cached = body.is_cached;
   if (body.releases_itself) self_releasing_.insert(request);
   TryAgain(now, request, std::move(acquire), now + patience);
 }
@@ -148,12 +88,6 @@ void Client::TryAgain(FastInstant now, RequestId request, Acquire&& acquire,
 
 void Client::SubmitRenew(FastInstant now, RequestId request,
                          const RenewRequest& body) {
-  std::string wrong = CheckKey(body.key);
-  if (wrong.empty()) wrong = CheckTtl(body.ttl);
-  if (!wrong.empty()) {
-    Answer(request, Outcome::kInvalid, std::move(wrong));
-    return;
-  }
   if (FindGrant(body.key, body.token) == nullptr) {
     Answer(request, Outcome::kNotHeld);
     return;
@@ -177,41 +111,34 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
   Release release;
   release.key = body.key;
   release.token = body.token;
+  release.heir = body.heir;
+  release.is_lost = body.is_lost;
   Begin(now, request, std::move(release), now + options_.request_timeout);
+}
+
+void Client::SubmitSetValue(FastInstant now, RequestId request,
+                            const SetValueRequest& body) {
+  // Whether the key is one of several of that grant is for the table to say.
+  if (FindGrant(body.key, body.token) == nullptr &&
+      shared_.Find(body.token) == nullptr) {
+    Answer(request, Outcome::kNotHeld);
+    return;
+  }
+  Begin(now, request,
+        SetValue{.key = body.key,
+                 .token = body.token,
+                 .value = SharedBytes(body.value),
+                 .stays = body.stays},
+        now + options_.request_timeout);
 }
 
 void Client::SubmitRevoke(FastInstant now, RequestId request,
                           const RevokeRequest& body) {
-  std::string wrong = CheckKey(body.key);
-  if (wrong.empty() && body.reason.empty()) {
-    wrong = "the reason is empty; its holder is to know why it loses the lock";
-  }
-  if (wrong.empty() && body.reason.size() > limits::kReasonBytesMax) {
-    wrong = absl::StrCat("the reason has ", body.reason.size(),
-                         " bytes; it may have ", limits::kReasonBytesMax);
-  }
-  if (!wrong.empty()) {
-    Answer(request, Outcome::kInvalid, std::move(wrong));
-    return;
-  }
   Revoke revoke;
   revoke.key = body.key;
   revoke.token = body.token;
   revoke.reason = body.reason;
   Begin(now, request, std::move(revoke), now + options_.request_timeout);
-}
-
-void Client::SubmitRead(FastInstant now, RequestId request, Read read) {
-  read.number = ++last_read_;
-  PendingRead& pending = reads_[read.number];
-  pending = PendingRead{.request = request,
-                        .read = std::move(read),
-                        .next_send = now,
-                        .backoff = FirstRetry(),
-                        .answer_by = now + options_.request_timeout};
-  next_answer_by_ = std::min(next_answer_by_, pending.answer_by);
-  next_send_ = now;
-  SendDue(now);
 }
 
 Sequence Client::Begin(FastInstant now, RequestId request, LockCommand command,
@@ -246,6 +173,12 @@ void Client::Finish(Sequence sequence) {
 
 void Client::Answer(RequestId request, Outcome outcome, std::string text) {
   if (request == RequestId()) return;
+  // The caller of a try knows nothing of the wait.
+  if (recalling_.erase(request) > 0 &&
+      (outcome == Outcome::kTimedOut || outcome == Outcome::kDeadlock)) {
+    outcome = Outcome::kHeld;
+    text = "it was cached, and did not become free";
+  }
   AnswerRequest& answer = output_.answers.emplace_back();
   answer.request = request;
   answer.answer.outcome = outcome;
@@ -266,7 +199,8 @@ void Client::AnswerAllAsLeaving() {
   };
   for (auto& [sequence, operation] : operations_) {
     answer(operation.request,
-           std::holds_alternative<Revoke>(operation.command) &&
+           (std::holds_alternative<Revoke>(operation.command) ||
+            std::holds_alternative<SetValue>(operation.command)) &&
                operation.first_sent != FastInstant::Never());
   }
   for (auto& [number, pending] : reads_) {
@@ -276,11 +210,12 @@ void Client::AnswerAllAsLeaving() {
   undecided_.clear();
   by_request_.clear();
   reads_.clear();
+  watches_.clear();
 }
 
 void Client::Withdraw(FastInstant now, RequestId request) {
   const auto named = by_request_.find(request);
-  if (named == by_request_.end()) return;  // answered, or not an Acquire
+  if (named == by_request_.end()) return WithdrawWatch(request);
   Answer(request, Outcome::kWithdrawn);
   Abandon(now, named->second);
 }
@@ -313,8 +248,9 @@ void Client::Abandon(FastInstant now, Sequence sequence) {
 }
 
 void Client::GiveBack(FastInstant now, const std::string& key,
-                      FencingToken token) {
+                      FencingToken token, bool is_lost) {
   Release release;
+  release.is_lost = is_lost;
   release.key = key;
   release.token = token;
   Begin(now, RequestId(), std::move(release), FastInstant::Never());
@@ -371,8 +307,10 @@ void Client::AnswerLate(FastInstant now, const Operation& operation) {
   if (operation.queued) {
     Answer(request, Outcome::kTimedOut, "the wait ended first");
     if (!operation.holder.has_value() || request == RequestId()) return;
-    std::optional<LockInfo>& holder = output_.answers.back().answer.holder;
+    cachalot::Answer& answer = output_.answers.back().answer;
+    std::optional<LockInfo>& holder = answer.holder;
     holder = operation.holder;
+    if (answer.outcome == Outcome::kHeld) answer.token = holder->token;
     for (absl::Duration* left : {&holder->remaining, &holder->lease_remaining,
                                  &holder->session_remaining}) {
       *left =
@@ -386,14 +324,6 @@ void Client::AnswerLate(FastInstant now, const Operation& operation) {
     Answer(request, Outcome::kUnavailable,
            "the leader did not answer; the lock is not held");
   }
-}
-
-void Client::AnswerLate(const PendingRead& pending) {
-  if (pending.read.IsOrder() && pending.was_sent) {
-    return Answer(pending.request, Outcome::kUnknown,
-                  "no answer came in time; it may have happened, or may yet");
-  }
-  Answer(pending.request, Outcome::kUnavailable, "no leader answered in time");
 }
 
 }  // namespace cachalot

@@ -13,6 +13,12 @@ cc_library(
 )
 
 cc_library(
+    name = "boxed",
+    hdrs = ["boxed.h"],
+    visibility = ["//visibility:private"],
+)
+
+cc_library(
     name = "label",
     hdrs = ["label.h"],
     visibility = ["//visibility:private"],
@@ -53,12 +59,14 @@ cc_library(
     hdrs = ["holders.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":boxed",
         ":label",
         ":slots",
         "//engine:check",
         "//engine:cluster_time",
         "//engine:demand",
         "//engine:ids",
+        "//engine:limits",
         "@com_google_absl//absl/container:btree",
         "@com_google_absl//absl/time",
         "@com_google_absl//absl/types:span",
@@ -71,14 +79,17 @@ cc_library(
     hdrs = ["lock.h"],
     visibility = ["//tests:__subpackages__"],
     deps = [
+        ":boxed",
         ":holders",
         ":slots",
         "//engine:check",
         "//engine:cluster_time",
         "//engine:demand",
         "//engine:ids",
+        "//engine:shared_bytes",
         "//engine:strong_id",
         "@com_google_absl//absl/container:btree",
+        "@com_google_absl//absl/container:inlined_vector",
         "@com_google_absl//absl/functional:function_ref",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/strings",
@@ -162,9 +173,11 @@ cc_library(
     srcs = [
         "lock_table.cc",
         "lock_table_audit.cc",
+        "lock_table_claims.cc",
         "lock_table_decoder.cc",
         "lock_table_encoding.cc",
         "lock_table_fingerprint.cc",
+        "lock_table_views.cc",
     ],
     hdrs = [
         "lock_table.h",
@@ -175,6 +188,7 @@ cc_library(
         ":deadlock",
         ":holders",
         ":lock",
+        ":lock_history",
         ":lock_table_fbs",
         ":memos",
         ":sessions",
@@ -188,17 +202,36 @@ cc_library(
         "//engine:demand",
         "//engine:ids",
         "//engine:limits",
+        "//engine:lock_event",
         "//engine:request",
+        "//engine:shared_bytes",
         "@com_github_google_flatbuffers//:runtime_cc",
         "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/container:btree",
         "@com_google_absl//absl/container:flat_hash_map",
         "@com_google_absl//absl/container:flat_hash_set",
+        "@com_google_absl//absl/container:inlined_vector",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/strings:cord",
         "@com_google_absl//absl/time",
         "@com_google_absl//absl/types:span",
+    ],
+)
+
+cc_library(
+    name = "lock_history",
+    srcs = ["lock_history.cc"],
+    hdrs = ["lock_history.h"],
+    deps = [
+        "//engine:cluster_time",
+        "//engine:demand",
+        "//engine:ids",
+        "//engine:limits",
+        "//engine:lock_event",
+        "//engine:request",
+        "@com_google_absl//absl/functional:function_ref",
+        "@com_google_absl//absl/strings",
     ],
 )

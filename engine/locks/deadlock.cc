@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "engine/demand.h"
 
@@ -20,30 +21,51 @@ bool IsInTheWayOf(const Waiter& waiter, const Holder& holder) {
 class Search {
  public:
   Search(const Locks& locks, const Place& start, size_t& steps_left)
-      : locks_(locks), start_(start), steps_left_(steps_left) {}
+      : locks_(locks),
+        start_(locks.PlacesOfWaiter(start)),
+        steps_left_(steps_left) {}
 
-  // Whether who waits at `place` waits for who waits at the start.
-  bool LeadsBackFrom(const Place& place);
+  // Whether who waits at the start waits for himself.
+  bool FindsRing() {
+    return std::any_of(
+        start_.begin(), start_.end(),
+        [this](const Place& place) { return LeadsBackFrom(place); });
+  }
   std::vector<GrantOfLock> TakeRing() { return std::move(ring_); }
 
  private:
+  // Whether who waits at `place` waits there for who waits at the start.
+  bool LeadsBackFrom(const Place& place) {
+    return LeadsBackByHolder(place) || LeadsBackByQueue(place);
+  }
+  bool LeadsBackByHolder(const Place& place);
+  bool LeadsBackByQueue(const Place& place);
+  // The same for a place that the search has come to.
+  bool Follow(const Place& place) {
+    return IsStart(place) ||
+           (seen_.insert(place).second && LeadsBackFrom(place));
+  }
   bool HasStepsLeft() const { return steps_left_ > 0 && steps_left_-- > 0; }
   // The next holder of a lock, after `token`, who waits; null: there is none.
   const Holder* NextWhoWaits(const Lock& lock, FencingToken token) const;
   // Whether who waits at `place`, or one before him, waits for the holder.
   bool WaitsFor(const Place& place, const Holder& holder);
   bool IsStart(const Place& place) const {
-    return place.lock == start_.lock && place.ticket >= start_.ticket;
+    return std::any_of(start_.begin(), start_.end(), [&](const Place& start) {
+      return place.lock == start.lock && place.ticket >= start.ticket;
+    });
   }
 
   const Locks& locks_;
-  const Place start_;
+  const Places start_;
   std::vector<GrantOfLock> ring_;  // from the start to what is looked at
   absl::btree_set<Place> seen_;    // looked up, never walked
+  // How far LeadsBackByQueue() has come in each queue. Never walked.
+  absl::btree_map<LockSlot, Ticket> followed_;
   size_t& steps_left_;
 };
 
-bool Search::LeadsBackFrom(const Place& place) {
+bool Search::LeadsBackByHolder(const Place& place) {
   const Lock& lock = locks_[place.lock];
   const Holder* holder = NextWhoWaits(lock, FencingToken());
   for (; holder != nullptr && steps_left_ > 0;
@@ -54,12 +76,29 @@ bool Search::LeadsBackFrom(const Place& place) {
     for (; keeper != locks_.keepers().end() &&
            keeper->first.first == holder->token && HasStepsLeft();
          ++keeper) {
-      const Place& next = keeper->second;
-      if (IsStart(next)) return true;
-      if (seen_.insert(next).second && LeadsBackFrom(next)) return true;
+      for (const Place& next : locks_.PlacesOfWaiter(keeper->second)) {
+        if (Follow(next)) return true;
+      }
     }
     ring_.pop_back();
   }
+  return false;
+}
+
+// Whoever comes first in the queue and wants other locks, too, keeps this one
+// from those behind him until he has them all.
+bool Search::LeadsBackByQueue(const Place& place) {
+  const auto& parts = locks_.waiting_parts();
+  ring_.push_back({.lock = place.lock});
+  while (!parts.empty()) {
+    const auto before = parts.upper_bound({place.lock, followed_[place.lock]});
+    if (before == parts.end() || *before >= place || !HasStepsLeft()) break;
+    followed_[place.lock] = before->ticket;
+    for (const Place& next : locks_.PlacesOfWaiter(*before)) {
+      if (next.lock != place.lock && Follow(next)) return true;
+    }
+  }
+  ring_.pop_back();
   return false;
 }
 
@@ -94,7 +133,7 @@ bool Search::WaitsFor(const Place& place, const Holder& holder) {
 std::vector<GrantOfLock> FindDeadlock(const Locks& locks, const Place& place,
                                       size_t& steps_left) {
   Search search(locks, place, steps_left);
-  if (!search.LeadsBackFrom(place)) return {};
+  if (!search.FindsRing()) return {};
   return search.TakeRing();
 }
 

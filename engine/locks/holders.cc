@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/check.h"
+#include "engine/limits.h"
 
 namespace cachalot {
 namespace {
@@ -23,6 +24,7 @@ bool AreAllCompatible(const std::array<uint32_t, kLockModes>& modes,
 
 void Holders::Others::Add(Holder holder) {
   const FencingToken token = holder.token;
+  if (holder.claim.is_cached) cached = token;
   by_acquire.emplace(std::make_pair(holder.claim.session, holder.claim.acquire),
                      token);
   by_token.emplace_hint(by_token.end(), token, std::move(holder));
@@ -44,12 +46,6 @@ void Holders::Others::Uncount(const Demand& demand) {
   --modes[static_cast<size_t>(demand.mode)];
   taken -= demand.takes;
 }
-
-Holders::Holders(const Holders& other)
-    : first_(other.first_),
-      others_(other.others_ == nullptr
-                  ? nullptr
-                  : std::make_unique<Others>(*other.others_)) {}
 
 size_t Holders::size() const {
   if (empty()) return 0;
@@ -76,6 +72,19 @@ const Holder* Holders::FindGrantOf(SessionSlot session,
   if (others_ == nullptr) return nullptr;
   const auto found = others_->by_acquire.find({session, acquire});
   return found == others_->by_acquire.end() ? nullptr : Find(found->second);
+}
+
+const Holder* Holders::FindCached() const {
+  if (first_.claim.is_cached) return &first_;
+  return others_ == nullptr ? nullptr : Find(others_->cached);
+}
+
+const Holder* Holders::FindCovering(FencingToken token) const {
+  const Holder* const cached = FindCached();
+  const bool is_cached =
+      cached != nullptr && cached->token < token &&
+      token.number() - cached->token.number() <= limits::kCachedTokensMax;
+  return is_cached ? cached : Find(token);
 }
 
 const Holder* Holders::After(FencingToken token) const {
@@ -121,10 +130,7 @@ void Holders::Add(Holder holder) {
     first_ = std::move(holder);
     return;
   }
-  if (others_ == nullptr) {
-    others_ = std::make_unique<Others>();
-    others_->Count(first_.claim.demand);
-  }
+  if (others_ == nullptr) others_.Make().Count(first_.claim.demand);
   auto& by_token = others_->by_token;
   const FencingToken last =
       by_token.empty() ? first_.token : by_token.rbegin()->first;

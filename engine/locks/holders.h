@@ -4,7 +4,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <utility>
 
 #include "absl/container/btree_map.h"
@@ -13,18 +12,27 @@
 #include "engine/cluster_time.h"
 #include "engine/demand.h"
 #include "engine/ids.h"
+#include "engine/locks/boxed.h"
 #include "engine/locks/label.h"
 #include "engine/locks/slots.h"
 
 namespace cachalot {
 
-// An Acquire that takes a lock or waits for it.
+// An Acquire that takes a lock or waits for it. If it names several keys, each
+// of their locks has one part of it.
 struct Claim {
   SessionSlot session{};
-  absl::Duration ttl;  // of the lease, from the grant on
-  Sequence acquire;    // its number in that session
+  uint8_t part = 0;       // which key this is; the first one names the grant
+  uint8_t parts = 1;      // how many there are
+  uint16_t delay_ms = 0;  // Acquire::delay_ms
+  absl::Duration ttl;     // of the lease, from the grant on
+  Sequence acquire;       // its number in that session
   Demand demand;
-  Label owner;  // given with the request; may be empty
+  bool is_cached = false;  // Acquire::is_cached
+  Label owner;             // given with the request; may be empty
+
+  // Whether it asks for more than one lock under its demand.
+  bool HasTerms() const { return parts > 1 || delay_ms > 0 || is_cached; }
 };
 
 // A claim that was granted.
@@ -45,21 +53,19 @@ struct Holder {
 // who is kept in place: it takes no memory of its own.
 class Holders {
  public:
-  Holders() = default;
-  Holders(const Holders& other);
-  Holders(Holders&&) = default;
-  Holders& operator=(const Holders& other) { return *this = Holders(other); }
-  Holders& operator=(Holders&&) = default;
-
   bool empty() const { return first_.token.IsNone(); }
   size_t size() const;
-  // The one who has held it longest. REQUIRES: not empty().
+  // The one who has held it longest; without a token if it is empty().
   const Holder& first() const { return first_; }
   // Null if `token` does not hold the lock.
   const Holder* Find(FencingToken token) const;
   Holder* Find(FencingToken token);
   // The grant of this request of a session. Null if it has none.
   const Holder* FindGrantOf(SessionSlot session, Sequence acquire) const;
+  // The one whose node caches the lock; null if there is none.
+  const Holder* FindCached() const;
+  // The one with this token, or the cached one whose node may give it out.
+  const Holder* FindCovering(FencingToken token) const;
   // The next after `token`; after none: the first. Null if there is none.
   const Holder* After(FencingToken token) const;
 
@@ -86,6 +92,7 @@ class Holders {
     // and how many permits they have.
     std::array<uint32_t, kLockModes> modes = {};
     uint32_t taken = 0;
+    FencingToken cached;  // the last that was added with Claim::is_cached
 
     void Add(Holder holder);
     void Remove(absl::btree_map<FencingToken, Holder>::iterator holder);
@@ -93,8 +100,8 @@ class Holders {
     void Uncount(const Demand& demand);
   };
 
-  Holder first_;                    // without token: nobody holds the lock
-  std::unique_ptr<Others> others_;  // null: there are none
+  Holder first_;          // without token: nobody holds the lock
+  Boxed<Others> others_;  // null: there are none
 };
 
 }  // namespace cachalot

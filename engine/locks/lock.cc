@@ -30,7 +30,8 @@ void Prefetch(const std::vector<const Lock*>& locks, size_t visited) {
 }
 
 uint64_t BytesOf(const Claim& claim) {
-  return (claim.demand.IsPlain() ? 24 : 36) + claim.owner.size();
+  return (claim.demand.IsPlain() ? 24 : 36) + (claim.HasTerms() ? 12 : 0) +
+         claim.owner.size();
 }
 
 uint64_t BytesOf(const Waiter& waiter) {
@@ -46,6 +47,13 @@ uint64_t BytesOfOthers(const Holders& holders) {
 }
 
 }  // namespace
+
+bool Lock::AgreesWith(const Demand& demand) const {
+  if (!holders.empty())
+    return holders.first().claim.demand.permits == demand.permits;
+  return queue.empty() ||
+         queue.begin()->second.claim.demand.permits == demand.permits;
+}
 
 bool Lock::AdmitsAtOnce(const Waiter& waiter) const {
   if (!Admits(waiter)) return false;
@@ -80,7 +88,12 @@ const Holder& Lock::FirstBeside(const Waiter& waiter) const {
 Locks::Locks(const Locks& other)
     : locks_(other.locks_),
       bytes_(other.bytes_),
+      values_(other.values_),
+      value_bytes_(other.value_bytes_),
       deadlines_(other.deadlines_),
+      delays_(other.delays_),
+      parts_(other.parts_),
+      waiting_parts_(other.waiting_parts_),
       unserved_(other.unserved_),
       keepers_(other.keepers_),
       last_ticket_(other.last_ticket_),
@@ -112,18 +125,49 @@ LockSlot Locks::FindOrAdd(absl::string_view key) {
 
 void Locks::Remove(LockSlot slot) {
   const Lock& lock = locks_[slot];
-  CHECK(lock.holders.empty() && lock.queue.empty()) << "a lock in use";
+  CHECK(!lock.IsInUse()) << "a lock in use";
+  if (lock.extras != nullptr) SetValue(slot, {});
   KeepFrozen(slot);
   bytes_ -= BytesOf(lock);
   by_key_.erase(lock.key);
   locks_.Remove(slot);
 }
 
+void Locks::SetValue(LockSlot slot, LockValue value) {
+  KeepFrozen(slot);
+  LockValue& kept = locks_[slot].extras.Make().value;
+  if (!kept.bytes.empty()) --values_;
+  if (!value.bytes.empty()) ++values_;
+  value_bytes_ += value.bytes.size() - kept.bytes.size();
+  kept = std::move(value);
+}
+
+void Locks::SetDelay(LockSlot slot, std::optional<LockDelay> delay) {
+  KeepFrozen(slot);
+  Lock& lock = locks_[slot];
+  if (lock.delay() != nullptr) delays_.erase({lock.delay()->end, lock.key});
+  if (delay.has_value()) delays_.emplace(delay->end, lock.key);
+  lock.extras.Make().delay = std::move(delay);
+}
+
+Places Locks::PlacesOfSeveral(const Claim& claim) const {
+  Places places;
+  const PartKey last = {claim.session, claim.acquire, UINT8_MAX};
+  for (auto part = parts_.lower_bound(PartKey(claim.session, claim.acquire, 0));
+       part != parts_.end() && part->first <= last; ++part) {
+    places.push_back(part->second);
+  }
+  return places;
+}
+
 void Locks::Add(LockSlot slot, Holder holder) {
   KeepFrozen(slot);
   Holders& holders = locks_[slot].holders;
-  // Most often the latest of all.
-  deadlines_.insert(deadlines_.end(), DeadlineOf(slot, holder));
+  if (holder.claim.parts > 1) parts_[KeyOf(holder.claim)] = {.lock = slot};
+  if (holder.claim.part == 0) {
+    // Most often the latest of all.
+    deadlines_.insert(deadlines_.end(), DeadlineOf(slot, holder));
+  }
   bytes_ += BytesOf(holder.claim) + holder.revoke_reason.size();
   bytes_ -= BytesOfOthers(holders);
   holders.Add(std::move(holder));
@@ -134,6 +178,7 @@ void Locks::End(LockSlot slot, FencingToken token) {
   KeepFrozen(slot);
   Holders& holders = locks_[slot].holders;
   const Holder& holder = *holders.Find(token);
+  if (holder.claim.parts > 1) parts_.erase(KeyOf(holder.claim));
   deadlines_.erase(DeadlineOf(slot, holder));
   bytes_ -= BytesOf(holder.claim) + holder.revoke_reason.size();
   bytes_ -= BytesOfOthers(holders);
@@ -147,7 +192,7 @@ void Locks::Extend(LockSlot slot, FencingToken token, ClusterTime deadline) {
   KeepFrozen(slot);
   deadlines_.erase(DeadlineOf(slot, holder));
   holder.deadline = deadline;
-  deadlines_.insert(DeadlineOf(slot, holder));
+  if (holder.claim.part == 0) deadlines_.insert(DeadlineOf(slot, holder));
 }
 
 void Locks::Revoke(LockSlot slot, FencingToken token,
@@ -166,51 +211,77 @@ Ticket Locks::Enqueue(LockSlot slot, Waiter waiter) {
       lock.IsHeldBy(waiter)
           ? last_ticket_
           : Ticket(kFirstOfOthers.value() + last_ticket_.value());
+  // Who was the first until now may wait for other locks, too.
+  if (!lock.queue.empty() && ticket < lock.queue.begin()->first)
+    MarkUnserved(slot, false);
   bytes_ += BytesOf(waiter);
-  for (const FencingToken& token : waiter.holding) {
-    keepers_[{token, waiter.claim.acquire}] = {slot, ticket};
+  if (waiter.claim.parts > 1) {
+    parts_[KeyOf(waiter.claim)] = {slot, ticket};
+    waiting_parts_.insert({slot, ticket});
+  }
+  if (waiter.claim.part == 0) {
+    for (const FencingToken& token : waiter.holding) {
+      keepers_[{token, waiter.claim.acquire}] = {slot, ticket};
+    }
   }
   lock.queue.emplace_hint(lock.queue.end(), ticket, std::move(waiter));
   return ticket;
 }
 
-void Locks::Dequeue(LockSlot slot, Ticket ticket) {
+Waiter Locks::Dequeue(LockSlot slot, Ticket ticket) {
   KeepFrozen(slot);
   auto& queue = locks_[slot].queue;
   const auto place = queue.find(ticket);
   CHECK(place != queue.end()) << "no ticket " << ticket;
-  Forget(place->second);
+  Waiter waiter = std::move(place->second);
   queue.erase(place);
-}
-
-Waiter Locks::TakeFirst(LockSlot slot) {
-  KeepFrozen(slot);
-  auto& queue = locks_[slot].queue;
-  Waiter first = std::move(queue.begin()->second);
-  Forget(first);
-  queue.erase(queue.begin());
-  return first;
-}
-
-void Locks::Forget(const Waiter& waiter) {
   bytes_ -= BytesOf(waiter);
+  if (waiter.claim.parts > 1) {
+    parts_.erase(KeyOf(waiter.claim));
+    waiting_parts_.erase({slot, ticket});
+  }
   for (const FencingToken& token : waiter.holding) {
     keepers_.erase({token, waiter.claim.acquire});
   }
+  return waiter;
 }
 
-void Locks::NoteServed(LockSlot slot) {
-  const Lock& lock = locks_[slot];
-  if (lock.CanServe()) {
-    unserved_.insert(lock.key);
-  } else if (!unserved_.empty()) {
-    unserved_.erase(lock.key);
+bool Locks::CanServe(LockSlot slot) const {
+  const auto& queue = locks_[slot].queue;
+  if (queue.empty()) return false;
+  const auto& [ticket, first] = *queue.begin();
+  const Places places = PlacesOf(first.claim, {slot, ticket});
+  return places.size() == first.claim.parts &&
+         std::all_of(places.begin(), places.end(), [this](const Place& place) {
+           return locks_[place.lock].IsReadyFor(place.ticket);
+         });
+}
+
+void Locks::NoteServed(LockSlot slot) { MarkUnserved(slot, CanServe(slot)); }
+
+void Locks::MarkUnserved(LockSlot slot, bool is_unserved) {
+  if (!is_unserved && unserved_.empty()) return;
+  const auto& queue = locks_[slot].queue;
+  if (queue.empty()) {
+    unserved_.erase(locks_[slot].key);
+    return;
+  }
+  for (const Place& place : PlacesOfWaiter({slot, queue.begin()->first})) {
+    const Lock& lock = locks_[place.lock];
+    if (is_unserved) {
+      unserved_.insert(lock.key);
+    } else if (lock.queue.begin()->first == place.ticket) {
+      unserved_.erase(lock.key);
+    }
   }
 }
 
 std::optional<ClusterTime> Locks::NextDeadline() const {
-  if (deadlines_.empty()) return std::nullopt;
-  return deadlines_.begin()->time;
+  std::optional<ClusterTime> next;
+  if (!deadlines_.empty()) next = deadlines_.begin()->time;
+  if (delays_.empty()) return next;
+  const ClusterTime delay_end = delays_.begin()->first;
+  return std::min(next.value_or(delay_end), delay_end);
 }
 
 std::vector<GrantOfLock> Locks::Due(ClusterTime time, size_t limit) const {
@@ -230,7 +301,10 @@ bool Locks::VisitFrozen(size_t limit,
   size_t steps = 0;
   const auto add = [&](const Lock& lock) {
     locks.push_back(&lock);
-    steps += lock.holders.size() - 1 + lock.queue.size();
+    // To copy so many bytes takes about as long as to encode a lock.
+    constexpr size_t kBytesPerStep = 256;
+    steps += std::max<size_t>(lock.holders.size(), 1) - 1 + lock.queue.size() +
+             lock.value().bytes.size() / kBytesPerStep;
   };
   absl::string_view last = frozen_->visited;
   auto live = by_key_.upper_bound(last);
@@ -286,10 +360,13 @@ bool Locks::DestroyMore(size_t limit) {
   if (!by_key_.empty()) return false;
   const bool has_deadlines = !cachalot::DestroyMore(deadlines_, limit);
   const bool has_keepers = !cachalot::DestroyMore(keepers_, limit);
+  const bool has_delays = !cachalot::DestroyMore(delays_, limit);
+  const bool has_parts = !cachalot::DestroyMore(parts_, limit) ||
+                         !cachalot::DestroyMore(waiting_parts_, limit);
   const bool has_changed =
       frozen_.has_value() && !cachalot::DestroyMore(frozen_->changed, limit);
   return locks_.DestroyMore(limit) && !has_deadlines && !has_keepers &&
-         !has_changed;
+         !has_delays && !has_parts && !has_changed;
 }
 
 absl::Status Locks::Audit() const {
@@ -301,18 +378,19 @@ absl::Status Locks::Audit() const {
     const Lock& lock = locks_[slot];
     if (lock.key != key) return absl::InternalError("a lock under another key");
     const Holders& holders = lock.holders;
-    if (holders.empty()) return absl::InternalError("a free lock");
     for (const Holder* holder = holders.After(FencingToken());
          holder != nullptr; holder = holders.After(holder->token)) {
+      bytes += BytesOf(holder->claim) + holder->revoke_reason.size();
+      if (holder->claim.part > 0) continue;
       if (!deadlines_.contains(DeadlineOf(slot, *holder))) {
         return absl::InternalError("a grant without its deadline");
       }
       tokens.push_back(holder->token);
-      bytes += BytesOf(holder->claim) + holder->revoke_reason.size();
     }
     bytes += BytesOf(lock) + BytesOfOthers(holders);
     for (const auto& [ticket, waiter] : lock.queue) {
       bytes += BytesOf(waiter);
+      if (waiter.claim.part > 0) continue;
       keepers += waiter.holding.size();
       for (const FencingToken& token : waiter.holding) {
         const auto keeper = keepers_.find({token, waiter.claim.acquire});
@@ -321,8 +399,8 @@ absl::Status Locks::Audit() const {
         }
       }
     }
-    if (lock.CanServe()) ++unserved;
-    if (lock.CanServe() != unserved_.contains(lock.key)) {
+    if (CanServe(slot)) ++unserved;
+    if (CanServe(slot) != unserved_.contains(lock.key)) {
       return absl::InternalError("a waiter that nobody serves");
     }
   }

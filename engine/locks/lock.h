@@ -6,18 +6,22 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "engine/cluster_time.h"
 #include "engine/ids.h"
+#include "engine/locks/boxed.h"
 #include "engine/locks/holders.h"
 #include "engine/locks/slots.h"
+#include "engine/shared_bytes.h"
 #include "engine/strong_id.h"
 
 namespace cachalot {
@@ -33,22 +37,62 @@ struct Waiter {
   std::vector<FencingToken> holding;
 };
 
+// What the holders of a lock pass on to each other.
+struct LockValue {
+  SharedBytes bytes;   // empty: there is none
+  bool stays = false;  // keeps the lock in the table; not without bytes
+  // The SetValue that wrote it: an earlier one of that grant comes too late.
+  FencingToken writer;
+  Sequence write;
+};
+
+// A holder has lost the lock, and what it did may still be under way.
+struct LockDelay {
+  ClusterTime end;  // from here on an Expire ends it
+  // Who may take the lock meanwhile; without a node: nobody.
+  NodeId node;
+  std::string owner;
+};
+
 // One lock: who holds it and who waits.
 struct Lock {
+  // What few locks have.
+  struct Extras {
+    LockValue value;
+    std::optional<LockDelay> delay;
+  };
+
   std::string key;
-  // Empty only while an entry is being applied.
   Holders holders;
   // Who waits; the lowest ticket is served first. At most
   // limits::kWaitersPerLockMax.
   absl::btree_map<Ticket, Waiter> queue;
+  Boxed<Extras> extras;
 
-  // Whether there is room for the claim beside those who hold the lock.
-  bool Admits(const Waiter& waiter) const {
-    return holders.Admits(waiter.claim.demand, waiter.holding);
+  LockValue value() const {
+    return extras == nullptr ? LockValue() : extras->value;
   }
-  // Whether the first who waits can be granted the lock.
-  bool CanServe() const {
-    return !queue.empty() && Admits(queue.begin()->second);
+  // Null if it has none.
+  const LockDelay* delay() const {
+    return extras == nullptr || !extras->delay.has_value() ? nullptr
+                                                           : &*extras->delay;
+  }
+  // Otherwise it is removed within the entry.
+  bool IsInUse() const {
+    return !holders.empty() || !queue.empty() || delay() != nullptr ||
+           value().stays;
+  }
+  // Whether those who hold it or wait say the same number of permits.
+  bool AgreesWith(const Demand& demand) const;
+  // Whether there is room for the claim beside those who hold the lock, and no
+  // delay.
+  bool Admits(const Waiter& waiter) const {
+    return delay() == nullptr &&
+           holders.Admits(waiter.claim.demand, waiter.holding);
+  }
+  // Whether who waits with `ticket` is the first, and is admitted.
+  bool IsReadyFor(Ticket ticket) const {
+    return queue.begin()->first == ticket && Admits(queue.begin()->second);
   }
   // Whether a new claim can be granted the lock at once: there is room, and
   // nobody waits whom it may not pass.
@@ -60,7 +104,7 @@ struct Lock {
   const Holder& FirstBeside(const Waiter& waiter) const;
 };
 
-// Where somebody waits.
+// Where somebody waits; without a ticket: what somebody holds.
 struct Place {
   LockSlot lock{};
   Ticket ticket;
@@ -68,13 +112,16 @@ struct Place {
   friend auto operator<=>(const Place&, const Place&) = default;
 };
 
+// One for each key of a claim, in their order.
+using Places = absl::InlinedVector<Place, 2>;
+
 // One grant of a lock.
 struct GrantOfLock {
   LockSlot lock{};
   FencingToken token;
 };
 
-// All locks that are held, found by key and by deadline.
+// All locks that are in use, found by key and by deadline.
 class Locks {
  public:
   // In the order of the keys. The keys are borrowed from the locks.
@@ -89,17 +136,42 @@ class Locks {
   size_t size() const { return by_key_.size(); }
   // What they take in a snapshot: 40 for each lock and the bytes of its key, 24
   // for each holder and waiter and the bytes of its owner; 12 more if it wants
-  // anything but the lock for itself; 32 for each holder but the first; 16 for
-  // each grant that a waiter holds; and the bytes of each reason.
+  // anything but the lock for itself, and 12 if it HasTerms(); 32 for each
+  // holder but the first; 16 for each grant that a waiter holds; and the bytes
+  // of each reason.
   uint64_t bytes() const { return bytes_; }
+  size_t values() const { return values_; }
+  size_t value_bytes() const { return value_bytes_; }
   const ByKey& by_key() const { return by_key_; }
   const Lock& operator[](LockSlot slot) const { return locks_[slot]; }
   std::optional<LockSlot> Find(absl::string_view key) const;
 
   // The lock of `key`; a new, free one if there is none.
   LockSlot FindOrAdd(absl::string_view key);
-  // REQUIRES: nobody holds it or waits.
+  // REQUIRES: it is not in use.
   void Remove(LockSlot slot);
+  // REQUIRES: no lock was added since `slot` was found.
+  bool WasRemoved(LockSlot slot) const { return locks_[slot].key.empty(); }
+
+  void SetValue(LockSlot slot, LockValue value);
+  void SetDelay(LockSlot slot, std::optional<LockDelay> delay);
+  // The keys of the locks that have a delay, by its end.
+  using Delays = absl::btree_set<std::pair<ClusterTime, std::string>>;
+  const Delays& delays() const { return delays_; }
+
+  // Where the claim has its parts, one of which is at `place`. While they are
+  // being added: those that are there.
+  Places PlacesOf(const Claim& claim, const Place& place) const {
+    return claim.parts == 1 ? Places{place} : PlacesOfSeveral(claim);
+  }
+  Places PlacesOfWaiter(const Place& place) const {
+    return PlacesOf(WaiterAt(place).claim, place);
+  }
+  const Waiter& WaiterAt(const Place& place) const {
+    return locks_[place.lock].queue.at(place.ticket);
+  }
+  // Where claims for several keys wait. Never to be walked beyond one lock.
+  const absl::btree_set<Place>& waiting_parts() const { return waiting_parts_; }
 
   // REQUIRES: there is room for it, and its token is above all others.
   void Add(LockSlot slot, Holder holder);
@@ -113,19 +185,19 @@ class Locks {
   // those who do not.
   Ticket Enqueue(LockSlot slot, Waiter waiter);
   // REQUIRES: `ticket` is in the queue.
-  void Dequeue(LockSlot slot, Ticket ticket);
-  // Takes the first out of the queue. REQUIRES: somebody waits.
-  Waiter TakeFirst(LockSlot slot);
+  Waiter Dequeue(LockSlot slot, Ticket ticket);
+  // Whether the first who waits can be granted all that it waits for.
+  bool CanServe(LockSlot slot) const;
 
   // Who waits and holds something meanwhile: by the token of that, and the
-  // number of the Acquire.
+  // number of the Acquire. The place is that of its first key.
   using Keepers = absl::btree_map<std::pair<FencingToken, Sequence>, Place>;
   const Keepers& keepers() const { return keepers_; }
 
   // Those whose first waiter could be served, but the entry had done enough.
   // The keys, in their order.
   const absl::btree_set<std::string>& unserved() const { return unserved_; }
-  // To be called when a lock has been served.
+  // To be called when a lock has been served, or has changed without that.
   void NoteServed(LockSlot slot);
 
   std::optional<ClusterTime> NextDeadline() const;
@@ -167,8 +239,15 @@ class Locks {
     friend auto operator<=>(const Deadline&, const Deadline&) = default;
   };
 
-  // To be called before a waiter leaves a queue.
-  void Forget(const Waiter& waiter);
+  // Session, number and part of a claim.
+  using PartKey = std::tuple<SessionSlot, Sequence, uint8_t>;
+
+  static PartKey KeyOf(const Claim& claim) {
+    return {claim.session, claim.acquire, claim.part};
+  }
+  Places PlacesOfSeveral(const Claim& claim) const;
+  // Of all locks for which the first waiter of this one waits.
+  void MarkUnserved(LockSlot slot, bool is_unserved);
 
   static Deadline DeadlineOf(LockSlot slot, const Holder& holder);
   // To be called before each change of what the lock says.
@@ -177,8 +256,15 @@ class Locks {
   SlotPool<LockSlot, Lock> locks_;
   ByKey by_key_;
   uint64_t bytes_ = 0;
-  // One for each grant.
+  size_t values_ = 0;
+  size_t value_bytes_ = 0;
+  // One for each grant, with the lock of its first key.
   absl::btree_set<Deadline> deadlines_;
+  Delays delays_;
+  // Of claims with several keys. Never walked beyond one claim: slots differ
+  // from one replica to another.
+  absl::btree_map<PartKey, Place> parts_;
+  absl::btree_set<Place> waiting_parts_;
   absl::btree_set<std::string> unserved_;
   Keepers keepers_;
   // The last ticket of any lock; rises. It differs between equal tables, so

@@ -6,13 +6,12 @@
 #include <utility>
 #include <variant>
 
-#include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/check.h"
 #include "engine/limits.h"
-#include "engine/locks/deadlock.h"
+
+// The commands, and that each request takes effect once. Who is granted what is
+// in lock_table_claims.cc, what can be read in lock_table_views.cc.
 
 namespace cachalot {
 namespace {
@@ -27,8 +26,38 @@ bool IsValid(const OpenSession& command) {
   return IsTtl(command.ttl) && command.name.size() <= limits::kNameBytesMax;
 }
 
+bool IsKey(const std::string& key) {
+  return !key.empty() && key.size() <= limits::kKeyBytesMax;
+}
+
+bool HasValidTerms(const Acquire& command) {
+  if (command.is_cached) {
+    return command.demand.IsPlain() && command.also.empty() &&
+           command.holding.empty() && command.delay_ms == 0;
+  }
+  const std::vector<KeyDemand>& also = command.also;
+  if (also.size() >= limits::kKeysPerClaimMax) return false;
+  for (auto other = also.begin(); other != also.end(); ++other) {
+    const auto is_same = [&](const KeyDemand& k) {
+      return k.key == other->key;
+    };
+    if (!IsKey(other->key) || !other->demand.IsValid() ||
+        other->key == command.key ||
+        std::any_of(also.begin(), other, is_same)) {
+      return false;
+    }
+  }
+  return absl::Milliseconds(command.delay_ms) <= limits::DelayMax();
+}
+
+// Two who may write never hold a lock together, unless they are one caller.
+bool MayWrite(const Demand& demand) {
+  return demand.permits == 0 &&
+         Includes(demand.mode, LockMode::kProtectedWrite);
+}
+
 bool IsValid(const Acquire& command) {
-  return !command.key.empty() && command.key.size() <= limits::kKeyBytesMax &&
+  return IsKey(command.key) && HasValidTerms(command) &&
          command.owner.size() <= limits::kOwnerBytesMax && IsTtl(command.ttl) &&
          command.demand.IsValid() &&
          command.holding.size() <= limits::kHoldingMax &&
@@ -37,24 +66,8 @@ bool IsValid(const Acquire& command) {
 }
 
 bool IsValid(const Revoke& command) {
-  return !command.key.empty() && command.key.size() <= limits::kKeyBytesMax &&
-         !command.reason.empty() &&
+  return IsKey(command.key) && !command.reason.empty() &&
          command.reason.size() <= limits::kReasonBytesMax;
-}
-
-Decided Busy(Limit limit) {
-  return {.outcome = Outcome::kBusy, .limit = limit};
-}
-
-void ShowHolder(const HolderSeen& holder, Reply& reply) {
-  reply.token = holder.token;
-  reply.lease_remaining = holder.lease_remaining;
-  reply.session_remaining = holder.session_remaining;
-  reply.holder = holder.session;
-  reply.holder_name = holder.name;
-  reply.owner = holder.owner;
-  reply.demand = holder.demand;
-  reply.text = holder.text;
 }
 
 }  // namespace
@@ -66,22 +79,26 @@ LockTable& LockTable::operator=(LockTable&& other) noexcept = default;
 LockTable::~LockTable() = default;
 
 std::vector<Reply> LockTable::Apply(LogIndex index, ClusterTime time,
-                                    absl::Span<const LockCommand> commands) {
+                                    absl::Span<const LockCommand> commands,
+                                    LockHistory* history) {
   std::vector<Reply> replies;
   replies.reserve(commands.size());
   Turn turn{.index = index,
             .time = time,
             .replies = &replies,
+            .history = history,
             .frees = frees_per_entry_};
   Apply(commands, turn);
   return replies;
 }
 
 void LockTable::ApplyWithoutReplies(LogIndex index, ClusterTime time,
-                                    absl::Span<const LockCommand> commands) {
+                                    absl::Span<const LockCommand> commands,
+                                    LockHistory* history) {
   Turn turn{.index = index,
             .time = time,
             .replies = nullptr,
+            .history = history,
             .frees = frees_per_entry_};
   Apply(commands, turn);
 }
@@ -91,12 +108,13 @@ void LockTable::Apply(absl::Span<const LockCommand> commands, Turn& turn) {
   CHECK(turn.time >= time_) << turn.time << " after " << time_;
   applied_ = turn.index;
   time_ = turn.time;
+  if (turn.history != nullptr) turn.history->BeginEntry(turn.index, turn.time);
   const size_t frees = turn.frees;
   for (const LockCommand& command : commands) {
     if (succession_.end.has_value()) break;
     std::visit([&](const auto& body) { Do(body, turn); }, command);
   }
-  last_work_ = commands.size() + turn.expired + frees - turn.frees;
+  last_work_ = commands.size() + turn.other_work + frees - turn.frees;
 }
 
 absl::Status LockTable::CheckEnd(LogIndex index, ClusterTime time) const {
@@ -123,7 +141,7 @@ void LockTable::Turn::Answer(const SessionId& session, Sequence sequence,
   reply->token = decided.token;
   reply->granted_at = decided.granted_at;
   reply->limit = decided.limit;
-  if (decided.holder != nullptr) ShowHolder(*decided.holder, *reply);
+  if (decided.holder != nullptr) decided.holder->ShowIn(*reply);
 }
 
 std::optional<ClusterTime> LockTable::NextDeadline() const {
@@ -145,74 +163,15 @@ Expire LockTable::Due(ClusterTime time, size_t limit) const {
     if (expire.locks.size() == limit) return expire;
     expire.locks.push_back({.key = key});
   }
+  for (const auto& [end, key] : locks_.delays()) {
+    if (end > time || expire.locks.size() == limit) break;
+    expire.locks.push_back({.key = key});
+  }
   for (const GrantOfLock& grant :
        locks_.Due(time, limit - expire.locks.size())) {
     expire.locks.push_back({locks_[grant.lock].key, grant.token});
   }
   return expire;
-}
-
-std::vector<LockInfo> LockTable::List(const ListLocksRequest& request,
-                                      ClusterTime time, bool* more) const {
-  const size_t limit =
-      request.limit == 0
-          ? limits::kListLocksMax
-          : std::min<size_t>(request.limit, limits::kListLocksMax);
-  const Locks::ByKey& by_key = locks_.by_key();
-  auto next = request.after < request.prefix
-                  ? by_key.lower_bound(request.prefix)
-                  : by_key.lower_bound(request.after);
-  std::vector<LockInfo> page;
-  *more = false;
-  for (; next != by_key.end(); ++next) {
-    if (!absl::StartsWith(next->first, request.prefix)) break;
-    const Lock& lock = locks_[next->second];
-    const bool is_begun = lock.key == request.after;
-    if (is_begun && request.after_token.IsNone()) continue;
-    const Holder* holder =
-        lock.holders.After(is_begun ? request.after_token : FencingToken());
-    for (; holder != nullptr; holder = lock.holders.After(holder->token)) {
-      if (page.size() == limit) {
-        *more = true;
-        return page;
-      }
-      page.push_back(Describe(lock, *holder, time));
-    }
-  }
-  return page;
-}
-
-std::optional<LockInfo> LockTable::Find(absl::string_view key,
-                                        ClusterTime time) const {
-  const std::optional<LockSlot> slot = locks_.Find(key);
-  if (!slot.has_value()) return std::nullopt;
-  const Lock& lock = locks_[*slot];
-  return Describe(lock, lock.holders.first(), time);
-}
-
-std::vector<WaiterInfo> LockTable::ListWaiters(
-    const ListWaitersRequest& request, bool* more) const {
-  const size_t limit =
-      request.limit == 0
-          ? limits::kListWaitersMax
-          : std::min<size_t>(request.limit, limits::kListWaitersMax);
-  std::vector<WaiterInfo> page;
-  *more = false;
-  const std::optional<LockSlot> lock = locks_.Find(request.key);
-  if (!lock.has_value()) return page;
-  uint32_t place = 0;
-  for (const auto& [ticket, waiter] : locks_[*lock].queue) {
-    if (place++ < request.skip) continue;
-    if (page.size() == limit) {
-      *more = true;
-      break;
-    }
-    const Claim& claim = waiter.claim;
-    const Session& session = sessions_[claim.session];
-    page.push_back(
-        {session.id, session.name, claim.owner.ToString(), claim.demand});
-  }
-  return page;
 }
 
 bool LockTable::DestroyMore(size_t locks) {
@@ -296,62 +255,8 @@ void LockTable::Do(const CloseSession& command, Turn& turn) {
 void LockTable::Do(const Acquire& command, Turn& turn) {
   const std::optional<SessionSlot> session = Admit(command, turn);
   if (!session.has_value()) return;
-  const auto decide = [&](Decided&& decided) {
-    Decide(*session, command.sequence, std::move(decided), turn);
-  };
-  if (!IsValid(command)) return decide({.outcome = Outcome::kInvalid});
-  if (!command.holding.empty() && !HoldsAll(*session, command.holding)) {
-    return decide({.outcome = Outcome::kNotHeld});
-  }
-  if (sessions_[*session].held.size() >= limits::kLocksPerSessionMax) {
-    return decide(Busy(Limit::kLocksPerSession));
-  }
-  if (locks_.bytes() >= lock_bytes_max_) {
-    return decide(Busy(Limit::kLockBytes));
-  }
-  if (locks_.size() >= limits::kLocksMax &&
-      !locks_.Find(command.key).has_value()) {
-    return decide(Busy(Limit::kLocks));
-  }
-  Claim claim{.session = *session,
-              .ttl = command.ttl,
-              .acquire = command.sequence,
-              .demand = command.demand,
-              .owner = Label(command.owner)};
-  const LockSlot slot = locks_.FindOrAdd(command.key);
-  const Lock& lock = locks_[slot];
-  if (lock.holders.empty()) return Grant(slot, std::move(claim), turn);
-  Waiter waiter{.claim = std::move(claim), .holding = command.holding};
-  const Holder& first = lock.FirstBeside(waiter);
-  const bool agrees = first.claim.demand.permits == command.demand.permits;
-  if (agrees && lock.AdmitsAtOnce(waiter)) {
-    Grant(slot, std::move(waiter.claim), turn);
-    // It may be in the way of one who was to be served next.
-    if (!lock.queue.empty()) locks_.NoteServed(slot);
-    return;
-  }
-  if (!agrees || !command.waits) {
-    return decide(
-        {.outcome = agrees ? Outcome::kHeld : Outcome::kInvalid,
-         .token = first.token,
-         .holder = std::make_shared<const HolderSeen>(See(first, turn.time))});
-  }
-  if (lock.queue.size() >= limits::kWaitersPerLockMax) {
-    return decide(Busy(Limit::kWaitersPerLock));
-  }
-  if (sessions_[*session].memos.waiting() >= limits::kWaitersPerSessionMax) {
-    return decide(Busy(Limit::kWaitersPerSession));
-  }
-  const Place place = {slot, locks_.Enqueue(slot, std::move(waiter))};
-  if (!command.holding.empty()) {
-    const bool is_refused = RefuseDeadlock(place, turn);
-    // It may stand before one who was to be served next.
-    locks_.NoteServed(slot);
-    if (is_refused) return;
-  }
-  sessions_.memos(*session).Put(command.sequence,
-                                Waiting{place.lock, place.ticket});
-  TellQueued(place, turn);
+  if (IsValid(command)) return TakeClaim(*session, command, turn);
+  Decide(*session, command.sequence, {.outcome = Outcome::kInvalid}, turn);
 }
 
 void LockTable::Do(const Renew& command, Turn& turn) {
@@ -374,8 +279,13 @@ void LockTable::Do(const Renew& command, Turn& turn) {
       sessions_[*session].revoked.contains(command.token)) {
     return decide({.outcome = Outcome::kNotHeld});
   }
-  locks_.Extend(*lock, command.token, turn.time + command.ttl);
+  const Claim& claim = locks_[*lock].holders.Find(command.token)->claim;
+  for (const Place& place : locks_.PlacesOf(claim, {*lock})) {
+    locks_.Extend(place.lock, command.token, turn.time + command.ttl);
+  }
   decide({.outcome = Outcome::kOk, .token = command.token});
+  // Its node may have been told before it had handed the grant out.
+  if (!locks_[*lock].queue.empty()) TellWanted(*lock, turn);
 }
 
 void LockTable::Do(const Release& command, Turn& turn) {
@@ -383,9 +293,60 @@ void LockTable::Do(const Release& command, Turn& turn) {
   if (!session.has_value()) return;
   const std::optional<LockSlot> lock =
       FindHeld(*session, command.key, command.token);
-  const Outcome outcome = lock.has_value() ? Outcome::kOk : Outcome::kNotHeld;
-  Decide(*session, command.sequence, {.outcome = outcome}, turn);
-  if (lock.has_value()) PassOn(*lock, command.token, turn);
+  if (!lock.has_value()) {
+    return Decide(*session, command.sequence, {.outcome = Outcome::kNotHeld},
+                  turn);
+  }
+  Places freed = EndGrant(
+      *lock, command.token,
+      command.is_lost ? LockEvent::Kind::kLost : LockEvent::Kind::kReleased,
+      turn);
+  const std::optional<Place> heir = FindHeir(*lock, command);
+  const FencingToken next =
+      heir.has_value() ? TokenCounter(tokens_).Next() : FencingToken();
+  Decide(*session, command.sequence, {.outcome = Outcome::kOk, .token = next},
+         turn);
+  if (heir.has_value()) Grant(Dequeue(*heir, freed), turn);
+  ServeAfter(command.token, std::move(freed), turn);
+}
+
+void LockTable::Do(const SetValue& command, Turn& turn) {
+  const std::optional<SessionSlot> session = Admit(command, turn);
+  if (!session.has_value()) return;
+  const auto decide = [&](Decided&& decided) {
+    Decide(*session, command.sequence, std::move(decided), turn);
+  };
+  const std::optional<LockSlot> lock = locks_.Find(command.key);
+  const Holder* const holder =
+      lock.has_value() ? locks_[*lock].holders.Find(command.token) : nullptr;
+  if (holder == nullptr || holder->claim.session != *session) {
+    return decide({.outcome = Outcome::kNotHeld});
+  }
+  const SharedBytes& value = command.value;
+  if (!MayWrite(holder->claim.demand) ||
+      value.size() > limits::kValueBytesMax) {
+    return decide({.outcome = Outcome::kInvalid});
+  }
+  const LockValue old = locks_[*lock].value();
+  // A later write has overtaken it: as if this one had come just before that.
+  if (old.writer == command.token && old.write > command.sequence) {
+    return decide({.outcome = Outcome::kOk});
+  }
+  if (old.bytes.empty() && !value.empty() &&
+      locks_.values() >= limits::kValuesMax) {
+    return decide(Busy(Limit::kValues));
+  }
+  if (locks_.value_bytes() - old.bytes.size() + value.size() >
+      limits::kAllValueBytesMax) {
+    return decide(Busy(Limit::kValueBytes));
+  }
+  locks_.SetValue(*lock, {.bytes = value,
+                          .stays = command.stays && !value.empty(),
+                          .writer = command.token,
+                          .write = command.sequence});
+  Record(LockEvent::Kind::kValueSet, *lock, holder->claim, command.token, turn,
+         value.view());
+  decide({.outcome = Outcome::kOk});
 }
 
 void LockTable::Do(const Withdraw& command, Turn& turn) {
@@ -399,10 +360,9 @@ void LockTable::Do(const Withdraw& command, Turn& turn) {
                   turn);
   }
   const Memo& memo = memos.Find(command.acquire);
-  std::optional<LockSlot> left;  // the lock whose queue it leaves
+  Places left;  // in queues
   if (const auto* waiting = std::get_if<Waiting>(&memo)) {
-    left = waiting->lock;
-    locks_.Dequeue(waiting->lock, waiting->ticket);
+    EndWait({waiting->lock, waiting->ticket}, left, turn);
   }
   // An Acquire that arrives after its Withdraw must have no effect.
   const bool is_open = std::holds_alternative<Waiting>(memo) ||
@@ -413,18 +373,19 @@ void LockTable::Do(const Withdraw& command, Turn& turn) {
   }
   Decide(*session, command.sequence, {.outcome = Outcome::kOk}, turn);
   // It may have been in the way of those behind it.
-  if (left.has_value()) return Serve(*left, turn);
+  if (!left.empty()) return Serve(std::move(left), turn);
   // The lock decides, not the memo, which may be forgotten while the lock is
   // held.
   const std::optional<LockSlot> lock = locks_.Find(command.key);
   if (!lock.has_value()) return;
   const Holder* holder =
       locks_[*lock].holders.FindGrantOf(*session, command.acquire);
-  if (holder != nullptr) PassOn(*lock, holder->token, turn);
+  if (holder == nullptr) return;
+  PassOn(*lock, holder->token, LockEvent::Kind::kReleased, turn);
 }
 
 void LockTable::Do(const Expire& command, Turn& turn) {
-  turn.expired += command.sessions.size() + command.locks.size();
+  turn.other_work += command.sessions.size() + command.locks.size();
   for (const Expire::OfSession& part : command.sessions) {
     ExpireSession(part, turn);
   }
@@ -451,8 +412,8 @@ void LockTable::Do(const Revoke& command, Turn& turn) {
   if (!slot.has_value()) return decide({.outcome = Outcome::kNotHeld});
   const Holders& holders = locks_[*slot].holders;
   const bool is_for_all = command.token.IsNone();
-  const Holder* holder =
-      is_for_all ? &holders.first() : holders.Find(command.token);
+  const Holder* holder = is_for_all ? holders.After(FencingToken())
+                                    : holders.FindCovering(command.token);
   if (holder == nullptr) return decide({.outcome = Outcome::kNotHeld});
   decide(
       {.outcome = Outcome::kOk,
@@ -465,8 +426,6 @@ void LockTable::Do(const Revoke& command, Turn& turn) {
     --turn.frees;
     RevokeFrom(*slot, *holder, command.reason, turn);
   }
-  // Whoever waits for the lock in another way is not granted it any more.
-  locks_.NoteServed(*slot);
 }
 
 void LockTable::Do(const WelcomeCluster& command, Turn&) {
@@ -497,15 +456,25 @@ void LockTable::ExpireSession(const Expire::OfSession& part, Turn& turn) {
 void LockTable::ExpireLock(const Expire::OfLock& part, Turn& turn) {
   const std::optional<LockSlot> slot = locks_.Find(part.key);
   if (!slot.has_value()) return;
-  if (part.token.IsNone()) return Serve(*slot, turn);
+  if (part.token.IsNone()) {
+    const LockDelay* const delay = locks_[*slot].delay();
+    if (delay != nullptr && delay->end <= turn.time) {
+      locks_.SetDelay(*slot, std::nullopt);
+      if (turn.history != nullptr) {
+        turn.history->Add({LockEvent::Kind::kDelayEnded, part.key});
+      }
+    }
+    return Serve({{*slot}}, turn);
+  }
   const Holder* holder = locks_[*slot].holders.Find(part.token);
   if (holder == nullptr || turn.time < holder->deadline) return;
+  if (holder->claim.part > 0) return;  // the first key names a grant
   const SessionId& session = sessions_[holder->claim.session].id;
   if (Reply* reply = turn.Tell(Reply::Kind::kRevoked, session)) {
     reply->token = part.token;
     reply->key = part.key;
   }
-  PassOn(*slot, part.token, turn);
+  PassOn(*slot, part.token, LockEvent::Kind::kExpired, turn);
 }
 
 template <typename Command>
@@ -531,7 +500,7 @@ std::optional<SessionSlot> LockTable::Admit(const Command& command,
     return std::nullopt;
   }
   if (const auto* decided = std::get_if<Decided>(&memo)) {
-    turn.Answer(id, sequence, *decided);
+    TellDecided(*session, sequence, *decided, turn);
   } else {
     const auto& [lock, ticket] = std::get<Waiting>(memo);
     TellQueued({lock, ticket}, turn);
@@ -554,7 +523,7 @@ void LockTable::RepeatForgotten(SessionSlot session, const Acquire& command,
                  .granted_at = holder->granted_at};
     }
   }
-  turn.Answer(command.session, command.sequence, decided);
+  TellDecided(session, command.sequence, decided, turn);
 }
 
 std::optional<LockSlot> LockTable::FindHeld(SessionSlot session,
@@ -571,21 +540,20 @@ std::optional<LockSlot> LockTable::FindHeld(SessionSlot session,
 
 void LockTable::LeaveQueues(SessionSlot session, Turn& turn) {
   const Memos& memos = sessions_[session].memos;
-  turn.frees -= std::min(turn.frees, memos.waiting());
-  std::vector<LockSlot> left;
-  const auto leave = [this, &left](const Memo& memo) {
+  Places left;
+  const auto leave = [&](const Memo& memo) {
     if (const auto* waiting = std::get_if<Waiting>(&memo)) {
-      locks_.Dequeue(waiting->lock, waiting->ticket);
-      left.push_back(waiting->lock);
+      EndWait({waiting->lock, waiting->ticket}, left, turn);
     }
   };
   for (const auto& [sequence, memo] : memos.waiting_below()) leave(memo);
   for (Sequence next = memos.first(); next < memos.end(); next = next.Next()) {
     leave(memos.Find(next));
   }
+  turn.frees -= std::min(turn.frees, left.size());
   // It may have been in the way of those behind it. Now that it waits for
   // nothing more, it is granted nothing.
-  for (const LockSlot lock : left) Serve(lock, turn);
+  Serve(std::move(left), turn);
 }
 
 void LockTable::End(SessionSlot session, Turn& turn) {
@@ -599,119 +567,17 @@ void LockTable::End(SessionSlot session, Turn& turn) {
 void LockTable::FreeLocksOf(SessionSlot session, Turn& turn) {
   const auto& held = sessions_[session].held;
   while (!held.empty() && turn.frees > 0) {
-    --turn.frees;
     const auto [token, lock] = *held.begin();
-    PassOn(lock, token, turn);
+    const size_t keys = locks_[lock].holders.Find(token)->claim.parts;
+    turn.frees -= std::min(turn.frees, keys);
+    PassOn(lock, token, LockEvent::Kind::kSessionEnded, turn);
   }
   if (held.empty()) sessions_.Remove(session);
 }
 
-void LockTable::Grant(LockSlot lock, Claim&& claim, Turn& turn) {
-  const FencingToken token = tokens_.Next();
-  auto& held = sessions_.held(claim.session);
-  held.emplace_hint(held.end(), token, lock);
-  Decide(claim.session, claim.acquire,
-         {.outcome = Outcome::kOk, .token = token, .granted_at = turn.index},
-         turn);
-  const ClusterTime deadline = turn.time + claim.ttl;
-  locks_.Add(lock, {.token = token,
-                    .granted_at = turn.index,
-                    .deadline = deadline,
-                    .claim = std::move(claim)});
-}
-
-void LockTable::Serve(LockSlot slot, Turn& turn) {
-  const Lock& lock = locks_[slot];
-  // The first holder costs an entry no more than whoever had the lock before.
-  bool is_first = lock.holders.empty();
-  while (lock.CanServe() && (is_first || turn.frees > 0)) {
-    if (!is_first) --turn.frees;
-    is_first = false;
-    Grant(slot, locks_.TakeFirst(slot).claim, turn);
-  }
-  locks_.NoteServed(slot);
-  if (lock.holders.empty()) locks_.Remove(slot);
-}
-
-void LockTable::PassOn(LockSlot lock, FencingToken token, Turn& turn) {
-  const Holder& holder = *locks_[lock].holders.Find(token);
-  const SessionSlot session = holder.claim.session;
-  sessions_.held(session).erase(token);
-  if (!holder.revoke_reason.empty()) sessions_.revoked(session).erase(token);
-  locks_.End(lock, token);
-  if (!locks_.keepers().empty()) EndWaitsUnder(token, lock, turn);
-  Serve(lock, turn);
-}
-
-bool LockTable::HoldsAll(SessionSlot session,
-                         const std::vector<FencingToken>& tokens) const {
-  const Session& holder = sessions_[session];
-  return std::all_of(
-      tokens.begin(), tokens.end(), [&holder](const FencingToken& token) {
-        return holder.held.contains(token) && !holder.revoked.contains(token);
-      });
-}
-
-bool LockTable::RefuseDeadlock(const Place& place, Turn& turn) {
-  const std::vector<GrantOfLock> ring =
-      FindDeadlock(locks_, place, turn.deadlock_steps);
-  if (ring.empty()) return false;
-  const Waiter waiter = locks_[place.lock].queue.at(place.ticket);
-  locks_.Dequeue(place.lock, place.ticket);
-  const auto is_own = [&waiter](const GrantOfLock& grant) {
-    return absl::c_binary_search(waiter.holding, grant.token);
-  };
-  HolderSeen seen =
-      See(*locks_[place.lock].holders.Find(ring.front().token), turn.time);
-  for (const GrantOfLock& grant : ring) {
-    const Lock& lock = locks_[grant.lock];
-    if (!seen.text.empty()) {
-      absl::StrAppend(&seen.text, ", who waits for ", lock.key, "; ");
-    }
-    absl::StrAppend(&seen.text, lock.key, " is held by ");
-    if (is_own(grant)) {
-      absl::StrAppend(&seen.text, "this caller");
-      continue;
-    }
-    const Claim& holder = lock.holders.Find(grant.token)->claim;
-    absl::StrAppend(&seen.text, sessions_[holder.session].name,
-                    holder.owner.empty() ? "" : " for ", holder.owner.view());
-  }
-  if (!is_own(ring.back())) {
-    absl::StrAppend(&seen.text, ", who waits for ", locks_[place.lock].key,
-                    " behind this caller");
-  }
-  seen.text.resize(std::min(seen.text.size(), limits::kDeadlockBytesMax));
-  const FencingToken token = seen.token;
-  Decide(waiter.claim.session, waiter.claim.acquire,
-         {.outcome = Outcome::kDeadlock,
-          .token = token,
-          .holder = std::make_shared<const HolderSeen>(std::move(seen))},
-         turn);
-  return true;
-}
-
-void LockTable::EndWaitsUnder(FencingToken token, LockSlot lock, Turn& turn) {
-  const Locks::Keepers& keepers = locks_.keepers();
-  std::vector<LockSlot> left;
-  for (;;) {
-    const auto keeper = keepers.lower_bound({token, Sequence()});
-    if (keeper == keepers.end() || keeper->first.first != token) break;
-    const Sequence acquire = keeper->first.second;
-    const Place place = keeper->second;
-    const SessionSlot session =
-        locks_[place.lock].queue.at(place.ticket).claim.session;
-    locks_.Dequeue(place.lock, place.ticket);
-    Decide(session, acquire, {.outcome = Outcome::kNotHeld}, turn);
-    if (place.lock != lock) left.push_back(place.lock);
-  }
-  // They may have been in the way of those behind them.
-  for (const LockSlot other : left) Serve(other, turn);
-}
-
 void LockTable::Decide(SessionSlot session, Sequence sequence,
                        Decided&& decided, Turn& turn) {
-  turn.Answer(sessions_[session].id, sequence, decided);
+  TellDecided(session, sequence, decided, turn);
   sessions_.memos(session).Put(sequence, std::move(decided));
 }
 
@@ -722,31 +588,58 @@ void LockTable::RepeatDecided(SessionSlot session, Turn& turn) const {
   for (Sequence next = memos.first(); next < memos.end() && room > 0;
        next = next.Next()) {
     if (const auto* decided = std::get_if<Decided>(&memos.Find(next))) {
-      turn.Answer(sessions_[session].id, next, *decided);
+      if (ValuesOf(session, *decided).empty()) {
+        turn.Answer(sessions_[session].id, next, *decided);
+      }
       --room;
     }
   }
 }
 
-// A waiter is told who holds the lock, so that its caller can be told if the
-// wait ends first.
-void LockTable::TellQueued(const Place& place, Turn& turn) const {
-  const Lock& lock = locks_[place.lock];
-  const Waiter& waiter = lock.queue.at(place.ticket);
-  Reply* reply =
-      turn.Tell(Reply::Kind::kQueued, sessions_[waiter.claim.session].id);
-  if (reply == nullptr) return;
-  reply->sequence = waiter.claim.acquire;
-  ShowHolder(See(lock.FirstBeside(waiter), turn.time), *reply);
+void LockTable::TellDecided(SessionSlot session, Sequence sequence,
+                            const Decided& decided, Turn& turn) const {
+  if (turn.replies == nullptr) return;
+  turn.Answer(sessions_[session].id, sequence, decided);
+  if (locks_.values() == 0) return;
+  turn.replies->back().values = ValuesOf(session, decided);
+  turn.other_work += turn.replies->back().values.size();
+}
+
+// A memo does not keep them. While the grant lasts they are as they were, or
+// newer if its mode lets others write; after its end its node does not hand it
+// out (engine/client/README.md, lemma 4).
+std::vector<SharedBytes> LockTable::ValuesOf(SessionSlot session,
+                                             const Decided& decided) const {
+  if (decided.granted_at == LogIndex()) return {};
+  const auto held = sessions_[session].held.find(decided.token);
+  if (held == sessions_[session].held.end()) return {};
+  const Claim& claim = locks_[held->second].holders.Find(decided.token)->claim;
+  const Places places = locks_.PlacesOf(claim, {held->second});
+  std::vector<SharedBytes> values;
+  for (size_t i = 0; i < places.size(); ++i) {
+    SharedBytes value = locks_[places[i].lock].value().bytes;
+    if (value.empty()) continue;
+    values.resize(places.size());
+    values[i] = std::move(value);
+  }
+  return values;
 }
 
 void LockTable::RevokeFrom(LockSlot lock, const Holder& holder,
                            const std::string& reason, Turn& turn) {
+  const Places places = locks_.PlacesOf(holder.claim, {lock});
   if (holder.revoke_reason.empty()) {
-    locks_.Revoke(lock, holder.token, reason);
+    for (const Place& place : places) {
+      locks_.Revoke(place.lock, holder.token, reason);
+      // Whoever waits for the lock in another way is not granted it any more.
+      locks_.NoteServed(place.lock);
+      Record(LockEvent::Kind::kRevoked, place.lock,
+             locks_[place.lock].holders.Find(holder.token)->claim, holder.token,
+             turn, reason);
+    }
     sessions_.revoked(holder.claim.session).insert(holder.token);
   }
-  TellRevoked(lock, holder.token, turn);
+  TellRevoked(places.front().lock, holder.token, turn);
 }
 
 void LockTable::TellRevoked(LockSlot slot, FencingToken token,
@@ -759,33 +652,6 @@ void LockTable::TellRevoked(LockSlot slot, FencingToken token,
   reply->token = token;
   reply->key = lock.key;
   reply->text = holder.revoke_reason.ToString();
-}
-
-HolderSeen LockTable::See(const Holder& holder, ClusterTime time) const {
-  const Session& session = sessions_[holder.claim.session];
-  return {.session = session.id,
-          .name = session.name,
-          .owner = holder.claim.owner.ToString(),
-          .token = holder.token,
-          .lease_remaining = holder.deadline - time,
-          .session_remaining = session.deadline - time,
-          .demand = holder.claim.demand};
-}
-
-LockInfo LockTable::Describe(const Lock& lock, const Holder& holder,
-                             ClusterTime time) const {
-  const Session& session = sessions_[holder.claim.session];
-  return {.key = lock.key,
-          .token = holder.token,
-          .holder = session.id,
-          .holder_name = session.name,
-          .owner = holder.claim.owner.ToString(),
-          .remaining = std::min(holder.deadline, session.deadline) - time,
-          .lease_remaining = holder.deadline - time,
-          .session_remaining = session.deadline - time,
-          .waiters = static_cast<uint32_t>(lock.queue.size()),
-          .revoke_reason = holder.revoke_reason.ToString(),
-          .demand = holder.claim.demand};
 }
 
 }  // namespace cachalot

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/cord.h"
@@ -17,14 +18,17 @@
 #include "engine/command.h"
 #include "engine/ids.h"
 #include "engine/limits.h"
+#include "engine/lock_event.h"
 #include "engine/locks/closed_sessions.h"
 #include "engine/locks/lock.h"
+#include "engine/locks/lock_history.h"
 #include "engine/locks/memos.h"
 #include "engine/locks/sessions.h"
 #include "engine/locks/slots.h"
 #include "engine/locks/succession.h"
 #include "engine/locks/token_counter.h"
 #include "engine/request.h"
+#include "engine/shared_bytes.h"
 
 namespace cachalot {
 
@@ -34,18 +38,24 @@ namespace cachalot {
 //
 // The rules:
 //  - A lock has one holder, or several whose demands (engine/demand.h) can be
-//    met together, or is not in the table. Each grant belongs to one Acquire
+//    met together, or none. Each grant belongs to one Acquire
 //    and has a token above all before it. Waiters are served in the order of
 //    their arrival, in the same entry in which the lock came free for them; of
 //    those that can be served together, some a few entries later if they are
 //    many (BeginTerm::frees_per_entry). Nobody is served before a waiter that
 //    came first, also if the lock would admit him.
 //  - A claim may say what its caller holds. In which way the caller has the
-//  same
-//    lock already is not in its way, and it comes before those who do not have
-//    it: it would be in their way for ever. If to wait for the lock is a
+//    same lock already is not in its way, and it comes before those who do not
+//    have it: it would be in their way for ever. If to wait for the lock is a
 //    deadlock, it is refused (engine/locks/deadlock.h); and it ends with what
 //    its caller holds.
+//  - A claim for several keys waits in all their queues, and is granted when
+//    each of them would grant it: under one token, with one lease and one end.
+//  - Two are served out of turn: the heir that a release names, and, while a
+//    lock is delayed after a loss, whoever has lost it.
+//  - A grant comes with the values of its locks. A lock, and its value, is in
+//    the table while it has a holder, a waiter, a delay, or a value that stays.
+//  - The holder of a cached lock is told when another wants it.
 //  - A lock ends with its release, its deadline or its session. Deadlines take
 //    effect by an Expire command alone, and one that is late does no harm.
 //  - Each request takes effect once. A retry gets the same answer and changes
@@ -75,7 +85,8 @@ namespace cachalot {
 class LockTable {
  public:
   // How many answers of decided requests a KeepAlive repeats, the oldest first:
-  // so the loss of a reply is repaired without a retry.
+  // so the loss of a reply is repaired without a retry. Grants with values are
+  // too long for that.
   static constexpr size_t kRepeatedPerKeepAlive = 256;
 
   LockTable() = default;  // empty
@@ -88,13 +99,16 @@ class LockTable {
   ~LockTable();
 
   // Applies the commands of one entry, in order. Returns the replies to the
-  // sessions concerned, in order; only the leader sends them.
+  // sessions concerned, in order; only the leader sends them. Adds the events
+  // to `history`, unless that is null.
   // REQUIRES: index rises, time does not fall, from call to call.
   std::vector<Reply> Apply(LogIndex index, ClusterTime time,
-                           absl::Span<const LockCommand> commands);
+                           absl::Span<const LockCommand> commands,
+                           LockHistory* history = nullptr);
   // The same, without making the replies: for nodes that do not lead.
   void ApplyWithoutReplies(LogIndex index, ClusterTime time,
-                           absl::Span<const LockCommand> commands);
+                           absl::Span<const LockCommand> commands,
+                           LockHistory* history = nullptr);
 
   // The earliest deadline of a session or lock; nothing if there is none, or
   // the cluster has ended.
@@ -106,11 +120,16 @@ class LockTable {
   // One page of locks, ordered by key; sets `*more`.
   std::vector<LockInfo> List(const ListLocksRequest& request, ClusterTime time,
                              bool* more) const;
+  // Who has held the lock longest; nothing if nobody holds it.
   std::optional<LockInfo> Find(absl::string_view key, ClusterTime time) const;
   // One page of those who wait for a lock, the first to be served first; sets
   // `*more`.
   std::vector<WaiterInfo> ListWaiters(const ListWaitersRequest& request,
                                       bool* more) const;
+  // The `locks`, `waiters`, `more` and `values` of the answer.
+  Answer Get(const GetRequest& request, ClusterTime time) const;
+  // Of the whole table, and of `session`'s share.
+  std::vector<LimitUse> ListLimits(const SessionId& session) const;
   // No grant has had a higher one.
   FencingToken last_token() const { return tokens_.last(); }
   // The last entry that was applied, and its time. Whoever decodes a table
@@ -124,9 +143,9 @@ class LockTable {
   // what was freed and granted because of that.
   size_t last_work() const { return last_work_; }
   const Succession& succession() const { return succession_; }
-  // How many are open.
   // No session opens before: holders of an earlier cluster may believe yet.
   ClusterTime opens_at() const { return opens_at_; }
+  // How many are open.
   size_t session_count() const { return sessions_.open_count(); }
   // When the last session of `node` may be expired, if none is renewed; nothing
   // if it has none, and so neither locks nor places in queues.
@@ -180,10 +199,13 @@ class LockTable {
     LogIndex index;
     ClusterTime time;
     std::vector<Reply>* replies;  // null: nobody is to be told
+    LockHistory* history;         // may be null
     // How much it may still do besides what its commands ask for: free locks of
     // ended sessions, and grant a lock to more than one.
     size_t frees;
-    size_t expired = 0;  // sessions and locks that Expire commands name
+    // Other work: what Expire commands name, further keys, values that are
+    // told.
+    size_t other_work = 0;
     // How far it may still look for deadlocks.
     size_t deadlock_steps = limits::kDeadlockStepsMax;
 
@@ -194,6 +216,13 @@ class LockTable {
     void Answer(const SessionId& session, Sequence sequence,
                 const Decided& decided);
   };
+
+  // What a claim wants of one lock, while it is in no queue.
+  struct Part {
+    LockSlot lock{};
+    Waiter waiter;
+  };
+  using Parts = absl::InlinedVector<Part, 1>;
 
   void Apply(absl::Span<const LockCommand> commands, Turn& turn);
 
@@ -209,6 +238,7 @@ class LockTable {
   void Do(const Revoke& command, Turn& turn);
   void Do(const WelcomeCluster& command, Turn& turn);
   void Do(const EndCluster& command, Turn& turn);
+  void Do(const SetValue& command, Turn& turn);
 
   void ExpireSession(const Expire::OfSession& part, Turn& turn);
   void ExpireLock(const Expire::OfLock& part, Turn& turn);
@@ -232,40 +262,89 @@ class LockTable {
   void End(SessionSlot session, Turn& turn);
   // Passes on what a session that is over still holds, as far as the entry may.
   void FreeLocksOf(SessionSlot session, Turn& turn);
-  void Grant(LockSlot lock, Claim&& claim, Turn& turn);
-  // Grants the lock to those who wait, in their order, as far as it admits them
-  // and the entry may. Removes it if nobody holds it then.
-  void Serve(LockSlot lock, Turn& turn);
-  // Whether the session has been granted all of them, and none is revoked.
-  bool HoldsAll(SessionSlot session,
-                const std::vector<FencingToken>& tokens) const;
-  // Refuses who waits at `place`, if to wait there is a deadlock.
-  bool RefuseDeadlock(const Place& place, Turn& turn);
-  // Ends the waits of those who were to hold `token` meanwhile, which is free
-  // now; but leaves it to the caller to serve `lock`.
-  void EndWaitsUnder(FencingToken token, LockSlot lock, Turn& turn);
-  // Takes the lock from one holder and serves those who wait.
-  void PassOn(LockSlot lock, FencingToken token, Turn& turn);
   // Remembers the outcome of the request and replies with it.
   void Decide(SessionSlot session, Sequence sequence, Decided&& decided,
               Turn& turn);
   void RepeatDecided(SessionSlot session, Turn& turn) const;
-
-  void TellQueued(const Place& place, Turn& turn) const;
+  // Tells the outcome of a request; of a grant, with the values of its locks.
+  void TellDecided(SessionSlot session, Sequence sequence,
+                   const Decided& decided, Turn& turn) const;
+  std::vector<SharedBytes> ValuesOf(SessionSlot session,
+                                    const Decided& decided) const;
 
   void RevokeFrom(LockSlot lock, const Holder& holder,
                   const std::string& reason, Turn& turn);
   // Tells the holder that it must release the lock. REQUIRES: it is revoked.
   void TellRevoked(LockSlot lock, FencingToken token, Turn& turn) const;
 
+  // --- From a claim to the end of its grant: lock_table_claims.cc -----------
+
+  // Grants, queues or refuses a new request that is well-formed.
+  void TakeClaim(SessionSlot session, const Acquire& command, Turn& turn);
+  // Whether the session has been granted all of them, and none is revoked.
+  bool HoldsAll(SessionSlot session,
+                const std::vector<FencingToken>& tokens) const;
+  Limit FindLockLimit(SessionSlot session, const Acquire& command) const;
+  // Adds the locks that are not in the table.
+  Parts MakeParts(SessionSlot session, const Acquire& command);
+  bool CanGrantAtOnce(const Part& part) const;
+  // Why a claim that `blocked` keeps from its grant does not wait; nothing if
+  // it does.
+  std::optional<Decided> FindRefusal(const Parts& parts, const Part& blocked,
+                                     bool waits, ClusterTime time) const;
+  void Enqueue(Parts& parts, Turn& turn);
+  // Takes who waits at `place` out of all queues, and adds them to `left`.
+  Parts Dequeue(Place place, Places& left);
+  // The same for one who is not granted them. Returns the first part.
+  Claim EndWait(Place place, Places& left, Turn& turn);
+  // Refuses who waits at `place`, if to wait there is a deadlock.
+  bool RefuseDeadlock(const Place& place, Turn& turn);
+  std::string DescribeRing(const std::vector<GrantOfLock>& ring,
+                           const Place& place) const;
+  void Grant(Parts&& parts, Turn& turn);
+  // Grants the locks to those who wait, in their order, as far as they are
+  // admitted and the entry may. Removes those that are not in use then.
+  // `are_freed`: a grant of them has ended, which has paid for the next one.
+  void Serve(Places locks, Turn& turn, bool are_freed = false);
+  void RemoveIfUnused(LockSlot lock, Turn& turn);
+  // Ends a grant, one of whose locks is `lock`, and serves those who wait.
+  void PassOn(LockSlot lock, FencingToken token, LockEvent::Kind how,
+              Turn& turn);
+  // Its two halves. The first returns the locks of the grant; the second also
+  // ends the waits of those who were to hold `token` meanwhile.
+  Places EndGrant(LockSlot lock, FencingToken token, LockEvent::Kind how,
+                  Turn& turn);
+  void ServeAfter(FencingToken token, Places freed, Turn& turn);
+  void BeginDelay(LockSlot lock, const Holder& loser, ClusterTime time);
+  // Where the heir of a release waits.
+  std::optional<Place> FindHeir(LockSlot lock, const Release& release) const;
+  void TellQueued(const Place& place, Turn& turn) const;
+  // Tells the node that caches the lock, if one does.
+  void TellWanted(LockSlot lock, Turn& turn) const;
+  void Record(LockEvent::Kind kind, LockSlot lock, const Claim& claim,
+              FencingToken token, Turn& turn,
+              absl::string_view text = {}) const;
+
+  // --- What is shown: lock_table_views.cc -----------------------------------
+
   HolderSeen See(const Holder& holder, ClusterTime time) const;
-  LockInfo Describe(const Lock& lock, const Holder& holder,
+  // What is in the way of `waiter`.
+  HolderSeen SeeObstacle(const Lock& lock, const Waiter& waiter,
+                         ClusterTime time) const;
+  // `holder` is null if the lock has none.
+  LockInfo Describe(const Lock& lock, const Holder* holder,
                     ClusterTime time) const;
+  // The first of the waiter's places whose lock is not ready for it, if there
+  // is one besides `except`.
+  std::optional<Place> FindObstacle(const Place& place,
+                                    std::optional<LockSlot> except = {}) const;
 
   // Whether the parts agree with each other; if not, says where.
   absl::Status Audit() const;
   absl::Status AuditSession(SessionSlot slot) const;
   absl::Status AuditLock(LockSlot slot) const;
+  // Whether those parts of a claim that are there say the same.
+  absl::Status AuditParts(const Claim& claim, const Place& place) const;
   absl::Status AuditHolder(LockSlot slot, const Holder& holder) const;
 
   TokenCounter tokens_;

@@ -1,7 +1,9 @@
 // Whether the parts of the lock table agree with each other: for tests, the
 // simulator, and tables that came from elsewhere.
 
+#include <tuple>
 #include <variant>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "engine/check.h"
@@ -74,6 +76,11 @@ absl::Status LockTable::AuditSession(SessionSlot slot) const {
 
 absl::Status LockTable::AuditLock(LockSlot slot) const {
   const Lock& lock = locks_[slot];
+  if (!lock.IsInUse()) return absl::InternalError("a free lock");
+  if (lock.delay() != nullptr &&
+      lock.delay()->end > time_ + limits::DelayMax()) {
+    return absl::InternalError("a delay beyond the limit");
+  }
   for (const Holder* holder = lock.holders.After(FencingToken());
        holder != nullptr; holder = lock.holders.After(holder->token)) {
     const absl::Status status = AuditHolder(slot, *holder);
@@ -81,6 +88,9 @@ absl::Status LockTable::AuditLock(LockSlot slot) const {
   }
   for (const auto& [ticket, waiter] : lock.queue) {
     const Claim& claim = waiter.claim;
+    const absl::Status status = AuditParts(claim, {slot, ticket});
+    if (!status.ok()) return status;
+    if (claim.part > 0) continue;
     const auto* waiting = std::get_if<Waiting>(
         &sessions_[claim.session].memos.Find(claim.acquire));
     if (waiting == nullptr || waiting->ticket != ticket) {
@@ -90,7 +100,32 @@ absl::Status LockTable::AuditLock(LockSlot slot) const {
   return absl::OkStatus();
 }
 
+absl::Status LockTable::AuditParts(const Claim& claim,
+                                   const Place& place) const {
+  if (claim.parts == 1) return absl::OkStatus();
+  const auto terms_at = [&](const Place& part) {
+    const bool waits = part.ticket != Ticket();
+    const Holder holder = waits ? Holder{.claim = locks_.WaiterAt(part).claim}
+                                : *locks_[part.lock].holders.FindGrantOf(
+                                      claim.session, claim.acquire);
+    return std::tuple(
+        holder.token, holder.granted_at, holder.deadline,
+        holder.revoke_reason.ToString(), holder.claim.parts,
+        holder.claim.delay_ms, holder.claim.ttl,
+        waits ? locks_.WaiterAt(part).holding : std::vector<FencingToken>());
+  };
+  const auto terms = terms_at(place);
+  for (const Place& part : locks_.PlacesOf(claim, place)) {
+    if (terms_at(part) != terms) {
+      return absl::InternalError("a claim whose parts differ");
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status LockTable::AuditHolder(LockSlot slot, const Holder& holder) const {
+  const absl::Status parts = AuditParts(holder.claim, {slot});
+  if (!parts.ok() || holder.claim.part > 0) return parts;
   if (holder.token > tokens_.last() || holder.granted_at > applied_) {
     return absl::InternalError("a grant that is yet to come");
   }

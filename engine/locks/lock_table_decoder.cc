@@ -131,7 +131,9 @@ std::shared_ptr<const HolderSeen> LoadHolderSeen(const saved::HolderSeen& saved,
       .lease_remaining = absl::Nanoseconds(saved.lease_remaining_ns()),
       .session_remaining = absl::Nanoseconds(saved.session_remaining_ns()),
       .demand = LoadDemand(saved),
-      .text = Load(saved.text())});
+      .text = Load(saved.text()),
+      .is_cached = saved.is_cached(),
+      .part = saved.part()});
 }
 
 absl::Status LoadMemos(const saved::Session& saved, Memos& memos) {
@@ -146,7 +148,7 @@ absl::Status LoadMemos(const saved::Session& saved, Memos& memos) {
       return Bad("memos out of order");
     }
     if (!IsOutcomeOfTable(memo.outcome())) return Bad("an unknown outcome");
-    if (memo.limit() > static_cast<uint8_t>(Limit::kLockBytes)) {
+    if (memo.limit() > static_cast<uint8_t>(Limit::kValueBytes)) {
       return Bad("an unknown limit");
     }
     Decided decided{.outcome = static_cast<Outcome>(memo.outcome()),
@@ -183,6 +185,26 @@ absl::Status LoadMemos(const saved::Session& saved, Memos& memos) {
   return absl::OkStatus();
 }
 
+// Structs that few of the claims or locks of a page have, in their order.
+template <typename Struct>
+struct Sparse {
+  const flatbuffers::Vector<const Struct*>* structs = nullptr;
+  flatbuffers::uoffset_t taken = 0;
+
+  bool empty() const { return taken == SizeOf(structs); }
+  // The next one, if its `field` says that it belongs to `place`; or null.
+  const Struct* Take(uint32_t (Struct::*field)() const, size_t place) {
+    if (empty() || (structs->Get(taken)->*field)() != place) return nullptr;
+    return structs->Get(taken++);
+  }
+};
+
+bool HasValidTerms(const Claim& claim) {
+  return claim.part < claim.parts && claim.parts <= limits::kKeysPerClaimMax &&
+         absl::Milliseconds(claim.delay_ms) <= limits::DelayMax() &&
+         (!claim.is_cached || (claim.parts == 1 && claim.demand.IsPlain()));
+}
+
 }  // namespace
 
 // What the locks of a page have not taken yet.
@@ -190,12 +212,11 @@ struct LockTableDecoder::PageRest {
   const std::vector<SessionSlot>& places;
   const flatbuffers::Vector<const saved::Claim*>* waiters = nullptr;
   size_t waiters_read = 0;
-  const flatbuffers::Vector<const saved::OtherHolder*>* others = nullptr;
-  size_t others_read = 0;
-  const flatbuffers::Vector<const saved::Demand*>* demands = nullptr;
-  size_t demands_read = 0;
-  const flatbuffers::Vector<const saved::Kept*>* kept = nullptr;
-  size_t kept_read = 0;
+  Sparse<saved::OtherHolder> others;
+  Sparse<saved::Demand> demands;
+  Sparse<saved::Kept> kept;
+  Sparse<saved::Terms> terms;
+  Sparse<saved::Extras> extras;
   size_t claims_read = 0;
   absl::string_view texts;
 
@@ -217,8 +238,18 @@ struct LockTableDecoder::PageRest {
     Claim claim{.session = places[saved.session()],
                 .ttl = absl::Nanoseconds(saved.ttl_ns()),
                 .acquire = Sequence(saved.acquire()),
-                .demand = TakeDemand(),
                 .owner = Label(*owner)};
+    const size_t place = claims_read++;
+    if (const auto* demand = demands.Take(&saved::Demand::claim, place)) {
+      claim.demand = LoadDemand(*demand);
+    }
+    if (const auto* more = terms.Take(&saved::Terms::claim, place)) {
+      claim.part = more->part();
+      claim.parts = more->parts();
+      claim.delay_ms = more->delay_ms();
+      claim.is_cached = more->is_cached();
+      if (!HasValidTerms(claim)) return std::nullopt;
+    }
     if (!IsTtl(claim.ttl) || !claim.demand.IsValid()) return std::nullopt;
     return claim;
   }
@@ -226,35 +257,12 @@ struct LockTableDecoder::PageRest {
   // What the waiter at `place` holds meanwhile, at most one more than it may.
   std::vector<FencingToken> TakeHolding(size_t place) {
     std::vector<FencingToken> holding;
-    for (; kept_read < SizeOf(kept) && holding.size() <= limits::kHoldingMax;
-         ++kept_read) {
-      const saved::Kept& next =
-          *kept->Get(static_cast<flatbuffers::uoffset_t>(kept_read));
-      if (next.waiter() != place) break;
-      holding.push_back(LoadToken(next.token()));
+    while (holding.size() <= limits::kHoldingMax) {
+      const saved::Kept* const next = kept.Take(&saved::Kept::waiter, place);
+      if (next == nullptr) break;
+      holding.push_back(LoadToken(next->token()));
     }
     return holding;
-  }
-
-  // That of the next claim.
-  Demand TakeDemand() {
-    const size_t claim = claims_read++;
-    if (demands_read == SizeOf(demands)) return Demand();
-    const saved::Demand& next =
-        *demands->Get(static_cast<flatbuffers::uoffset_t>(demands_read));
-    if (next.claim() != claim) return Demand();
-    ++demands_read;
-    return LoadDemand(next);
-  }
-
-  // The next holder of the lock at `place`, if it has another; or null.
-  const saved::OtherHolder* TakeOther(size_t place) {
-    if (others_read == SizeOf(others)) return nullptr;
-    const saved::OtherHolder* const next =
-        others->Get(static_cast<flatbuffers::uoffset_t>(others_read));
-    if (next->lock() != place) return nullptr;
-    ++others_read;
-    return next;
   }
 };
 
@@ -271,6 +279,7 @@ absl::StatusOr<bool> LockTableDecoder::DecodeMore() {
   if (!status.ok()) return status;
   if (!rest_.empty()) return true;
   if (table_.lock_count() != lock_count_) return Bad("not all of its locks");
+  if (!parts_missing_.empty()) return Bad("a claim without all its keys");
   if (!awaited_.empty()) return Bad("a waiter that holds what nobody does");
   return false;
 }
@@ -400,14 +409,17 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
   }
   if (!IsAligned(saved.locks()) || !IsAligned(saved.waiters()) ||
       !IsAligned(saved.other_holders()) || !IsAligned(saved.demands()) ||
-      !IsAligned(saved.kept())) {
+      !IsAligned(saved.kept()) || !IsAligned(saved.terms()) ||
+      !IsAligned(saved.extras())) {
     return Bad("locks are not aligned");
   }
   PageRest page{.places = places_,
                 .waiters = saved.waiters(),
-                .others = saved.other_holders(),
-                .demands = saved.demands(),
-                .kept = saved.kept()};
+                .others = {saved.other_holders()},
+                .demands = {saved.demands()},
+                .kept = {saved.kept()},
+                .terms = {saved.terms()},
+                .extras = {saved.extras()}};
   if (saved.texts() != nullptr) {
     page.texts =
         absl::string_view(reinterpret_cast<const char*>(saved.texts()->data()),
@@ -417,19 +429,19 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
     const absl::Status status = LoadLock(i, saved, page);
     if (!status.ok()) return status;
   }
-  decoded_ +=
-      SizeOf(saved.locks()) + SizeOf(page.waiters) + SizeOf(page.others);
+  decoded_ += SizeOf(saved.locks()) + SizeOf(page.waiters) + page.others.taken;
   if (!page.texts.empty()) return Bad("more texts than its locks have");
   if (page.waiters_read != SizeOf(page.waiters)) {
     return Bad("more waiters than its locks have");
   }
-  if (page.others_read != SizeOf(page.others)) {
+  if (!page.others.empty()) {
     return Bad("more holders than its locks have");
   }
-  if (page.demands_read != SizeOf(page.demands)) {
+  if (!page.demands.empty() || !page.terms.empty()) {
     return Bad("more demands than its claims have");
   }
-  if (page.kept_read != SizeOf(page.kept)) {
+  if (!page.extras.empty()) return Bad("more values than its locks have");
+  if (!page.kept.empty()) {
     return Bad("more grants than its waiters hold");
   }
   return absl::OkStatus();
@@ -452,10 +464,14 @@ absl::Status LockTableDecoder::LoadLock(size_t place, const saved::Locks& page,
                   .granted_at = LogIndex(saved.granted_at()),
                   .deadline = ClusterTime(saved.deadline_ns())};
   };
-  absl::Status status = LoadHolder(slot, holder(saved), saved.holder(),
-                                   saved.reason_bytes(), rest);
+  absl::Status status;
+  if (saved.token() != 0) {
+    status = LoadHolder(slot, holder(saved), saved.holder(),
+                        saved.reason_bytes(), rest);
+  }
   const saved::OtherHolder* other = nullptr;
-  while (status.ok() && (other = rest.TakeOther(place)) != nullptr) {
+  while (status.ok() && (other = rest.others.Take(&saved::OtherHolder::lock,
+                                                  place)) != nullptr) {
     status = LoadHolder(slot, holder(*other), other->holder(),
                         other->reason_bytes(), rest);
   }
@@ -463,8 +479,57 @@ absl::Status LockTableDecoder::LoadLock(size_t place, const saved::Locks& page,
     status = Bad("holders that cannot have one lock");
   }
   if (status.ok()) status = LoadQueue(slot, saved.waiters(), rest);
-  table_.locks_.NoteServed(slot);
-  return status.ok() ? Audited(table_.AuditLock(slot)) : status;
+  const auto* const extras = rest.extras.Take(&saved::Extras::lock, place);
+  if (status.ok() && extras != nullptr)
+    status = LoadExtras(slot, *extras, rest);
+  if (status.ok()) status = Audited(table_.AuditLock(slot));
+  if (status.ok()) table_.locks_.NoteServed(slot);
+  return status;
+}
+
+absl::Status LockTableDecoder::LoadExtras(LockSlot slot,
+                                          const saved::Extras& saved,
+                                          PageRest& rest) {
+  std::optional<std::string> value =
+      rest.TakeText(saved.value_bytes(), limits::kValueBytesMax);
+  std::optional<std::string> owner =
+      rest.TakeText(saved.delay_owner_bytes(), limits::kOwnerBytesMax);
+  if (!value.has_value() || !owner.has_value() ||
+      (saved.stays() && value->empty())) {
+    return Bad("a value or a delay beyond the limits");
+  }
+  Locks& locks = table_.locks_;
+  locks.SetValue(slot, {.bytes = SharedBytes(*std::move(value)),
+                        .stays = saved.stays(),
+                        .writer = LoadToken(saved.writer()),
+                        .write = Sequence(saved.write())});
+  if (saved.delay_end_ns() != 0) {
+    locks.SetDelay(slot, LockDelay{.end = ClusterTime(saved.delay_end_ns()),
+                                   .node = {saved.delay_node_high(),
+                                            saved.delay_node_low()},
+                                   .owner = *std::move(owner)});
+  }
+  const bool fits = locks.values() <= limits::kValuesMax &&
+                    locks.value_bytes() <= limits::kAllValueBytesMax;
+  return fits ? absl::OkStatus() : Bad("too many values");
+}
+
+bool LockTableDecoder::NotePart(LockSlot slot, const Claim& claim) {
+  const Locks& locks = table_.locks_;
+  if (locks[slot].holders.FindGrantOf(claim.session, claim.acquire) !=
+      nullptr) {
+    return false;
+  }
+  if (claim.parts == 1) return true;
+  const Places before = locks.PlacesOf(claim, {slot});
+  const auto [missing, is_first] = parts_missing_.try_emplace(
+      {claim.session, claim.acquire.value()}, (1u << claim.parts) - 1);
+  const uint32_t bit = 1u << claim.part;
+  if (is_first != before.empty() || (missing->second & bit) == 0) return false;
+  missing->second &= ~bit;
+  if (missing->second == 0) parts_missing_.erase(missing);
+  return std::none_of(before.begin(), before.end(),
+                      [slot](const Place& part) { return part.lock == slot; });
 }
 
 absl::Status LockTableDecoder::LoadHolder(LockSlot slot, Holder holder,
@@ -477,22 +542,29 @@ absl::Status LockTableDecoder::LoadHolder(LockSlot slot, Holder holder,
   if (!reason.has_value()) return Bad("a reason beyond the limits");
   const FencingToken token = holder.token;
   if (token.IsNone()) return Bad("a lock without token");
-  if (!tokens_.insert(token.number()).second) return Bad("a token twice");
   const Holders& holders = table_.locks_[slot].holders;
-  if (!holders.empty() &&
-      (holders.After(token) != nullptr || !Agrees(slot, *taken))) {
+  if (holders.Find(token) != nullptr) return Bad("a token twice");
+  if (holders.After(token) != nullptr ||
+      !table_.locks_[slot].AgreesWith(taken->demand)) {
     return Bad("holders out of order, or with other permits");
   }
+  if (!NotePart(slot, *taken)) return Bad("a claim twice");
+  holder.claim = *std::move(taken);
+  holder.revoke_reason = Label(*reason);
+  const SessionSlot session = holder.claim.session;
+  if (holder.claim.part > 0) {
+    ++table_.sessions_.more_keys(session);
+    table_.locks_.Add(slot, std::move(holder));
+    return absl::OkStatus();
+  }
+  if (!tokens_.insert(token.number()).second) return Bad("a token twice");
   const auto awaited = awaited_.find(token.number());
   if (awaited != awaited_.end()) {
-    if (awaited->second != taken->session) {
+    if (awaited->second != session) {
       return Bad("a waiter that holds what another does");
     }
     awaited_.erase(awaited);
   }
-  holder.claim = *std::move(taken);
-  holder.revoke_reason = Label(*reason);
-  const SessionSlot session = holder.claim.session;
   table_.sessions_.held(session).emplace(token, slot);
   if (!holder.revoke_reason.empty()) {
     table_.sessions_.revoked(session).insert(token);
@@ -532,12 +604,6 @@ bool LockTableDecoder::CanBeHeldTogether(const Holders& holders) const {
   });
 }
 
-// Whether the claim says the same number of permits as those who hold the lock.
-bool LockTableDecoder::Agrees(LockSlot slot, const Claim& claim) const {
-  const Holder& first = table_.locks_[slot].holders.first();
-  return first.claim.demand.permits == claim.demand.permits;
-}
-
 absl::Status LockTableDecoder::LoadQueue(LockSlot slot, size_t count,
                                          PageRest& rest) {
   if (count > limits::kWaitersPerLockMax ||
@@ -549,22 +615,32 @@ absl::Status LockTableDecoder::LoadQueue(LockSlot slot, size_t count,
     std::optional<Claim> claim = rest.TakeClaim(*rest.waiters->Get(
         static_cast<flatbuffers::uoffset_t>(rest.waiters_read++)));
     if (!claim.has_value()) return Bad("a waiter beyond the limits");
-    if (!Agrees(slot, *claim)) return Bad("a waiter with other permits");
+    if (!table_.locks_[slot].AgreesWith(claim->demand)) {
+      return Bad("a waiter with other permits");
+    }
     if (table_.sessions_[claim->session].is_over) {
       return Bad("a waiter whose session is over");
     }
     Memos& memos = table_.sessions_.memos(claim->session);
     const Sequence acquire = claim->acquire;
     const bool fits = memos.IsForgotten(acquire) || memos.HasRoomFor(acquire);
-    if (!fits || !std::holds_alternative<Unseen>(memos.Find(acquire))) {
+    const SessionSlot session = claim->session;
+    const bool has_memo = claim->part == 0;
+    if (!fits ||
+        (has_memo && !std::holds_alternative<Unseen>(memos.Find(acquire)))) {
       return Bad("a waiter whose request is decided");
     }
     if (!NoteHolding(claim->session, holding)) {
       return Bad("a waiter that holds what another does");
     }
+    if (!NotePart(slot, *claim)) return Bad("a claim twice");
     const Ticket ticket = table_.locks_.Enqueue(
         slot, {.claim = *std::move(claim), .holding = std::move(holding)});
-    memos.Put(acquire, Waiting{slot, ticket});
+    if (has_memo) {
+      memos.Put(acquire, Waiting{slot, ticket});
+    } else {
+      ++table_.sessions_.more_waits(session);
+    }
   }
   return absl::OkStatus();
 }

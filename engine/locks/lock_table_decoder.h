@@ -21,6 +21,7 @@ namespace cachalot {
 
 namespace saved {
 struct Claim;
+struct Extras;
 struct Locks;
 struct LockTable;
 struct Session;
@@ -66,7 +67,11 @@ class LockTableDecoder {
   absl::Status LoadHolder(LockSlot slot, Holder holder,
                           const saved::Claim& claim, size_t reason_bytes,
                           PageRest& rest);
-  bool Agrees(LockSlot slot, const Claim& claim) const;
+  // Counts a claim that is about to be added to the lock. False if the parts of
+  // it that came before leave no place for it.
+  bool NotePart(LockSlot slot, const Claim& claim);
+  absl::Status LoadExtras(LockSlot slot, const saved::Extras& saved,
+                          PageRest& rest);
   absl::Status LoadQueue(LockSlot slot, size_t count, PageRest& rest);
   // Notes what a waiter of `session` holds meanwhile. False if it cannot.
   bool NoteHolding(SessionSlot session,
@@ -82,6 +87,10 @@ class LockTableDecoder {
   absl::flat_hash_set<uint64_t> tokens_;
   // What waiters hold whose locks are not decoded yet, and by which session.
   absl::flat_hash_map<uint64_t, SessionSlot> awaited_;
+  // Of claims with several keys, by session and number: a bit for each part
+  // that is not decoded yet.
+  absl::flat_hash_map<std::pair<SessionSlot, uint64_t>, uint32_t>
+      parts_missing_;
 };
 
 }  // namespace cachalot

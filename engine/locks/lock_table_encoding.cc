@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/cord.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/check.h"
 #include "engine/locks/lock_table.h"
@@ -79,7 +80,7 @@ class SessionEncoder {
         absl::ToInt64Nanoseconds(holder.lease_remaining),
         absl::ToInt64Nanoseconds(holder.session_remaining),
         static_cast<uint8_t>(holder.demand.mode), holder.demand.permits,
-        holder.demand.takes, text);
+        holder.demand.takes, text, holder.is_cached, holder.part);
   }
 
   flatbuffers::Offset<flatbuffers::Vector<uint8_t>> Add(
@@ -102,7 +103,8 @@ class LocksEncoder {
   void Add(const Lock& lock) {
     texts_.append(lock.key);
     const Holder& first = lock.holders.first();
-    const saved::Claim holder = Add(first.claim);
+    const saved::Claim holder =
+        lock.holders.empty() ? saved::Claim() : Add(first.claim);
     Add(first.revoke_reason);
     for (const Holder* other = lock.holders.After(first.token);
          other != nullptr; other = lock.holders.After(other->token)) {
@@ -124,6 +126,7 @@ class LocksEncoder {
       }
       waiters_.push_back(Add(waiter.claim));
     }
+    if (lock.extras != nullptr) Add(*lock.extras);
   }
 
   // Adds the page to `bytes`; none if it has no lock.
@@ -140,14 +143,16 @@ class LocksEncoder {
     const auto texts = builder.CreateVector(
         reinterpret_cast<const uint8_t*>(texts_.data()), texts_.size());
     // Most pages have none.
-    const auto others = other_holders_.empty()
-                            ? 0
-                            : builder.CreateVectorOfStructs(other_holders_);
-    const auto demands =
-        demands_.empty() ? 0 : builder.CreateVectorOfStructs(demands_);
-    const auto kept = kept_.empty() ? 0 : builder.CreateVectorOfStructs(kept_);
+    const auto if_any = [&builder](const auto& structs) {
+      return structs.empty() ? 0 : builder.CreateVectorOfStructs(structs);
+    };
+    const auto others = if_any(other_holders_);
+    const auto demands = if_any(demands_);
+    const auto kept = if_any(kept_);
+    const auto terms = if_any(terms_);
+    const auto extras = if_any(extras_);
     builder.FinishSizePrefixed(saved::CreateLocks(
-        builder, locks, waiters, texts, others, demands, kept));
+        builder, locks, waiters, texts, others, demands, kept, terms, extras));
     AppendPage(builder, bytes);
   }
 
@@ -158,9 +163,25 @@ class LocksEncoder {
       demands_.emplace_back(claims_, claim.demand.permits, claim.demand.takes,
                             static_cast<uint8_t>(claim.demand.mode));
     }
+    if (claim.HasTerms()) {
+      terms_.emplace_back(claims_, claim.delay_ms, claim.part, claim.parts,
+                          claim.is_cached);
+    }
     ++claims_;
     return {claim.acquire.value(), absl::ToInt64Nanoseconds(claim.ttl),
             places_[static_cast<size_t>(claim.session)], SizeOf(claim.owner)};
+  }
+
+  // Of the last lock.
+  void Add(const Lock::Extras& extras) {
+    const LockValue& value = extras.value;
+    const LockDelay delay = extras.delay.value_or(LockDelay());
+    absl::StrAppend(&texts_, value.bytes.view(), delay.owner);
+    extras_.emplace_back(value.writer.number(), value.write.value(),
+                         delay.end.nanoseconds(), delay.node.high,
+                         delay.node.low, SizeOf(locks_) - 1,
+                         static_cast<uint16_t>(value.bytes.size()),
+                         static_cast<uint8_t>(delay.owner.size()), value.stays);
   }
 
   void Add(const Label& label) {
@@ -178,6 +199,8 @@ class LocksEncoder {
   std::vector<saved::OtherHolder> other_holders_;
   std::vector<saved::Demand> demands_;
   std::vector<saved::Kept> kept_;
+  std::vector<saved::Terms> terms_;
+  std::vector<saved::Extras> extras_;
   uint32_t claims_ = 0;  // so far
   std::string texts_;
 };

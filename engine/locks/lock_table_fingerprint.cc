@@ -114,6 +114,7 @@ class LockTable::Hasher {
     Add(decided.holder->session_remaining);
     Add(decided.holder->demand);
     Add(decided.holder->text);
+    Add(uint64_t{decided.holder->part} << 1 | decided.holder->is_cached);
   }
 
   void Add(const Lock& lock) {
@@ -133,6 +134,18 @@ class LockTable::Hasher {
       Add(waiter.holding.size());
       for (const FencingToken& token : waiter.holding) Add(token);
     }
+    if (lock.extras != nullptr) Add(*lock.extras);
+  }
+
+  void Add(const Lock::Extras& extras) {
+    Add(extras.value.bytes.view());
+    Add(uint64_t{extras.value.stays});
+    Add(extras.value.writer);
+    Add(extras.value.write.value());
+    if (!extras.delay.has_value()) return;
+    Add(extras.delay->end);
+    Add(SessionId{extras.delay->node});
+    Add(extras.delay->owner);
   }
 
   void Add(const Claim& claim) {
@@ -142,6 +155,9 @@ class LockTable::Hasher {
     Add(claim.ttl);
     Add(claim.owner.view());
     Add(claim.demand);
+    if (!claim.HasTerms()) return;
+    Add(uint64_t{claim.delay_ms} << 24 | uint64_t{claim.parts} << 16 |
+        uint64_t{claim.part} << 8 | claim.is_cached);
   }
 
   void Add(const Demand& demand) {

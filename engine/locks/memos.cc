@@ -9,6 +9,19 @@
 
 namespace cachalot {
 
+void HolderSeen::ShowIn(Reply& reply) const {
+  reply.token = token;
+  reply.lease_remaining = lease_remaining;
+  reply.session_remaining = session_remaining;
+  reply.holder = session;
+  reply.holder_name = name;
+  reply.owner = owner;
+  reply.demand = demand;
+  reply.text = text;
+  reply.is_cached = is_cached;
+  reply.part = part;
+}
+
 Sequence Memos::end() const {
   return Sequence(first_.value() + kept_.size() - forgotten_);
 }

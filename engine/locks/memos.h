@@ -30,7 +30,8 @@ struct Waiting {
   Ticket ticket;
 };
 
-// The holder, as a request that found the lock held saw it.
+// The holder, as a request that found the lock held saw it. If nobody held
+// it, there is no session, and `lease_remaining` is what was left of its delay.
 struct HolderSeen {
   SessionId session;
   std::string name;
@@ -41,6 +42,10 @@ struct HolderSeen {
   Demand demand;  // with which it holds the lock
   // With kDeadlock: who waits for what. At most limits::kDeadlockBytesMax.
   std::string text;
+  bool is_cached = false;
+  uint8_t part = 0;  // Reply::part
+
+  void ShowIn(Reply& reply) const;
 };
 
 // It was answered.
@@ -53,6 +58,10 @@ struct Decided {
   std::shared_ptr<const HolderSeen> holder;
   Limit limit = Limit::kNone;  // with kBusy
 };
+
+inline Decided Busy(Limit limit) {
+  return {.outcome = Outcome::kBusy, .limit = limit};
+}
 
 using Memo = std::variant<Unseen, Waiting, Decided>;
 

@@ -41,6 +41,10 @@ struct Session {
   // What it holds, in the order of the grants. At most
   // limits::kLocksPerSessionMax unless queues grant it more.
   absl::btree_map<FencingToken, LockSlot> held;
+  // How many keys these grants have besides their first: they count, too.
+  size_t more_keys = 0;
+  // The same of the requests that wait.
+  size_t more_waits = 0;
   // Those of them that an administrator has revoked.
   absl::btree_set<FencingToken> revoked;
   Memos memos;
@@ -63,7 +67,8 @@ class Sessions {
   absl::btree_map<FencingToken, LockSlot>& held(SessionSlot slot) {
     return sessions_[slot].held;
   }
-
+  size_t& more_keys(SessionSlot slot) { return sessions_[slot].more_keys; }
+  size_t& more_waits(SessionSlot slot) { return sessions_[slot].more_waits; }
   absl::btree_set<FencingToken>& revoked(SessionSlot slot) {
     return sessions_[slot].revoked;
   }

@@ -19,6 +19,18 @@ absl::Duration ReadRemaining(Reader& reader, int64_t value) {
                             "remaining");
 }
 
+wire::EventCursor CursorToWire(const EventCursor& cursor) {
+  return {ToWire(cursor.cluster), cursor.place.index.value(),
+          cursor.place.count};
+}
+
+// Any numbers will do: they come from callers, and are only compared.
+EventCursor ToCursor(const wire::EventCursor* cursor) {
+  if (cursor == nullptr) return {};
+  return {ToId<ClusterId>(&cursor->cluster()),
+          {LogIndex(cursor->index()), cursor->count()}};
+}
+
 }  // namespace
 
 Offset<wire::Read> ToTable(Writer& writer, const Read& read) {
@@ -34,6 +46,20 @@ Offset<wire::Read> ToTable(Writer& writer, const Read& read) {
     return wire::CreateRead(writer.builder(), read.number, key, 0,
                             waiters->limit, wire::ReadKind::Waiters,
                             waiters->skip);
+  }
+  if (const auto* get = std::get_if<GetRequest>(&read.what)) {
+    const auto key = writer.Bytes(get->key);
+    return wire::CreateRead(writer.builder(), read.number, key, 0, 0,
+                            wire::ReadKind::Get, 0, nullptr, nullptr,
+                            get->token.number(), get->with_events);
+  }
+  if (const auto* watch = std::get_if<WatchRequest>(&read.what)) {
+    const auto key = writer.Bytes(watch->key);
+    return wire::CreateRead(writer.builder(), read.number, key, 0, 0,
+                            wire::ReadKind::Watch, 0, nullptr, nullptr, 0,
+                            false, watch->is_prefix,
+                            UnlessNone(watch->from, CursorToWire(watch->from)),
+                            absl::ToInt64Nanoseconds(watch->wait));
   }
   if (const auto* order = std::get_if<TransferLeaderRequest>(&read.what)) {
     return wire::CreateRead(writer.builder(), read.number, 0, 0, 0,
@@ -68,6 +94,19 @@ Read FromTable(Reader& reader, const wire::Read& read) {
                                        .skip = read.skip(),
                                        .limit = read.limit()};
       return result;
+    case wire::ReadKind::Get:
+      result.what = GetRequest{.key = reader.Key(read.prefix()),
+                               .token = reader.Token(read.after_token()),
+                               .with_events = read.with_events()};
+      return result;
+    case wire::ReadKind::Watch:
+      result.what = WatchRequest{
+          .key = reader.Bytes(read.prefix(), limits::kKeyBytesMax, "prefix"),
+          .is_prefix = read.is_prefix(),
+          .from = ToCursor(read.cursor()),
+          .wait = reader.Nanoseconds(read.wait_ns(), absl::ZeroDuration(),
+                                     limits::WatchRoundMax(), "wait")};
+      return result;
     case wire::ReadKind::TransferLeader:
       result.what = TransferLeaderRequest{.to = ToId<NodeId>(read.member()),
                                           .from = ToId<NodeId>(read.from())};
@@ -85,12 +124,15 @@ Offset<wire::LockInfo> ToTable(Writer& writer, const LockInfo& lock) {
   const auto holder_name = writer.Text(lock.holder_name);
   const auto owner = writer.Text(lock.owner);
   const auto reason = writer.Text(lock.revoke_reason);
+  const auto waits_for = writer.Bytes(lock.waits_for);
   return wire::CreateLockInfo(
       writer.builder(), key, lock.token.number(),
       UnlessNone(lock.holder, ToWire(lock.holder)), holder_name, owner,
       absl::ToInt64Nanoseconds(lock.lease_remaining),
       absl::ToInt64Nanoseconds(lock.session_remaining), lock.waiters, reason,
-      UnlessNone(lock.demand, ToWire(lock.demand)));
+      UnlessNone(lock.demand, ToWire(lock.demand)), lock.is_cached,
+      lock.has_value, lock.value_stays,
+      absl::ToInt64Nanoseconds(lock.delay_remaining), waits_for);
 }
 
 LockInfo FromTable(Reader& reader, const wire::LockInfo& lock) {
@@ -109,22 +151,66 @@ LockInfo FromTable(Reader& reader, const wire::LockInfo& lock) {
           .waiters = lock.waiters(),
           .revoke_reason = reader.Text(
               lock.revoke_reason(), limits::kReasonBytesMax, "revoke_reason"),
-          .demand = ToDemand(reader, lock.demand())};
+          .demand = ToDemand(reader, lock.demand()),
+          .is_cached = lock.is_cached(),
+          .has_value = lock.has_value(),
+          .value_stays = lock.value_stays(),
+          .delay_remaining = ReadRemaining(reader, lock.delay_remaining_ns()),
+          .waits_for = reader.Bytes(lock.waits_for(), limits::kKeyBytesMax,
+                                    "waits_for")};
 }
 
 Offset<wire::WaiterInfo> ToTable(Writer& writer, const WaiterInfo& waiter) {
   const auto name = writer.Text(waiter.name);
   const auto owner = writer.Text(waiter.owner);
+  const auto waits_for = writer.Bytes(waiter.waits_for);
   return wire::CreateWaiterInfo(
       writer.builder(), UnlessNone(waiter.session, ToWire(waiter.session)),
-      name, owner, UnlessNone(waiter.demand, ToWire(waiter.demand)));
+      name, owner, UnlessNone(waiter.demand, ToWire(waiter.demand)), waits_for);
 }
 
 WaiterInfo FromTable(Reader& reader, const wire::WaiterInfo& waiter) {
   return {.session = ToSession(reader, waiter.session()),
           .name = reader.Text(waiter.name(), limits::kNameBytesMax, "name"),
           .owner = reader.Text(waiter.owner(), limits::kOwnerBytesMax, "owner"),
-          .demand = ToDemand(reader, waiter.demand())};
+          .demand = ToDemand(reader, waiter.demand()),
+          .waits_for = reader.Bytes(waiter.waits_for(), limits::kKeyBytesMax,
+                                    "waits_for")};
+}
+
+Offset<wire::LockEvent> ToTable(Writer& writer, const LockEvent& event) {
+  const auto key = writer.Bytes(event.key);
+  const auto member = writer.Text(event.member);
+  const auto owner = writer.Text(event.owner);
+  const auto text = writer.Bytes(event.text);
+  return wire::CreateLockEvent(writer.builder(),
+                               static_cast<wire::EventKind>(event.kind), key,
+                               event.token.number(), member, owner,
+                               UnlessNone(event.demand, ToWire(event.demand)),
+                               text, absl::ToInt64Nanoseconds(event.age));
+}
+
+LockEvent FromTable(Reader& reader, const wire::LockEvent& event) {
+  return {
+      .kind = reader.Enum<LockEvent::Kind>(event.kind(), wire::EventKind::MAX,
+                                           "kind of event"),
+      .key = reader.Key(event.key()),
+      .token = reader.Token(event.token()),
+      .member = reader.Text(event.member(), limits::kNameBytesMax, "member"),
+      .owner = reader.Text(event.owner(), limits::kOwnerBytesMax, "owner"),
+      .demand = ToDemand(reader, event.demand()),
+      .text = reader.Bytes(event.text(), limits::kValueBytesMax, "text"),
+      .age = absl::Nanoseconds(event.age_ns())};
+}
+
+Offset<wire::Value> ToTable(Writer& writer, const SharedBytes& value) {
+  const auto bytes = writer.Bytes(value.view());
+  return wire::CreateValue(writer.builder(), bytes);
+}
+
+SharedBytes FromTable(Reader& reader, const wire::Value& value) {
+  return SharedBytes(
+      reader.Bytes(value.bytes(), limits::kValueBytesMax, "value"));
 }
 
 Offset<wire::MemberInfo> ToTable(Writer& writer, const MemberInfo& member) {
@@ -153,10 +239,14 @@ Offset<wire::ReadResult> ToTable(Writer& writer, const ReadResult& result) {
   Offset<wire::LockInfo> holder;
   if (result.holder.has_value()) holder = ToTable(writer, *result.holder);
   const auto text = writer.Text(result.text);
+  const auto value = writer.Bytes(result.value);
+  const auto events = writer.Tables(result.news.events);
   return wire::CreateReadResult(
       writer.builder(), result.number, locks, members, result.more, waiters,
       holder, static_cast<wire::Outcome>(result.outcome), text,
-      result.term.value(), absl::ToInt64Nanoseconds(result.remaining));
+      result.term.value(), absl::ToInt64Nanoseconds(result.remaining), value,
+      events, result.news.missed,
+      UnlessNone(result.news.next, CursorToWire(result.news.next)));
 }
 
 ReadResult FromTable(Reader& reader, const wire::ReadResult& result) {
@@ -175,7 +265,12 @@ ReadResult FromTable(Reader& reader, const wire::ReadResult& result) {
           reader.Enum<Outcome>(result.outcome(), wire::Outcome::MAX, "outcome"),
       .text = reader.Text(result.text(), limits::kReasonBytesMax, "text"),
       .term = reader.Ordinal<Term>(result.term()),
-      .remaining = ReadRemaining(reader, result.remaining_ns())};
+      .remaining = ReadRemaining(reader, result.remaining_ns()),
+      .value = reader.Bytes(result.value(), limits::kValueBytesMax, "value"),
+      .news = {.events = reader.Tables(result.events(), limits::kListEventsMax,
+                                       "events"),
+               .missed = result.missed(),
+               .next = ToCursor(result.next())}};
 }
 
 Offset<wire::Forward> ToTable(Writer& writer, const Forward& forward) {
@@ -197,6 +292,7 @@ Offset<wire::Reply> ToTable(Writer& writer, const Reply& reply) {
   const auto holder_name = writer.Text(reply.holder_name);
   const auto owner = writer.Text(reply.owner);
   const auto text = writer.Text(reply.text);
+  const auto values = writer.Tables(reply.values);
   return wire::CreateReply(
       writer.builder(), UnlessNone(reply.session, ToWire(reply.session)),
       reply.sequence.value(), reply.renewal, reply.token.number(),
@@ -207,7 +303,8 @@ Offset<wire::Reply> ToTable(Writer& writer, const Reply& reply) {
       static_cast<wire::ReplyKind>(reply.kind),
       static_cast<wire::Outcome>(reply.outcome),
       static_cast<wire::Limit>(reply.limit), text,
-      UnlessNone(reply.demand, ToWire(reply.demand)));
+      UnlessNone(reply.demand, ToWire(reply.demand)), reply.is_cached,
+      reply.part, values);
 }
 
 Reply FromTable(Reader& reader, const wire::Reply& reply) {
@@ -231,7 +328,11 @@ Reply FromTable(Reader& reader, const wire::Reply& reply) {
       .owner = reader.Text(reply.owner(), limits::kOwnerBytesMax, "owner"),
       .limit = reader.Enum<Limit>(reply.limit(), wire::Limit::MAX, "limit"),
       .text = reader.Text(reply.text(), limits::kDeadlockBytesMax, "text"),
-      .demand = ToDemand(reader, reply.demand())};
+      .demand = ToDemand(reader, reply.demand()),
+      .is_cached = reply.is_cached(),
+      .part = reply.part(),
+      .values =
+          reader.Tables(reply.values(), limits::kKeysPerClaimMax, "values")};
 }
 
 Offset<wire::Replies> ToTable(Writer& writer, const Replies& replies) {

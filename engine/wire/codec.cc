@@ -353,26 +353,31 @@ size_t EncodedSizeMax(const LockCommand& command) {
     return kTableBytesMax + body.key.size();
   };
   return std::visit(
-      Overloaded{[](const OpenSession& open) {
-                   return kTableBytesMax + open.name.size();
-                 },
-                 [](const KeepAlive&) { return kTableBytesMax; },
-                 [](const CloseSession&) { return kTableBytesMax; },
-                 [](const Acquire& acquire) {
-                   return kTableBytesMax + acquire.key.size() +
-                          acquire.owner.size() +
-                          (acquire.holding.size() + 2) * sizeof(wire::Token);
-                 },
-                 [&](const Renew& renew) { return with_key(renew); },
-                 [&](const Release& release) { return with_key(release); },
-                 [&](const Withdraw& withdraw) { return with_key(withdraw); },
-                 [&](const Revoke& revoke) {
-                   return with_key(revoke) + revoke.reason.size();
-                 },
-                 [](const Expire& expire) { return SizeOf(expire); },
-                 [](const BeginTerm&) { return kTableBytesMax; },
-                 [](const WelcomeCluster&) { return kTableBytesMax; },
-                 [](const EndCluster&) { return kTableBytesMax; }},
+      Overloaded{
+          [](const OpenSession& open) {
+            return kTableBytesMax + open.name.size();
+          },
+          [](const KeepAlive&) { return kTableBytesMax; },
+          [](const CloseSession&) { return kTableBytesMax; },
+          [&](const Acquire& acquire) {
+            size_t also = 0;
+            for (const KeyDemand& other : acquire.also) also += with_key(other);
+            return with_key(acquire) + also + acquire.owner.size() +
+                   (acquire.holding.size() + 2) * sizeof(wire::Token);
+          },
+          [&](const Renew& renew) { return with_key(renew); },
+          [&](const Release& release) {
+            return with_key(release) + release.heir.size();
+          },
+          [&](const SetValue& set) { return with_key(set) + set.value.size(); },
+          [&](const Withdraw& withdraw) { return with_key(withdraw); },
+          [&](const Revoke& revoke) {
+            return with_key(revoke) + revoke.reason.size();
+          },
+          [](const Expire& expire) { return SizeOf(expire); },
+          [](const BeginTerm&) { return kTableBytesMax; },
+          [](const WelcomeCluster&) { return kTableBytesMax; },
+          [](const EndCluster&) { return kTableBytesMax; }},
       command);
 }
 

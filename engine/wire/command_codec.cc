@@ -17,6 +17,17 @@ Expire::OfLock FromTable(Reader& reader, const wire::ExpireLock& lock) {
   return {.key = reader.Key(lock.key()), .token = reader.Token(lock.token())};
 }
 
+Offset<wire::KeyDemand> ToTable(Writer& writer, const KeyDemand& wanted) {
+  const auto key = writer.Bytes(wanted.key);
+  return wire::CreateKeyDemand(
+      writer.builder(), key, UnlessNone(wanted.demand, ToWire(wanted.demand)));
+}
+
+KeyDemand FromTable(Reader& reader, const wire::KeyDemand& wanted) {
+  return {.key = reader.Key(wanted.key()),
+          .demand = ToDemand(reader, wanted.demand())};
+}
+
 namespace {
 
 Offset<wire::OpenSession> ToTable(Writer& writer, const OpenSession& open) {
@@ -61,11 +72,13 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
   const auto holding = writer.Structs(
       acquire.holding,
       [](const FencingToken& token) { return wire::Token(token.number()); });
+  const auto also = writer.Tables(acquire.also);
   return wire::CreateAcquire(
       writer.builder(), UnlessNone(acquire.session, ToWire(acquire.session)),
       acquire.sequence.value(), acquire.first_outstanding.value(),
       absl::ToInt64Nanoseconds(acquire.ttl), key, owner, acquire.waits,
-      UnlessNone(acquire.demand, ToWire(acquire.demand)), holding);
+      UnlessNone(acquire.demand, ToWire(acquire.demand)), holding, also,
+      acquire.delay_ms, acquire.is_cached);
 }
 
 Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
@@ -79,10 +92,15 @@ Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
       .waits = acquire.waits(),
       .owner = reader.Text(acquire.owner(), limits::kOwnerBytesMax, "owner"),
       .demand = ToDemand(reader, acquire.demand()),
-      .holding = reader.Structs(acquire.holding(), limits::kHoldingMax,
-                                "holding", [&](const wire::Token& token) {
-                                  return reader.Token(token.number());
-                                })};
+      .holding =
+          reader.Structs(acquire.holding(), limits::kHoldingMax, "holding",
+                         [&](const wire::Token& token) {
+                           return reader.Token(token.number());
+                         }),
+      .also =
+          reader.Tables(acquire.also(), limits::kKeysPerClaimMax - 1, "also"),
+      .delay_ms = acquire.delay_ms(),
+      .is_cached = acquire.is_cached()};
 }
 
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
@@ -105,10 +123,11 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
 
 Offset<wire::Release> ToTable(Writer& writer, const Release& release) {
   const auto key = writer.Bytes(release.key);
+  const auto heir = writer.Text(release.heir);
   return wire::CreateRelease(
       writer.builder(), UnlessNone(release.session, ToWire(release.session)),
       release.sequence.value(), release.first_outstanding.value(),
-      release.token.number(), key);
+      release.token.number(), key, heir, release.is_lost);
 }
 
 Release FromTable(Reader& reader, const wire::Release& release) {
@@ -117,7 +136,30 @@ Release FromTable(Reader& reader, const wire::Release& release) {
           .first_outstanding =
               reader.Ordinal<Sequence>(release.first_outstanding()),
           .key = reader.Key(release.key()),
-          .token = reader.Token(release.token())};
+          .token = reader.Token(release.token()),
+          .heir = reader.Text(release.heir(), limits::kNameBytesMax, "heir"),
+          .is_lost = release.is_lost()};
+}
+
+Offset<wire::SetValue> ToTable(Writer& writer, const SetValue& set) {
+  const auto key = writer.Bytes(set.key);
+  const auto value = writer.Bytes(set.value.view());
+  return wire::CreateSetValue(
+      writer.builder(), UnlessNone(set.session, ToWire(set.session)),
+      set.sequence.value(), set.first_outstanding.value(), set.token.number(),
+      key, value, set.stays);
+}
+
+SetValue FromTable(Reader& reader, const wire::SetValue& set) {
+  return {
+      .session = ToSession(reader, set.session()),
+      .sequence = reader.Ordinal<Sequence>(set.sequence()),
+      .first_outstanding = reader.Ordinal<Sequence>(set.first_outstanding()),
+      .key = reader.Key(set.key()),
+      .token = reader.Token(set.token()),
+      .value = SharedBytes(
+          reader.Bytes(set.value(), limits::kValueBytesMax, "value")),
+      .stays = set.stays()};
 }
 
 Offset<wire::Withdraw> ToTable(Writer& writer, const Withdraw& withdraw) {
@@ -244,6 +286,8 @@ void AddTo(std::vector<LockCommand>& commands, Reader& reader,
       return AddTo<wire::Renew>(commands, reader, table);
     case wire::LockCommand::Release:
       return AddTo<wire::Release>(commands, reader, table);
+    case wire::LockCommand::SetValue:
+      return AddTo<wire::SetValue>(commands, reader, table);
     case wire::LockCommand::Withdraw:
       return AddTo<wire::Withdraw>(commands, reader, table);
     case wire::LockCommand::Expire:

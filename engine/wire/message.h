@@ -290,13 +290,14 @@ struct LeaveReply {
 struct Read {
   uint64_t number = 0;  // given by the node that asks; its answer returns it
   std::variant<ListLocksRequest, ListMembersRequest, ListWaitersRequest,
-               TransferLeaderRequest, KickRequest>
+               TransferLeaderRequest, KickRequest, GetRequest, WatchRequest>
       what;
 
   bool IsOrder() const {
     return std::holds_alternative<TransferLeaderRequest>(what) ||
            std::holds_alternative<KickRequest>(what);
   }
+  bool IsWatch() const { return std::holds_alternative<WatchRequest>(what); }
   friend bool operator==(const Read&, const Read&) = default;
 };
 
@@ -312,6 +313,8 @@ struct ReadResult {
   std::string text;  // at most limits::kReasonBytesMax bytes
   Term term;
   absl::Duration remaining;
+  std::string value;  // of GetRequest
+  LockEvents news;
   friend bool operator==(const ReadResult&, const ReadResult&) = default;
 };
 

@@ -6,16 +6,20 @@ IO_HEADERS = [
     "agent_status",
     "async_coordinator",
     "await",
+    "barrier",
     "cachalot",
     "caller_limits",
     "coordinator",
     "coordinator_options",
+    "cron",
+    "cron_schedule",
     "election",
     "embedded_coordinator",
     "fence_guard",
     "grant",
     "held_lock",
     "host_lookup",
+    "lock_query",
     "lock_scope",
     "log",
     "log_event",
@@ -25,6 +29,7 @@ IO_HEADERS = [
     "status_codes",
     "time_span",
     "version",
+    "work_queue",
 ]
 
 # As embedders include them.

@@ -22,7 +22,10 @@ flatbuffer_cc_library(
 
 cc_library(
     name = "protocol",
-    srcs = ["protocol.cc"],
+    srcs = [
+        "protocol.cc",
+        "protocol_encoding.cc",
+    ],
     hdrs = ["protocol.h"],
     visibility = ["//visibility:public"],
     deps = [
@@ -81,6 +84,7 @@ cc_library(
     srcs = ["server.cc"],
     hdrs = ["server.h"],
     deps = [
+        ":listener",
         ":path",
         ":protocol",
         "//engine:ids",
@@ -105,5 +109,19 @@ cc_library(
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "listener",
+    srcs = ["listener.cc"],
+    hdrs = ["listener.h"],
+    deps = [
+        ":path",
+        "//io:socket",
+        "//io:unshared",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
     ],
 )

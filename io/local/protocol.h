@@ -40,8 +40,12 @@ enum class LocalOperation : uint8_t {
   // For administrators. The first two: io/administration.h.
   kTransferLeader,
   kKick,
-  kStop,     // LockService::StopWithoutLeaving()
-  kRecover,  // Recover() of io/administration.h; Answer::text is its plan
+  kStop,      // LockService::StopWithoutLeaving()
+  kRecover,   // Recover() of io/administration.h; Answer::text is its plan
+  kSetValue,  // names its lock as kRenew does
+  kGet,
+  kVerify,
+  kWatch,  // can be withdrawn as kAcquire can
 };
 
 // What a program asks of the agent on its machine.
@@ -60,7 +64,7 @@ struct LocalRequest {
   FencingToken token;
   std::string reason;   // kRevoke
   absl::Duration ttl;   // kAcquire, kRenew
-  absl::Duration wait;  // kAcquire
+  absl::Duration wait;  // kAcquire, kWatch
   // kAcquire: the lock, or the place in the queue, is given up when the
   // connection ends. Otherwise the agent keeps it until it is released, or its
   // lease ends.
@@ -76,14 +80,22 @@ struct LocalRequest {
   bool releases_itself = false;
   Demand demand;                      // kAcquire
   std::vector<FencingToken> holding;  // kAcquire
+  std::vector<KeyDemand> also;        // kAcquire
+  absl::Duration delay;               // kAcquire
+  std::string value;                  // kSetValue
+  bool stays = false;                 // kSetValue
+  bool with_events = false;           // kGet
+  bool is_prefix = false;             // kWatch: `key` is
+  EventCursor from;                   // kWatch
 
   uint64_t withdrawn = 0;  // kWithdraw: the kAcquire of this connection
   ListLocksRequest list;   // kListLocks: one page; `limit` of kListWaiters too
   uint32_t skip = 0;       // kListWaiters: so many at the head of the queue
-  // kListLocks, kListMembers: as this node has it, perhaps out of date, instead
-  // of what the leader has.
+  // kListLocks, kListMembers, kGet: as this node has it, perhaps out of date,
+  // instead of what the leader has.
   bool is_local = false;
-  std::string member;  // kTransferLeader, kKick: a name or an id
+  // kTransferLeader, kKick: a name or an id. kRelease: the heir, if any.
+  std::string member;
   // Set by DecodeLocalRequest(): why the request cannot be carried out, though
   // it is well-formed.
   std::string refusal;
@@ -109,6 +121,8 @@ struct LocalReply {
 
 // The longest message either way.
 inline constexpr size_t kLocalFrameBytesMax = size_t{4} << 20;
+// Longer texts are for nobody.
+inline constexpr size_t kLocalTextBytesMax = 4096;
 
 std::string EncodeLocal(const LocalRequest& request);
 std::string EncodeLocal(const LocalReply& reply);

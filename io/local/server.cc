@@ -1,8 +1,6 @@
 #include "io/local/server.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -24,6 +22,7 @@
 #include "io/descriptors.h"
 #include "io/frame_reader.h"
 #include "io/frame_writer.h"
+#include "io/local/listener.h"
 #include "io/local/protocol.h"
 #include "io/lock_scope.h"
 #include "io/unshared.h"
@@ -46,16 +45,6 @@ constexpr size_t kReadBytesMax = size_t{64} << 10;
 // So many frames' memory is kept for later ones, unless they are larger.
 constexpr size_t kSpareFramesMax = 256;
 constexpr size_t kSpareFrameBytesMax = 1024;
-// The kernel cuts it to net.core.somaxconn.
-constexpr int kListenBacklog = 4096;
-
-absl::StatusOr<FileDescriptor> NewSocket() {
-  FileDescriptor fd(
-      socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!fd.is_open()) return SystemError("socket", errno);
-  return fd;
-}
-
 // "revoked (it hangs)".
 std::string InWords(const LockLoss& loss) {
   std::string words = LossReasonName(loss.reason);
@@ -67,105 +56,6 @@ std::string InWords(const LockLoss& loss) {
 bool MayBeHeld(const Grant& grant) {
   const LossReason reason = grant.loss_reason();
   return reason == LossReason::kNone || reason == LossReason::kExpired;
-}
-
-// False if `path` is a socket that nobody listens at: left by an agent that
-// died.
-bool IsInUse(const std::string& path, const SocketAddress& address) {
-  struct stat status;
-  if (lstat(path.c_str(), &status) != 0 || !S_ISSOCK(status.st_mode)) {
-    return true;
-  }
-  const absl::StatusOr<FileDescriptor> probe = NewSocket();
-  if (!probe.ok()) return true;
-  return connect(probe->get(), address.get(), address.length) == 0 ||
-         errno != ECONNREFUSED;
-}
-
-// Keeps two agents that start at once from each replacing the file that a dead
-// one left: the second would replace the first one's. Not waited for without
-// end.
-class PathLock {
- public:
-  explicit PathLock(const std::string& path)
-      : file_(open(absl::StrCat(path, ".lock").c_str(),
-                   O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)) {
-    for (int tries = 0; tries < 100; ++tries) {
-      if (flock(file_.get(), LOCK_EX | LOCK_NB) == 0) return;
-      if (errno != EWOULDBLOCK) return;
-      usleep(10'000);
-    }
-  }
-
- private:
-  const FileDescriptor file_;  // it stays: another may wait for it
-};
-
-ino_t FileAt(const std::string& path) {
-  struct stat status;
-  return lstat(path.c_str(), &status) == 0 ? status.st_ino : 0;
-}
-
-// Replaces what a dead agent left at `path`. Zero, or errno.
-absl::StatusOr<int> Bind(int fd, const std::string& path,
-                         const SocketAddress& address) {
-  if (bind(fd, address.get(), address.length) == 0) return 0;
-  if (errno != EADDRINUSE) return errno;
-  if (IsInUse(path, address)) {
-    return absl::AlreadyExistsError(absl::StrCat(
-        path, " is taken: another agent listens there, or it is no socket"));
-  }
-  unlink(path.c_str());
-  return bind(fd, address.get(), address.length) == 0 ? 0 : errno;
-}
-
-absl::Status BindError(const std::string& path, int error_number) {
-  switch (error_number) {
-    case ENOENT:
-    case ENOTDIR:
-      return absl::NotFoundError(
-          absl::StrCat("local socket ", path, ": its folder does not exist"));
-    case EACCES:
-    case EPERM:
-    case EROFS:
-      return absl::PermissionDeniedError(absl::StrCat(
-          "local socket ", path, ": no permission to write to its folder"));
-    default:
-      return SystemError(absl::StrCat("bind ", path), error_number);
-  }
-}
-
-absl::StatusOr<FileDescriptor> Listen(const LocalServerOptions& options) {
-  const std::string& path = options.path;
-  const absl::StatusOr<SocketAddress> address = ToUnixAddress(path);
-  if (!address.ok()) return address.status();
-  // Where clients would refuse to look for it.
-  const absl::Status safe = CheckSocketFolder(path, std::nullopt);
-  if (!safe.ok()) return safe;
-  absl::StatusOr<FileDescriptor> fd = NewSocket();
-  if (!fd.ok()) return fd.status();
-  // Before bind(), so that there is no moment at which others may connect.
-  if (fchmod(fd->get(), S_IRUSR | S_IWUSR) != 0) {
-    return SystemError("fchmod", errno);
-  }
-  const PathLock lock(path);
-  const absl::StatusOr<int> error = Bind(fd->get(), path, *address);
-  if (!error.ok()) return error.status();
-  if (*error != 0) return BindError(path, *error);
-  if (options.group.has_value() &&
-      (chown(path.c_str(), uid_t(-1), *options.group) != 0 ||
-       chmod(path.c_str(), 0660) != 0)) {
-    const int reason = errno;
-    unlink(path.c_str());
-    return absl::PermissionDeniedError(absl::StrCat(
-        "local socket ", path, ": cannot give it to group ", *options.group,
-        ": ", SystemError("chown", reason).message()));
-  }
-  if (listen(fd->get(), kListenBacklog) != 0) {
-    return SystemError(absl::StrCat("listen ", path), errno);
-  }
-  CloseInChildren(fd->get());
-  return fd;
 }
 
 }  // namespace
@@ -206,6 +96,9 @@ class LocalServer::Connection
   // `renew_for`: zero, if the program renews the lock itself.
   void OnAcquired(uint64_t id, Answer&& answer, std::shared_ptr<Grant> grant,
                   bool release_on_disconnect, absl::Duration renew_for);
+  void AwaitEvents(LocalRequest&& request);
+  // Notes a request that can be withdrawn. Refuses it if its number is in use.
+  bool BeginWait(uint64_t id, RequestId number);
   void Withdraw(const LocalRequest& request);
   void Keep(const LocalRequest& request);
   void Check(const LocalRequest& request);
@@ -225,7 +118,8 @@ class LocalServer::Connection
   // An answer to the request `id`, to be passed on.
   LockService::AnswerCallback PassOn(uint64_t id);
   void KeepUntilClosed(std::shared_ptr<Grant> grant);
-  void GiveBack(const Grant& grant);
+  // `is_lost`: the program had the lock, and has ended without a release.
+  void GiveBack(const Grant& grant, bool is_lost);
   void Watch(uint32_t events);
 
   LockService* service() { return server_->service_; }
@@ -239,7 +133,7 @@ class LocalServer::Connection
   FrameWriter writer_;
   uint64_t spoke_at_ = ++server_->spoken_;
   size_t in_flight_ = 0;
-  // Acquires that wait for their answer, by the program's number.
+  // Acquires and watches that wait for their answer, by the program's number.
   absl::btree_map<uint64_t, RequestId> acquires_;
   // To be released when the connection ends. Some may be lost already: those
   // are dropped when the list has doubled.
@@ -312,7 +206,20 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kRenew:
       return service()->Renew(claim(), request.ttl, PassOn(id));
     case LocalOperation::kRelease:
-      return service()->Release(claim(), PassOn(id));
+      return service()->Release(claim(), PassOn(id),
+                                {.heir = std::move(request.member)});
+    case LocalOperation::kSetValue:
+      return service()->SetValue(claim(), std::move(request.value),
+                                 request.stays, PassOn(id));
+    case LocalOperation::kGet:
+      return service()->Get(
+          {.key = std::move(request.key), .with_events = request.with_events},
+          request.is_local, PassOn(id));
+    case LocalOperation::kVerify:
+      return service()->Verify(std::move(request.key), request.token,
+                               PassOn(id));
+    case LocalOperation::kWatch:
+      return AwaitEvents(std::move(request));
     case LocalOperation::kWithdraw:
       return Withdraw(request);
     case LocalOperation::kListLocks:
@@ -362,11 +269,7 @@ void LocalServer::Connection::Acquire(LocalRequest&& request) {
     return;
   }
   const RequestId number = service()->NewRequest();
-  if (!acquires_.emplace(request.id, number).second) {
-    Reply(request.id, {.outcome = Outcome::kInvalid,
-                       .text = "this request's number is in use"});
-    return;
-  }
+  if (!BeginWait(request.id, number)) return;
   service()->Acquire(
       number,
       {.key = std::move(request.key),
@@ -374,7 +277,9 @@ void LocalServer::Connection::Acquire(LocalRequest&& request) {
        .wait = request.wait,
        .owner = std::move(request.owner),
        .demand = request.demand,
-       .holding = std::move(request.holding)},
+       .holding = std::move(request.holding),
+       .also = std::move(request.also),
+       .delay = request.delay},
       {.scope = LockScope::kLocalSocket,
        .on_change = [server = server_](
                         const LockChange& change) { server->OnChange(change); },
@@ -408,12 +313,31 @@ void LocalServer::Connection::OnAcquired(uint64_t id, Answer&& answer,
     }
     if (is_closed_) {
       // Granted before the withdrawal arrived: nobody knows of it.
-      GiveBack(*grant);
+      GiveBack(*grant, /*is_lost=*/false);
     } else if (release_on_disconnect) {
       KeepUntilClosed(std::move(grant));
     }
   }
   Reply(id, std::move(answer));
+}
+
+void LocalServer::Connection::AwaitEvents(LocalRequest&& request) {
+  const RequestId number = service()->NewRequest();
+  if (!BeginWait(request.id, number)) return;
+  service()->Watch(
+      number,
+      {std::move(request.key), request.is_prefix, request.from, request.wait},
+      [self = shared_from_this(), id = request.id](Answer&& answer) {
+        self->acquires_.erase(id);
+        self->Reply(id, std::move(answer));
+      });
+}
+
+bool LocalServer::Connection::BeginWait(uint64_t id, RequestId number) {
+  if (acquires_.emplace(id, number).second) return true;
+  Reply(id, {.outcome = Outcome::kInvalid,
+             .text = "this request's number is in use"});
+  return false;
 }
 
 void LocalServer::Connection::Withdraw(const LocalRequest& request) {
@@ -565,9 +489,9 @@ void LocalServer::Connection::KeepUntilClosed(std::shared_ptr<Grant> grant) {
   sweep_at_ = std::max<size_t>(64, 2 * grants_.size());
 }
 
-void LocalServer::Connection::GiveBack(const Grant& grant) {
+void LocalServer::Connection::GiveBack(const Grant& grant, bool is_lost) {
   service()->Release({.key = grant.key(), .token = grant.token()},
-                     [](const Answer&) {});
+                     [](const Answer&) {}, {.is_lost = is_lost});
 }
 
 void LocalServer::Connection::Flush() {
@@ -607,7 +531,7 @@ void LocalServer::Connection::Close() {
   }
   awaited_.clear();
   for (const std::shared_ptr<Grant>& grant : grants_) {
-    if (MayBeHeld(*grant)) GiveBack(*grant);
+    if (MayBeHeld(*grant)) GiveBack(*grant, /*is_lost=*/true);
   }
   grants_.clear();
   service()->loop()->Remove(socket_.get());
@@ -617,7 +541,8 @@ void LocalServer::Connection::Close() {
 
 absl::StatusOr<std::unique_ptr<LocalServer>> LocalServer::Create(
     LocalServerOptions options, LockService* service) {
-  absl::StatusOr<FileDescriptor> listener = Listen(options);
+  absl::StatusOr<FileDescriptor> listener =
+      ListenAt(options.path, options.group);
   if (!listener.ok()) return listener.status();
   std::unique_ptr<LocalServer> server(
       new LocalServer(std::move(options), *std::move(listener), service));

@@ -187,6 +187,8 @@ void Workload::Handle(World& world, const Due& due) {
     return;
   }
   if (world.IsPaused(host)) return;
+  if (client.watching == RequestId() && UsesExtra(client))
+    Watch(world, host, client);
   if (client.state == State::kIdle) {
     BeginOperation(world, due.client, client);
   } else if (client.state == State::kHolding) {
@@ -205,7 +207,7 @@ void Workload::BeginOperation(World& world, const ClientKey& key,
 }
 
 void Workload::LookUp(World& world, const ClientKey& key, Client& client) {
-  client.key = absl::StrCat("key-", client.chance.Below(options_.keys));
+  client.key = DrawKey(client);
   if (client.chance.Happens(options_.revokes)) {
     Ask(world, key, client, {.kind = OperationKind::kRevoke},
         RevokeRequest{.key = client.key,
@@ -220,20 +222,23 @@ void Workload::LookUp(World& world, const ClientKey& key, Client& client) {
 
 void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
   AcquireRequest request;
-  client.key = absl::StrCat("key-", client.chance.Below(options_.keys));
+  client.key = DrawKey(client);
   request.key = client.key;
   request.ttl = client.chance.Draw(options_.ttl);
   if (client.chance.Happens(options_.waits)) {
     request.wait = client.chance.Draw(options_.wait);
   }
   const absl::Duration wait = request.wait;
-  request.demand = DrawDemand(client);
+  request.demand = DrawDemand(client, client.key);
   request.holding = client.Tokens();
+  DrawExtras(client, request);
+  client.also = request.also;
   Operation asked = {.kind = wait > absl::ZeroDuration() ? OperationKind::kLock
                                                          : OperationKind::kTry,
                      .demand = request.demand,
                      .holding = request.holding};
   Ask(world, key, client, std::move(asked), std::move(request));
+  RecordOtherKeys(client, seen_[key.first].cluster);
   if (client.chance.Happens(options_.withdraws)) {
     const RealInstant at =
         world.now() + client.chance.Between(absl::ZeroDuration(), wait);
@@ -241,10 +246,60 @@ void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
   }
 }
 
-Demand Workload::DrawDemand(Client& client) {
+std::string Workload::DrawKey(Client& client) const {
+  return absl::StrCat("key-", client.chance.Below(options_.keys));
+}
+
+bool Workload::UsesExtra(Client& client) const {
+  return !is_stopped_ && options_.extras != Rate::Never() &&
+         client.chance.Happens(options_.extras);
+}
+
+void Workload::DrawExtras(Client& client, AcquireRequest& request) {
+  request.is_cached =
+      request.demand.IsPlain() && request.holding.empty() && UsesExtra(client);
+  if (request.is_cached) return;
+  if (UsesExtra(client)) {
+    request.owner = client.name;  // so it may take the lock again at once
+    request.delay =
+        client.chance.Between(absl::ZeroDuration(), absl::Seconds(1));
+  }
+  for (int i = 0; i < 2 && UsesExtra(client); ++i) {
+    const std::string key = DrawKey(client);
+    const bool is_named = key == request.key ||
+                          (!request.also.empty() && key == request.also[0].key);
+    if (!is_named) request.also.push_back({key, DrawDemand(client, key)});
+  }
+}
+
+// The judge checks the answers (sim/judge/lock_stories.h).
+void Workload::Watch(World& world, HostId host, Client& client) {
+  WatchRequest& watch = client.watch;
+  if (watch.key.empty() || client.chance.Happens(Rate::Percent(20))) {
+    const std::string key = DrawKey(client);
+    watch.is_prefix = client.chance.Happens(Rate::Percent(50));
+    watch.key = watch.is_prefix ? "key-" : key;
+    client.watching = world.Submit(host, GetRequest{.key = key});
+    return;
+  }
+  watch.wait = client.chance.Draw(options_.wait);
+  client.watching = world.Submit(host, watch);
+}
+
+// A history has one key for each operation. To the other locks of a request its
+// client is one who asked and was never answered.
+void Workload::RecordOtherKeys(const Client& client, ClusterId cluster) {
+  for (const KeyDemand& other : client.also) {
+    Operation asked = history_[client.operation];
+    asked.key = LockName(other.key, cluster);
+    asked.demand = other.demand;
+    history_.push_back(std::move(asked));
+  }
+}
+
+Demand Workload::DrawDemand(Client& client, const std::string& key) {
   if (options_.shares == Rate::Never()) return {};
-  const bool has_permits =
-      client.key == absl::StrCat("key-", options_.keys - 1);
+  const bool has_permits = key == absl::StrCat("key-", options_.keys - 1);
   if (has_permits) {
     constexpr uint16_t kPermits = 3;
     return {.permits = kPermits,
@@ -267,6 +322,15 @@ void Workload::RenewOrRelease(World& world, const ClientKey& key,
               client.held[client.chance.Below(client.held.size())]);
   }
   const Held& held = client.held.back();
+  if (UsesExtra(client)) {
+    // Not waited for: it races with what the client does next.
+    const bool erases = client.chance.Happens(Rate::Percent(10));
+    world.Submit(
+        key.first,
+        SetValueRequest{held.key, held.token,
+                        erases ? "" : absl::StrCat("v", history_.size()),
+                        client.chance.Happens(Rate::Percent(70))});
+  }
   Operation operation = {
       .kind = OperationKind::kRenew, .key = held.lock, .token = held.token};
   if (!is_stopped_ && client.chance.Happens(options_.renews)) {
@@ -279,8 +343,11 @@ void Workload::RenewOrRelease(World& world, const ClientKey& key,
     return;
   }
   operation.kind = OperationKind::kRelease;
-  Ask(world, key, client, std::move(operation),
-      ReleaseRequest{held.key, held.token});
+  ReleaseRequest release = {held.key, held.token};
+  if (UsesExtra(client)) {
+    release.heir = HostName(HostId(1 + client.chance.Below(seen_.size())));
+  }
+  Ask(world, key, client, std::move(operation), std::move(release));
   client.state = State::kReleasing;
 }
 
@@ -314,6 +381,12 @@ void Workload::Ask(World& world, const ClientKey& key, Client& client,
 void Workload::Hear(const World& world, HostId host, const Action& action) {
   if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
     HearAnswer(world, *answer);
+    ForEachClient(host, [answer](const ClientKey&, Client& client) {
+      if (client.watching != answer->request) return;
+      client.watching = RequestId();
+      if (answer->answer.outcome != Outcome::kOk) return;
+      client.watch.from = answer->answer.news.next;
+    });
   }
   if (const auto* change = std::get_if<NotifyHolder>(&action)) {
     if (change->belief == Belief::kLost) HearLoss(world, host, *change);
@@ -330,6 +403,12 @@ void Workload::HearAnswer(const World& world, const AnswerRequest& answer) {
   operation.returned = world.now();
   operation.outcome = answer.answer.outcome;
   operation.token = TokenOf(operation, client.key, answer.answer);
+  // Nobody holds the lock that is in the way, or that is another one.
+  const std::optional<LockInfo>& holder = answer.answer.holder;
+  if (operation.outcome == Outcome::kHeld && options_.extras != Rate::Never() &&
+      (!holder.has_value() || holder->key != client.key)) {
+    operation.outcome = Outcome::kRefused;
+  }
   if (operation.Grants() || operation.kind == OperationKind::kRenew) {
     Hold(world, key, client);
   }
@@ -426,6 +505,7 @@ void Workload::NoteCluster(HostId host, ClusterId before, ClusterId cluster) {
     const Operation open = history_[client.operation];
     if (open.kind == OperationKind::kRenew) return;
     history_[client.operation].key = LockName(client.key, cluster);
+    if (open.IsAcquire()) RecordOtherKeys(client, cluster);
     if (before.IsNone() || !open.IsAcquire()) return;
     history_.push_back(open);
   });

@@ -49,6 +49,9 @@ struct WorkloadOptions {
   // for the same in several ways.
   Rate shares = Rate::Never();
   Rate asks_for_more = Rate::Percent(30);  // of those that hold a lock
+  // How often clients use each of these: several keys, a delay, the cache, a
+  // value, a hand-over, a watch.
+  Rate extras = Rate::Never();
   ResourceOptions resources;
   HistoryRules rules;
 };
@@ -119,10 +122,14 @@ class Workload : public Watcher {
     uint64_t stream = 0;  // number of its choices for visits to the resource
     Chance chance;        // its other choices; the same stream in each process
     State state = State::kIdle;
-    RequestId request;       // open, if kAsking or kReleasing
-    std::string key;         // that it asked for last
-    size_t operation = 0;    // in history_; the last
-    std::vector<Held> held;  // it renews or releases the last next
+    RequestId request;            // open, if kAsking or kReleasing
+    std::string key;              // that it asked for last
+    std::vector<KeyDemand> also;  // and those that it asked for with it
+    size_t operation = 0;         // in history_; the last
+    std::vector<Held> held;       // it renews or releases the last next
+    // Beside its other requests it follows a lock, or all.
+    WatchRequest watch;
+    RequestId watching;  // the open Get or watch
 
     std::vector<FencingToken> Tokens() const;
   };
@@ -155,11 +162,16 @@ class Workload : public Watcher {
   void BeginOperation(World& world, const ClientKey& key, Client& client);
   void LookUp(World& world, const ClientKey& key, Client& client);
   void Acquire(World& world, const ClientKey& key, Client& client);
-  Demand DrawDemand(Client& client);
+  std::string DrawKey(Client& client) const;
+  Demand DrawDemand(Client& client, const std::string& key);
+  bool UsesExtra(Client& client) const;
+  void DrawExtras(Client& client, AcquireRequest& request);
+  void Watch(World& world, HostId host, Client& client);
   void RenewOrRelease(World& world, const ClientKey& key, Client& client);
   void Withdraw(World& world, const ClientKey& key, const Client& client);
   void Ask(World& world, const ClientKey& key, Client& client,
            Operation operation, Request request);
+  void RecordOtherKeys(const Client& client, ClusterId cluster);
 
   // What they are told.
   void Hear(const World& world, HostId host, const Action& action);

@@ -92,6 +92,10 @@ void AddTo(Hash& hash, const Event& event) {
             hash.Add(e.request).Add(uint64_t{e.body.index()});
             if (const auto* acquire = std::get_if<AcquireRequest>(&e.body)) {
               hash.Add(acquire->key).Add(acquire->ttl).Add(acquire->wait);
+              hash.Add(uint64_t{acquire->also.size()} << 1 |
+                       acquire->is_cached);
+              hash.Add(static_cast<uint64_t>(acquire->demand.mode));
+              for (const FencingToken& kept : acquire->holding) hash.Add(kept);
             }
             if (const auto* renew = std::get_if<RenewRequest>(&e.body)) {
               hash.Add(renew->key).Add(renew->token).Add(renew->ttl);

@@ -20,6 +20,7 @@ namespace cachalot::sim {
 namespace {
 
 constexpr absl::string_view kKey = "k";
+constexpr absl::string_view kOtherKey = "l";
 // A request's name is its client's number times this, plus its own.
 constexpr uint64_t kRequestsPerClient = 1000;
 
@@ -192,8 +193,9 @@ void SmallWorld::AddWakes(bool late, std::vector<Choice>& choices) const {
 
 bool SmallWorld::CanAsk(const Client& client) const {
   if (client.open != RequestId()) return false;
-  return client.state == Client::State::kHolding ||
-         (client.state == Client::State::kIdle && client.operations_left > 0);
+  if (client.state == Client::State::kHolding) return !client.caches;
+  return client.state == Client::State::kIdle &&
+         (client.operations_left > 0 || !client.kept.IsNone());
 }
 
 void SmallWorld::AddClients(Choice::Kind kind,
@@ -305,7 +307,7 @@ SmallWorld::TakeResult SmallWorld::Take(const Choice& choice,
     case Choice::Kind::kRenew: {
       const Client& client = clients_[choice.which - 1u];
       return Submit(choice.which,
-                    RenewRequest{.key = std::string(kKey),
+                    RenewRequest{.key = RequestOf(choice.which, {}).key,
                                  .token = client.token,
                                  .ttl = options_->ttl},
                     turns);
@@ -426,23 +428,52 @@ void SmallWorld::Send(HostId from, const std::vector<PacketPointer>& packets) {
 
 // --- Clients -----------------------------------------------------------------
 
+AcquireRequest SmallWorld::RequestOf(uint64_t client, FencingToken kept) const {
+  constexpr Demand kToRead = {.mode = LockMode::kShared};
+  AcquireRequest request = {
+      .key = std::string(kKey), .ttl = options_->ttl, .wait = options_->wait};
+  switch (options_->wants) {
+    case Wants::kOneLock:
+      break;
+    case Wants::kTwoKeys:
+      request.also = {{std::string(kOtherKey), kToRead}};
+      if (client % 2 == 0) std::swap(request.key, request.also[0].key);
+      break;
+    case Wants::kUpgrade:
+      if (kept.IsNone()) {
+        request.demand = kToRead;
+      } else {
+        request.holding = {kept};
+      }
+      break;
+    case Wants::kRecall:
+      request.is_cached = client == 1;
+      if (client > 1) request.wait = absl::ZeroDuration();
+      break;
+  }
+  return request;
+}
+
 // Acquires the lock, or releases it.
 SmallWorld::TakeResult SmallWorld::Ask(uint64_t number, TurnCache& turns) {
   Client& client = clients_[static_cast<size_t>(number - 1)];
   CHECK(CanAsk(client));
-  if (client.state == Client::State::kHolding) {
+  const bool holds = client.state == Client::State::kHolding;
+  if (holds && options_->wants == Wants::kUpgrade && client.kept.IsNone()) {
+    client.kept = std::exchange(client.token, {});
+  } else if (holds || !client.kept.IsNone()) {
     client.state = Client::State::kReleasing;
-    return Submit(
-        number, ReleaseRequest{.key = std::string(kKey), .token = client.token},
-        turns);
+    const FencingToken token =
+        holds ? client.token : std::exchange(client.kept, {});
+    return Submit(number, ReleaseRequest{RequestOf(number, {}).key, token},
+                  turns);
+  } else {
+    --client.operations_left;
   }
-  --client.operations_left;
   client.state = Client::State::kAsking;
-  return Submit(number,
-                AcquireRequest{.key = std::string(kKey),
-                               .ttl = options_->ttl,
-                               .wait = options_->wait},
-                turns);
+  AcquireRequest request = RequestOf(number, client.kept);
+  client.caches = request.is_cached;
+  return Submit(number, std::move(request), turns);
 }
 
 SmallWorld::TakeResult SmallWorld::Submit(uint64_t number, Request request,
@@ -472,7 +503,7 @@ Complaint SmallWorld::UpdateClient(HostId host, const Turn& turn) {
     client.state = is_granted ? State::kHolding : State::kIdle;
     if (!is_granted) continue;
     client.token = told.answer.token;
-    Complaint complaint = JudgeGrant(client.token);
+    Complaint complaint = JudgeGrant(host.value());
     if (complaint.has_value()) return complaint;
   }
   for (const NotifyHolder& notice : turn.notices) {
@@ -480,6 +511,7 @@ Complaint SmallWorld::UpdateClient(HostId host, const Turn& turn) {
                          notice.token == client.token &&
                          client.state == State::kHolding;
     if (is_lost) client.state = State::kIdle;
+    if (notice.is_wanted) client.caches = false;
   }
   return std::nullopt;
 }
@@ -487,7 +519,7 @@ Complaint SmallWorld::UpdateClient(HostId host, const Turn& turn) {
 bool SmallWorld::clients_are_done() const {
   return std::all_of(clients_.begin(), clients_.end(), [](const Client& c) {
     return c.state == Client::State::kIdle && c.open == RequestId() &&
-           c.operations_left == 0;
+           c.operations_left == 0 && c.kept.IsNone();
   });
 }
 
@@ -576,20 +608,37 @@ Complaint SmallWorld::JudgeCommits(const Node& node, const Turn& turn) const {
 }
 
 // A client's belief begins: no other client may believe at this instant.
-Complaint SmallWorld::JudgeGrant(const FencingToken& token) {
-  auto memory = std::make_shared<JudgeMemory>(*memory_);
-  Complaint complaint = memory->ObserveGrant(kKey, token);
-  memory_ = std::move(memory);
-  if (complaint.has_value()) return complaint;
+Complaint SmallWorld::JudgeGrant(uint64_t number) {
+  const Client& client = clients_[static_cast<size_t>(number - 1)];
+  // Of two readers the later may hear first.
+  if (RequestOf(number, client.kept).demand.IsPlain()) {
+    auto memory = std::make_shared<JudgeMemory>(*memory_);
+    Complaint complaint = memory->ObserveGrant(kKey, client.token);
+    memory_ = std::move(memory);
+    if (complaint.has_value()) return complaint;
+  }
+  return Either(JudgeBeliefs(kKey), JudgeBeliefs(kOtherKey));
+}
+
+Complaint SmallWorld::JudgeBeliefs(absl::string_view key) const {
   std::vector<BeliefSpan> beliefs;
-  for (const Host& host : hosts_) {
+  for (size_t i = 0; i < clients_.size(); ++i) {
+    const Host& host = hosts_[i];
     if (!host.machine->is_up()) continue;
     for (const auto& held : host.machine->node().client().held()) {
-      beliefs.push_back({HostName(host.machine->id()), held.token,
-                         host.clock.fast.When(held.belief_end.nanoseconds())});
+      const FencingToken kept =
+          held.token == clients_[i].token ? clients_[i].kept : FencingToken();
+      AcquireRequest asked = RequestOf(i + 1, kept);
+      asked.also.push_back({asked.key, asked.demand});
+      for (const KeyDemand& lock : asked.also) {
+        if (lock.key != key) continue;
+        beliefs.push_back({HostName(host.machine->id()), held.token,
+                           host.clock.fast.When(held.belief_end.nanoseconds()),
+                           lock.demand, asked.holding});
+      }
     }
   }
-  return CheckSoleBelief(kKey, now_, beliefs);
+  return CheckSoleBelief(key, now_, beliefs);
 }
 
 // --- Views -------------------------------------------------------------------
@@ -606,7 +655,7 @@ uint64_t SmallWorld::ComputeFingerprint() const {
   for (const Client& client : clients_) {
     hash.Add(static_cast<uint64_t>(client.state)).Add(client.open);
     hash.Add(uint64_t{client.asked} * 256 + client.operations_left);
-    hash.Add(client.token);
+    hash.Add(client.token).Add(client.kept).Add(uint64_t{client.caches});
   }
   // A sum, because the order of sending matters only within a stream.
   uint64_t under_way = 0;

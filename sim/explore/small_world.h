@@ -53,6 +53,14 @@ struct Budget {
   friend bool operator==(const Budget&, const Budget&) = default;
 };
 
+// What the clients want.
+enum class Wants : uint8_t {
+  kOneLock,  // each for itself
+  kTwoKeys,  // to write one and read the other, in opposite orders
+  kUpgrade,  // to read the lock, and then to write it, too
+  kRecall,   // the first caches the lock until it is wanted; the others try
+};
+
 struct SmallOptions {
   uint64_t machines = 3;
   // Client i lives on machine i.
@@ -67,6 +75,7 @@ struct SmallOptions {
   // How often each client acquires the lock.
   uint8_t operations = 1;
   Budget budget = OneCrash();
+  Wants wants = Wants::kOneLock;
 
   // Engine options with long timers, so that few fire in a small world: each
   // timer that fires multiplies the number of orders.
@@ -75,8 +84,8 @@ struct SmallOptions {
   static Budget OneCrash();
 };
 
-// A few machines, a client on some of them, and one lock. A value: to explore a
-// choice, take it on a copy.
+// A few machines, a client on some of them, and one or two locks. A value: to
+// explore a choice, take it on a copy.
 //
 // Time passes only with kWake, which advances it to some machine's deadline. A
 // packet stays in flight until a choice delivers it. Datagrams arrive in any
@@ -145,6 +154,8 @@ class SmallWorld {
     uint16_t asked = 0;  // requests so far
     RequestId open;      // the unanswered request; RequestId(): none
     FencingToken token;
+    FencingToken kept;    // the reader's grant, during and after an upgrade
+    bool caches = false;  // it does not release the lock before a recall
   };
 
   Host& At(HostId host) {
@@ -173,6 +184,7 @@ class SmallWorld {
   TakeResult Wake(HostId host, TurnCache& turns);
   TakeResult Deliver(size_t position, bool keeps, TurnCache& turns);
   TakeResult Crash(HostId host, uint64_t saves_kept, TurnCache& turns);
+  AcquireRequest RequestOf(uint64_t client, FencingToken kept) const;
   TakeResult Ask(uint64_t client, TurnCache& turns);
   TakeResult Submit(uint64_t client, Request request, TurnCache& turns);
   void Break(size_t position);
@@ -185,7 +197,8 @@ class SmallWorld {
   Complaint JudgeCommits(const Node& node, const Turn& turn) const;
   Complaint JudgeBirth(ClusterId born) const;
   bool MayGoOn(ClusterId cluster) const;
-  Complaint JudgeGrant(const FencingToken& token);
+  Complaint JudgeGrant(uint64_t client);
+  Complaint JudgeBeliefs(absl::string_view key) const;
 
   std::shared_ptr<const SmallOptions> options_;
   RealInstant now_;

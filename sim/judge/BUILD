@@ -29,6 +29,7 @@ cc_library(
     name = "lock_model",
     srcs = [
         "lock_model.cc",
+        "lock_model_claims.cc",
         "lock_model_holding.cc",
         "lock_model_views.cc",
     ],
@@ -42,6 +43,7 @@ cc_library(
         "//engine:demand",
         "//engine:ids",
         "//engine:limits",
+        "//engine:lock_event",
         "//engine:request",
         "//engine/locks:lock_table",
         "@com_google_absl//absl/strings",
@@ -186,6 +188,7 @@ cc_library(
         ":grant_order",
         ":kicked",
         ":lock_model",
+        ":lock_stories",
         ":majority_reports",
         ":session_lengths",
         "//engine:action",
@@ -255,4 +258,18 @@ cc_library(
     srcs = ["departure.cc"],
     hdrs = ["departure.h"],
     deps = [":complaint"],
+)
+
+cc_library(
+    name = "lock_stories",
+    srcs = ["lock_stories.cc"],
+    hdrs = ["lock_stories.h"],
+    deps = [
+        ":complaint",
+        "//engine:demand",
+        "//engine:ids",
+        "//engine:lock_event",
+        "//engine:request",
+        "@com_google_absl//absl/strings",
+    ],
 )

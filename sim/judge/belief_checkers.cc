@@ -87,17 +87,26 @@ Complaint LeaseEnds::CheckBelief(absl::string_view key,
 
 // --- CallersBeliefs ----------------------------------------------------------
 
+const Demand* CallersBeliefs::Held::FindDemand(absl::string_view lock) const {
+  for (const KeyDemand& other : also) {
+    if (other.key == lock) return &other.demand;
+  }
+  return key == lock ? &demand : nullptr;
+}
+
 Complaint CallersBeliefs::ObserveGrant(RequestId request, absl::string_view key,
                                        const FencingToken& token,
                                        const SessionId& session,
                                        const Demand& demand,
-                                       std::vector<FencingToken> holding) {
+                                       std::vector<FencingToken> holding,
+                                       std::vector<KeyDemand> also) {
   const auto [found, is_new] =
       held_.try_emplace(request, Held{.key = std::string(key),
                                       .token = token,
                                       .session = session,
                                       .demand = demand,
-                                      .holding = std::move(holding)});
+                                      .holding = std::move(holding),
+                                      .also = std::move(also)});
   if (is_new) return std::nullopt;
   return Say("request ", request, " was granted ", found->second.key,
              " a second time");
@@ -117,8 +126,8 @@ Complaint CallersBeliefs::ObserveNotice(const NotifyHolder& notice,
     held_.erase(found);
     return CheckReason(notice, until, facts);
   }
-  const bool says_more =
-      notice.lease_moved || notice.reason != LossReason::kNone;
+  const bool says_more = notice.lease_moved || notice.is_wanted ||
+                         notice.reason != LossReason::kNone;
   if (held.belief == notice.belief && !says_more) {
     return Say(notice.key, " was told twice to be ", notice.belief);
   }

@@ -78,13 +78,18 @@ class CallersBeliefs {
     std::vector<FencingToken> holding;  // when it asked for the lock
     Belief belief = Belief::kHeld;
     FastInstant until = FastInstant::Never();  // when it was last observed
+    std::vector<KeyDemand> also;
+
+    // What it has of that lock; null: nothing.
+    const Demand* FindDemand(absl::string_view lock) const;
   };
   using ByRequest = absl::btree_map<RequestId, Held>;
 
   Complaint ObserveGrant(RequestId request, absl::string_view key,
                          const FencingToken& token, const SessionId& session,
                          const Demand& demand = {},
-                         std::vector<FencingToken> holding = {});
+                         std::vector<FencingToken> holding = {},
+                         std::vector<KeyDemand> also = {});
   Complaint ObserveNotice(const NotifyHolder& notice, const LossFacts& facts);
   // At `now` on its clock the node believes until `until`. That may be later
   // than before, but a belief that has ended stays ended, and belief ends with

@@ -169,6 +169,7 @@ Complaint ReadsAreRecent::CheckAnswer(LogIndex asked, const Answer& answer,
                " ended");
   }
   for (const LockInfo& lock : now) {
+    if (lock.token.IsNone()) continue;  // nobody holds it
     const auto granted = granted_.find(lock.token);
     const bool is_later = granted == granted_.end() || granted->second > asked;
     if (is_later || told.contains(lock.token)) continue;

@@ -18,6 +18,11 @@ Complaint GrantOrder::ObserveEntry(const std::vector<LockCommand>& commands,
     complaint = Either(std::move(complaint), ObserveReply(reply));
   }
   complaint = Either(std::move(complaint), CheckWakeUps());
+  for (const FencingToken& token : std::exchange(unrecalled_, {})) {
+    complaint = Either(
+        std::move(complaint),
+        Say("the cached lock with ", token, " is wanted, and not recalled"));
+  }
   touched_.clear();
   requests_ended_ = 0;
   done_ = 0;
@@ -33,17 +38,21 @@ Complaint GrantOrder::ObserveEntry(const std::vector<LockCommand>& commands,
 void GrantOrder::ObserveCommand(const LockCommand& command) {
   using Kind = Asked::Kind;
   if (const auto* acquire = std::get_if<Acquire>(&command)) {
-    asked_.try_emplace({acquire->session, acquire->sequence},
-                       Asked{.kind = Kind::kAcquire,
-                             .key = acquire->key,
-                             .demand = acquire->demand,
-                             .holding = acquire->holding});
+    Asked asked = {.kind = Kind::kAcquire,
+                   .key = acquire->key,
+                   .demands = {{acquire->key, acquire->demand}},
+                   .holding = acquire->holding,
+                   .has_delay = acquire->delay_ms > 0,
+                   .is_cached = acquire->is_cached};
+    for (const auto& [key, demand] : acquire->also) asked.demands[key] = demand;
+    asked_.try_emplace({acquire->session, acquire->sequence}, std::move(asked));
   }
   if (const auto* release = std::get_if<Release>(&command)) {
     asked_.try_emplace({release->session, release->sequence},
                        Asked{.kind = Kind::kRelease,
                              .key = release->key,
-                             .token = release->token});
+                             .token = release->token,
+                             .has_heir = !release->heir.empty()});
   }
   if (const auto* withdraw = std::get_if<Withdraw>(&command)) {
     asked_.try_emplace({withdraw->session, withdraw->sequence},
@@ -85,6 +94,9 @@ Complaint GrantOrder::ObserveReply(const Reply& reply) {
       return std::nullopt;
     case Reply::Kind::kAnswered:
       return ObserveAnswer(reply);
+    case Reply::Kind::kWanted:
+      unrecalled_.erase(reply.token);
+      return std::nullopt;
     case Reply::Kind::kKept:
     case Reply::Kind::kQuarantined:
       return std::nullopt;
@@ -101,15 +113,16 @@ Complaint GrantOrder::ObserveAnswer(const Reply& reply) {
   switch (asked.kind) {
     case Asked::Kind::kAcquire:
       if (is_ok) return ObserveGrant(request, asked, reply.token);
-      LeaveQueue(request, asked.key);
+      LeaveQueues(request);
       return std::nullopt;
     case Asked::Kind::kRelease:
       if (is_ok) Free(asked.key, asked.token);
+      if (asked.has_heir) heir_ = reply.token;
       return std::nullopt;
     case Asked::Kind::kWithdraw: {
       if (!is_ok) return std::nullopt;
       const RequestKey acquire(reply.session, asked.acquire);
-      LeaveQueue(acquire, asked.key);
+      LeaveQueues(acquire);
       touched_.insert(asked.key);
       for (const auto& [token, holder] : locks_[asked.key].holders) {
         if (holder.request != acquire) continue;
@@ -126,18 +139,24 @@ void GrantOrder::ObserveQueued(const Reply& reply) {
   const RequestKey request(reply.session, reply.sequence);
   const auto found = asked_.find(request);
   if (found == asked_.end()) return;
-  const std::string& key = found->second.key;
-  std::deque<RequestKey>& queue = locks_[key].queue;
-  if (std::find(queue.begin(), queue.end(), request) != queue.end()) return;
-  auto place = queue.end();
-  if (HasAlready(locks_[key], request)) {
-    place = std::find_if(queue.begin(), queue.end(), [&](const auto& other) {
-      return !HasAlready(locks_[key], other);
-    });
+  for (const auto& [key, demand] : found->second.demands) {
+    Lock& lock = locks_[key];
+    for (const auto& [token, holder] : lock.holders) {
+      if (holder.is_cached) unrecalled_.insert(token);
+    }
+    std::deque<RequestKey>& queue = lock.queue;
+    if (std::find(queue.begin(), queue.end(), request) != queue.end()) continue;
+    auto place = queue.end();
+    if (HasAlready(lock, request)) {
+      place = std::find_if(queue.begin(), queue.end(), [&](const auto& other) {
+        return !HasAlready(lock, other);
+      });
+    }
+    queue.insert(place, request);
+    lock.was_kept |= found->second.demands.size() > 1;
+    sessions_[reply.session].keys.insert(key);
+    touched_.insert(key);
   }
-  queue.insert(place, request);
-  sessions_[reply.session].keys.insert(key);
-  touched_.insert(key);
 }
 
 Complaint GrantOrder::ObserveGrant(const RequestKey& request, Asked& asked,
@@ -153,35 +172,48 @@ Complaint GrantOrder::ObserveGrant(const RequestKey& request, Asked& asked,
   if (owner.is_over) {
     return Say(asked.key, " was granted to ", session, ", which is over");
   }
-  owner.keys.insert(asked.key);
   if (token <= last_token_) {
     return Say("token ", token, " of ", asked.key, " does not rise above ",
                last_token_);
   }
   last_token_ = token;
-  Lock& lock = locks_[asked.key];
-  const bool may_pass = MayPass(lock, request);
-  if (!CanHaveBeside(lock.Held(), {{}, asked.demand, asked.holding})) {
+  Complaint complaint;
+  for (const auto& [key, demand] : asked.demands) {
+    owner.keys.insert(key);
+    complaint = Either(std::move(complaint), AddHolder(request, asked, key));
+  }
+  return complaint;
+}
+
+Complaint GrantOrder::AddHolder(const RequestKey& request, const Asked& asked,
+                                const std::string& key) {
+  const auto& [session, sequence] = request;
+  const Demand& demand = asked.demands.at(key);
+  Lock& lock = locks_[key];
+  const bool may_pass = asked.grant == heir_ || MayPass(key, request);
+  if (!CanHaveBeside(lock.Held(), {{}, demand, asked.holding})) {
     const Holder& holder = lock.holders.begin()->second;
-    return Say(asked.key, " was granted to ", session, " #", sequence, " (",
-               Describe(asked.demand), ") while ", holder.request.first, " #",
+    return Say(key, " was granted to ", session, " #", sequence, " (",
+               Describe(demand), ") while ", holder.request.first, " #",
                holder.request.second, " held it (", Describe(holder.demand),
                ")");
   }
   ++done_;
-  touched_.insert(asked.key);
-  lock.holders[token] = {request, asked.demand};
+  touched_.insert(key);
+  lock.holders[asked.grant] = {request, demand, asked.is_cached};
+  if (asked.has_delay) lock.delayers.insert(session.node);
   // What was left is free by now, if this could not be had beside it.
-  std::erase_if(lock.left, [&asked](const Demand& left) {
-    return !CanMeet({left, asked.demand});
+  std::erase_if(lock.left, [&demand](const Demand& left) {
+    return !CanMeet({left, demand});
   });
   if (!lock.queue.empty() && lock.queue.front() == request) {
     lock.is_unserved = false;
     lock.queue.pop_front();
     return std::nullopt;
   }
+  std::erase(lock.queue, request);
   if (may_pass) return std::nullopt;
-  return Say(asked.key, " was granted to ", session, " #", sequence, " before ",
+  return Say(key, " was granted to ", session, " #", sequence, " before ",
              lock.queue.front().first, " #", lock.queue.front().second,
              ", who had waited longer");
 }
@@ -210,31 +242,51 @@ bool GrantOrder::KeepsRevoked(const Lock& lock, const Asked& asked) const {
                      });
 }
 
-bool GrantOrder::MayPass(const Lock& lock, const RequestKey& request) const {
+bool GrantOrder::MayPass(const std::string& key,
+                         const RequestKey& request) const {
+  const Lock& lock = locks_.at(key);
   if (lock.queue.empty()) return true;
+  if (lock.delayers.contains(request.first.node)) return true;
   if (!HasAlready(lock, request)) return false;
   if (!HasAlready(lock, lock.queue.front())) return true;
   // Or if it keeps nobody out whom what it has does not keep out already.
   const Asked& asked = asked_.at(request);
-  return std::any_of(asked.holding.begin(), asked.holding.end(),
-                     [&](const auto& token) {
-                       const auto own = lock.holders.find(token);
-                       return own != lock.holders.end() &&
-                              AddsNothing(own->second.demand, asked.demand);
-                     });
+  return std::any_of(
+      asked.holding.begin(), asked.holding.end(), [&](const auto& token) {
+        const auto own = lock.holders.find(token);
+        return own != lock.holders.end() &&
+               AddsNothing(own->second.demand, asked.demands.at(key));
+      });
+}
+
+bool GrantOrder::CouldHave(const std::string& key,
+                           const RequestKey& request) const {
+  const Lock& lock = locks_.at(key);
+  const Asked& asked = asked_.at(request);
+  std::vector<Part> held = lock.Held();
+  for (const Demand& left_over : lock.left) held.push_back({{}, left_over});
+  return lock.queue.front() == request && lock.delayers.empty() &&
+         !KeepsRevoked(lock, asked) &&
+         CanHaveBeside(held, {{}, asked.demands.at(key), asked.holding});
 }
 
 void GrantOrder::Free(const std::string& key, FencingToken token) {
-  locks_[key].holders.erase(token);
   touched_.insert(key);
+  const auto holder = locks_[key].holders.extract(token);
+  if (holder.empty()) return;
+  for (const auto& [held, demand] :
+       asked_.at(holder.mapped().request).demands) {
+    locks_[held].holders.erase(token);
+    touched_.insert(held);
+  }
 }
 
-void GrantOrder::LeaveQueue(const RequestKey& request, const std::string& key) {
-  std::deque<RequestKey>& queue = locks_[key].queue;
-  const auto place = std::find(queue.begin(), queue.end(), request);
-  if (place == queue.end()) return;
-  queue.erase(place);
-  touched_.insert(key);
+void GrantOrder::LeaveQueues(const RequestKey& request) {
+  const auto asked = asked_.find(request);
+  if (asked == asked_.end()) return;
+  for (const auto& [key, demand] : asked->second.demands) {
+    if (std::erase(locks_[key].queue, request) > 0) touched_.insert(key);
+  }
 }
 
 void GrantOrder::EndSession(const SessionId& id) {
@@ -243,7 +295,9 @@ void GrantOrder::EndSession(const SessionId& id) {
   found->second.is_over = true;
   const auto first = asked_.lower_bound({id, Sequence()});
   const auto end_of_asked = asked_.upper_bound({id, Sequence(UINT64_MAX)});
-  requests_ended_ += static_cast<size_t>(std::distance(first, end_of_asked));
+  for (auto asked = first; asked != end_of_asked; ++asked) {
+    requests_ended_ += std::max<size_t>(1, asked->second.demands.size());
+  }
   for (const std::string& key : found->second.keys) {
     Lock& lock = locks_[key];
     const auto end = std::remove_if(
@@ -264,27 +318,34 @@ void GrantOrder::EndSession(const SessionId& id) {
 }
 
 Complaint GrantOrder::CheckWakeUps() {
+  const size_t done = requests_ended_ + done_;
   for (const std::string& key : touched_) {
     Lock& lock = locks_[key];
     const std::vector<Demand> left = std::exchange(lock.left_now, {});
-    const size_t done = requests_ended_ + done_;
     if (done > frees_per_entry_) {
       lock.left.insert(lock.left.end(), left.begin(), left.end());
     }
+  }
+  for (const std::string& key : touched_) {
+    Lock& lock = locks_[key];
     if (lock.queue.empty()) continue;
     const RequestKey& first = lock.queue.front();
-    std::vector<Part> held = lock.Held();
-    for (const Demand& left_over : lock.left) held.push_back({{}, left_over});
     const Asked& asked = asked_.at(first);
-    if (KeepsRevoked(lock, asked) ||
-        !CanHaveBeside(held, {{}, asked.demand, asked.holding})) {
+    const auto could_have = [&](const auto& wanted) {
+      return CouldHave(wanted.first, first);
+    };
+    if (!std::all_of(asked.demands.begin(), asked.demands.end(), could_have)) {
       lock.is_unserved = false;
       continue;
     }
     // The first who gets a free lock gets it in any case.
-    const bool is_free = lock.holders.empty() && lock.left.empty();
+    const bool is_free =
+        lock.holders.empty() && lock.left.empty() && !lock.was_kept;
     lock.is_unserved =
         !is_free && (lock.is_unserved || done >= frees_per_entry_);
+    for (const auto& [other, demand] : asked.demands) {
+      locks_[other].is_unserved = lock.is_unserved;
+    }
     if (lock.is_unserved) continue;
     std::string beside;
     for (const auto& [token, holder] : lock.holders) {
@@ -292,7 +353,7 @@ Complaint GrantOrder::CheckWakeUps() {
                     " has it (", Describe(holder.demand), ")");
     }
     return Say(first.first, " #", first.second, " waits for ", key, " (",
-               Describe(asked.demand), ") and could have it", beside);
+               Describe(asked.demands.at(key)), ") and could have it", beside);
   }
   return std::nullopt;
 }

@@ -24,10 +24,14 @@ namespace cachalot::sim {
 //  - nobody is granted a lock that another holds, unless their demands can be
 //    met together;
 //  - the session that asked first, by the order of the log, is granted first;
-//    but whoever has the lock already comes before those who do not;
+//    but whoever has the lock already comes before those who do not, and so
+//    may the heir of a release and whoever has asked for a delay;
+//  - a request for several locks is granted all of them or none;
+//  - who caches a lock is told in the entry in which another is made to wait;
 //  - no wake-up is lost: no entry leaves a lock with somebody waiting who could
 //    have it, except what sessions held that have ended with more than one
-//    entry frees, and where it has granted as many locks as it may;
+//    entry frees, and where it has granted as many locks as it may, or the lock
+//    may be delayed: there is no time here;
 //  - a request is granted once, and a retry is told the same token;
 //  - tokens rise from grant to grant over all locks;
 //  - a session that is over owns nothing, waits for nothing and stays over.
@@ -45,16 +49,20 @@ class GrantOrder {
     enum class Kind : uint8_t { kAcquire, kRelease, kWithdraw };
     Kind kind = Kind::kAcquire;
     std::string key;
-    Demand demand;                      // of an acquire
-    std::vector<FencingToken> holding;  // of an acquire
-    FencingToken token;                 // of a release
-    Sequence acquire;                   // of a withdrawal
-    FencingToken grant;                 // of an acquire, once it was granted
+    std::map<std::string, Demand> demands;  // of an acquire, by key
+    std::vector<FencingToken> holding;      // of an acquire
+    FencingToken token;                     // of a release
+    Sequence acquire;                       // of a withdrawal
+    FencingToken grant;      // of an acquire, once it was granted
+    bool has_delay = false;  // of an acquire
+    bool is_cached = false;  // of an acquire
+    bool has_heir = false;   // of a release
   };
 
   struct Holder {
     RequestKey request;
     Demand demand;
+    bool is_cached = false;
   };
 
   struct Lock {
@@ -67,6 +75,10 @@ class GrantOrder {
     // An entry had done enough before it could serve the first who waits: a
     // later one will.
     bool is_unserved = false;
+    // A request for several locks has waited here: there may be a queue
+    // though no grant has just ended.
+    bool was_kept = false;
+    absl::btree_set<NodeId> delayers;  // who have held it with a delay
 
     // What everybody has of it.
     std::vector<Part> Held() const;
@@ -83,14 +95,18 @@ class GrantOrder {
   void ObserveQueued(const Reply& reply);
   Complaint ObserveGrant(const RequestKey& request, Asked& asked,
                          const FencingToken& token);
+  Complaint AddHolder(const RequestKey& request, const Asked& asked,
+                      const std::string& key);
   void Free(const std::string& key, FencingToken token);
-  void LeaveQueue(const RequestKey& request, const std::string& key);
+  void LeaveQueues(const RequestKey& request);
   // Whether the request's session has the lock already, in another way.
   bool HasAlready(const Lock& lock, const RequestKey& request) const;
   // Whether it keeps a grant of the lock that it must give up.
   bool KeepsRevoked(const Lock& lock, const Asked& asked) const;
   // Whether the request may be served before all who wait.
-  bool MayPass(const Lock& lock, const RequestKey& request) const;
+  bool MayPass(const std::string& key, const RequestKey& request) const;
+  // Whether nothing keeps a request that waits from this one of its locks.
+  bool CouldHave(const std::string& key, const RequestKey& request) const;
   void EndSession(const SessionId& id);
   // Looks at the locks that the entry touched.
   Complaint CheckWakeUps();
@@ -106,6 +122,8 @@ class GrantOrder {
   size_t done_ = 0;  // how many locks this entry has granted, and revoked
   absl::btree_set<std::string> touched_;  // by the entry at hand
   absl::btree_set<FencingToken> revoked_;
+  FencingToken heir_;  // the token that the last hand-over has announced
+  absl::btree_set<FencingToken> unrecalled_;  // in the entry at hand
 };
 
 }  // namespace cachalot::sim

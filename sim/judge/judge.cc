@@ -31,6 +31,9 @@ namespace {
 
 // How long a caller waits for its answer at most.
 absl::Duration PatienceFor(const Request& request, const NodeOptions& options) {
+  if (const auto* watch = std::get_if<WatchRequest>(&request)) {
+    return watch->wait + options.lease.request_timeout;
+  }
   const auto* acquire = std::get_if<AcquireRequest>(&request);
   const bool waits = acquire != nullptr && acquire->wait > absl::ZeroDuration();
   return waits ? std::min(acquire->wait, limits::WaitMax())
@@ -244,13 +247,15 @@ void Judge::NoteRequest(const Step& step, const RequestSubmitted& submitted) {
                              PatienceFor(submitted.body, step.node.options()));
   if (const auto* acquire = std::get_if<AcquireRequest>(&submitted.body)) {
     process.acquires[submitted.request] = {acquire->key, acquire->demand,
-                                           acquire->holding};
+                                           acquire->holding, acquire->also};
   }
-  const auto* list = std::get_if<ListLocksRequest>(&submitted.body);
+  const bool reads = std::holds_alternative<ListLocksRequest>(submitted.body) ||
+                     std::holds_alternative<GetRequest>(submitted.body) ||
+                     std::holds_alternative<WatchRequest>(submitted.body);
   const auto cluster = clusters_.find(process.cluster);
-  if (list != nullptr && cluster != clusters_.end()) {
+  if (reads && cluster != clusters_.end()) {
     Reading& reading = process.readings[submitted.request];
-    reading = {*list, cluster->first, cluster->second.log.last()};
+    reading = {submitted.body, cluster->first, cluster->second.log.last()};
     const Consensus& consensus = step.node.consensus();
     if (consensus.leads()) reading.led = consensus.term();
   }
@@ -418,7 +423,7 @@ void Judge::NoteAnswer(Step& step, const AnswerRequest& answer) {
   if (!reading.empty()) NoteReading(step, reading.mapped(), answer.answer);
   const auto found = process.acquires.find(answer.request);
   if (found == process.acquires.end()) return;
-  auto [key, demand, holding] = std::move(found->second);
+  auto [key, demand, holding, also] = std::move(found->second);
   process.acquires.erase(found);
   if (answer.answer.outcome != Outcome::kOk) return;
   ++counters_.grants_told;
@@ -437,8 +442,17 @@ void Judge::NoteAnswer(Step& step, const AnswerRequest& answer) {
   }
   Check(step, process.beliefs.ObserveGrant(answer.request, key, token,
                                            step.node.client().session(), demand,
-                                           std::move(holding)));
-  step.granted.push_back(std::move(key));
+                                           std::move(holding), also));
+  if (!also.empty()) ++counters_.several_keys_told;
+  if (!answer.answer.values.empty()) ++counters_.values_told;
+  std::vector<KeyDemand> keys = std::move(also);
+  keys.insert(keys.begin(), {std::move(key), demand});
+  // Otherwise a grant may be handed out after its end, without its values.
+  if (options_.clocks_in_bound && !step.dissolved) {
+    Check(step, ClusterOf(step.node).stories.CheckGrant(keys, answer.answer));
+  }
+  for (KeyDemand& granted : keys)
+    step.granted.push_back(std::move(granted.key));
   step.beliefs_grew = true;
 }
 
@@ -458,10 +472,21 @@ void Judge::NoteReading(const Step& step, const Reading& reading,
   if (consensus.leads() && reading.led == consensus.term()) {
     Check(step, CheckReadIndex(reading.asked, consensus.applied()));
   }
+  if (const auto* watch = std::get_if<WatchRequest>(&reading.request)) {
+    counters_.events_told += answer.news.events.size();
+    return Check(
+        step, cluster.stories.CheckWatch(*watch, reading.asked, answer.news));
+  }
+  if (const auto* get = std::get_if<GetRequest>(&reading.request)) {
+    if (!get->token.IsNone() || answer.more) return;
+    return Check(step,
+                 cluster.stories.CheckGet(get->key, reading.asked, answer));
+  }
+  const auto& list = std::get<ListLocksRequest>(reading.request);
   bool more = false;
   Check(step, cluster.reads.CheckAnswer(
                   reading.asked, answer,
-                  cluster.table.List(reading.request, ClusterTime(), &more)));
+                  cluster.table.List(list, ClusterTime(), &more)));
 }
 
 void Judge::NoteNotice(const Step& step, const NotifyHolder& notice) {
@@ -485,7 +510,11 @@ void Judge::NoteNotice(const Step& step, const NotifyHolder& notice) {
   }
   Check(step, step.process.beliefs.ObserveNotice(notice, facts));
   if (notice.belief == Belief::kSuspect) ++counters_.suspicions;
+  if (notice.is_wanted) ++counters_.recalls_told;
   if (notice.belief != Belief::kLost) return;
+  if (facts.is_granted && notice.reason != LossReason::kReleased) {
+    cluster->second.stories.ObserveLoss(notice.token);
+  }
   ++counters_.losses;
   if (notice.reason == LossReason::kExpired) ++counters_.losses_by_expiry;
   if (notice.reason == LossReason::kRevoked) ++counters_.losses_by_revocation;
@@ -647,9 +676,10 @@ void Judge::CheckSole(const Step& step, const std::string& key) {
         options_.clusters_apart && process.cluster != step.process.cluster;
     if (is_apart) continue;
     for (const auto& [request, held] : process.beliefs.held()) {
-      if (held.key != key) continue;
+      const Demand* const demand = held.FindDemand(key);
+      if (demand == nullptr) continue;
       beliefs.push_back({HostName(host), held.token,
-                         EndOf(step.world, host, held.until), held.demand,
+                         EndOf(step.world, host, held.until), *demand,
                          held.holding});
     }
   }

@@ -28,6 +28,7 @@
 #include "sim/judge/grant_order.h"
 #include "sim/judge/kicked.h"
 #include "sim/judge/lock_model.h"
+#include "sim/judge/lock_stories.h"
 #include "sim/judge/majority_reports.h"
 #include "sim/judge/session_lengths.h"
 #include "sim/world/host.h"
@@ -86,6 +87,10 @@ struct JudgeCounters {
   uint64_t grants_told = 0;         // to callers
   uint64_t shared_grants_told = 0;  // of these, of locks not for one alone
   uint64_t reads_told = 0;          // lists of locks
+  uint64_t several_keys_told = 0;   // grants of more than one
+  uint64_t values_told = 0;         // with grants
+  uint64_t events_told = 0;         // to watches
+  uint64_t recalls_told = 0;        // of cached locks
   uint64_t releases = 0;
   uint64_t lock_expiries = 0;
   uint64_t withdrawals = 0;  // of grants
@@ -174,11 +179,13 @@ class Judge : public Watcher {
     EqualTables tables;
     LeaseEnds leases;
     ReadsAreRecent reads;
+    LockStories stories;
   };
 
-  // A list of locks that was asked for, and what had been committed then.
+  // A list, a lock or events that were asked for, and what had been committed
+  // then.
   struct Reading {
-    ListLocksRequest request;
+    Request request;
     ClusterId cluster;
     LogIndex asked;
     std::optional<Term> led;  // by the node that was asked: it answers itself
@@ -189,6 +196,7 @@ class Judge : public Watcher {
     std::string key;
     Demand demand;
     std::vector<FencingToken> holding;
+    std::vector<KeyDemand> also;
   };
 
   // What is known of one process under one id.

@@ -290,6 +290,7 @@ void Judge::ApplyCommands(const Step& step, Cluster& cluster, LogIndex index,
       cluster.table.Apply(index, entry.time, *commands);
   Check(step, CheckReplies(index, effects.replies, replies));
   Check(step, cluster.grants.ObserveEntry(*commands, replies));
+  Check(step, cluster.stories.ObserveEntry(index, effects.events));
   const RealInstant stamped = cluster.time.last_stamped();
   for (const LockModel::Lease& lease : effects.leases) {
     cluster.leases.ObserveLease(lease.session, lease.token, lease.ttl, stamped);
@@ -337,6 +338,7 @@ void Judge::Count(const LockModel::Effects& effects) {
   for (const LockModel::Ended& ended : effects.ended) {
     switch (ended.how) {
       case LockModel::End::kReleased:
+      case LockModel::End::kLost:
         ++counters_.releases;
         break;
       case LockModel::End::kExpired:

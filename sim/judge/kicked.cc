@@ -18,6 +18,7 @@ std::optional<SessionId> TakerOf(const LockCommand& command) {
           [](const Acquire& acquire) -> Taker { return acquire.session; },
           [](const Renew& renew) -> Taker { return renew.session; },
           [](const Revoke& revoke) -> Taker { return revoke.session; },
+          [](const SetValue& set) -> Taker { return set.session; },
           [](const auto&) -> Taker { return std::nullopt; }},
       command);
 }

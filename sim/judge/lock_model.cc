@@ -14,9 +14,6 @@
 namespace cachalot::sim {
 namespace {
 
-// Tokens of one cluster differ by a multiple of it.
-constexpr uint64_t kTokenStep = 65536;
-
 // What one KeepAlive repeats at most, of each kind.
 constexpr size_t kRepeatedPerKeepAlive = 256;
 
@@ -29,6 +26,15 @@ bool IsTtl(absl::Duration ttl) {
 
 bool IsKey(const std::string& key) {
   return !key.empty() && key.size() <= limits::kKeyBytesMax;
+}
+
+// Whether one request may want these.
+bool AreKeys(const std::vector<KeyDemand>& keys) {
+  std::set<std::string> good;
+  for (const auto& [key, demand] : keys) {
+    if (IsKey(key) && IsDemand(demand)) good.insert(key);
+  }
+  return good.size() == keys.size() && keys.size() <= limits::kKeysPerClaimMax;
 }
 
 // Whether a request may say that its caller holds these.
@@ -129,7 +135,7 @@ void LockModel::Do(const KeepAlive& command) {
   repeated = 0;
   for (const auto& [sequence, answer] : session->decided) {
     if (repeated++ == kRepeatedPerKeepAlive) break;
-    Repeat(answer);
+    if (WithValues(answer).values.empty()) Repeat(answer);
   }
 }
 
@@ -162,12 +168,15 @@ void LockModel::EndSession(const SessionId& id) {
   // It leaves every queue first, or it might be granted a lock that it gives
   // up.
   Session& session = sessions_.at(id);
+  std::vector<KeyDemand> left;
   for (const auto& [acquire, key] : session.waiting) {
-    LeaveQueue(locks_.at(key), id, acquire);
+    const Claim claim = FindWaiter(id, acquire);
+    GiveUp(claim);
+    left.insert(left.end(), claim.keys.begin(), claim.keys.end());
   }
-  frees_left_ -= std::min(frees_left_, session.waiting.size());
+  frees_left_ -= std::min(frees_left_, left.size());
   // It may have been in the way of others.
-  for (const auto& [acquire, key] : session.waiting) Serve(key);
+  Serve(left);
   session.waiting.clear();
   session.decided.clear();
   session.is_over = true;
@@ -181,8 +190,9 @@ void LockModel::EndSession(const SessionId& id) {
 void LockModel::FreeLocksOf(const SessionId& id) {
   Session& session = sessions_.at(id);
   while (frees_left_ > 0 && !session.held.empty()) {
-    --frees_left_;
     const auto [token, key] = *session.held.begin();
+    frees_left_ -=
+        std::min(frees_left_, FindHeld(id, key, token)->claim.keys.size());
     PassOn(key, token, End::kSessionOver);
   }
   if (session.held.empty()) sessions_.erase(id);
@@ -206,9 +216,23 @@ void LockModel::Do(const Acquire& command) {
   Session* session = Admit(command);
   if (session == nullptr) return;
   const SessionId& id = command.session;
-  if (!IsKey(command.key) || !IsTtl(command.ttl) ||
+  Claim claim = {.session = id,
+                 .acquire = command.sequence,
+                 .ttl = command.ttl,
+                 .owner = command.owner,
+                 .demand = command.demand,
+                 .holding = command.holding,
+                 .keys = {{command.key, command.demand}},
+                 .delay = absl::Milliseconds(command.delay_ms),
+                 .is_cached = command.is_cached};
+  claim.keys.insert(claim.keys.end(), command.also.begin(), command.also.end());
+  const bool may_be_cached = claim.keys.size() == 1 &&
+                             claim.demand == Demand() &&
+                             claim.holding.empty() && command.delay_ms == 0;
+  if (!AreKeys(claim.keys) || !IsTtl(command.ttl) ||
       command.owner.size() > limits::kOwnerBytesMax ||
-      !IsDemand(command.demand) || !IsHolding(command.holding)) {
+      !IsHolding(command.holding) || claim.delay > limits::DelayMax() ||
+      (claim.is_cached && !may_be_cached)) {
     return Decide(id, command.sequence, Outcome::kInvalid);
   }
   for (const FencingToken& token : command.holding) {
@@ -218,55 +242,9 @@ void LockModel::Do(const Acquire& command) {
       return Decide(id, command.sequence, Outcome::kNotHeld);
     }
   }
-  if (session->held.size() >= limits::kLocksPerSessionMax) {
-    return Refuse(id, command.sequence, Limit::kLocksPerSession);
-  }
-  if (IsFull()) return Refuse(id, command.sequence, Limit::kLockBytes);
-  const auto found = locks_.find(command.key);
-  Claim claim = {id,
-                 command.sequence,
-                 command.ttl,
-                 command.owner,
-                 command.demand,
-                 command.holding};
-  if (found == locks_.end()) {
-    if (locks_.size() >= limits::kLocksMax) {
-      return Refuse(id, command.sequence, Limit::kLocks);
-    }
-    return Grant(command.key, std::move(claim));
-  }
-  Lock& lock = found->second;
-  const FencingToken token = ShownTo(lock, claim);
-  const Holder& first = lock.holders.at(token);
-  const bool disagrees = first.claim.demand.permits != command.demand.permits;
-  if (!disagrees && PassesQueue(lock, claim) && Admits(lock, claim)) {
-    return Grant(command.key, std::move(claim));
-  }
-  if (disagrees || !command.waits) {
-    Reply refusal = MakeReply(Reply::Kind::kAnswered, id);
-    refusal.sequence = command.sequence;
-    refusal.outcome = disagrees ? Outcome::kInvalid : Outcome::kHeld;
-    ShowHolder(token, first, refusal);
-    return Decide(std::move(refusal));
-  }
-  if (lock.queue.size() >= limits::kWaitersPerLockMax) {
-    return Refuse(id, command.sequence, Limit::kWaitersPerLock);
-  }
-  if (session->waiting.size() >= limits::kWaitersPerSessionMax) {
-    return Refuse(id, command.sequence, Limit::kWaitersPerSession);
-  }
-  // Whoever has the lock would be waited for by those before him.
-  auto place = lock.queue.end();
-  if (HasAlready(lock, claim)) {
-    place = std::find_if(
-        lock.queue.begin(), lock.queue.end(),
-        [&lock](const Claim& other) { return !HasAlready(lock, other); });
-  }
-  lock.queue.insert(place, claim);
-  if (RefuseDeadlock(command.key, claim)) return;
-  session->waiting[command.sequence] = command.key;
-  TellQueued(lock, id, command.sequence);
-  ++effects_.queued;
+  const Limit limit = FindLockLimit(claim);
+  if (limit != Limit::kNone) return Refuse(id, command.sequence, limit);
+  TakeClaim(claim, command.waits);
 }
 
 void LockModel::Do(const Renew& command) {
@@ -288,9 +266,14 @@ void LockModel::Do(const Renew& command) {
   if (holder == nullptr || !holder->revoke_reason.empty()) {
     return Decide(id, command.sequence, Outcome::kNotHeld);
   }
-  holder->deadline = std::max(holder->deadline, time_ + command.ttl);
+  for (const KeyDemand& held : holder->claim.keys) {
+    ClusterTime& deadline =
+        locks_.at(held.key).holders.at(command.token).deadline;
+    deadline = std::max(deadline, time_ + command.ttl);
+  }
   effects_.leases.push_back({id, command.token, command.ttl});
   Decide(id, command.sequence, Outcome::kOk, command.token);
+  if (!locks_.at(command.key).queue.empty()) TellWanted(command.key);
 }
 
 void LockModel::Do(const Release& command) {
@@ -299,8 +282,41 @@ void LockModel::Do(const Release& command) {
   if (FindHeld(id, command.key, command.token) == nullptr) {
     return Decide(id, command.sequence, Outcome::kNotHeld);
   }
+  const Claim ended = EndGrant(command.key, command.token,
+                               command.is_lost ? End::kLost : End::kReleased);
+  const std::optional<Claim> heir = FindHeir(command);
+  Decide(
+      id, command.sequence, Outcome::kOk,
+      FencingToken(heir.has_value() ? last_token_.number() + kTokenStep : 0));
+  if (heir.has_value()) Grant(*heir);
+  ServeAfter(ended, command.token);
+}
+
+// Nobody writes enough to try the limits of all values.
+void LockModel::Do(const SetValue& command) {
+  const Session* const session = Admit(command);
+  if (session == nullptr) return;
+  const SessionId& id = command.session;
+  if (!session->held.contains(command.token) ||
+      !IsHeld(command.key, command.token)) {
+    return Decide(id, command.sequence, Outcome::kNotHeld);
+  }
+  Lock& lock = locks_.at(command.key);
+  const Claim& claim = lock.holders.at(command.token).claim;
+  const bool writes_alone =
+      claim.demand == Demand() ||
+      claim.demand == Demand{.mode = LockMode::kProtectedWrite};
+  if (!writes_alone || command.value.size() > limits::kValueBytesMax) {
+    return Decide(id, command.sequence, Outcome::kInvalid);
+  }
   Decide(id, command.sequence, Outcome::kOk);
-  PassOn(command.key, command.token, End::kReleased);
+  const auto [writer, write] = lock.last_write;
+  if (writer == command.token && command.sequence < write) return;
+  lock.last_write = {command.token, command.sequence};
+  lock.value = std::string(command.value.view());
+  lock.stays = command.stays && !lock.value.empty();
+  Record(LockEvent::Kind::kValueSet, {command.key, claim.demand}, claim,
+         command.token, lock.value);
 }
 
 void LockModel::Do(const Withdraw& command) {
@@ -313,13 +329,12 @@ void LockModel::Do(const Withdraw& command) {
       (!is_forgotten && !IsInWindow(session->first, acquire))) {
     return Decide(id, command.sequence, Outcome::kInvalid);
   }
-  const auto waits = session->waiting.find(acquire);
-  if (waits != session->waiting.end()) {
-    const std::string key = waits->second;
-    LeaveQueue(locks_.at(key), id, acquire);
+  if (session->waiting.contains(acquire)) {
+    const Claim claim = FindWaiter(id, acquire);
+    GiveUp(claim);
     Decide(id, acquire, Outcome::kWithdrawn);
     Decide(id, command.sequence, Outcome::kOk);
-    return Serve(key);
+    return Serve(claim.keys);
   }
   if (!is_forgotten && !session->decided.contains(acquire)) {
     // It has not arrived yet, and is not to be granted when it does.
@@ -349,12 +364,19 @@ void LockModel::Do(const Expire& command) {
     const auto found = locks_.find(part.key);
     if (found == locks_.end()) continue;
     if (part.token.IsNone()) {
-      Serve(part.key);
+      Lock& lock = found->second;
+      if (lock.delayed_until.has_value() && *lock.delayed_until <= time_) {
+        effects_.events.push_back({LockEvent::Kind::kDelayEnded, part.key});
+        lock.delayed_until.reset();
+        lock.losers.clear();
+      }
+      Serve({{part.key}});
       continue;
     }
     const auto holder = found->second.holders.find(part.token);
     if (holder == found->second.holders.end()) continue;
     if (time_ < holder->second.deadline) continue;
+    if (holder->second.claim.keys.front().key != part.key) continue;
     Reply reply =
         MakeReply(Reply::Kind::kRevoked, holder->second.claim.session);
     reply.token = part.token;
@@ -373,14 +395,15 @@ void LockModel::Do(const Revoke& command) {
     return Decide(id, command.sequence, Outcome::kInvalid);
   }
   const auto found = locks_.find(command.key);
-  if (found == locks_.end() ||
-      (!command.token.IsNone() &&
-       !found->second.holders.contains(command.token))) {
+  if (found == locks_.end() || found->second.holders.empty() ||
+      (!command.token.IsNone() && !found->second.holders.contains(
+                                      GrantOf(found->second, command.token)))) {
     return Decide(id, command.sequence, Outcome::kNotHeld);
   }
   auto& holders = found->second.holders;
-  const FencingToken shown =
-      command.token.IsNone() ? holders.begin()->first : command.token;
+  const FencingToken shown = command.token.IsNone()
+                                 ? holders.begin()->first
+                                 : GrantOf(found->second, command.token);
   Reply answer = MakeReply(Reply::Kind::kAnswered, id);
   answer.sequence = command.sequence;
   ShowHolder(shown, holders.at(shown), answer);
@@ -392,8 +415,13 @@ void LockModel::Do(const Revoke& command) {
                             holder.revoke_reason.empty() && frees_left_ > 0;
     if (!is_shown && !is_another) continue;
     if (is_another) --frees_left_;
-    if (holder.revoke_reason.empty()) holder.revoke_reason = command.reason;
-    TellRevoked(command.key, token);
+    for (const KeyDemand& held : holder.claim.keys) {
+      std::string& reason = locks_.at(held.key).holders.at(token).revoke_reason;
+      if (!reason.empty()) continue;
+      reason = command.reason;
+      Record(LockEvent::Kind::kRevoked, held, holder.claim, token, reason);
+    }
+    TellRevoked(holder.claim.keys.front().key, token);
   }
 }
 
@@ -407,9 +435,8 @@ LockModel::Session* LockModel::Admit(const Command& command) {
     return nullptr;
   }
   Forget(*session, command.first_outstanding);
-  const auto waits = session->waiting.find(sequence);
-  if (waits != session->waiting.end()) {
-    TellQueued(locks_.at(waits->second), id, sequence);
+  if (session->waiting.contains(sequence)) {
+    TellQueued(FindWaiter(id, sequence));
     return nullptr;
   }
   const auto decided = session->decided.find(sequence);
@@ -437,7 +464,7 @@ void LockModel::AnswerForgotten(const Acquire& command) {
   reply.sequence = command.sequence;
   reply.token = grant->first;
   reply.granted_at = grant->second.granted_at;
-  Tell(std::move(reply));
+  Tell(WithValues(std::move(reply)));
 }
 
 void LockModel::Forget(Session& session, Sequence first) {
@@ -447,121 +474,6 @@ void LockModel::Forget(Session& session, Sequence first) {
 }
 
 // --- Locks -------------------------------------------------------------------
-
-void LockModel::Grant(const std::string& key, Claim claim) {
-  const FencingToken token(last_token_.number() + kTokenStep);
-  last_token_ = token;
-  const SessionId id = claim.session;
-  Session& session = sessions_.at(id);
-  session.held[token] = key;
-  effects_.leases.push_back({id, token, claim.ttl});
-  ++effects_.granted;
-  if (session.waiting.contains(claim.acquire)) ++effects_.granted_after_wait;
-  Reply answer = MakeReply(Reply::Kind::kAnswered, id);
-  answer.sequence = claim.acquire;
-  answer.token = token;
-  answer.granted_at = index_;
-  Decide(std::move(answer));
-  Holder& holder = locks_[key].holders[token];
-  holder.granted_at = index_;
-  holder.deadline = time_ + claim.ttl;
-  holder.claim = std::move(claim);
-  holder.claim.holding.clear();  // that was for the wait
-}
-
-void LockModel::PassOn(const std::string& key, FencingToken token, End how) {
-  Lock& lock = locks_.at(key);
-  const SessionId session = lock.holders.at(token).claim.session;
-  effects_.ended.push_back({session, key, token, how});
-  sessions_.at(session).held.erase(token);
-  lock.holders.erase(token);
-  EndWaitsUnder(session, token, key);
-  Serve(key);
-}
-
-bool LockModel::Admits(const Lock& lock, const Claim& claim) {
-  std::vector<Part> others;
-  for (const auto& [token, holder] : lock.holders) {
-    others.push_back({token, holder.claim.demand});
-    // It must be given up, and not be had in yet another way.
-    const bool is_revoked = !holder.revoke_reason.empty();
-    if (Keeps(claim, token) && is_revoked) return false;
-  }
-  return CanHaveBeside(others, {{}, claim.demand, claim.holding});
-}
-
-bool LockModel::PassesQueue(const Lock& lock, const Claim& claim) {
-  if (lock.queue.empty()) return true;
-  if (!HasAlready(lock, claim)) return false;
-  if (!HasAlready(lock, lock.queue.front())) return true;
-  // Or if it keeps nobody out whom its caller does not keep out already.
-  const auto adds_nothing = [&claim](const auto& grant) {
-    return Keeps(claim, grant.first) &&
-           AddsNothing(grant.second.claim.demand, claim.demand);
-  };
-  return std::any_of(lock.holders.begin(), lock.holders.end(), adds_nothing);
-}
-
-bool LockModel::HasAlready(const Lock& lock, const Claim& claim) {
-  return std::any_of(
-      lock.holders.begin(), lock.holders.end(),
-      [&claim](const auto& grant) { return Keeps(claim, grant.first); });
-}
-
-bool LockModel::Keeps(const Claim& claim, const FencingToken& token) {
-  return std::find(claim.holding.begin(), claim.holding.end(), token) !=
-         claim.holding.end();
-}
-
-FencingToken LockModel::ShownTo(const Lock& lock, const Claim& claim) {
-  for (const auto& [token, holder] : lock.holders) {
-    if (!Keeps(claim, token)) return token;
-  }
-  return lock.holders.begin()->first;
-}
-
-void LockModel::Serve(const std::string& key) {
-  Lock& lock = locks_.at(key);
-  while (IsUnserved(lock)) {
-    // The first who gets a free lock gets it in any case.
-    if (!lock.holders.empty()) {
-      if (frees_left_ == 0) return;
-      --frees_left_;
-    }
-    Claim next = std::move(lock.queue.front());
-    lock.queue.pop_front();
-    Grant(key, std::move(next));
-  }
-  if (lock.holders.empty()) locks_.erase(key);
-}
-
-void LockModel::LeaveQueue(Lock& lock, const SessionId& id, Sequence acquire) {
-  const auto place = std::find_if(
-      lock.queue.begin(), lock.queue.end(),
-      [&](const Claim& claim) { return IsOf(claim, id, acquire); });
-  CHECK(place != lock.queue.end()) << id << " #" << acquire;
-  lock.queue.erase(place);
-}
-
-bool LockModel::IsFull() const {
-  // Nobody fills two gigabytes to try the real limit.
-  if (lock_bytes_max_ == limits::kLockBytesMax) return false;
-  uint64_t bytes = 0;
-  const auto add = [&bytes](const Claim& claim) {
-    const bool is_alone = claim.demand == Demand();
-    bytes += (is_alone ? 24 : 36) + claim.owner.size();
-    bytes += 16 * claim.holding.size();
-  };
-  for (const auto& [key, lock] : locks_) {
-    bytes += 40 + key.size() + 32 * (lock.holders.size() - 1);
-    for (const auto& [token, holder] : lock.holders) {
-      add(holder.claim);
-      bytes += holder.revoke_reason.size();
-    }
-    for (const Claim& claim : lock.queue) add(claim);
-  }
-  return bytes >= lock_bytes_max_;
-}
 
 bool LockModel::IsOf(const Claim& claim, const SessionId& id,
                      Sequence acquire) {
@@ -581,7 +493,8 @@ LockModel::Holder* LockModel::FindHeld(const SessionId& id,
   if (lock == locks_.end()) return nullptr;
   const auto holder = lock->second.holders.find(token);
   const bool is_held = holder != lock->second.holders.end() &&
-                       holder->second.claim.session == id;
+                       holder->second.claim.session == id &&
+                       holder->second.claim.keys.front().key == key;
   return is_held ? &holder->second : nullptr;
 }
 
@@ -593,6 +506,16 @@ const std::pair<const FencingToken, LockModel::Holder>* LockModel::FindGrantOf(
     if (IsOf(grant.second.claim, id, acquire)) return &grant;
   }
   return nullptr;
+}
+
+FencingToken LockModel::GrantOf(const Lock& lock, FencingToken token) {
+  for (const auto& [granted, holder] : lock.holders) {
+    if (holder.claim.is_cached &&
+        token.number() - granted.number() < kTokenStep) {
+      return granted;
+    }
+  }
+  return token;
 }
 
 bool LockModel::IsClosed(const SessionId& id) const {
@@ -650,18 +573,49 @@ void LockModel::ShowHolder(FencingToken token, const Holder& holder,
   reply.lease_remaining = holder.deadline - time_;
   reply.session_remaining = session.deadline - time_;
   reply.demand = holder.claim.demand;
+  reply.is_cached = holder.claim.is_cached;
 }
 
-void LockModel::TellQueued(const Lock& lock, const SessionId& session,
-                           Sequence sequence) {
-  const auto claim = std::find_if(
-      lock.queue.begin(), lock.queue.end(),
-      [&](const Claim& other) { return IsOf(other, session, sequence); });
-  Reply reply = MakeReply(Reply::Kind::kQueued, session);
-  reply.sequence = sequence;
-  const FencingToken token = ShownTo(lock, *claim);
+void LockModel::ShowObstacle(const Claim& claim, size_t part,
+                             Reply& reply) const {
+  const Lock& lock = locks_.at(claim.keys[part].key);
+  reply.part = static_cast<uint8_t>(part);
+  reply.lease_remaining = DelayLeft(lock, time_);
+  if (lock.holders.empty()) return;
+  const FencingToken token = ShownTo(lock, claim);
   ShowHolder(token, lock.holders.at(token), reply);
+}
+
+Reply LockModel::WithValues(Reply answer) const {
+  const auto& held = sessions_.at(answer.session).held;
+  if (answer.granted_at == LogIndex() || !held.contains(answer.token))
+    return answer;
+  const Holder& holder =
+      locks_.at(held.at(answer.token)).holders.at(answer.token);
+  bool has_any = false;
+  for (const KeyDemand& lock : holder.claim.keys) {
+    has_any |= !answer.values.emplace_back(locks_.at(lock.key).value).empty();
+  }
+  if (!has_any) answer.values.clear();
+  return answer;
+}
+
+void LockModel::TellQueued(const Claim& claim) {
+  Reply reply = MakeReply(Reply::Kind::kQueued, claim.session);
+  reply.sequence = claim.acquire;
+  ShowObstacle(claim, FindObstacle(claim) % claim.keys.size(), reply);
   Tell(std::move(reply));
+  for (const KeyDemand& wanted : claim.keys) TellWanted(wanted.key);
+}
+
+void LockModel::TellWanted(const std::string& key) {
+  for (const auto& [token, holder] : locks_.at(key).holders) {
+    if (!holder.claim.is_cached) continue;
+    Reply reply = MakeReply(Reply::Kind::kWanted, holder.claim.session);
+    reply.token = token;
+    reply.key = key;
+    Tell(std::move(reply));
+  }
 }
 
 void LockModel::TellRevoked(const std::string& key, FencingToken token) {
@@ -697,7 +651,7 @@ void LockModel::Decide(Reply answer) {
   if (answer.sequence >= session.first) {
     session.decided[answer.sequence] = answer;
   }
-  Tell(std::move(answer));
+  Tell(WithValues(std::move(answer)));
 }
 
 void LockModel::Refuse(const SessionId& session, Sequence sequence,
@@ -712,7 +666,7 @@ void LockModel::Refuse(const SessionId& session, Sequence sequence,
 // The reply has the index of the entry that asked again.
 void LockModel::Repeat(Reply answer) {
   answer.index = index_;
-  Tell(std::move(answer));
+  Tell(WithValues(std::move(answer)));
 }
 
 }  // namespace cachalot::sim

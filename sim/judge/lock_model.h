@@ -19,6 +19,7 @@
 #include "engine/command.h"
 #include "engine/demand.h"
 #include "engine/ids.h"
+#include "engine/lock_event.h"
 #include "engine/locks/lock_table.h"
 #include "engine/request.h"
 #include "sim/judge/complaint.h"
@@ -42,7 +43,13 @@ class LockModel {
     absl::Duration ttl;
   };
 
-  enum class End : uint8_t { kReleased, kExpired, kWithdrawn, kSessionOver };
+  enum class End : uint8_t {
+    kReleased,
+    kExpired,
+    kWithdrawn,
+    kSessionOver,
+    kLost
+  };
 
   // A grant that an entry ended.
   struct Ended {
@@ -57,6 +64,7 @@ class LockModel {
     std::vector<Reply> replies;
     std::vector<Lease> leases;
     std::vector<Ended> ended;
+    std::vector<LockEvent> events;  // without ages
     uint64_t sessions_opened = 0;
     uint64_t sessions_closed = 0;
     uint64_t sessions_expired = 0;
@@ -101,14 +109,27 @@ class LockModel {
   std::vector<Holdings> sessions() const;
 
  private:
-  // Of a session that holds a lock, or waits for it.
+  // Tokens of one cluster differ by a multiple of it.
+  static constexpr uint64_t kTokenStep = 65536;
+
+  // Of a session that holds locks, or waits for them. Each of them has a copy.
   struct Claim {
     SessionId session;
     Sequence acquire;
     absl::Duration ttl;
     std::string owner;
-    Demand demand;
+    Demand demand;                      // of the lock that has this copy
     std::vector<FencingToken> holding;  // what its caller has meanwhile
+    std::vector<KeyDemand> keys;        // all; the first names the grant
+    absl::Duration delay;
+    bool is_cached = false;
+
+    // The copy for one of `keys`.
+    Claim For(const KeyDemand& wanted) const {
+      Claim copy = *this;
+      copy.demand = wanted.demand;
+      return copy;
+    }
   };
 
   struct Holder {
@@ -121,6 +142,12 @@ class LockModel {
   struct Lock {
     std::map<FencingToken, Holder> holders;
     std::deque<Claim> queue;
+    std::string value;
+    bool stays = false;
+    std::pair<FencingToken, Sequence> last_write;
+    std::optional<ClusterTime> delayed_until;
+    // The losses since the delay began; no node for a revoked grant.
+    std::multiset<std::pair<NodeId, std::string>> losers;
   };
 
   struct Session {
@@ -155,6 +182,7 @@ class LockModel {
   void Do(const Revoke& command);
   void Do(const WelcomeCluster& command);
   void Do(const EndCluster& command);
+  void Do(const SetValue& command);
 
   // The session, if the request is new. Otherwise replies to it, if a reply is
   // due, and returns null.
@@ -165,10 +193,25 @@ class LockModel {
   void EndSession(const SessionId& id);
   void FreeLocksOf(const SessionId& id);
 
-  void Grant(const std::string& key, Claim claim);
+  // Claims: lock_model_claims.cc.
+  Limit FindLockLimit(const Claim& claim) const;
+  void TakeClaim(const Claim& claim, bool waits);
+  // Answers a claim that cannot be granted now, if it is not to wait.
+  bool RefuseWait(const Claim& claim, size_t blocked, bool waits);
+  void Enqueue(const Claim& claim);
+  void Grant(const Claim& claim);
+  // Takes the grant from all its locks, and returns its claim.
+  Claim EndGrant(const std::string& key, FencingToken token, End how);
+  void ServeAfter(const Claim& ended, FencingToken token);
+  std::optional<Claim> FindHeir(const Release& release) const;
+  void DropIfUnused(const std::string& key);
+  void Record(LockEvent::Kind kind, const KeyDemand& lock, const Claim& claim,
+              FencingToken token, const std::string& text = "");
   // Ends the grant and gives the lock to those who wait.
   void PassOn(const std::string& key, FencingToken token, End how);
-  // Whether the lock can be given to the claim, too.
+  static bool Agrees(const Lock& lock, const Demand& demand);
+  static bool AdmitsAtOnce(const Lock& lock, const Claim& claim);
+  // Whether those who hold the lock leave room for the claim.
   static bool Admits(const Lock& lock, const Claim& claim);
   // Whether a new claim need not wait behind those who do.
   static bool PassesQueue(const Lock& lock, const Claim& claim);
@@ -192,12 +235,20 @@ class LockModel {
                      const std::string& freed);
   // Gives the lock to the first who waits, and to the next, as far as they can
   // have it together.
-  void Serve(const std::string& key);
+  void Serve(std::vector<KeyDemand> keys, bool are_freed = false);
+  // The first of its keys that cannot be given to a claim that waits; the
+  // number of its keys if all can.
+  size_t FindObstacle(const Claim& claim) const;
   // The first who waits could have had it, but an entry had done enough.
-  static bool IsUnserved(const Lock& lock) {
-    return !lock.queue.empty() && Admits(lock, lock.queue.front());
+  bool IsUnserved(const Lock& lock) const {
+    return !lock.queue.empty() &&
+           FindObstacle(lock.queue.front()) == lock.queue.front().keys.size();
   }
-  static void LeaveQueue(Lock& lock, const SessionId& id, Sequence acquire);
+  Claim FindWaiter(const SessionId& id, Sequence acquire) const;
+  void LeaveQueues(const Claim& claim);
+  void GiveUp(const Claim& claim);
+  // The token of the grant that `token` belongs to.
+  static FencingToken GrantOf(const Lock& lock, FencingToken token);
   bool IsFull() const;  // as many bytes as there may be
   static bool IsOf(const Claim& claim, const SessionId& id, Sequence acquire);
 
@@ -216,8 +267,12 @@ class LockModel {
   // Sets the fields of `reply` that say who holds the lock.
   void ShowHolder(FencingToken token, const Holder& holder, Reply& reply) const;
   void Tell(Reply reply) { effects_.replies.push_back(std::move(reply)); }
-  void TellQueued(const Lock& lock, const SessionId& session,
-                  Sequence sequence);
+  // The same for the key number `part` of a claim, which may have no holder.
+  void ShowObstacle(const Claim& claim, size_t part, Reply& reply) const;
+  // Adds the values, if it tells of a grant that lasts.
+  Reply WithValues(Reply answer) const;
+  void TellQueued(const Claim& claim);
+  void TellWanted(const std::string& key);
   void TellRevoked(const std::string& key, FencingToken token);
   void Answer(const SessionId& session, Sequence sequence, Outcome outcome,
               Limit limit = Limit::kNone);
@@ -228,6 +283,7 @@ class LockModel {
   void Refuse(const SessionId& session, Sequence sequence, Limit limit);
   void Repeat(Reply answer);
 
+  static absl::Duration DelayLeft(const Lock& lock, ClusterTime time);
   bool HasQueue(const LockTable& table, const std::string& key) const;
   std::vector<LockInfo> InfoOf(const std::string& key, const Lock& lock,
                                ClusterTime time) const;

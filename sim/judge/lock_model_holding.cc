@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "engine/check.h"
 #include "engine/command.h"
 #include "engine/ids.h"
 #include "engine/request.h"
@@ -41,6 +40,18 @@ std::set<std::pair<SessionId, Sequence>> LockModel::FindStuck() const {
     }
     return false;
   };
+  const auto is_next_everywhere = [&](const Claim& claim) {
+    return std::all_of(
+        claim.keys.begin(), claim.keys.end(), [&](const KeyDemand& wanted) {
+          const Lock& lock = locks_.at(wanted.key);
+          const Claim& next = *std::find_if(
+              lock.queue.begin(), lock.queue.end(), [&](const Claim& other) {
+                return stuck.contains({other.session, other.acquire});
+              });
+          return IsOf(next, claim.session, claim.acquire) &&
+                 !is_blocked(lock, next);
+        });
+  };
   // Lets everybody go on who can, until nobody can.
   bool somebody_went_on = true;
   while (std::exchange(somebody_went_on, false)) {
@@ -48,7 +59,7 @@ std::set<std::pair<SessionId, Sequence>> LockModel::FindStuck() const {
       for (const Claim& claim : lock.queue) {
         const std::pair waiter(claim.session, claim.acquire);
         if (!stuck.contains(waiter)) continue;
-        if (is_blocked(lock, claim)) break;  // and so are those behind it
+        if (!is_next_everywhere(claim)) break;  // nor are those behind it
         stuck.erase(waiter);
         somebody_went_on = true;
       }
@@ -76,12 +87,13 @@ bool LockModel::RefuseDeadlock(const std::string& key, const Claim& claim) {
   };
   const auto shown =
       std::find_if(lock.holders.begin(), lock.holders.end(), is_in_the_way);
-  CHECK(shown != lock.holders.end()) << key;
   Reply refusal = MakeReply(Reply::Kind::kAnswered, claim.session);
   refusal.sequence = claim.acquire;
   refusal.outcome = Outcome::kDeadlock;
-  ShowHolder(shown->first, shown->second, refusal);
-  LeaveQueue(lock, claim.session, claim.acquire);
+  if (shown != lock.holders.end()) {
+    ShowHolder(shown->first, shown->second, refusal);
+  }
+  LeaveQueues(claim);
   Decide(std::move(refusal));
   return true;
 }
@@ -105,18 +117,15 @@ void LockModel::EndWaitsUnder(const SessionId& id, const FencingToken& token,
   std::vector<std::string> left;
   const std::map<Sequence, std::string> waiting = sessions_.at(id).waiting;
   for (const auto& [acquire, key] : waiting) {
-    Lock& lock = locks_.at(key);
-    const auto claim =
-        std::find_if(lock.queue.begin(), lock.queue.end(),
-                     [&id, acquire = acquire](const Claim& other) {
-                       return IsOf(other, id, acquire);
-                     });
-    if (!Keeps(*claim, token)) continue;
-    lock.queue.erase(claim);
+    const Claim claim = FindWaiter(id, acquire);
+    if (!Keeps(claim, token)) continue;
+    GiveUp(claim);
     Decide(id, acquire, Outcome::kNotHeld);
-    if (key != freed) left.push_back(key);
+    for (const KeyDemand& wanted : claim.keys) {
+      if (wanted.key != freed) left.push_back(wanted.key);
+    }
   }
-  for (const std::string& key : left) Serve(key);
+  for (const std::string& key : left) Serve({{key}});
 }
 
 }  // namespace cachalot::sim

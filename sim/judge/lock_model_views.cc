@@ -60,6 +60,7 @@ std::optional<ClusterTime> LockModel::NextDeadline() const {
   for (const auto& [id, session] : sessions_) note(session.deadline);
   for (const auto& [key, lock] : locks_) {
     if (IsUnserved(lock)) return time_;
+    if (lock.delayed_until.has_value()) note(*lock.delayed_until);
     for (const auto& [token, holder] : lock.holders) note(holder.deadline);
   }
   return next;
@@ -72,15 +73,21 @@ Expire LockModel::Due(ClusterTime time, size_t limit) const {
     sessions.emplace_back(session.deadline, id, session.renewal);
   }
   std::vector<std::tuple<ClusterTime, FencingToken, std::string>> locks;
+  std::set<std::pair<ClusterTime, std::string>> delays;
   Expire due;
   for (const auto& [key, lock] : locks_) {
     if (IsUnserved(lock) && due.locks.size() < limit) {
       due.locks.push_back({.key = key});
     }
     for (const auto& [token, holder] : lock.holders) {
-      if (time < holder.deadline) continue;
+      if (time < holder.deadline || holder.claim.keys[0].key != key) continue;
       locks.emplace_back(holder.deadline, token, key);
     }
+    if (lock.delayed_until.has_value())
+      delays.emplace(*lock.delayed_until, key);
+  }
+  for (const auto& [end, key] : delays) {
+    if (end <= time && due.locks.size() < limit) due.locks.push_back({key});
   }
   std::sort(sessions.begin(), sessions.end());
   std::sort(locks.begin(), locks.end());
@@ -149,11 +156,23 @@ std::vector<LockInfo> LockModel::InfoOf(const std::string& key,
          .remaining = std::min(holder.deadline, session.deadline) - time,
          .lease_remaining = holder.deadline - time,
          .session_remaining = session.deadline - time,
-         .waiters = static_cast<uint32_t>(lock.queue.size()),
          .revoke_reason = holder.revoke_reason,
-         .demand = holder.claim.demand});
+         .demand = holder.claim.demand,
+         .is_cached = holder.claim.is_cached});
+  }
+  if (all.empty()) all.push_back({.key = key});
+  for (LockInfo& info : all) {
+    info.waiters = static_cast<uint32_t>(lock.queue.size());
+    info.has_value = !lock.value.empty();
+    info.value_stays = lock.stays;
+    info.delay_remaining = DelayLeft(lock, time);
   }
   return all;
+}
+
+absl::Duration LockModel::DelayLeft(const Lock& lock, ClusterTime time) {
+  if (!lock.delayed_until.has_value()) return absl::ZeroDuration();
+  return std::max(absl::Milliseconds(1), *lock.delayed_until - time);
 }
 
 bool LockModel::HasQueue(const LockTable& table, const std::string& key) const {
@@ -192,8 +211,12 @@ Complaint LockModel::Compare(const LockTable& table) const {
                " after entry ", index_);
   }
   for (const auto& [key, lock] : locks_) {
+    bool more = false;
     const bool is_same =
-        table.Find(key, time_) == InfoOf(key, lock, time_).front();
+        table.List({.prefix = key, .limit = 1}, time_, &more) ==
+            std::vector{InfoOf(key, lock, time_).front()} &&
+        (lock.value.empty() ||
+         table.Get({.key = key}, time_).values == std::vector{lock.value});
     if (!is_same) {
       return Say("the table and the model differ in lock ", key,
                  " after entry ", index_);

@@ -110,6 +110,7 @@ Portions DrawPortions(Chance chance) {
   draw(portions.frees_per_entry, {2, 1});
   draw(portions.lock_bytes, {2000, 600});
   draw(portions.commands_per_turn, {4, 1});
+  draw(portions.events_kept, {16, 2});
   return portions;
 }
 
@@ -380,6 +381,11 @@ WorkloadOptions DrawWorkload(ChoiceSource* choices) {
     options.shares = Rate::Percent(
         static_cast<uint32_t>(sharing.Between(uint64_t{20}, uint64_t{100})));
   }
+  Chance extras(choices, "plan-extras");
+  if (extras.Happens(Rate::Percent(35))) {
+    options.extras = Rate::Percent(
+        static_cast<uint32_t>(extras.Between(uint64_t{15}, uint64_t{60})));
+  }
   return options;
 }
 
@@ -520,7 +526,7 @@ std::string Plan::Describe() const {
       world.network.loss.ppm, " ppm; ", workload.clients_per_host,
       " clients each, ", workload.keys, " keys",
       workload.shares == Rate::Never() ? "" : ", which they share",
-      "; faults:");
+      workload.extras == Rate::Never() ? "" : ", with extras", "; faults:");
   for (size_t i = 0; i < kNemesisFaultCount; ++i) {
     if (nemesis.weights[i] == 0) continue;
     absl::StrAppend(&text, " ", FaultName(static_cast<Fault>(i)), "=",

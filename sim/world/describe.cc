@@ -60,6 +60,7 @@ std::string CommandName(const LockCommand& command) {
                                 " with ", c.number);
           },
           [](const Revoke& c) { return absl::StrCat("revoke ", c.key); },
+          [](const SetValue& c) { return absl::StrCat("set ", c.key); },
       },
       command);
 }
@@ -80,6 +81,7 @@ std::string ReplyText(const Reply& reply) {
       return absl::StrCat("#", reply.sequence.value(), " ", kind);
     case Reply::Kind::kRevoked:
     case Reply::Kind::kMustRelease:
+    case Reply::Kind::kWanted:
       return absl::StrCat(kind, " ", reply.key);
   }
   return kind;
@@ -193,6 +195,12 @@ std::string DescribeRequest(const AcquireRequest& r) {
       absl::StrCat(r.wait <= absl::ZeroDuration() ? "try " : "lock ", r.key,
                    " for ", absl::FormatDuration(r.ttl));
   if (!r.demand.IsPlain()) absl::StrAppend(&text, ", ", Describe(r.demand));
+  for (const KeyDemand& other : r.also)
+    absl::StrAppend(&text, ", also ", other.key);
+  if (r.delay > absl::ZeroDuration()) {
+    absl::StrAppend(&text, ", delay ", absl::FormatDuration(r.delay));
+  }
+  if (r.is_cached) absl::StrAppend(&text, ", cached");
   if (r.wait > absl::ZeroDuration()) {
     absl::StrAppend(&text, ", waits ", absl::FormatDuration(r.wait));
   }
@@ -203,7 +211,18 @@ std::string DescribeRequest(const RenewRequest& r) {
                       absl::FormatDuration(r.ttl));
 }
 std::string DescribeRequest(const ReleaseRequest& r) {
-  return absl::StrCat("release ", r.key, " ", r.token.ToString());
+  return absl::StrCat("release ", r.key, " ", r.token.ToString(),
+                      r.heir.empty() ? "" : " to ", r.heir);
+}
+std::string DescribeRequest(const SetValueRequest& r) {
+  return absl::StrCat("set ", r.key, " ", r.token.ToString(), " to \"", r.value,
+                      "\"", r.stays ? ", stays" : "");
+}
+std::string DescribeRequest(const GetRequest& r) {
+  return absl::StrCat("get ", r.key);
+}
+std::string DescribeRequest(const WatchRequest& r) {
+  return absl::StrCat("watch ", r.key, r.is_prefix ? "*" : "");
 }
 std::string DescribeRequest(const ListLocksRequest&) { return "locks"; }
 std::string DescribeRequest(const ListMembersRequest&) { return "members"; }
@@ -243,7 +262,16 @@ std::string Describer::Describe(const Answer& answer) {
     absl::StrAppend(&text, ", token ", answer.token.ToString());
   }
   for (const LockInfo& lock : answer.locks) {
-    absl::StrAppend(&text, "; ", lock.key, " held by ", lock.holder_name);
+    absl::StrAppend(&text, "; ", lock.key, " held by ",
+                    lock.token.IsNone() ? "nobody" : lock.holder_name);
+  }
+  for (const std::string& value : answer.values) {
+    absl::StrAppend(&text, ", value \"", value, "\"");
+  }
+  if (answer.news.missed) absl::StrAppend(&text, "; missed events");
+  for (const LockEvent& event : answer.news.events) {
+    absl::StrAppend(&text, "; ", event.key, " ", LockEventName(event.kind), " ",
+                    event.member);
   }
   for (const WaiterInfo& waiter : answer.waiters) {
     absl::StrAppend(&text, "; ", waiter.name, " waits");
@@ -341,7 +369,7 @@ std::string Describer::Describe(const Action& action) const {
           [](const NotifyHolder& a) {
             return absl::StrCat(
                 "belief in ", a.key, " (#", a.request.value(),
-                "): ", BeliefName(a.belief),
+                "): ", BeliefName(a.belief), a.is_wanted ? ", wanted" : "",
                 a.belief == Belief::kLost
                     ? absl::StrCat(", ", LossReasonName(a.reason))
                     : "",

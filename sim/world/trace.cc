@@ -88,6 +88,18 @@ void Add(TraceHash& hash, const ListWaitersRequest& request) {
   hash.Add(uint64_t{request.skip});
 }
 
+void Add(TraceHash& hash, const SetValueRequest& request) {
+  hash.Add(request.key);
+  hash.Add(request.value);
+}
+
+void Add(TraceHash& hash, const GetRequest& request) { hash.Add(request.key); }
+
+void Add(TraceHash& hash, const WatchRequest& request) {
+  hash.Add(request.key);
+  hash.Add(request.from.place.index.value());
+}
+
 void Add(TraceHash& hash, const NodeId& id) {
   hash.Add(id.high);
   hash.Add(id.low);

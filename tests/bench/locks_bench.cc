@@ -18,12 +18,15 @@
 #include "engine/check.h"
 #include "engine/cluster_time.h"
 #include "engine/command.h"
+#include "engine/demand.h"
 #include "engine/ids.h"
+#include "engine/locks/lock_history.h"
 #include "engine/locks/lock_table.h"
 #include "engine/locks/lock_table_decoder.h"
 #include "engine/options.h"
 #include "engine/random.h"
 #include "engine/request.h"
+#include "io/coordinator.h"
 
 namespace cachalot {
 namespace {
@@ -85,7 +88,13 @@ class Busy {
   std::vector<Reply> Apply(const std::vector<LockCommand>& commands) {
     index_ = index_.Next();
     time_ = time_ + absl::Microseconds(10);
-    return table_.Apply(index_, time_, commands);
+    return table_.Apply(index_, time_, commands, &history_);
+  }
+
+  // What is due when all sessions have ended, as much as one entry takes.
+  Expire DueMuchLater() {
+    time_ = time_ + absl::Minutes(1);
+    return table_.Due(time_, Portions().expiries_per_entry);
   }
 
   const LockTable& table() const { return table_; }
@@ -94,21 +103,22 @@ class Busy {
   uint64_t locks_;
   Random random_{1};
   LockTable table_;
+  LockHistory history_{Portions().events_kept};
   LogIndex index_;
   ClusterTime time_;
   std::vector<uint64_t> sequences_;  // of each session, from 1
 };
 
 // Batches of 64 as one entry, all of them acquired and then all released: the
-// time of one such pair.
-void BM_AcquireAndRelease(benchmark::State& state) {
+// items are such pairs.
+template <typename MakeAcquire>
+void ApplyPairs(benchmark::State& state, Busy& busy, MakeAcquire make) {
   constexpr size_t kBatch = 64;
-  Busy busy(static_cast<uint64_t>(state.range(0)));
   for (auto unused : state) {
     state.PauseTiming();
     std::vector<LockCommand> acquires;
     for (size_t i = 0; i < kBatch; ++i) {
-      acquires.push_back(busy.MakeAcquire(busy.FreeKey()));
+      acquires.push_back(make());
     }
     state.ResumeTiming();
     const std::vector<Reply> grants = busy.Apply(acquires);
@@ -123,7 +133,71 @@ void BM_AcquireAndRelease(benchmark::State& state) {
   }
   state.SetItemsProcessed(state.iterations() * static_cast<int64_t>(kBatch));
 }
-BENCHMARK(BM_AcquireAndRelease)->Arg(1)->Arg(1000)->Arg(100000);
+
+void BM_ApplyAcquireRelease(benchmark::State& state) {
+  Busy busy(static_cast<uint64_t>(state.range(0)));
+  ApplyPairs(state, busy, [&] { return busy.MakeAcquire(busy.FreeKey()); });
+}
+BENCHMARK(BM_ApplyAcquireRelease)->Arg(1000)->Arg(100000)->Arg(1000000);
+
+// Of one lock that so many hold besides.
+void BM_ApplyShared(benchmark::State& state) {
+  Busy busy(1000);
+  const auto read = [&] {
+    Acquire acquire = busy.MakeAcquire("shared");
+    acquire.demand.mode = LockMode::kShared;
+    return acquire;
+  };
+  for (int64_t i = 0; i < state.range(0); ++i) busy.Apply({read()});
+  ApplyPairs(state, busy, read);
+}
+BENCHMARK(BM_ApplyShared)->Arg(1)->Arg(1000)->Arg(100000);
+
+void BM_MultiKey(benchmark::State& state) {
+  Busy busy(1000);
+  uint64_t count = 0;
+  const auto key = [&] { return KeyOf(++count % 1024 * 2 + 1); };
+  ApplyPairs(state, busy, [&] {
+    Acquire acquire = busy.MakeAcquire(key());
+    for (int64_t i = 1; i < state.range(0); ++i)
+      acquire.also.push_back({key()});
+    return acquire;
+  });
+}
+BENCHMARK(BM_MultiKey)->Arg(1)->Arg(2)->Arg(4)->Arg(16);
+
+size_t BytesInUse() { return mallinfo2().uordblks + mallinfo2().hblkhd; }
+
+void BM_ApplyKeepAliveBatch(benchmark::State& state) {
+  const size_t before = BytesInUse();
+  Busy busy(1, static_cast<uint64_t>(state.range(0)));
+  state.counters["bytes_per_session"] =
+      static_cast<double>(BytesInUse() - before) /
+      static_cast<double>(state.range(0));
+  for (auto unused : state) busy.KeepAlive();
+  state.SetItemsProcessed(state.iterations() * state.range(0));
+}
+BENCHMARK(BM_ApplyKeepAliveBatch)->Arg(1000)->Arg(100000);
+
+// Lock() and Release() of the embedder's API, beside the member's thread. With
+// each 65,535th the cluster is asked for new tokens.
+void BM_CachedReacquire(benchmark::State& state) {
+  const auto member =
+      Coordinator::Create({.bind = "127.0.0.1:0",
+                           .seeds = {"127.0.0.1:0"},
+                           .bootstrap = true,
+                           .birth_delay = absl::Milliseconds(20)})
+          .value();
+  CHECK(member->Connect(absl::Seconds(30)).ok());
+  const std::string key = KeyOf(1);
+  for (auto unused : state) {
+    CHECK(member->Lock(key, absl::Seconds(30), {.cache = true})
+              .value()
+              .Release()
+              .ok());
+  }
+}
+BENCHMARK(BM_CachedReacquire)->UseRealTime();
 
 // Of so many clients each has a lock and waits for that of the next. The last
 // one asks for the first's, and is refused.
@@ -155,9 +229,9 @@ void BM_Hold(benchmark::State& state) {
   const auto locks = static_cast<uint64_t>(state.range(0));
   size_t bytes = 0;
   for (auto unused : state) {
-    const size_t before = mallinfo2().uordblks + mallinfo2().hblkhd;
+    const size_t before = BytesInUse();
     const Busy busy(locks);
-    bytes = mallinfo2().uordblks + mallinfo2().hblkhd - before;
+    bytes = BytesInUse() - before;
   }
   state.counters["bytes_per_lock"] =
       static_cast<double>(bytes) / static_cast<double>(locks);
@@ -240,6 +314,24 @@ void BM_EndSession(benchmark::State& state) {
 BENCHMARK(BM_EndSession)
     ->Arg(1000)
     ->Arg(1 << 18)
+    ->Unit(benchmark::kMillisecond);
+
+// So many sessions end at once, with as many locks.
+void BM_ExpireBatch(benchmark::State& state) {
+  const auto count = static_cast<uint64_t>(state.range(0));
+  Busy busy(count, count);
+  Longest longest;
+  for (auto unused : state) {
+    while (busy.table().session_count() > 0) {
+      longest.Measure([&] { return busy.Apply({busy.DueMuchLater()}); });
+    }
+  }
+  state.counters["longest_ms"] = longest.milliseconds();
+}
+BENCHMARK(BM_ExpireBatch)
+    ->Arg(1000)
+    ->Arg(100000)
+    ->Iterations(1)
     ->Unit(benchmark::kMillisecond);
 
 // All sessions get more time.

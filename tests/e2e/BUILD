@@ -301,3 +301,16 @@ cc_test(
         "@com_google_googletest//:gtest_main",
     ],
 )
+
+cc_test(
+    name = "terms_test",
+    srcs = ["terms_test.cc"],
+    deps = [
+        ":with_agents",
+        "//tools/base:child_process",
+        "//tools/cli:agent_cluster",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)

@@ -395,3 +395,16 @@ cc_test(
         "@com_google_googletest//:gtest_main",
     ],
 )
+
+test_of_mutants(
+    name = "watch_test",
+    deps = [
+        ":test_cluster",
+        "//engine:limits",
+        "//engine:lock_event",
+        "//engine:request",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)

@@ -231,6 +231,17 @@ Read Forger::DrawRead() {
     case 2:
       read.what = KickRequest{.member = DrawId()};
       break;
+    case 3:
+      if (tape_.Flip()) {
+        read.what = GetRequest{DrawKey(), DrawToken(), tape_.Flip()};
+      } else {
+        read.what = WatchRequest{DrawKey(),
+                                 tape_.Flip(),
+                                 {node_.identity().cluster,
+                                  {LogIndex(tape_.Below(16)), tape_.Byte()}},
+                                 absl::Milliseconds(tape_.Byte())};
+      }
+      break;
     default:
       read.what = ListWaitersRequest{.key = DrawKey(), .skip = tape_.Byte()};
   }
@@ -460,12 +471,16 @@ LockCommand Forger::DrawCommand() {
     case 2:
       return CloseSession{.session = session};
     case 3:
-      return Acquire{.session = session,
-                     .sequence = sequence,
-                     .first_outstanding = first,
-                     .key = DrawKey(),
-                     .ttl = DrawTtl(),
-                     .waits = tape_.Flip()};
+      return Acquire{
+          .session = session,
+          .sequence = sequence,
+          .first_outstanding = first,
+          .key = DrawKey(),
+          .ttl = DrawTtl(),
+          .waits = tape_.Flip(),
+          .also = DrawList(2, [this] { return KeyDemand{DrawKey()}; }),
+          .delay_ms = static_cast<uint16_t>(100 * tape_.Below(2)),
+          .is_cached = tape_.Below(8) == 1};
     case 4:
       return Renew{.session = session,
                    .sequence = sequence,
@@ -500,6 +515,10 @@ LockCommand Forger::DrawCommand() {
                             .token_floor = FencingToken(tape_.Byte())};
     case 11:
       return EndCluster{.successor = OtherCluster(), .number = tape_.Byte()};
+    case 12:
+      return SetValue{session,     sequence,    first,
+                      DrawKey(),   DrawToken(), SharedBytes("forged"),
+                      tape_.Flip()};
     default:
       return BeginTerm{.grace = DrawTtl(),
                        .token_base = FencingToken(tape_.Byte()),

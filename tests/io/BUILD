@@ -815,3 +815,61 @@ cc_test(
     ],
 )
 
+
+cc_library(
+    name = "three_members",
+    hdrs = ["three_members.h"],
+    testonly = True,
+    deps = [
+        ":members",
+        "//io:coordinator",
+        "@com_google_absl//absl/synchronization",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest",
+    ],
+)
+
+test_of_mutants(
+    name = "terms_test",
+    size = "medium",
+    deps = [
+        ":members",
+        ":three_members",
+        "//engine:limits",
+        "//io:coordinator",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+cc_test(
+    name = "recipes_test",
+    srcs = ["recipes_test.cc"],
+    size = "medium",
+    deps = [
+        ":members",
+        ":three_members",
+        "//io:barrier",
+        "//io:coordinator",
+        "//io:cron",
+        "//io:election",
+        "//io:work_queue",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/synchronization",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+test_of_mutants(
+    name = "cron_schedule_test",
+    size = "small",
+    deps = [
+        "//io:cron_schedule",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)

@@ -31,6 +31,7 @@ mutants(
             "leaver_is_made_a_voter_again",
         ],
         "//engine:node_table.cc": [
+            "history_goes_on_over_a_snapshot",
             "snapshot_without_its_table",
         ],
         "//engine/client:client.cc": [
@@ -44,6 +45,8 @@ mutants(
             "belief_for_the_whole_ttl",
             "lease_earned_by_a_later_keep_alive",
             "lease_from_the_arrival_of_the_grant",
+            "loss_sent_as_a_release",
+            "value_lost_while_the_grant_is_renewed",
         ],
         "//engine/client:client_requests.cc": [
             "abandoned_request_not_withdrawn",
@@ -94,9 +97,12 @@ mutants(
             "bytes_of_waiters_not_given_back",
             "last_come_first_served",
             "lock_encoded_after_it_has_changed",
+            "one_ready_key_is_enough",
             "renewal_shortens_the_lease",
+            "value_encoded_after_it_has_changed",
         ],
         "//engine/locks:lock_table.cc": [
+            "grant_repeated_without_its_value",
             "lock_expired_unconditionally",
             "release_forgets_the_waiters",
             "release_without_token",
@@ -105,7 +111,6 @@ mutants(
             "revoked_lock_is_passed_on_at_once",
             "revoked_lock_is_renewed",
             "session_expired_unconditionally",
-            "token_from_a_counter_in_the_lock",
             "waiter_outlives_its_session",
             "withdrawal_leaves_what_was_granted",
         ],
@@ -114,6 +119,8 @@ mutants(
         ],
         "//engine/locks:lock_table_encoding.cc": [
             "revocation_not_in_the_snapshot",
+            "terms_not_in_the_snapshot",
+            "values_not_in_the_snapshot",
             "waiters_not_in_the_snapshot",
         ],
         "//engine/locks:sessions.cc": [
@@ -147,6 +154,16 @@ mutants(
         "//engine:witness.cc": [
             "old_copy_goes_on",
             "unsaved_promise_witnessed",
+        ],
+        "//engine/locks:lock_table_claims.cc": [
+            "token_from_a_counter_in_the_lock",
+            "waiter_does_not_recall",
+        ],
+        "//engine/locks:lock_history.cc": [
+            "forgotten_event_not_missed",
+        ],
+        "//engine/client:client_reads.cc": [
+            "watch_before_the_session_spins",
         ],
     },
     program = "//tools/simulator:simulate_main",
@@ -194,6 +211,11 @@ mutants(
             "connection_takes_its_locks_along",
             "unread_grant_renewed",
             "withdrawal_answers_the_acquire_too",
+        ],
+        "//io:lock_cache.cc": [
+            "cache_serves_after_a_recall",
+            "cache_serves_two_at_once",
+            "recall_ends_the_use",
         ],
     },
     program = "//tests/io/judge:io_judge_test_body",
@@ -542,13 +564,13 @@ mutants(
         "//engine/locks:lock.cc": [
             "writer_to_be_waits_behind_others",
         ],
-        "//engine/locks:lock_table.cc": [
+        "//engine/locks:lock_table_encoding.cc": [
+            "holding_not_in_the_snapshot",
+        ],
+        "//engine/locks:lock_table_claims.cc": [
             "anothers_lock_is_not_in_the_way",
             "wait_outlives_what_its_caller_holds",
             "whoever_is_next_changes_unseen",
-        ],
-        "//engine/locks:lock_table_encoding.cc": [
-            "holding_not_in_the_snapshot",
         ],
     },
     program = "//tests/engine/locks:holding_test_body",
@@ -565,21 +587,96 @@ mutants(
             "permits_of_the_first_alone_count",
         ],
         "//engine/locks:lock.cc": [
+            "other_number_of_permits_taken",
             "reader_passes_a_writer",
             "rest_of_the_readers_is_forgotten",
         ],
         "//engine/locks:lock_table.cc": [
-            "all_readers_in_one_entry",
             "ended_writer_stays_in_the_way",
             "only_the_first_holder_is_told",
-            "other_number_of_permits_taken",
             "withdrawn_writer_stays_in_the_way",
         ],
         "//engine/locks:lock_table_encoding.cc": [
             "demands_not_in_the_snapshot",
         ],
+        "//engine/locks:lock_table_claims.cc": [
+            "all_readers_in_one_entry",
+        ],
     },
     program = "//tests/engine/locks:sharing_test_body",
+)
+
+mutants(
+    name = "of_terms",
+    patches = {
+        "//engine/locks:lock_table_claims.cc": [
+            "any_owner_retakes",
+            "cached_tokens_above_the_last",
+            "empty_owner_retakes",
+            "heir_beside_other_holders",
+            "heir_of_several_keys",
+            "kept_key_is_given_to_a_newcomer",
+            "no_delay_after_the_session",
+            "other_queues_not_served",
+            "refused_keys_stay_in_the_table",
+            "waiting_keys_not_counted",
+        ],
+        "//engine/locks:lock_table.cc": [
+            "delay_ends_with_any_expiry",
+            "late_write_wins",
+            "only_the_first_key_renewed",
+            "reader_writes_the_value",
+            "same_key_twice_taken",
+            "value_written_with_anothers_token",
+        ],
+        "//engine/locks:deadlock.cc": [
+            "deadlock_through_a_kept_key_missed",
+        ],
+    },
+    program = "//tests/engine/locks:terms_test_body",
+)
+
+mutants(
+    name = "of_watches",
+    patches = {
+        "//engine/locks:lock_history.cc": [
+            "cursor_of_another_cluster_taken",
+            "rest_of_the_events_skipped",
+        ],
+        "//engine:watches.cc": [
+            "prefix_misses_its_own_key",
+            "waiting_watch_overrun_unseen",
+        ],
+        "//engine:node_callers.cc": [
+            "quiet_watch_doubts_the_leader",
+        ],
+        "//engine:node.cc": [
+            "values_overflow_the_frame",
+        ],
+    },
+    program = "//tests/engine:watch_test_body",
+)
+
+mutants(
+    name = "of_cache",
+    patches = {
+        "//io:lock_cache.cc": [
+            "cache_exceeds_its_tokens",
+            "cache_serves_after_its_lease",
+        ],
+    },
+    program = "//tests/io:terms_test_body",
+)
+
+mutants(
+    name = "of_cron",
+    patches = {
+        "//io:cron_schedule.cc": [
+            "tick_repeated_in_autumn",
+            "tick_runs_unrecorded",
+        ],
+    },
+    program = "//tests/io:cron_schedule_test_body",
 )
 
 mutants(
@@ -1052,60 +1149,64 @@ filegroup(
     testonly = True,
     tags = ["manual"],
     srcs = glob(["*.patch"]) + [
-        ":of_engine",
         ":of_belief_checkers",
         ":of_beliefs",
+        ":of_births",
+        ":of_cache",
         ":of_callers",
         ":of_checkers",
         ":of_clock",
-        ":of_births",
+        ":of_closeness",
         ":of_cluster_names",
+        ":of_cron",
         ":of_departure",
         ":of_disk",
         ":of_election_checkers",
         ":of_endpoints",
+        ":of_engine",
         ":of_failing_disk",
         ":of_fence_guard",
-        ":of_local_network",
-        ":of_closeness",
-        ":of_requests",
         ":of_followers",
         ":of_founders",
-        ":of_linearizability",
+        ":of_founding_walks",
+        ":of_grant_order",
+        ":of_holding",
         ":of_io",
-        ":of_links",
         ":of_journal",
         ":of_journal_dir",
         ":of_judge",
         ":of_kept_memory",
-        ":of_grant_order",
-        ":of_founding_walks",
         ":of_leaving",
-        ":of_loopback",
+        ":of_linearizability",
+        ":of_links",
+        ":of_local_network",
         ":of_lock_table",
+        ":of_loopback",
         ":of_loss_proofs",
         ":of_majorities",
         ":of_majority_reports",
+        ":of_memory_file",
         ":of_merges",
         ":of_merging_leaders",
-        ":of_memory_file",
-        ":of_save_writer",
-        ":of_snapshots",
         ":of_network",
         ":of_old_states",
-        ":of_holding",
-        ":of_sharing",
         ":of_orders",
         ":of_ownership",
         ":of_peer_watch",
         ":of_reachability",
+        ":of_requests",
         ":of_runner",
         ":of_save_queue",
+        ":of_save_writer",
         ":of_seed_resolver",
         ":of_seeds",
+        ":of_sharing",
+        ":of_snapshots",
         ":of_state_dir",
         ":of_strangers",
+        ":of_terms",
         ":of_voters",
+        ":of_watches",
     ],
     visibility = ["//tools:__pkg__"],
 )

@@ -67,6 +67,7 @@ cc_test(
         "awaiting",
         "keeping",
         "upgrade",
+        "watching",
     ]
 ]
 
@@ -79,11 +80,13 @@ cc_test(
         "keeping.h",
         "keeping_test.cc",
         "upgrade.cc",
+        "watching.cc",
     ],
     deps = [
         "//:cachalot",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/synchronization",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
     ],

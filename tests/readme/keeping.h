@@ -15,6 +15,7 @@ absl::Status BackUpOnce(cachalot::Coordinator& coordinator);
 absl::StatusOr<cachalot::HeldLock> KeepShard(cachalot::Coordinator& coordinator,
                                              std::stop_token shutdown);
 absl::Status Lead(cachalot::Coordinator& coordinator, std::stop_token shutdown);
+absl::Status GiveWay(cachalot::Coordinator& coordinator);
 
 // What they use.
 class Page {

@@ -1,5 +1,6 @@
 #include "tests/readme/keeping.h"
 
+#include <future>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -64,6 +65,15 @@ TEST_F(KeepingTest, TheLeaderLeads) {
   EXPECT_TRUE(Lead(*coordinator_, {}).ok());
   EXPECT_EQ(holder, "held by n1");
   EXPECT_EQ(OwnerOf("election/scheduler"), "not held");
+}
+
+TEST_F(KeepingTest, TheHolderGivesWay) {
+  const cachalot::EventCursor before = member->Get("shard")->cursor;
+  auto holds = std::async([] { return GiveWay(*member); });
+  ASSERT_TRUE(member->Watch("shard", {.from = before}).ok());
+  EXPECT_EQ(member->Lock("shard", absl::Seconds(30))->value(),
+            "go on at page 17");
+  EXPECT_TRUE(holds.get().ok());
 }
 
 TEST_F(KeepingTest, TheReaderBecomesAWriter) {

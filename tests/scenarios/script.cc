@@ -120,8 +120,8 @@ absl::Status Script::RunDirective(const Words& words) {
   if (words[0] == "ask" && words.size() > 1) {
     return Ask(Words(words.begin() + 1, words.end()), /*waits=*/false);
   }
-  for (const char* name :
-       {"try", "renew", "release", "locks", "members", "waiters", "revoke"}) {
+  for (const char* name : {"try", "renew", "release", "locks", "members",
+                           "waiters", "revoke", "set", "get", "watch"}) {
     if (words[0] == name) return Ask(words, /*waits=*/true);
   }
   if (words[0] == "lock") return Ask(words, /*waits=*/false);
@@ -376,15 +376,28 @@ absl::Status Script::Ask(const Words& words, bool waits) {
   const std::string key = words.size() > 2 ? words[2] : "";
   const absl::Duration ttl = Span(Option(words, "ttl", "5s"));
   const FencingToken token = tokens_[{*host, key}];
-  if (words[0] == "try") {
-    Submit(*host, AcquireRequest{.key = key, .ttl = ttl});
-  } else if (words[0] == "lock") {
-    const absl::Duration wait = Span(Option(words, "wait", "10s"));
-    Submit(*host, AcquireRequest{.key = key, .ttl = ttl, .wait = wait});
+  const absl::Duration wait = Span(Option(words, "wait", "10s"));
+  if (words[0] == "try" || words[0] == "lock") {
+    AcquireRequest acquire = {.key = key,
+                              .ttl = ttl,
+                              .delay = Span(Option(words, "delay", "0s")),
+                              .is_cached = Option(words, "cache", "") == "yes"};
+    if (words[0] == "lock") acquire.wait = wait;
+    const std::string also(Option(words, "also", ""));
+    if (!also.empty()) acquire.also = {{also}};
+    Submit(*host, std::move(acquire));
+  } else if (words[0] == "set" && words.size() == 4) {
+    Submit(*host, SetValueRequest{key, token, words[3], /*stays=*/true});
+  } else if (words[0] == "get") {
+    Submit(*host, GetRequest{.key = key});
+  } else if (words[0] == "watch") {
+    Submit(*host,
+           WatchRequest{.key = key, .from = cursors_[*host], .wait = wait});
   } else if (words[0] == "renew") {
     Submit(*host, RenewRequest{.key = key, .token = token, .ttl = ttl});
   } else if (words[0] == "release") {
-    Submit(*host, ReleaseRequest{.key = key, .token = token});
+    Submit(*host,
+           ReleaseRequest{key, token, std::string(Option(words, "to", ""))});
   } else if (words[0] == "locks") {
     Submit(*host, ListLocksRequest{});
   } else if (words[0] == "members") {
@@ -455,6 +468,8 @@ void Script::HandleNotice(const Notice& notice) {
           absl::StrCat("> ", Describer::Describe(answer->answer)));
     Asked& asked = asked_[notice.host];
     if (asked.request == answer->request) asked.answer = answer->answer;
+    const EventCursor& next = answer->answer.news.next;
+    if (next != EventCursor()) cursors_[notice.host] = next;
     const auto key = keys_.find(answer->request);
     if (key == keys_.end() || answer->answer.outcome != Outcome::kOk) return;
     tokens_[{notice.host, key->second}] = answer->answer.token;
@@ -465,6 +480,7 @@ void Script::HandleNotice(const Notice& notice) {
         world_->now(), who,
         absl::StrCat(
             "> belief in ", change->key, ": ", BeliefName(change->belief),
+            change->is_wanted ? ", wanted" : "",
             change->belief == Belief::kLost
                 ? absl::StrCat(", ", LossReasonName(change->reason))
                 : "",

@@ -43,7 +43,11 @@ namespace cachalot::sim {
 //   add founding n1            adds one that founds a cluster unless n1 answers
 //   try n1 key [ttl=5s]        runs until the answer
 //   lock n1 key [ttl=5s] [wait=10s]    does not wait for the answer
-//   renew n1 key [ttl=5s]      release n1 key         (until answered)
+//                              both also take also=KEY, delay=1s, cache=yes
+//   renew n1 key [ttl=5s]      release n1 key [to=n2] (until answered)
+//   set n1 key VALUE           a value that stays     (until answered)
+//   get n1 key                 watch n1 key           (until answered)
+//                              the watch goes on from n1's last get or watch
 //   ask renew n1 key ...       the same, but does not wait for the answer
 //   withdraw n1                withdraws the last request of n1
 //   locks n1                   members n1             (until answered)
@@ -159,6 +163,7 @@ class Script : public Watcher {
   std::map<NodeId, std::string> names_;
   std::map<HostId, Asked> asked_;
   std::map<HostId, FencingToken> granted_;
+  std::map<HostId, EventCursor> cursors_;
   std::map<std::pair<HostId, std::string>, FencingToken> tokens_;
   std::map<RequestId, std::string> keys_;
   bool is_quiet_ = false;  // nothing is written into the trace

@@ -28,6 +28,7 @@ cc_library(
         "@cli11//:cli11",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@nlohmann_json//:json",
     ],
@@ -78,6 +79,7 @@ cc_library(
     srcs = ["held_workload.cc"],
     hdrs = ["held_workload.h"],
     deps = [
+        ":pair_workload",
         "//engine:request",
         "//io:agent_status",
         "//io:coordinator",

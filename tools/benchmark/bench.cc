@@ -52,7 +52,9 @@ struct Options {
   int table = 0;
   bool json = false;
 
-  bool wants_one_key() const { return workload != "uncontended"; }
+  bool wants_one_key() const {
+    return workload != "uncontended" && workload != "cached";
+  }
 };
 
 Wanted WantedBy(const std::string& workload) {
@@ -294,9 +296,26 @@ absl::Status RunHeld(const Options& options) {
   return absl::OkStatus();
 }
 
+absl::Status RunCached(const Options& options) {
+  if (options.rate > 0 || options.table > 0 || options.mode == "disk") {
+    return absl::InvalidArgumentError(
+        "the workload cached has no --rate, --table and --mode");
+  }
+  PrintTitles(options);
+  for (const int clients : options.clients) {
+    if (Interrupted()) return absl::CancelledError("interrupted");
+    const absl::StatusOr<PairFigures> figures =
+        MeasureCached(clients, absl::Seconds(options.seconds));
+    if (!figures.ok()) return figures.status();
+    Print(options, clients, *figures);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunWorkload(const Options& options) {
   const std::string& name = options.workload;
   if (name == "held" || name == "renewed") return RunHeld(options);
+  if (name == "cached") return RunCached(options);
   if (name == "failover_kill") return RunOutage(options, Outage::kKillLeader);
   if (name == "failover_stop") return RunOutage(options, Outage::kStopLeader);
   if (name == "restart_all") return RunOutage(options, Outage::kRestartAll);
@@ -309,7 +328,8 @@ ExitCode Main(int argc, char** argv) {
   app.add_option("--workload", options.workload,
                  "uncontended: every client has a key of its own; contended: "
                  "all have the same one; shared: they hold it together; mixed: "
-                 "the same, but one in ten wants it alone; held: one of three "
+                 "the same, but one in ten wants it alone; cached: threads of "
+                 "this process, each with a cached lock; held: one of three "
                  "members in this "
                  "process holds many locks for --seconds; renewed: the same, "
                  "and they renew themselves; failover_kill, failover_stop, "
@@ -317,7 +337,7 @@ ExitCode Main(int argc, char** argv) {
                  "leader is killed, or stopped, or all agents are killed and "
                  "started again")
       ->check(CLI::IsMember({"uncontended", "contended", "shared", "mixed",
-                             "held", "renewed", "failover_kill",
+                             "cached", "held", "renewed", "failover_kill",
                              "failover_stop", "restart_all"}));
   app.add_option("--mode", options.mode,
                  "where the agents keep the locks; disk: in a --data-dir in "

@@ -1,7 +1,12 @@
 #include "tools/benchmark/held_workload.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 #include <atomic>
+#include <chrono>
+#include <ctime>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
@@ -165,6 +170,44 @@ absl::StatusOr<HeldFigures> MeasureHeld(const HeldPlan& plan) {
     figures.release_stall = Largest(*members, &AgentStatus::longest_turn);
     figures.busiest_turn = Largest(*members, &AgentStatus::busiest_turn);
   }
+  return figures;
+}
+
+absl::StatusOr<PairFigures> MeasureCached(int clients,
+                                          absl::Duration duration) {
+  using Clock = std::chrono::steady_clock;
+  const absl::StatusOr<Members> members = StartMembers(3, "");
+  if (!members.ok()) return members.status();
+  const std::clock_t cpu_before = std::clock();
+  const auto end = Clock::now() + absl::ToChronoNanoseconds(duration);
+  const auto run = [&](size_t client) -> absl::StatusOr<Histogram> {
+    Coordinator& member = *(*members)[client % members->size()];
+    const std::string key = absl::StrCat("cached/", client);
+    Histogram latencies;
+    for (auto now = Clock::now(); now < end;) {
+      const absl::Status pair =
+          member.Lock(key, absl::Seconds(30), {.cache = true}).status();
+      if (!pair.ok()) return pair;
+      const auto before = std::exchange(now, Clock::now());
+      latencies.Record(absl::FromChrono(now - before));
+    }
+    return latencies;
+  };
+  std::vector<std::future<absl::StatusOr<Histogram>>> threads;
+  for (int i = 0; i < clients; ++i) {
+    threads.push_back(std::async(std::launch::async, run, threads.size()));
+  }
+  PairFigures figures;
+  for (auto& thread : threads) {
+    const absl::StatusOr<Histogram> latencies = thread.get();
+    if (!latencies.ok()) return latencies.status();
+    figures.latencies.Merge(*latencies);
+  }
+  figures.cores = static_cast<double>(std::clock() - cpu_before) /
+                  CLOCKS_PER_SEC / absl::ToDoubleSeconds(duration);
+  rusage usage = {};
+  getrusage(RUSAGE_SELF, &usage);
+  figures.largest_mib = static_cast<double>(usage.ru_maxrss) / 1024;
   return figures;
 }
 

@@ -7,6 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "tools/benchmark/pair_workload.h"
 
 namespace cachalot::tools {
 
@@ -36,6 +37,11 @@ struct HeldPlan {
 // as many more as they need. Holds them for the duration, looks at each again,
 // and gives all up at once.
 absl::StatusOr<HeldFigures> MeasureHeld(const HeldPlan& plan);
+
+// Lets so many threads take a cached lock of their own and release it, again
+// and again, in three members that run in this process. CPU time and memory are
+// those of the process.
+absl::StatusOr<PairFigures> MeasureCached(int clients, absl::Duration duration);
 
 // Has so many locks held for an hour in the cluster of the member at `seed`.
 // Members take them and end without leaving: so the voters carry the table, and

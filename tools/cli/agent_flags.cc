@@ -2,11 +2,105 @@
 
 #include <string>
 
+#include "engine/options.h"
 #include "io/log_event.h"
 #include "tools/base/flags.h"
 #include "tools/cli/log_output.h"
 
 namespace cachalot::tools {
+
+void AddMemberFlags(CLI::App& command, AgentOptions& options) {
+  command.add_option("--bind", options.bind, "where to listen; port 0: any")
+      ->required()
+      ->type_name("HOST:PORT");
+  command
+      .add_option("--join", options.join,
+                  "where members may be found; the own address alone founds a "
+                  "cluster")
+      ->type_name("HOST:PORT...");
+  command
+      .add_option("--advertise", options.advertise,
+                  "where others reach this agent, if not at --bind")
+      ->type_name("HOST:PORT");
+  command.add_option("--name", options.name, "for people [the address]")
+      ->type_name("NAME");
+  command
+      .add_option("--cluster", options.cluster,
+                  "the cluster's name; agents of other names are refused "
+                  "[cachalot]")
+      ->type_name("NAME");
+  command
+      .add_option("--founders", options.founders,
+                  "the names of the agents that found the cluster together, "
+                  "the same list at each of them")
+      ->delimiter(',')
+      ->type_name("NAME,...");
+  command
+      .add_option(
+          "--key-file", options.key_file,
+          "the secret keys of the cluster, the same at all agents: what "
+          "they say is encrypted, and nobody else is heard; read again "
+          "after SIGHUP")
+      ->type_name("FILE");
+  command.add_flag("--insecure", options.insecure,
+                   "listen beyond this machine without --key-file: whoever "
+                   "reaches the port can take every lock");
+  command.add_flag("--bootstrap", options.bootstrap,
+                   "this is the cluster's first start: found it at once");
+  command
+      .add_option("--state-dir", options.state_dir,
+                  "where to keep what must not be forgotten of the cluster; "
+                  "empty: nowhere [AGENT in /var/lib/cachalot/CLUSTER if root "
+                  "runs the agent, else in "
+                  "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the "
+                  "port]")
+      ->expected(0, 1)  // so that "--state-dir=" is an empty one
+      ->type_name("DIR");
+  command
+      .add_option("--data-dir", options.data_dir,
+                  "in place of --state-dir: keep the locks there, too, so that "
+                  "the cluster goes on where it was when all its agents have "
+                  "ended")
+      ->type_name("DIR");
+  AddChoice<bool>(command, "--fsync", options.fsync,
+                  {{"always", true}, {"none", false}},
+                  "with --data-dir: always (a grant waits for the disks of a "
+                  "majority) or none (locks survive the end of all agents, but "
+                  "after a loss of power they may be granted twice) [always]");
+  command.add_flag("--force-bootstrap", options.force_bootstrap,
+                   "the remembered cluster is gone for good: found another; "
+                   "for one start, of all founders or of one agent");
+  AddChoice<OnSplit>(
+      command, "--on-split", options.on_split,
+      {{"merge", OnSplit::kMerge}, {"alarm", OnSplit::kAlarm}},
+      "if another cluster of this name is met: merge (the smaller one ends for "
+      "the other) or alarm (both stay, and say so) [merge]");
+  AddChoice<OnMajorityLoss>(
+      command, "--on-majority-loss", options.on_majority_loss,
+      {{"wait", OnMajorityLoss::kWait}, {"recover", OnMajorityLoss::kRecover}},
+      "if the majority of the voters is lost for a minute: wait (for them, or "
+      "for a person who types cachalot recover) or recover (most --founders, "
+      "if they are there, found another cluster; if the others were only cut "
+      "off, both may grant a lock) [wait]");
+  command
+      .add_option("--socket", options.socket,
+                  "the local socket [PORT.sock in /run/cachalot if root runs "
+                  "the agent, else in /run/user/UID/cachalot or ~/.cachalot]")
+      ->type_name("PATH");
+  command
+      .add_option("--socket-group", options.socket_group,
+                  "members of this group may use the local socket, besides "
+                  "this user and root")
+      ->type_name("GROUP");
+  command
+      .add_option("--socket-mode", options.socket_mode,
+                  "0600, or 0660 with --socket-group, which it is by itself")
+      ->check([](const std::string& mode) -> std::string {
+        if (mode != "0600" && mode != "0660") return "must be 0600 or 0660";
+        return "";
+      })
+      ->type_name("MODE");
+}
 
 // Each flag is in the list of flag_names.cc too.
 void AddProtocolFlags(CLI::App& command, AgentOptions& options) {

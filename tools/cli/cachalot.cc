@@ -14,7 +14,7 @@
 #include "absl/time/time.h"
 #include "engine/demand.h"
 #include "engine/ids.h"
-#include "engine/options.h"
+#include "engine/limits.h"
 #include "io/escape.h"
 #include "io/secure/key_ring.h"
 #include "tools/base/exit_codes.h"
@@ -28,9 +28,11 @@
 #include "tools/cli/client_commands.h"
 #include "tools/cli/config_file.h"
 #include "tools/cli/hold_lock.h"
+#include "tools/cli/inspect_commands.h"
 #include "tools/cli/journal_command.h"
 #include "tools/cli/lock_commands.h"
 #include "tools/cli/monitor_command.h"
+#include "tools/cli/recipe_commands.h"
 #include "tools/cli/run_command.h"
 #include "tools/cli/snapshot_command.h"
 #include "tools/cli/watchdog.h"
@@ -48,6 +50,13 @@ struct CommandLine {
   absl::Duration wait = absl::Seconds(30);  // of `lock` alone
   bool hold = false;                        // of `lock` alone
   RunArguments run;
+  RunArguments lead = {
+      .lock = {.ttl = absl::Seconds(15),
+               .wait = limits::WaitMax()}};  // of `elect` and `cron`
+  CronArguments cron;
+  InspectArguments inspect;
+  std::string value;  // of `value` and `elect`
+  bool stays = false;
   ListArguments list;
   AdminArguments admin;
   JournalArguments journal;
@@ -102,16 +111,22 @@ CLI::App& AddClientCommand(CLI::App& app, ClientOptions& options,
   return command;
 }
 
-// Adds the flag that says that `texts` are escaped as all output is.
+// Adds the flag that says that `texts` and `lists` are escaped as all output
+// is.
 void AddEscaped(CLI::App& command, std::vector<std::string*> texts,
-                const std::string& what_is) {
+                const std::string& what_is,
+                std::vector<std::vector<std::string>*> lists = {}) {
   const std::string description =
       absl::StrCat(what_is,
                    " written as this program prints them: \\\\ is a "
                    "backslash, \\xNN a byte in hexadecimal");
   const CLI::Option* escaped = command.add_flag("--escaped", description);
-  command.parse_complete_callback([escaped, texts = std::move(texts)] {
+  command.parse_complete_callback([escaped, texts = std::move(texts),
+                                   lists = std::move(lists)]() mutable {
     if (escaped->count() == 0) return;
+    for (std::vector<std::string>* list : lists) {
+      for (std::string& text : *list) texts.push_back(&text);
+    }
     for (std::string* text : texts) {
       std::optional<std::string> bytes = Unescape(*text);
       if (!bytes.has_value()) {
@@ -129,7 +144,8 @@ void AddKey(CLI::App& command, LockArguments& lock) {
   command.add_option("key", lock.key, "the lock's name, 1 to 1024 bytes")
       ->required()
       ->type_name("");
-  AddEscaped(command, {&lock.key, &lock.owner}, "KEY and LABEL are");
+  AddEscaped(command, {&lock.key, &lock.owner, &lock.heir}, "KEY and LABEL are",
+             {&lock.also, &lock.also_shared});
 }
 
 CLI::Option* AddOwner(CLI::App& command, LockArguments& lock,
@@ -194,6 +210,19 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
       })
       ->type_name("TOKEN")
       ->allow_extra_args(false);
+  const auto add_keys = [&](const char* flag, std::vector<std::string>& keys,
+                            const char* description) {
+    command.add_option(flag, keys, description)
+        ->type_name("KEY")
+        ->allow_extra_args(false);
+  };
+  add_keys("--also", lock.also,
+           "another lock, exclusive, to be granted together with the first or "
+           "not at all, under one token; can be repeated");
+  add_keys("--also-shared", lock.also_shared, "the same, in the mode shared");
+  AddDuration(command, "--delay", lock.delay,
+              "if the lock is lost and not released, others get it only so "
+              "much later; 1m at most");
 }
 
 void AddAcquire(CLI::App& command, LockArguments& lock) {
@@ -329,96 +358,7 @@ void AddAgent(CLI::App& app, CommandLine& line) {
       AddCommand(app, "agent", "run a member of the cluster until Ctrl+C",
                  "cachalot agent --bind localhost:7947 --join localhost:7946");
   line.config.AddTo(command);
-  command.add_option("--bind", options.bind, "where to listen; port 0: any")
-      ->required()
-      ->type_name("HOST:PORT");
-  command
-      .add_option("--join", options.join,
-                  "where members may be found; the own address alone founds a "
-                  "cluster")
-      ->type_name("HOST:PORT...");
-  command
-      .add_option("--advertise", options.advertise,
-                  "where others reach this agent, if not at --bind")
-      ->type_name("HOST:PORT");
-  command.add_option("--name", options.name, "for people [the address]")
-      ->type_name("NAME");
-  command
-      .add_option("--cluster", options.cluster,
-                  "the cluster's name; agents of other names are refused "
-                  "[cachalot]")
-      ->type_name("NAME");
-  command
-      .add_option("--founders", options.founders,
-                  "the names of the agents that found the cluster together, "
-                  "the same list at each of them")
-      ->delimiter(',')
-      ->type_name("NAME,...");
-  command
-      .add_option(
-          "--key-file", options.key_file,
-          "the secret keys of the cluster, the same at all agents: what "
-          "they say is encrypted, and nobody else is heard; read again "
-          "after SIGHUP")
-      ->type_name("FILE");
-  command.add_flag("--insecure", options.insecure,
-                   "listen beyond this machine without --key-file: whoever "
-                   "reaches the port can take every lock");
-  command.add_flag("--bootstrap", options.bootstrap,
-                   "this is the cluster's first start: found it at once");
-  command
-      .add_option("--state-dir", options.state_dir,
-                  "where to keep what must not be forgotten of the cluster; "
-                  "empty: nowhere [AGENT in /var/lib/cachalot/CLUSTER if root "
-                  "runs the agent, else in "
-                  "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the "
-                  "port]")
-      ->expected(0, 1)  // so that "--state-dir=" is an empty one
-      ->type_name("DIR");
-  command
-      .add_option("--data-dir", options.data_dir,
-                  "in place of --state-dir: keep the locks there, too, so that "
-                  "the cluster goes on where it was when all its agents have "
-                  "ended")
-      ->type_name("DIR");
-  AddChoice<bool>(command, "--fsync", options.fsync,
-                  {{"always", true}, {"none", false}},
-                  "with --data-dir: always (a grant waits for the disks of a "
-                  "majority) or none (locks survive the end of all agents, but "
-                  "after a loss of power they may be granted twice) [always]");
-  command.add_flag("--force-bootstrap", options.force_bootstrap,
-                   "the remembered cluster is gone for good: found another; "
-                   "for one start, of all founders or of one agent");
-  AddChoice<OnSplit>(
-      command, "--on-split", options.on_split,
-      {{"merge", OnSplit::kMerge}, {"alarm", OnSplit::kAlarm}},
-      "if another cluster of this name is met: merge (the smaller one ends for "
-      "the other) or alarm (both stay, and say so) [merge]");
-  AddChoice<OnMajorityLoss>(
-      command, "--on-majority-loss", options.on_majority_loss,
-      {{"wait", OnMajorityLoss::kWait}, {"recover", OnMajorityLoss::kRecover}},
-      "if the majority of the voters is lost for a minute: wait (for them, or "
-      "for a person who types cachalot recover) or recover (most --founders, "
-      "if they are there, found another cluster; if the others were only cut "
-      "off, both may grant a lock) [wait]");
-  command
-      .add_option("--socket", options.socket,
-                  "the local socket [PORT.sock in /run/cachalot if root runs "
-                  "the agent, else in /run/user/UID/cachalot or ~/.cachalot]")
-      ->type_name("PATH");
-  command
-      .add_option("--socket-group", options.socket_group,
-                  "members of this group may use the local socket, besides "
-                  "this user and root")
-      ->type_name("GROUP");
-  command
-      .add_option("--socket-mode", options.socket_mode,
-                  "0600, or 0660 with --socket-group, which it is by itself")
-      ->check([](const std::string& mode) -> std::string {
-        if (mode != "0600" && mode != "0660") return "must be 0600 or 0660";
-        return "";
-      })
-      ->type_name("MODE");
+  AddMemberFlags(command, options);
   AddLogFlags(command, options);
   AddProtocolFlags(command, options);
   command.callback([&line, &command] {
@@ -444,6 +384,29 @@ std::string Unprotected(std::string word) {
   return word;
 }
 
+// What all commands have that run another. After their other options.
+CLI::Option* AddWhatToRun(CLI::App& command, RunArguments& run) {
+  AddDuration(command, "--ttl", run.lock.ttl, "the lease, renewed meanwhile");
+  AddOwner(command, run.lock, "a label that is shown to others");
+  AddChoice<OnLost>(command, "--on-lost", run.on_lost,
+                    {{"term", OnLost::kTerminate},
+                     {"kill", OnLost::kKill},
+                     {"warn", OnLost::kWarn}},
+                    "when the lock is about to be lost: term (SIGTERM, then "
+                    "SIGKILL), kill (SIGKILL) or warn (say so) [term]");
+  AddDuration(
+      command, "--grace", run.grace,
+      "between SIGTERM and SIGKILL; at most a third of a lease that runs out");
+  CLI::Option* const what =
+      command.add_option("command", run.command, "what to run, after --")
+          ->type_name("");
+  // Before anything else is done with a word.
+  for (CLI::Option* const option : command.get_options()) {
+    option->transform(Unprotected);
+  }
+  return what;
+}
+
 void AddRun(CLI::App& app, CommandLine& line) {
   RunArguments& run = line.run;
   CLI::App& command = AddCommand(
@@ -462,28 +425,141 @@ void AddRun(CLI::App& app, CommandLine& line) {
   AddAgentOptions(command, line.client);
   AddDuration(command, "--wait", run.lock.wait,
               "how long to wait for the lock");
-  AddDuration(command, "--ttl", run.lock.ttl, "the lease, renewed meanwhile");
   AddDemand(command, run.lock);
-  AddOwner(command, run.lock, "a label that is shown to others");
-  AddChoice<OnLost>(command, "--on-lost", run.on_lost,
-                    {{"term", OnLost::kTerminate},
-                     {"kill", OnLost::kKill},
-                     {"warn", OnLost::kWarn}},
-                    "when the lock is about to be lost: term (SIGTERM, then "
-                    "SIGKILL), kill (SIGKILL) or warn (say so) [term]");
-  AddDuration(
-      command, "--grace", run.grace,
-      "between SIGTERM and SIGKILL; at most a third of a lease that runs out");
   AddKey(command, run.lock);
-  command.add_option("command", run.command, "what to run, after --")
-      ->required()
-      ->type_name("");
-  // Before anything else is done with a word.
-  for (CLI::Option* const option : command.get_options()) {
-    option->transform(Unprotected);
-  }
+  AddWhatToRun(command, run)->required();
   command.callback(
       [&line] { line.run_exit_code = Run(line.client, line.run); });
+}
+
+CLI::App& AddRecipe(CLI::App& app, CommandLine& line, const std::string& name,
+                    const std::string& description,
+                    const std::string& example) {
+  CLI::App& command =
+      AddCommand(app, name, description, example, RunExitCodesHelp());
+  AddAgentOptions(command, line.client);
+  command
+      .add_option("name", line.lead.lock.key, "the same at all who take part")
+      ->required()
+      ->check([](const std::string& text) {
+        return text.empty() ? "it is empty" : "";
+      })
+      ->type_name("");
+  return command;
+}
+
+void AddElect(CLI::App& app, CommandLine& line) {
+  CLI::App& command = AddRecipe(
+      app, line, "elect",
+      "wait to lead an election, and lead while a command runs; without a "
+      "command, print who leads, now and after each change",
+      "cachalot elect scheduler --value 10.0.0.7:8080 -- ./scheduler\n"
+      "  cachalot elect scheduler");
+  AddDuration(command, "--wait", line.lead.lock.wait,
+              "how long to wait to lead");
+  CLI::Option* const value =
+      command
+          .add_option("--value", line.value,
+                      "what observers are told: an address, for example")
+          ->type_name("TEXT");
+  CLI::Option* const json = command.add_flag("--json", line.client.json,
+                                             "a line of JSON for each change");
+  value->needs(AddWhatToRun(command, line.lead)->excludes(json));
+  command.callback([&line] {
+    if (line.lead.command.empty()) {
+      line.exit_code = ObserveElection(line.client, line.lead.lock.key);
+    } else {
+      line.run_exit_code = Elect(line.client, line.lead, line.value);
+    }
+  });
+}
+
+void AddCron(CLI::App& app, CommandLine& line) {
+  CLI::App& command = AddRecipe(
+      app, line, "cron",
+      "run a command on a schedule: of all who do so under one name, one runs "
+      "each tick, and finds it in CACHALOT_TICK. Goes on until a signal ends "
+      "it",
+      "cachalot cron backup '30 2 * * *' --zone Europe/Berlin -- ./backup");
+  command
+      .add_option("schedule", line.cron.schedule,
+                  "the five fields of a crontab, in numbers; or '@every 90s'")
+      ->required()
+      ->type_name("");
+  command.add_option("--zone", line.cron.zone, "of the schedule [UTC]")
+      ->type_name("NAME");
+  AddChoice<MissedTicks>(command, "--missed", line.cron.missed,
+                         {{"skip", MissedTicks::kSkip},
+                          {"once", MissedTicks::kRunOnce},
+                          {"all", MissedTicks::kRunAll}},
+                         "of ticks that nobody could run: skip (those a minute "
+                         "old), once (run the latest) or all [once]");
+  AddWhatToRun(command, line.lead)->required();
+  command.callback([&line] {
+    line.run_exit_code = Cron(line.client, line.lead, line.cron);
+  });
+}
+
+// What looks at one lock, or writes its value.
+void AddInspectCommands(CLI::App& app, CommandLine& line) {
+  const auto add_local = [&line](CLI::App& command) {
+    return command.add_flag("--local", line.inspect.local,
+                            "what this agent knows, without asking the leader");
+  };
+  const auto inspect = [&line](auto command) {
+    line.inspect.key = line.lock.key;
+    line.exit_code = command(line.client, line.inspect);
+  };
+
+  CLI::App& why = AddClientCommand(app, line.client, "why",
+                                   "show who holds a lock, who waits, what "
+                                   "these wait for, and what happened last",
+                                   "cachalot why nightly");
+  AddKey(why, line.lock);
+  add_local(why);
+  why.callback([inspect] { inspect(Explain); });
+
+  CLI::App& watch = AddClientCommand(
+      app, line.client, "watch",
+      "print what happens to a lock, a line for each event: all that follow "
+      "the line \"watching\", unless a line says \"missed\"",
+      "cachalot watch --prefix nightly-");
+  AddKey(watch, line.lock);
+  watch.add_flag("--prefix", line.inspect.prefix,
+                 "all locks whose keys begin with the key");
+  watch.add_option("--count", line.inspect.count, "end after so many events")
+      ->check(CLI::PositiveNumber)
+      ->type_name("N");
+  watch.callback([inspect] { inspect(Watch); });
+
+  CLI::App& value = AddClientCommand(
+      app, line.client, "value",
+      "print the value of a lock, or set it as its holder",
+      "cachalot run nightly -- cachalot value nightly --set done --stay\n"
+      "  cachalot value nightly");
+  AddKey(value, line.lock);
+  AddProof(value, line.lock);
+  CLI::Option* const set =
+      value.add_option("--set", line.value, "up to 4096 bytes; '' erases it")
+          ->type_name("TEXT")
+          ->excludes(add_local(value));
+  value
+      .add_flag("--stay", line.stays,
+                "keep it when nobody holds the lock or waits any more")
+      ->needs(set);
+  value.callback([&line, inspect, set] {
+    if (set->count() == 0) return inspect(ShowValue);
+    line.exit_code = SetValue(line.client, line.lock, line.value, line.stays);
+  });
+
+  CLI::App& verify = AddClientCommand(
+      app, line.client, "verify", "ask the leader whether a token holds a lock",
+      "cachalot verify nightly --token \"$token\"");
+  AddKey(verify, line.lock);
+  verify.add_option("--token", line.lock.token, "the grant's token")
+      ->required()
+      ->type_name("TOKEN");
+  verify.callback([&line] { line.exit_code = Verify(line.client, line.lock); });
 }
 
 void AddLockCommands(CLI::App& app, CommandLine& line) {
@@ -531,6 +607,12 @@ void AddLockCommands(CLI::App& app, CommandLine& line) {
   AddKey(release, lock);
   AddProof(release, lock);
   AddForce(release, line);
+  release
+      .add_option("--to", lock.heir,
+                  "hand the lock to the first waiter with this owner or member "
+                  "name, out of turn")
+      ->excludes("--force")
+      ->type_name("LABEL");
 }
 
 void AddListCommands(CLI::App& app, CommandLine& line) {
@@ -554,7 +636,18 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
           })
           ->excludes("--prefix")
           ->type_name("KEY");
-  AddEscaped(locks, {&line.list.prefix, &line.list.waiters}, "TEXT or KEY is");
+  locks
+      .add_option("--holder", line.list.holder,
+                  "only those of this member or owner")
+      ->excludes(waiters)
+      ->type_name("TEXT");
+  locks
+      .add_flag(
+          "--unheld", line.list.unheld,
+          "those without a holder instead: with a value, a delay or waiters")
+      ->excludes(waiters, "--holder");
+  AddEscaped(locks, {&line.list.prefix, &line.list.waiters, &line.list.holder},
+             "TEXT or KEY is");
   locks
       .add_flag("--local", line.list.local,
                 "what this agent knows, without asking the leader")
@@ -645,6 +738,7 @@ int Main(int argc, char** argv) {
 #endif
   ReserveStandardStreams();
   CommandLine line;
+  line.cron.program.assign(argv, argv + argc);
   CLI::App app("cachalot: locks that are safe across a cluster.");
   app.footer(absl::StrCat(
       "Example:\n"
@@ -658,6 +752,9 @@ int Main(int argc, char** argv) {
   AddRun(app, line);
   AddLockCommands(app, line);
   AddListCommands(app, line);
+  AddInspectCommands(app, line);
+  AddElect(app, line);
+  AddCron(app, line);
   AddAdminCommands(app, line);
   AddJournal(app, line);
   AddSnapshot(app, line);
@@ -665,8 +762,8 @@ int Main(int argc, char** argv) {
   AddMonitor(app, line);
   AddPageFlags(app, "cachalot", VersionLine("cachalot"));
   try {
-    const bool runs = argc > 1 && absl::string_view(argv[1]) == "run";
-    if (runs) {
+    const absl::string_view command = argc > 1 ? argv[1] : "";
+    if (command == "run" || command == "elect" || command == "cron") {
       app.name(argv[0]);
       app.parse(ProtectLists(argc, argv));
     } else {

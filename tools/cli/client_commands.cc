@@ -21,11 +21,13 @@
 #include "io/agent_status.h"
 #include "io/escape.h"
 #include "io/local/protocol.h"
+#include "io/lock_query.h"
 #include "io/survival_text.h"
 #include "tools/base/output.h"
 #include "tools/base/table.h"
 #include "tools/base/words.h"
 #include "tools/cli/ask.h"
+#include "tools/cli/lock_json.h"
 #include "tools/cli/memory_text.h"
 #include "tools/monitor/dropped.h"
 
@@ -35,29 +37,6 @@ namespace {
 
 // An agent that has left ends after its last lines and its last save.
 constexpr absl::Duration EndPatience() { return absl::Seconds(3); }
-
-// "mode", or "permits" and "takes".
-void AddDemand(Json& body, const Demand& demand) {
-  if (demand.permits == 0) {
-    body["mode"] = LockModeName(demand.mode);
-  } else {
-    body["permits"] = demand.permits;
-    body["takes"] = demand.takes;
-  }
-}
-
-Json LockToJson(const LockInfo& lock) {
-  Json body;
-  AddText(body, "key", lock.key);
-  AddToken(body, lock.token);
-  AddText(body, "holder", lock.holder_name);
-  body["holder_id"] = lock.holder.node.ToString();
-  AddText(body, "owner", lock.owner);
-  AddTimesLeft(body, lock);
-  body["waiters"] = lock.waiters;
-  AddDemand(body, lock.demand);
-  return body;
-}
 
 Json MemberToJson(const MemberInfo& member) {
   Json body;
@@ -149,6 +128,9 @@ Json StatusToJson(const AgentStatus& status) {
   body["to_do"] =
       to_do.empty() && is_lost ? DescribeOutage(status.outage) : to_do;
   body["locks"] = status.locks;
+  for (const LimitUse& limit : status.limits) {
+    body["limits"][limit.name] = {{"used", limit.used}, {"max", limit.max}};
+  }
   body["elections_won"] = status.elections_won;
   body["snapshots_sent"] = status.snapshots_sent;
   body["snapshots_installed"] = status.snapshots_installed;
@@ -210,12 +192,26 @@ Asked AskForLocks(const ClientOptions& options,
     Answer& answer = page.reply->answer;
     for (LockInfo& lock : answer.locks) locks.push_back(std::move(lock));
     if (!answer.more || locks.empty()) {
+      const LockFilter filter = {.holder = arguments.holder,
+                                 .unheld = arguments.unheld};
+      std::erase_if(
+          locks, [&](const LockInfo& lock) { return !filter.Accepts(lock); });
       answer.locks = std::move(locks);
       return page;
     }
     request.list.after = locks.back().key;
     request.list.after_token = locks.back().token;
   }
+}
+
+std::string UnheldInWords(const std::vector<LockInfo>& locks) {
+  Table table({"KEY", "VALUE", "DELAY LEFT", "WAITERS"});
+  for (const LockInfo& lock : locks) {
+    const char* const value = lock.value_stays ? "stays" : "yes";
+    table.Add({Escape(lock.key), lock.has_value ? value : "no",
+               Words(lock.delay_remaining), absl::StrCat(lock.waiters)});
+  }
+  return table.ToString();
 }
 
 // All pages of the queue of a key, with who holds it.
@@ -246,12 +242,7 @@ ExitCode ListQueue(const ClientOptions& options, const std::string& key) {
   if (options.json) {
     Json list = Json::array();
     for (const WaiterInfo& waiter : answer.waiters) {
-      Json item;
-      AddText(item, "waiter", waiter.name);
-      item["node"] = waiter.session.node.ToString();
-      AddText(item, "owner", waiter.owner);
-      AddDemand(item, waiter.demand);
-      list.push_back(std::move(item));
+      list.push_back(WaiterToJson(waiter));
     }
     Json body;
     AddText(body, "key", key);
@@ -281,6 +272,7 @@ ExitCode ListLocks(const ClientOptions& options,
     for (const LockInfo& lock : locks) list.push_back(LockToJson(lock));
     return Finish(WriteJson({{"locks", list}}));
   }
+  if (arguments.unheld) return Finish(WriteOutput(UnheldInWords(locks)));
   Table table({"KEY", "HOLDER", "MODE", "LEASE LEFT", "SESSION LEFT", "WAITERS",
                "TOKEN", "OWNER"});
   for (const LockInfo& lock : locks) {

@@ -17,6 +17,8 @@ struct ListArguments {
   std::string waiters;  // locks: the queue of this key instead, if not empty
   bool local = false;   // what the agent knows, without asking the leader
   bool all = false;     // members: also those who failed or left
+  std::string holder;   // these two: see LockFilter
+  bool unheld = false;
 };
 
 ExitCode ListLocks(const ClientOptions& options,

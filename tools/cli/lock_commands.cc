@@ -82,6 +82,15 @@ Demand DemandOf(const LockArguments& arguments) {
   return {.permits = arguments.permits, .takes = arguments.takes};
 }
 
+std::vector<KeyDemand> OtherKeysOf(const LockArguments& arguments) {
+  std::vector<KeyDemand> also;
+  for (const std::string& key : arguments.also) also.push_back({key});
+  for (const std::string& key : arguments.also_shared) {
+    also.push_back({key, {.mode = LockMode::kShared}});
+  }
+  return also;
+}
+
 // REQUIRES: they are tokens.
 std::vector<FencingToken> TokensOf(const std::vector<std::string>& texts) {
   std::vector<FencingToken> tokens;
@@ -190,12 +199,14 @@ absl::Status NotAToken(absl::string_view typed) {
 
 // Errors: InvalidArgument.
 absl::StatusOr<Proof> FindProof(const LockArguments& arguments,
-                                absl::string_view command) {
+                                absl::string_view command,
+                                bool is_for_any_key = false) {
   std::string typed = arguments.token;
   std::string owner = arguments.owner;
   if (typed.empty() && owner.empty()) {
     const std::string key = Environment("CACHALOT_KEY");
-    if (key.empty() || key == arguments.key) {
+    if (key.empty() || key == arguments.key ||
+        (is_for_any_key && Environment("CACHALOT_OWNER").empty())) {
       typed = Environment("CACHALOT_TOKEN");
     }
     owner = Environment("CACHALOT_OWNER");
@@ -266,7 +277,9 @@ LocalRequest HoldRequest(const LockArguments& arguments) {
           .release_on_disconnect = true,
           .keep_renewed = true,
           .demand = DemandOf(arguments),
-          .holding = TokensOf(arguments.holding)};
+          .holding = TokensOf(arguments.holding),
+          .also = OtherKeysOf(arguments),
+          .delay = arguments.delay};
 }
 
 ExitCode RefuseHold(const ClientOptions& options,
@@ -358,10 +371,50 @@ ExitCode Release(const ClientOptions& options, const LockArguments& arguments) {
                   {.operation = LocalOperation::kRelease,
                    .key = arguments.key,
                    .owner = proof->owner,
-                   .token = proof->token},
+                   .token = proof->token,
+                   .member = arguments.heir},
                   absl::StrCat("not released ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
-  return Finish(WriteDone(options, "released", arguments, FencingToken()));
+  const FencingToken heirs = asked.reply->answer.token;
+  if (!arguments.heir.empty() && heirs.IsNone()) {
+    Complain(absl::StrCat("no waiter called ", Escape(arguments.heir),
+                          " could have the lock"));
+  }
+  return Finish(WriteDone(options, heirs.IsNone() ? "released" : "handed over",
+                          arguments, heirs));
+}
+
+ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
+                  const std::string& value, bool stays) {
+  // The key may be one of --also.
+  const absl::StatusOr<Proof> proof =
+      FindProof(arguments, "set the value of", /*is_for_any_key=*/true);
+  if (!proof.ok()) return Fail(kProgram, proof.status());
+  const Asked asked =
+      AskOrRefuse(options,
+                  {.operation = LocalOperation::kSetValue,
+                   .key = arguments.key,
+                   .owner = proof->owner,
+                   .token = proof->token,
+                   .value = value,
+                   .stays = stays},
+                  absl::StrCat("not set ", Escape(arguments.key)));
+  if (!asked.reply.has_value()) return asked.exit_code;
+  return Finish(WriteDone(options, "set", arguments, FencingToken()));
+}
+
+ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
+  const std::optional<FencingToken> token =
+      FencingToken::Parse(arguments.token);
+  if (!token.has_value()) return Fail(kProgram, NotAToken(arguments.token));
+  const Asked asked =
+      AskOrRefuse(options,
+                  {.operation = LocalOperation::kVerify,
+                   .key = arguments.key,
+                   .token = *token},
+                  absl::StrCat("not verified ", Escape(arguments.key)));
+  if (!asked.reply.has_value()) return asked.exit_code;
+  return Finish(WriteDone(options, "verified", arguments, *token));
 }
 
 ExitCode Revoke(const ClientOptions& options,

@@ -33,6 +33,11 @@ struct LockArguments {
   std::vector<std::string> holding;
   std::string token;         // of renew and release; empty: see Renew()
   bool print_token = false;  // on success print the token and nothing else
+  // More keys, to be granted with `key`: for this caller alone, and shared.
+  std::vector<std::string> also;
+  std::vector<std::string> also_shared;
+  absl::Duration delay;
+  std::string heir;  // of release
 };
 
 struct RevokeArguments {
@@ -51,6 +56,11 @@ ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments);
 // it is another lock's, then $CACHALOT_OWNER.
 ExitCode Renew(const ClientOptions& options, const LockArguments& arguments);
 ExitCode Release(const ClientOptions& options, const LockArguments& arguments);
+// `value --set`, with the same proof.
+ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
+                  const std::string& value, bool stays);
+// Asks the leader whether `token` holds the lock.
+ExitCode Verify(const ClientOptions& options, const LockArguments& arguments);
 // `release --force`: takes the lock from its holder, which is told why.
 ExitCode Revoke(const ClientOptions& options, const RevokeArguments& arguments);
 

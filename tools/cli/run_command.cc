@@ -135,11 +135,12 @@ void EndAsInterrupted(int signal) {
 class Command {
  public:
   Command(const ClientOptions& options, const RunArguments& arguments,
-          LocalClient& client, FencingToken token, const SignalState& signals)
+          LocalClient& client, const Answer& grant, const SignalState& signals)
       : options_(options),
         arguments_(arguments),
         client_(client),
-        token_(token),
+        grant_(grant),
+        token_(grant.token),
         signals_(signals) {}
 
   // Errors: NotFound, PermissionDenied (the command cannot be run; errno's text
@@ -163,6 +164,7 @@ class Command {
   const ClientOptions& options_;
   const RunArguments& arguments_;
   LocalClient& client_;
+  const Answer& grant_;
   const FencingToken token_;
   const SignalState& signals_;
   const Terminal terminal_;
@@ -196,14 +198,12 @@ void Command::Become(pid_t parent, int go, int exec_error) const {
   if (!options_.agent_user.empty()) {
     setenv("CACHALOT_AGENT_USER", options_.agent_user.c_str(), 1);
   }
-  std::vector<char*> words;
-  for (const std::string& word : arguments_.command) {
-    words.push_back(const_cast<char*>(word.c_str()));
-  }
-  words.push_back(nullptr);
   signals_.Restore();
-  execvp(words[0], words.data());
-  const int error = errno;
+  if (arguments_.body != nullptr) {
+    close(exec_error);
+    _exit(arguments_.body(grant_));
+  }
+  const int error = Execute(arguments_.command);
   static_cast<void>(write(exec_error, &error, sizeof error) < 0);
   _exit(127);
 }
@@ -310,7 +310,10 @@ int Command::AwaitEnd() {
     const LocalRequest release = {.operation = LocalOperation::kRelease,
                                   .key = arguments_.lock.key,
                                   .token = token_};
-    if (!was_lost) {
+    // Of a command that was killed the lock is lost, when the connection ends.
+    const bool delays = WIFSIGNALED(*wait_status_) &&
+                        arguments_.lock.delay > absl::ZeroDuration();
+    if (!was_lost && !delays) {
       const absl::StatusOr<LocalReply> released =
           client_.Call(release, ReleaseTimeout());
       // The agent may be gone, and with it the lock.
@@ -339,6 +342,7 @@ int Command::AwaitEnd() {
 
 void Command::OnSignal(int signal) {
   if (signal == SIGCHLD) return Reap();
+  if (arguments_.on_signal != nullptr) arguments_.on_signal(signal);
   if (signal == SIGCONT && terminal_.IsForCommand()) GiveTerminal();
   Forward(signal);
   // Otherwise a command that is stopped would sleep through its end.
@@ -412,6 +416,16 @@ void Command::GiveTerminal() { terminal_.GiveTo(pid_); }
 
 }  // namespace
 
+int Execute(const std::vector<std::string>& command) {
+  std::vector<char*> words;
+  for (const std::string& word : command) {
+    words.push_back(const_cast<char*>(word.c_str()));
+  }
+  words.push_back(nullptr);
+  execvp(words[0], words.data());
+  return errno;
+}
+
 int Run(const ClientOptions& options, const RunArguments& arguments) {
   const SignalState signals = SignalState::Take();
   CatchInterrupts();
@@ -437,7 +451,7 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   if (!belief.ok()) {
     return static_cast<int>(RefuseUnwatched(options, lock, belief.status()));
   }
-  Command command(options, arguments, client, answer.token, signals);
+  Command command(options, arguments, client, answer, signals);
   const absl::Status started = command.Start(*std::move(belief));
   if (started.ok()) return command.AwaitEnd();
   static_cast<void>(client.Call({.operation = LocalOperation::kRelease,

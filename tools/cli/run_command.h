@@ -1,6 +1,7 @@
 #ifndef TOOLS_CLI_RUN_COMMAND_H_
 #define TOOLS_CLI_RUN_COMMAND_H_
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,12 @@ struct RunArguments {
   OnLost on_lost = OnLost::kTerminate;
   absl::Duration grace = absl::Seconds(5);
   std::vector<std::string> command;
+  // Runs in the command's process and place, with the grant, and returns its
+  // exit code. Null: `command` does.
+  std::function<int(const Answer& grant)> body;
+  // Told of each signal that is sent to this process while that runs. May be
+  // null.
+  std::function<void(int signal)> on_signal;
 };
 
 // The command's exit code, or one of RunExitCodesHelp().
@@ -28,6 +35,9 @@ struct RunArguments {
 // the last of them is gone, and not before; the agent renews it until then. A
 // Watchdog ends the command before belief ends.
 int Run(const ClientOptions& options, const RunArguments& arguments);
+
+// This process becomes `command`. Returns errno if it cannot.
+int Execute(const std::vector<std::string>& command);
 
 }  // namespace cachalot::tools
 

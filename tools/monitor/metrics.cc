@@ -64,6 +64,20 @@ void AddDropped(const AgentStatus& status, Text& text) {
   }
 }
 
+void AddLimits(const AgentStatus& status, Text& text) {
+  const auto add = [&](absl::string_view name, absl::string_view help,
+                       uint64_t LimitUse::*field) {
+    text.Begin(name, help, "gauge");
+    for (const LimitUse& limit : status.limits) {
+      text.Add(name, Label("limit", limit.name),
+               static_cast<double>(limit.*field));
+    }
+  };
+  add("cachalot_limit_used", "How much of a limit is used.", &LimitUse::used);
+  add("cachalot_limit_max", "From where on requests are refused.",
+      &LimitUse::max);
+}
+
 void AddProcess(const ProcessUse& process, Text& text) {
   if (process.cpu_seconds.has_value()) {
     text.Counter("process_cpu_seconds_total", "Processor time of the member.",
@@ -162,6 +176,7 @@ std::string FormatMetrics(const AgentStatus& status,
                absl::ToDoubleSeconds(status.saves.total));
   text.Gauge("cachalot_longest_save_seconds", "The longest of them.",
              absl::ToDoubleSeconds(status.saves.longest));
+  AddLimits(status, text);
   AddDropped(status, text);
   AddProcess(process, text);
   return text.Take();

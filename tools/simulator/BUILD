@@ -124,6 +124,7 @@ cc_library(
         "//sim/explore:story",
         "//sim/explore:walker",
         "//sim/judge:complaint",
+        "//tools/base:flags",
         "@cli11//:cli11",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/strings:str_format",

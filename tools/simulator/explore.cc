@@ -26,6 +26,7 @@
 #include "sim/explore/story.h"
 #include "sim/explore/walker.h"
 #include "sim/judge/complaint.h"
+#include "tools/base/flags.h"
 
 namespace cachalot::sim {
 namespace {
@@ -96,6 +97,14 @@ void AddOptions(CLI::App& app, Command& command) {
   app.add_flag("--saves", command.saves_are_choices,
                "When a save is done is a choice, too")
       ->group("World");
+  tools::AddChoice<Wants>(
+      app, "--wants", world.wants,
+      {{"one-lock", Wants::kOneLock},
+       {"two-keys", Wants::kTwoKeys},
+       {"upgrade", Wants::kUpgrade},
+       {"recall", Wants::kRecall}},
+      "one-lock, two-keys, upgrade or recall: what the clients do [one-lock]")
+      .group("World");
   app.add_option("--keeps", command.keeps,
                  "disk, memory or nothing: what a process that starts again "
                  "finds of the last one")

@@ -42,6 +42,7 @@ cc_test(
         "//engine:limits",
         "//engine:random",
         "//engine:request",
+        "//engine/locks:lock_history",
         "//engine/locks:lock_table",
         "//sim/judge:lock_model",
         "@com_google_absl//absl/status:statusor",
@@ -173,6 +174,20 @@ cc_test(
         "//engine:ids",
         "//engine:limits",
         "//engine/locks:closed_sessions",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+test_of_mutants(
+    name = "terms_test",
+    deps = [
+        ":lock_table_fixture",
+        "//engine:command",
+        "//engine:limits",
+        "//engine:request",
+        "//engine/locks:lock_table",
+        "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
     ],

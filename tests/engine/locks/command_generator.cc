@@ -64,7 +64,7 @@ LockCommand CommandGenerator::Fresh() {
     return EndCluster{.successor = {.high = 1, .low = 1},
                       .number = random_.Below(8)};
   }
-  switch (random_.Below(27)) {
+  switch (random_.Below(31)) {
     case 0:
     case 1:
       return MakeOpen();
@@ -104,6 +104,9 @@ LockCommand CommandGenerator::Fresh() {
       return WelcomeCluster{
           .number = random_.Below(8),
           .token_floor = FencingToken(random_.Below(uint64_t{1} << 41))};
+    case 21:
+    case 22:
+      return MakeSetValue();
     default:
       return MakeAcquire();
   }
@@ -145,7 +148,32 @@ LockCommand CommandGenerator::MakeAcquire() {
                   .owner = absl::StrCat("owner", random_.Below(3))};
   acquire.demand = AnyDemandOf(acquire.key);
   acquire.holding = AnyHoldingOf(client);
+  const bool is_plain = acquire.demand.IsPlain() && acquire.holding.empty();
+  acquire.is_cached = random_.Chance(1, is_plain ? 4 : 100);
+  if (acquire.is_cached && !random_.Chance(1, 20)) return acquire;
+  while (random_.Chance(1, 4)) {
+    const std::string key = AnyKey();
+    acquire.also.push_back({key, AnyDemandOf(key)});
+  }
+  if (random_.Chance(1, 5)) {
+    acquire.delay_ms = static_cast<uint16_t>(
+        random_.Chance(1, 30) ? 60001 : random_.Below(3000));
+  }
   return acquire;
+}
+
+LockCommand CommandGenerator::MakeSetValue() {
+  const Granted grant = AnyGrant();
+  Client& client = AnyClientFor(grant);
+  const size_t bytes =
+      random_.Chance(1, 40) ? limits::kValueBytesMax + 1 : random_.Below(8);
+  return SetValue{.session = client.session,
+                  .sequence = NumberFor(client),
+                  .first_outstanding = FirstOutstanding(client),
+                  .key = random_.Chance(1, 6) ? AnyKey() : grant.key,
+                  .token = grant.token,
+                  .value = SharedBytes(std::string(bytes, 'v')),
+                  .stays = random_.Chance(1, 2)};
 }
 
 std::vector<FencingToken> CommandGenerator::AnyHoldingOf(const Client& client) {
@@ -190,11 +218,14 @@ LockCommand CommandGenerator::MakeRenew() {
 LockCommand CommandGenerator::MakeRelease() {
   const Granted grant = AnyGrant();
   Client& client = AnyClientFor(grant);
+  const char* const heirs[] = {"", "", "node1", "node2", "owner0", "owner1"};
   return Release{.session = client.session,
                  .sequence = NumberFor(client),
                  .first_outstanding = FirstOutstanding(client),
                  .key = grant.key,
-                 .token = grant.token};
+                 .token = grant.token,
+                 .heir = heirs[random_.Below(std::size(heirs))],
+                 .is_lost = random_.Chance(1, 5)};
 }
 
 LockCommand CommandGenerator::MakeWithdraw() {
@@ -243,7 +274,8 @@ LockCommand CommandGenerator::MakeRevoke() {
   if (random_.Chance(1, 2)) {
     const Granted grant = AnyGrant();
     revoke.key = grant.key;
-    revoke.token = grant.token;
+    // Or that of a use, if it is cached.
+    revoke.token = FencingToken(grant.token.number() + random_.Below(4) / 3);
   }
   if (random_.Chance(1, 60)) revoke.reason.clear();
   return revoke;

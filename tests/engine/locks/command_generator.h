@@ -52,6 +52,7 @@ class CommandGenerator {
   LockCommand MakeWithdraw();
   LockCommand MakeExpire();
   LockCommand MakeRevoke();
+  LockCommand MakeSetValue();
 
   Client& AnyClient();
   // Mostly the one that was granted it.

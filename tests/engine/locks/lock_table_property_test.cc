@@ -19,6 +19,7 @@
 #include "engine/demand.h"
 #include "engine/ids.h"
 #include "engine/limits.h"
+#include "engine/locks/lock_history.h"
 #include "engine/locks/lock_table.h"
 #include "engine/random.h"
 #include "engine/request.h"
@@ -148,11 +149,14 @@ TEST(LockTablePropertyTest, DoesWhatTheModelDoes) {
     History history(seed);
     LockTable table;
     LockModel model;
+    LockHistory events(64);
     for (uint64_t i = 0; i < kEntries && !testing::Test::HasFailure(); ++i) {
       history.AdvanceFar();
       const std::vector<LockCommand> commands = Draw(history, table);
+      const WatchRequest all = {.is_prefix = true,
+                                .from = {.place = events.end()}};
       const std::vector<Reply> replies =
-          table.Apply(history.index, history.time, commands);
+          table.Apply(history.index, history.time, commands, &events);
       const LockModel::Effects& effects =
           model.Apply(history.index, history.time, commands);
       EXPECT_EQ(sim::CheckReplies(history.index, effects.replies, replies),
@@ -160,6 +164,7 @@ TEST(LockTablePropertyTest, DoesWhatTheModelDoes) {
       history.generator.Learn(replies);
       table.CheckInvariants();
       ExpectSame(table, model, history);
+      EXPECT_EQ(events.Read(all, {}, history.time).events, effects.events);
       seen.Add(effects);
       seen.held_together += CountHeldTogether(table, history.time);
     }
@@ -201,6 +206,11 @@ class Caller {
       asked_.demand.mode = static_cast<LockMode>(random_.Below(kLockModes));
     }
     for (const auto& [token, key] : held_) asked_.holding.push_back(token);
+    const std::string other = absl::StrCat(random_.Below(keys_));
+    if (other != asked_.key && random_.Chance(1, 3)) {
+      asked_.also = {
+          {other, {.mode = static_cast<LockMode>(random_.Below(3))}}};
+    }
     return asked_;
   }
 

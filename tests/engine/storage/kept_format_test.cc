@@ -47,24 +47,47 @@ Configuration Voters() {
           .session_ttl_max = absl::Seconds(30)};
 }
 
-std::vector<LockCommand> EveryCommand() {
-  return {BeginTerm{.grace = absl::Seconds(3), .token_base = FencingToken(99)},
-          OpenSession{.session = {{1, 7}, 2},
-                      .ttl = absl::Seconds(10),
-                      .name = "dave",
-                      .token_floor = FencingToken(12)},
-          KeepAlive{.session = kAlice, .renewal = 5},
-          Wait(kAlice, 20, "x"),
-          Extend(kAlice, 21, "x", FencingToken(5), absl::Seconds(9)),
-          Free(kAlice, 22, "x", FencingToken(5)),
-          TakeBack(kAlice, 23, "x", 20),
-          TakeAway(kBob, 24, "x", "maintenance"),
-          Expire{.sessions = {{kCarol, 1}}, .locks = {{"y", FencingToken(6)}}},
-          WelcomeCluster{.number = 3, .token_floor = FencingToken(77)},
-          EndCluster{.successor = {5, 6},
-                     .number = 4,
-                     .address = Address::V4(10, 0, 0, 3, 7946)},
-          CloseSession{kAlice}};
+// They leave a value, a delay, a cached lock, and a waiter for two keys.
+std::vector<LockCommand> CommandsOfFormat3() {
+  const FencingToken third(3 << 16);
+  Acquire both = Wait(kAlice, 2, "a");
+  both.also = {{"b", {.mode = LockMode::kShared}}};
+  both.delay_ms = 500;
+  both.owner = "job";
+  Acquire waits = both;
+  waits.sequence = Sequence(5);
+  waits.session = kBob;
+  Acquire cached = Try(kCarol, 2, "c");
+  cached.is_cached = true;
+  return {both,
+          SetValue{kAlice, Sequence(3), {}, "a", third, SharedBytes("v"), true},
+          Release{kAlice, Sequence(4), {}, "a", third, "bob", true}, waits,
+          cached};
+}
+
+std::vector<LockCommand> EveryCommand(uint32_t format) {
+  std::vector<LockCommand> commands = {
+      BeginTerm{.grace = absl::Seconds(3), .token_base = FencingToken(99)},
+      OpenSession{.session = {{1, 7}, 2},
+                  .ttl = absl::Seconds(10),
+                  .name = "dave",
+                  .token_floor = FencingToken(12)},
+      KeepAlive{.session = kAlice, .renewal = 5},
+      Wait(kAlice, 20, "x"),
+      Extend(kAlice, 21, "x", FencingToken(5), absl::Seconds(9)),
+      Free(kAlice, 22, "x", FencingToken(5)),
+      TakeBack(kAlice, 23, "x", 20),
+      TakeAway(kBob, 24, "x", "maintenance"),
+      Expire{.sessions = {{kCarol, 1}}, .locks = {{"y", FencingToken(6)}}},
+      WelcomeCluster{.number = 3, .token_floor = FencingToken(77)},
+      EndCluster{.successor = {5, 6},
+                 .number = 4,
+                 .address = Address::V4(10, 0, 0, 3, 7946)},
+      CloseSession{kAlice}};
+  if (format >= 3) {
+    for (LockCommand& more : CommandsOfFormat3()) commands.push_back(more);
+  }
+  return commands;
 }
 
 class KeptFormatTest : public LockTableTest {
@@ -92,7 +115,8 @@ class KeptFormatTest : public LockTableTest {
         .first = last.Next(),
         .entries = {{.term = Term(4),
                      .time = table_.time() + absl::Seconds(1),
-                     .payload = SharedBytes(EncodeCommands(EveryCommand()))},
+                     .payload = SharedBytes(
+                         EncodeCommands(EveryCommand(kJournalFormat)))},
                     {.term = Term(4),
                      .time = table_.time() + absl::Seconds(2),
                      .kind = EntryKind::kConfiguration,
@@ -134,7 +158,7 @@ class KeptFormatTest : public LockTableTest {
     ASSERT_EQ(found.entries.size(), 2u);
     EXPECT_EQ(found.entries[0].time, expected.entries[0].time);
     EXPECT_EQ(DecodeCommands(found.entries[0].payload.view()).value(),
-              EveryCommand());
+              EveryCommand(format));
     EXPECT_EQ(DecodeConfiguration(found.entries[1].payload.view()).value(),
               Voters());
   }
@@ -143,14 +167,17 @@ class KeptFormatTest : public LockTableTest {
 TEST_F(KeptFormatTest, EveryFormatIsRead) {
   for (uint32_t format = 1; format <= kJournalFormat; ++format) {
     SCOPED_TRACE(PathOf(format));
+    if (format == 3) Apply(CommandsOfFormat3());
     ExpectRead(format);
   }
+  EXPECT_EQ(table_.Get({"a"}, time_).values.size(), 1u);
 }
 
 // Writes the file of the present format.
 class WriteFormat : public KeptFormatTest {
  public:
   void TestBody() override {
+    Apply(CommandsOfFormat3());
     Journal journal(kCluster, State(), /*last_file=*/0, /*salt=*/7);
     std::ofstream(PathOf(kJournalFormat), std::ios::binary)
         << journal.Add({}).bytes << std::string(kJournalRoomBytes, '\0');

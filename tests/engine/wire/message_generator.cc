@@ -44,16 +44,23 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
     case 2:
       return CloseSession{.session = session};
     case 3:
-      return Acquire{.session = session,
-                     .sequence = sequence,
-                     .first_outstanding = first_outstanding,
-                     .key = DrawKey(),
-                     .ttl = DrawTtl(),
-                     .waits = DrawBool(),
-                     .owner = DrawBytes(0, limits::kOwnerBytesMax),
-                     .demand = DrawDemand(),
-                     .holding = DrawList(limits::kHoldingMax,
-                                         [this] { return DrawToken(); })};
+      return Acquire{
+          .session = session,
+          .sequence = sequence,
+          .first_outstanding = first_outstanding,
+          .key = DrawKey(),
+          .ttl = DrawTtl(),
+          .waits = DrawBool(),
+          .owner = DrawBytes(0, limits::kOwnerBytesMax),
+          .demand = DrawDemand(),
+          .holding =
+              DrawList(limits::kHoldingMax, [this] { return DrawToken(); }),
+          .also = DrawList(3,
+                           [this] {
+                             return KeyDemand{DrawKey(), DrawDemand()};
+                           }),
+          .delay_ms = static_cast<uint16_t>(DrawNumber()),
+          .is_cached = DrawBool()};
     case 4:
       return Renew{.session = session,
                    .sequence = sequence,
@@ -66,7 +73,9 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                      .sequence = sequence,
                      .first_outstanding = first_outstanding,
                      .key = DrawKey(),
-                     .token = DrawToken()};
+                     .token = DrawToken(),
+                     .heir = DrawBytes(0, limits::kNameBytesMax),
+                     .is_lost = DrawBool()};
     case 6:
       return Withdraw{.session = session,
                       .sequence = sequence,
@@ -99,6 +108,9 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
       return EndCluster{.successor = DrawId<ClusterId>(),
                         .number = DrawOrdinal(),
                         .address = DrawAddress()};
+    case 12:
+      return SetValue{session,     sequence,    first_outstanding, DrawKey(),
+                      DrawToken(), DrawValue(), DrawBool()};
     default:
       return BeginTerm{
           .grace = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
@@ -397,7 +409,7 @@ SnapshotChunk MessageGenerator::DrawChunk() {
 
 Read MessageGenerator::DrawRead() {
   decltype(Read::what) what;
-  switch (random_.Below(5)) {
+  switch (random_.Below(7)) {
     case 0:
       what = ListLocksRequest{.prefix = DrawBytes(0, limits::kKeyBytesMax),
                               .after = DrawBytes(0, limits::kKeyBytesMax),
@@ -413,6 +425,14 @@ Read MessageGenerator::DrawRead() {
       break;
     case 3:
       what = KickRequest{.member = DrawId<NodeId>()};
+      break;
+    case 4:
+      what = GetRequest{DrawKey(), DrawToken(), DrawBool()};
+      break;
+    case 5:
+      what = WatchRequest{
+          DrawBytes(0, limits::kKeyBytesMax), DrawBool(), DrawCursor(),
+          DrawDuration(absl::ZeroDuration(), limits::WatchRoundMax())};
       break;
     default:
       what = ListWaitersRequest{.key = DrawKey(),
@@ -435,14 +455,40 @@ LockInfo MessageGenerator::DrawLockInfo() {
           .session_remaining = session,
           .waiters = static_cast<uint32_t>(DrawNumber()),
           .revoke_reason = DrawBytes(0, limits::kReasonBytesMax),
-          .demand = DrawDemand()};
+          .demand = DrawDemand(),
+          .is_cached = DrawBool(),
+          .has_value = DrawBool(),
+          .value_stays = DrawBool(),
+          .delay_remaining = DrawRemaining(),
+          .waits_for = DrawBytes(0, limits::kKeyBytesMax)};
 }
 
 WaiterInfo MessageGenerator::DrawWaiterInfo() {
   return {.session = DrawSession(),
           .name = DrawBytes(0, limits::kNameBytesMax),
           .owner = DrawBytes(0, limits::kOwnerBytesMax),
-          .demand = DrawDemand()};
+          .demand = DrawDemand(),
+          .waits_for = DrawBytes(0, limits::kKeyBytesMax)};
+}
+
+SharedBytes MessageGenerator::DrawValue() {
+  return SharedBytes(DrawBytes(0, limits::kValueBytesMax));
+}
+
+EventCursor MessageGenerator::DrawCursor() {
+  return {DrawId<ClusterId>(),
+          {LogIndex(DrawOrdinal()), static_cast<uint32_t>(DrawNumber())}};
+}
+
+LockEvent MessageGenerator::DrawEvent() {
+  return {DrawEnum(LockEvent::Kind::kSessionEnded),
+          DrawKey(),
+          DrawToken(),
+          DrawBytes(0, limits::kNameBytesMax),
+          DrawBytes(0, limits::kOwnerBytesMax),
+          DrawDemand(),
+          DrawBytes(0, limits::kValueBytesMax),
+          DrawRemaining()};
 }
 
 Demand MessageGenerator::DrawDemand() {
@@ -472,11 +518,14 @@ ReadResult MessageGenerator::DrawReadResult() {
           .outcome = DrawEnum(Outcome::kRefused),
           .text = DrawBytes(0, limits::kReasonBytesMax),
           .term = Term(DrawNumber()),
-          .remaining = DrawRemaining()};
+          .remaining = DrawRemaining(),
+          .value = DrawBytes(0, limits::kValueBytesMax),
+          .news = {DrawList(2, [this] { return DrawEvent(); }), DrawBool(),
+                   DrawCursor()}};
 }
 
 Reply MessageGenerator::DrawReply() {
-  return {.kind = DrawEnum(Reply::Kind::kQuarantined),
+  return {.kind = DrawEnum(Reply::Kind::kWanted),
           .session = DrawSession(),
           .sequence = Sequence(DrawOrdinal()),
           .renewal = DrawOrdinal(),
@@ -489,9 +538,12 @@ Reply MessageGenerator::DrawReply() {
           .holder = DrawSession(),
           .holder_name = DrawBytes(0, limits::kNameBytesMax),
           .owner = DrawBytes(0, limits::kOwnerBytesMax),
-          .limit = DrawEnum(Limit::kLockBytes),
+          .limit = DrawEnum(Limit::kValueBytes),
           .text = DrawBytes(0, limits::kReasonBytesMax),
-          .demand = DrawDemand()};
+          .demand = DrawDemand(),
+          .is_cached = DrawBool(),
+          .part = static_cast<uint8_t>(DrawNumber()),
+          .values = DrawList(2, [this] { return DrawValue(); })};
 }
 
 }  // namespace cachalot

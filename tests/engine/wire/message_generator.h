@@ -57,6 +57,9 @@ class MessageGenerator {
   }
   Promised DrawPromised();
   SessionId DrawSession();
+  SharedBytes DrawValue();
+  EventCursor DrawCursor();
+  LockEvent DrawEvent();
   Demand DrawDemand();
   FencingToken DrawToken();
   Address DrawAddress();

@@ -81,15 +81,21 @@ bool Fits(const Read& read) {
           },
           [](const ListMembersRequest&) { return true; },
           [](const ListWaitersRequest& waiters) { return IsKey(waiters.key); },
+          [](const GetRequest& get) { return IsKey(get.key); },
+          [](const WatchRequest& watch) {
+            return watch.key.size() <= limits::kKeyBytesMax &&
+                   watch.wait <= limits::WatchRoundMax();
+          },
           [](const TransferLeaderRequest&) { return true; },
           [](const KickRequest&) { return true; }},
       read.what);
 }
 
 bool Fits(const Reply& reply) {
-  return reply.kind <= Reply::Kind::kQuarantined &&
-         reply.limit <= Limit::kLockBytes && IsReason(reply.text) &&
-         reply.outcome <= Outcome::kRefused &&
+  return reply.kind <= Reply::Kind::kWanted &&
+         reply.limit <= Limit::kValueBytes &&
+         reply.values.size() <= limits::kKeysPerClaimMax &&
+         IsReason(reply.text) && reply.outcome <= Outcome::kRefused &&
          reply.key.size() <= limits::kKeyBytesMax &&
          IsName(reply.holder_name) && IsOwner(reply.owner) &&
          IsRemaining(reply.lease_remaining) &&
@@ -116,42 +122,45 @@ bool Fits(const ReadResult& result) {
 
 bool Fits(const LockCommand& command) {
   return std::visit(
-      Overloaded{[](const OpenSession& open) {
-                   return IsTtl(open.ttl) && IsName(open.name);
-                 },
-                 [](const KeepAlive&) { return true; },
-                 [](const CloseSession&) { return true; },
-                 [](const Acquire& acquire) {
-                   return IsKey(acquire.key) && IsTtl(acquire.ttl) &&
-                          IsOwner(acquire.owner) && acquire.demand.IsValid();
-                 },
-                 [](const Renew& renew) {
-                   return IsKey(renew.key) && IsTtl(renew.ttl);
-                 },
-                 [](const Release& release) { return IsKey(release.key); },
-                 [](const Withdraw& withdraw) { return IsKey(withdraw.key); },
-                 [](const Revoke& revoke) {
-                   return IsKey(revoke.key) && IsReason(revoke.reason);
-                 },
-                 [](const Expire& expire) {
-                   return expire.sessions.size() <= limits::kSessionsMax &&
-                          AllFit(expire.locks, limits::kLocksMax);
-                 },
-                 [](const BeginTerm& begin) {
-                   return IsSpan(begin.grace) && IsSpan(begin.quarantine) &&
-                          begin.frees_per_entry >= 1 &&
-                          begin.frees_per_entry <= limits::kFreesPerEntryMax &&
-                          begin.lock_bytes_max >= 1 &&
-                          begin.lock_bytes_max <= limits::kLockBytesMax;
-                 },
-                 [](const WelcomeCluster& welcome) {
-                   return welcome.number <= limits::kWelcomeMax &&
-                          welcome.token_floor.number() <=
-                              limits::kTokenFloorMax;
-                 },
-                 [](const EndCluster& end) {
-                   return end.number <= limits::kWelcomeMax;
-                 }},
+      Overloaded{
+          [](const OpenSession& open) {
+            return IsTtl(open.ttl) && IsName(open.name);
+          },
+          [](const KeepAlive&) { return true; },
+          [](const CloseSession&) { return true; },
+          [](const Acquire& acquire) {
+            return IsKey(acquire.key) && IsTtl(acquire.ttl) &&
+                   IsOwner(acquire.owner) && acquire.demand.IsValid();
+          },
+          [](const Renew& renew) {
+            return IsKey(renew.key) && IsTtl(renew.ttl);
+          },
+          [](const Release& release) { return IsKey(release.key); },
+          [](const Withdraw& withdraw) { return IsKey(withdraw.key); },
+          [](const SetValue& set) {
+            return IsKey(set.key) && set.value.size() <= limits::kValueBytesMax;
+          },
+          [](const Revoke& revoke) {
+            return IsKey(revoke.key) && IsReason(revoke.reason);
+          },
+          [](const Expire& expire) {
+            return expire.sessions.size() <= limits::kSessionsMax &&
+                   AllFit(expire.locks, limits::kLocksMax);
+          },
+          [](const BeginTerm& begin) {
+            return IsSpan(begin.grace) && IsSpan(begin.quarantine) &&
+                   begin.frees_per_entry >= 1 &&
+                   begin.frees_per_entry <= limits::kFreesPerEntryMax &&
+                   begin.lock_bytes_max >= 1 &&
+                   begin.lock_bytes_max <= limits::kLockBytesMax;
+          },
+          [](const WelcomeCluster& welcome) {
+            return welcome.number <= limits::kWelcomeMax &&
+                   welcome.token_floor.number() <= limits::kTokenFloorMax;
+          },
+          [](const EndCluster& end) {
+            return end.number <= limits::kWelcomeMax;
+          }},
       command);
 }
 

@@ -52,7 +52,10 @@ cc_library(
 
 cc_library(
     name = "judge",
-    srcs = ["judge.cc"],
+    srcs = [
+        "judge.cc",
+        "judge_cache.cc",
+    ],
     hdrs = ["judge.h"],
     copts = COPTS,
     deps = [
@@ -61,6 +64,7 @@ cc_library(
         "//engine:event",
         "//engine:ids",
         "//engine:instant",
+        "//engine:limits",
         "//engine:request",
         "//engine:strong_id",
         "//io:grant",

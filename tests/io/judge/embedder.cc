@@ -31,12 +31,13 @@ enum class Deed {
   kLook,
   kWatch,
   kForce,
+  kUseCached,
   kRead,
 };
 // By their order above.
 const std::vector<uint64_t>& Weights() {
   static const auto* const weights = new std::vector<uint64_t>{
-      30, 10, 8, 8, 10, 8, 6, 4, 4, 3, 6, 4, 4, 3, 12, 6, 5, 2};
+      30, 10, 8, 8, 10, 8, 6, 4, 4, 3, 6, 4, 4, 3, 12, 6, 5, 12, 2};
   CHECK(weights->size() == static_cast<size_t>(Deed::kRead) + 1);
   return *weights;
 }
@@ -84,6 +85,8 @@ void Embedder::Act() {
       return ClaimByToken(/*is_release=*/false);
     case Deed::kRead:
       return Read();
+    case Deed::kUseCached:
+      return UseCached();
     case Deed::kForce:
       return Force();
     case Deed::kRenew:
@@ -127,6 +130,7 @@ void Embedder::GiveUpAll() {
     if (holding->lock.has_value()) GiveUp(*holding);
   }
   holdings_.clear();
+  use_ = nullptr;
 }
 
 std::string Embedder::TryInherited() {
@@ -161,6 +165,7 @@ std::string Embedder::TryInherited() {
     coordinator_->ReleaseAsync(lock.key(), lock.token(), refused("Release"));
     holding->lock.reset();
   }
+  use_ = nullptr;
   const std::string& key = keys_.front();
   coordinator_->LockAsync(key, DrawTtl(), {}, not_granted("Lock"));
   coordinator_->TryLockAsync(key, DrawTtl(), {}, not_granted("TryLock"));
@@ -409,6 +414,25 @@ void Embedder::Read() {
   } else {
     coordinator_->GetLocksAsync("", answer);
   }
+}
+
+void Embedder::UseCached() {
+  // Or two of its callers want the lock.
+  if (chance_.Happens(Rate::Percent(90))) use_ = nullptr;
+  if (is_resting_ || chance_.Happens(Rate::Percent(20))) return;
+  const CallId call = judge_->Ask(process_, Door::kEmbedder, "use the cache");
+  const auto use = [this, call](absl::StatusOr<HeldLock> lock) {
+    if (!IsJudged()) return;
+    judge_->Answer(call, Outcome(lock.status()));
+    if (!lock.ok()) return;
+    auto next = std::make_shared<HeldLock>(*std::move(lock));
+    judge_->Uses(process_, next);
+    use_ = std::move(next);
+    if (chance_.Happens(Rate::Percent(80))) UseCached();
+  };
+  coordinator_->LockAsync("cached", absl::Seconds(1),
+                          {.wait = absl::Milliseconds(500), .cache = true},
+                          use);
 }
 
 std::shared_ptr<Holding> Embedder::PickHolding() {

@@ -71,6 +71,8 @@ class Embedder {
   void ClaimByToken(bool is_release);
   void Force();
   void Read();
+  // Ends its use of the cached lock, or begins the next.
+  void UseCached();
 
   // One of those whose handle is still there; null if there is none.
   std::shared_ptr<Holding> PickHolding();
@@ -88,6 +90,7 @@ class Embedder {
   int forced_ = 0;  // locks that it took from their holders
   std::vector<std::shared_ptr<Holding>> holdings_;
   std::vector<Pending> pending_;
+  std::shared_ptr<HeldLock> use_;  // of the cached lock; may be null
 };
 
 }  // namespace cachalot::io_judge

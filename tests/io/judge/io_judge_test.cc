@@ -35,6 +35,7 @@ bool Passes(uint64_t seed, JudgeCounters* counters = nullptr) {
     counters->answers += verdict.counters.answers;
     counters->releases += verdict.counters.releases;
     counters->revocations += verdict.counters.revocations;
+    counters->cached_uses += verdict.counters.cached_uses;
     counters->stops += verdict.counters.stops;
     counters->forks += verdict.counters.forks;
   }
@@ -57,6 +58,7 @@ TEST(IoJudgeTest, NoSeedBreaksAProperty) {
   EXPECT_GT(counters.losses_told, kSeeds);
   EXPECT_GT(counters.releases, kSeeds * 5);
   EXPECT_GT(counters.revocations, kSeeds);
+  EXPECT_GT(counters.cached_uses, kSeeds);
   EXPECT_GT(counters.stops, kSeeds);
   EXPECT_GT(counters.forks, kSeeds / 4);
 }

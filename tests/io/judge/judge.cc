@@ -549,6 +549,7 @@ void Judge::Process::OnLearned(const Event& event) {
   if (const auto* acquire = std::get_if<AcquireRequest>(&submitted->body)) {
     item.is_acquire = true;
     item.releases_itself = acquire->releases_itself;
+    item.is_cached = acquire->is_cached;
     item.key = acquire->key;
     item.owner = acquire->owner;
   }
@@ -566,6 +567,10 @@ void Judge::Process::OnLearned(const Event& event) {
     const auto granted = judge->grants_.find(release->token);
     if (granted != judge->grants_.end() &&
         granted->second.key == release->key) {
+      if (judge->IsInUse(granted->second)) {
+        judge->Complain(
+            sim::Say(NameOf(id), " releases a cached lock that is in use"));
+      }
       granted->second.is_release_asked = true;
       granted->second.release_by.reset();
     }
@@ -596,6 +601,7 @@ void Judge::Process::OnAnswered(const AnswerRequest& answer) {
                                    .tell_by = std::nullopt,
                                    .release_by = std::nullopt});
   judge->live_by_key_[item.key].insert(answer.answer.token);
+  if (item.is_cached) judge->Permit(answer.answer.token);
   if (item.is_abandoned) judge->MustBeReleased(id, answer.answer.token);
   const std::optional<Client::Held> held =
       driver->node().client().Find(answer.request);
@@ -624,6 +630,7 @@ void Judge::Process::OnNotified(const NotifyHolder& notice) {
                                        LossReasonName(notice.reason)));
   const auto granted = judge->grants_.find(notice.token);
   if (granted == judge->grants_.end()) return;
+  granted->second.is_recalled |= notice.is_wanted;
   if (!notice.text.empty()) {
     ++judge->counters_.revocations;
     if (!judge->forced_.contains({notice.key, notice.text})) {

@@ -63,6 +63,7 @@ struct JudgeCounters {
   uint64_t grants = 0;        // to embedders
   uint64_t local_grants = 0;  // to programs at local sockets
   uint64_t losses_told = 0;   // by callbacks
+  uint64_t cached_uses = 0;   // but the first of each grant
   uint64_t answers = 0;
   uint64_t releases = 0;  // that the engine was asked for
   uint64_t beliefs_compared = 0;
@@ -85,6 +86,8 @@ struct JudgeCounters {
 //   - each call is answered once, by the end of the service at the latest;
 //   - nothing is released or renewed but with the proof of the one who may;
 //   - what was given up is released, at once;
+//   - a cached lock has one use at a time, each under a higher token of its
+//     grant, none after its recall, and none that outlasts the grant;
 //   - the work of a turn is bounded by what the turn brought;
 //   - a child of fork() is refused everything, believes in nothing, and
 //     disturbs nobody.
@@ -156,6 +159,8 @@ class Judge {
   // An embedder was granted a lock: before it does anything with it.
   std::shared_ptr<Holding> Held(ProcessId process, HeldLock lock,
                                 bool has_callback);
+  // The same of the one lock that embedders cache.
+  void Uses(ProcessId process, const std::shared_ptr<HeldLock>& use);
   // The handle is about to be released or destroyed.
   void GivingUp(Holding& holding);
   void Detaching(Holding& holding);
@@ -210,6 +215,10 @@ class Judge {
     // Turns of its process by the end of which it must be told, or released.
     std::optional<uint64_t> tell_by;
     std::optional<uint64_t> release_by;
+    // Of a cached grant.
+    std::weak_ptr<HeldLock> use;
+    FencingToken last_use;
+    bool is_recalled = false;
   };
 
   struct Asked {
@@ -217,6 +226,7 @@ class Judge {
     std::string owner;
     bool is_acquire = false;
     bool releases_itself = false;
+    bool is_cached = false;
     bool is_answered = false;
     // The turn by the end of which it must be withdrawn or answered.
     std::optional<uint64_t> withdraw_by;
@@ -272,6 +282,7 @@ class Judge {
   // No other holding of the key believes.
   void CheckSoleBelief(absl::string_view key, FencingToken token);
   void CheckEarlierLoss(const Process& process, absl::string_view key);
+  bool IsInUse(const Granted& granted) const;
   void CheckHolding(Process& process, Holding& holding);
   void CheckDue(Process& process);
   void CheckCalls(const Process& process);

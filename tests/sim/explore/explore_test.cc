@@ -230,6 +230,23 @@ TEST(WalkerTest, FindsNoViolationInManyWalks) {
   }
 }
 
+TEST(WalkerTest, TwoKeysUpgradesAndRecallsAreSafeWithinTheBoundAlone) {
+  for (const Wants wants : {Wants::kTwoKeys, Wants::kUpgrade, Wants::kRecall}) {
+    SCOPED_TRACE(static_cast<int>(wants));
+    const WalkResult result =
+        Walker({.schedules = 60, .length = 150, .progress_every = 20})
+            .Run(
+                Begin({.operations = 2, .budget = SomeFaults(), .wants = wants},
+                      Beginning::kLed));
+    EXPECT_FALSE(result.violation.has_value()) << result.violation->sentence;
+    SmallOptions beyond = ClocksBeyondTheBound();
+    beyond.wants = wants;
+    EXPECT_TRUE(Walker({.schedules = 20000, .length = 80, .progress_every = 0})
+                    .Run(Begin(beyond, Beginning::kLed))
+                    .violation.has_value());
+  }
+}
+
 TEST(WalkerTest, ASeedDeterminesAllWalks) {
   const SmallWorld world = Begin({.budget = SomeFaults()}, Beginning::kLed);
   const WalkOptions options{.schedules = 10};

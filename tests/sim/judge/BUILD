@@ -160,3 +160,12 @@ test_of_mutants(
         "@com_google_googletest//:gtest_main",
     ],
 )
+
+cc_test(
+    name = "lock_stories_test",
+    srcs = ["lock_stories_test.cc"],
+    deps = [
+        "//sim/judge:lock_stories",
+        "@com_google_googletest//:gtest_main",
+    ],
+)

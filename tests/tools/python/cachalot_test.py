@@ -66,6 +66,27 @@ class PackageTest(unittest.TestCase):
         cls.cluster.close()
         cls.agent.stop()
 
+    def test_several_keys_come_with_their_values(self) -> None:
+        with self.cluster.lock("from", also={"to": "exclusive"}) as held:
+            held.set_value(b"a\0b", key="to", stays=True)
+            self.cluster.verify("to", held.token)
+            self.assertFalse(held.hand_over("nobody"))
+        with self.assertRaises(cachalot.LockLost):
+            self.cluster.verify("to", held.token)
+        self.assertEqual(self.agent.run("value", "to").stdout, "a\0b")
+        with self.cluster.lock("from", also={"to": "shared"}) as held:
+            self.assertEqual((held.value(), held.value("to")), (b"", b"a\0b"))
+        with self.assertRaisesRegex(cachalot.Error, "delay"):
+            self.cluster.lock("from", delay=61)
+
+    def test_a_cached_lock_is_taken_again_until_another_wants_it(self) -> None:
+        with self.cluster.lock("cached", cache=True) as first:
+            pass
+        with self.cluster.lock("cached", cache=True) as second:
+            self.assertEqual(second.token, first.token + 1)
+        other = self.agent.run("lock", "cached", "--wait=5s", "--print-token")
+        self.assertGreater(int(other.stdout), second.token)
+
     def test_a_block_holds_the_lock(self) -> None:
         with self.cluster.lock("block", ttl=30, owner="python") as held:
             self.assertGreater(held.remaining, 0)

@@ -22,7 +22,7 @@ import threading
 import time
 import weakref
 from types import TracebackType
-from typing import Optional, Sequence, Type
+from typing import Mapping, Optional, Sequence, Type
 
 from cachalot import _library
 from cachalot._library import (
@@ -144,6 +144,9 @@ class Member:
         takes: int = 1,
         holding: Sequence[Lock] = (),
         must_progress: bool = False,
+        also: Optional[Mapping[str, str]] = None,
+        delay: float = 0,
+        cache: bool = False,
     ) -> Lock:
         """Takes `key`, waiting for it in the order of arrival.
 
@@ -167,10 +170,17 @@ class Member:
             Deadlock is raised if it waited for somebody who waits for them.
         must_progress: keeps the lock only while made_progress() is called now
             and then, so that a process that hangs loses it.
+        also: more keys, each with its mode, which are granted together with
+            `key` or not at all.
+        delay: if the lock is lost and not released, nobody else gets it for so
+            long after its end.
+        cache: the lock stays with this member after its release until another
+            wants it, and is taken again without the network.
 
         Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
         OutcomeUnknown, or another Error.
         """
+        also = also or {}
         watch = _Watch(raise_on_loss)
         # The member's thread would wait for the interpreter's lock to tell it,
         # and renew nothing meanwhile.
@@ -189,6 +199,11 @@ class Member:
             holding=_library.to_tokens([held.token for held in holding]),
             holding_count=len(holding),
             must_progress=must_progress,
+            also=_library.to_texts(list(also)),
+            also_modes=_library.to_texts(list(also.values())),
+            also_count=len(also),
+            delay_ms=_library.to_ms(delay or None),
+            cache=cache,
         )
         # It owns what is granted from the first moment on: Ctrl+C may come with
         # the grant.
@@ -212,7 +227,7 @@ class Member:
                         ctypes.byref(handle),
                     )
                 )
-            return Lock(self, key, handle, watch)
+            return Lock(self, [key, *also], handle, watch)
         except BaseException:
             # The traceback may keep this frame for long.
             handle.end()
@@ -220,6 +235,16 @@ class Member:
         finally:
             if call is not None:
                 call.end()
+
+    def verify(self, key: str, token: int) -> None:
+        """Asks the leader whether `token` holds `key`. Raises LockLost if not.
+        The uses of one cached grant are not told apart."""
+        if not 0 < token < 2**63:
+            raise ValueError(f"{token} is not a token")
+        status = _library.C.cachalot_member_verify(
+            self._open(), _library.to_bytes(key), token
+        )
+        _library.check(status, lost=True)
 
     def leave(self) -> None:
         """Releases all locks and leaves the cluster. Then only close() is of
@@ -253,12 +278,13 @@ class Lock:
     def __init__(
         self,
         member: Member,
-        key: str,
+        keys: Sequence[str],
         handle: _library.LockHandle,
         watch: _Watch,
     ) -> None:
-        self.key = key
-        # Higher than that of every earlier grant in the cluster.
+        self.key = keys[0]
+        self._keys = keys
+        # Higher than that of every earlier grant of this lock.
         self.token: int = _library.C.cachalot_lock_token(handle)
         # A member that nobody else refers to must not end under the lock.
         self._member = member
@@ -297,6 +323,24 @@ class Lock:
         """For how much longer nobody else can hold the lock. 0: it is lost."""
         return _library.C.cachalot_lock_remaining_ns(self._handle) / 1e9
 
+    def value(self, key: Optional[str] = None) -> bytes:
+        """The value that the lock, or one of `also`, had when it was granted."""
+        size = ctypes.c_size_t()
+        data = _library.C.cachalot_lock_value(
+            self._handle, self._keys.index(key or self.key), ctypes.byref(size)
+        )
+        return ctypes.string_at(data, size.value)
+
+    def set_value(
+        self, value: bytes, *, key: Optional[str] = None, stays: bool = False
+    ) -> None:
+        """Writes up to 4096 bytes for the next holders. stays: also when nobody
+        holds the lock or waits any more. Raises LockLost."""
+        status = _library.C.cachalot_lock_set_value(
+            self._open(), _library.to_bytes(key), value, len(value), stays
+        )
+        _library.check(status, lost=True)
+
     def made_progress(self) -> None:
         """Says that the work under the lock gets on: see `must_progress`."""
         _library.C.cachalot_lock_made_progress(self._open())
@@ -313,6 +357,17 @@ class Lock:
         handle = self._open()
         self._is_released = True
         _library.check(_library.C.cachalot_lock_release(handle), lost=True)
+
+    def hand_over(self, heir: str) -> bool:
+        """Releases the lock to the first waiter whose member or owner has this
+        name. False: there was none, and the queue is served as usual."""
+        has_heir = ctypes.c_int32()
+        status = _library.C.cachalot_lock_hand_over(
+            self._open(), _library.to_bytes(heir), ctypes.byref(has_heir)
+        )
+        self._is_released = self.remaining == 0
+        _library.check(status, lost=True)
+        return bool(has_heir.value)
 
     def _open(self) -> _library.LockHandle:
         if self._is_released:

@@ -152,6 +152,11 @@ class LockOptions(_Options):
         ("holding", POINTER(c_uint64)),
         ("holding_count", c_size_t),
         ("must_progress", c_int32),
+        ("also", POINTER(c_char_p)),
+        ("also_modes", POINTER(c_char_p)),
+        ("also_count", c_size_t),
+        ("delay_ms", c_int64),
+        ("cache", c_int32),
     ]
 
 
@@ -163,6 +168,7 @@ _FUNCTIONS = {
         [POINTER(MemberOptions), POINTER(c_void_p)],
     ),
     "cachalot_member_connect": (c_int, [c_void_p, c_int64]),
+    "cachalot_member_verify": (c_int, [c_void_p, c_char_p, c_uint64]),
     "cachalot_member_leave": (c_int, [c_void_p]),
     "cachalot_member_shutdown": (c_int, [c_void_p]),
     "cachalot_member_destroy": (None, [c_void_p]),
@@ -178,6 +184,12 @@ _FUNCTIONS = {
     "cachalot_lock_token": (c_uint64, [c_void_p]),
     "cachalot_lock_remaining_ns": (c_int64, [c_void_p]),
     "cachalot_lock_made_progress": (None, [c_void_p]),
+    "cachalot_lock_value": (c_void_p, [c_void_p, c_size_t, POINTER(c_size_t)]),
+    "cachalot_lock_set_value": (
+        c_int,
+        [c_void_p, c_char_p, c_char_p, c_size_t, c_int32],
+    ),
+    "cachalot_lock_hand_over": (c_int, [c_void_p, c_char_p, POINTER(c_int32)]),
     "cachalot_lock_renew": (c_int, [c_void_p, c_int64]),
     "cachalot_lock_release": (c_int, [c_void_p]),
     "cachalot_lock_destroy": (None, [c_void_p]),

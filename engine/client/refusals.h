@@ -1,0 +1,26 @@
+#ifndef ENGINE_CLIENT_REFUSALS_H_
+#define ENGINE_CLIENT_REFUSALS_H_
+
+#include <string>
+
+#include "engine/command.h"
+#include "engine/request.h"
+
+namespace cachalot {
+
+// Why requests are refused, for people.
+
+// What is wrong with a request, whatever the cluster has. Empty: nothing.
+std::string FindFault(const Request& request);
+
+// Which limit was reached.
+std::string LimitText(Limit limit);
+
+// The key of `acquire` that `reply` speaks of, and what is wanted of it.
+KeyDemand PartOf(const Acquire& acquire, const Reply& reply);
+// Why the cluster refuses `acquire`. Empty if the holder says it all.
+std::string RefusalText(const Acquire& acquire, const Reply& reply);
+
+}  // namespace cachalot
+
+#endif  // ENGINE_CLIENT_REFUSALS_H_

@@ -1,0 +1,389 @@
+// Requests and replies as bytes. protocol.cc reads them.
+
+#include <cstddef>
+#include <vector>
+
+#include "absl/base/attributes.h"
+#include "absl/functional/function_ref.h"
+#include "engine/address.h"
+#include "flatbuffers/flatbuffers.h"
+#include "io/local/local_generated.h"
+#include "io/local/protocol.h"
+
+namespace cachalot {
+namespace {
+
+using flatbuffers::FlatBufferBuilder;
+using flatbuffers::Offset;
+using flatbuffers::Vector;
+
+// Memory for one message, on the stack unless the message is large.
+class StackMemory : public flatbuffers::Allocator {
+ public:
+  static constexpr size_t kSize = 1024;
+
+  uint8_t* allocate(size_t size) override;
+  void deallocate(uint8_t* memory, size_t size) override;
+
+ private:
+  alignas(std::max_align_t) uint8_t bytes_[kSize];
+  bool is_used_ = false;
+};
+
+// Not inline, so that the compiler inlines the builder's small functions
+// instead.
+ABSL_ATTRIBUTE_NOINLINE uint8_t* StackMemory::allocate(size_t size) {
+  if (is_used_ || size > kSize) return new uint8_t[size];
+  is_used_ = true;
+  return bytes_;
+}
+
+ABSL_ATTRIBUTE_NOINLINE void StackMemory::deallocate(uint8_t* memory,
+                                                     size_t /*size*/) {
+  if (memory == bytes_) {
+    is_used_ = false;
+  } else {
+    delete[] memory;
+  }
+}
+
+// What is empty is left out.
+Offset<Vector<uint8_t>> ToWire(FlatBufferBuilder& builder,
+                               absl::string_view bytes) {
+  if (bytes.empty()) return 0;
+  return builder.CreateVector(reinterpret_cast<const uint8_t*>(bytes.data()),
+                              bytes.size());
+}
+
+Offset<flatbuffers::String> TextToWire(FlatBufferBuilder& builder,
+                                       absl::string_view text) {
+  if (text.empty()) return 0;
+  return builder.CreateString(text.data(), text.size());
+}
+
+template <typename Kind>
+local::wire::WideId ToWire(const WideId<Kind>& id) {
+  return {id.high, id.low};
+}
+
+local::wire::Address ToWire(const Address& address) {
+  uint64_t halves[2] = {0, 0};
+  for (size_t i = 0; i < address.ip.size(); ++i) {
+    halves[i / 8] = halves[i / 8] << 8 | address.ip[i];
+  }
+  return {halves[0], halves[1], address.port};
+}
+
+local::wire::Demand ToWire(const Demand& demand) {
+  return {static_cast<uint8_t>(demand.mode), demand.permits, demand.takes};
+}
+
+Offset<local::wire::Lock> ToWire(FlatBufferBuilder& builder,
+                                 const LockInfo& lock) {
+  const auto key = ToWire(builder, lock.key);
+  const auto holder_name = TextToWire(builder, lock.holder_name);
+  const auto owner = TextToWire(builder, lock.owner);
+  const auto reason = TextToWire(builder, lock.revoke_reason);
+  const local::wire::WideId node = ToWire(lock.holder.node);
+  const local::wire::Demand demand = ToWire(lock.demand);
+  const auto waits_for = ToWire(builder, lock.waits_for);
+  return local::wire::CreateLock(
+      builder, key, lock.token.number(), &node, lock.holder.number, holder_name,
+      owner, absl::ToInt64Nanoseconds(lock.lease_remaining),
+      absl::ToInt64Nanoseconds(lock.session_remaining), lock.waiters, reason,
+      lock.demand.IsPlain() ? nullptr : &demand, lock.is_cached, lock.has_value,
+      lock.value_stays, absl::ToInt64Nanoseconds(lock.delay_remaining),
+      waits_for);
+}
+
+Offset<local::wire::Waiter> ToWire(FlatBufferBuilder& builder,
+                                   const WaiterInfo& waiter) {
+  const auto name = TextToWire(builder, waiter.name);
+  const auto owner = TextToWire(builder, waiter.owner);
+  const local::wire::WideId node = ToWire(waiter.session.node);
+  const local::wire::Demand demand = ToWire(waiter.demand);
+  const auto waits_for = ToWire(builder, waiter.waits_for);
+  return local::wire::CreateWaiter(
+      builder, &node, waiter.session.number, name, owner,
+      waiter.demand.IsPlain() ? nullptr : &demand, waits_for);
+}
+
+Offset<local::wire::Member> ToWire(FlatBufferBuilder& builder,
+                                   const MemberInfo& member) {
+  const auto name = TextToWire(builder, member.name);
+  const local::wire::WideId id = ToWire(member.id);
+  const local::wire::Address address = ToWire(member.address);
+  return local::wire::CreateMember(builder, &id, name, &address,
+                                   static_cast<uint8_t>(member.state),
+                                   static_cast<uint8_t>(member.role));
+}
+
+local::wire::Cursor ToWire(const EventCursor& cursor) {
+  return {ToWire(cursor.cluster), cursor.place.index.value(),
+          cursor.place.count};
+}
+
+Offset<local::wire::KeyDemand> ToWire(FlatBufferBuilder& builder,
+                                      const KeyDemand& wanted) {
+  const local::wire::Demand demand = ToWire(wanted.demand);
+  return local::wire::CreateKeyDemand(builder, ToWire(builder, wanted.key),
+                                      &demand);
+}
+
+Offset<local::wire::Event> ToWire(FlatBufferBuilder& builder,
+                                  const LockEvent& event) {
+  const auto key = ToWire(builder, event.key);
+  const auto member = TextToWire(builder, event.member);
+  const auto owner = TextToWire(builder, event.owner);
+  const auto text = ToWire(builder, event.text);
+  const local::wire::Demand demand = ToWire(event.demand);
+  return local::wire::CreateEvent(
+      builder, static_cast<uint8_t>(event.kind), key, event.token.number(),
+      member, owner, &demand, text, absl::ToInt64Nanoseconds(event.age));
+}
+
+Offset<local::wire::LimitUse> ToWire(FlatBufferBuilder& builder,
+                                     const LimitUse& use) {
+  return local::wire::CreateLimitUse(builder, TextToWire(builder, use.name),
+                                     use.used, use.max);
+}
+
+template <typename Item>
+auto ListToWire(FlatBufferBuilder& builder, const std::vector<Item>& items) {
+  std::vector<decltype(ToWire(builder, items.front()))> tables;
+  for (const Item& item : items) tables.push_back(ToWire(builder, item));
+  return tables.empty() ? 0 : builder.CreateVector(tables);
+}
+
+local::wire::Operation OperationOf(const LocalRequest& request) {
+  if (request.operation == LocalOperation::kAcquire &&
+      (!request.also.empty() || request.delay != absl::ZeroDuration())) {
+    return local::wire::Operation::AcquireWithTerms;
+  }
+  if (request.operation == LocalOperation::kRelease &&
+      !request.member.empty()) {
+    return local::wire::Operation::HandOver;
+  }
+  return static_cast<local::wire::Operation>(request.operation);
+}
+
+Offset<local::wire::Survival> ToWire(FlatBufferBuilder& builder,
+                                     const Survival& survival) {
+  std::vector<Offset<local::wire::Voter>> voters;
+  for (const Survival::Voter& voter : survival.voters) {
+    const auto name = TextToWire(builder, voter.name);
+    const local::wire::WideId id = ToWire(voter.id);
+    const local::wire::Address address = ToWire(voter.address);
+    voters.push_back(
+        local::wire::CreateVoter(builder, &id, name, &address, voter.is_alive));
+  }
+  return local::wire::CreateSurvival(builder, builder.CreateVector(voters),
+                                     survival.has_majority, survival.deaths);
+}
+
+Offset<local::wire::Outage> ToWire(FlatBufferBuilder& builder,
+                                   const Outage& outage) {
+  std::vector<Offset<local::wire::MissingVoter>> missing;
+  for (const MissingVoter& voter : outage.missing) {
+    const auto name = TextToWire(builder, voter.name);
+    const local::wire::WideId id = ToWire(voter.id);
+    const local::wire::Address address = ToWire(voter.address);
+    missing.push_back(local::wire::CreateMissingVoter(
+        builder, &id, name, &address, absl::ToInt64Nanoseconds(voter.silent)));
+  }
+  return local::wire::CreateOutage(builder, static_cast<uint8_t>(outage.kind),
+                                   absl::ToInt64Nanoseconds(outage.leaderless),
+                                   outage.hears_nobody, outage.voters,
+                                   builder.CreateVector(missing));
+}
+
+Offset<local::wire::Status> ToWire(FlatBufferBuilder& builder,
+                                   const AgentStatus& status) {
+  const auto name = TextToWire(builder, status.name);
+  const auto survival = ToWire(builder, status.survival);
+  const auto outage = ToWire(builder, status.outage);
+  const auto cluster_name = TextToWire(builder, status.cluster_name);
+  const auto problems = builder.CreateVectorOfStrings(status.problems);
+  const local::wire::WideId id = ToWire(status.id);
+  const local::wire::WideId cluster = ToWire(status.cluster);
+  const local::wire::WideId leader = ToWire(status.leader);
+  const local::wire::Address address = ToWire(status.address);
+  const auto state_dir = TextToWire(builder, status.memory.state_dir);
+  const local::wire::WideId remembered = ToWire(status.memory.cluster);
+  std::vector<local::wire::Address> seed_list;
+  for (const Address& seed : status.seeds) seed_list.push_back(ToWire(seed));
+  const auto seeds = builder.CreateVectorOfStructs(seed_list);
+  const auto limits = ListToWire(builder, status.limits);
+  local::wire::StatusBuilder out(builder);
+  out.add_limits(limits);
+  out.add_id(&id);
+  out.add_name(name);
+  out.add_address(&address);
+  out.add_cluster(&cluster);
+  out.add_token_base(status.token_base.number());
+  out.add_joined(status.standing.joined);
+  out.add_has_leader(status.standing.has_leader);
+  out.add_has_session(status.standing.has_session);
+  out.add_role(static_cast<uint8_t>(status.role));
+  out.add_term(status.term.value());
+  out.add_leader(&leader);
+  out.add_commit(status.commit.value());
+  out.add_applied(status.applied.value());
+  out.add_members_alive(status.members_alive);
+  out.add_locks(status.locks);
+  out.add_elections_won(status.elections_won);
+  out.add_snapshots_sent(status.snapshots_sent);
+  out.add_snapshots_installed(status.snapshots_installed);
+  out.add_undecodable(status.undecodable);
+  out.add_other_version(status.other_version);
+  out.add_other_cluster(status.other_cluster);
+  out.add_other_name(status.other_name);
+  out.add_cluster_name(cluster_name);
+  out.add_misaddressed(status.misaddressed);
+  out.add_streams_malformed(status.streams_malformed);
+  out.add_without_key(status.without_key);
+  out.add_frames_received(status.frames_received);
+  out.add_datagrams_received(status.datagrams_received);
+  out.add_local_malformed(status.local_malformed);
+  out.add_strangers_refused(status.strangers_refused);
+  out.add_members_refused(status.members_refused);
+  out.add_streams_closed(status.streams_closed);
+  out.add_streams_refused(status.streams_refused);
+  out.add_links_stuck(status.links_stuck);
+  out.add_impersonations(status.impersonations);
+  out.add_unasked(status.unasked);
+  out.add_longest_turn_ns(absl::ToInt64Nanoseconds(status.longest_turn));
+  out.add_busiest_turn_ns(absl::ToInt64Nanoseconds(status.busiest_turn));
+  out.add_saves(status.saves.saves);
+  out.add_saving_ns(absl::ToInt64Nanoseconds(status.saves.total));
+  out.add_longest_save_ns(absl::ToInt64Nanoseconds(status.saves.longest));
+  out.add_survival(survival);
+  out.add_outage(outage);
+  out.add_problems(problems);
+  out.add_state_dir(state_dir);
+  out.add_remembered(&remembered);
+  out.add_has_left(status.memory.has_left);
+  out.add_was_kicked(status.standing.was_kicked);
+  out.add_is_leaving(status.is_leaving);
+  out.add_awaited_voters(status.memory.awaited_voters);
+  out.add_seeds(seeds);
+  out.add_quarantine_ns(absl::ToInt64Nanoseconds(status.quarantine));
+  out.add_session_ttl_max_ns(absl::ToInt64Nanoseconds(status.session_ttl_max));
+  return out.Finish();
+}
+
+// Valid as long as the builder.
+template <typename Body>
+absl::string_view Finish(FlatBufferBuilder& builder, local::wire::Body kind,
+                         Offset<Body> body) {
+  local::wire::FinishMessageBuffer(
+      builder, local::wire::CreateMessage(builder, kind, body.Union()));
+  return {reinterpret_cast<const char*>(builder.GetBufferPointer()),
+          builder.GetSize()};
+}
+
+}  // namespace
+
+std::string EncodeLocal(const LocalRequest& request) {
+  StackMemory memory;
+  FlatBufferBuilder builder(StackMemory::kSize, &memory);
+  const auto key = ToWire(builder, request.key);
+  const auto owner = TextToWire(builder, request.owner);
+  const auto prefix = ToWire(builder, request.list.prefix);
+  const auto after = ToWire(builder, request.list.after);
+  const auto reason = TextToWire(builder, request.reason);
+  const auto member = TextToWire(builder, request.member);
+  const local::wire::Demand demand = ToWire(request.demand);
+  std::vector<local::wire::Token> tokens;
+  for (const FencingToken& token : request.holding) {
+    tokens.emplace_back(token.number());
+  }
+  const auto holding =
+      tokens.empty() ? 0 : builder.CreateVectorOfStructs(tokens);
+  const auto also = ListToWire(builder, request.also);
+  const auto value = ToWire(builder, request.value);
+  const local::wire::Cursor from = ToWire(request.from);
+  local::wire::RequestBuilder body(builder);
+  body.add_id(request.id);
+  body.add_operation(OperationOf(request));
+  body.add_key(key);
+  body.add_owner(owner);
+  body.add_ttl_ns(absl::ToInt64Nanoseconds(request.ttl));
+  body.add_wait_ns(absl::ToInt64Nanoseconds(request.wait));
+  body.add_token(request.token.number());
+  body.add_release_on_disconnect(request.release_on_disconnect);
+  body.add_is_local(request.is_local);
+  body.add_prefix(prefix);
+  body.add_after(after);
+  body.add_limit(request.list.limit);
+  body.add_withdrawn(request.withdrawn);
+  body.add_keep_renewed(request.keep_renewed);
+  body.add_releases_itself(request.releases_itself);
+  body.add_reason(reason);
+  body.add_skip(request.skip);
+  body.add_member(member);
+  body.add_is_forced(request.is_forced);
+  if (!request.demand.IsPlain()) body.add_demand(&demand);
+  body.add_after_token(request.list.after_token.number());
+  body.add_holding(holding);
+  body.add_also(also);
+  body.add_delay_ns(absl::ToInt64Nanoseconds(request.delay));
+  body.add_value(value);
+  body.add_stays(request.stays);
+  body.add_with_events(request.with_events);
+  body.add_is_prefix(request.is_prefix);
+  if (request.from != EventCursor()) body.add_from(&from);
+  return std::string(
+      Finish(builder, local::wire::Body::Request, body.Finish()));
+}
+
+std::string EncodeLocal(const LocalReply& reply) {
+  std::string encoded;
+  EncodeLocal(reply, [&encoded](absl::string_view bytes) {
+    encoded.assign(bytes.data(), bytes.size());
+  });
+  return encoded;
+}
+
+void EncodeLocal(const LocalReply& reply,
+                 absl::FunctionRef<void(absl::string_view)> take) {
+  StackMemory memory;
+  FlatBufferBuilder builder(StackMemory::kSize, &memory);
+  const Answer& answer = reply.answer;
+  // It may repeat what was asked for.
+  const auto text = TextToWire(
+      builder, absl::string_view(answer.text).substr(0, kLocalTextBytesMax));
+  Offset<local::wire::Lock> holder;
+  if (answer.holder.has_value()) holder = ToWire(builder, *answer.holder);
+  Offset<local::wire::Status> status;
+  if (reply.status.has_value()) status = ToWire(builder, *reply.status);
+  const auto lock_list = ListToWire(builder, answer.locks);
+  const auto waiter_list = ListToWire(builder, answer.waiters);
+  const auto member_list = ListToWire(builder, answer.members);
+  const auto events = ListToWire(builder, answer.news.events);
+  const auto values =
+      answer.values.empty() ? 0 : builder.CreateVectorOfStrings(answer.values);
+  const local::wire::Cursor next = ToWire(answer.news.next);
+  local::wire::ReplyBuilder body(builder);
+  body.add_id(reply.id);
+  body.add_outcome(static_cast<uint8_t>(answer.outcome));
+  body.add_text(text);
+  body.add_token(answer.token.number());
+  body.add_holder(holder);
+  body.add_locks(lock_list);
+  body.add_more(answer.more);
+  body.add_members(member_list);
+  body.add_waiters(waiter_list);
+  body.add_status(status);
+  body.add_belief_ns(absl::ToInt64Nanoseconds(reply.belief));
+  body.add_loss(static_cast<uint8_t>(reply.loss));
+  body.add_term(answer.term.value());
+  body.add_remaining_ns(absl::ToInt64Nanoseconds(answer.remaining));
+  body.add_values(values);
+  body.add_events(events);
+  body.add_missed(answer.news.missed);
+  if (answer.news.next != EventCursor()) body.add_next(&next);
+  take(Finish(builder, local::wire::Body::Reply, body.Finish()));
+}
+
+}  // namespace cachalot
