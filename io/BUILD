@@ -1167,6 +1167,7 @@ cc_library(
         "//engine:member",
         "//engine:request",
         "//engine:survival",
+        "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/survival.h"
 #include "io/blocking.h"
@@ -67,6 +68,18 @@ absl::StatusOr<HeldLock> Coordinator::TryLock(absl::string_view key,
                                               LockOptions options) {
   options.wait = absl::ZeroDuration();
   return Lock(key, ttl, std::move(options));
+}
+
+absl::Status Coordinator::Convert(HeldLock& lock, TimeSpan ttl,
+                                  LockOptions options) {
+  if (!absl::c_linear_search(options.holding, lock.token())) {
+    options.holding.push_back(lock.token());
+  }
+  absl::StatusOr<HeldLock> converted =
+      Lock(lock.key(), ttl, std::move(options));
+  if (!converted.ok()) return converted.status();
+  lock = *std::move(converted);
+  return absl::OkStatus();
 }
 
 absl::Status Coordinator::Renew(absl::string_view key, TimeSpan ttl,

@@ -61,6 +61,13 @@ class Coordinator : public AsyncCoordinator {
   // Leave(); closed).
   absl::Status Connect(TimeSpan timeout, std::stop_token stop = {});
 
+  // Replaces `lock` by a grant of the same key under `options`, for example in
+  // another mode. Nobody comes in between: it asks with `lock` among
+  // LockOptions::holding, and releases `lock` once it has the new grant. That
+  // has its own token, lease and stop_token(), and only the keys of `options`.
+  // Errors: those of Lock(); then `lock` is as it was.
+  absl::Status Convert(HeldLock& lock, TimeSpan ttl, LockOptions options);
+
   // These wait for what LockAsync() and the others call back with; the same
   // arguments and errors. Also FailedPrecondition: in a callback.
 

@@ -1,8 +1,15 @@
 #include "io/grant.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace cachalot {
+
+Grant::Grant(std::shared_ptr<Grant> cached, FencingToken token,
+             ChangeCallback on_change)
+    : identity_{.token = token},
+      on_change_(std::move(on_change)),
+      cached_(std::move(cached)) {}
 
 absl::Duration Grant::Remaining(FastInstant now) {
   if (belief_.load() == Belief::kLost) return absl::ZeroDuration();

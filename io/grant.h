@@ -72,10 +72,7 @@ class Grant {
         lease_end_(lease_end.nanoseconds()) {}
   // One use of a cached grant, which ends with that one at the latest.
   Grant(std::shared_ptr<Grant> cached, FencingToken token,
-        ChangeCallback on_change)
-      : identity_{.token = token},
-        on_change_(std::move(on_change)),
-        cached_(std::move(cached)) {}
+        ChangeCallback on_change);
   Grant(const Grant&) = delete;
   Grant& operator=(const Grant&) = delete;
 

@@ -451,8 +451,9 @@ void Judge::NoteAnswer(Step& step, const AnswerRequest& answer) {
   if (options_.clocks_in_bound && !step.dissolved) {
     Check(step, ClusterOf(step.node).stories.CheckGrant(keys, answer.answer));
   }
-  for (KeyDemand& granted : keys)
+  for (KeyDemand& granted : keys) {
     step.granted.push_back(std::move(granted.key));
+  }
   step.beliefs_grew = true;
 }
 

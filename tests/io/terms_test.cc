@@ -52,6 +52,28 @@ TEST_F(TermsTest, SeveralKeysComeWithTheirValues) {
   EXPECT_EQ(both.value(1), "of b");
 }
 
+TEST_F(TermsTest, ALockIsConvertedUpAndDownAheadOfAWaiter) {
+  HeldLock lock =
+      ann_->Lock("k", LongTtl(), {.mode = LockMode::kShared}).value();
+  HeldLock other =
+      eve_->Lock("k", LongTtl(), {.mode = LockMode::kShared}).value();
+  auto writer = std::async([&] { return bob_->Lock("k", LongTtl())->token(); });
+  AwaitWaiters("k", 1);
+  auto up = std::async([&] { return ann_->Convert(lock, LongTtl(), {}); });
+  AwaitWaiters("k", 2);
+  EXPECT_TRUE(absl::IsAborted(eve_->Convert(other, LongTtl(), {})));
+  EXPECT_TRUE(other.Release().ok());
+  EXPECT_TRUE(up.get().ok());
+  EXPECT_TRUE(lock.SetValue("written").ok());
+
+  EXPECT_TRUE(ann_->Convert(lock, LongTtl(), {.mode = LockMode::kShared}).ok());
+  EXPECT_EQ(lock.value(), "written");
+  EXPECT_FALSE(lock.SetValue("by a reader").ok());
+  EXPECT_TRUE(lock.Release().ok());
+  EXPECT_GT(writer.get(), lock.token());
+  EXPECT_TRUE(absl::IsFailedPrecondition(ann_->Convert(lock, LongTtl(), {})));
+}
+
 TEST_F(TermsTest, WhatIsWrongIsSaid) {
   const auto refusal = [&](LockOptions options) {
     return ErrorOf(ann_->Lock("k", LongTtl(), std::move(options)));

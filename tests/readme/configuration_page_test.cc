@@ -132,6 +132,7 @@ std::string InWords(const std::string& value) {
                                                       {"Minutes", "m"},
                                                       {"Hours", "h"}};
     if (match[1] == "InfiniteDuration") return "infinite";
+    if (match[1] == "ZeroDuration") return "0";
     return absl::StrCat(match[2].str(), units.at(match[1]));
   }
   if (std::regex_match(value, match, kShift)) {

@@ -207,6 +207,39 @@ TEST(HostileTest, ListsPastTheirLimitAreRefused) {
   EXPECT_TRUE(IsRefused(locks(limits::kListLocksMax + 1)));
 }
 
+// An answer that did not fit would be asked for again without end.
+TEST(HostileTest, AllThatIsKnownOfOneLockFitsAFrame) {
+  const std::string key(limits::kKeyBytesMax, 'k');
+  const std::string name(limits::kNameBytesMax, 'n');
+  const std::string owner(limits::kOwnerBytesMax, 'o');
+  const std::string value(limits::kValueBytesMax, 'v');
+  const SessionId session = {NodeId{1, 1}, 1};
+  const Demand shared = {.mode = LockMode::kShared};
+  const absl::Duration hour = absl::Hours(1);
+  ReadResult result = {.value = value};
+  result.locks.assign(
+      limits::kListLocksMax,
+      {.key = key,
+       .token = FencingToken(1),
+       .holder = session,
+       .holder_name = name,
+       .owner = owner,
+       .remaining = hour,
+       .lease_remaining = hour,
+       .session_remaining = hour,
+       .waiters = 1,
+       .revoke_reason = std::string(limits::kReasonBytesMax, 'r'),
+       .demand = shared,
+       .has_value = true,
+       .delay_remaining = absl::Seconds(1),
+       .waits_for = key});
+  result.waiters.assign(limits::kListWaitersMax,
+                        {session, name, owner, shared, key});
+  result.news.events.assign(limits::kListEventBytes / value.size() + 1,
+                            {.key = key, .text = value});
+  EXPECT_FALSE(IsRefused(Replies{.reads = {result}}));
+}
+
 TEST(HostileTest, SizesPastTheirLimitAreRefused) {
   const auto payload = [](size_t size) {
     return Message(
@@ -275,9 +308,9 @@ TEST(HostileTest, VotersMustRiseById) {
 TEST(HostileTest, EnumsOutOfRangeAreRefused) {
   EXPECT_TRUE(IsRefused(Gossip{.facts = {{.state = MemberState{4}}}}));
   EXPECT_TRUE(IsRefused(Append{.entries = {{.kind = EntryKind{2}}}}));
-  EXPECT_TRUE(IsRefused(Replies{.replies = {{.kind = Reply::Kind{9}}}}));
+  EXPECT_TRUE(IsRefused(Replies{.replies = {{.kind = Reply::Kind{10}}}}));
   EXPECT_TRUE(IsRefused(Replies{.replies = {{.outcome = Outcome{12}}}}));
-  EXPECT_TRUE(IsRefused(Replies{.replies = {{.limit = Limit{9}}}}));
+  EXPECT_TRUE(IsRefused(Replies{.replies = {{.limit = Limit{11}}}}));
   EXPECT_TRUE(
       IsRefused(Replies{.reads = {{.members = {{.role = MemberRole{4}}}}}}));
 }

@@ -35,6 +35,7 @@ void Judge::Uses(ProcessId process, const std::shared_ptr<HeldLock>& use) {
     }
   }
   if (!granted.last_use.IsNone()) ++counters_.cached_uses;
+  Permit(token);  // its holder may release it after the grant is lost
   granted.door = Door::kEmbedder;
   granted.use = use;
   granted.last_use = token;

@@ -212,7 +212,9 @@ TEST_F(JudgeTest, SeesAGrantThatTheTableDoesNotHave) {
   AnswerRequest answer{.request = kNoRequest};
   answer.answer.outcome = Outcome::kOk;
   answer.answer.token = FencingToken(1);
-  EXPECT_SAYS(Claim(answer), "the node believes in 0 locks");
+  EXPECT_SAYS(Claim(answer), "the grant 1 is without a");
+  ASSERT_GE(judge_.violations().size(), 2u);
+  EXPECT_SAYS(judge_.violations()[1].sentence, "the node believes in 0 locks");
 }
 
 TEST_F(JudgeTest, SeesALossWhoseReasonIsNotTrue) {
