@@ -238,8 +238,9 @@ void Node::LookUp(const GetRequest& what, ReadResult& result) {
   result.more = answer.more;
   if (!answer.values.empty()) result.value = std::move(answer.values.front());
   result.news = std::move(answer.news);
-  if (what.with_events)
+  if (what.with_events) {
     listed_in_turn_ += history_.CountFrom({}) / kEventsPerListed;
+  }
 }
 
 void Node::LookUp(const WatchRequest& what, ReadResult& result) {
@@ -254,8 +255,9 @@ void Node::LookUp(const WatchRequest& what, ReadResult& result) {
 Answer Node::GetLock(const GetRequest& request, ClusterTime time) const {
   Answer answer = table_.Get(request, time);
   answer.news.next = {identity_.cluster, history_.end()};
-  if (request.with_events)
+  if (request.with_events) {
     answer.news.events = history_.LastOf(request.key, time);
+  }
   return answer;
 }
 

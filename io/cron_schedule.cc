@@ -117,8 +117,9 @@ std::vector<absl::Time> CronSchedule::TicksOf(absl::CivilDay day) const {
   if (!is_due || !has(months_, day.month())) return {};
   std::vector<absl::Time> ticks;
   for (absl::CivilMinute minute = day; minute < day + 1; ++minute) {
-    if (!has(hours_, minute.hour()) || !has(minutes_, minute.minute()))
+    if (!has(hours_, minute.hour()) || !has(minutes_, minute.minute())) {
       continue;
+    }
     const absl::TimeZone::TimeInfo when = zone_.At(minute);
     ticks.push_back(when.kind == when.SKIPPED ? when.trans : when.pre);
     if (when.kind == when.REPEATED && hours_.count() == 24) {
@@ -148,8 +149,9 @@ absl::Status RunTicks(const CronSchedule& schedule, MissedTicks missed,
     }
     last = missed == MissedTicks::kRunAll ? next
                                           : std::max(next, schedule.UpTo(now));
-    if (missed == MissedTicks::kSkip && now - last >= absl::Minutes(1))
+    if (missed == MissedTicks::kSkip && now - last >= absl::Minutes(1)) {
       continue;
+    }
     status = Record(runner, last);
     if (status.ok()) runner.run(last);
   }

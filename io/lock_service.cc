@@ -319,8 +319,9 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
   if (!token.ok()) return done(Refusal(token.status()));
   // Lists show the token of a cached grant, but it is no caller's.
   const std::shared_ptr<Grant> named = FindGrant(claim.key, claim.token);
-  if (named != nullptr && named->is_cached())
+  if (named != nullptr && named->is_cached()) {
     return done({.outcome = Outcome::kNotHeld});
+  }
   Ask(SetValueRequest{claim.key, *token, std::move(value), stays},
       std::move(done));
 }
@@ -332,8 +333,9 @@ void LockService::Get(GetRequest body, bool is_local, AnswerCallback done) {
 
 void LockService::Verify(std::string key, FencingToken token,
                          AnswerCallback done) {
-  if (token.IsNone())
+  if (token.IsNone()) {
     return done(Refused(Outcome::kInvalid, "no token is given"));
+  }
   Ask(GetRequest{std::move(key), token},
       [done = std::move(done)](Answer answer) mutable {
         if (answer.outcome == Outcome::kOk && answer.locks.empty()) {

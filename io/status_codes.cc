@@ -28,8 +28,9 @@ absl::Status ToStatus(const Answer& answer) {
     case Outcome::kOk:
       return absl::OkStatus();
     case Outcome::kHeld:
-      if (answer.text.empty())
+      if (answer.text.empty()) {
         return absl::AlreadyExistsError(HolderText(answer));
+      }
       return absl::AlreadyExistsError(absl::StrCat(
           answer.text,
           answer.holder.has_value() ? ": " + HolderText(answer) : ""));

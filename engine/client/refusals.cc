@@ -69,8 +69,9 @@ std::string CheckOtherKeys(const AcquireRequest& request) {
 std::string Check(const AcquireRequest& request) {
   std::string wrong = CheckKey(request.key);
   if (wrong.empty()) wrong = CheckTtl(request.ttl);
-  if (wrong.empty())
+  if (wrong.empty()) {
     wrong = CheckSize("owner", request.owner, limits::kOwnerBytesMax);
+  }
   if (wrong.empty()) wrong = CheckDemand(request.demand);
   if (!wrong.empty()) return wrong;
   if (request.wait < absl::ZeroDuration()) return "the wait is negative";
@@ -194,8 +195,9 @@ std::string LimitText(Limit limit) {
 
 KeyDemand PartOf(const Acquire& acquire, const Reply& reply) {
   const size_t part = reply.part;
-  if (part == 0 || part > acquire.also.size())
+  if (part == 0 || part > acquire.also.size()) {
     return {acquire.key, acquire.demand};
+  }
   return acquire.also[part - 1];
 }
 

@@ -49,8 +49,9 @@ uint64_t BytesOfOthers(const Holders& holders) {
 }  // namespace
 
 bool Lock::AgreesWith(const Demand& demand) const {
-  if (!holders.empty())
+  if (!holders.empty()) {
     return holders.first().claim.demand.permits == demand.permits;
+  }
   return queue.empty() ||
          queue.begin()->second.claim.demand.permits == demand.permits;
 }
@@ -212,8 +213,9 @@ Ticket Locks::Enqueue(LockSlot slot, Waiter waiter) {
           ? last_ticket_
           : Ticket(kFirstOfOthers.value() + last_ticket_.value());
   // Who was the first until now may wait for other locks, too.
-  if (!lock.queue.empty() && ticket < lock.queue.begin()->first)
+  if (!lock.queue.empty() && ticket < lock.queue.begin()->first) {
     MarkUnserved(slot, false);
+  }
   bytes_ += BytesOf(waiter);
   if (waiter.claim.parts > 1) {
     parts_[KeyOf(waiter.claim)] = {slot, ticket};

@@ -214,8 +214,9 @@ std::string LockTable::DescribeRing(const std::vector<GrantOfLock>& ring,
   std::string text;
   for (const GrantOfLock& grant : ring) {
     const Lock& lock = locks_[grant.lock];
-    if (!text.empty())
+    if (!text.empty()) {
       absl::StrAppend(&text, ", who waits for ", lock.key, "; ");
+    }
     if (grant.token.IsNone()) {
       absl::StrAppend(&text, lock.key, " is kept for an earlier caller");
     } else if (is_own(grant)) {

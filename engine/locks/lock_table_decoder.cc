@@ -480,8 +480,9 @@ absl::Status LockTableDecoder::LoadLock(size_t place, const saved::Locks& page,
   }
   if (status.ok()) status = LoadQueue(slot, saved.waiters(), rest);
   const auto* const extras = rest.extras.Take(&saved::Extras::lock, place);
-  if (status.ok() && extras != nullptr)
+  if (status.ok() && extras != nullptr) {
     status = LoadExtras(slot, *extras, rest);
+  }
   if (status.ok()) status = Audited(table_.AuditLock(slot));
   if (status.ok()) table_.locks_.NoteServed(slot);
   return status;

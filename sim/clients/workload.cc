@@ -187,8 +187,9 @@ void Workload::Handle(World& world, const Due& due) {
     return;
   }
   if (world.IsPaused(host)) return;
-  if (client.watching == RequestId() && UsesExtra(client))
+  if (client.watching == RequestId() && UsesExtra(client)) {
     Watch(world, host, client);
+  }
   if (client.state == State::kIdle) {
     BeginOperation(world, due.client, client);
   } else if (client.state == State::kHolding) {

@@ -588,8 +588,9 @@ void LockModel::ShowObstacle(const Claim& claim, size_t part,
 
 Reply LockModel::WithValues(Reply answer) const {
   const auto& held = sessions_.at(answer.session).held;
-  if (answer.granted_at == LogIndex() || !held.contains(answer.token))
+  if (answer.granted_at == LogIndex() || !held.contains(answer.token)) {
     return answer;
+  }
   const Holder& holder =
       locks_.at(held.at(answer.token)).holders.at(answer.token);
   bool has_any = false;

@@ -100,8 +100,9 @@ bool LockModel::RefuseWait(const Claim& claim, size_t blocked, bool waits) {
   }
   for (size_t i = 0; i < claim.keys.size(); ++i) {
     const Lock& lock = locks_.at(claim.keys[i].key);
-    if (!Agrees(lock, claim.keys[i].demand))
+    if (!Agrees(lock, claim.keys[i].demand)) {
       return refuse(Outcome::kInvalid, i);
+    }
     if (lock.queue.size() >= limits::kWaitersPerLockMax) {
       limit = Limit::kWaitersPerLock;
     }

@@ -83,8 +83,9 @@ Expire LockModel::Due(ClusterTime time, size_t limit) const {
       if (time < holder.deadline || holder.claim.keys[0].key != key) continue;
       locks.emplace_back(holder.deadline, token, key);
     }
-    if (lock.delayed_until.has_value())
+    if (lock.delayed_until.has_value()) {
       delays.emplace(*lock.delayed_until, key);
+    }
   }
   for (const auto& [end, key] : delays) {
     if (end <= time && due.locks.size() < limit) due.locks.push_back({key});

@@ -51,8 +51,9 @@ Complaint LockStories::CheckValue(const std::string& key, FencingToken token,
     if (is_granted) break;
   }
   if (!is_granted) return Say("the grant ", token, " is without ", key);
-  if (has_had_it || (place == story.rend() && value.empty()))
+  if (has_had_it || (place == story.rend() && value.empty())) {
     return std::nullopt;
+  }
   return Say(key, " was granted (token ", token, ") with the value \"", value,
              "\", which it has not had since");
 }

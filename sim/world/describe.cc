@@ -195,8 +195,9 @@ std::string DescribeRequest(const AcquireRequest& r) {
       absl::StrCat(r.wait <= absl::ZeroDuration() ? "try " : "lock ", r.key,
                    " for ", absl::FormatDuration(r.ttl));
   if (!r.demand.IsPlain()) absl::StrAppend(&text, ", ", Describe(r.demand));
-  for (const KeyDemand& other : r.also)
+  for (const KeyDemand& other : r.also) {
     absl::StrAppend(&text, ", also ", other.key);
+  }
   if (r.delay > absl::ZeroDuration()) {
     absl::StrAppend(&text, ", delay ", absl::FormatDuration(r.delay));
   }

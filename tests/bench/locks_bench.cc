@@ -159,8 +159,9 @@ void BM_MultiKey(benchmark::State& state) {
   const auto key = [&] { return KeyOf(++count % 1024 * 2 + 1); };
   ApplyPairs(state, busy, [&] {
     Acquire acquire = busy.MakeAcquire(key());
-    for (int64_t i = 1; i < state.range(0); ++i)
+    for (int64_t i = 1; i < state.range(0); ++i) {
       acquire.also.push_back({key()});
+    }
     return acquire;
   });
 }

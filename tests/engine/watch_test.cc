@@ -147,8 +147,9 @@ TEST_F(WatchTest, TooManyAreRefusedAndKeepNoOtherReadWaiting) {
   Start();
   const WatchRequest watch = Watch("k");
   RequestId last;
-  for (size_t i = 0; i < limits::kWatchesPerNodeMax; ++i)
+  for (size_t i = 0; i < limits::kWatchesPerNodeMax; ++i) {
     last = cluster_.Submit(2, watch);
+  }
   EXPECT_THAT(cluster_.Ask(2, watch).text, HasSubstr("1024 watches"));
   EXPECT_EQ(AnswerSoon(cluster_.Submit(2, ListLocksRequest())).outcome,
             Outcome::kOk);

@@ -46,8 +46,9 @@ std::string HolderInWords(const LockInfo& holder) {
 std::string RefusalInWords(absl::string_view doing, const Answer& answer) {
   std::string words = absl::StrCat(doing, ": ");
   if (answer.holder.has_value() && answer.outcome == Outcome::kHeld) {
-    if (!answer.text.empty())
+    if (!answer.text.empty()) {
       absl::StrAppend(&words, Escape(answer.text), ": ");
+    }
     return absl::StrCat(words, "held by ", HolderInWords(*answer.holder));
   }
   if (answer.holder.has_value() && answer.outcome == Outcome::kTimedOut) {

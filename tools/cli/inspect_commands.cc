@@ -37,13 +37,16 @@ std::string InWords(const LockEvent& event) {
     return words + "others may have it";
   }
   const bool is_value = event.kind == LockEvent::Kind::kValueSet;
-  if (is_value && event.token.IsNone())
+  if (is_value && event.token.IsNone()) {
     return words + "ended with the last use of the lock";
+  }
   absl::StrAppend(&words, Who(event.member, event.owner, event.demand));
-  if (!event.token.IsNone())
+  if (!event.token.IsNone()) {
     absl::StrAppend(&words, ", token ", event.token.ToString());
-  if (is_value || !event.text.empty())
+  }
+  if (is_value || !event.text.empty()) {
     absl::StrAppend(&words, ", \"", Escape(event.text), "\"");
+  }
   return words;
 }
 
@@ -199,8 +202,9 @@ ExitCode Follow(
     const bool was_waiting =
         std::exchange(is_waiting, answer.outcome == Outcome::kUnavailable);
     if (is_waiting) {
-      if (!was_waiting)
+      if (!was_waiting) {
         Complain(absl::StrCat("waiting: ", Escape(answer.text)));
+      }
       continue;
     }
     if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);

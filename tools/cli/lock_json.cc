@@ -58,10 +58,12 @@ Json EventToJson(const LockEvent& event) {
   AddText(body, "member", event.member);
   AddText(body, "owner", event.owner);
   AddDemand(body, event.demand);
-  if (event.kind == LockEvent::Kind::kValueSet)
+  if (event.kind == LockEvent::Kind::kValueSet) {
     AddText(body, "value", event.text);
-  if (event.kind == LockEvent::Kind::kRevoked)
+  }
+  if (event.kind == LockEvent::Kind::kRevoked) {
     AddText(body, "reason", event.text);
+  }
   body["age_ms"] = absl::ToInt64Milliseconds(event.age);
   return body;
 }

@@ -65,8 +65,9 @@ void RunTick(const std::vector<std::string>& command, absl::Time tick) {
   CHECK(sigprocmask(SIG_BLOCK, &ending, &before) == 0);
   int failed[2];  // has a byte if the command could not be run
   const pid_t pid = pipe2(failed, O_CLOEXEC | O_NONBLOCK) == 0 ? fork() : -1;
-  if (pid < 0)
+  if (pid < 0) {
     _exit(static_cast<int>(Fail(kProgram, SystemError("fork", errno))));
+  }
   const FileDescriptor read_end(failed[0]);
   const FileDescriptor write_end(failed[1]);
   if (pid == 0) {
@@ -125,20 +126,17 @@ ExitCode ObserveElection(const ClientOptions& options,
                          const std::string& name) {
   const std::string key = absl::StrCat("election/", name);
   std::optional<Leadership> told;
-  return Follow(options, {.key = key},
-                [&](const LockEvents&) -> std::optional<ExitCode> {
-                  const Asked asked = AskOrRefuse(
-                      options, {.operation = LocalOperation::kGet, .key = key},
-                      "not read");
-                  if (!asked.reply.has_value())
-                    return std::nullopt;  // in the next round
-                  const Leadership now =
-                      Leadership::Of(LockState::From(asked.reply->answer));
-                  if (std::exchange(told, now) == now) return std::nullopt;
-                  const absl::Status printed = Print(options, now);
-                  if (printed.ok()) return std::nullopt;
-                  return Finish(printed);
-                });
+  const auto look = [&](const LockEvents&) -> std::optional<ExitCode> {
+    const Asked asked = AskOrRefuse(
+        options, {.operation = LocalOperation::kGet, .key = key}, "not read");
+    if (!asked.reply.has_value()) return std::nullopt;  // in the next round
+    const Leadership now = Leadership::Of(LockState::From(asked.reply->answer));
+    if (std::exchange(told, now) == now) return std::nullopt;
+    const absl::Status printed = Print(options, now);
+    if (printed.ok()) return std::nullopt;
+    return Finish(printed);
+  };
+  return Follow(options, {.key = key}, look);
 }
 
 int Cron(const ClientOptions& options, RunArguments run,
@@ -150,8 +148,9 @@ int Cron(const ClientOptions& options, RunArguments run,
           : absl::InvalidArgumentError(absl::StrCat(
                 "this machine knows no time zone ", Escape(cron.zone),
                 ": say UTC, or a name such as Europe/Berlin"));
-  if (!schedule.ok())
+  if (!schedule.ok()) {
     return static_cast<int>(Fail(kProgram, schedule.status()));
+  }
   run.lock.key.insert(0, "cron/");
   run.body = [&](const Answer& grant) {
     // They are for the command, which starts without these handlers.

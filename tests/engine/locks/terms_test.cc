@@ -59,8 +59,9 @@ SetValue Write(SessionId session, uint64_t sequence, std::string key,
 
 std::vector<std::string> ValuesIn(const Reply& reply) {
   std::vector<std::string> values;
-  for (const SharedBytes& value : reply.values)
+  for (const SharedBytes& value : reply.values) {
     values.emplace_back(value.view());
+  }
   return values;
 }
 
@@ -186,8 +187,9 @@ TEST_F(SeveralKeysTest, EachKeyCountsInLimitsAndInWhatAnEntryDoes) {
 TEST_F(TermsTest, WhatCannotBeMeantIsRefused) {
   const Acquire one = Try(kAlice, 0, "a");
   Acquire many = one;
-  for (size_t i = 0; i < limits::kKeysPerClaimMax; ++i)
+  for (size_t i = 0; i < limits::kKeysPerClaimMax; ++i) {
     many = Also(many, absl::StrCat(i));
+  }
   uint64_t sequence = 0;
   for (Acquire wrong :
        {many, Also(one, "a"), Also(Also(one, "b"), "b"), Also(one, ""),

@@ -46,8 +46,9 @@ TEST_F(LockStoriesTest, SeesAValueThatIsStaleOrLostAndAKeyThatIsMissing) {
 TEST_F(LockStoriesTest, SeesEventsThatAreMissingDoubledOrOutOfOrder) {
   const auto check = [&](const std::vector<size_t>& entries, uint64_t next) {
     LockEvents told = {.next = Before(next)};
-    for (const size_t entry : entries)
+    for (const size_t entry : entries) {
       told.events.push_back(events_[entry - 1]);
+    }
     return stories_.CheckWatch({.key = "k", .from = Before(2)}, LogIndex(5),
                                told);
   };
