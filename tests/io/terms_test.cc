@@ -253,12 +253,11 @@ TEST_F(CacheTest, ThreadsOfAllMembersNeverHoldItTogether) {
   std::atomic<uint64_t> last = 0;
   const auto use = [&](Coordinator* member) {
     for (int i = 1; i <= 400; ++i) {
-      if (i % 20 == 0) {
-        member->GetMembers().IgnoreError();  // lets others cache it
-        const HeldLock lock =
-            member->Lock("k", LongTtl(), {.wait = LongWait(), .cache = true})
-                .value();
-      }
+      // A pause, in which others can cache it.
+      if (i % 20 == 0) member->GetMembers().IgnoreError();
+      const HeldLock lock =
+          member->Lock("k", LongTtl(), {.wait = LongWait(), .cache = true})
+              .value();
       EXPECT_EQ(++inside, 1);
       EXPECT_LT(last.exchange(lock.token().number()), lock.token().number());
       std::this_thread::yield();

@@ -133,6 +133,20 @@ TEST_F(HoldingTest, WhoeverComesFirstIsServedFirstByALaterEntryToo) {
   Apply({Free(kBob, 6, "key", second)});
 }
 
+TEST_F(HoldingTest, ARefusedConversionLeavesTheReadersDue) {
+  Apply({BeginTerm{.frees_per_entry = 1}, Try(kAlice, 1, "key")});
+  const FencingToken alices = Token();
+  for (uint64_t i = 1; i <= 3; ++i) Apply({Shared(Wait(kBob, i, "key"))});
+  Apply({Free(kAlice, 2, "key", alices)});
+  const FencingToken first = Token(0);
+  const FencingToken second = Token(1);
+  const FencingToken other = Take(Try(kBob, 4, "other"));
+  Apply({Holding({second}, Wait(kBob, 5, "other"))});
+  EXPECT_THAT(Apply({Holding({first, other}, Wait(kBob, 6, "key"))}),
+              ElementsAre(Answers(kBob, 6, Outcome::kDeadlock)));
+  EXPECT_EQ(table_.NextDeadline(), time_);
+}
+
 TEST_F(HoldingTest, AnothersLockIsInTheWayWhateverIsSaid) {
   const FencingToken bobs = Take(Try(kBob, 1, "key"));
   EXPECT_THAT(Apply({Holding({bobs}, Try(kAlice, 1, "key"))}),
