@@ -229,6 +229,7 @@ void Runner::CountPortions(FaultCounts* faults) const {
 void Runner::StartAll() {
   for (const HostId host : world_.hosts()) {
     if (!gone_.contains(host) && world_.node(host) == nullptr) {
+      final_requests_.erase(host);  // it has ended with its process
       world_.Start(host);
     }
   }
