@@ -17,6 +17,10 @@ namespace cachalot {
             ::cachalot::internal::CheckFailure(__FILE__, __LINE__, #condition) \
                 .stream()
 
+// `hook` is called after the message of a CHECK that has failed, on its thread,
+// before the process ends. Thread-safe.
+void SetCheckHook(void (*hook)());
+
 namespace internal {
 
 // Collects the message and aborts when the statement ends.

@@ -1,6 +1,7 @@
 #ifndef ENGINE_EVENT_H_
 #define ENGINE_EVENT_H_
 
+#include <cstdint>
 #include <string>
 #include <variant>
 #include <vector>
@@ -21,11 +22,18 @@ struct TimeAdvanced {};
 // each follower. Comes after every batch of other events.
 struct TurnEnded {};
 
+// Who has sent a message, if the driver has proof of that (README.md, D6).
+struct Speaker {
+  uint64_t id_mark = 0;  // its NodeOptions::id_mark; 0: there is no proof
+  std::string name;
+};
+
 // Unverified bytes that anybody may have sent. The address is where they seem
 // to come from.
 struct DatagramReceived {
   Address from;
   std::string bytes;
+  Speaker speaker;
 };
 
 // One frame of a stream, whole: unverified bytes. Frames of one stream come in
@@ -33,6 +41,7 @@ struct DatagramReceived {
 struct FrameReceived {
   Address from;
   std::string bytes;
+  Speaker speaker;
 };
 
 // The stream towards `peer` came up, or broke: what had been sent on it and

@@ -69,6 +69,10 @@ struct SessionId {
   friend std::ostream& operator<<(std::ostream& out, const SessionId& id) {
     return out << id.node << "/" << id.number;
   }
+  template <typename H>
+  friend H AbslHashValue(H state, const SessionId& id) {
+    return H::combine(std::move(state), id.node, id.number);
+  }
 };
 
 // Rises with every grant in the cluster, across leaders, restarts and births.

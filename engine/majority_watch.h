@@ -71,6 +71,8 @@ class MajorityWatch {
   friend bool operator==(const MajorityWatch&, const MajorityWatch&) = default;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   bool HasQuorum(SlowInstant now, const Facts& facts) const;
   News Rest();
 

@@ -98,10 +98,6 @@ std::vector<Item> MoveOut(absl::Span<Item> items) {
                            std::make_move_iterator(items.end()));
 }
 
-NodeId DrawNodeId(Random& random) {
-  return NodeId{.high = random.Next(), .low = random.Next() | 1};
-}
-
 // Every part of a saved state that comes from a disk is checked before use.
 absl::Status Validate(const SavedState& saved) {
   if (saved.identity.node.IsNone()) {
@@ -169,6 +165,12 @@ Node::Node(Node&& other) noexcept = default;
 Node& Node::operator=(Node&& other) noexcept = default;
 Node::~Node() = default;
 
+NodeId Node::DrawId(const NodeOptions& options, Random& random) {
+  NodeId id = {.high = random.Next(), .low = random.Next() | 1};
+  if (options.id_mark != 0) id.low = options.id_mark;
+  return id;
+}
+
 absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
                                   std::optional<SavedState> saved) {
   if (absl::Status status = cachalot::Validate(options); !status.ok()) {
@@ -179,7 +181,7 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
                             options.memory->HasGivenUp(saved->identity.node);
   if (!saved.has_value() || saved->identity.cluster.IsNone() || has_given_up) {
     Random random(options.seed, "identity");
-    Identity identity{.node = DrawNodeId(random)};
+    Identity identity{.node = DrawId(options, random)};
     Node node(std::move(options), now, identity);
     // A person says so.
     if (node.options_.force_bootstrap) {
@@ -191,6 +193,12 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     return node;
   }
   if (absl::Status status = Validate(*saved); !status.ok()) return status;
+  if (options.id_mark != 0 && saved->identity.node.low != options.id_mark) {
+    return absl::InvalidArgumentError(
+        "the saved log is of a member that had no certificate, or one with "
+        "another name: start it as before, let it leave its cluster, and start "
+        "it again");
+  }
   LockTable table;
   if (saved->snapshot.has_value() && saved->snapshot->index != LogIndex()) {
     absl::StatusOr<LockTable> decoded =

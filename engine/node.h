@@ -55,7 +55,7 @@ struct NodeStats {
   // For another node, from ourselves, or from an earlier process of an id.
   uint64_t misaddressed = 0;
   uint64_t unroutable = 0;      // to a node whose address is not known
-  uint64_t impersonations = 0;  // commands for the session of another node
+  uint64_t impersonations = 0;  // under the id, name or session of another
   uint64_t unasked = 0;         // answers from a node that was asked nothing
   // Member lists in datagrams: they could come from anybody.
   uint64_t lists_in_datagrams = 0;
@@ -125,6 +125,8 @@ class Node {
   // --- For watching only ----------------------------------------------------
 
   NodeId id() const { return identity_.node; }
+  // Of the last step.
+  const Now& now() const { return now_; }
   // What it remembers of clusters, whether a driver keeps it or not.
   const Memory& memory() const { return memory_; }
   // The cluster is none until the node has founded or joined one.
@@ -187,6 +189,8 @@ class Node {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   enum class Phase : uint8_t {
     kSeeking,  // no cluster yet
     kMember,
@@ -214,8 +218,11 @@ class Node {
   void Handle(const LeaveRequested& event, Outbox& out);
   void Handle(const RecoveryOrdered& event, Outbox& out);
 
+  static NodeId DrawId(const NodeOptions& options, Random& random);
+
   // Messages.
-  void Receive(absl::string_view bytes, Origin origin, Outbox& out);
+  void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin,
+               Outbox& out);
   void RefuseAddress(const Envelope& envelope, const Origin& origin);
   void RefuseOtherName(const Envelope& envelope, const Origin& origin,
                        Outbox& out);

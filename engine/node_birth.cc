@@ -768,8 +768,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   seeds.erase(std::unique(seeds.begin(), seeds.end()), seeds.end());
   tokens_seen_ = FindTokensSeen();
   if (identity_saved_) memory_.given_up_id = identity_.node;
-  identity_ = Identity{
-      .node = NodeId{.high = random_.Next(), .low = random_.Next() | 1}};
+  identity_ = Identity{.node = DrawId(options_, random_)};
   is_founder_ = false;
   const bool leaves = phase_ == Phase::kLeaving;
   phase_ = leaves ? Phase::kLeaving : Phase::kSeeking;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "engine/limits.h"
 #include "engine/node.h"
 #include "engine/overloaded.h"
@@ -10,17 +11,46 @@
 // are checked here before any machine sees them.
 
 namespace cachalot {
+namespace {
+
+// README.md, D6.
+bool SpeaksForItself(const Speaker& speaker, const Envelope& envelope) {
+  if (envelope.from.low != speaker.id_mark) return false;
+  const auto is_true = [&](const MemberFact& fact) {
+    return fact.id.low != speaker.id_mark || fact.name.empty() ||
+           fact.name == speaker.name;
+  };
+  if (const auto* const forward = std::get_if<Forward>(&envelope.message)) {
+    return absl::c_all_of(forward->commands, [&](const LockCommand& command) {
+      const auto* const open = std::get_if<OpenSession>(&command);
+      return open == nullptr || open->name == speaker.name;
+    });
+  }
+  return std::visit(
+      [&](const auto& message) {
+        if constexpr (requires { message.facts; }) {
+          return absl::c_all_of(message.facts, is_true);
+        }
+        const auto* const list = std::get_if<PushPull>(&envelope.message);
+        return list == nullptr || absl::c_all_of(list->members, is_true);
+      },
+      envelope.message);
+}
+
+}  // namespace
 
 // --- Events -----------------------------------------------------------------
 
 void Node::Handle(const TurnEnded&, Outbox& out) { Flush(out); }
 
 void Node::Handle(const DatagramReceived& event, Outbox& out) {
-  Receive(event.bytes, {.source = event.from, .on_stream = false}, out);
+  Receive(event.bytes, event.speaker,
+          {.source = event.from, .on_stream = false}, out);
 }
 
 void Node::Handle(const FrameReceived& event, Outbox& out) {
-  Receive(event.bytes, {.source = event.from, .on_stream = true}, out);
+  Receive(event.bytes, event.speaker, {.source = event.from, .on_stream = true},
+          out);
 }
 
 void Node::Handle(const LinkChanged& event, Outbox& out) {
@@ -98,11 +128,16 @@ void Node::Handle(const LeaveRequested& event, Outbox& out) {
 
 // --- Messages ---------------------------------------------------------------
 
-void Node::Receive(absl::string_view bytes, Origin origin, Outbox& out) {
+void Node::Receive(absl::string_view bytes, const Speaker& speaker,
+                   Origin origin, Outbox& out) {
   absl::StatusOr<Envelope> envelope = Decode(bytes);
   if (!envelope.ok()) {
     ++(absl::IsUnimplemented(envelope.status()) ? stats_.other_version
                                                 : stats_.undecodable);
+    return;
+  }
+  if (speaker.id_mark != 0 && !SpeaksForItself(speaker, *envelope)) {
+    ++stats_.impersonations;
     return;
   }
   origin.claimed = envelope->from_address;

@@ -170,6 +170,9 @@ struct NodeOptions {
   // Seeds every random number that the node draws. Two processes must never
   // have the same: the driver draws it from the operating system.
   uint64_t seed = 0;
+  // The lower half of each id of this node, so that others can tell its ids by
+  // its certificate (README.md, D6). 0: ids are drawn whole.
+  uint64_t id_mark = 0;
   // For people; unique if possible. At most limits::kNameBytesMax bytes.
   std::string name;
   // The name of the cluster that it may found or join. Nodes of different names

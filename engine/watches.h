@@ -48,6 +48,8 @@ class Watches {
   }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   using Id = std::pair<NodeId, uint64_t>;
   using ByKey = absl::btree_map<std::string, absl::btree_set<Id>>;
   struct Waiting {

@@ -88,6 +88,8 @@ class Witness {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   uint64_t process_ = 0;
   // What this process found at its start, and what is on its disk now.
   Promised found_;

@@ -119,6 +119,8 @@ class Birth {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // Another founder, as it introduced itself last.
   struct Candidate {
     NodeId id;

@@ -62,6 +62,8 @@ class LossProof {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   bool MakeRoomFor(const VotingRecord& votes);
   const VotingRecord& FindNewest(const VotingRecord& own) const;
   bool HasEnded(NodeId voter) const;

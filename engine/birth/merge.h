@@ -113,6 +113,8 @@ class Merge {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   struct Question {
     uint64_t number = 0;
     SlowInstant asked;

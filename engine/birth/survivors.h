@@ -47,6 +47,8 @@ class Survivors {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   struct Heard {
     State state = State::kFine;
     SlowInstant at;

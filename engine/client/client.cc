@@ -630,6 +630,11 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
       // A caller that still waits learns the lease's end from the answer.
       if (grant != nullptr && request == RequestId()) TellLeaseMoved(*grant);
     } else if (grant != nullptr && reply.outcome == Outcome::kNotHeld &&
+               self_releasing_.contains(grant->request)) {
+      // The reason may have been lost. Its holder counts on its lease.
+      TellRevoked(now, SequenceOf(*grant), "its renewal was refused");
+      grant = FindGrant(renew->key, renew->token);
+    } else if (grant != nullptr && reply.outcome == Outcome::kNotHeld &&
                grant->revoke_reason.empty()) {
       Lose(SequenceOf(*grant), LossReason::kRevoked);
       grant = nullptr;

@@ -162,6 +162,8 @@ class Client {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   static constexpr size_t kAgainMin = 64;
 
   enum class State : uint8_t {

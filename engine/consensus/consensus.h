@@ -253,6 +253,8 @@ class Consensus {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // A follower or a learner. Its state is in leader_ and the election timer.
   struct Follower {
     friend bool operator==(const Follower&, const Follower&) = default;

@@ -83,6 +83,8 @@ class Log {
   void FreeDropped(size_t count);
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   void DropEntries();
   size_t Offset(LogIndex index) const {
     return static_cast<size_t>(index.value() - base_index_.value() - 1);

@@ -23,6 +23,7 @@ cc_library(
     hdrs = ["label.h"],
     visibility = ["//visibility:private"],
     deps = [
+        ":boxed",
         "//engine:check",
         "@com_google_absl//absl/strings",
     ],
@@ -141,6 +142,7 @@ cc_library(
         "//engine:cluster_time",
         "//engine:ids",
         "@com_google_absl//absl/container:btree",
+        "@com_google_absl//absl/container:flat_hash_map",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/time",
     ],

@@ -38,6 +38,8 @@ class ClosedSessions {
   const ByNode& by_node() const { return by_node_; }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   void ForgetOldest();
 
   // At most limits::kSessionsMax. Within one node the number rises.

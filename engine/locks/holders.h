@@ -83,6 +83,8 @@ class Holders {
   void Remove(FencingToken token);
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // All but the first.
   struct Others {
     absl::btree_map<FencingToken, Holder> by_token;

@@ -118,7 +118,7 @@ LockSlot Locks::FindOrAdd(absl::string_view key) {
   }
   const LockSlot slot = locks_.Add();
   Lock& lock = locks_[slot];
-  lock.key.assign(key.data(), key.size());
+  lock.key = std::string(key);  // assign() would take room to grow
   by_key_.emplace_hint(place, lock.key, slot);
   bytes_ += BytesOf(lock);
   return slot;
@@ -130,7 +130,7 @@ void Locks::Remove(LockSlot slot) {
   if (lock.extras != nullptr) SetValue(slot, {});
   KeepFrozen(slot);
   bytes_ -= BytesOf(lock);
-  by_key_.erase(lock.key);
+  by_key_.erase(by_key_.find(lock.key));
   locks_.Remove(slot);
 }
 
@@ -180,7 +180,9 @@ void Locks::End(LockSlot slot, FencingToken token) {
   Holders& holders = locks_[slot].holders;
   const Holder& holder = *holders.Find(token);
   if (holder.claim.parts > 1) parts_.erase(KeyOf(holder.claim));
-  deadlines_.erase(DeadlineOf(slot, holder));
+  if (holder.claim.part == 0) {
+    deadlines_.erase(deadlines_.find(DeadlineOf(slot, holder)));
+  }
   bytes_ -= BytesOf(holder.claim) + holder.revoke_reason.size();
   bytes_ -= BytesOfOthers(holders);
   holders.Remove(token);

@@ -223,6 +223,8 @@ class Locks {
   absl::Status Audit() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   struct Frozen {
     // The last key that was visited; empty: none was.
     std::string visited;

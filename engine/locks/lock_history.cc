@@ -34,7 +34,7 @@ void LockHistory::Add(const Event& event) {
     kept.bytes = std::vector<char>(size);
   }
   size_t written = 0;
-  uint16_t* end = kept.ends;
+  uint16_t* end = kept.ends.data();
   for (const absl::string_view text :
        {event.key, event.member, event.owner, event.text}) {
     written += text.copy(kept.bytes.data() + written, text.size());

@@ -1,6 +1,7 @@
 #ifndef ENGINE_LOCKS_LOCK_HISTORY_H_
 #define ENGINE_LOCKS_LOCK_HISTORY_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -69,6 +70,8 @@ class LockHistory {
   std::vector<LockEvent> LastOf(absl::string_view key, ClusterTime time) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   struct Kept {
     EventPlace place;
     ClusterTime time;
@@ -76,7 +79,7 @@ class LockHistory {
     Demand demand;
     LockEvent::Kind kind = LockEvent::Kind::kGranted;
     // Where the key, the member, the owner and the text end in `bytes`.
-    uint16_t ends[4] = {};
+    std::array<uint16_t, 4> ends = {};
     std::vector<char> bytes;
 
     absl::string_view key() const { return {bytes.data(), ends[0]}; }

@@ -184,6 +184,7 @@ class LockTable {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
   friend class LockTableDecoder;
   // What EncodeMore() goes on with.
   struct Encoding {

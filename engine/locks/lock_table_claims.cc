@@ -312,7 +312,8 @@ Places LockTable::EndGrant(LockSlot lock, FencingToken token,
   const bool delays =
       holder.claim.delay_ms > 0 && how != LockEvent::Kind::kReleased;
   Places freed = locks_.PlacesOf(holder.claim, {lock});
-  sessions_.held(session).erase(token);
+  auto& held = sessions_.held(session);
+  held.erase(held.find(token));
   sessions_.more_keys(session) -= freed.size() - 1;
   turn.other_work += freed.size() - 1;
   if (!holder.revoke_reason.empty()) sessions_.revoked(session).erase(token);

@@ -48,6 +48,8 @@ class LockTableDecoder {
   LockTable Take() { return std::move(table_); }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   struct PageRest;
 
   // Takes the next page from `rest_`, and calls `load` with it.

@@ -96,6 +96,8 @@ class Memos {
   }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // The session's first outstanding request, by its latest command. Rises.
   Sequence first_ = Sequence(1);
   // Requests below first_ that wait; each memo is Waiting.

@@ -7,8 +7,8 @@
 namespace cachalot {
 
 std::optional<SessionSlot> Sessions::Find(const SessionId& id) const {
-  const auto found = by_id_.find(id);
-  if (found == by_id_.end()) return std::nullopt;
+  const auto found = slots_.find(id);
+  if (found == slots_.end()) return std::nullopt;
   return found->second;
 }
 
@@ -44,6 +44,7 @@ SessionSlot Sessions::Add(Session session) {
   sessions_[slot] = std::move(session);
   const bool added = by_id_.emplace(id, slot).second;
   CHECK(added) << id << " is open already";
+  slots_.emplace(id, slot);
   deadlines_.emplace(deadline, id);
   return slot;
 }
@@ -66,6 +67,7 @@ void Sessions::Remove(SessionSlot slot) {
   --over_count_;
   deadlines_.erase({session.deadline, session.id});
   by_id_.erase(session.id);
+  slots_.erase(session.id);
   sessions_.Remove(slot);
 }
 
@@ -121,8 +123,9 @@ absl::Status Sessions::Audit() const {
   for (const auto& [id, slot] : by_id_) {
     const Session& session = sessions_[slot];
     if (session.is_over) ++over;
-    if (session.id != id)
+    if (session.id != id || Find(id) != slot) {
       return absl::InternalError("a session under another id");
+    }
     if (!deadlines_.contains({session.deadline, id})) {
       return absl::InternalError("a session without its deadline");
     }

@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/cluster_time.h"
@@ -105,10 +106,14 @@ class Sessions {
   absl::Status Audit() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   void Move(SessionSlot slot, ClusterTime deadline);
 
   SlotPool<SessionSlot, Session> sessions_;
   ById by_id_;
+  // The same for Find(), which each command calls. Never walked.
+  absl::flat_hash_map<SessionId, SessionSlot> slots_;
   absl::btree_set<std::pair<ClusterTime, SessionId>> deadlines_;
   size_t over_count_ = 0;
 };

@@ -1,12 +1,15 @@
 #ifndef ENGINE_LOCKS_SLOTS_H_
 #define ENGINE_LOCKS_SLOTS_H_
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <utility>
 #include <vector>
+
+#include "engine/locks/boxed.h"
 
 namespace cachalot {
 
@@ -24,8 +27,8 @@ class SlotPool {
   // A new value, to be filled in at its place.
   Slot Add() {
     if (free_.empty()) {
-      values_.emplace_back();
-      return static_cast<Slot>(values_.size() - 1);
+      if (size_ % kChunk == 0) chunks_.emplace_back().Make();
+      return static_cast<Slot>(size_++);
     }
     const Slot slot = free_.back();
     free_.pop_back();
@@ -43,18 +46,28 @@ class SlotPool {
   // Destroys up to `limit` values, whatever slots refer to them. True: none is
   // left. From the first call on the pool has no other use.
   bool DestroyMore(size_t limit) {
-    for (; limit > 0 && !values_.empty(); --limit) values_.pop_back();
-    return values_.empty();
+    size_ -= std::min(size_, limit);
+    chunks_.resize((size_ + kChunk - 1) / kChunk);
+    return size_ == 0;
   }
 
-  Value& operator[](Slot slot) { return values_[static_cast<size_t>(slot)]; }
+  Value& operator[](Slot slot) { return At(static_cast<size_t>(slot)); }
   const Value& operator[](Slot slot) const {
-    return values_[static_cast<size_t>(slot)];
+    return At(static_cast<size_t>(slot));
   }
 
  private:
-  std::deque<Value> values_;  // grows without moving its elements
-  std::vector<Slot> free_;    // removed, as new, and used again by Add
+  friend struct FieldAccess;  // engine/record/README.md
+
+  // A power of two: a std::deque divides at each access, which was a tenth of
+  // the time of a grant. Small, because the explorer copies many small tables.
+  static constexpr size_t kChunk = 4;
+
+  Value& At(size_t i) const { return (*chunks_[i / kChunk])[i % kChunk]; }
+
+  std::vector<Boxed<std::array<Value, kChunk>>> chunks_;
+  size_t size_ = 0;         // slots that were ever added
+  std::vector<Slot> free_;  // removed, as new, and used again by Add
 };
 
 // The same for what is found by order: its first elements.

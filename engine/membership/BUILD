@@ -67,6 +67,7 @@ cc_library(
         "//engine/wire:message",
         "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/container:btree",
+        "@com_google_absl//absl/time",
     ],
 )
 

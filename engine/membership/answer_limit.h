@@ -27,6 +27,8 @@ class AnswerLimit {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   static constexpr size_t kForgetAtMin = 64;
   static constexpr int kStrangersMax = 16;
 

@@ -43,6 +43,8 @@ class GossipQueue {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // Its order is the order of sending.
   struct Place {
     int urgency = 0;   // [0, 2]; 0 goes first

@@ -80,6 +80,8 @@ class MemberList {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   void Forget(NodeId id);
 
   size_t members_max_;  // fixed

@@ -43,6 +43,8 @@ class MemberProofs {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   using Ip = std::array<uint8_t, 16>;
   struct Record {
     Ip introduced_by{};

@@ -152,6 +152,8 @@ class Membership {
   uint64_t Fingerprint() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // One received message, and the facts with which its sender is corrected.
   struct Receipt {
     SlowInstant now;

@@ -64,6 +64,8 @@ class Probe {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   bool IsHelper(NodeId id) const;
 
   // What is asked; does not change.

@@ -45,6 +45,8 @@ class Relays {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // Drops those whose end has come.
   void Forget(SlowInstant now);
 

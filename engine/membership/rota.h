@@ -32,6 +32,8 @@ class Rota {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   // Each member once, in the order of this round.
   std::vector<NodeId> order_;
   // The place of the next member. Those before it had their turn in this round.

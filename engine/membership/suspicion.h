@@ -43,6 +43,8 @@ class Suspicion {
   void AddTo(Fingerprint& hash) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   void FindDeadline();
 
   // When it began; Postpone() moves it to later times.

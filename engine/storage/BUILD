@@ -18,6 +18,14 @@ exports_files(
 cc_library(
     name = "bytes",
     hdrs = ["bytes.h"],
+    visibility = [
+        "//engine:__subpackages__",
+        "//io:__subpackages__",
+        "//sim:__subpackages__",
+        "//tests:__subpackages__",
+        "//tools/cli:__pkg__",
+        "//tools/secure:__pkg__",
+    ],
     deps = [
         "//engine:ids",
         "@com_google_absl//absl/strings",

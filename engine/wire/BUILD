@@ -95,9 +95,10 @@ cc_library(
     hdrs = ["codec.h"],
     visibility = [
         "//engine:__subpackages__",
+        "//io:__pkg__",
         "//sim:__subpackages__",
         "//tests:__subpackages__",
-        "//io:__pkg__",  # kProtocolVersion
+        "//tools/replay:__pkg__",
     ],
     deps = [
         ":checksum",

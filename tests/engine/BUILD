@@ -185,6 +185,7 @@ test_of_mutants(
         "//engine/wire:codec",
         "//engine/wire:message",
         "//tests/engine/wire:message_generator",
+        "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
     ],

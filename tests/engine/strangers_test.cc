@@ -94,6 +94,41 @@ class StrangersTest : public testing::Test {
   std::vector<std::pair<int, Address>> strangers_hear_;
 };
 
+// --- A member speaks only for itself (engine/README.md, D6) -----------------
+
+TEST_F(StrangersTest, AMemberCannotSpeakUnderAnotherId) {
+  StartThree();
+  const NodeId victim = cluster_.node(2).id();
+  const std::string ping = Encode(AsMember(1, victim, Ping{}));
+  const Speaker other = {cluster_.node(3).id().low, "n3"};
+  const NodeStats& stats = cluster_.node(1).stats();
+  const uint64_t admitted = stats.admitted;
+  cluster_.Deliver(1, DatagramReceived{kSource, ping, other});
+  cluster_.Deliver(1, FrameReceived{kSource, ping, other});
+  EXPECT_EQ(stats.impersonations, 2u);
+  EXPECT_EQ(stats.admitted, admitted);
+  cluster_.Deliver(1, FrameReceived{kSource, ping, {victim.low, "n2"}});
+  EXPECT_GT(stats.admitted, admitted);
+}
+
+TEST_F(StrangersTest, AMemberCannotTakeAnotherName) {
+  StartThree();
+  for (const Envelope& envelope :
+       {Introduction(),
+        AsMember(1, {77, kStranger.low}, Gossip{.facts = {StrangersFact()}}),
+        AsMember(1, kStranger,
+                 Forward{.commands = {OpenSession{.session = {kStranger, 1},
+                                     .ttl = absl::Seconds(5),
+                                     .name = "stranger"}}})}) {
+    const uint64_t before = cluster_.node(1).stats().impersonations;
+    for (const char* name : {"another", "stranger"}) {
+      cluster_.Deliver(
+          1, FrameReceived{kSource, Encode(envelope), {kStranger.low, name}});
+      EXPECT_EQ(cluster_.node(1).stats().impersonations, before + 1) << name;
+    }
+  }
+}
+
 // --- Answers go to where the question came from -----------------------------
 
 TEST_F(StrangersTest, AMemberListInADatagramIsNotAnswered) {

@@ -41,6 +41,7 @@ struct Exception {
 
 // CHECK says why on its way down.
 constexpr Exception kExceptions[] = {
+    {"engine/check.cc", "atomic"},
     {"engine/check.cc", "cstdio"},
     {"engine/check.cc", "cstdlib"},
     {"engine/check.cc", "iostream"},
@@ -123,15 +124,18 @@ const std::vector<FolderRule>& FolderRules() {
       {"sim/", {"engine/", "sim/"}},
       {"tools/base/", {"engine/", "io/", "tools/base/"}},
       {"tools/monitor/", {"engine/", "io/", "tools/monitor/"}},
+      {"tools/secure/", {"engine/", "io/", "tools/secure/"}},
+      {"tools/replay/",
+       {"engine/", "io/", "sim/", "tools/base/", "tools/replay/"}},
       {"tools/cli/",
        {"engine/", "io/", "tools/base/", "tools/install/", "tools/monitor/",
-        "tools/cli/"}},
+        "tools/replay/", "tools/secure/", "tools/cli/"}},
       {"tools/examples/",
        {"engine/", "io/", "tools/base/", "tools/cli/agent_cluster.h",
         "tools/examples/"}},
       {"tools/benchmark/",
        {"engine/", "io/", "tools/base/", "tools/cli/agent_cluster.h",
-        "tools/benchmark/"}},
+        "tools/secure/", "tools/benchmark/"}},
       {"tools/simulator/",
        {"engine/", "sim/", "tools/base/", "tools/install/",
         "tools/simulator/"}},

@@ -688,12 +688,13 @@ TEST(RenewTest, AnAnswerThatComesTooLateMovesTheLease) {
 
 // A holder that ends what it does under the lock before it releases it.
 struct SelfReleasing {
-  SelfReleasing() {
+  explicit SelfReleasing(bool is_told = true) {
     lone.Open();
     request = lone.Submit(AcquireRequest{
         .key = "k", .ttl = absl::Seconds(5), .releases_itself = true});
     lone.Answered(lone.Sent<Acquire>()->sequence, Outcome::kOk, 10);
     lone.Ignore();
+    if (!is_told) return;
     lone.Receive(MustRelease(lone, "k", LoneClient::Token(10), "it hangs"));
   }
   LoneClient lone;
@@ -713,6 +714,16 @@ TEST(SelfReleaseTest, TheHolderIsToldAndKeepsTheLockUntilItReleasesIt) {
   lone.Answered(lone.Sent<Release>()->sequence, Outcome::kOk);
   EXPECT_EQ(lone.OutcomeOf(release), Outcome::kOk);
   EXPECT_EQ(lone.Told(holder.request).back(), "LOST released");
+}
+
+TEST(SelfReleaseTest, ARefusalWithoutItsReasonGivesNothingBack) {
+  SelfReleasing holder(/*is_told=*/false);
+  LoneClient& lone = holder.lone;
+  lone.Renew("k", LoneClient::Token(10));
+  lone.Answered(lone.Sent<Renew>()->sequence, Outcome::kNotHeld);
+  EXPECT_EQ(lone.Told(holder.request),
+            Strings({"SUSPECT revoked (its renewal was refused)"}));
+  EXPECT_EQ(lone.Sent<Release>(), std::nullopt);
 }
 
 TEST(SelfReleaseTest, ARefusedRenewalDoesNotEndBelief) {

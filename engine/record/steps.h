@@ -1,0 +1,36 @@
+#ifndef ENGINE_RECORD_STEPS_H_
+#define ENGINE_RECORD_STEPS_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "engine/action.h"
+#include "engine/event.h"
+#include "engine/instant.h"
+#include "engine/storage/bytes.h"
+
+namespace cachalot {
+
+// One call of Node::Step().
+struct StepRecord {
+  Now now;
+  Event event;
+  // HashActions() of its result. Unset: the call did not return.
+  std::optional<uint64_t> actions;
+};
+
+// Of all fields and bytes; but of a snapshot that is saved only its size, so
+// that no step takes long. The same in every build.
+uint64_t HashActions(const Actions& actions);
+
+// The two halves of a record: before the call, and after it.
+void AppendEvent(const Now& now, const Event& event, std::string& bytes);
+void AppendActions(const Actions& actions, std::string& bytes);
+
+// Nothing if the next bytes are no record. They may be of anybody.
+std::optional<StepRecord> ReadStep(ByteReader& bytes);
+
+}  // namespace cachalot
+
+#endif  // ENGINE_RECORD_STEPS_H_

@@ -1,0 +1,234 @@
+#ifndef ENGINE_RECORD_VALUES_H_
+#define ENGINE_RECORD_VALUES_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/cord.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/observer.h"
+#include "engine/outbox.h"
+#include "engine/record/fields.h"
+#include "engine/sharded_map.h"
+#include "engine/storage/bytes.h"
+
+// Any value of the engine as bytes, and back, field by field. Numbers are as
+// the machine has them in memory. README.md says who can read the bytes.
+
+namespace cachalot {
+namespace internal {
+
+template <typename Type, template <typename...> class Template>
+inline constexpr bool kIs = false;
+template <template <typename...> class Template, typename... Parts>
+inline constexpr bool kIs<Template<Parts...>, Template> = true;
+
+// Numbers, and classes that only wrap them: ids, instants, Random.
+template <typename Type>
+concept Plain = std::is_same_v<Type, std::array<uint8_t, 16>> ||
+    (std::has_unique_object_representations_v<Type> &&
+     !std::is_aggregate_v<Type> && !std::is_pointer_v<Type> &&
+     !kIs<Type, std::optional> && !kIs<Type, std::variant> &&
+     !std::is_same_v<Type, absl::string_view>);
+
+// std::optional and pointers that own.
+template <typename Type>
+concept Maybe = requires(Type value) {
+  value.reset();
+};
+
+template <typename Type>
+concept Chars = std::is_same_v<Type, std::string> ||
+    std::is_same_v<Type, absl::string_view> ||
+    std::is_same_v<Type, std::vector<char>>;
+
+// A duration is exact to a quarter of a nanosecond.
+inline constexpr int kTicksPerNanosecond = 4;
+
+}  // namespace internal
+
+// What a value is read into. To be specialised for types without a default.
+template <typename Type>
+Type Blank() {
+  return Type();
+}
+
+// `Sink` has Plain(const void*, size_t), and Sized() for text and for a Cord.
+template <typename Sink>
+class ValueWriter {
+ public:
+  explicit ValueWriter(Sink& sink) : sink_(sink) {}
+
+  void operator()(Observer*) {}
+  void operator()(const Outbox&) {}  // empty between steps
+  void operator()(const absl::Cord& value) { sink_.Sized(value); }
+  void operator()(absl::Duration value) {
+    const int64_t seconds = absl::ToInt64Seconds(value);
+    Write(seconds);
+    Write(value == absl::Seconds(seconds)
+              ? 0
+              : absl::ToInt64Nanoseconds((value - absl::Seconds(seconds)) *
+                                         internal::kTicksPerNanosecond));
+  }
+  template <typename Key, typename Value>
+  void operator()(const ShardedMap<Key, Value>& map) {
+    Write(ShardedMap<Key, Value>(map).TakeAll());
+  }
+  template <typename Type>
+  void operator()(const Type& value) {
+    Write(value);
+  }
+
+ private:
+  template <typename Type>
+  void Write(const Type& value) {
+    if constexpr (internal::Plain<Type>) {
+      sink_.Plain(&value, sizeof(value));
+    } else if constexpr (internal::Chars<Type>) {
+      sink_.Sized(absl::string_view(value.data(), value.size()));
+    } else if constexpr (requires { Type(std::string(value.view())); }) {
+      sink_.Sized(value.view());
+    } else if constexpr (internal::Maybe<Type>) {
+      Write(static_cast<bool>(value));
+      if (value) (*this)(*value);
+    } else if constexpr (internal::kIs<Type, std::variant>) {
+      Write(static_cast<uint8_t>(value.index()));
+      std::visit(*this, value);
+    } else if constexpr (requires { std::tuple_size<Type>::value; }) {
+      std::apply([this](const auto&... part) { ((*this)(part), ...); }, value);
+    } else if constexpr (requires { typename Type::const_iterator; }) {
+      Write(static_cast<uint64_t>(value.size()));
+      for (const auto& item : value) (*this)(item);
+    } else {
+      VisitFields(value, *this);
+    }
+  }
+
+  Sink& sink_;
+};
+
+// The Sink whose bytes a ValueReader reads.
+struct StringSink {
+  std::string& bytes;
+
+  void Plain(const void* data, size_t size) {
+    bytes.append(static_cast<const char*>(data), size);
+  }
+  void Sized(absl::string_view text) {
+    const uint64_t size = text.size();
+    Plain(&size, sizeof(size));
+    Plain(text.data(), text.size());
+  }
+  void Sized(const absl::Cord& text) { Sized(std::string(text)); }
+};
+
+// Stays within the bytes, whatever they are; ByteReader::is_whole() says
+// whether they were enough. Whether the values make sense is not checked. A
+// string_view borrows from the bytes.
+class ValueReader {
+ public:
+  // `observer` takes the place of each one that was written.
+  explicit ValueReader(ByteReader& bytes, Observer* observer = nullptr)
+      : bytes_(bytes), observer_(observer) {}
+
+  void operator()(Observer*& value) { value = observer_; }
+  void operator()(Outbox&) {}
+  void operator()(bool& value) { value = bytes_.Number(1) != 0; }
+  void operator()(absl::Cord& value) { value = TakeText(); }
+  void operator()(absl::string_view& value) { value = TakeText(); }
+  void operator()(absl::Duration& value) {
+    // The sum is infinite if the duration was.
+    value = absl::Seconds(Take<int64_t>());
+    value += absl::Nanoseconds(Take<int64_t>()) / internal::kTicksPerNanosecond;
+  }
+  template <typename Key, typename Value>
+  void operator()(ShardedMap<Key, Value>& map) {
+    map = {};
+    for (auto& [key, value] : Take<std::vector<std::pair<Key, Value>>>()) {
+      map.Put(key, std::move(value));
+    }
+  }
+  template <typename... Choices>
+  void operator()(std::variant<Choices...>& value) {
+    const size_t index = Take<uint8_t>();
+    if (index >= sizeof...(Choices)) return bytes_.Fail();
+    size_t next = 0;
+    ((next++ == index ? (*this)(value.template emplace<Choices>()) : void()),
+     ...);
+  }
+  template <typename Type>
+  void operator()(Type& value) {
+    if constexpr (internal::Plain<Type>) {
+      bytes_.Text(sizeof(value))
+          .copy(reinterpret_cast<char*>(&value), sizeof(value));
+    } else if constexpr (internal::Chars<Type>) {
+      const absl::string_view text = TakeText();
+      value.assign(text.begin(), text.end());
+    } else if constexpr (requires { Type(std::string(value.view())); }) {
+      value = Type(std::string(TakeText()));
+    } else if constexpr (internal::Maybe<Type>) {
+      ReadMaybe(value);
+    } else if constexpr (requires { std::tuple_size<Type>::value; }) {
+      std::apply([this](auto&... part) { ((*this)(part), ...); }, value);
+    } else if constexpr (requires { typename Type::const_iterator; }) {
+      ReadItems(value);
+    } else {
+      VisitFields(value, *this);
+    }
+  }
+
+  template <typename Type>
+  Type Take() {
+    Type value = Blank<Type>();
+    (*this)(value);
+    return value;
+  }
+
+ private:
+  absl::string_view TakeText() { return bytes_.Text(Take<uint64_t>()); }
+
+  template <typename Type>
+  void ReadMaybe(Type& maybe) {
+    using Value = std::remove_cvref_t<decltype(*maybe)>;
+    maybe.reset();
+    if (!Take<bool>()) return;
+    if constexpr (internal::kIs<Type, std::optional>) {
+      maybe.emplace(Take<Value>());
+    } else {
+      maybe.reset(new Value(Take<Value>()));
+    }
+  }
+
+  template <typename Items>
+  void ReadItems(Items& items) {
+    items.clear();
+    for (auto left = Take<uint64_t>(); left > 0 && bytes_.is_whole(); --left) {
+      if constexpr (requires { typename Items::mapped_type; }) {
+        auto key = Take<typename Items::key_type>();
+        items.emplace(std::move(key), Take<typename Items::mapped_type>());
+      } else if constexpr (requires { typename Items::key_type; }) {
+        items.insert(Take<typename Items::key_type>());
+      } else {
+        items.push_back(Take<typename Items::value_type>());
+      }
+    }
+  }
+
+  ByteReader& bytes_;
+  Observer* const observer_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_RECORD_VALUES_H_
