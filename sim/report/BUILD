@@ -24,12 +24,9 @@ cc_library(
         "//engine/locks:lock_table",
         "//engine/wire:codec",
         "//engine/wire:message",
-        "//sim/world",
-        "//sim/world:clock",
         "//sim/world:describe",
         "//sim/world:host",
         "//sim/world:instant",
-        "//sim/world:network",
         "//sim/world:trace",
         "@com_google_absl//absl/container:btree",
         "@com_google_absl//absl/status:statusor",
@@ -65,5 +62,18 @@ cc_library(
         "//sim/world:instant",
         "@com_google_absl//absl/strings",
         "@nlohmann_json//:json",
+    ],
+)
+
+cc_library(
+    name = "recorder",
+    srcs = ["recorder.cc"],
+    hdrs = ["recorder.h"],
+    deps = [
+        ":record",
+        "//sim/world:clock",
+        "//sim/world:network",
+        "//sim/world:world",
+        "@com_google_absl//absl/strings",
     ],
 )

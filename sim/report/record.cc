@@ -11,9 +11,7 @@
 #include "engine/locks/lock_table.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
-#include "sim/world/clock.h"
 #include "sim/world/describe.h"
-#include "sim/world/network.h"
 #include "sim/world/trace.h"
 
 namespace cachalot::sim {
@@ -47,16 +45,9 @@ const char* RoleOf(const Node& node) {
   return is_idle ? "member" : RoleName(consensus.role());
 }
 
-HostId HostAt(const World& world, const Address& address) {
-  for (const HostId host : world.hosts()) {
-    if (HostAddress(host) == address) return host;
-  }
-  return HostId();
-}
-
-Describer DescriberOf(const World& world) {
+Describer DescriberOf(const Scene& scene) {
   return Describer(
-      [&world](const Address& address) { return world.NameOf(address); });
+      [&scene](const Address& address) { return scene.NameOf(address); });
 }
 
 uint64_t HashOf(const std::string& bytes) {
@@ -104,7 +95,7 @@ const char* MessageFamilyName(MessageFamily family) {
   return "?";
 }
 
-Recording Recorder::Take() {
+Recording RecordBuilder::Take() {
   Recording taken = recording_;
   for (const auto& [id, host] : hosts_of_) {
     taken.names.emplace_back(id.ToShortString(), host);
@@ -123,21 +114,21 @@ Recording Recorder::Take() {
 
 // --- Processes ---------------------------------------------------------------
 
-void Recorder::Started(const World& world, HostId host) {
+void RecordBuilder::Started(const Scene& scene, HostId host) {
   processes_[host] = Process();
-  NoteRole(world, host);
-  UpdateCutsAndPauses(world, "");
+  NoteRole(scene, host);
+  UpdateCutsAndPauses(scene, "");
 }
 
-void Recorder::Stopping(const World& world, HostId host) {
+void RecordBuilder::Stopping(const Scene& scene, HostId host) {
   Process& process = processes_[host];
-  const RealInstant now = world.now();
+  const RealInstant now = scene.now();
   if (process.role.has_value()) recording_.roles[*process.role].span.end = now;
   if (process.pause.has_value()) {
     recording_.pauses[*process.pause].span.end = now;
   }
   for (const auto& [request, belief] : process.beliefs) {
-    EndBelief(world, belief, "its process is gone");
+    EndBelief(scene, belief, "its process is gone");
   }
   for (const auto& [request, wait] : process.waits) {
     recording_.waits[wait].span.end = now;
@@ -146,97 +137,99 @@ void Recorder::Stopping(const World& world, HostId host) {
   processes_.erase(host);
 }
 
-void Recorder::Intervened(const World& world, HostId host,
-                          absl::string_view what) {
-  recording_.interventions.push_back({world.now(), host, std::string(what)});
-  UpdateCutsAndPauses(world, what);
+void RecordBuilder::Intervened(const Scene& scene, HostId host,
+                               absl::string_view what) {
+  recording_.interventions.push_back({scene.now(), host, std::string(what)});
+  UpdateCutsAndPauses(scene, what);
 }
 
-void Recorder::UpdateCutsAndPauses(const World& world, absl::string_view why) {
-  recording_.host_count = world.host_count();
-  recording_.end = world.now();
-  UpdateCuts(world, why);
-  for (const auto& [host, process] : processes_) UpdatePause(world, host);
+void RecordBuilder::UpdateCutsAndPauses(const Scene& scene,
+                                        absl::string_view why) {
+  recording_.host_count = scene.host_count();
+  recording_.end = scene.now();
+  UpdateCuts(scene, why);
+  for (const auto& [host, process] : processes_) UpdatePause(scene, host);
 }
 
-void Recorder::UpdateCuts(const World& world, absl::string_view why) {
-  if (world.network().cuts() == cuts_) return;
-  if (!cuts_.empty()) recording_.cuts.back().span.end = world.now();
-  cuts_ = world.network().cuts();
+void RecordBuilder::UpdateCuts(const Scene& scene, absl::string_view why) {
+  if (scene.cuts() == cuts_) return;
+  if (!cuts_.empty()) recording_.cuts.back().span.end = scene.now();
+  cuts_ = scene.cuts();
   if (cuts_.empty()) return;
   CutSpan cut;
-  cut.span.begin = world.now();
+  cut.span.begin = scene.now();
   cut.text = std::string(why);
   for (const auto& [from, to] : cuts_) {
-    cut.links.emplace_back(HostAt(world, from), HostAt(world, to));
+    cut.links.emplace_back(scene.HostAt(from), scene.HostAt(to));
   }
   recording_.cuts.push_back(std::move(cut));
 }
 
-void Recorder::UpdatePause(const World& world, HostId host) {
+void RecordBuilder::UpdatePause(const Scene& scene, HostId host) {
   Process& process = processes_.at(host);
-  if (world.IsPaused(host) == process.pause.has_value()) return;
+  if (scene.IsPaused(host) == process.pause.has_value()) return;
   if (process.pause.has_value()) {
-    recording_.pauses[*process.pause].span.end = world.now();
+    recording_.pauses[*process.pause].span.end = scene.now();
     process.pause.reset();
     return;
   }
   process.pause = recording_.pauses.size();
-  recording_.pauses.push_back({{world.now()}, host});
+  recording_.pauses.push_back({{scene.now()}, host});
 }
 
 // --- Steps -------------------------------------------------------------------
 
-void Recorder::Stepping(const World& world, HostId host, const Event& event) {
-  UpdateCutsAndPauses(world, "");
+void RecordBuilder::Stepping(const Scene& scene, HostId host,
+                             const Event& event) {
+  UpdateCutsAndPauses(scene, "");
   RecordedStep step;
-  step.at = world.now();
+  step.at = scene.now();
   step.host = host;
   recording_.steps.push_back(std::move(step));
   is_stepping_ = true;
-  NoteArrival(world, event);
+  NoteArrival(scene, event);
 }
 
-void Recorder::Noted(const World&, HostId, absl::string_view decision) {
+void RecordBuilder::Noted(absl::string_view decision) {
   // Decisions of a process while it starts belong to no step.
   if (is_stepping_) step().decisions.emplace_back(decision);
 }
 
-void Recorder::Stepped(const World& world, HostId host, const Event& event,
-                       const Actions& actions) {
+void RecordBuilder::Stepped(const Scene& scene, HostId host, const Event& event,
+                            const Actions& actions) {
   is_stepping_ = false;
-  for (const Action& action : actions) NoteAction(world, host, action);
-  NoteRole(world, host);
-  NoteHolds(world, host);
-  NoteWaits(world, host, event, actions);
-  NoteBeliefs(world, host, actions);
+  for (const Action& action : actions) NoteAction(scene, host, action);
+  NoteRole(scene, host);
+  NoteHolds(scene, host);
+  NoteWaits(scene, host, event, actions);
+  NoteBeliefs(scene, host, actions);
 }
 
-void Recorder::NoteAction(const World& world, HostId host,
-                          const Action& action) {
+void RecordBuilder::NoteAction(const Scene& scene, HostId host,
+                               const Action& action) {
   // Comes with each answer to a keep-alive; NoteBeliefs() shows its effect.
   if (std::holds_alternative<AnnounceSession>(action)) return;
   RecordedAction recorded;
   if (const auto* datagram = std::get_if<SendDatagram>(&action)) {
-    recorded.message = NoteSent(world, host, datagram->to,
+    recorded.message = NoteSent(scene, host, datagram->to,
                                 /*is_datagram=*/true, datagram->bytes);
   }
   if (const auto* frame = std::get_if<SendFrame>(&action)) {
-    recorded.message = NoteSent(world, host, frame->to,
+    recorded.message = NoteSent(scene, host, frame->to,
                                 /*is_datagram=*/false, frame->bytes);
   }
   if (const auto* answer = std::get_if<AnswerFrame>(&action)) {
-    recorded.message = NoteSent(world, host, answer->to,
+    recorded.message = NoteSent(scene, host, answer->to,
                                 /*is_datagram=*/false, answer->bytes);
   }
   if (!recorded.message.has_value()) {
-    recorded.text = DescriberOf(world).Describe(action);
+    recorded.text = DescriberOf(scene).Describe(action);
   }
   step().actions.push_back(std::move(recorded));
 }
 
-void Recorder::NoteRole(const World& world, HostId host) {
-  const Node& node = *world.node(host);
+void RecordBuilder::NoteRole(const Scene& scene, HostId host) {
+  const Node& node = *scene.node(host);
   hosts_of_[node.id()] = host;
   std::optional<size_t>& current = processes_.at(host).role;
   const char* const role = RoleOf(node);
@@ -244,16 +237,16 @@ void Recorder::NoteRole(const World& world, HostId host) {
   if (current.has_value()) {
     RoleSpan& last = recording_.roles[*current];
     if (last.role == role && last.term == term) return;
-    last.span.end = world.now();
+    last.span.end = scene.now();
   }
   current = recording_.roles.size();
-  recording_.roles.push_back({{world.now()}, host, role, term});
+  recording_.roles.push_back({{scene.now()}, host, role, term});
 }
 
 // --- Locks -------------------------------------------------------------------
 
-void Recorder::NoteHolds(const World& world, HostId host) {
-  const Node& node = *world.node(host);
+void RecordBuilder::NoteHolds(const Scene& scene, HostId host) {
+  const Node& node = *scene.node(host);
   if (node.identity().cluster.IsNone()) return;
   const auto [found, is_new] = clusters_.try_emplace(node.identity().cluster);
   Cluster& cluster = found->second;
@@ -264,6 +257,7 @@ void Recorder::NoteHolds(const World& world, HostId host) {
   std::vector<HoldSpan>& holds = recording_.holds;
   absl::btree_map<std::string, size_t> still;
   for (LockInfo& lock : AllLocks(node.table())) {
+    if (lock.token.IsNone()) continue;
     const std::string token = lock.token.ToString();
     const auto held = cluster.holds.find(token);
     if (held != cluster.holds.end()) {
@@ -272,42 +266,41 @@ void Recorder::NoteHolds(const World& world, HostId host) {
     }
     const auto holder = hosts_of_.find(lock.holder.node);
     still[token] = holds.size();
-    holds.push_back({{world.now()},
+    holds.push_back({{scene.now()},
                      std::move(lock.key),
                      cluster.number,
                      holder == hosts_of_.end() ? HostId() : holder->second,
                      token});
   }
   for (const auto& [token, index] : cluster.holds) {
-    if (!still.contains(token)) holds[index].span.end = world.now();
+    if (!still.contains(token)) holds[index].span.end = scene.now();
   }
   cluster.holds = std::move(still);
 }
 
-void Recorder::NoteBeliefs(const World& world, HostId host,
-                           const Actions& actions) {
+void RecordBuilder::NoteBeliefs(const Scene& scene, HostId host,
+                                const Actions& actions) {
   absl::btree_map<RequestId, size_t>& open = processes_.at(host).beliefs;
   absl::btree_set<RequestId> still;
-  for (const Client::Held& held : world.node(host)->client().held()) {
+  for (const Client::Held& held : scene.node(host)->client().held()) {
     still.insert(held.request);
-    NoteBelief(world, host, held);
+    NoteBelief(scene, host, held);
   }
   for (auto belief = open.begin(); belief != open.end();) {
     if (still.contains(belief->first)) {
       ++belief;
       continue;
     }
-    EndBelief(world, belief->second, LossOf(belief->first, actions));
+    EndBelief(scene, belief->second, LossOf(belief->first, actions));
     belief = open.erase(belief);
   }
 }
 
 // The end of a belief is known when it begins. A paused holder learns late that
 // its belief has ended, but by its clock it has.
-void Recorder::NoteBelief(const World& world, HostId host,
-                          const Client::Held& held) {
-  const RealInstant until =
-      world.clock(host).fast.When(held.belief_end.nanoseconds());
+void RecordBuilder::NoteBelief(const Scene& scene, HostId host,
+                               const Client::Held& held) {
+  const RealInstant until = scene.When(host, held.belief_end);
   const bool is_suspect = held.belief == Belief::kSuspect;
   absl::btree_map<RequestId, size_t>& open = processes_.at(host).beliefs;
   const auto found = open.find(held.request);
@@ -317,10 +310,10 @@ void Recorder::NoteBelief(const World& world, HostId host,
       last.span.end = until;
       return;
     }
-    last.span.end = world.now();
+    last.span.end = scene.now();
   }
   open[held.request] = recording_.beliefs.size();
-  recording_.beliefs.push_back({{world.now(), until},
+  recording_.beliefs.push_back({{scene.now(), until},
                                 held.key,
                                 host,
                                 held.token.ToString(),
@@ -328,21 +321,21 @@ void Recorder::NoteBelief(const World& world, HostId host,
                                 /*ended_by=*/""});
 }
 
-void Recorder::EndBelief(const World& world, size_t belief,
-                         std::string ended_by) {
+void RecordBuilder::EndBelief(const Scene& scene, size_t belief,
+                              std::string ended_by) {
   BeliefRecord& record = recording_.beliefs[belief];
-  record.span.end = std::min(record.span.end, world.now());
+  record.span.end = std::min(record.span.end, scene.now());
   record.ended_by = std::move(ended_by);
 }
 
-void Recorder::NoteWaits(const World& world, HostId host, const Event& event,
-                         const Actions& actions) {
+void RecordBuilder::NoteWaits(const Scene& scene, HostId host,
+                              const Event& event, const Actions& actions) {
   Process& process = processes_.at(host);
   if (const auto* submitted = std::get_if<RequestSubmitted>(&event)) {
     if (const auto* acquire = std::get_if<AcquireRequest>(&submitted->body)) {
       process.waits[submitted->request] = recording_.waits.size();
       recording_.waits.push_back(
-          {{world.now()}, acquire->key, host, submitted->request, ""});
+          {{scene.now()}, acquire->key, host, submitted->request, ""});
     }
   }
   for (const Action& action : actions) {
@@ -351,7 +344,7 @@ void Recorder::NoteWaits(const World& world, HostId host, const Event& event,
     const auto found = process.waits.find(answer->request);
     if (found == process.waits.end()) continue;
     WaitSpan& wait = recording_.waits[found->second];
-    wait.span.end = world.now();
+    wait.span.end = scene.now();
     wait.outcome = OutcomeName(answer->answer.outcome);
     process.waits.erase(found);
   }
@@ -359,27 +352,27 @@ void Recorder::NoteWaits(const World& world, HostId host, const Event& event,
 
 // --- Messages ----------------------------------------------------------------
 
-void Recorder::NoteArrival(const World& world, const Event& event) {
+void RecordBuilder::NoteArrival(const Scene& scene, const Event& event) {
   const HostId host = step().host;
   if (const auto* datagram = std::get_if<DatagramReceived>(&event)) {
-    const Link link(HostAt(world, datagram->from), host);
+    const Link link(scene.HostAt(datagram->from), host);
     step().message = Match(link, /*is_datagram=*/true, datagram->bytes);
   }
   if (const auto* frame = std::get_if<FrameReceived>(&event)) {
-    const Link link(HostAt(world, frame->from), host);
+    const Link link(scene.HostAt(frame->from), host);
     step().message = Match(link, /*is_datagram=*/false, frame->bytes);
   }
   if (const auto* change = std::get_if<LinkChanged>(&event)) {
     // The frames of the broken stream are lost.
-    if (!change->up) frames_[{host, HostAt(world, change->peer)}].clear();
+    if (!change->up) frames_[{host, scene.HostAt(change->peer)}].clear();
   }
   if (!step().message.has_value()) {
-    step().event = DescriberOf(world).Describe(event);
+    step().event = DescriberOf(scene).Describe(event);
   }
 }
 
-std::optional<size_t> Recorder::Match(const Link& link, bool is_datagram,
-                                      const std::string& bytes) {
+std::optional<size_t> RecordBuilder::Match(const Link& link, bool is_datagram,
+                                           const std::string& bytes) {
   const uint64_t hash = HashOf(bytes);
   const std::optional<size_t> message =
       is_datagram ? MatchDatagram(link, hash) : MatchFrame(link, hash);
@@ -389,7 +382,8 @@ std::optional<size_t> Recorder::Match(const Link& link, bool is_datagram,
   return message;
 }
 
-std::optional<size_t> Recorder::MatchFrame(const Link& link, uint64_t hash) {
+std::optional<size_t> RecordBuilder::MatchFrame(const Link& link,
+                                                uint64_t hash) {
   std::deque<Frame>& frames = frames_[link];
   const auto found =
       std::find_if(frames.begin(), frames.end(),
@@ -401,7 +395,8 @@ std::optional<size_t> Recorder::MatchFrame(const Link& link, uint64_t hash) {
   return message;
 }
 
-std::optional<size_t> Recorder::MatchDatagram(const Link& link, uint64_t hash) {
+std::optional<size_t> RecordBuilder::MatchDatagram(const Link& link,
+                                                   uint64_t hash) {
   const auto found = datagrams_.find({link, hash});
   if (found == datagrams_.end()) return std::nullopt;
   Flight& flight = found->second;
@@ -412,12 +407,13 @@ std::optional<size_t> Recorder::MatchDatagram(const Link& link, uint64_t hash) {
   return flight.last_taken;
 }
 
-std::optional<size_t> Recorder::NoteSent(const World& world, HostId from,
-                                         const Address& to, bool is_datagram,
-                                         const std::string& bytes) {
+std::optional<size_t> RecordBuilder::NoteSent(const Scene& scene, HostId from,
+                                              const Address& to,
+                                              bool is_datagram,
+                                              const std::string& bytes) {
   RecordedMessage message;
   message.from = from;
-  message.to = HostAt(world, to);
+  message.to = scene.HostAt(to);
   if (message.to == HostId()) return std::nullopt;
   message.is_datagram = is_datagram;
   message.sent = recording_.steps.size() - 1;

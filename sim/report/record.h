@@ -22,7 +22,6 @@
 #include "engine/request.h"
 #include "sim/world/host.h"
 #include "sim/world/instant.h"
-#include "sim/world/world.h"
 
 namespace cachalot::sim {
 
@@ -166,22 +165,40 @@ struct Recording {
   std::vector<std::pair<std::string, HostId>> names;
 };
 
-// Records a run. Slow, and keeps everything: for one run, not for a campaign.
-// Add it to the world with `listens`.
+// The machines of a run at one moment: simulated ones, or real ones whose steps
+// are replayed.
+class Scene {
+ public:
+  using Cuts = absl::btree_set<std::pair<Address, Address>>;
+
+  virtual ~Scene() = default;
+
+  virtual RealInstant now() const = 0;
+  virtual size_t host_count() const = 0;
+  virtual const Node* node(HostId host) const = 0;
+  // HostId() if nobody is there.
+  virtual HostId HostAt(const Address& address) const = 0;
+  virtual std::string NameOf(const Address& address) const = 0;
+  // When the fast clock of `host` shows `instant`.
+  virtual RealInstant When(HostId host, FastInstant instant) const = 0;
+  virtual bool IsPaused(HostId) const { return false; }
+  virtual Cuts cuts() const { return {}; }
+};
+
+// Makes a Recording. Slow, and keeps everything: for one run, not for a
+// campaign. It is called as a Watcher is (sim/world/world.h).
 //
 // Messages have no ids, so received messages are matched with sent ones by
 // their bytes. Equal datagrams are assumed to arrive in the order of sending.
-class Recorder : public Watcher {
+class RecordBuilder {
  public:
-  void Started(const World& world, HostId host) override;
-  void Stopping(const World& world, HostId host) override;
-  void Stepping(const World& world, HostId host, const Event& event) override;
-  void Stepped(const World& world, HostId host, const Event& event,
-               const Actions& actions) override;
-  void Noted(const World& world, HostId host,
-             absl::string_view decision) override;
-  void Intervened(const World& world, HostId host,
-                  absl::string_view what) override;
+  void Started(const Scene& scene, HostId host);
+  void Stopping(const Scene& scene, HostId host);
+  void Stepping(const Scene& scene, HostId host, const Event& event);
+  void Stepped(const Scene& scene, HostId host, const Event& event,
+               const Actions& actions);
+  void Noted(absl::string_view decision);
+  void Intervened(const Scene& scene, HostId host, absl::string_view what);
 
   // What was recorded so far; a step that has not returned is the last. The
   // caller sets the heading.
@@ -213,25 +230,25 @@ class Recorder : public Watcher {
   };
 
   // Cuts and pauses change without a call of the watcher.
-  void UpdateCutsAndPauses(const World& world, absl::string_view why);
-  void UpdateCuts(const World& world, absl::string_view why);
-  void UpdatePause(const World& world, HostId host);
-  void NoteRole(const World& world, HostId host);
-  void NoteHolds(const World& world, HostId host);
-  void NoteBeliefs(const World& world, HostId host, const Actions& actions);
-  void NoteBelief(const World& world, HostId host, const Client::Held& held);
-  void EndBelief(const World& world, size_t belief, std::string ended_by);
-  void NoteWaits(const World& world, HostId host, const Event& event,
+  void UpdateCutsAndPauses(const Scene& scene, absl::string_view why);
+  void UpdateCuts(const Scene& scene, absl::string_view why);
+  void UpdatePause(const Scene& scene, HostId host);
+  void NoteRole(const Scene& scene, HostId host);
+  void NoteHolds(const Scene& scene, HostId host);
+  void NoteBeliefs(const Scene& scene, HostId host, const Actions& actions);
+  void NoteBelief(const Scene& scene, HostId host, const Client::Held& held);
+  void EndBelief(const Scene& scene, size_t belief, std::string ended_by);
+  void NoteWaits(const Scene& scene, HostId host, const Event& event,
                  const Actions& actions);
-  void NoteAction(const World& world, HostId host, const Action& action);
+  void NoteAction(const Scene& scene, HostId host, const Action& action);
 
-  void NoteArrival(const World& world, const Event& event);
+  void NoteArrival(const Scene& scene, const Event& event);
   std::optional<size_t> Match(const Link& link, bool is_datagram,
                               const std::string& bytes);
   std::optional<size_t> MatchFrame(const Link& link, uint64_t hash);
   std::optional<size_t> MatchDatagram(const Link& link, uint64_t hash);
   // Nothing if nobody listens at `to`.
-  std::optional<size_t> NoteSent(const World& world, HostId from,
+  std::optional<size_t> NoteSent(const Scene& scene, HostId from,
                                  const Address& to, bool is_datagram,
                                  const std::string& bytes);
 
@@ -242,7 +259,7 @@ class Recorder : public Watcher {
   std::map<HostId, Process> processes_;
   std::map<ClusterId, Cluster> clusters_;
   std::map<NodeId, HostId> hosts_of_;
-  absl::btree_set<std::pair<Address, Address>> cuts_;
+  Scene::Cuts cuts_;
   std::map<Link, std::deque<Frame>> frames_;
   std::map<std::pair<Link, uint64_t>, Flight> datagrams_;
 };

@@ -52,6 +52,7 @@ cc_library(
     deps = [
         "//sim/report:perfetto",
         "//sim/report:record",
+        "//sim/report:recorder",
         "//sim/report/page",
         "//sim/world",
         "@com_google_absl//absl/status",

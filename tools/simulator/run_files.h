@@ -6,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "sim/report/record.h"
+#include "sim/report/recorder.h"
 #include "sim/world/world.h"
 
 namespace cachalot::tools {

@@ -7,6 +7,7 @@ cc_binary(
         "//engine:request",
         "//sim/report:heading",
         "//sim/report:record",
+        "//sim/report:recorder",
         "//sim/report/page",
         "//sim/run:nemesis",
         "//sim/run:plan",
@@ -28,6 +29,7 @@ cc_test(
         "//engine:event",
         "//engine:request",
         "//sim/report:record",
+        "//sim/report:recorder",
         "//sim/run:runner",
         "//sim/world",
         "//sim/world:chance",
@@ -47,6 +49,7 @@ cc_test(
         "//engine:ids",
         "//sim/report:perfetto",
         "//sim/report:record",
+        "//sim/report:recorder",
         "//sim/run:plan",
         "//sim/run:runner",
         "//sim/world:choices",
@@ -64,8 +67,14 @@ sh_test(
     size = "large",
     srcs = ["page_test.sh"],
     data = [
+        "browser.py",
         "page_test.py",
         ":write_runs",
         "//tools:simulate",
     ],
+)
+
+exports_files(
+    ["browser.py"],
+    visibility = ["//tests/e2e:__pkg__"],
 )

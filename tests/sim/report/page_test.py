@@ -10,41 +10,17 @@ import os
 import sys
 import unittest
 
-from selenium import webdriver
-from selenium.webdriver.chrome.options import Options
-from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.action_chains import ActionChains
 from selenium.webdriver.common.actions.wheel_input import ScrollOrigin
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 from selenium.webdriver.support.ui import WebDriverWait
 
+from browser import PATIENCE_S, start_browser
+
 # For what takes no time unless the machine is very busy.
-PATIENCE_S = 60
 
 FOLDER = sys.argv.pop()
-
-
-def start_browser():
-    temporary = os.environ["TEST_TMPDIR"]
-    os.environ["HOME"] = temporary
-    options = Options()
-    options.binary_location = "/usr/bin/chromium"
-    for argument in [
-        "--headless=new",
-        "--no-sandbox",  # tests may run as root
-        "--disable-dev-shm-usage",
-        "--disable-gpu",
-        "--window-size=1440,900",
-        "--user-data-dir=" + os.path.join(temporary, "profile"),
-    ]:
-        options.add_argument(argument)
-    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    browser = webdriver.Chrome(
-        service=Service("/usr/bin/chromedriver"), options=options)
-    browser.set_page_load_timeout(PATIENCE_S)
-    browser.set_script_timeout(PATIENCE_S)
-    return browser
 
 
 class PageTest(unittest.TestCase):

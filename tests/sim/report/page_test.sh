@@ -7,4 +7,4 @@ mkdir -p "$folder"
 tests/sim/report/write_runs "$folder"
 tools/simulate --seed=2 --html="$folder/passing.html"
 # Debian's Python, which is the one that has Debian's Selenium.
-exec /usr/bin/python3 tests/sim/report/page_test.py "$folder"
+exec /usr/bin/python3 -B tests/sim/report/page_test.py "$folder"

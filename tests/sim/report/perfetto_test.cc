@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "nlohmann/json.hpp"
 #include "sim/report/record.h"
+#include "sim/report/recorder.h"
 #include "sim/run/plan.h"
 #include "sim/run/runner.h"
 #include "sim/world/choices.h"

@@ -10,6 +10,7 @@
 #include "engine/request.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "sim/report/recorder.h"
 #include "sim/run/runner.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"

@@ -21,6 +21,7 @@
 #include "sim/report/heading.h"
 #include "sim/report/page/page.h"
 #include "sim/report/record.h"
+#include "sim/report/recorder.h"
 #include "sim/run/nemesis.h"
 #include "sim/run/plan.h"
 #include "sim/run/runner.h"
