@@ -190,6 +190,11 @@ cc_library(
     name = "resolver",
     srcs = ["resolver.cc"],
     hdrs = ["resolver.h"],
+    visibility = [
+        "//io:__subpackages__",
+        "//tests/io:__subpackages__",
+        "//tools/cli:__pkg__",
+    ],
     deps = [
         ":host_lookup",
         ":host_port",
@@ -330,6 +335,11 @@ cc_library(
     name = "frame_reader",
     srcs = ["frame_reader.cc"],
     hdrs = ["frame_reader.h"],
+    visibility = [
+        "//io:__subpackages__",
+        "//tests/fuzz:__pkg__",
+        "//tests/io:__subpackages__",
+    ],
     deps = ["@com_google_absl//absl/strings"],
 )
 
@@ -365,8 +375,10 @@ cc_library(
         ":frame_writer",
         ":socket",
         "//engine:address",
+        "//engine:event",
         "//engine:instant",
         "//engine:random",
+        "//io/secure:sealed_datagrams",
         "//io/secure:secure_stream",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
@@ -389,6 +401,7 @@ cc_library(
         ":socket",
         "//engine:address",
         "//engine:check",
+        "//engine:event",
         "//engine:instant",
         "//engine:limits",
         "//engine:random",
@@ -410,6 +423,7 @@ cc_library(
     deps = [
         ":event_loop",
         ":log",
+        ":measures",
         ":save_times",
         ":transport",
         "//engine:action",
@@ -471,6 +485,7 @@ cc_library(
         ":fork_guard",
         ":log",
         ":log_observer",
+        ":meter",
         ":peer_watch",
         ":quiet_thread",
         ":save_queue",
@@ -487,7 +502,8 @@ cc_library(
         "//engine:options",
         "//engine:overloaded",
         "//engine:saved_state",
-        "//io/secure:key_ring",
+        "//io/record:step_recorder",
+        "//io/secure:certificates",
         "@com_google_absl//absl/base:core_headers",
         "@com_google_absl//absl/functional:any_invocable",
         "@com_google_absl//absl/status",
@@ -503,6 +519,7 @@ cc_library(
     hdrs = ["agent_status.h"],
     visibility = ["//visibility:public"],
     deps = [
+        ":measures",
         ":save_times",
         "//engine:action",
         "//engine:address",
@@ -621,6 +638,11 @@ cc_library(
     name = "disk_error",
     srcs = ["disk_error.cc"],
     hdrs = ["disk_error.h"],
+    visibility = [
+        "//io:__subpackages__",
+        "//tests/io:__subpackages__",
+        "//tools/secure:__pkg__",
+    ],
     deps = [
         ":socket",
         "@com_google_absl//absl/status",
@@ -651,6 +673,11 @@ cc_library(
     name = "file_bytes",
     srcs = ["file_bytes.cc"],
     hdrs = ["file_bytes.h"],
+    visibility = [
+        "//io:__subpackages__",
+        "//tests/io:__subpackages__",
+        "//tools/secure:__pkg__",
+    ],
     deps = [
         ":disk_error",
         ":socket",
@@ -726,6 +753,7 @@ cc_library(
         "//io:__subpackages__",
         "//tests:__subpackages__",
         "//tools/cli:__pkg__",
+        "//tools/secure:__pkg__",
     ],
     deps = [
         ":directory_lock",
@@ -1066,6 +1094,7 @@ cc_library(
     deps = [
         ":agent_status",
         ":caller_limits",
+        ":certificate_files",
         ":grant",
         ":host_lookup",
         ":log",
@@ -1086,6 +1115,7 @@ cc_library(
     hdrs = ["coordinator_parts.h"],
     deps = [
         ":coordinator_options",
+        ":credentials",
         ":driver",
         ":endpoints",
         ":engine_driver",
@@ -1103,6 +1133,7 @@ cc_library(
         "//engine/locks:token_counter",
         "//io/local:path",
         "//io/local:server",
+        "//io/secure:certificates",
         "//io/secure:key_ring",
         "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/status",
@@ -1329,6 +1360,56 @@ cc_library(
         ":lock_query",
         ":wait_deadline",
         "@com_google_absl//absl/functional:function_ref",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+cc_library(
+    name = "certificate_files",
+    hdrs = ["certificate_files.h"],
+    visibility = ["//visibility:public"],
+    deps = [],
+)
+
+cc_library(
+    name = "measures",
+    hdrs = ["measures.h"],
+    visibility = ["//visibility:public"],
+    deps = [],
+)
+
+cc_library(
+    name = "meter",
+    srcs = ["meter.cc"],
+    hdrs = ["meter.h"],
+    deps = [
+        ":measures",
+        "//engine:action",
+        "//engine:event",
+        "//engine:node",
+        "//engine:observer",
+        "//engine:sharded_map",
+        "@com_google_absl//absl/algorithm:container",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "credentials",
+    srcs = ["credentials.cc"],
+    hdrs = ["credentials.h"],
+    deps = [
+        ":certificate_files",
+        ":escape",
+        ":log",
+        ":quiet_thread",
+        "//io/local:access_rules",
+        "//io/secure:certificates",
+        "//io/secure:key_ring",
+        "//io/secure:secure_stream",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",

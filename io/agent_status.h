@@ -13,6 +13,7 @@
 #include "engine/member.h"
 #include "engine/request.h"
 #include "engine/survival.h"
+#include "io/measures.h"
 #include "io/save_times.h"
 
 namespace cachalot {
@@ -76,7 +77,7 @@ struct AgentStatus {
   uint64_t other_cluster = 0;
   uint64_t other_name = 0;  // of a cluster of another name
   uint64_t misaddressed = 0;
-  uint64_t impersonations = 0;  // commands for the sessions of other nodes
+  uint64_t impersonations = 0;  // under the id, name or session of another
   uint64_t unasked = 0;         // answers to nothing that was asked
   uint64_t streams_malformed = 0;
   uint64_t without_key = 0;  // datagrams and streams
@@ -99,6 +100,7 @@ struct AgentStatus {
   // What is wrong at present with addresses and names, a sentence each.
   std::vector<std::string> problems;
   std::vector<LimitUse> limits;
+  Measures measures;
 };
 
 // Whether locks can be taken through that node.

@@ -18,7 +18,6 @@
 #include "io/coordinator_parts.h"
 #include "io/fork_guard.h"
 #include "io/lock_service.h"
-#include "io/secure/key_ring.h"
 
 namespace cachalot {
 namespace {
@@ -223,6 +222,8 @@ AsyncCoordinator::~AsyncCoordinator() {
     KeepForever(service());
     KeepForever(std::shared_ptr<LocalServer>(std::move(parts_->local_server)));
     KeepForever(std::shared_ptr<SeedWatch>(std::move(parts_->seeds)));
+    KeepForever(
+        std::shared_ptr<CredentialFiles>(std::move(parts_->credentials)));
     KeepForever(parts_->log);
     return;
   }
@@ -237,17 +238,14 @@ const std::shared_ptr<LockService>& AsyncCoordinator::service() const {
 }
 
 absl::Status AsyncCoordinator::ReloadKeys() {
-  Driver* const driver = parts_->driver;
-  if (driver == nullptr || parts_->key_file.empty()) {
-    return absl::FailedPreconditionError("this member has no key file");
+  if (service()->is_forked() || parts_->credentials == nullptr) {
+    return service()->ClosedError();
   }
-  absl::StatusOr<KeyRing> keys = KeyRing::Load(parts_->key_file);
-  if (!keys.ok()) return keys.status();
-  const bool is_open =
-      service()->Post([driver, keys = *std::move(keys)]() mutable {
-        driver->UseKeys(std::move(keys));
-      });
-  return is_open ? absl::OkStatus() : service()->ClosedError();
+  return parts_->credentials->Reload();
+}
+
+void AsyncCoordinator::SetLogLevel(LogLevel level) {
+  if (parts_->log != nullptr) parts_->log->set_level(level);
 }
 
 std::optional<HeldLock> AsyncCoordinator::TakeCached(absl::string_view key,

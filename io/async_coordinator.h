@@ -237,11 +237,14 @@ class AsyncCoordinator {
   // (closed).
   absl::StatusOr<AgentStatus> GetStatus();
 
-  // Reads CoordinatorOptions::key_file again, and speaks with the keys that are
-  // there now; streams that are open go on. If the file cannot be used, the
-  // keys stay as they are. Errors: those of the file; FailedPrecondition
-  // (without a key file; closed).
+  // Reads `key_file`, `certificates` and `access_file` of CoordinatorOptions
+  // again. A member with a thread of its own does so by itself, within three
+  // seconds of a change. Streams that are open go on, unless their keys or
+  // certificates are refused now. What cannot be used stays as it was. Errors:
+  // those of the files; FailedPrecondition (without such files; forked).
   absl::Status ReloadKeys();
+  // In place of CoordinatorOptions::log_level.
+  void SetLogLevel(LogLevel level);
 
   // Where this node can be reached.
   const Address& address() const;

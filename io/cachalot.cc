@@ -144,6 +144,9 @@ CoordinatorOptions ToOptions(const cachalot_member_options& given) {
   options.state_dir = Text(given.state_dir);
   options.data_dir = Text(given.data_dir);
   options.key_file = Text(given.key_file);
+  options.certificates = {Text(given.cert_file), Text(given.private_key_file),
+                          Text(given.ca_file), Text(given.crl_file)};
+  options.record_dir = Text(given.record_dir);
   options.bootstrap = given.bootstrap != 0;
   if (given.session_ttl_ms != 0) {
     options.lease.session_ttl = absl::Milliseconds(given.session_ttl_ms);

@@ -97,6 +97,12 @@ typedef struct cachalot_member_options {
   int32_t bootstrap; /* not 0: this is the cluster's first start */
   int64_t session_ttl_ms;
   const char* key_file;
+  /* In place of key_file: --cert, --key, --ca and --crl of the agent. */
+  const char* cert_file;
+  const char* private_key_file;
+  const char* ca_file;
+  const char* crl_file;
+  const char* record_dir;
 } cachalot_member_options;
 
 /* Binds, and begins to look for the cluster. On success `*member` is to be

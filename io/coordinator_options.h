@@ -14,6 +14,7 @@
 #include "engine/options.h"
 #include "io/agent_status.h"
 #include "io/caller_limits.h"
+#include "io/certificate_files.h"
 #include "io/grant.h"
 #include "io/host_lookup.h"
 #include "io/log.h"
@@ -61,6 +62,9 @@ struct CoordinatorOptions {
   // not heard. Empty: whoever reaches this process's port may join, and take
   // locks.
   std::string key_file;
+  // In place of `key_file`: each member has a certificate of its own, and can
+  // speak only under the name in it, which is the default of `name`.
+  CertificateFiles certificates;
   // Where this process keeps what it must not forget of its cluster: a
   // directory of its own, which is made if it is missing. A process that
   // remembers a cluster founds no other; it looks for its own, also at the last
@@ -95,6 +99,18 @@ struct CoordinatorOptions {
   std::string local_socket;
   // A group, by name or number, whose members may use it too. Empty: none.
   std::string local_socket_group;
+  // With `certificates`: "HOST:PORT" or ":PORT" at which programs on other
+  // machines are served as those at the local socket are. Empty: none are.
+  std::string clients;
+  // Rules that say what the programs at both may do (tools/security.md). Empty:
+  // those of this machine may do everything, others may take and read locks.
+  std::string access_file;
+  // A directory of its own, in which the latest steps of this member are kept
+  // for `cachalot replay`. The member then has one more thread, and forks a
+  // short-lived child now and then (io/record/README.md). Empty: none.
+  std::string record_dir;
+  // How much it takes on the disk. At least 1 MiB.
+  uint64_t record_bytes = uint64_t{1} << 30;
 
   TimeSpan birth_delay = absl::Seconds(2);
   MembershipOptions membership;

@@ -20,7 +20,7 @@
 #include "io/local_network.h"
 #include "io/log_event.h"
 #include "io/resolver.h"
-#include "io/secure/key_ring.h"
+#include "io/secure/certificates.h"
 #include "io/seeds.h"
 #include "io/service_log.h"
 #include "io/socket.h"
@@ -60,6 +60,7 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
   DriverOptions driver;
   driver.node = {
       .seed = seed,
+      .id_mark = options.certificates.empty() ? 0 : IdMarkOf(options.name),
       .name = options.name,
       .cluster = options.cluster,
       .address = endpoints.advertise,
@@ -120,15 +121,53 @@ absl::StatusOr<std::shared_ptr<Logger>> CreateLogger(LogFunction write,
 
 // Null if the options name no socket.
 absl::StatusOr<std::unique_ptr<LocalServer>> CreateLocalServer(
-    const CoordinatorOptions& options, LockService* service) {
-  if (options.local_socket.empty()) return nullptr;
-  LocalServerOptions local = {.path = options.local_socket};
+    const CoordinatorOptions& options, const Credentials& credentials,
+    LockService* service, Logger* log) {
+  if (options.local_socket.empty() && options.clients.empty()) return nullptr;
+  LocalServerOptions local = {.path = options.local_socket,
+                              .rules = credentials.rules,
+                              .security = credentials.clients,
+                              .log = log};
+  if (!options.clients.empty()) {
+    const absl::StatusOr<BindAddress> bind =
+        ResolveBind(options.clients, options.lookup);
+    if (!bind.ok()) return bind.status();
+    local.remote = bind->address;
+    if (local.security == nullptr || local.remote.IsNone()) {
+      return absl::InvalidArgumentError(
+          "--clients needs a port above 0, and certificates (--cert, --key, "
+          "--ca)");
+    }
+  }
   if (!options.local_socket_group.empty()) {
     const absl::StatusOr<gid_t> group = FindGroup(options.local_socket_group);
     if (!group.ok()) return group.status();
     local.group = *group;
   }
   return LocalServer::Create(std::move(local), service);
+}
+
+// Gives the member the name in its certificate, if it has one.
+absl::Status TakeName(const std::string& certified,
+                      CoordinatorOptions& options) {
+  if (options.name.empty()) options.name = certified;
+  if (certified.empty() || options.name == certified) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the certificate ", options.certificates.cert, " is for ",
+      Escape(certified), ", but --name says ", Escape(options.name)));
+}
+
+// Hands what was read again to the driver's thread.
+CredentialFiles::Use UseIn(const CoordinatorParts& parts) {
+  return [driver = parts.driver, server = parts.local_server.get()](
+             Credentials read, absl::Status problem) {
+    driver->Post([=] {
+      driver->UseSecurity(read.members, problem);
+      if (server == nullptr) return;
+      if (read.clients != nullptr) server->UseSecurity(read.clients);
+      if (read.rules != nullptr) server->UseRules(read.rules);
+    });
+  };
 }
 
 }  // namespace
@@ -141,12 +180,12 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
   const absl::StatusOr<BindAddress> bind =
       ResolveBind(options.bind, options.lookup);
   if (!bind.ok()) return bind.status();
-  std::optional<KeyRing> keys;
-  if (!options.key_file.empty()) {
-    absl::StatusOr<KeyRing> loaded = KeyRing::Load(options.key_file);
-    if (!loaded.ok()) return loaded.status();
-    keys = *std::move(loaded);
-  }
+  auto files = std::make_unique<CredentialFiles>(CredentialFiles::Paths{
+      options.key_file, options.certificates, options.access_file});
+  const absl::StatusOr<Credentials> credentials = files->Load();
+  if (!credentials.ok()) return credentials.status();
+  const absl::Status named = TakeName(files->name(), options);
+  if (!named.ok()) return named;
   const absl::StatusOr<uint64_t> seed = DrawSeed();
   if (!seed.ok()) return seed.status();
   absl::StatusOr<std::unique_ptr<SeedWatch>> seeds = SeedWatch::Create(
@@ -177,7 +216,17 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
       ToDriverOptions(options, *seed, *endpoints, sorted, *std::move(kept));
   driver_options.has_thread = threading == Threading::kOwnThread;
   driver_options.log = *log;
-  driver_options.transport.keys = std::move(keys);
+  driver_options.transport.security = credentials->members;
+  if (!options.record_dir.empty()) {
+    auto recorder =
+        StepRecorder::Create({options.record_dir, options.record_bytes}, *log);
+    if (!recorder.ok()) {
+      return absl::Status(
+          recorder.status().code(),
+          absl::StrCat("--record: ", recorder.status().message()));
+    }
+    driver_options.recorder = *std::move(recorder);
+  }
   LogAddresses(log->get(), *endpoints);
   absl::StatusOr<std::unique_ptr<Driver>> created =
       Driver::Create(std::move(driver_options));
@@ -187,13 +236,18 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
       IsFounder(driver->node().options(), remembers_cluster);
   const bool may_found =
       options.founders.empty() && !is_founder && !remembers_cluster;
-  std::string key_file = options.key_file;
-  absl::StatusOr<std::unique_ptr<CoordinatorParts>> parts =
-      CreatePartsOver(*std::move(created), *log, std::move(options));
+  absl::StatusOr<std::unique_ptr<CoordinatorParts>> parts = CreatePartsOver(
+      *std::move(created), *log, std::move(options), *credentials);
   if (!parts.ok()) return parts.status();
   LockService* const service = (*parts)->service.get();
   (*parts)->driver = driver;
-  (*parts)->key_file = std::move(key_file);
+  const absl::Status watched =
+      files->Start(UseIn(**parts), *log, threading == Threading::kOwnThread);
+  if (!watched.ok()) {
+    service->Stop();
+    return watched;
+  }
+  (*parts)->credentials = std::move(files);
   (*parts)->seeds = *std::move(seeds);
   (*parts)->seeds->Serve(
       {.service = service,
@@ -208,7 +262,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
 
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
     std::unique_ptr<EngineDriver> driver, std::shared_ptr<Logger> log,
-    CoordinatorOptions options) {
+    CoordinatorOptions options, const Credentials& credentials) {
   auto parts = std::make_unique<CoordinatorParts>();
   parts->log = std::move(log);
   parts->service =
@@ -219,8 +273,8 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
                           options.limits);
   parts->service->SetStateDir(options.state_dir.empty() ? options.data_dir
                                                         : options.state_dir);
-  absl::StatusOr<std::unique_ptr<LocalServer>> server =
-      CreateLocalServer(options, parts->service.get());
+  absl::StatusOr<std::unique_ptr<LocalServer>> server = CreateLocalServer(
+      options, credentials, parts->service.get(), parts->log.get());
   if (!server.ok()) return server.status();
   parts->local_server = *std::move(server);
   LogStarted(parts->log.get(), parts->service->Status(), options.local_socket);

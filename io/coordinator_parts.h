@@ -2,10 +2,10 @@
 #define IO_COORDINATOR_PARTS_H_
 
 #include <memory>
-#include <string>
 
 #include "absl/status/statusor.h"
 #include "io/coordinator_options.h"
+#include "io/credentials.h"
 #include "io/driver.h"
 #include "io/engine_driver.h"
 #include "io/local/server.h"
@@ -20,9 +20,9 @@ struct CoordinatorParts {
   std::shared_ptr<Logger> log;  // may be null
   std::shared_ptr<LockService> service;
   Driver* driver = nullptr;          // the service's; null of CreatePartsOver()
-  std::string key_file;              // CoordinatorOptions::key_file
   std::unique_ptr<SeedWatch> seeds;  // null of CreatePartsOver()
-  std::unique_ptr<LocalServer> local_server;  // may be null
+  std::unique_ptr<LocalServer> local_server;     // may be null
+  std::unique_ptr<CredentialFiles> credentials;  // null of CreatePartsOver()
 };
 
 enum class Threading {
@@ -39,7 +39,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
 // is not the driver's.
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
     std::unique_ptr<EngineDriver> driver, std::shared_ptr<Logger> log,
-    CoordinatorOptions options);
+    CoordinatorOptions options, const Credentials& credentials = {});
 
 }  // namespace cachalot
 

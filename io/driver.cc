@@ -11,10 +11,12 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "engine/check.h"
 #include "engine/memory.h"
 #include "engine/overloaded.h"
 #include "io/quiet_thread.h"
+#include "io/secure/certificates.h"
 
 namespace cachalot {
 namespace {
@@ -57,7 +59,8 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
   }
   driver->peer_watch_.emplace(driver->log_.get(), options.node.observer,
                               &driver->now_);
-  options.node.observer = &*driver->peer_watch_;
+  options.node.observer = &driver->meter_.emplace(&*driver->peer_watch_);
+  driver->recorder_ = std::move(options.recorder);
   driver->now_ = driver->clock_.Read();
   absl::StatusOr<Node> node = Node::Create(
       std::move(options.node), driver->now_, std::move(options.saved));
@@ -104,7 +107,7 @@ void Driver::Stop() {
   CHECK(!IsOnThread()) << "a driver cannot be stopped from its own thread";
   loop_->Wake();
   thread_.join();
-  StopSaveWriter();
+  StopWriters();
 }
 
 void Driver::StopWithoutThread() {
@@ -124,10 +127,11 @@ void Driver::StopWithoutThread() {
   RunTasks();
   TakeTurn();
   is_processing_ = false;
-  StopSaveWriter();
+  StopWriters();
 }
 
-void Driver::StopSaveWriter() {
+void Driver::StopWriters() {
+  recorder_.reset();
   if (save_writer_ == nullptr || save_writer_->Stop(kLastSaveMax)) return;
   LogTo(log_.get(), LogEvent::kMemoryUnsaved, [] {
     const std::string reason =
@@ -265,7 +269,11 @@ void Driver::EndTurn() {
 
 void Driver::Step(const Event& event) {
   has_stepped_ = true;
-  for (Action& action : node_->Step(now_, event)) Perform(std::move(action));
+  Actions actions = recorder_ == nullptr || fork_guard_.IsForked()
+                        ? node_->Step(now_, event)
+                        : recorder_->Step(*node_, now_, event);
+  meter_->Stepped(*node_, event, actions);
+  for (Action& action : actions) Perform(std::move(action));
 }
 
 void Driver::Perform(Action&& action) {
@@ -332,7 +340,31 @@ std::vector<std::string> Driver::Problems() const {
   std::vector<std::string> problems = peer_watch_->Problems();
   const absl::Status disk = DiskProblem();
   if (!disk.ok()) problems.emplace_back(disk.message());
+  if (!files_problem_.ok()) problems.emplace_back(files_problem_.message());
+  if (recorder_ != nullptr) problems.push_back(recorder_->problem());
+  std::erase(problems, "");
+  const Certificates* const certificates = transport_->certificates();
+  if (certificates != nullptr && certificates->warn_from() <= absl::Now()) {
+    problems.push_back(absl::StrCat(
+        "the certificate of this member is good until ",
+        absl::FormatTime(certificates->own().end, absl::UTCTimeZone()),
+        ": replace its files"));
+  }
   return problems;
+}
+
+void Driver::UseSecurity(std::shared_ptr<const StreamSecurity> security,
+                         absl::Status problem) {
+  if (security != nullptr) transport_->UseSecurity(std::move(security));
+  files_problem_ = std::move(problem);
+}
+
+Measures Driver::measures() const {
+  Measures measures = meter_->measures();
+  if (const Certificates* const certificates = transport_->certificates()) {
+    measures.certificate_end = absl::ToUnixSeconds(certificates->own().end);
+  }
+  return measures;
 }
 
 SaveTimes Driver::save_times() const {
@@ -348,15 +380,17 @@ absl::Status Driver::DiskProblem() const {
 
 void Driver::OnBytesRead() { now_ = clock_.Read(); }
 
-void Driver::OnDatagram(const Address& from, std::string bytes) {
+void Driver::OnDatagram(DatagramReceived datagram) {
+  const Address from = datagram.from;
   const NodeStats before = node_->stats();
-  Step(DatagramReceived{from, std::move(bytes)});
+  Step(std::move(datagram));
   TellRefusals(from, before);
 }
 
-bool Driver::OnFrame(const Address& from, std::string bytes) {
+bool Driver::OnFrame(FrameReceived frame) {
+  const Address from = frame.from;
   const NodeStats before = node_->stats();
-  Step(FrameReceived{from, std::move(bytes)});
+  Step(std::move(frame));
   TellRefusals(from, before);
   return node_->stats().admitted > before.admitted;
 }
@@ -372,7 +406,7 @@ void Driver::TellRefusals(const Address& from, const NodeStats& before) {
       {&NodeStats::other_cluster, "of another cluster"},
       {&NodeStats::other_name, "of a cluster of another name"},
       {&NodeStats::misaddressed, "for another node"},
-      {&NodeStats::impersonations, "for the session of another node"},
+      {&NodeStats::impersonations, "in the name of another node"},
       {&NodeStats::unasked, "an answer to nothing that was asked"},
       {&NodeStats::lists_in_datagrams, "a member list in a datagram"},
       {&NodeStats::strangers, "of a node without a cluster"},

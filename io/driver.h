@@ -28,11 +28,12 @@
 #include "io/fork_guard.h"
 #include "io/log.h"
 #include "io/log_observer.h"
+#include "io/meter.h"
 #include "io/peer_watch.h"
+#include "io/record/step_recorder.h"
 #include "io/save_queue.h"
 #include "io/save_times.h"
 #include "io/save_writer.h"
-#include "io/secure/key_ring.h"
 #include "io/transport.h"
 
 namespace cachalot {
@@ -53,6 +54,7 @@ struct DriverOptions {
   // Whether it writes all. If not, it writes memories, and all other orders
   // count as saved at once.
   bool keeps_log = false;
+  std::unique_ptr<StepRecorder> recorder;  // null: nothing is recorded
   // Whether Start() starts a thread. If not, an embedder's own event loop
   // watches fd() and calls Process().
   bool has_thread = true;
@@ -95,8 +97,10 @@ class Driver : public EngineDriver, private Transport::Receiver {
 
   bool Post(Task task) override ABSL_LOCKS_EXCLUDED(mutex_);
   bool IsOnThread() const override;
-  // Transport::UseKeys(). On the driver's thread.
-  void UseKeys(KeyRing keys) { transport_->UseKeys(std::move(keys)); }
+  // Transport::UseSecurity(), unless it is null. `problem`: what is wrong with
+  // the files, for Problems(). On the driver's thread.
+  void UseSecurity(std::shared_ptr<const StreamSecurity> security,
+                   absl::Status problem);
   Now ReadClock() override { return clock_.Read(); }
 
   void Learn(Event event) override;
@@ -107,6 +111,7 @@ class Driver : public EngineDriver, private Transport::Receiver {
   std::vector<std::string> Problems() const override;
   absl::Status DiskProblem() const override;
   SaveTimes save_times() const override;
+  Measures measures() const override;
   EventLoop* loop() override { return loop_.get(); }
   Logger* log() const override { return log_.get(); }
 
@@ -128,14 +133,14 @@ class Driver : public EngineDriver, private Transport::Receiver {
   void Save(SaveState order);
   // Tells that the disk does not answer.
   void WatchDisk();
-  void StopSaveWriter();
+  void StopWriters();
 
   // Tells what the node has refused of `from` since `before`.
   void TellRefusals(const Address& from, const NodeStats& before);
 
   void OnBytesRead() override;
-  void OnDatagram(const Address& from, std::string bytes) override;
-  bool OnFrame(const Address& from, std::string bytes) override;
+  void OnDatagram(DatagramReceived datagram) override;
+  bool OnFrame(FrameReceived frame) override;
   void OnLinkUp(const Address& peer) override;
   void OnLinkBroken(const Address& peer, int connect_error) override;
 
@@ -144,6 +149,7 @@ class Driver : public EngineDriver, private Transport::Receiver {
   std::shared_ptr<Logger> log_;                // may be null
   std::unique_ptr<LogObserver> log_observer_;  // null without a log
   std::optional<PeerWatch> peer_watch_;        // set by Create()
+  std::optional<Meter> meter_;                 // set by Create()
   const ForkGuard fork_guard_;
   Clock clock_;
   std::unique_ptr<EventLoop> loop_;
@@ -155,6 +161,8 @@ class Driver : public EngineDriver, private Transport::Receiver {
   // Of the driver's thread.
   std::optional<RateLimitedLog> refusals_;  // set by Create()
   Now now_;
+  std::unique_ptr<StepRecorder> recorder_;  // may be null
+  absl::Status files_problem_;
   std::vector<Event> learnt_;
   std::vector<Event> stepping_;  // kept for its memory
   SaveQueue saves_;

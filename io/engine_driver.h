@@ -13,6 +13,7 @@
 #include "engine/node.h"
 #include "io/event_loop.h"
 #include "io/log.h"
+#include "io/measures.h"
 #include "io/save_times.h"
 #include "io/transport.h"
 
@@ -71,6 +72,7 @@ class EngineDriver {
   // nothing.
   virtual absl::Status DiskProblem() const { return absl::OkStatus(); }
   virtual SaveTimes save_times() const { return {}; }
+  virtual Measures measures() const { return {}; }
   virtual EventLoop* loop() = 0;
   virtual Logger* log() const = 0;  // may be null
 };

@@ -46,6 +46,30 @@ absl::StatusOr<std::string> ReadBytes(int fd, size_t size_max,
   return bytes;
 }
 
+absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
+                                          absl::string_view what,
+                                          Secrecy secrecy) {
+  constexpr off_t kBytesMax = 4 << 20;
+  const std::string doing = absl::StrCat("read ", what, " ", path);
+  // O_NONBLOCK: it may be a pipe to which nobody writes.
+  const FileDescriptor file(
+      open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  struct stat info = {};
+  if (!file.is_open() || fstat(file.get(), &info) != 0) {
+    return SystemError(doing, errno);
+  }
+  if (!S_ISREG(info.st_mode) || info.st_size > kBytesMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(doing, ": it is no regular file of up to 4 MiB"));
+  }
+  if (secrecy == Secrecy::kSecret && (info.st_mode & S_IROTH) != 0) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "every user of this machine may read ", what, " ", path,
+        ": run `chmod o-rwx ", path, "`, and use another key if they could"));
+  }
+  return ReadBytes(file.get(), static_cast<size_t>(info.st_size), doing);
+}
+
 absl::Status WriteBytes(int fd, uint64_t offset, absl::string_view bytes,
                         absl::string_view doing) {
   while (!bytes.empty()) {

@@ -17,6 +17,15 @@ namespace cachalot {
 absl::StatusOr<std::string> ReadBytes(int fd, size_t size_max,
                                       absl::string_view doing);
 
+// The whole of a small file that people write, such as "the key file": `what`
+// is for errors.
+// Errors: those of SystemError(); InvalidArgument (no regular file, or above
+// 4 MiB); FailedPrecondition (kSecret, and every user may read it).
+enum class Secrecy { kPublic, kSecret };
+absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
+                                          absl::string_view what,
+                                          Secrecy secrecy = Secrecy::kPublic);
+
 // Writes all of `bytes` at `offset` of the open file `fd`. After an error any
 // part of them may be there. Errors: those of DiskError(), which begin with
 // `doing`.

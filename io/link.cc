@@ -28,10 +28,6 @@ constexpr absl::Duration StuckCheckInterval() {
   return absl::Milliseconds(100);
 }
 
-void SetOption(int fd, int level, int option, int value) {
-  static_cast<void>(setsockopt(fd, level, option, &value, sizeof(value)));
-}
-
 // With this a peer that has a key ends a stream that speaks without one: a
 // fatal alert of TLS, and nothing else (RFC 8446, 6).
 bool IsAlarm(absl::string_view arrived) {
@@ -59,6 +55,11 @@ Link::~Link() {
 }
 
 void Link::Send(std::string frame) {
+  // Before the peer removes that key, and ends the stream.
+  if (state_ == State::kUp && secure_ != nullptr && bytes_waiting() == 0 &&
+      secure_->HasOldKey(**surroundings_.security)) {
+    Yield();
+  }
   if (writer_.bytes() + frame.size() > options_.queue_bytes_max) {
     Break(&surroundings_.stats->overflowed);
     return;
@@ -67,8 +68,25 @@ void Link::Send(std::string frame) {
   was_used_ = true;
 }
 
+void Link::SendDatagram(absl::string_view datagram) {
+  constexpr size_t kWaitingMax = 8;
+  was_used_ = true;
+  if (state_ != State::kUp) {
+    if (datagrams_.size() == kWaitingMax) datagrams_.erase(datagrams_.begin());
+    datagrams_.emplace_back(datagram);
+    return Flush();
+  }
+  if (!CheckTrust()) return;
+  if (sealed_ == nullptr) {
+    sealed_ = std::make_unique<SealedDatagrams>(secure_->ExportKey());
+    // Nothing else may show that the peer has forgotten the stream and its key.
+    ProbeWhenSilent(socket_.get());
+  }
+  surroundings_.watcher->OnDatagramSealed(peer_, sealed_->Seal(datagram));
+}
+
 void Link::Flush() {
-  if (writer_.empty()) return;
+  if (writer_.empty() && datagrams_.empty()) return;
   if (state_ == State::kIdle) Connect();
   // While the kernel is full the loop tells when it takes more.
   if (state_ == State::kUp && (watched_ & EPOLLOUT) == 0) Write();
@@ -144,6 +162,7 @@ void Link::OnReady(uint32_t events) {
 }
 
 void Link::Read() {
+  if (!CheckTrust()) return;
   std::vector<char>& buffer = *surroundings_.buffer;
   const ssize_t count = recv(socket_.get(), buffer.data(), buffer.size(), 0);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
@@ -159,7 +178,7 @@ void Link::Read() {
     if (!secure_->Receive(arrived, &plain)) {
       // The other side is told why, too.
       static_cast<void>(secure_->Write(writer_, socket_.get()));
-      if (state_ == State::kConnecting) return FailToConnect(EKEYREJECTED);
+      if (state_ == State::kConnecting) return Refuse(secure_->problem());
       Break(&surroundings_.stats->malformed);
       return;
     }
@@ -172,8 +191,9 @@ void Link::Read() {
     if (state_ != State::kUp) return;
     arrived = plain;
   } else if (reader_.is_between_frames() && IsAlarm(arrived)) {
-    Break(&surroundings_.stats->refused, EKEYREJECTED);
-    return;
+    return Refuse(
+        "it has a key (--key-file) or a certificate (--cert), and this process "
+        "has none");
   }
   std::vector<std::string> frames;
   const bool is_well_formed = reader_.Read(arrived, &frames);
@@ -182,7 +202,9 @@ void Link::Read() {
   if (!is_well_formed) {
     Break(&surroundings_.stats->malformed);
   } else if (!frames.empty()) {
-    surroundings_.watcher->OnAnswers(peer_, std::move(frames));
+    surroundings_.watcher->OnAnswers(
+        peer_, secure_ == nullptr ? Speaker() : secure_->peer(),
+        std::move(frames));
   }
 }
 
@@ -264,6 +286,9 @@ void Link::BecomeUp() {
   ++surroundings_.stats->opened;
   Watch(EPOLLIN | EPOLLRDHUP);
   surroundings_.watcher->OnLinkUp(peer_);
+  for (const std::string& datagram : std::exchange(datagrams_, {})) {
+    SendDatagram(datagram);
+  }
   // The end of the handshake may have to be written, too.
   if (bytes_waiting() > 0 && state_ == State::kUp) Write();
 }
@@ -272,7 +297,21 @@ void Link::FailToConnect(int error) {
   Break(&surroundings_.stats->refused, error);
 }
 
+void Link::Refuse(absl::string_view why) {
+  surroundings_.watcher->OnLinkRefused(peer_, why);
+  FailToConnect(EKEYREJECTED);
+}
+
+bool Link::CheckTrust() {
+  if (secure_ == nullptr || secure_->StillTrusts(*surroundings_.security)) {
+    return true;
+  }
+  Refuse(secure_->problem());
+  return false;
+}
+
 void Link::Write() {
+  if (!CheckTrust()) return;
   switch (secure_ == nullptr ? writer_.WriteTo(socket_.get())
                              : secure_->Write(writer_, socket_.get())) {
     case FrameWriter::Progress::kDrained:
@@ -302,6 +341,7 @@ void Link::Break(uint64_t* counter, int connect_error) {
   }
   CloseSocket();
   writer_.Clear();
+  datagrams_.clear();
   // An overflow while it waits does not make it wait longer.
   if (state_ != State::kWaiting) {
     state_ = State::kWaiting;
@@ -316,6 +356,7 @@ void Link::CloseSocket() {
   surroundings_.loop->Remove(socket_.get());
   socket_.Close();
   secure_.reset();
+  sealed_.reset();
   reader_ = FrameReader(options_.answer_bytes_max);
 }
 

@@ -6,14 +6,17 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/address.h"
+#include "engine/event.h"
 #include "engine/instant.h"
 #include "engine/random.h"
 #include "io/clock.h"
 #include "io/event_loop.h"
 #include "io/frame_reader.h"
 #include "io/frame_writer.h"
+#include "io/secure/sealed_datagrams.h"
 #include "io/secure/secure_stream.h"
 #include "io/socket.h"
 
@@ -66,11 +69,16 @@ class Link : private EventLoop::Handler {
     // could not be opened (an errno), if that lies with the network or the
     // peer; else 0.
     virtual void OnLinkBroken(const Address& peer, int connect_error) = 0;
+    // One side does not trust the other; OnLinkBroken() follows.
+    virtual void OnLinkRefused(const Address& peer, absl::string_view why) = 0;
+    // A datagram of SendDatagram() is to be sent.
+    virtual void OnDatagramSealed(const Address& peer,
+                                  absl::string_view sealed) = 0;
     // The link has something to do at `deadline`.
     virtual void OnLinkDeadline(FastInstant deadline) = 0;
     // The peer said `frames` on the stream. The link must not be deleted within
     // this call.
-    virtual void OnAnswers(const Address& peer,
+    virtual void OnAnswers(const Address& peer, Speaker speaker,
                            std::vector<std::string> frames) = 0;
   };
   // What all links of a transport share. Not owned; outlives the link.
@@ -99,9 +107,12 @@ class Link : private EventLoop::Handler {
   }
 
   void Send(std::string frame);
+  // With certificates: seals it under a key of this stream, which is opened for
+  // that. The last few wait while it is.
+  void SendDatagram(absl::string_view datagram);
   // Writes what was sent, or begins to open the stream.
   void Flush();
-  // Closes the stream for lack of descriptors. What waits is lost.
+  // Closes the stream; the next frame opens another. What waits is lost.
   void Yield();
   // Has a descriptor.
   bool is_open() const { return socket_.is_open(); }
@@ -134,6 +145,9 @@ class Link : private EventLoop::Handler {
   void FinishConnecting();
   void BecomeUp();
   void FailToConnect(int error);
+  void Refuse(absl::string_view why);
+  // False: it was broken.
+  bool CheckTrust();
   void Write();
   void Read();
   bool IsStuck() const;
@@ -153,7 +167,9 @@ class Link : private EventLoop::Handler {
   State state_ = State::kIdle;
   FileDescriptor socket_;
   uint32_t watched_ = 0;
-  std::unique_ptr<SecureStream> secure_;  // null: the stream is plain
+  std::unique_ptr<SecureStream> secure_;     // null: the stream is plain
+  std::unique_ptr<SealedDatagrams> sealed_;  // under the key of secure_
+  std::vector<std::string> datagrams_;       // that wait for the stream
   FrameWriter writer_;
   FrameReader reader_;
   FastInstant deadline_ = FastInstant::Never();

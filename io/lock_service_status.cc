@@ -78,6 +78,7 @@ AgentStatus LockService::Status() const {
                           : driver_->loop()->busiest_turn(),
       .saves = driver_->save_times(),
       .limits = node.ListLimits(),
+      .measures = driver_->measures(),
   };
   // Over as soon as there is a session.
   if (!standing_.has_session) {

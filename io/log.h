@@ -1,6 +1,7 @@
 #ifndef IO_LOG_H_
 #define IO_LOG_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -35,6 +36,12 @@ struct LogText {
   std::string message;
   std::vector<LogField> fields;
 };
+
+// `before`, and then the reason, which is a field, too.
+inline LogText WithReason(std::string before, absl::string_view reason) {
+  before.append(reason.begin(), reason.end());
+  return {std::move(before), {{"reason", std::string(reason)}}};
+}
 
 // One line of the log.
 struct LogRecord {
@@ -76,6 +83,7 @@ class Logger {
   ~Logger();
 
   bool IsOn(LogLevel level) const { return level >= level_; }
+  void set_level(LogLevel level) { level_ = level; }
   // Whether a record would be kept. If not, it is counted as lost.
   bool MakeRoom();
 
@@ -101,7 +109,7 @@ class Logger {
   Logger(LogLevel level, std::shared_ptr<State> state)
       : level_(level), state_(std::move(state)) {}
 
-  const LogLevel level_;
+  std::atomic<LogLevel> level_;
   const std::shared_ptr<State> state_;
 };
 

@@ -29,6 +29,11 @@ constexpr LogEventInfo kEvents[] = {
     {kMemorySaved, kInfo, "memory_saved", "failures, unsaved_ms"},
     {kKeysRead, kInfo, "keys_read", ""},
     {kKeysUnreadable, kError, "keys_unreadable", "reason"},
+    {kConfigRead, kInfo, "config_read", ""},
+    {kConfigIgnored, kWarning, "config_ignored", "reason"},
+    {kInsecure, kWarning, "insecure", ""},
+    {kRecordFailed, kWarning, "record_failed", "reason"},
+    {kMonitorEnded, kWarning, "monitor_ended", "reason"},
 
     {kClusterFounded, kInfo, "cluster_founded",
      "cluster, token_base, voters, quarantine_ms"},
@@ -93,6 +98,8 @@ constexpr LogEventInfo kEvents[] = {
     {kDescriptorsShort, kWarning, "descriptors_short",
      "reason, repeats, others"},
     {kLocalClientRefused, kWarning, "local_client_refused", "reason"},
+    {kAccessDenied, kWarning, "access_denied",
+     "reason, address, repeats, others"},
 };
 
 }  // namespace

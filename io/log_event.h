@@ -37,6 +37,11 @@ enum class LogEvent : uint8_t {
   kMemorySaved,
   kKeysRead,
   kKeysUnreadable,
+  kConfigRead,
+  kConfigIgnored,
+  kInsecure,
+  kRecordFailed,
+  kMonitorEnded,
   // Its cluster.
   kClusterFounded,
   kClusterJoined,
@@ -85,6 +90,7 @@ enum class LogEvent : uint8_t {
   kKeyRefused,
   kDescriptorsShort,
   kLocalClientRefused,
+  kAccessDenied,
 };
 
 struct LogEventInfo {

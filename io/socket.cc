@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -17,12 +18,6 @@ constexpr int kEphemeralTries = 64;
 constexpr int kListenBacklog = 1024;
 // Gossip of a large cluster comes in bursts.
 constexpr int kDatagramBufferBytes = 4 << 20;
-
-void SetOption(int fd, int level, int option, int value) {
-  // Only preferences are set in this way: one that the kernel refuses changes
-  // speed, not meaning.
-  static_cast<void>(setsockopt(fd, level, option, &value, sizeof(value)));
-}
 
 absl::Status BindError(const Address& address, int error_number) {
   const std::string text = address.ToString();
@@ -92,6 +87,22 @@ absl::StatusOr<BoundSockets> BindOnce(const Address& address) {
 void FileDescriptor::Close() {
   if (fd_ >= 0) close(fd_);
   fd_ = -1;
+}
+
+void SetOption(int fd, int level, int option, int value) {
+  static_cast<void>(setsockopt(fd, level, option, &value, sizeof(value)));
+}
+
+void ProbeWhenSilent(int fd, int seconds) {
+  constexpr int kProbes = 3;
+  SetOption(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+  SetOption(fd, IPPROTO_TCP, TCP_KEEPIDLE, seconds / 2);
+  SetOption(fd, IPPROTO_TCP, TCP_KEEPINTVL, seconds / 2 / kProbes);
+  SetOption(fd, IPPROTO_TCP, TCP_KEEPCNT, kProbes);
+}
+
+absl::StatusOr<FileDescriptor> BindListener(const Address& address) {
+  return Bind(address, SOCK_STREAM);
 }
 
 int FamilyOf(const Address& address) {

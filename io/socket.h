@@ -57,6 +57,12 @@ Address FromSocketAddress(const SocketAddress& address);
 // Where `fd` is bound.
 Address LocalAddress(int fd);
 
+// For preferences: one that the kernel refuses changes speed, not meaning.
+void SetOption(int fd, int level, int option, int value);
+// The TCP connection breaks `seconds`, at least 6, after its other end has
+// vanished without a word.
+void ProbeWhenSilent(int fd, int seconds = 30);
+
 // A status for what the kernel refused: "bind 127.0.0.1:7946: Address already
 // in use". `doing` is the first part.
 absl::Status SystemError(absl::string_view doing, int error_number);
@@ -74,6 +80,8 @@ struct BoundSockets {
 // Errors: AlreadyExists (the port is taken), InvalidArgument (not an address of
 // this machine), PermissionDenied (the port is privileged), Internal.
 absl::StatusOr<BoundSockets> BindSockets(const Address& address);
+// The listener alone.
+absl::StatusOr<FileDescriptor> BindListener(const Address& address);
 
 }  // namespace cachalot
 

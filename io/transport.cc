@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -29,21 +28,12 @@ constexpr int kAcceptsPerTurnMax = 64;
 // For so long the listener is left alone when nobody can be taken or refused.
 constexpr absl::Duration AcceptPause() { return absl::Milliseconds(100); }
 constexpr int kSilentLooksMax = 3;
-// A connection whose other end vanished without a word is closed after
-// half a minute.
-constexpr int kKeepAliveIdleSeconds = 15;
-constexpr int kKeepAliveIntervalSeconds = 5;
-constexpr int kKeepAliveProbes = 3;
 
 // It begins with the hello of TLS (RFC 8446, 4.1.2 and 5.1). No frame does: in
 // its sixth byte is a part of where its table lies, which is near.
 bool SpeaksWithKey(absl::string_view arrived) {
   return arrived.size() >= 6 && absl::StartsWith(arrived, "\x16\x03") &&
          arrived[5] == '\x01';
-}
-
-void SetOption(int fd, int level, int option, int value) {
-  static_cast<void>(setsockopt(fd, level, option, &value, sizeof(value)));
 }
 
 }  // namespace
@@ -69,6 +59,9 @@ class Transport::Incoming : public EventLoop::Handler {
   FileDescriptor socket;
   const Address from;
   std::unique_ptr<SecureStream> secure;  // null: the stream is plain
+  // With certificates, once it is open.
+  std::string key_id;
+  std::unique_ptr<SealedDatagrams> datagrams;
   FrameReader reader;
   FrameWriter writer;  // answers
   uint32_t watched = EPOLLIN;
@@ -116,17 +109,16 @@ Transport::Transport(const TransportOptions& options, BoundSockets sockets,
   const DescriptorShares shares = ShareDescriptors(DescriptorsMax());
   options_.links_max = std::min(options_.links_max, shares.links);
   options_.incoming_max = std::min(options_.incoming_max, shares.incoming);
-  if (options_.keys.has_value()) UseKeys(*options_.keys);
+  if (options_.security != nullptr && options_.security->ring().has_value()) {
+    sealed_ = std::make_unique<SealedDatagrams>(*options_.security->ring());
+  }
 }
 
-void Transport::UseKeys(KeyRing keys) {
-  CHECK(options_.keys.has_value());
-  if (sealed_ == nullptr) {
-    sealed_ = std::make_unique<SealedDatagrams>(keys);
-  } else {
-    sealed_->UseKeys(keys);
-  }
-  security_ = std::make_shared<const StreamSecurity>(std::move(keys));
+void Transport::UseSecurity(std::shared_ptr<const StreamSecurity> security) {
+  CHECK(options_.security != nullptr);
+  CHECK(security->ring().has_value() == (sealed_ != nullptr));
+  if (sealed_ != nullptr) sealed_->UseKeys(*security->ring());
+  options_.security = std::move(security);
 }
 
 Transport::~Transport() {
@@ -136,13 +128,18 @@ Transport::~Transport() {
 }
 
 void Transport::SendDatagram(const Address& to, absl::string_view bytes) {
-  if (sealed_ != nullptr) bytes = sealed_->Seal(bytes);
+  if (options_.security == nullptr) return PutOnWire(to, bytes);
+  if (sealed_ != nullptr) return PutOnWire(to, sealed_->Seal(bytes));
+  FindOrAddLink(to).SendDatagram(bytes);
+}
+
+void Transport::PutOnWire(const Address& to, absl::string_view datagram) {
   const int family = FamilyOf(sockets_.address);
   const bool is_reachable = family == AF_INET6 || to.IsV4();
   const SocketAddress name = ToSocketAddress(to, family);
   if (!is_reachable ||
-      sendto(sockets_.datagrams.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL,
-             name.get(), name.length) < 0) {
+      sendto(sockets_.datagrams.get(), datagram.data(), datagram.size(),
+             MSG_NOSIGNAL, name.get(), name.length) < 0) {
     ++stats_.datagrams_unsent;
   }
 }
@@ -252,16 +249,12 @@ void Transport::Accept(FileDescriptor socket, const Address& from) {
     if (victim == nullptr) victim = &incoming_.front();
     Close(victim, &stats_.streams_evicted, "too many streams");
   }
-  SetOption(socket.get(), SOL_SOCKET, SO_KEEPALIVE, 1);
-  SetOption(socket.get(), IPPROTO_TCP, TCP_KEEPIDLE, kKeepAliveIdleSeconds);
-  SetOption(socket.get(), IPPROTO_TCP, TCP_KEEPINTVL,
-            kKeepAliveIntervalSeconds);
-  SetOption(socket.get(), IPPROTO_TCP, TCP_KEEPCNT, kKeepAliveProbes);
+  ProbeWhenSilent(socket.get());
   Incoming& incoming = incoming_.emplace_back(this, std::move(socket), from);
   incoming.position = std::prev(incoming_.end());
-  if (security_ != nullptr) {
+  if (options_.security != nullptr) {
     incoming.secure = std::make_unique<SecureStream>(
-        security_, SecureStream::Side::kAccepted);
+        options_.security, SecureStream::Side::kAccepted);
   }
   incoming_by_source_[from] = &incoming;
   ++strangers_;
@@ -292,8 +285,7 @@ void Transport::Receive(Incoming* incoming) {
     return;
   }
   receiver_->OnBytesRead();
-  incoming_.splice(incoming_.end(), incoming_, incoming->position);
-  incoming->has_spoken = true;
+  NoteSpoken(incoming);
   absl::string_view bytes(buffer_.data(), static_cast<size_t>(count));
   std::string plain;
   if (incoming->secure != nullptr) {
@@ -303,7 +295,8 @@ void Transport::Receive(Incoming* incoming) {
     static_cast<void>(send(incoming->socket.get(), RefusalOfKey().data(),
                            RefusalOfKey().size(), MSG_NOSIGNAL | MSG_DONTWAIT));
     Close(incoming, &stats_.streams_unproven,
-          "it speaks with a key (--key-file), and this process has none");
+          "it speaks with a key (--key-file) or a certificate (--cert), and "
+          "this process has none");
     return;
   }
   const bool is_well_formed = incoming->reader.Read(bytes, &frames_);
@@ -315,16 +308,16 @@ void Transport::Receive(Incoming* incoming) {
   // Taking one in may close any stream, this one too.
   const Address from = incoming->from;
   const Incoming* const before = incoming;
+  const Speaker speaker =
+      incoming->secure == nullptr ? Speaker() : incoming->secure->peer();
   bool is_closed = false;
   for (std::string& frame : frames_) {
-    const bool is_member = receiver_->OnFrame(from, std::move(frame));
+    const bool is_member =
+        receiver_->OnFrame({from, std::move(frame), speaker});
     const auto found = incoming_by_source_.find(from);
     is_closed = found == incoming_by_source_.end() || found->second != before;
     if (is_closed) break;
-    if (is_member && std::exchange(incoming->is_stranger, false)) {
-      --strangers_;
-      stranger_bytes_ -= incoming->unfinished_bytes;
-    }
+    if (is_member) NoteMember(incoming);
   }
   frames_.clear();
   if (is_closed) return;
@@ -335,14 +328,40 @@ void Transport::Receive(Incoming* incoming) {
   BoundUnfinished();
 }
 
+void Transport::NoteSpoken(Incoming* incoming) {
+  incoming_.splice(incoming_.end(), incoming_, incoming->position);
+  incoming->has_spoken = true;
+}
+
+void Transport::NoteMember(Incoming* incoming) {
+  if (!std::exchange(incoming->is_stranger, false)) return;
+  --strangers_;
+  stranger_bytes_ -= incoming->unfinished_bytes;
+}
+
+bool Transport::CheckTrust(Incoming* incoming) {
+  if (incoming->secure->StillTrusts(options_.security)) return true;
+  Close(incoming, &stats_.streams_unproven, incoming->secure->problem());
+  return false;
+}
+
 bool Transport::Unseal(Incoming* incoming, absl::string_view arrived,
                        std::string* plain) {
+  if (!CheckTrust(incoming)) return false;
   SecureStream& secure = *incoming->secure;
   if (!secure.Receive(arrived, plain)) {
     // The other side is told why, too.
     static_cast<void>(secure.Write(incoming->writer, incoming->socket.get()));
     Close(incoming, &stats_.streams_unproven, secure.problem());
     return false;
+  }
+  if (sealed_ == nullptr && secure.is_open() && incoming->key_id.empty()) {
+    KeyRing key = secure.ExportKey();
+    incoming->key_id = key.first().id;
+    incoming->datagrams =
+        std::make_unique<SealedDatagrams>(std::move(key), /*senders_max=*/1);
+    incoming_by_key_.emplace(incoming->key_id, incoming);
+    NoteMember(incoming);
   }
   return secure.bytes_waiting() == 0 || Write(incoming);
 }
@@ -432,6 +451,7 @@ void Transport::Close(Incoming* incoming, uint64_t* counter,
   if (found != incoming_by_source_.end() && found->second == incoming) {
     incoming_by_source_.erase(found);
   }
+  incoming_by_key_.erase(incoming->key_id);
   incoming_.erase(incoming->position);
 }
 
@@ -500,42 +520,57 @@ void Transport::TakeDatagram(const Address& from, absl::string_view bytes) {
     ++stats_.datagrams_oversized;
     return;
   }
-  std::string datagram;
-  if (sealed_ == nullptr) {
-    datagram = std::string(bytes);
-  } else {
-    std::optional<std::string> opened = sealed_->Open(bytes);
-    if (!opened.has_value()) {
-      ++stats_.datagrams_unproven;
-      return;
-    }
-    datagram = *std::move(opened);
+  std::optional<DatagramReceived> datagram = Unseal(from, bytes);
+  if (!datagram.has_value()) {
+    ++stats_.datagrams_unproven;
+    return;
   }
   ++stats_.datagrams_received;
   // Datagrams come from the port at which their sender listens: here is a sign
   // of life of a peer whose stream may have broken.
   const auto link = links_.find(from);
   if (link != links_.end()) link->second.link->OnPeerHeard();
-  receiver_->OnDatagram(from, std::move(datagram));
+  receiver_->OnDatagram(*std::move(datagram));
+}
+
+std::optional<DatagramReceived> Transport::Unseal(const Address& from,
+                                                  absl::string_view sealed) {
+  if (options_.security == nullptr) {
+    return DatagramReceived{from, std::string(sealed)};
+  }
+  Incoming* stream = nullptr;
+  if (sealed_ == nullptr) {
+    const auto found =
+        incoming_by_key_.find(sealed.substr(0, KeyRing::kIdBytes));
+    if (found == incoming_by_key_.end()) return std::nullopt;
+    stream = found->second;
+    if (!CheckTrust(stream)) return std::nullopt;
+  }
+  std::optional<std::string> bytes =
+      (stream == nullptr ? sealed_ : stream->datagrams)->Open(sealed);
+  if (!bytes.has_value()) return std::nullopt;
+  if (stream == nullptr) return DatagramReceived{from, *std::move(bytes)};
+  NoteSpoken(stream);
+  return DatagramReceived{from, *std::move(bytes), stream->secure->peer()};
 }
 
 size_t Transport::DatagramBytesMax() const {
   return limits::kDatagramBytesMax +
-         (sealed_ == nullptr ? 0 : SealedDatagrams::kOverheadBytes);
+         (options_.security == nullptr ? 0 : SealedDatagrams::kOverheadBytes);
 }
 
 // --- Streams to others ------------------------------------------------------
 
 void Transport::OnLinkUp(const Address& peer) { receiver_->OnLinkUp(peer); }
 
+void Transport::OnLinkRefused(const Address& peer, absl::string_view why) {
+  log_.Write(clock_->Read().fast, LogEvent::kKeyRefused, peer, [&] {
+    return LogText{
+        absl::StrCat("does not understand ", peer.ToString(), ": ", why)};
+  });
+}
+
 void Transport::OnLinkBroken(const Address& peer, int connect_error) {
-  if (connect_error == EKEYREJECTED) {
-    log_.Write(clock_->Read().fast, LogEvent::kKeyRefused, peer, [&] {
-      return LogText{absl::StrCat(
-          "does not understand ", peer.ToString(),
-          ": it has another key (--key-file), or one of the two has none")};
-    });
-  }
   receiver_->OnLinkBroken(peer, connect_error);
 }
 
@@ -543,13 +578,13 @@ void Transport::OnLinkDeadline(FastInstant deadline) {
   links_deadline_ = std::min(links_deadline_, deadline);
 }
 
-void Transport::OnAnswers(const Address& peer,
+void Transport::OnAnswers(const Address& peer, Speaker speaker,
                           std::vector<std::string> frames) {
   receiver_->OnBytesRead();
   stats_.frames_received += frames.size();
   answering_ = &peer;
   for (std::string& frame : frames) {
-    static_cast<void>(receiver_->OnFrame(peer, std::move(frame)));
+    static_cast<void>(receiver_->OnFrame({peer, std::move(frame), speaker}));
   }
   answering_ = nullptr;
 }
@@ -561,16 +596,16 @@ Link& Transport::FindOrAddLink(const Address& to) {
     return *found->second.link;
   }
   if (links_.size() >= options_.links_max) EvictLink();
-  auto link =
-      std::make_unique<Link>(to, options_.link,
-                             Link::Surroundings{.loop = loop_,
-                                                .clock = clock_,
-                                                .random = &random_,
-                                                .stats = &stats_.links,
-                                                .watcher = this,
-                                                .buffer = &buffer_,
-                                                .listener = sockets_.address,
-                                                .security = &security_});
+  auto link = std::make_unique<Link>(
+      to, options_.link,
+      Link::Surroundings{.loop = loop_,
+                         .clock = clock_,
+                         .random = &random_,
+                         .stats = &stats_.links,
+                         .watcher = this,
+                         .buffer = &buffer_,
+                         .listener = sockets_.address,
+                         .security = &options_.security});
   Outgoing& outgoing = links_[to];
   outgoing = {.link = std::move(link), .last_use = ++link_uses_};
   return *outgoing.link;

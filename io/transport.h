@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/address.h"
+#include "engine/event.h"
 #include "engine/instant.h"
 #include "engine/random.h"
 #include "io/acceptor.h"
@@ -52,9 +53,9 @@ struct TransportOptions {
   // silent for three.
   absl::Duration look_interval = absl::Seconds(10);
   LinkOptions link;
-  // Of the cluster. None: datagrams and streams are plain, and whoever reaches
+  // Of the cluster. Null: datagrams and streams are plain, and whoever reaches
   // the port may speak.
-  std::optional<KeyRing> keys;
+  std::shared_ptr<const StreamSecurity> security;
   Logger* log = nullptr;  // not owned, may be null, outlives the transport
 };
 
@@ -84,7 +85,10 @@ struct TransportStats {
 // Datagrams leave at once, frames with Flush(), all of one turn in one write.
 //
 // Whoever has opened a stream is a stranger until it has sent a frame that the
-// receiver takes for a member's.
+// receiver takes for a member's, or has shown a certificate.
+//
+// With certificates each stream has a key under which its opener sends
+// datagrams, and nobody else: tools/security.md.
 //
 // One thread, that of the event loop. Memory and descriptors are bounded: see
 // the options.
@@ -97,10 +101,10 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
     // Bytes were read just now. What is received before the next such call
     // came with them, so one look at the clock here serves them all.
     virtual void OnBytesRead() = 0;
-    virtual void OnDatagram(const Address& from, std::string bytes) = 0;
+    virtual void OnDatagram(DatagramReceived datagram) = 0;
     // `from`: the other end of the connection, not where that node listens; or
     // the peer that answers on our stream to it. True if a member sent this.
-    virtual bool OnFrame(const Address& from, std::string bytes) = 0;
+    virtual bool OnFrame(FrameReceived frame) = 0;
     // The outgoing stream to `peer` came up.
     virtual void OnLinkUp(const Address& peer) = 0;
     // It broke, or could not be opened. `connect_error`: why not (an errno), if
@@ -126,9 +130,16 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
   // Writes the frames that were sent since the last call.
   void Flush();
 
-  // Speaks with these from here on; streams that are open go on. REQUIRES: it
-  // was created with keys.
-  void UseKeys(KeyRing keys);
+  // Speaks with this from here on. Streams that are open go on, unless it
+  // refuses their keys or certificates. REQUIRES: it was created with the same
+  // kind.
+  void UseSecurity(std::shared_ptr<const StreamSecurity> security);
+
+  // Null unless it speaks with certificates.
+  const Certificates* certificates() const {
+    return options_.security == nullptr ? nullptr
+                                        : options_.security->certificates();
+  }
 
   // When to call OnTime().
   FastInstant NextDeadline() const;
@@ -158,6 +169,9 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
               std::string* plain);
   // False: it was closed.
   bool Write(Incoming* incoming);
+  bool CheckTrust(Incoming* incoming);
+  void NoteMember(Incoming* incoming);
+  void NoteSpoken(Incoming* incoming);
   // Keeps the sums up to date.
   void Account(Incoming* incoming);
   void BoundUnfinished();
@@ -171,12 +185,22 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
 
   void ReceiveDatagrams();
   void TakeDatagram(const Address& from, absl::string_view bytes);
+  // Nothing if it is of nobody whom we trust.
+  std::optional<DatagramReceived> Unseal(const Address& from,
+                                         absl::string_view sealed);
+  void PutOnWire(const Address& to, absl::string_view datagram);
   size_t DatagramBytesMax() const;
 
   void OnLinkUp(const Address& peer) override;
   void OnLinkBroken(const Address& peer, int connect_error) override;
   void OnLinkDeadline(FastInstant deadline) override;
-  void OnAnswers(const Address& peer, std::vector<std::string> frames) override;
+  void OnLinkRefused(const Address& peer, absl::string_view why) override;
+  void OnDatagramSealed(const Address& peer,
+                        absl::string_view sealed) override {
+    PutOnWire(peer, sealed);
+  }
+  void OnAnswers(const Address& peer, Speaker speaker,
+                 std::vector<std::string> frames) override;
   Link& FindOrAddLink(const Address& to);
   // One of those that may be deleted now.
   void EvictLink();
@@ -189,9 +213,10 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
   DatagramHandler datagram_handler_{this};
   Random random_;
   TransportStats stats_;
-  // Both null: no keys.
-  std::shared_ptr<const StreamSecurity> security_;
+  // Under the keys of a ring; else null.
   std::unique_ptr<SealedDatagrams> sealed_;
+  // With certificates: by the id of the key of their datagrams.
+  absl::btree_map<std::string, Incoming*> incoming_by_key_;
 
   RateLimitedLog log_;
   Acceptor acceptor_;

@@ -7,9 +7,14 @@ package(default_visibility = [
     "//tests/io:__subpackages__",
 ])
 
-# Planted bugs are patched copies of it.
+# Planted bugs are patched copies of these.
 exports_files(
-    ["server.cc"],
+    [
+        "access_rules.cc",
+        "server.cc",
+        "server_access.cc",
+        "server_remote.cc",
+    ],
     visibility = ["//tests/mutants:__pkg__"],
 )
 
@@ -35,6 +40,7 @@ cc_library(
         "//engine:ids",
         "//engine:limits",
         "//engine:request",
+        "//engine/storage:bytes",
         "//io:agent_status",
         "@com_github_google_flatbuffers//:runtime_cc",
         "@com_google_absl//absl/base:core_headers",
@@ -68,10 +74,12 @@ cc_library(
     deps = [
         ":path",
         ":protocol",
+        "//engine:address",
         "//io:frame_reader",
         "//io:frame_writer",
         "//io:socket",
         "//io:wait_deadline",
+        "//io/secure:secure_stream",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
@@ -81,12 +89,21 @@ cc_library(
 
 cc_library(
     name = "server",
-    srcs = ["server.cc"],
-    hdrs = ["server.h"],
+    srcs = [
+        "server.cc",
+        "server_access.cc",
+        "server_remote.cc",
+    ],
+    hdrs = [
+        "connection.h",
+        "server.h",
+    ],
     deps = [
+        ":access_rules",
         ":listener",
         ":path",
         ":protocol",
+        ":remote_listener",
         "//engine:ids",
         "//engine:instant",
         "//engine:limits",
@@ -101,8 +118,11 @@ cc_library(
         "//io:grant",
         "//io:lock_scope",
         "//io:lock_service",
+        "//io:log",
         "//io:socket",
         "//io:unshared",
+        "//io/secure:secure_stream",
+        "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/container:btree",
         "@com_google_absl//absl/container:flat_hash_set",
         "@com_google_absl//absl/status",
@@ -123,5 +143,42 @@ cc_library(
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
+    ],
+)
+
+cc_library(
+    name = "access_rules",
+    srcs = ["access_rules.cc"],
+    hdrs = ["access_rules.h"],
+    visibility = ["//visibility:public"],
+    deps = [
+        ":path",
+        ":protocol",
+        "//io:escape",
+        "//io:file_bytes",
+        "@com_google_absl//absl/algorithm:container",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+cc_library(
+    name = "remote_listener",
+    srcs = ["remote_listener.cc"],
+    hdrs = ["remote_listener.h"],
+    deps = [
+        "//engine:address",
+        "//engine:instant",
+        "//io:acceptor",
+        "//io:event_loop",
+        "//io:frame_writer",
+        "//io:log",
+        "//io:socket",
+        "//io/secure:secure_stream",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
     ],
 )

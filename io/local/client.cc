@@ -2,11 +2,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -44,6 +47,13 @@ absl::Status NoAgent(const std::vector<std::string>& paths) {
   return absl::UnavailableError(absl::StrCat(
       "no agent listens at ", absl::StrJoin(paths, " or "),
       ": start one with \"cachalot agent\", or name its socket with --agent"));
+}
+
+absl::Status NoRemoteAgent(const std::string& address, int error_number) {
+  return absl::UnavailableError(
+      SystemError(absl::StrCat("no agent with --clients answers at ", address),
+                  error_number)
+          .message());
 }
 
 // How often somebody who waits to be accepted looks whether to go on.
@@ -136,6 +146,54 @@ absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::ConnectToAny(
   return NoAgent(paths);
 }
 
+absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::ConnectRemote(
+    const Address& address, std::shared_ptr<const StreamSecurity> security,
+    const ConnectOptions& options) {
+  const int family = FamilyOf(address);
+  FileDescriptor fd(
+      socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!fd.is_open()) return SystemError("socket", errno);
+  SetOption(fd.get(), IPPROTO_TCP, TCP_NODELAY, 1);
+  ProbeWhenSilent(fd.get());
+  const SocketAddress name = ToSocketAddress(address, family);
+  if (connect(fd.get(), name.get(), name.length) != 0 && errno != EINPROGRESS) {
+    return NoRemoteAgent(address.ToString(), errno);
+  }
+  std::unique_ptr<LocalClient> client(
+      new LocalClient(std::move(fd), address.ToString(), Peer()));
+  client->secure_ = std::make_unique<SecureStream>(std::move(security),
+                                                   SecureStream::Side::kOpened);
+  if (options.timeout == absl::ZeroDuration()) return client;
+  const absl::Status status = client->AwaitHandshake(options);
+  if (!status.ok()) return status;
+  return client;
+}
+
+absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options) {
+  const WaitDeadline deadline = WaitDeadline::After(options.timeout);
+  while (!secure_->is_open()) {
+    if (WriteSome() == FrameWriter::Progress::kBroken) {
+      return NoRemoteAgent(path_, errno);
+    }
+    if (options.is_interrupted != nullptr && options.is_interrupted()) {
+      return absl::CancelledError("interrupted");
+    }
+    if (deadline.has_passed()) return NoRemoteAgent(path_, ETIMEDOUT);
+    const bool writes = secure_->bytes_waiting() > 0;
+    WaitFor(fd(), writes ? POLLOUT : POLLIN,
+            WaitDeadline::After(std::min(
+                deadline.left(), absl::DurationFromTimeval(kLookInterval))));
+    if (writes) continue;
+    const absl::Status read = ReadSome();
+    if (!read.ok()) return read;
+  }
+  return absl::OkStatus();
+}
+
+FrameWriter::Progress LocalClient::WriteSome() {
+  return is_remote() ? secure_->Write(writer_, fd()) : writer_.WriteTo(fd());
+}
+
 LocalClient::LocalClient(FileDescriptor socket, std::string path, Peer agent)
     : socket_(std::move(socket)),
       path_(std::move(path)),
@@ -171,7 +229,7 @@ uint64_t LocalClient::Send(LocalRequest request) {
 absl::Status LocalClient::Flush(absl::Duration timeout) {
   const WaitDeadline deadline = WaitDeadline::After(timeout);
   for (;;) {
-    switch (writer_.WriteTo(socket_.get())) {
+    switch (WriteSome()) {
       case FrameWriter::Progress::kDrained:
         return absl::OkStatus();
       case FrameWriter::Progress::kBroken:
@@ -179,6 +237,7 @@ absl::Status LocalClient::Flush(absl::Duration timeout) {
       case FrameWriter::Progress::kBlocked:
         break;
     }
+    if (is_remote() && !secure_->is_open()) return absl::OkStatus();
     // The agent may be waiting for us to read before it reads on.
     if (!WaitFor(socket_.get(), POLLIN | POLLOUT, deadline)) {
       return absl::UnavailableError("the agent does not read its requests");
@@ -191,6 +250,7 @@ absl::Status LocalClient::Flush(absl::Duration timeout) {
 absl::StatusOr<LocalReply> LocalClient::Receive(absl::Duration timeout) {
   const WaitDeadline deadline = WaitDeadline::After(timeout);
   while (replies_.empty()) {
+    if (is_remote() && !secure_->is_open()) WriteSome();
     const bool is_readable = WaitFor(socket_.get(), POLLIN, deadline);
     if (!is_readable) return absl::DeadlineExceededError("no reply in time");
     const absl::Status read = ReadSome();
@@ -202,12 +262,25 @@ absl::StatusOr<LocalReply> LocalClient::Receive(absl::Duration timeout) {
 }
 
 absl::Status LocalClient::ReadSome() {
+  if (is_remote() && !secure_->problem().empty()) return Gone();
   const ssize_t count = recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return absl::OkStatus();
   if (count <= 0) return replies_.empty() ? Gone() : absl::OkStatus();
-  if (!reader_.Read(
-          absl::string_view(buffer_.data(), static_cast<size_t>(count)),
-          &frames_)) {
+  absl::string_view bytes(buffer_.data(), static_cast<size_t>(count));
+  std::string plain;
+  if (is_remote()) {
+    const bool was_open = secure_->is_open();
+    const bool is_sound = secure_->Receive(bytes, &plain);
+    if (!was_open) WriteSome();
+    if (!is_sound) {
+      return absl::Status(
+          was_open ? absl::StatusCode::kUnavailable
+                   : absl::StatusCode::kPermissionDenied,
+          absl::StrCat("TLS with ", path_, ": ", secure_->problem()));
+    }
+    bytes = plain;
+  }
+  if (!reader_.Read(bytes, &frames_)) {
     return absl::UnavailableError("the agent does not speak our protocol");
   }
   for (const std::string& frame : frames_) {

@@ -14,10 +14,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "engine/address.h"
 #include "io/frame_reader.h"
 #include "io/frame_writer.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
+#include "io/secure/secure_stream.h"
 #include "io/socket.h"
 #include "io/wait_deadline.h"
 
@@ -48,6 +50,14 @@ class LocalClient {
   // Errors: as above; Unavailable names them all.
   static absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAny(
       const std::vector<std::string>& paths, const ConnectOptions& options);
+  // To the port for clients of an agent on any machine. `security` has
+  // certificates and StreamUse::kClients. With a timeout of zero it returns at
+  // once, and the handshake goes on in Flush() and Receive(). Believe in a lock
+  // only for as long as kCheck says.
+  // Errors: Unavailable, PermissionDenied (a certificate), Cancelled, Internal.
+  static absl::StatusOr<std::unique_ptr<LocalClient>> ConnectRemote(
+      const Address& address, std::shared_ptr<const StreamSecurity> security,
+      const ConnectOptions& options);
 
   // Sends `request`, under a number of its own, and waits for its reply.
   //
@@ -72,17 +82,21 @@ class LocalClient {
   int fd() const { return socket_.get(); }
   // Where the agent listens, and who it is.
   const std::string& path() const { return path_; }
-  const Peer& agent() const { return agent_; }
+  const Peer& agent() const { return agent_; }  // empty if is_remote()
+  bool is_remote() const { return secure_ != nullptr; }
 
  private:
   LocalClient(FileDescriptor socket, std::string path, Peer agent);
 
   // Reads what has come, without waiting for it.
   absl::Status ReadSome();
+  FrameWriter::Progress WriteSome();
+  absl::Status AwaitHandshake(const ConnectOptions& options);
 
   const FileDescriptor socket_;
   const std::string path_;
   const Peer agent_;
+  std::unique_ptr<SecureStream> secure_;  // null: a Unix socket
   uint64_t last_id_ = 0;
   FrameReader reader_;
   FrameWriter writer_;

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/address.h"
 #include "engine/limits.h"
+#include "engine/storage/bytes.h"
 #include "flatbuffers/flatbuffers.h"
 #include "io/local/local_generated.h"
 
@@ -264,6 +265,18 @@ MemoryStatus ToMemory(FieldReader& reader, const local::wire::Status& status) {
       .awaited_voters = status.awaited_voters()};
 }
 
+// An agent of another version may have more of them, or fewer.
+Measures ToMeasures(const flatbuffers::Vector<int64_t>* numbers) {
+  Measures measures;
+  if (numbers == nullptr) return measures;
+  ByteReader bytes({reinterpret_cast<const char*>(numbers->Data()),
+                    numbers->size() * sizeof(int64_t)});
+  measures.VisitNumbers([&bytes](int64_t& number) {
+    number = static_cast<int64_t>(bytes.Number(sizeof(number)));
+  });
+  return measures;
+}
+
 AgentStatus ToStatus(FieldReader& reader, const local::wire::Status& status) {
   return {.id = ToId<NodeId>(status.id()),
           .name = reader.Text(status.name(), kTextBytesMax, "name"),
@@ -428,6 +441,7 @@ absl::StatusOr<LocalReply> DecodeLocalReply(absl::string_view bytes) {
       [&](const local::wire::Waiter& w) { return ToWaiter(reader, w); });
   if (body->status() != nullptr) {
     reply.status = ToStatus(reader, *body->status());
+    reply.status->measures = ToMeasures(body->status()->measures());
     reply.status->limits = reader.Items(
         body->status()->limits(), kProblemsMax, "limits",
         [&](const local::wire::LimitUse& use) {

@@ -214,7 +214,13 @@ Offset<local::wire::Status> ToWire(FlatBufferBuilder& builder,
   for (const Address& seed : status.seeds) seed_list.push_back(ToWire(seed));
   const auto seeds = builder.CreateVectorOfStructs(seed_list);
   const auto limits = ListToWire(builder, status.limits);
+  std::vector<int64_t> numbers;
+  Measures(status.measures).VisitNumbers([&](int64_t n) {
+    numbers.push_back(n);
+  });
+  const auto measures = builder.CreateVector(numbers);
   local::wire::StatusBuilder out(builder);
+  out.add_measures(measures);
   out.add_limits(limits);
   out.add_id(&id);
   out.add_name(name);

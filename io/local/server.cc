@@ -22,6 +22,7 @@
 #include "io/descriptors.h"
 #include "io/frame_reader.h"
 #include "io/frame_writer.h"
+#include "io/local/connection.h"
 #include "io/local/listener.h"
 #include "io/local/protocol.h"
 #include "io/lock_scope.h"
@@ -60,89 +61,6 @@ bool MayBeHeld(const Grant& grant) {
 
 }  // namespace
 
-// One program. Kept by its unanswered requests, too.
-class LocalServer::Connection
-    : public EventLoop::Handler,
-      public std::enable_shared_from_this<LocalServer::Connection> {
- public:
-  Connection(LocalServer* server, FileDescriptor socket)
-      : server_(server),
-        socket_(std::move(socket)),
-        reader_(kLocalFrameBytesMax) {}
-
-  int fd() const { return socket_.get(); }
-  // Asks for nothing, holds nothing and watches no lock: it can be closed
-  // without harm.
-  bool IsIdle() const {
-    return in_flight_ == 0 && acquires_.empty() && grants_.empty() &&
-           awaited_.empty() && writer_.empty();
-  }
-  // Rises with what any connection says.
-  uint64_t spoke_at() const { return spoke_at_; }
-  void Close();
-  void OnReady(uint32_t events) override;
-  // Writes the replies of the turn.
-  void Flush();
-  // A lock that this connection watches is lost.
-  void OnLost(uint64_t id, FencingToken token, const LockLoss& loss);
-  // A lock that this connection watches is to be released.
-  void OnRevoked(uint64_t id, const Taken& taken);
-
- private:
-  void Read();
-  bool Take(absl::string_view frame);
-  void Carry(LocalRequest&& request);
-  void Acquire(LocalRequest&& request);
-  // `renew_for`: zero, if the program renews the lock itself.
-  void OnAcquired(uint64_t id, Answer&& answer, std::shared_ptr<Grant> grant,
-                  bool release_on_disconnect, absl::Duration renew_for);
-  void AwaitEvents(LocalRequest&& request);
-  // Notes a request that can be withdrawn. Refuses it if its number is in use.
-  bool BeginWait(uint64_t id, RequestId number);
-  void Withdraw(const LocalRequest& request);
-  void Keep(const LocalRequest& request);
-  void Check(const LocalRequest& request);
-  void AwaitLoss(const LocalRequest& request);
-  void AwaitRevocation(const LocalRequest& request);
-  void Await(Taken& taken, Watcher watcher);
-  void ListLocks(const LocalRequest& request);
-  void ListMembers(const LocalRequest& request);
-  void TellStatus(uint64_t id);
-  // `request` names no lock that was taken here, or one that is lost.
-  void ReplyNotHeld(uint64_t id, const LockLoss& loss = {});
-  void ReplyRevoked(uint64_t id, const Taken& taken);
-  void Reply(LocalReply&& reply);
-  void Reply(uint64_t id, Answer&& answer) {
-    Reply(LocalReply{.id = id, .answer = std::move(answer)});
-  }
-  // An answer to the request `id`, to be passed on.
-  LockService::AnswerCallback PassOn(uint64_t id);
-  void KeepUntilClosed(std::shared_ptr<Grant> grant);
-  // `is_lost`: the program had the lock, and has ended without a release.
-  void GiveBack(const Grant& grant, bool is_lost);
-  void Watch(uint32_t events);
-
-  LockService* service() { return server_->service_; }
-
-  LocalServer* const server_;
-  FileDescriptor socket_;
-  bool is_closed_ = false;
-  bool is_flush_due_ = false;
-  uint32_t watched_ = EPOLLIN;
-  FrameReader reader_;
-  FrameWriter writer_;
-  uint64_t spoke_at_ = ++server_->spoken_;
-  size_t in_flight_ = 0;
-  // Acquires and watches that wait for their answer, by the program's number.
-  absl::btree_map<uint64_t, RequestId> acquires_;
-  // To be released when the connection ends. Some may be lost already: those
-  // are dropped when the list has doubled.
-  std::vector<std::shared_ptr<Grant>> grants_;
-  size_t sweep_at_ = 64;
-  // Whose loss it waits for.
-  absl::btree_multiset<FencingToken> awaited_;
-};
-
 void LocalServer::Connection::OnReady(uint32_t events) {
   const std::shared_ptr<Connection> self = shared_from_this();
   if ((events & EPOLLOUT) != 0) Flush();
@@ -157,11 +75,18 @@ void LocalServer::Connection::Read() {
     Close();
     return;
   }
+  const absl::string_view bytes(buffer.data(), static_cast<size_t>(count));
+  if (!is_remote()) return TakeBytes(bytes);
+  if (!CheckTrust()) return;
+  std::string plain;
+  if (!secure_->Receive(bytes, &plain)) return Close();
+  TakeBytes(plain);
+}
+
+void LocalServer::Connection::TakeBytes(absl::string_view bytes) {
   spoke_at_ = ++server_->spoken_;
   std::vector<std::string>& frames = server_->frames_;
-  bool is_well_formed =
-      reader_.Read(absl::string_view(buffer.data(), static_cast<size_t>(count)),
-                   &frames, &server_->spare_frames_);
+  bool is_well_formed = reader_.Read(bytes, &frames, &server_->spare_frames_);
   for (const std::string& frame : frames) {
     if (is_closed_) break;
     is_well_formed = is_well_formed && Take(frame);
@@ -193,6 +118,9 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
   if (!request.refusal.empty()) {
     return Reply(
         id, {.outcome = Outcome::kInvalid, .text = std::move(request.refusal)});
+  }
+  if (auto denial = server_->FindDenial(*caller_, from_, request)) {
+    return Reply(id, *std::move(denial));
   }
   const auto claim = [&request]() -> HeldClaim {
     return {.key = std::move(request.key),
@@ -283,25 +211,29 @@ void LocalServer::Connection::Acquire(LocalRequest&& request) {
       {.scope = LockScope::kLocalSocket,
        .on_change = [server = server_](
                         const LockChange& change) { server->OnChange(change); },
-       .releases_itself = request.releases_itself},
+       .releases_itself = request.releases_itself || is_remote()},
       [self = shared_from_this(), id = request.id,
        release_on_disconnect = request.release_on_disconnect,
+       releases_itself = request.releases_itself,
        renew_for = request.keep_renewed ? request.ttl : absl::ZeroDuration()](
           Answer&& answer, std::shared_ptr<Grant> grant) {
         self->OnAcquired(id, std::move(answer), std::move(grant),
-                         release_on_disconnect, renew_for);
+                         release_on_disconnect, releases_itself, renew_for);
       });
 }
 
 void LocalServer::Connection::OnAcquired(uint64_t id, Answer&& answer,
                                          std::shared_ptr<Grant> grant,
                                          bool release_on_disconnect,
+                                         bool releases_itself,
                                          absl::Duration renew_for) {
   acquires_.erase(id);
   if (grant != nullptr) {
     server_->taken_.Put(grant->token(), Taken());
     Taken& taken = *server_->taken_.Find(grant->token());
     taken.grant = grant;
+    taken.taker = caller_;
+    taken.releases_itself = releases_itself;
     // Not yet: a program that is stopped never reads its answer, and must not
     // keep the lock from others for ever.
     if (renew_for > absl::ZeroDuration()) {
@@ -370,10 +302,10 @@ void LocalServer::Connection::Keep(const LocalRequest& request) {
 }
 
 void LocalServer::Connection::Check(const LocalRequest& request) {
-  const Taken* taken = server_->FindTaken(request.key, request.token);
+  Taken* taken = server_->FindTaken(request.key, request.token);
   if (taken == nullptr) return ReplyNotHeld(request.id);
   Grant& grant = *taken->grant;
-  const absl::Duration left = grant.Remaining(service()->ReadClock().fast);
+  const absl::Duration left = server_->Promise(*taken);
   if (left == absl::ZeroDuration()) {
     return ReplyNotHeld(request.id, grant.loss());
   }
@@ -409,7 +341,7 @@ void LocalServer::Connection::OnLost(uint64_t id, FencingToken token,
   ReplyNotHeld(id, loss);
 }
 
-void LocalServer::Connection::OnRevoked(uint64_t id, const Taken& taken) {
+void LocalServer::Connection::OnRevoked(uint64_t id, Taken& taken) {
   awaited_.erase(awaited_.find(taken.grant->token()));
   ReplyRevoked(id, taken);
 }
@@ -424,7 +356,7 @@ void LocalServer::Connection::ReplyNotHeld(uint64_t id, const LockLoss& loss) {
          .loss = loss.reason});
 }
 
-void LocalServer::Connection::ReplyRevoked(uint64_t id, const Taken& taken) {
+void LocalServer::Connection::ReplyRevoked(uint64_t id, Taken& taken) {
   const LockLoss& why = taken.revocation;
   std::string text = absl::StrCat("the lock must be released: ", InWords(why));
   if (why.reason == LossReason::kLeft) text = "the agent leaves the cluster";
@@ -433,7 +365,7 @@ void LocalServer::Connection::ReplyRevoked(uint64_t id, const Taken& taken) {
   }
   Reply({.id = id,
          .answer = {.outcome = Outcome::kOk, .text = std::move(text)},
-         .belief = taken.grant->Remaining(service()->ReadClock().fast),
+         .belief = server_->Promise(taken),
          .loss = why.reason});
 }
 
@@ -459,6 +391,12 @@ void LocalServer::Connection::TellStatus(uint64_t id) {
                       .answer = {.outcome = Outcome::kOk},
                       .status = service()->Status()};
   reply.status->local_malformed = server_->malformed_;
+  Measures& measures = reply.status->measures;
+  measures.denied = server_->denied_;
+  measures.clients = static_cast<int64_t>(server_->connections_.size());
+  if (server_->remote_ != nullptr) {
+    measures.clients_refused = server_->remote_->refused();
+  }
   Reply(std::move(reply));
 }
 
@@ -496,12 +434,14 @@ void LocalServer::Connection::GiveBack(const Grant& grant, bool is_lost) {
 
 void LocalServer::Connection::Flush() {
   is_flush_due_ = false;
-  if (is_closed_) return;
-  switch (writer_.WriteTo(socket_.get())) {
+  if (!CheckTrust()) return;
+  switch (is_remote() ? secure_->Write(writer_, socket_.get())
+                      : writer_.WriteTo(socket_.get())) {
     case FrameWriter::Progress::kDrained:
       return Watch(EPOLLIN);
     case FrameWriter::Progress::kBlocked:
       if (writer_.bytes() > kUnreadBytesMax) return Close();
+      server_->has_unread_ |= is_remote();
       return Watch(EPOLLIN | EPOLLOUT);
     case FrameWriter::Progress::kBroken:
       return Close();
@@ -531,24 +471,34 @@ void LocalServer::Connection::Close() {
   }
   awaited_.clear();
   for (const std::shared_ptr<Grant>& grant : grants_) {
-    if (MayBeHeld(*grant)) GiveBack(*grant, /*is_lost=*/true);
+    Taken* const taken = server_->taken_.Find(grant->token());
+    if (is_remote() && taken != nullptr) {
+      server_->EndAfterPromise(*taken);
+    } else if (MayBeHeld(*grant)) {
+      GiveBack(*grant, /*is_lost=*/true);
+    }
   }
   grants_.clear();
   service()->loop()->Remove(socket_.get());
   socket_.Close();
+  writer_.Clear();
   server_->Forget(this);
 }
 
 absl::StatusOr<std::unique_ptr<LocalServer>> LocalServer::Create(
     LocalServerOptions options, LockService* service) {
   absl::StatusOr<FileDescriptor> listener =
-      ListenAt(options.path, options.group);
+      options.path.empty() ? FileDescriptor()
+                           : ListenAt(options.path, options.group);
   if (!listener.ok()) return listener.status();
   std::unique_ptr<LocalServer> server(
       new LocalServer(std::move(options), *std::move(listener), service));
-  const absl::Status added =
-      service->loop()->Add(server->listener_.get(), EPOLLIN, server.get());
-  if (!added.ok()) return added;
+  absl::Status status = server->ListenToOtherMachines();
+  if (status.ok() && server->listener_.is_open()) {
+    status =
+        service->loop()->Add(server->listener_.get(), EPOLLIN, server.get());
+  }
+  if (!status.ok()) return status;
   return server;
 }
 
@@ -562,7 +512,10 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
       connections_max_(
           std::min(kConnectionsMax, ShareDescriptors(DescriptorsMax()).local)),
       buffer_(kReadBytesMax) {
-  service_->set_on_turn_ended([this] { Flush(); });
+  service_->set_on_turn_ended([this] {
+    if (remote_ != nullptr) LookAtRemote();
+    Flush();
+  });
 }
 
 LocalServer::~LocalServer() {
@@ -571,6 +524,7 @@ LocalServer::~LocalServer() {
   for (const std::shared_ptr<Connection>& connection : connections_) {
     service_->loop()->Remove(connection->fd());
   }
+  if (!listener_.is_open()) return;
   service_->loop()->Remove(listener_.get());
   if (FileAt(options_.path) == file_) unlink(options_.path.c_str());
 }
@@ -583,13 +537,22 @@ void LocalServer::OnReady(uint32_t) {
     accept_at_ = std::chrono::steady_clock::now() + kAcceptPause;
   }
   if (!socket.is_open()) return;
-  if (connections_.size() >= connections_max_ && !PushOutIdle()) return;
+  const bool is_full = connections_.size() - remote_count_ >= connections_max_;
+  if (is_full && !PushOutIdle(/*is_remote=*/false)) return;
   const absl::StatusOr<Peer> peer = GetPeer(socket.get());
   if (!peer.ok() || !IsWelcome(*peer)) return;
-  auto connection = std::make_shared<Connection>(this, std::move(socket));
-  if (service_->loop()->Add(connection->fd(), EPOLLIN, connection.get()).ok()) {
-    connections_.insert(std::move(connection));
+  Add(std::make_shared<Connection>(this, std::move(socket), Caller::Of(*peer)));
+}
+
+bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
+  if (!service_->loop()
+           ->Add(connection->fd(), EPOLLIN, connection.get())
+           .ok()) {
+    return false;
   }
+  connections_.insert(connection);
+  if (connection->is_remote()) ++remote_count_;
+  return true;
 }
 
 // The file's mode says the same; this holds whatever becomes of the file.
@@ -608,10 +571,10 @@ void LocalServer::Watch(uint32_t events) {
 }
 
 // Programs that connect and say nothing cannot shut others out.
-bool LocalServer::PushOutIdle() {
+bool LocalServer::PushOutIdle(bool is_remote) {
   std::shared_ptr<Connection> longest;
   for (const std::shared_ptr<Connection>& connection : connections_) {
-    if (!connection->IsIdle()) continue;
+    if (!connection->IsIdle() || connection->is_remote() != is_remote) continue;
     if (longest == nullptr || connection->spoke_at() < longest->spoke_at()) {
       longest = connection;
     }
@@ -650,9 +613,15 @@ void LocalServer::OnChange(const LockChange& change) {
   if (found == nullptr) return;
   const Taken taken = std::move(*found);
   taken_.Erase(change.token);
+  LockLoss loss = {.reason = change.reason, .text = change.text};
+  // Not its taker has released it, but this server.
+  if (taken.is_given_back) {
+    loss = taken.revocation.reason != LossReason::kNone
+               ? taken.revocation
+               : LockLoss{LossReason::kExpired, "its connection has ended"};
+  }
   for (const Watcher& watcher : taken.watchers) {
-    watcher.connection->OnLost(watcher.request, change.token,
-                               {.reason = change.reason, .text = change.text});
+    watcher.connection->OnLost(watcher.request, change.token, loss);
   }
 }
 
@@ -661,6 +630,9 @@ void LocalServer::OnRevoked(const LockChange& change) {
   if (found == nullptr) return;
   Taken& taken = *found;
   taken.revocation = {.reason = change.reason, .text = change.text};
+  if (taken.taker->is_remote() && !taken.releases_itself) {
+    EndAfterPromise(taken);
+  }
   const auto first_told = std::stable_partition(
       taken.watchers.begin(), taken.watchers.end(),
       [](const Watcher& watcher) { return !watcher.awaits_revocation; });
@@ -684,11 +656,12 @@ void LocalServer::BeginRenewal(Taken& taken) {
       std::exchange(taken.renewal, std::nullopt);
   if (!renewal.has_value()) return;
   // What is to be given back is not renewed.
-  if (taken.revocation.reason != LossReason::kNone) return;
+  if (taken.revocation.reason != LossReason::kNone || taken.is_ending) return;
   service_->KeepRenewed(*taken.grant, renewal->granted, renewal->ttl);
 }
 
 void LocalServer::Forget(Connection* connection) {
+  if (connection->is_remote()) --remote_count_;
   connections_.erase(connection->shared_from_this());
   Watch(EPOLLIN);
 }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -20,22 +21,34 @@
 #include "io/acceptor.h"
 #include "io/event_loop.h"
 #include "io/grant.h"
+#include "io/local/access_rules.h"
 #include "io/local/path.h"
+#include "io/local/protocol.h"
+#include "io/local/remote_listener.h"
 #include "io/lock_service.h"
+#include "io/log.h"
+#include "io/secure/secure_stream.h"
 #include "io/socket.h"
 
 namespace cachalot {
 
 // Where a LocalServer listens, and for whom besides its own user and root.
 struct LocalServerOptions {
-  std::string path;
+  std::string path;  // empty: no socket on this machine
   // Members of this group may connect too; the socket's mode is 0660 then, and
   // 0600 without it.
   std::optional<gid_t> group;
+  // Null: AccessRules::Default(), and users of this machine trust each other.
+  std::shared_ptr<const AccessRules> rules;
+  // Where clients from other machines connect, with `security`; none: nowhere.
+  Address remote;
+  std::shared_ptr<const StreamSecurity> security;
+  Logger* log = nullptr;  // not owned, may be null, outlives the server
 };
 
 // Serves the programs on this machine: a Unix socket on which they send
-// LocalRequests and get LocalReplies.
+// LocalRequests and get LocalReplies. Programs on other machines do the same
+// over TLS; server_remote.cc has what is different for them.
 //
 // Lives on the driver's thread. Bounded: connections, requests in flight and
 // replies that wait for each. Bytes that are no request end their connection.
@@ -51,6 +64,14 @@ class LocalServer : private EventLoop::Handler {
       LocalServerOptions options, LockService* service);
   // The service has stopped. Removes the socket's file.
   ~LocalServer() override;
+
+  // In place of those of the options, also for connections that are open.
+  void UseRules(std::shared_ptr<const AccessRules> rules) {
+    options_.rules = std::move(rules);
+  }
+  void UseSecurity(std::shared_ptr<const StreamSecurity> security) {
+    options_.security = std::move(security);
+  }
 
  private:
   class Connection;
@@ -73,6 +94,13 @@ class LocalServer : private EventLoop::Handler {
     std::vector<Watcher> watchers;
     // Why its program must release it; kNone: it need not.
     LockLoss revocation;
+    std::shared_ptr<const Caller> taker;
+    bool releases_itself = false;  // LocalRequest::releases_itself
+    // Of a taker on another machine: it may believe in the lock until then,
+    // whatever happens here. Once `is_ending`, that does not move.
+    SlowInstant promised_until;
+    bool is_ending = false;
+    bool is_given_back = false;
   };
 
   LocalServer(LocalServerOptions options, FileDescriptor listener,
@@ -81,8 +109,10 @@ class LocalServer : private EventLoop::Handler {
   void OnReady(uint32_t events) override;  // of the listener
   void Watch(uint32_t events);
   bool IsWelcome(const Peer& peer) const;
-  // Closes the connection that has been idle for longest; false if none is.
-  bool PushOutIdle();
+  // Closes the one of that kind that has been idle for longest; false if none
+  // is.
+  bool PushOutIdle(bool is_remote);
+  bool Add(const std::shared_ptr<Connection>& connection);
   void Flush();
   void Forget(Connection* connection);
   // What was read is done with.
@@ -94,7 +124,22 @@ class LocalServer : private EventLoop::Handler {
   Taken* FindTaken(const std::string& key, FencingToken token);
   void BeginRenewal(Taken& taken);
 
-  const LocalServerOptions options_;
+  // The refusal, if `caller` may not ask for this.
+  std::optional<Answer> FindDenial(const Caller& caller, const Address& from,
+                                   const LocalRequest& request);
+  // Whether the lock that `token` names is the caller's own.
+  bool IsTakenBy(const Caller& caller, FencingToken token);
+
+  absl::Status ListenToOtherMachines();
+  void Welcome(RemoteClient client);
+  // For how long its taker is told to believe in the lock.
+  absl::Duration Promise(Taken& taken);
+  // Gives the lock back when all that was promised has run out.
+  void EndAfterPromise(Taken& taken);
+  void LookAtRemote();
+  void BoundUnread();
+
+  LocalServerOptions options_;
   const FileDescriptor listener_;
   const ino_t file_;  // the socket's file, which another agent may replace
   LockService* const service_;
@@ -112,6 +157,18 @@ class LocalServer : private EventLoop::Handler {
   std::vector<std::string> frames_;
   std::vector<std::string> spare_frames_;  // empty, with memory for the next
   uint64_t malformed_ = 0;
+
+  const AccessRules default_rules_ = AccessRules::Default();
+  RateLimitedLog denials_{options_.log};
+  int64_t denied_ = 0;
+  std::unique_ptr<RemoteListener> remote_;  // may be null
+  size_t remote_count_ = 0;                 // of connections_
+  size_t remote_max_ = 0;
+  absl::btree_set<std::pair<SlowInstant, FencingToken>> ending_;
+  // Whose certificates are checked next; filled anew when it is empty.
+  std::vector<std::weak_ptr<Connection>> unchecked_;
+  FastInstant check_at_;
+  bool has_unread_ = false;  // replies were left over since BoundUnread()
 };
 
 }  // namespace cachalot

@@ -3,12 +3,13 @@
 package(default_visibility = [
     "//io:__subpackages__",
     "//tests:__subpackages__",
-    "//tools/cli:__pkg__",
+    "//tools:__subpackages__",
 ])
 
 # Planted bugs are patched copies of these.
 exports_files(
     [
+        "certificates.cc",
         "key_ring.cc",
         "sealed_datagrams.cc",
         "secure_stream.cc",
@@ -23,7 +24,6 @@ cc_library(
     deps = [
         "//engine:check",
         "//io:file_bytes",
-        "//io:socket",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
@@ -49,10 +49,48 @@ cc_library(
     srcs = ["secure_stream.cc"],
     hdrs = ["secure_stream.h"],
     deps = [
+        ":certificates",
         ":key_ring",
         "//engine:check",
+        "//engine:event",
+        "//io:escape",
         "//io:frame_writer",
         "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+        "@openssl//:crypto",
+        "@openssl//:ssl",
+    ],
+)
+
+cc_library(
+    name = "pem",
+    srcs = ["pem.cc"],
+    hdrs = ["pem.h"],
+    deps = [
+        "//io:file_bytes",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+        "@openssl//:crypto",
+    ],
+)
+
+cc_library(
+    name = "certificates",
+    srcs = ["certificates.cc"],
+    hdrs = ["certificates.h"],
+    deps = [
+        ":key_ring",
+        ":pem",
+        "//engine:check",
+        "//engine:limits",
+        "//engine/storage:bytes",
+        "//io:certificate_files",
+        "@com_google_absl//absl/algorithm:container",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
         "@openssl//:crypto",
         "@openssl//:ssl",
     ],

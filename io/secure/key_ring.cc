@@ -1,11 +1,8 @@
 #include "io/secure/key_ring.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <openssl/rand.h>
-#include <sys/stat.h>
 
 #include <algorithm>
 
@@ -16,12 +13,9 @@
 #include "absl/strings/str_split.h"
 #include "engine/check.h"
 #include "io/file_bytes.h"
-#include "io/socket.h"
 
 namespace cachalot {
 namespace {
-
-constexpr size_t kFileBytesMax = size_t{64} << 10;
 
 const unsigned char* AsBytes(absl::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
@@ -79,18 +73,8 @@ absl::StatusOr<KeyRing> KeyRing::Parse(absl::string_view text) {
 }
 
 absl::StatusOr<KeyRing> KeyRing::Load(const std::string& path) {
-  const std::string doing = absl::StrCat("read the key file ", path);
-  const FileDescriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file.is_open()) return SystemError(doing, errno);
-  struct stat info = {};
-  if (fstat(file.get(), &info) != 0) return SystemError(doing, errno);
-  if ((info.st_mode & S_IROTH) != 0) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "every user of this machine may read the key file ", path,
-        ": run `chmod o-rwx ", path, "`, and use another key if they could"));
-  }
   const absl::StatusOr<std::string> text =
-      ReadBytes(file.get(), kFileBytesMax, doing);
+      ReadSmallFile(path, "the key file", Secrecy::kSecret);
   if (!text.ok()) return text.status();
   absl::StatusOr<KeyRing> ring = Parse(*text);
   if (ring.ok()) return ring;

@@ -49,7 +49,8 @@ void SealedDatagrams::FreeCipher::operator()(EVP_CIPHER_CTX* cipher) const {
   EVP_CIPHER_CTX_free(cipher);
 }
 
-SealedDatagrams::SealedDatagrams(KeyRing ring) : ring_(std::move(ring)) {
+SealedDatagrams::SealedDatagrams(KeyRing ring, size_t senders_max)
+    : ring_(std::move(ring)), senders_max_(senders_max) {
   BeginToSpeak();
 }
 
@@ -143,7 +144,7 @@ std::optional<std::string> SealedDatagrams::Open(absl::string_view sealed) {
   if (!is_sound || !Take(DecodeCount(count), sender)) return std::nullopt;
   sender.last_use = ++uses_;
   if (known == senders_.end()) {
-    if (senders_.size() >= kSendersMax) ForgetSilentSender();
+    if (senders_.size() >= senders_max_) ForgetSilentSender();
     senders_.emplace(name, std::move(newcomer));
   }
   return datagram;

@@ -38,7 +38,7 @@ class SealedDatagrams {
   // are forgotten: what they have sent could be repeated once more.
   static constexpr size_t kSendersMax = 8192;
 
-  explicit SealedDatagrams(KeyRing ring);
+  explicit SealedDatagrams(KeyRing ring, size_t senders_max = kSendersMax);
   SealedDatagrams(SealedDatagrams&& other) = default;
   ~SealedDatagrams();
 
@@ -72,6 +72,7 @@ class SealedDatagrams {
   void ForgetSilentSender();
 
   KeyRing ring_;
+  size_t senders_max_;
   std::string name_;  // kNameBytes, ours
   Cipher cipher_;
   uint64_t count_ = 0;

@@ -11,8 +11,12 @@
 #include <cstdint>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "engine/check.h"
+#include "io/escape.h"
+#include "io/secure/certificates.h"
 
 namespace cachalot {
 namespace {
@@ -34,11 +38,15 @@ int IndexOfSecurity() {
   return index;
 }
 
+SecureStream& Of(const SSL* stream) {
+  return *static_cast<SecureStream*>(SSL_get_app_data(stream));
+}
+
 const KeyRing& RingOf(SSL* stream) {
   const SSL_CTX* const context = SSL_get_SSL_CTX(stream);
-  return static_cast<StreamSecurity*>(
-             SSL_CTX_get_ex_data(context, IndexOfSecurity()))
-      ->ring();
+  return *static_cast<StreamSecurity*>(
+              SSL_CTX_get_ex_data(context, IndexOfSecurity()))
+              ->ring();
 }
 
 // As if both sides had met before, and agreed on a secret: an external key is
@@ -68,12 +76,36 @@ int UseKey(SSL* stream, const EVP_MD* /*digest*/, const unsigned char** id,
   return 1;
 }
 
-int FindKey(SSL* stream, const unsigned char* id, size_t id_length,
-            SSL_SESSION** session) {
-  const KeyRing::Key* const key = RingOf(stream).Find(
-      absl::string_view(reinterpret_cast<const char*>(id), id_length));
-  *session = key == nullptr ? nullptr : SessionOf(stream, *key);
-  return 1;
+SSL_CTX* NewContext() {
+  SSL_CTX* const context = SSL_CTX_new(TLS_method());
+  CHECK(context != nullptr);
+  const bool done =
+      SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
+      SSL_CTX_set_ciphersuites(context, kCipherSuite) == 1 &&
+      SSL_CTX_set_num_tickets(context, 0) == 1;
+  CHECK(done);
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+  return context;
+}
+
+// Why a handshake with certificates has failed, if we have refused nothing.
+const char* ExplainRefusal(int reason) {
+  switch (reason) {
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+      return "by the clock of the other side our certificate has expired";
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+      return "the other side refuses our certificate: its clock may be behind";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
+      return "the other side says that our certificate is revoked";
+    case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
+      return "that port is for members, and our certificate is not: clients "
+             "use the port of --clients";
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+      return "the other side does not have our authority in its --ca";
+    default:
+      return "the other side has no certificate (--cert), or refuses ours";
+  }
 }
 
 }  // namespace
@@ -83,19 +115,24 @@ void StreamSecurity::FreeContext::operator()(SSL_CTX* context) const {
 }
 
 StreamSecurity::StreamSecurity(KeyRing ring)
-    : ring_(std::move(ring)), context_(SSL_CTX_new(TLS_method())) {
+    : ring_(std::move(ring)), context_(NewContext()) {
   SSL_CTX* const context = context_.get();
-  CHECK(context != nullptr);
-  const bool done =
-      SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION) == 1 &&
-      SSL_CTX_set_ciphersuites(context, kCipherSuite) == 1 &&
-      SSL_CTX_set_num_tickets(context, 0) == 1 &&
-      SSL_CTX_set_ex_data(context, IndexOfSecurity(), this) == 1;
-  CHECK(done);
-  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-  SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
+  CHECK(SSL_CTX_set_ex_data(context, IndexOfSecurity(), this) == 1);
   SSL_CTX_set_psk_use_session_callback(context, UseKey);
-  SSL_CTX_set_psk_find_session_callback(context, FindKey);
+  SSL_CTX_set_psk_find_session_callback(context, SecureStream::FindKey);
+}
+
+StreamSecurity::StreamSecurity(std::shared_ptr<const Certificates> certificates,
+                               StreamUse use)
+    : certificates_(std::move(certificates)),
+      use_(use),
+      context_(NewContext()) {
+  SSL_CTX* const context = context_.get();
+  CHECK(certificates_->ShowIn(context));
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+                     nullptr);
+  SSL_CTX_set_cert_verify_callback(context, SecureStream::CheckCertificate,
+                                   nullptr);
 }
 
 StreamSecurity::~StreamSecurity() = default;
@@ -107,11 +144,14 @@ void SecureStream::FreeStream::operator()(SSL* stream) const {
 SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
                            Side side)
     : security_(std::move(security)),
+      trust_(security_),
+      side_(side),
       stream_(SSL_new(security_->context())),
       arrived_(BIO_new(BIO_s_mem())),
       leaving_(BIO_new(BIO_s_mem())) {
   CHECK(stream_ != nullptr && arrived_ != nullptr && leaving_ != nullptr);
   SSL_set_bio(stream_.get(), arrived_, leaving_);
+  SSL_set_app_data(stream_.get(), this);
   if (side == Side::kAccepted) {
     SSL_set_accept_state(stream_.get());
     return;
@@ -119,8 +159,11 @@ SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
   SSL_set_connect_state(stream_.get());
   // Only the key shows who the other side is, and no certificate: without this
   // OpenSSL would take any, from whoever ignores the key.
-  SSL_set_verify(stream_.get(), SSL_VERIFY_PEER,
-                 [](int, X509_STORE_CTX*) { return 0; });
+  if (security_->ring().has_value()) {
+    key_id_ = security_->ring()->first().id;
+    SSL_set_verify(stream_.get(), SSL_VERIFY_PEER,
+                   [](int, X509_STORE_CTX*) { return 0; });
+  }
   SSL_do_handshake(stream_.get());  // says hello, and waits for the answer
   ERR_clear_error();
   TakeSealed();
@@ -128,10 +171,102 @@ SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
 
 SecureStream::~SecureStream() = default;
 
-// A session that is used again is the key (SessionOf()).
 bool SecureStream::is_open() const {
+  if (security_->certificates() != nullptr) return is_welcome_;
+  // A session that is used again is the key (SessionOf()).
   return SSL_is_init_finished(stream_.get()) == 1 &&
          SSL_session_reused(stream_.get()) == 1;
+}
+
+int SecureStream::FindKey(SSL* stream, const unsigned char* id,
+                          size_t id_length, SSL_SESSION** session) {
+  const KeyRing::Key* const key = RingOf(stream).Find(
+      absl::string_view(reinterpret_cast<const char*>(id), id_length));
+  *session = key == nullptr ? nullptr : SessionOf(stream, *key);
+  if (key != nullptr) Of(stream).key_id_ = key->id;
+  return 1;
+}
+
+int SecureStream::CheckCertificate(X509_STORE_CTX* check, void*) {
+  const auto* const stream = static_cast<SSL*>(
+      X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
+  const int error = Of(stream).CheckPeer(X509_STORE_CTX_get0_cert(check),
+                                         X509_STORE_CTX_get0_untrusted(check));
+  X509_STORE_CTX_set_error(check, error);
+  return error == 0;
+}
+
+int SecureStream::CheckPeer(X509* certificate, STACK_OF(X509) * others) {
+  const bool is_client =
+      side_ == Side::kAccepted && security_->use() == StreamUse::kClients;
+  const Certified peer = trust_->certificates()->Verify(
+      certificate, others,
+      is_client ? CertificateRole::kClient : CertificateRole::kMember,
+      absl::Now());
+  if (peer.error == 0) {
+    peer_ = {IdMarkOf(peer.name), peer.name};
+    peer_end_ = peer.end;
+  } else {
+    problem_ = absl::StrCat("the certificate of \"", Escape(peer.name), "\" ",
+                            peer.problem);
+  }
+  return peer.error;
+}
+
+bool SecureStream::StillTrusts(
+    const std::shared_ptr<const StreamSecurity>& present) {
+  if (!problem_.empty()) return false;
+  if (present == trust_ && absl::FromTimeT(time(nullptr)) <= peer_end_) {
+    return true;
+  }
+  if (present->ring().has_value()) {
+    if (key_id_.empty() || present->ring()->Find(key_id_) != nullptr) {
+      return true;
+    }
+    problem_ = "its key is no longer in the key file";
+    return false;
+  }
+  trust_ = present;
+  X509* const certificate = SSL_get0_peer_certificate(stream_.get());
+  return certificate == nullptr ||
+         CheckPeer(certificate, SSL_get_peer_cert_chain(stream_.get())) == 0;
+}
+
+bool SecureStream::HasOldKey(const StreamSecurity& present) const {
+  return present.ring().has_value() && present.ring()->first().id != key_id_;
+}
+
+bool SecureStream::Welcome(std::string* plain, size_t first) {
+  if (security_->certificates() == nullptr || is_welcome_ ||
+      SSL_is_init_finished(stream_.get()) != 1) {
+    return true;
+  }
+  CHECK(peer_.id_mark != 0);
+  const char use = static_cast<char>(security_->use());
+  if (side_ == Side::kAccepted) {
+    is_welcome_ = SSL_write(stream_.get(), &use, 1) == 1;
+    return is_welcome_;
+  }
+  if (plain->size() == first) return true;
+  is_welcome_ = (*plain)[first] == use;
+  plain->erase(first, 1);
+  if (!is_welcome_) {
+    problem_ =
+        "that is the wrong port: members use that of --bind, and clients that "
+        "of --clients";
+  }
+  return is_welcome_;
+}
+
+KeyRing SecureStream::ExportKey() const {
+  constexpr absl::string_view kLabel = "EXPORTER-cachalot-datagrams";
+  std::string secret(KeyRing::kSecretBytes, '\0');
+  const int done = SSL_export_keying_material(
+      stream_.get(), reinterpret_cast<unsigned char*>(secret.data()),
+      secret.size(), kLabel.data(), kLabel.size(), nullptr, 0,
+      /*use_context=*/0);
+  CHECK(done == 1);
+  return KeyRing::Parse(absl::Base64Escape(secret)).value();
 }
 
 absl::string_view RefusalOfKey() {
@@ -141,6 +276,7 @@ absl::string_view RefusalOfKey() {
 bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
   CHECK(problem_.empty());
   const bool was_open = is_open();
+  const size_t first = plain->size();
   if (!was_open) hello_bytes_ += arrived.size();
   std::array<char, kRecordBytesMax> buffer;
   bool is_sound = true;
@@ -160,9 +296,10 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
     } while (result > 0);
     is_sound = SSL_get_error(stream_.get(), result) == SSL_ERROR_WANT_READ;
   }
+  is_sound = is_sound && Welcome(plain, first);
   TakeSealed();
   if (is_sound && (is_open() || hello_bytes_ <= kHelloBytesMax)) return true;
-  problem_ = DescribeError(result, was_open);
+  if (problem_.empty()) problem_ = DescribeError(result, was_open);
   // The thread may have other streams of OpenSSL, which would take this error
   // for theirs (SSL_get_error(3)).
   ERR_clear_error();
@@ -179,6 +316,10 @@ std::string SecureStream::DescribeError(int result, bool was_open) const {
   const char* const reason = ERR_reason_error_string(error);
   const std::string detail = reason == nullptr ? "no reason is known" : reason;
   if (was_open) return absl::StrCat("its bytes are damaged (", detail, ")");
+  if (security_->certificates() != nullptr) {
+    return absl::StrCat(ExplainRefusal(ERR_GET_REASON(error)), " (", detail,
+                        ")");
+  }
   return absl::StrCat("the other side has another key (--key-file), or none (",
                       detail, ")");
 }

@@ -3,9 +3,12 @@
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/event.h"
 #include "io/frame_writer.h"
 #include "io/secure/key_ring.h"
 
@@ -13,20 +16,35 @@ extern "C" {
 typedef struct bio_st BIO;
 typedef struct ssl_ctx_st SSL_CTX;
 typedef struct ssl_st SSL;
+typedef struct x509_store_ctx_st X509_STORE_CTX;
+struct stack_st_X509;
+struct ssl_session_st;
+struct x509_st;
 }
 
 namespace cachalot {
 
-// What all secure streams of a process share: TLS 1.3 in which both sides show
-// that they have a key of the ring (RFC 8446, 4.2.11), and no certificates.
+class Certificates;
+
+// What is spoken on a stream. Whoever accepts it says so in one byte, when it
+// has taken the certificate of the other side: TLS 1.3 does not tell that.
+enum class StreamUse : char { kMembers = 'M', kClients = 'C' };
+
+// What the secure streams of a process share: TLS 1.3 in which both sides show
+// that they have a key of the ring (RFC 8446, 4.2.11), or a certificate.
 class StreamSecurity {
  public:
   explicit StreamSecurity(KeyRing ring);
+  StreamSecurity(std::shared_ptr<const Certificates> certificates,
+                 StreamUse use);
   ~StreamSecurity();
   StreamSecurity(const StreamSecurity&) = delete;
   StreamSecurity& operator=(const StreamSecurity&) = delete;
 
-  const KeyRing& ring() const { return ring_; }
+  // It has one of the two.
+  const std::optional<KeyRing>& ring() const { return ring_; }
+  const Certificates* certificates() const { return certificates_.get(); }
+  StreamUse use() const { return use_; }
   SSL_CTX* context() const { return context_.get(); }
 
  private:
@@ -34,7 +52,9 @@ class StreamSecurity {
     void operator()(SSL_CTX* context) const;
   };
 
-  const KeyRing ring_;
+  const std::optional<KeyRing> ring_;
+  const std::shared_ptr<const Certificates> certificates_;
+  const StreamUse use_ = StreamUse::kMembers;
   const std::unique_ptr<SSL_CTX, FreeContext> context_;
 };
 
@@ -50,9 +70,23 @@ class SecureStream {
 
   SecureStream(std::shared_ptr<const StreamSecurity> security, Side side);
   ~SecureStream();
+  SecureStream(const SecureStream&) = delete;
+  SecureStream& operator=(const SecureStream&) = delete;
 
-  // Both sides have shown that they have a key.
+  // Both sides have shown that they have a key, or a certificate.
   bool is_open() const;
+  // Of an open stream with certificates: who is at the other end. Else empty.
+  const Speaker& peer() const { return peer_; }
+  // A key that only the two ends know (RFC 8446, 7.5). REQUIRES: is_open().
+  KeyRing ExportKey() const;
+  // Whether `present`, which may have replaced what the stream began with,
+  // would still take the other side: its key may be removed, its certificate
+  // revoked or expired. Cheap if nothing has changed. If not, problem() says
+  // why.
+  [[nodiscard]] bool StillTrusts(
+      const std::shared_ptr<const StreamSecurity>& present);
+  // Whether a new stream would be opened with another key of the ring.
+  bool HasOldKey(const StreamSecurity& present) const;
   // Takes in what has arrived, and appends what it says to `plain`, which is
   // nothing before the stream is open. There may be something to write then.
   // False: the stream is of no more use, and problem() says why.
@@ -71,10 +105,26 @@ class SecureStream {
     void operator()(SSL* stream) const;
   };
 
+  friend class StreamSecurity;
+
+  // OpenSSL calls these within the handshake.
+  static int FindKey(SSL* stream, const unsigned char* id, size_t id_length,
+                     ssl_session_st** session);
+  static int CheckCertificate(X509_STORE_CTX* check, void* unused);
+  // Certified::error.
+  int CheckPeer(x509_st* certificate, stack_st_X509* others);
+  // Sends or takes the StreamUse, which `plain` has at `first`, if it is due.
+  bool Welcome(std::string* plain, size_t first);
   void TakeSealed();
   std::string DescribeError(int result, bool was_open) const;
 
   const std::shared_ptr<const StreamSecurity> security_;
+  std::shared_ptr<const StreamSecurity> trust_;  // the latest of StillTrusts()
+  const Side side_;
+  bool is_welcome_ = false;
+  std::string key_id_;  // of the ring, once it is known
+  Speaker peer_;
+  absl::Time peer_end_ = absl::InfiniteFuture();
   std::unique_ptr<SSL, FreeStream> stream_;
   BIO* const arrived_;  // both are owned by stream_
   BIO* const leaving_;

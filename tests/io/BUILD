@@ -255,6 +255,7 @@ test_of_mutants(
         "//engine:limits",
         "//io:transport",
         "//io/secure:key_ring",
+        "//tests/io/secure:test_authority",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
@@ -869,6 +870,35 @@ test_of_mutants(
     deps = [
         "//io:cron_schedule",
         "@com_google_absl//absl/status",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+cc_test(
+    name = "meter_test",
+    size = "small",
+    srcs = ["meter_test.cc"],
+    deps = [
+        "//engine:random",
+        "//io:meter",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+cc_test(
+    name = "conformance_test",
+    size = "medium",
+    srcs = ["conformance_test.cc"],
+    deps = [
+        "//engine:check",
+        "//engine:random",
+        "//io:driver",
+        "//io:wait_deadline",
+        "//sim/world:world",
+        "//tests/io/secure:test_authority",
+        "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
     ],

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -19,6 +20,7 @@
 #include "engine/limits.h"
 #include "gtest/gtest.h"
 #include "io/secure/key_ring.h"
+#include "tests/io/secure/test_authority.h"
 
 namespace cachalot {
 namespace {
@@ -50,6 +52,7 @@ class Endpoint : private Transport::Receiver {
   std::vector<Address> sources;  // of the frames
   std::vector<std::pair<Address, bool>> links;
   std::vector<std::pair<Address, int>> connect_errors;
+  std::vector<std::string> speakers;  // of datagrams and frames
   int reads = 0;
   // What is said of whoever sent `frame`.
   std::function<bool(const std::string& frame)> is_member =
@@ -59,10 +62,14 @@ class Endpoint : private Transport::Receiver {
 
  private:
   void OnBytesRead() override { ++reads; }
-  void OnDatagram(const Address& from, std::string bytes) override {
+  void OnDatagram(DatagramReceived datagram) override {
+    auto& [from, bytes, speaker] = datagram;
+    speakers.push_back(speaker.name);
     datagrams.emplace_back(from, std::move(bytes));
   }
-  bool OnFrame(const Address& from, std::string bytes) override {
+  bool OnFrame(FrameReceived frame) override {
+    auto& [from, bytes, speaker] = frame;
+    speakers.push_back(speaker.name);
     frames.push_back(std::move(bytes));
     sources.push_back(from);
     if (!answer.empty()) {
@@ -236,8 +243,8 @@ TEST_F(TransportTest, SaysThatThePortIsTaken) {
   options_.bind = a->address();
   struct Nobody : Transport::Receiver {
     void OnBytesRead() override {}
-    void OnDatagram(const Address&, std::string) override {}
-    bool OnFrame(const Address&, std::string) override { return false; }
+    void OnDatagram(DatagramReceived) override {}
+    bool OnFrame(FrameReceived) override { return false; }
     void OnLinkUp(const Address&) override {}
     void OnLinkBroken(const Address&, int) override {}
   } nobody;
@@ -622,7 +629,8 @@ class SecureTransportTest : public TransportTest {
  protected:
   static KeyRing NewRing() { return *KeyRing::Parse(KeyRing::MakeKey()); }
   std::unique_ptr<Endpoint> OpenWith(std::optional<KeyRing> keys) {
-    options_.keys = std::move(keys);
+    options_.security =
+        keys.has_value() ? std::make_shared<StreamSecurity>(*keys) : nullptr;
     return Open();
   }
   // None of the two understands the other, and `opener` is told so.
@@ -713,7 +721,7 @@ TEST_F(SecureTransportTest, AKeyIsExchangedWhileTheySpeak) {
   auto b = OpenWith(old_only);
   size_t heard = 0;
   const auto speak = [&] {
-    // The stream of before goes on; another one is opened, too.
+    // One that has spoken before, and a new one.
     auto c = OpenWith(*KeyRing::Parse(new_key + "\n" + old_key));
     for (Endpoint* from : {a.get(), c.get()}) {
       from->SendFrame(b->address(), "frame");
@@ -728,9 +736,127 @@ TEST_F(SecureTransportTest, AKeyIsExchangedWhileTheySpeak) {
   for (const std::string& text :
        {old_key + "\n" + new_key, new_key + "\n" + old_key, new_key}) {
     for (Endpoint* each : {b.get(), a.get()}) {
-      each->transport->UseKeys(*KeyRing::Parse(text));
+      each->transport->UseSecurity(
+          std::make_shared<StreamSecurity>(*KeyRing::Parse(text)));
     }
     speak();
+  }
+}
+
+TEST_F(SecureTransportTest, AKeyThatIsRemovedLosesItsStreams) {
+  const KeyRing leaked = NewRing();
+  auto thief = OpenWith(leaked);
+  auto b = OpenWith(leaked);
+  thief->SendFrame(b->address(), "before");
+  RunUntil([&] { return !b->frames.empty(); });
+  b->transport->UseSecurity(std::make_shared<StreamSecurity>(NewRing()));
+  thief->SendFrame(b->address(), "after");
+  RunUntil([&] { return b->frames.size() > 1 || !thief->links.back().second; });
+  EXPECT_EQ(b->frames.size(), 1u);
+}
+
+// --- With certificates -------------------------------------------------------
+
+class CertifiedTransportTest : public SecureTransportTest {
+ protected:
+  std::unique_ptr<Endpoint> OpenAs(const std::string& name,
+                                   const Address& bind = Loopback()) {
+    options_.security = authority_.Issue(name);
+    return Open(bind);
+  }
+
+  TestAuthority authority_;
+};
+
+TEST_F(CertifiedTransportTest, SaysWhoHasSpoken) {
+  auto a = OpenAs("a");
+  auto b = OpenAs("b");
+  b->answer = "answer";
+  a->transport->SendDatagram(b->address(),
+                             std::string(limits::kDatagramBytesMax, 'd'));
+  RunUntil([&] { return !b->datagrams.empty(); });
+  a->SendFrame(b->address(), std::string(3 << 20, 'x'));
+  RunUntil([&] { return !a->frames.empty(); });
+  EXPECT_EQ(b->speakers, std::vector<std::string>(2, "a"));
+  EXPECT_EQ(a->speakers, std::vector<std::string>{"b"});
+  EXPECT_EQ(a->frames[0], "answer");
+}
+
+TEST_F(CertifiedTransportTest, ADatagramIsGoodOnceAndForOneReceiver) {
+  auto a = OpenAs("a");
+  auto b = OpenAs("b");
+  auto c = OpenAs("c");
+  a->SendFrame(b->address(), "frame");
+  a->SendFrame(c->address(), "frame");
+  b->SendFrame(a->address(), "frame");
+  RunUntil([&] {
+    return a->frames.size() + b->frames.size() + c->frames.size() == 3;
+  });
+  a->transport->SendDatagram(b->address(), "a secret");
+  // A spy looks into the receiver's socket.
+  std::string sealed(2000, '\0');
+  for (int fd = 3; fd < 1024; ++fd) {
+    int type = 0;
+    socklen_t size = sizeof(type);
+    getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size);
+    if (type != SOCK_DGRAM || LocalAddress(fd) != b->address()) continue;
+    pollfd readable = {.fd = fd, .events = POLLIN};
+    ASSERT_EQ(poll(&readable, 1, 10'000), 1);
+    sealed.resize(
+        static_cast<size_t>(recv(fd, sealed.data(), sealed.size(), MSG_PEEK)));
+  }
+  ASSERT_EQ(sealed.size(), 8 + SealedDatagrams::kOverheadBytes);
+  EXPECT_FALSE(absl::StrContains(sealed, "a secret"));
+  auto spy = OpenWith(std::nullopt);
+  for (Endpoint* victim : {a.get(), b.get(), c.get()}) {
+    spy->transport->SendDatagram(victim->address(), sealed);
+    RunUntil(
+        [&] { return victim->transport->stats().datagrams_unproven == 1; });
+    EXPECT_EQ(victim->datagrams.size(), victim == b.get() ? 1u : 0u);
+  }
+}
+
+TEST_F(CertifiedTransportTest, DatagramsReachAPeerThatHasRestarted) {
+  auto a = OpenAs("a");
+  auto b = OpenAs("b");
+  const Address address = b->address();
+  a->transport->SendDatagram(address, "one");
+  RunUntil([&] { return !b->datagrams.empty(); });
+  Close(&b);
+  RunUntil([&] { return !a->links.back().second; });
+  b = OpenAs("b", address);
+  a->transport->SendDatagram(address, "two");
+  RunUntil([&] { return !b->datagrams.empty(); });
+}
+
+TEST_F(CertifiedTransportTest, ARevocationEndsWhatIsOpen) {
+  auto a = OpenAs("a");
+  auto b = OpenAs("b");
+  auto c = OpenAs("b");
+  a->SendFrame(b->address(), "before");
+  b->SendFrame(a->address(), "before");
+  c->SendFrame(a->address(), "before");
+  RunUntil([&] { return a->frames.size() + b->frames.size() == 3; });
+  ASSERT_TRUE(authority_.files().Revoke("b").ok());
+  a->transport->UseSecurity(authority_.Issue("a"));
+  b->transport->SendDatagram(a->address(), "after");
+  c->SendFrame(a->address(), "after");
+  a->SendFrame(b->address(), "after");
+  EXPECT_FALSE(a->connect_errors.empty());
+  RunUntil([&] {
+    return a->transport->stats().streams_unproven + a->speakers.size() >= 4;
+  });
+  EXPECT_EQ(a->speakers.size(), 2u);
+}
+
+TEST_F(CertifiedTransportTest, SpeaksToNobodyWithAKeyOrWithout) {
+  for (const std::optional<KeyRing>& ring : {std::optional(NewRing()), {}}) {
+    auto a = OpenAs("a");
+    auto b = OpenWith(ring);
+    ExpectStrangers(*a, *b);
+    ExpectStrangers(*b, *a);
+    Close(&a);
+    Close(&b);
   }
 }
 

@@ -54,6 +54,7 @@ def cachalot_deps():
         "openssl",
         "remote_coverage_tools",
         "rules_cc",
+        "zstd",
     ])
     for name, path in _BAZEL_RULES.items():
         if not native.existing_rule(name):

@@ -1,3 +1,5 @@
+load("//tests/mutants:mutant.bzl", "test_of_mutants")
+
 cc_test(
     name = "local_test",
     size = "medium",
@@ -28,6 +30,23 @@ cc_test(
         "//io/local:path",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/strings",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+test_of_mutants(
+    name = "access_test",
+    size = "medium",
+    deps = [
+        "//io:coordinator",
+        "//io:socket",
+        "//io:wait_deadline",
+        "//io/local:access_rules",
+        "//io/local:client",
+        "//tests/io/secure:test_authority",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
     ],
 )

@@ -36,3 +36,41 @@ test_of_mutants(
         "@openssl//:ssl",
     ],
 )
+
+cc_library(
+    name = "test_authority",
+    hdrs = ["test_authority.h"],
+    testonly = True,
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine:check",
+        "//io/secure:certificates",
+        "//io/secure:secure_stream",
+        "//tools/secure:authority",
+    ],
+)
+
+cc_library(
+    name = "stream_pair",
+    hdrs = ["stream_pair.h"],
+    testonly = True,
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine:check",
+        "//io:frame_writer",
+        "//io:socket",
+        "//io/secure:secure_stream",
+    ],
+)
+
+test_of_mutants(
+    name = "certificates_test",
+    size = "small",
+    deps = [
+        ":stream_pair",
+        ":test_authority",
+        "//io/secure:certificates",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)

@@ -70,6 +70,11 @@ class Member:
         state_dir: Optional[str] = None,
         data_dir: Optional[str] = None,
         key_file: Optional[str] = None,
+        cert_file: Optional[str] = None,
+        private_key_file: Optional[str] = None,
+        ca_file: Optional[str] = None,
+        crl_file: Optional[str] = None,
+        record_dir: Optional[str] = None,
         bootstrap: bool = False,
         session_ttl: Optional[float] = None,
     ) -> None:
@@ -90,6 +95,11 @@ class Member:
             state_dir=_library.to_bytes(state_dir),
             data_dir=_library.to_bytes(data_dir),
             key_file=_library.to_bytes(key_file),
+            cert_file=_library.to_bytes(cert_file),
+            private_key_file=_library.to_bytes(private_key_file),
+            ca_file=_library.to_bytes(ca_file),
+            crl_file=_library.to_bytes(crl_file),
+            record_dir=_library.to_bytes(record_dir),
             bootstrap=bootstrap,
             session_ttl_ms=_library.to_ms(session_ttl, default=0),
         )

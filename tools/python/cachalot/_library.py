@@ -134,6 +134,11 @@ class MemberOptions(_Options):
         ("bootstrap", c_int32),
         ("session_ttl_ms", c_int64),
         ("key_file", c_char_p),
+        ("cert_file", c_char_p),
+        ("private_key_file", c_char_p),
+        ("ca_file", c_char_p),
+        ("crl_file", c_char_p),
+        ("record_dir", c_char_p),
     ]
 
 

@@ -1,0 +1,225 @@
+#include "io/local/access_rules.h"
+
+#include <array>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "io/escape.h"
+#include "io/file_bytes.h"
+
+namespace cachalot {
+namespace {
+
+constexpr std::array<absl::string_view, 4> kRightNames = {
+    "read", "acquire", "force", "administer"};
+// Each request is compared with each of them.
+constexpr size_t kRulesMax = 4096;
+
+absl::Status Wrong(absl::string_view word, absl::string_view why) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("\"", Escape(word), "\" ", why));
+}
+
+// Users and groups become numbers, as the kernel names them.
+absl::StatusOr<KeyPattern> ParseWho(absl::string_view word) {
+  const std::pair<std::string, std::string> parts =
+      absl::StrSplit(word, absl::MaxSplits(':', 1));
+  const auto& [kind, name] = parts;
+  const std::optional<KeyPattern> pattern = KeyPattern::Parse(word);
+  if (!pattern.has_value() || name.empty() ||
+      (kind != "user" && kind != "group" && kind != "cert")) {
+    return Wrong(word, "is none of user:NAME, group:NAME and cert:NAME");
+  }
+  if (kind == "cert" || name == "*") return *pattern;
+  const absl::StatusOr<uid_t> number =
+      kind == "user" ? FindUser(name) : FindGroup(name);
+  if (!number.ok()) return number.status();
+  return KeyPattern{absl::StrCat(kind, ":", *number)};
+}
+
+}  // namespace
+
+Caller Caller::Of(const Peer& peer) {
+  Caller caller = {
+      {absl::StrCat("user:", peer.user), absl::StrCat("group:", peer.group)}};
+  for (const gid_t group : peer.groups) {
+    caller.names.push_back(absl::StrCat("group:", group));
+  }
+  return caller;
+}
+
+Caller Caller::OfCertificate(absl::string_view name) {
+  return {{absl::StrCat("cert:", name)}};
+}
+
+bool Caller::is_remote() const { return absl::StartsWith(name(), "cert:"); }
+
+std::optional<Right> ParseRight(absl::string_view word) {
+  const auto found = absl::c_find(kRightNames, word);
+  if (found == kRightNames.end()) return std::nullopt;
+  return static_cast<Right>(found - kRightNames.begin());
+}
+
+std::optional<KeyPattern> KeyPattern::Parse(absl::string_view word) {
+  const bool is_prefix = absl::ConsumeSuffix(&word, "*");
+  std::optional<std::string> text = Unescape(word);
+  if (!text.has_value() || absl::StrContains(word, '*')) return std::nullopt;
+  return KeyPattern{*std::move(text), is_prefix};
+}
+
+std::string KeyPattern::ToString() const {
+  return absl::StrCat(
+      absl::StrReplaceAll(Escape(text), {{" ", "\\x20"}, {"*", "\\x2a"}}),
+      is_prefix ? "*" : "");
+}
+
+bool KeyPattern::Covers(const KeyPattern& other) const {
+  if (is_prefix) return absl::StartsWith(other.text, text);
+  return !other.is_prefix && other.text == text;
+}
+
+std::vector<Need> NeedsOf(const LocalRequest& request) {
+  using enum LocalOperation;
+  switch (request.operation) {
+    case kAcquire:
+    case kRenew:
+    case kSetValue: {
+      std::vector<Need> needs = {{Right::kAcquire, {request.key}}};
+      for (const KeyDemand& other : request.also) {
+        needs.push_back({Right::kAcquire, {other.key}});
+      }
+      return needs;
+    }
+    case kGet:
+    case kVerify:
+    case kListWaiters:
+      return {{Right::kRead, {request.key}}};
+    case kWatch:
+      return {{Right::kRead, {request.key, request.is_prefix}}};
+    case kListLocks:
+      return {{Right::kRead, {request.list.prefix, true}}};
+    case kRevoke:
+      return {{Right::kForce, {request.key}}};
+    case kRelease:
+    case kKeep:
+    case kCheck:
+    case kAwaitLoss:
+    case kAwaitRevocation:
+    case kWithdraw:
+    case kListMembers:
+    case kStatus:
+      return {};
+    case kLeave:
+    case kTransferLeader:
+    case kKick:
+    case kStop:
+    case kRecover:
+      break;
+  }
+  return {{Right::kAdminister, {"", true}}};
+}
+
+AccessRules AccessRules::Default() {
+  return Parse("user:* acquire,force,administer *\ncert:* acquire *").value();
+}
+
+absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
+    absl::string_view line) {
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
+  if (words.size() != 3) {
+    return absl::InvalidArgumentError(
+        "a rule has three words, such as \"cert:web-1 acquire,force jobs/*\"");
+  }
+  absl::StatusOr<KeyPattern> who = ParseWho(words[0]);
+  if (!who.ok()) return who.status();
+  std::optional<KeyPattern> keys = KeyPattern::Parse(words[2]);
+  if (!keys.has_value()) {
+    return Wrong(words[2], "has a * that is not its end, or a wrong backslash");
+  }
+  Rule rule = {.who = *std::move(who), .keys = *std::move(keys)};
+  for (const absl::string_view word : absl::StrSplit(words[1], ',')) {
+    const std::optional<Right> right = ParseRight(word);
+    if (!right.has_value()) {
+      return Wrong(
+          word, absl::StrCat("is none of ", absl::StrJoin(kRightNames, ", ")));
+    }
+    if (right == Right::kAdminister && words[2] != "*") {
+      return Wrong(word, "is for the whole cluster: write * for its keys");
+    }
+    rule.rights.push_back(*right);
+    if (right == Right::kAcquire) rule.rights.push_back(Right::kRead);
+  }
+  return rule;
+}
+
+absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text) {
+  AccessRules all;
+  int number = 0;
+  bool has_administrator = false;
+  for (absl::string_view line : absl::StrSplit(text, '\n')) {
+    ++number;
+    line = absl::StripAsciiWhitespace(line);
+    if (line.empty() || line[0] == '#') continue;
+    absl::StatusOr<Rule> rule = all.rules_.size() < kRulesMax
+                                    ? ParseRule(line)
+                                    : absl::InvalidArgumentError(absl::StrCat(
+                                          "more than ", kRulesMax, " rules"));
+    if (!rule.ok()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("line ", number, ": ", rule.status().message()));
+    }
+    rule->line = number;
+    has_administrator |=
+        absl::c_linear_search(rule->rights, Right::kAdminister);
+    all.rules_.push_back(*std::move(rule));
+  }
+  if (has_administrator) return all;
+  return absl::InvalidArgumentError(
+      "these rules lock all administrators out: add one such as \"user:root "
+      "administer *\"");
+}
+
+absl::StatusOr<AccessRules> AccessRules::Load(const std::string& path) {
+  const absl::StatusOr<std::string> text =
+      ReadSmallFile(path, "the access file");
+  if (!text.ok()) return text.status();
+  absl::StatusOr<AccessRules> rules = Parse(*text);
+  if (rules.ok()) return rules;
+  return absl::InvalidArgumentError(
+      absl::StrCat("access file ", path, ": ", rules.status().message()));
+}
+
+absl::StatusOr<int> AccessRules::Check(const Caller& caller,
+                                       const Need& need) const {
+  for (const Rule& rule : rules_) {
+    const auto is_meant = [&rule](const std::string& name) {
+      return rule.who.Covers({name});
+    };
+    if (rule.keys.Covers(need.keys) &&
+        absl::c_linear_search(rule.rights, need.right) &&
+        absl::c_any_of(caller.names, is_meant)) {
+      return rule.line;
+    }
+  }
+  // An escaped key may be longer than the text of a reply.
+  constexpr size_t kShownMax = 256;
+  const KeyPattern shown = {
+      need.keys.text.substr(0, kShownMax),
+      need.keys.is_prefix || need.keys.text.size() > kShownMax};
+  return absl::PermissionDeniedError(absl::StrCat(
+      "access denied: the agent's --access-file has no rule such as \"",
+      KeyPattern{caller.name()}.ToString(), " ",
+      kRightNames[static_cast<size_t>(need.right)], " ", shown.ToString(),
+      "\""));
+}
+
+}  // namespace cachalot

@@ -1,0 +1,81 @@
+#ifndef IO_LOCAL_ACCESS_RULES_H_
+#define IO_LOCAL_ACCESS_RULES_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "io/local/path.h"
+#include "io/local/protocol.h"
+
+namespace cachalot {
+
+// Who asks an agent.
+struct Caller {
+  // "user:1000" and then each "group:100"; or "cert:NAME" alone.
+  std::vector<std::string> names;
+
+  static Caller Of(const Peer& peer);
+  static Caller OfCertificate(absl::string_view name);
+  const std::string& name() const { return names.front(); }
+  bool is_remote() const;
+};
+
+// kAcquire includes kRead; no other right includes one.
+enum class Right : uint8_t { kRead, kAcquire, kForce, kAdminister };
+std::optional<Right> ParseRight(absl::string_view word);
+
+// One key, or all that begin with a text.
+struct KeyPattern {
+  std::string text;
+  bool is_prefix = false;
+
+  // "jobs/nightly" or "jobs/*", escaped as by Escape().
+  static std::optional<KeyPattern> Parse(absl::string_view word);
+  std::string ToString() const;
+  bool Covers(const KeyPattern& other) const;
+};
+
+struct Need {
+  Right right = Right::kRead;
+  KeyPattern keys;
+};
+// What a caller needs for `request`. To follow a lock and to give it back needs
+// no right: the caller must be the one who took it.
+std::vector<Need> NeedsOf(const LocalRequest& request);
+
+// Who may do what: tools/security.md has the form of the file. What no rule
+// allows is denied. Thread-safe.
+class AccessRules {
+ public:
+  // Users of this machine may do everything, others may take and read locks.
+  static AccessRules Default();
+  // Looks users and groups up, which may wait for a directory server.
+  // Errors: InvalidArgument, with the number of the line.
+  static absl::StatusOr<AccessRules> Parse(absl::string_view text);
+  // Errors: those of Parse() and ReadSmallFile(), with the path.
+  static absl::StatusOr<AccessRules> Load(const std::string& path);
+
+  // The line of the first rule that allows it.
+  // Errors: PermissionDenied, with the rule that is missing.
+  absl::StatusOr<int> Check(const Caller& caller, const Need& need) const;
+
+ private:
+  struct Rule {
+    int line = 0;
+    KeyPattern who;  // of Caller::names
+    std::vector<Right> rights;
+    KeyPattern keys;
+  };
+
+  static absl::StatusOr<Rule> ParseRule(absl::string_view line);
+
+  std::vector<Rule> rules_;
+};
+
+}  // namespace cachalot
+
+#endif  // IO_LOCAL_ACCESS_RULES_H_

@@ -1,0 +1,293 @@
+#include "io/record/step_recorder.h"
+
+#include <errno.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <cstdio>
+#include <deque>
+#include <mutex>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/record/steps.h"
+#include "io/quiet_thread.h"
+#include "io/record/segment.h"
+#include "io/socket.h"
+#include "io/wait_deadline.h"
+
+namespace cachalot {
+namespace {
+
+constexpr size_t kBlockBytes = size_t{256} << 10;
+constexpr size_t kQueueBytesMax = size_t{32} << 20;
+// So much of the last steps is lost with kill -9.
+constexpr auto kWriteInterval = std::chrono::milliseconds(200);
+constexpr auto kLastWriteMax = std::chrono::seconds(2);
+// Doubles with each failure.
+constexpr absl::Duration kRetryMin = absl::Seconds(1);
+constexpr absl::Duration kRetryMax = absl::Minutes(1);
+
+}  // namespace
+
+// The queue between the driver's thread and the disk, and the thread behind it.
+class StepRecorder::Writer {
+ public:
+  Writer(const RecordOptions& options, std::shared_ptr<Logger> log)
+      : directory_(options.directory), log_(std::move(log)), ring_(options) {}
+
+  // Before Run().
+  absl::Status Open() {
+    const absl::StatusOr<uint64_t> last = ring_.Open();
+    segment_ = last.value_or(0);
+    return last.status();
+  }
+
+  // From now on a CHECK that fails calls Finish().
+  static void FinishAtFailedCheck(const std::shared_ptr<Writer>& writer);
+
+  void BeginStep(const Node& node, const Now& now, const Event& event);
+  void EndStep(const Actions& actions);
+  std::string problem() {
+    const std::lock_guard lock(mutex_);
+    return problem_;
+  }
+  // Has all written, a step that has not ended too. False if that takes long.
+  bool Finish();
+  void Run();
+
+ private:
+  struct Block {
+    uint64_t segment = 0;
+    std::string bytes;
+  };
+
+  // These are called with the mutex.
+  void BeginSegment(const Node& node);
+  void CloseBlock();
+  void Fail(const absl::Status& why);
+
+  // These let go of it while they wait for the disk.
+  void WriteBlock(std::unique_lock<std::mutex>& lock);
+  void AwaitChild(std::unique_lock<std::mutex>& lock);
+  void Retry(std::unique_lock<std::mutex>& lock);
+
+  const std::string directory_;
+  const std::shared_ptr<Logger> log_;
+  const pid_t process_ = getpid();
+
+  std::mutex mutex_;  // guards the next group
+  std::condition_variable has_changed_;
+  uint64_t segment_ = 0;
+  uint64_t steps_ = 0;
+  std::string open_;  // the block that is being filled
+  std::deque<Block> queue_;
+  size_t queued_bytes_ = 0;
+  std::string spare_;  // a block that was written, for its memory
+  pid_t child_ = 0;    // writes the state of segment_; 0: nobody does
+  bool is_recording_ = false;
+  bool is_in_step_ = false;
+  bool is_block_due_ = false;
+  bool wants_segment_ = true;
+  bool is_finishing_ = false;
+  bool has_finished_ = false;
+  std::string problem_;
+  WaitDeadline retry_ = WaitDeadline::Never();
+  absl::Duration pause_ = kRetryMin;
+
+  Ring ring_;  // of the writer's thread
+};
+
+void StepRecorder::Writer::FinishAtFailedCheck(
+    const std::shared_ptr<Writer>& writer) {
+  static auto& mutex = *new std::timed_mutex;
+  static auto& all = *new std::vector<std::weak_ptr<Writer>>;
+  const std::lock_guard lock(mutex);
+  std::erase_if(all, [](const auto& each) { return each.expired(); });
+  all.push_back(writer);
+  SetCheckHook([] {
+    if (!mutex.try_lock_for(kLastWriteMax)) return;
+    for (const std::weak_ptr<Writer>& weak : all) {
+      const std::shared_ptr<Writer> each = weak.lock();
+      if (each == nullptr || each->process_ != getpid()) continue;
+      each->Finish();
+      std::fprintf(
+          stderr,
+          "The steps that led here: cachalot replay %s --last 1m --trace\n",
+          each->directory_.c_str());
+    }
+  });
+}
+
+void StepRecorder::Writer::BeginStep(const Node& node, const Now& now,
+                                     const Event& event) {
+  const std::lock_guard lock(mutex_);
+  const uint64_t step = steps_++;
+  if (is_finishing_) return;
+  if (wants_segment_) BeginSegment(node);
+  if (!is_recording_) return;
+  if (open_.empty()) {
+    open_ += BlockHead{node.options().seed, step,
+                       absl::GetCurrentTimeNanos() - now.fast.nanoseconds()}
+                 .Encode();
+  }
+  is_in_step_ = true;
+  AppendEvent(now, event, open_);
+}
+
+void StepRecorder::Writer::EndStep(const Actions& actions) {
+  const std::lock_guard lock(mutex_);
+  if (!std::exchange(is_in_step_, false)) return;
+  AppendActions(actions, open_);
+  if (is_block_due_ || open_.size() >= kBlockBytes) CloseBlock();
+}
+
+void StepRecorder::Writer::BeginSegment(const Node& node) {
+  CloseBlock();
+  wants_segment_ = false;
+  const pid_t child = fork();
+  if (child < 0) return Fail(SystemError("fork", errno));
+  ++segment_;
+  if (child == 0) ring_.WriteStateAndExit(segment_, node);
+  child_ = child;
+  is_recording_ = true;
+}
+
+void StepRecorder::Writer::CloseBlock() {
+  is_block_due_ = false;
+  if (open_.empty()) return;
+  if (queued_bytes_ > kQueueBytesMax ||
+      open_.size() > BlockReader::kBlockBytesMax) {
+    return Fail(
+        absl::UnavailableError("steps come faster than the disk takes them"));
+  }
+  queued_bytes_ += open_.size();
+  queue_.push_back({segment_, std::exchange(open_, std::move(spare_))});
+  open_.clear();
+  has_changed_.notify_all();
+}
+
+void StepRecorder::Writer::Fail(const absl::Status& why) {
+  is_recording_ = is_in_step_ = wants_segment_ = false;
+  open_ = std::string();
+  retry_ = WaitDeadline::After(pause_);
+  const bool is_news = problem_.empty();
+  problem_ = absl::StrCat("nothing is recorded in ", directory_,
+                          " at present: ", why.message());
+  if (!is_news) return;
+  LogTo(log_.get(), LogEvent::kRecordFailed,
+        [&] { return WithReason("", problem_); });
+}
+
+bool StepRecorder::Writer::Finish() {
+  std::unique_lock lock(mutex_);
+  is_finishing_ = true;
+  is_in_step_ = false;
+  CloseBlock();
+  has_changed_.notify_all();
+  return has_changed_.wait_for(lock, kLastWriteMax,
+                               [this] { return has_finished_; });
+}
+
+void StepRecorder::Writer::Run() {
+  std::unique_lock lock(mutex_);
+
+  while (!is_finishing_ || !queue_.empty() || child_ != 0) {
+    if (queue_.empty() && has_changed_.wait_for(lock, kWriteInterval) ==
+                              std::cv_status::timeout) {
+      is_block_due_ = true;
+      if (!is_in_step_) CloseBlock();
+    }
+    if (!queue_.empty()) WriteBlock(lock);
+    if (child_ != 0) AwaitChild(lock);
+    if (child_ != 0 || wants_segment_) continue;
+    if (is_recording_ && ring_.IsWriting(segment_)) {
+      problem_.clear();
+      pause_ = kRetryMin;
+      wants_segment_ = ring_.IsSegmentFull();
+    } else if (!is_recording_ && queue_.empty() && retry_.has_passed()) {
+      Retry(lock);
+    }
+  }
+  has_finished_ = true;
+  has_changed_.notify_all();
+}
+
+void StepRecorder::Writer::WriteBlock(std::unique_lock<std::mutex>& lock) {
+  Block block = std::move(queue_.front());
+  queue_.pop_front();
+  lock.unlock();
+  const absl::Status status = ring_.Append(block.segment, block.bytes);
+  lock.lock();
+  if (!status.ok() && block.segment == segment_) Fail(status);
+  queued_bytes_ -= block.bytes.size();
+  spare_ = std::move(block.bytes);
+}
+
+void StepRecorder::Writer::AwaitChild(std::unique_lock<std::mutex>& lock) {
+  // The embedder may have waited for it first, so only its file tells the
+  // result.
+  if (waitpid(child_, nullptr, WNOHANG) == 0) return;
+  const uint64_t segment = segment_;
+  lock.unlock();
+  const absl::Status status = ring_.CheckState(segment);
+  lock.lock();
+  child_ = 0;
+  if (!status.ok()) Fail(status);
+}
+
+void StepRecorder::Writer::Retry(std::unique_lock<std::mutex>& lock) {
+  pause_ = std::min(2 * pause_, kRetryMax);
+  lock.unlock();
+  const absl::StatusOr<uint64_t> last = ring_.Open();
+  const absl::Status status = last.ok() ? ring_.MakeRoom() : last.status();
+  lock.lock();
+  if (!status.ok()) return Fail(status);
+
+  segment_ = std::max(segment_, *last);
+  wants_segment_ = true;
+}
+
+absl::StatusOr<std::unique_ptr<StepRecorder>> StepRecorder::Create(
+    RecordOptions options, std::shared_ptr<Logger> log) {
+  if (options.bytes_max < uint64_t{1} << 20) {
+    return absl::InvalidArgumentError("--record-size must be at least 1 MiB");
+  }
+  const auto writer = std::make_shared<Writer>(options, std::move(log));
+  const absl::Status opened = writer->Open();
+  if (!opened.ok()) return opened;
+  absl::StatusOr<std::thread> thread =
+      StartQuietThread([writer] { writer->Run(); });
+  if (!thread.ok()) return thread.status();
+  Writer::FinishAtFailedCheck(writer);
+  std::unique_ptr<StepRecorder> recorder(new StepRecorder());
+  recorder->writer_ = writer;
+  recorder->thread_ = *std::move(thread);
+  return recorder;
+}
+
+StepRecorder::~StepRecorder() {
+  if (writer_->Finish()) {
+    thread_.join();
+  } else {
+    thread_.detach();
+  }
+}
+
+Actions StepRecorder::Step(Node& node, const Now& now, const Event& event) {
+  writer_->BeginStep(node, now, event);
+  Actions actions = node.Step(now, event);
+  writer_->EndStep(actions);
+  return actions;
+}
+
+std::string StepRecorder::problem() const { return writer_->problem(); }
+
+}  // namespace cachalot

@@ -1,0 +1,47 @@
+#ifndef IO_RECORD_STEP_RECORDER_H_
+#define IO_RECORD_STEP_RECORDER_H_
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "absl/status/statusor.h"
+#include "engine/action.h"
+#include "engine/event.h"
+#include "engine/node.h"
+#include "io/log.h"
+#include "io/record/ring.h"
+
+namespace cachalot {
+
+// Keeps the latest steps of a node on a disk, for Replay. The node never waits
+// for that disk: what it is too slow or too full for is a gap in the record.
+// README.md says how. For the driver's thread.
+class StepRecorder {
+ public:
+  // `log` may be null.
+  // Errors: InvalidArgument (the size), AlreadyExists (another process uses the
+  // directory), ResourceExhausted (no thread), and those of DiskError().
+  static absl::StatusOr<std::unique_ptr<StepRecorder>> Create(
+      RecordOptions options, std::shared_ptr<Logger> log);
+  // Waits up to two seconds until the last steps are written.
+  ~StepRecorder();
+
+  // Node::Step(), recorded. Now and then it forks.
+  [[nodiscard]] Actions Step(Node& node, const Now& now, const Event& event);
+  // Why nothing is recorded at present; empty if all is well.
+  std::string problem() const;
+
+ private:
+  class Writer;
+
+  StepRecorder() = default;
+
+  std::shared_ptr<Writer> writer_;  // shared with the thread, which may hang
+  std::thread thread_;
+};
+
+}  // namespace cachalot
+
+#endif  // IO_RECORD_STEP_RECORDER_H_

@@ -1,0 +1,7 @@
+# Of libzstd-dev.
+
+cc_library(
+    name = "zstd",
+    linkopts = ["-lzstd"],
+    visibility = ["//visibility:public"],
+)

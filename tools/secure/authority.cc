@@ -1,0 +1,242 @@
+#include "tools/secure/authority.h"
+
+#include <openssl/ec.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/functional/function_ref.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "engine/check.h"
+#include "engine/limits.h"
+#include "engine/storage/bytes.h"
+#include "io/escape.h"
+#include "io/file_bytes.h"
+#include "io/secure/key_ring.h"
+#include "io/secure/pem.h"
+#include "io/state_dir.h"
+#include "tools/secure/secret_files.h"
+
+namespace cachalot::tools {
+namespace {
+
+struct Signer {
+  Owned<X509> certificate;
+  Owned<EVP_PKEY> key;
+};
+using Extensions = std::vector<std::pair<int, const char*>>;
+
+std::string ToPem(absl::FunctionRef<int(BIO*)> write) {
+  const Owned<BIO> memory(BIO_new(BIO_s_mem()));
+  CHECK(write(memory.get()) == 1);
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(memory.get(), &bytes);
+  return std::string(bytes, static_cast<size_t>(size));
+}
+
+std::string ToPem(const Owned<X509>& certificate) {
+  return ToPem(
+      [&](BIO* out) { return PEM_write_bio_X509(out, certificate.get()); });
+}
+
+// `issuer` null: it signs itself.
+Signer Make(const std::string& name, const Authority::Validity& validity,
+            Extensions extensions, const Signer* issuer) {
+  Signer made = {Owned<X509>(X509_new()), Owned<EVP_PKEY>(EVP_EC_gen("P-256"))};
+  if (issuer == nullptr) issuer = &made;
+  X509* const certificate = made.certificate.get();
+  const absl::Time end =
+      validity.from + std::min(validity.length, absl::Hours(100 * 365 * 24));
+  const bool is_filled =
+      X509_set_version(certificate, X509_VERSION_3) == 1 &&
+      ASN1_INTEGER_set_uint64(X509_get_serialNumber(certificate),
+                              ByteReader(RandomBytes(8)).Number(8) | 1) == 1 &&
+      X509_NAME_add_entry_by_NID(
+          X509_get_subject_name(certificate), NID_commonName, MBSTRING_UTF8,
+          reinterpret_cast<const unsigned char*>(name.c_str()), -1, -1,
+          0) == 1 &&
+      X509_set_issuer_name(
+          certificate, X509_get_subject_name(issuer->certificate.get())) == 1 &&
+      ASN1_TIME_set(X509_getm_notBefore(certificate),
+                    absl::ToTimeT(validity.from - absl::Hours(1))) != nullptr &&
+      ASN1_TIME_set(X509_getm_notAfter(certificate), absl::ToTimeT(end)) !=
+          nullptr &&
+      X509_set_pubkey(certificate, made.key.get()) == 1;
+  CHECK(is_filled);
+  X509V3_CTX context = {};
+  X509V3_set_ctx(&context, issuer->certificate.get(), certificate, nullptr,
+                 nullptr, 0);
+  extensions.emplace_back(NID_subject_key_identifier, "hash");
+  for (const auto& [kind, value] : extensions) {
+    X509_EXTENSION* const extension =
+        X509V3_EXT_conf_nid(nullptr, &context, kind, value);
+    CHECK(extension != nullptr) << value;
+    X509_add_ext(certificate, extension, -1);
+    X509_EXTENSION_free(extension);
+  }
+  CHECK(X509_sign(certificate, issuer->key.get(), EVP_sha256()) > 0);
+  return made;
+}
+
+absl::Status Save(const Signer& signer, const CertificateFiles& files) {
+  const std::string key = ToPem([&](BIO* out) {
+    return PEM_write_bio_PrivateKey(out, signer.key.get(), nullptr, nullptr, 0,
+                                    nullptr, nullptr);
+  });
+  const absl::Status status = ReplaceFile(files.key, key, 0600);
+  if (!status.ok()) return status;
+  return ReplaceFile(files.cert, ToPem(signer.certificate), 0644);
+}
+
+absl::StatusOr<Signer> LoadAuthority(const CertificateFiles& files) {
+  auto certificates = ReadCertificates(files.cert);
+  auto key = ReadPrivateKey(files.key);
+  absl::Status status = certificates.status();
+  status.Update(key.status());
+  if (status.ok()) {
+    for (Owned<X509>& certificate : *certificates) {
+      if (EVP_PKEY_is_a(key->get(), "EC") == 1 &&
+          X509_check_private_key(certificate.get(), key->get()) == 1) {
+        return Signer{std::move(certificate), *std::move(key)};
+      }
+    }
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat("no authority of `cachalot cert ca` is in --dir: ",
+                   status.ok() ? "ca.key does not fit" : status.message()));
+}
+
+absl::Status SignAndSave(X509_CRL* list, const Signer& authority,
+                         const std::string& path) {
+  ASN1_TIME* const now = ASN1_TIME_set(nullptr, time(nullptr));
+  const bool is_signed =
+      X509_CRL_set_version(list, X509_CRL_VERSION_2) == 1 &&
+      X509_CRL_set_issuer_name(
+          list, X509_get_subject_name(authority.certificate.get())) == 1 &&
+      X509_CRL_set1_lastUpdate(list, now) == 1 &&
+      X509_CRL_set1_nextUpdate(
+          list, X509_get0_notAfter(authority.certificate.get())) == 1 &&
+      X509_CRL_sort(list) == 1 &&
+      X509_CRL_sign(list, authority.key.get(), EVP_sha256()) > 0;
+  ASN1_TIME_free(now);
+  CHECK(is_signed);
+  return ReplaceFile(
+      path, ToPem([&](BIO* out) { return PEM_write_bio_X509_CRL(out, list); }),
+      0644);
+}
+
+void AddToList(X509* certificate, X509_CRL* list) {
+  X509_REVOKED* entry = nullptr;
+  if (X509_CRL_get0_by_cert(list, &entry, certificate) != 0) return;
+  entry = X509_REVOKED_new();
+  X509_REVOKED_set_serialNumber(entry, X509_get_serialNumber(certificate));
+  // Nobody knows since when its key is in other hands.
+  X509_REVOKED_set_revocationDate(entry, X509_getm_notBefore(certificate));
+  X509_CRL_add0_revoked(list, entry);
+}
+
+bool IsName(const std::string& name) {
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           absl::StrContains("._-@", c);
+  };
+  return !name.empty() && name.size() <= limits::kNameBytesMax &&
+         absl::c_all_of(name, is_plain) && name != "ca" && name != "crl" &&
+         name != "issued";
+}
+
+}  // namespace
+
+CertificateFiles Authority::FilesOf(const std::string& name) const {
+  const std::string in = directory_ + "/";
+  return {in + name + ".pem", in + name + ".key", in + "ca.pem",
+          in + "crl.pem"};
+}
+
+absl::Status Authority::Create(const Validity& validity) const {
+  absl::Status status = StateDir::MakeDirectory(directory_);
+  const auto lock = LockDirectory(directory_);
+  status.Update(lock.status());
+  if (!status.ok()) return status;
+  const CertificateFiles files = FilesOf("ca");
+  if (access(files.key.c_str(), F_OK) == 0 ||
+      access(files.cert.c_str(), F_OK) == 0) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        directory_, " has an authority already: name another --dir"));
+  }
+  // Two may be trusted at a time, and are told apart by their names.
+  const Signer made =
+      Make("cachalot " + absl::BytesToHexString(RandomBytes(4)), validity,
+           {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+            {NID_key_usage, "critical,keyCertSign,cRLSign"}},
+           nullptr);
+  status = SignAndSave(Owned<X509_CRL>(X509_CRL_new()).get(), made, files.crl);
+  if (status.ok())
+    status = ReplaceFile(FilesOf("issued").cert, ToPem(made.certificate), 0644);
+  return status.ok() ? Save(made, files) : status;
+}
+
+absl::Status Authority::Issue(const std::string& name, CertificateRole role,
+                              const Validity& validity) const {
+  if (!IsName(name)) {
+    return absl::InvalidArgumentError(
+        "a name has 1 to 64 letters, digits and ._-@, and is not ca, crl or "
+        "issued");
+  }
+  const absl::StatusOr<Signer> authority = LoadAuthority(FilesOf("ca"));
+  if (!authority.ok()) return authority.status();
+  const auto lock = LockDirectory(directory_);
+  if (!lock.ok()) return lock.status();
+  const std::string path = FilesOf("issued").cert;
+  const absl::StatusOr<std::string> issued = ReadSmallFile(path, "the list");
+  if (!issued.ok()) return issued.status();
+  const Signer made = Make(name, validity,
+                           {{NID_basic_constraints, "critical,CA:FALSE"},
+                            {NID_key_usage, "critical,digitalSignature"},
+                            {NID_ext_key_usage, role == CertificateRole::kMember
+                                                    ? "serverAuth,clientAuth"
+                                                    : "clientAuth"},
+                            {NID_authority_key_identifier, "keyid"}},
+                           &*authority);
+  // First, or there might be one that cannot be revoked.
+  const absl::Status noted =
+      ReplaceFile(path, *issued + ToPem(made.certificate), 0644);
+  return noted.ok() ? Save(made, FilesOf(name)) : noted;
+}
+
+absl::Status Authority::Revoke(const std::string& name) const {
+  const CertificateFiles files = FilesOf("ca");
+  const absl::StatusOr<Signer> authority = LoadAuthority(files);
+  const auto lock = LockDirectory(directory_);
+  auto issued = ReadCertificates(FilesOf("issued").cert);
+  const auto lists = ReadRevocations(files.crl);
+  for (const absl::Status& status :
+       {authority.status(), lock.status(), issued.status(), lists.status()}) {
+    if (!status.ok()) return status;
+  }
+  if (lists->size() > 1) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(files.crl, " must have the list of this authority alone"));
+  }
+  std::erase_if(*issued, [&](const Owned<X509>& each) {
+    return CommonNameOf(each.get()) != name;
+  });
+  if (issued->empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "this authority has issued nothing for \"", Escape(name), "\""));
+  }
+  for (const Owned<X509>& each : *issued) {
+    AddToList(each.get(), lists->front().get());
+  }
+  return SignAndSave(lists->front().get(), *authority, files.crl);
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,47 @@
+#ifndef TOOLS_SECURE_AUTHORITY_H_
+#define TOOLS_SECURE_AUTHORITY_H_
+
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
+#include "io/certificate_files.h"
+#include "io/secure/certificates.h"
+
+namespace cachalot::tools {
+
+// A small certificate authority in one directory: ca.pem and ca.key, crl.pem,
+// issued.pem with all that it has signed, and NAME.pem and NAME.key of each.
+// Keys are ECDSA with P-256.
+//
+// Errors of all: InvalidArgument, and those of the files.
+class Authority {
+ public:
+  struct Validity {
+    absl::Duration length = absl::Hours(365 * 24);
+    // It is valid from an hour before, for clocks that are behind.
+    absl::Time from = absl::Now();
+  };
+
+  explicit Authority(std::string directory)
+      : directory_(std::move(directory)) {}
+
+  // Makes the directory, too. Never replaces an authority.
+  absl::Status Create(const Validity& validity) const;
+  // Replaces the files of that name; the earlier certificate stays valid.
+  absl::Status Issue(const std::string& name, CertificateRole role,
+                     const Validity& validity) const;
+  // Lists all that were issued for `name` so far.
+  absl::Status Revoke(const std::string& name) const;
+
+  CertificateFiles FilesOf(const std::string& name) const;
+
+ private:
+  std::string directory_;
+};
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_SECURE_AUTHORITY_H_
