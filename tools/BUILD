@@ -77,3 +77,17 @@ cc_binary(
     name = "explore",
     deps = ["//tools/simulator:explore_main"],
 )
+
+# Real agents under faults, for hours: see //tests/e2e:faults_test.cc.
+cc_binary(
+    name = "soak",
+    testonly = True,
+    args = ["--deployed"],
+    deps = ["//tests/e2e:faults"],
+)
+
+# The Debian package: bazel-bin/tools/install/debian/cachalot.deb.
+alias(
+    name = "deb",
+    actual = "//tools/install/debian:deb",
+)

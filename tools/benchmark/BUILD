@@ -21,6 +21,7 @@ cc_library(
         ":histogram",
         ":outage_workload",
         ":pair_workload",
+        ":reconnect_workload",
         "//tools/base:exit_codes",
         "//tools/base:flags",
         "//tools/base:interrupt",
@@ -88,6 +89,22 @@ cc_library(
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/synchronization",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "reconnect_workload",
+    srcs = ["reconnect_workload.cc"],
+    hdrs = ["reconnect_workload.h"],
+    deps = [
+        "//io/local:client",
+        "//io/secure:certificates",
+        "//tools/cli:agent_cluster",
+        "//tools/secure:authority",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
     ],
 )

@@ -33,6 +33,7 @@
 #include "tools/benchmark/histogram.h"
 #include "tools/benchmark/outage_workload.h"
 #include "tools/benchmark/pair_workload.h"
+#include "tools/benchmark/reconnect_workload.h"
 #include "tools/cli/agent_cluster.h"
 
 namespace cachalot::tools {
@@ -49,6 +50,8 @@ struct Options {
   double seconds = 3;
   double rate = 0;
   int runs = 5;
+  AgentCluster::Security security = AgentCluster::Security::kNone;
+  bool records = false;
   int table = 0;
   bool json = false;
 
@@ -153,8 +156,11 @@ void Print(const Options& options, int clients, const PairFigures& figures) {
 }
 
 absl::StatusOr<AgentCluster> StartCluster(const Options& options) {
-  absl::StatusOr<AgentCluster> cluster = AgentCluster::Create(
-      {.size = kAgents, .keeps_log = options.mode == "disk"});
+  absl::StatusOr<AgentCluster> cluster =
+      AgentCluster::Create({.size = kAgents,
+                            .keeps_log = options.mode == "disk",
+                            .security = options.security,
+                            .records = options.records});
   if (!cluster.ok()) return cluster;
   if (absl::Status status = cluster->StartAll(); !status.ok()) return status;
   if (absl::Status status = cluster->AwaitVoters(0, absl::Seconds(30));
@@ -312,9 +318,32 @@ absl::Status RunCached(const Options& options) {
   return absl::OkStatus();
 }
 
+absl::Status RunReconnect(Options options) {
+  options.security = AgentCluster::Security::kCertificates;
+  absl::StatusOr<AgentCluster> cluster = StartCluster(options);
+  if (!cluster.ok()) return cluster.status();
+  for (const int clients : options.clients) {
+    const absl::StatusOr<absl::Duration> time =
+        MeasureReconnect(*cluster, clients);
+    if (!time.ok()) return time.status();
+    const nlohmann::ordered_json line = {
+        {"workload", options.workload},
+        {"clients", clients},
+        {"all_locked_ms", InMilliseconds(*time)}};
+    if (options.json) {
+      std::printf("%s\n", line.dump().c_str());
+    } else {
+      std::printf("%d clients have locks after %.0f ms\n", clients,
+                  InMilliseconds(*time));
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunWorkload(const Options& options) {
   const std::string& name = options.workload;
   if (name == "held" || name == "renewed") return RunHeld(options);
+  if (name == "reconnect") return RunReconnect(options);
   if (name == "cached") return RunCached(options);
   if (name == "failover_kill") return RunOutage(options, Outage::kKillLeader);
   if (name == "failover_stop") return RunOutage(options, Outage::kStopLeader);
@@ -335,14 +364,20 @@ ExitCode Main(int argc, char** argv) {
                  "and they renew themselves; failover_kill, failover_stop, "
                  "restart_all: the longest time without a grant when the "
                  "leader is killed, or stopped, or all agents are killed and "
-                 "started again")
+                 "started again; reconnect: clients connect over TLS at once, "
+                 "until all have a lock")
       ->check(CLI::IsMember({"uncontended", "contended", "shared", "mixed",
-                             "cached", "held", "renewed", "failover_kill",
-                             "failover_stop", "restart_all"}));
+                             "cached", "held", "renewed", "reconnect",
+                             "failover_kill", "failover_stop", "restart_all"}));
   app.add_option("--mode", options.mode,
                  "where the agents keep the locks; disk: in a --data-dir in "
                  "/tmp")
       ->check(CLI::IsMember({"memory", "disk"}));
+  using enum AgentCluster::Security;
+  AddChoice(app, "--security", options.security,
+            {{"none", kNone}, {"key", kKey}, {"certificates", kCertificates}},
+            "of the agents: none, key or certificates [none]");
+  app.add_flag("--record", options.records, "the agents record their steps");
   app.add_option("--locks", options.locks,
                  "held, renewed: how many, each in turn")
       ->delimiter(',')

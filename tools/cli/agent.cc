@@ -3,11 +3,14 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/eventfd.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstdio>
+#include <iterator>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -21,6 +24,7 @@
 #include "absl/time/time.h"
 #include "io/coordinator.h"
 #include "io/endpoints.h"
+#include "io/escape.h"
 #include "io/local/path.h"
 #include "io/log.h"
 #include "io/log_event.h"
@@ -30,13 +34,14 @@
 #include "tools/base/interrupt.h"
 #include "tools/base/service_manager.h"
 #include "tools/cli/flag_names.h"
+#include "tools/cli/monitor_child.h"
 #include "tools/cli/state_place.h"
 
 namespace cachalot::tools {
 
 namespace {
 
-constexpr char kProgram[] = "cachalot agent";
+constexpr char kCommand[] = "cachalot agent";
 
 // How long the last lines may take, should nobody read them.
 constexpr absl::Duration LogPatience() { return absl::Seconds(1); }
@@ -97,7 +102,7 @@ std::string StateDirectory(const AgentOptions& options) {
   if (place.empty()) return "";
   const absl::Status made = StateDir::MakeDirectory(place);
   if (made.ok()) return place;
-  std::fputs(absl::StrCat(kProgram, ": remembers nothing after its end: ",
+  std::fputs(absl::StrCat(kCommand, ": remembers nothing after its end: ",
                           made.message(), " (--state-dir)\n")
                  .c_str(),
              stderr);
@@ -126,16 +131,21 @@ absl::Status CheckSocketMode(const AgentOptions& options) {
       "members may use the local socket");
 }
 
+bool HasKeys(const AgentOptions& options) {
+  return !options.key_file.empty() || !options.certificates.empty();
+}
+
 // Who joins a cluster can take every lock, and grant it twice.
 absl::Status RequireKeys(const AgentOptions& options) {
-  if (!options.key_file.empty() || options.insecure) return absl::OkStatus();
+  if (HasKeys(options) || options.insecure) return absl::OkStatus();
   const absl::StatusOr<BindAddress> bind = ResolveBind(options.bind);
   // What is wrong with it is for the library to say.
   if (!bind.ok() || bind->address.IsLoopback()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "whoever reaches ", options.bind,
       " could join the cluster and take its locks: give all its agents one "
-      "--key-file (`cachalot key` makes a key), or say --insecure if only "
+      "--key-file (`cachalot key` makes a key) or each a --cert, or say "
+      "--insecure if only "
       "members reach this network"));
 }
 
@@ -144,6 +154,7 @@ absl::Status RequireSeeds(const AgentOptions& options) {
   const bool is_own_seed =
       options.join.size() == 1 && options.join[0] == options.bind;
   const bool founds = options.founders.empty() ||
+                      (options.name.empty() && !options.certificates.empty()) ||
                       absl::c_linear_search(options.founders, options.name);
   if (is_own_seed && !founds) {
     return absl::InvalidArgumentError(
@@ -173,6 +184,11 @@ CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options,
   result.state_dir = StateDirectory(options);
   result.data_dir = options.data_dir;
   result.key_file = options.key_file;
+  result.certificates = options.certificates;
+  result.clients = options.clients;
+  result.access_file = options.access_file;
+  result.record_dir = options.record;
+  result.record_bytes = options.record_bytes;
   result.fsync = options.fsync;
   result.force_bootstrap = options.force_bootstrap;
   result.on_split = options.on_split;
@@ -188,30 +204,69 @@ CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options,
 }
 
 absl::StatusOr<std::unique_ptr<Logger>> OpenLog(const AgentOptions& options) {
+  const LogFormat format =
+      options.log_format == LogFormat::kText && IsJournal(STDOUT_FILENO)
+          ? LogFormat::kJournal
+          : options.log_format;
   return Logger::Create(
       options.log_level,
-      [output = std::make_shared<LogOutput>(STDOUT_FILENO, options.log_format,
+      [output = std::make_shared<LogOutput>(STDOUT_FILENO, format,
                                             absl::LocalTimeZone())](
           const LogRecord& record) { output->Write(record); });
 }
 
-void ReloadKeys(Coordinator& coordinator, Logger& log) {
-  const absl::Status status = coordinator.ReloadKeys();
-  LogTo(&log, status.ok() ? LogEvent::kKeysRead : LogEvent::kKeysUnreadable,
-        [&] {
-          if (status.ok())
-            return LogText{"speaks with the keys of its key file"};
-          const std::string reason(status.message());
-          return LogText{absl::StrCat("keeps the keys that it has: ", reason),
-                         {{"reason", reason}}};
-        });
+// The usual 1024 are for programs with select(2), and leave room for 96
+// clients.
+void RaiseDescriptorLimit() {
+  rlimit limit = {};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+// What the agent does beside its member.
+struct Chores {
+  const AgentOptions& options;
+  const RereadOptions& reread;
+  Logger& log;
+  std::optional<MonitorChild> monitor;
+};
+
+// After SIGHUP.
+void Reload(Coordinator& coordinator, const Chores& chores) {
+  const auto ignore = [&chores](absl::string_view why) {
+    LogTo(&chores.log, LogEvent::kConfigIgnored,
+          [&] { return WithReason("", why); });
+  };
+  // It tells the log itself.
+  coordinator.ReloadKeys().IgnoreError();
+  if (!chores.options.given.contains("config")) return;
+  const absl::StatusOr<AgentOptions> read = chores.reread();
+  if (!read.ok()) {
+    return ignore(
+        absl::StrCat("keeps its options: ", Escape(read.status().message())));
+  }
+  chores.log.set_level(read->log_level);
+  coordinator.SetLogLevel(read->log_level);
+  LogTo(&chores.log, LogEvent::kConfigRead, [&] {
+    return LogText{absl::StrCat("has read its configuration; log-level is ",
+                                LogLevelName(read->log_level))};
+  });
+  std::map<std::string, std::vector<std::string>> changed;
+  absl::c_set_symmetric_difference(chores.options.given, read->given,
+                                   std::inserter(changed, changed.end()));
+  changed.erase("log-level");
+  for (const auto& [name, texts] : changed) {
+    ignore(absl::StrCat(name, " has changed, which takes a restart"));
+  }
 }
 
 // Waits until the member has left or an interrupt comes. The watchdog hears
 // from the member's own thread: if that hangs, this one waits for its answer.
-bool AwaitEnd(Coordinator& coordinator, bool has_keys, const EndSignal& end,
-              const ServiceManager& manager, Logger& log) {
-  const absl::Duration pause = manager.watchdog() / 2;
+bool AwaitEnd(Coordinator& coordinator, const EndSignal& end,
+              const ServiceManager& manager, Chores& chores) {
+  absl::Duration pause = manager.watchdog() / 2;
+  if (chores.monitor.has_value()) pause = std::min(pause, absl::Seconds(1));
   while (true) {
     const WaitDeadline deadline = pause == absl::InfiniteDuration()
                                       ? WaitDeadline::Never()
@@ -223,13 +278,14 @@ bool AwaitEnd(Coordinator& coordinator, bool has_keys, const EndSignal& end,
     poll(wanted.data(), wanted.size(), deadline.PollTimeout());
     if (wanted[0].revents != 0) return true;
     if (Interrupted()) return false;
-    if (TakeHangUp() && has_keys) ReloadKeys(coordinator, log);
+    if (TakeHangUp()) Reload(coordinator, chores);
+    if (chores.monitor.has_value()) chores.monitor->KeepAlive(chores.log);
     if (coordinator.GetStatus().ok()) manager.Tell("WATCHDOG=1");
   }
 }
 
 // Runs a member until it has left, or was stopped without leaving.
-absl::Status RunMember(CoordinatorOptions options, Logger& log) {
+absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
   EndSignal end;  // outlives the coordinator, which raises it
   if (!end.is_open()) return absl::ResourceExhaustedError("eventfd");
   const ServiceManager manager = ServiceManager::FromEnvironment();
@@ -242,7 +298,6 @@ absl::Status RunMember(CoordinatorOptions options, Logger& log) {
                                        : "STATUS=looks for its cluster");
     }
   };
-  const bool has_keys = !options.key_file.empty();
   options.on_left = [&end] { end.Raise(); };
   options.on_stop = [&end] { end.Raise(); };
   options.on_failed_sync = [&end](const absl::Status& status) {
@@ -254,7 +309,7 @@ absl::Status RunMember(CoordinatorOptions options, Logger& log) {
   const absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
       Coordinator::Create(std::move(options));
   if (!coordinator.ok()) return AboutFile(coordinator.status());
-  const bool is_over = AwaitEnd(**coordinator, has_keys, end, manager, log);
+  const bool is_over = AwaitEnd(**coordinator, end, manager, chores);
   manager.Tell("STOPPING=1");
   LetNextInterruptEndTheProcess();
   if (is_over) return end.Await();
@@ -267,31 +322,44 @@ absl::Status RunMember(CoordinatorOptions options, Logger& log) {
 
 }  // namespace
 
-ExitCode RunAgent(const AgentOptions& options) {
+ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
   if (absl::Status status = RequireSeeds(options); !status.ok()) {
-    return Fail(kProgram, status);
+    return Fail(kCommand, status);
   }
   if (absl::Status status = RequireKeys(options); !status.ok()) {
-    return Fail(kProgram, status);
+    return Fail(kCommand, status);
   }
   if (absl::Status status = CheckSocketMode(options); !status.ok()) {
-    return Fail(kProgram, status);
+    return Fail(kCommand, status);
   }
   const absl::StatusOr<std::string> socket = SocketPath(options);
-  if (!socket.ok()) return Fail(kProgram, socket.status());
+  if (!socket.ok()) return Fail(kCommand, socket.status());
   // A reader of the log that goes away must not end us.
   signal(SIGPIPE, SIG_IGN);
   // Nor a limit of what it may write: that is an error like a full disk.
   signal(SIGXFSZ, SIG_IGN);
   CatchInterrupts(HangUp::kInterruptsAtTerminal);
   const absl::StatusOr<std::unique_ptr<Logger>> log = OpenLog(options);
-  if (!log.ok()) return Fail(kProgram, log.status());
+  if (!log.ok()) return Fail(kCommand, log.status());
   CoordinatorOptions coordinator = ToCoordinatorOptions(options, *socket);
   coordinator.log = [&log](const LogRecord& record) { (*log)->Write(record); };
-  const absl::Status status = RunMember(std::move(coordinator), **log);
+  if (options.insecure && !HasKeys(options)) {
+    LogTo(log->get(), LogEvent::kInsecure, [] {
+      return LogText{
+          "--insecure: whoever reaches this agent's port can join the cluster "
+          "and take every lock"};
+    });
+  }
+  Chores chores = {options, reread, **log};
+  absl::Status status;
+  if (!options.monitor.http.empty()) {
+    status = chores.monitor.emplace(options.monitor, *socket).Start();
+  }
+  if (!options.clients.empty()) RaiseDescriptorLimit();
+  if (status.ok()) status = RunMember(std::move(coordinator), chores);
   (*log)->Stop(LogPatience());
   if (status.ok()) return ExitCode::kOk;
-  return Fail(kProgram,
+  return Fail(kCommand,
               absl::Status(status.code(), NameFlags(status.message())));
 }
 

@@ -1,16 +1,20 @@
 #ifndef TOOLS_CLI_AGENT_H_
 #define TOOLS_CLI_AGENT_H_
 
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/options.h"
 #include "io/coordinator.h"
 #include "io/log_event.h"
 #include "tools/base/exit_codes.h"
 #include "tools/cli/log_output.h"
+#include "tools/cli/monitor_command.h"
 
 namespace cachalot::tools {
 
@@ -28,6 +32,12 @@ struct AgentOptions {
   std::optional<std::string> state_dir;
   std::string data_dir;  // empty: none
   std::string key_file;  // empty: none
+  CertificateFiles certificates;
+  std::string clients;      // empty: none
+  std::string access_file;  // empty: none
+  std::string record;       // empty: none
+  uint64_t record_bytes = CoordinatorOptions().record_bytes;
+  MonitorArguments monitor;  // without `http`: none
   bool insecure = false;
   bool fsync = true;
   bool force_bootstrap = false;
@@ -42,16 +52,21 @@ struct AgentOptions {
   std::string socket_mode;   // "0600", "0660"; empty: as the group has it
   LogLevel log_level = LogLevel::kInfo;
   LogFormat log_format = LogFormat::kText;
+  // What was given for each option, by its name.
+  std::map<std::string, std::vector<std::string>> given;
 };
+
+// The options, with what the configuration file has now.
+using RereadOptions = std::function<absl::StatusOr<AgentOptions>()>;
 
 // Runs until Ctrl+C, SIGTERM or `cachalot leave`, then leaves the cluster;
 // after a signal it keeps its place if it has a data directory. A second signal
 // ends it at once, as `cachalot stop` does. One that is kicked says so and
-// ends. SIGHUP ends it only at a terminal; else it reads its key file again.
-// Signals that were ignored when it was started stay ignored. Writes a line to
-// standard output for whatever an operator asks about (tools/README.md);
-// whoever reads it, or does not, cannot stop the agent.
-ExitCode RunAgent(const AgentOptions& options);
+// ends. SIGHUP ends it only at a terminal; else it reads its files again, and
+// calls `reread`. Signals that were ignored when it was started stay ignored.
+// Writes a line to standard output for whatever an operator asks about
+// (tools/README.md); whoever reads it, or does not, cannot stop the agent.
+ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread);
 
 }  // namespace cachalot::tools
 

@@ -11,10 +11,13 @@
 #include "absl/time/clock.h"
 #include "engine/address.h"
 #include "engine/check.h"
+#include "io/secure/key_ring.h"
 #include "io/socket.h"
 #include "io/wait_deadline.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/words.h"
+#include "tools/secure/authority.h"
+#include "tools/secure/key_file.h"
 
 namespace cachalot::tools {
 
@@ -92,16 +95,43 @@ absl::StatusOr<AgentCluster> AgentCluster::Create(Options options) {
   }
   cluster.folder_ = folder;
 
-  const absl::StatusOr<std::vector<int>> ports = FreePorts(options.size);
+  const absl::StatusOr<std::vector<int>> ports = FreePorts(2 * options.size);
   if (!ports.ok()) return ports.status();
   for (int i = 0; i < options.size; ++i) {
     const size_t index = static_cast<size_t>(i);
     Agent agent;
-    agent.address = absl::StrCat("127.0.0.1:", (*ports)[index]);
+    const std::string host =
+        options.hosts.empty() ? "127.0.0.1" : options.hosts[index];
+    agent.address = absl::StrCat(host, ":", (*ports)[2 * index]);
+    agent.clients = absl::StrCat(host, ":", (*ports)[2 * index + 1]);
+    if (options.records) agent.flags = {"--record", cluster.RecordOf(i)};
     agent.socket = absl::StrCat(folder, "/", NameOf(i), ".sock");
     cluster.agents_.push_back(std::move(agent));
   }
+  const absl::Status made = cluster.MakeSecrets();
+  if (!made.ok()) return made;
   return cluster;
+}
+
+absl::Status AgentCluster::MakeSecrets() {
+  if (options_.security == Security::kNone) return absl::OkStatus();
+  if (options_.security == Security::kKey) {
+    const std::string file = folder_ + "/key";
+    for (Agent& agent : agents_) agent.flags.push_back("--key-file=" + file);
+    return EditKeyFile(file, KeyEdit::kAdd, KeyRing::MakeKey()).status();
+  }
+  const Authority authority(folder_);
+  absl::Status status = authority.Create({});
+  status.Update(authority.Issue("client", CertificateRole::kClient, {}));
+  for (int i = 0; i < size(); ++i) {
+    status.Update(authority.Issue(NameOf(i), CertificateRole::kMember, {}));
+    const CertificateFiles files = authority.FilesOf(NameOf(i));
+    std::vector<std::string>& flags = agents_[static_cast<size_t>(i)].flags;
+    flags.insert(flags.end(),
+                 {"--cert", files.cert, "--key", files.key, "--ca", files.ca,
+                  "--crl", files.crl, "--clients", ClientsOf(i)});
+  }
+  return status;
 }
 
 AgentCluster::~AgentCluster() {
@@ -158,6 +188,10 @@ absl::Status AgentCluster::Start(int agent, std::vector<std::string> flags,
   }
   arguments.insert(arguments.end(), join.begin(), join.end());
   arguments.insert(arguments.end(), flags.begin(), flags.end());
+  const std::vector<std::string>& own =
+      agents_[static_cast<size_t>(agent)].flags;
+  arguments.insert(arguments.end(), own.begin(), own.end());
+  arguments.insert(arguments.begin(), launcher_.begin(), launcher_.end());
 
   absl::StatusOr<ChildProcess> process =
       ChildProcess::Start(std::move(arguments));

@@ -20,10 +20,16 @@ namespace cachalot::tools {
 // tests stand on. Everything is gone when this is destroyed.
 class AgentCluster {
  public:
+  enum class Security { kNone, kKey, kCertificates };
   struct Options {
     int size = 3;
     absl::Duration session_ttl = absl::Seconds(10);
     bool keeps_log = false;  // --data-dir in place of --state-dir
+    // With certificates they also serve clients over TLS.
+    Security security = Security::kNone;
+    bool records = false;
+    // Their addresses; empty: all have 127.0.0.1.
+    std::vector<std::string> hosts;
   };
 
   // Chooses ports and a folder for the agents' sockets; starts nobody.
@@ -42,6 +48,15 @@ class AgentCluster {
   const std::string& SocketOf(int agent) const;
   // Where it keeps what it remembers.
   std::string DirectoryOf(int agent) const;
+  std::string RecordOf(int agent) const {
+    return DirectoryOf(agent) + ".record";
+  }
+  // With certificates: where it serves clients, and the directory of the
+  // authority, which has made a certificate for "client", too.
+  const std::string& ClientsOf(int agent) const {
+    return agents_[static_cast<size_t>(agent)].clients;
+  }
+  const std::string& folder() const { return folder_; }
   // CHECKs that it was started.
   ChildProcess& ProcessOf(int agent);
 
@@ -52,6 +67,10 @@ class AgentCluster {
   absl::Status StartAll();
   // For agents that are started from now on.
   void set_keeps_log(bool keeps_log) { options_.keeps_log = keeps_log; }
+  // A program and its arguments, which then executes the agent.
+  void set_launcher(std::vector<std::string> words) {
+    launcher_ = std::move(words);
+  }
   // Waits until, as `agent` is told by the leader, all are alive and vote.
   // Errors: DeadlineExceeded, Cancelled (interrupted); what the agent printed
   // is in the text.
@@ -77,10 +96,13 @@ class AgentCluster {
   struct Agent {
     std::string address;
     std::string socket;
+    std::string clients;
+    std::vector<std::string> flags;  // of its security and record
     std::optional<ChildProcess> process;
   };
 
   AgentCluster() = default;
+  absl::Status MakeSecrets();
   bool AllVote(int agent) const;
   std::vector<std::string> CommandLine(int agent,
                                        std::vector<std::string> command) const;
@@ -88,6 +110,7 @@ class AgentCluster {
   Options options_;
   std::string program_;
   std::string folder_;
+  std::vector<std::string> launcher_;
   std::vector<Agent> agents_;
 };
 

@@ -40,7 +40,7 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
           "--key-file", options.key_file,
           "the secret keys of the cluster, the same at all agents: what "
           "they say is encrypted, and nobody else is heard; read again "
-          "after SIGHUP")
+          "when it changes")
       ->type_name("FILE");
   command.add_flag("--insecure", options.insecure,
                    "listen beyond this machine without --key-file: whoever "
@@ -100,6 +100,68 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
         return "";
       })
       ->type_name("MODE");
+}
+
+void AddCertificateFlags(CLI::App& command, CertificateFiles& files,
+                         const std::string& group) {
+  for (CLI::Option* const option :
+       {command.add_option("--cert", files.cert,
+                           "the own certificate; `cachalot cert` makes a set"),
+        // The first name is that of the variable: CACHALOT_KEY is a lock's key.
+        command.add_option("--cert-key,--key", files.key, "its private key"),
+        command.add_option("--ca", files.ca,
+                           "the authorities that are trusted"),
+        command.add_option("--crl", files.crl,
+                           "their lists of revoked certificates")}) {
+    option->type_name("FILE")->group(group);
+  }
+}
+
+void AddTrustFlags(CLI::App& command, AgentOptions& options) {
+  const std::string group =
+      "Certificates and access (files are read again when they change)";
+  AddCertificateFlags(command, options.certificates, group);
+  command
+      .add_option("--clients", options.clients,
+                  "with --cert: serve programs on other machines here")
+      ->type_name("HOST:PORT")
+      ->group(group);
+  command
+      .add_option("--access-file", options.access_file,
+                  "who may do what [users of this machine everything; other "
+                  "machines take and read locks]")
+      ->type_name("FILE")
+      ->group(group);
+}
+
+void AddHttpFlags(CLI::App& command, MonitorArguments& monitor,
+                  const std::string& group) {
+  command
+      .add_option("--http", monitor.http,
+                  "serve /metrics, /healthz, /readyz and a web page here, "
+                  "without a password; :PORT is all addresses")
+      ->type_name("HOST:PORT")
+      ->group(group);
+  command
+      .add_flag("--no-page", monitor.no_page,
+                "leave out the page, which shows keys and owners")
+      ->group(group);
+}
+
+void AddSightFlags(CLI::App& command, AgentOptions& options) {
+  const std::string group = "What happens, and what happened";
+  AddHttpFlags(command, options.monitor, group);
+  command
+      .add_option("--record", options.record,
+                  "keep this agent's latest steps there, for `cachalot replay`")
+      ->type_name("DIR")
+      ->group(group);
+  command
+      .add_option("--record-size", options.record_bytes,
+                  "how much they take on the disk [1GiB]")
+      ->transform(CLI::AsSizeValue(/*kb_is_1000=*/true).description(""))
+      ->type_name("SIZE")
+      ->group(group);
 }
 
 // Each flag is in the list of flag_names.cc too.

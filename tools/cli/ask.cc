@@ -6,15 +6,19 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 #include <map>
 #include <utility>
 #include <vector>
 
 #include "absl/numeric/int128.h"
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "io/escape.h"
 #include "io/local/path.h"
+#include "io/resolver.h"
+#include "io/secure/certificates.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
@@ -100,6 +104,64 @@ absl::StatusOr<LocalReply> Ask(const ClientOptions& options,
   return is_read ? absl::UnavailableError(why) : absl::UnknownError(why);
 }
 
+constexpr std::pair<const char*, std::string CertificateFiles::*>
+    kFileVariables[] = {{"CACHALOT_CLIENT_CERT", &CertificateFiles::cert},
+                        {"CACHALOT_CLIENT_KEY", &CertificateFiles::key},
+                        {"CACHALOT_CLIENT_CA", &CertificateFiles::ca},
+                        {"CACHALOT_CLIENT_CRL", &CertificateFiles::crl}};
+
+CertificateFiles FindFiles(const ClientOptions& options) {
+  CertificateFiles files = options.certificates;
+  for (const auto& [variable, file] : kFileVariables) {
+    if ((files.*file).empty()) files.*file = Environment(variable);
+  }
+  return files;
+}
+
+// A name keeps the address at which an agent has answered, for as long as the
+// process lives: a lock is known only at the agent that took it, and a watchdog
+// must not wait for a name server.
+absl::StatusOr<std::unique_ptr<LocalClient>> ConnectOverTls(
+    const std::string& agent, const CertificateFiles& files,
+    LocalClient::ConnectOptions how) {
+  struct Reached {
+    std::vector<Address> addresses;
+    std::shared_ptr<const StreamSecurity> security;
+  };
+  thread_local std::map<std::pair<std::string, std::string>, Reached> known;
+  Reached& reached = known[{agent, files.cert}];
+  // Nor for a disk.
+  if (reached.security == nullptr || how.timeout > absl::ZeroDuration()) {
+    auto loaded = Certificates::Load(files, CertificateRole::kClient);
+    if (loaded.ok()) {
+      reached.security = std::make_shared<StreamSecurity>(*std::move(loaded),
+                                                          StreamUse::kClients);
+    } else if (reached.security == nullptr) {
+      return absl::InvalidArgumentError(loaded.status().message());
+    }
+  }
+  const auto addresses = reached.addresses.empty()
+                             ? Resolve(agent, EmptyHost::kThisMachine)
+                             : reached.addresses;
+  if (!addresses.ok()) return addresses.status();
+  how.timeout /= static_cast<int64_t>(addresses->size());
+  absl::StatusOr<std::unique_ptr<LocalClient>> client;
+  for (const Address& address : *addresses) {
+    client = LocalClient::ConnectRemote(address, reached.security, how);
+    if (client.ok()) reached.addresses = {address};
+    if (!absl::IsUnavailable(client.status())) break;
+  }
+  // To try later does not help.
+  if (!absl::IsPermissionDenied(client.status())) return client;
+  return absl::InvalidArgumentError(client.status().message());
+}
+
+void ExportPath(const char* variable, const std::string& path) {
+  std::error_code error;
+  const std::filesystem::path whole = std::filesystem::absolute(path, error);
+  setenv(variable, error ? path.c_str() : whole.c_str(), 1);
+}
+
 }  // namespace
 
 absl::Status WriteJson(const Json& body, const WaitDeadline& deadline) {
@@ -178,6 +240,9 @@ absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
     // too.
     if (trusted.empty()) trusted = Environment("CACHALOT_AGENT_USER");
   }
+  if (!absl::StrContains(socket, '/') && absl::StrContains(socket, ':')) {
+    return ConnectOverTls(socket, FindFiles(options), how);
+  }
   if (!trusted.empty()) {
     const absl::StatusOr<uid_t> user = FindUserOnce(trusted);
     if (!user.ok()) return user.status();
@@ -187,6 +252,21 @@ absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
   return LocalClient::ConnectToAny(LocalSocketPlaces::OfThisUser().Candidates(
                                        options.port.value_or(kDefaultPort)),
                                    how);
+}
+
+void ExportAgent(const ClientOptions& options, const LocalClient& client) {
+  if (client.is_remote()) {
+    setenv("CACHALOT_AGENT", client.path().c_str(), 1);
+    const CertificateFiles files = FindFiles(options);
+    for (const auto& [variable, file] : kFileVariables) {
+      ExportPath(variable, files.*file);
+    }
+    return;
+  }
+  ExportPath("CACHALOT_AGENT", client.path());
+  if (!options.agent_user.empty()) {
+    setenv("CACHALOT_AGENT_USER", options.agent_user.c_str(), 1);
+  }
 }
 
 absl::StatusOr<std::optional<LocalReply>> Await(LocalClient& client,
@@ -247,7 +327,7 @@ Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
       ConnectToAgent(options, deadline);
   if (!client.ok()) return refuse(NoAnswer(client.status()));
   FileDescriptor process;
-  if (EndsAgent(request.operation)) {
+  if (EndsAgent(request.operation) && !(*client)->is_remote()) {
     process = FileDescriptor(static_cast<int>(
         syscall(SYS_pidfd_open, (*client)->agent().process, 0)));
   }

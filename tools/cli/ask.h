@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "engine/ids.h"
 #include "engine/request.h"
+#include "io/certificate_files.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "io/socket.h"
@@ -24,11 +25,12 @@ namespace cachalot::tools {
 // asked, and how its answer is printed.
 
 struct ClientOptions {
-  std::string socket;  // empty: see `port`
+  std::string socket;  // a path, or HOST:PORT; empty: see `port`
   // Of an agent that listens where it does by default. Unset: see
   // $CACHALOT_AGENT, else kDefaultPort.
   std::optional<uint16_t> port;
   std::string agent_user;  // whose agent is trusted, besides root's and ours
+  CertificateFiles certificates;  // for HOST:PORT; empty: see the environment
   bool json = false;
   // How long the agent may take, on top of what is asked of it.
   absl::Duration timeout = absl::Seconds(10);
@@ -57,6 +59,10 @@ ExitCode ExitCodeOf(Outcome outcome);
 // Errors: those of LocalClient::Connect(), with Cancelled on an interrupt.
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
     const ClientOptions& options, const WaitDeadline& deadline);
+
+// Sets the environment so that the commands of a child reach the same agent,
+// wherever it goes.
+void ExportAgent(const ClientOptions& options, const LocalClient& client);
 
 // The reply to `id`; nothing if it has not come by `deadline` or an interrupt
 // came first.

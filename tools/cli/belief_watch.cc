@@ -20,8 +20,8 @@ int64_t Read(clockid_t clock) {
   return int64_t{time.tv_sec} * 1'000'000'000 + time.tv_nsec;
 }
 
-// What is left of an answer: the agent's clocks and ours are the same
-// machine's; this is for what each misses between two readings.
+// What is left of an answer, less what each clock misses between two readings.
+// An agent on another machine has taken off what their rates may differ by.
 absl::Duration Cautious(absl::Duration belief) {
   return belief - belief / 1000 - absl::Milliseconds(2);
 }

@@ -16,89 +16,24 @@
 #include "engine/ids.h"
 #include "engine/limits.h"
 #include "io/escape.h"
-#include "io/secure/key_ring.h"
 #include "tools/base/exit_codes.h"
 #include "tools/base/flags.h"
 #include "tools/base/output.h"
 #include "tools/base/version.h"
 #include "tools/cli/admin_commands.h"
-#include "tools/cli/agent.h"
-#include "tools/cli/agent_flags.h"
 #include "tools/cli/ask.h"
 #include "tools/cli/client_commands.h"
-#include "tools/cli/config_file.h"
+#include "tools/cli/command_line.h"
 #include "tools/cli/hold_lock.h"
 #include "tools/cli/inspect_commands.h"
-#include "tools/cli/journal_command.h"
 #include "tools/cli/lock_commands.h"
-#include "tools/cli/monitor_command.h"
 #include "tools/cli/recipe_commands.h"
 #include "tools/cli/run_command.h"
-#include "tools/cli/snapshot_command.h"
 #include "tools/cli/watchdog.h"
 #include "tools/install/command_page.h"
 
 namespace cachalot::tools {
 namespace {
-
-// All that the command line can say. CLI11 fills it; the chosen command's
-// callback reads it and sets `exit_code`.
-struct CommandLine {
-  AgentOptions agent;
-  ClientOptions client;
-  LockArguments lock;
-  absl::Duration wait = absl::Seconds(30);  // of `lock` alone
-  bool hold = false;                        // of `lock` alone
-  RunArguments run;
-  RunArguments lead = {
-      .lock = {.ttl = absl::Seconds(15),
-               .wait = limits::WaitMax()}};  // of `elect` and `cron`
-  CronArguments cron;
-  InspectArguments inspect;
-  std::string value;  // of `value` and `elect`
-  bool stays = false;
-  ListArguments list;
-  AdminArguments admin;
-  JournalArguments journal;
-  SnapshotArguments snapshot;
-  MonitorArguments monitor;
-  ConfigFile config;   // of `agent`
-  bool force = false;  // of `release`
-  std::string reason;
-  ExitCode exit_code = ExitCode::kOk;
-  std::optional<int> run_exit_code;  // of `run`: whatever its command returns
-};
-
-CLI::App& AddCommand(CLI::App& app, const std::string& name,
-                     const std::string& description, const std::string& example,
-                     absl::string_view exit_codes = ExitCodesHelp()) {
-  CLI::App& command = *app.add_subcommand(name, description);
-  command.footer(absl::StrCat("Example:\n  ", example, "\n\n", exit_codes));
-  return command;
-}
-
-// Which agent, and for how long it is waited for.
-void AddAgentOptions(CLI::App& command, ClientOptions& options) {
-  CLI::Option* agent =
-      command
-          .add_option("--agent", options.socket,
-                      "the agent's local socket [$CACHALOT_AGENT, or where "
-                      "agents of yours and of root listen]")
-          ->type_name("PATH");
-  command
-      .add_option("--port", options.port,
-                  "the agent's port, if its socket is where it is by default; "
-                  "instead of --agent and $CACHALOT_AGENT [7946]")
-      ->check(CLI::Range(1, 65535))
-      ->excludes(agent)
-      ->type_name("PORT");
-  command
-      .add_option("--agent-user", options.agent_user,
-                  "trust an agent of this user, too, besides root's and yours")
-      ->type_name("USER");
-  AddDuration(command, "--timeout", options.timeout,
-              "how long the agent may take");
-}
 
 // What all commands have that print what an agent answers.
 CLI::App& AddClientCommand(CLI::App& app, ClientOptions& options,
@@ -262,112 +197,6 @@ void AddForce(CLI::App& release, CommandLine& line) {
 }
 
 // For an agent that does not run, or to look over its shoulder.
-void AddJournal(CLI::App& app, CommandLine& line) {
-  JournalArguments& journal = line.journal;
-  CLI::App& command = AddCommand(
-      app, "journal",
-      "look at the log that an agent keeps in its --data-dir: verify says what "
-      "each file has, and fails if one is damaged; dump lists its records, too",
-      "cachalot journal verify /var/lib/cachalot/locks");
-  command.add_option("what", journal.what, "verify or dump")
-      ->required()
-      ->check(CLI::IsMember({"verify", "dump"}))
-      ->type_name("");
-  command.add_option("directory", journal.directory, "the --data-dir")
-      ->required()
-      ->type_name("");
-  command
-      .add_option("--cluster", journal.cluster, "the cluster's name [cachalot]")
-      ->type_name("NAME");
-  command.add_flag("--json", journal.json,
-                   "a line of JSON for each file and record");
-  command.callback([&line] { line.exit_code = ShowJournal(line.journal); });
-}
-
-void AddMonitor(CLI::App& app, CommandLine& line) {
-  CLI::App& command = AddCommand(
-      app, "monitor",
-      "answer monitors and orchestrators over HTTP about the agent on this "
-      "machine: /metrics for Prometheus, /healthz (200 if the agent answers), "
-      "/readyz (200 if locks can be taken). Anybody who reaches the address "
-      "may ask",
-      "cachalot monitor --http localhost:7980");
-  AddAgentOptions(command, line.client);
-  command
-      .add_option("--http", line.monitor.http,
-                  "where to listen; :PORT is all addresses")
-      ->required()
-      ->type_name("HOST:PORT");
-  command.callback(
-      [&line] { line.exit_code = Monitor(line.client, line.monitor); });
-}
-
-void AddSnapshot(CLI::App& app, CommandLine& line) {
-  SnapshotArguments& snapshot = line.snapshot;
-  CLI::App& command = AddCommand(
-      app, "snapshot",
-      "keep what a cluster needs that has lost all its directories: save asks "
-      "the running agent how far tokens have come; restore makes a directory "
-      "for an agent that founds the next cluster, with tokens above",
-      "cachalot snapshot save /backup/locks\n"
-      "  cachalot snapshot restore /backup/locks /var/lib/locks");
-  command.add_option("what", snapshot.what, "save or restore")
-      ->required()
-      ->check(CLI::IsMember({"save", "restore"}))
-      ->type_name("");
-  command.add_option("file", snapshot.file, "where it is kept")
-      ->required()
-      ->type_name("");
-  command
-      .add_option("directory", snapshot.directory,
-                  "restore: the --state-dir or --data-dir; missing or empty")
-      ->type_name("");
-  command
-      .add_option("--cluster", snapshot.cluster,
-                  "restore: the cluster's name [cachalot]")
-      ->type_name("NAME");
-  AddAgentOptions(command, line.client);
-  command.callback([&line] {
-    const bool restores = line.snapshot.what == "restore";
-    if (restores == line.snapshot.directory.empty()) {
-      throw CLI::ValidationError(
-          restores ? "restore needs the directory, after the file"
-                   : "save needs no directory");
-    }
-    line.exit_code = restores ? RestoreSnapshot(line.snapshot)
-                              : SaveSnapshot(line.client, line.snapshot);
-  });
-}
-
-void AddMakeKey(CLI::App& app, CommandLine& line) {
-  CLI::App& command =
-      AddCommand(app, "key",
-                 "make a secret key for the --key-file of all agents of a "
-                 "cluster: without "
-                 "it nobody is heard",
-                 "(umask 077; cachalot key > /etc/cachalot/key)");
-  command.callback([&line] {
-    line.exit_code =
-        Finish(WriteOutput(absl::StrCat(KeyRing::MakeKey(), "\n")));
-  });
-}
-
-void AddAgent(CLI::App& app, CommandLine& line) {
-  AgentOptions& options = line.agent;
-  CLI::App& command =
-      AddCommand(app, "agent", "run a member of the cluster until Ctrl+C",
-                 "cachalot agent --bind localhost:7947 --join localhost:7946");
-  line.config.AddTo(command);
-  AddMemberFlags(command, options);
-  AddLogFlags(command, options);
-  AddProtocolFlags(command, options);
-  command.callback([&line, &command] {
-    line.exit_code = line.config.is_to_be_printed()
-                         ? Finish(WriteOutput(line.config.Print(command)))
-                         : RunAgent(line.agent);
-  });
-}
-
 // CLI11 takes a word like [a,b] for a list, also in what `run` is to run: not
 // with a zero byte behind it, which no word of a command line has.
 std::vector<std::string> ProtectLists(int argc, char** argv) {
@@ -516,7 +345,12 @@ void AddInspectCommands(CLI::App& app, CommandLine& line) {
                                    "these wait for, and what happened last",
                                    "cachalot why nightly");
   AddKey(why, line.lock);
-  add_local(why);
+  CLI::Option* const record =
+      why.add_option("--record", line.inspect.record,
+                     "from the --record of an agent, which need not run")
+          ->type_name("DIR")
+          ->excludes(add_local(why));
+  AddMoment(why, "--at", line.inspect.at, "as it was then")->needs(record);
   why.callback([inspect] { inspect(Explain); });
 
   CLI::App& watch = AddClientCommand(
@@ -738,7 +572,8 @@ int Main(int argc, char** argv) {
 #endif
   ReserveStandardStreams();
   CommandLine line;
-  line.cron.program.assign(argv, argv + argc);
+  line.words.assign(argv, argv + argc);
+  line.cron.program = line.words;
   CLI::App app("cachalot: locks that are safe across a cluster.");
   app.footer(absl::StrCat(
       "Example:\n"
@@ -756,10 +591,7 @@ int Main(int argc, char** argv) {
   AddElect(app, line);
   AddCron(app, line);
   AddAdminCommands(app, line);
-  AddJournal(app, line);
-  AddSnapshot(app, line);
-  AddMakeKey(app, line);
-  AddMonitor(app, line);
+  AddOperatorCommands(app, line);
   AddPageFlags(app, "cachalot", VersionLine("cachalot"));
   try {
     const absl::string_view command = argc > 1 ? argv[1] : "";

@@ -38,16 +38,6 @@ namespace {
 // An agent that has left ends after its last lines and its last save.
 constexpr absl::Duration EndPatience() { return absl::Seconds(3); }
 
-Json MemberToJson(const MemberInfo& member) {
-  Json body;
-  AddText(body, "name", member.name);
-  body["id"] = member.id.ToString();
-  body["address"] = member.address.ToString();
-  body["state"] = MemberStateName(member.state);
-  body["role"] = MemberRoleName(member.role);
-  return body;
-}
-
 Json SurvivalToJson(const Survival& survival) {
   Json body;
   body["deaths"] = survival.deaths;

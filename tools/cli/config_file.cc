@@ -21,6 +21,9 @@
 namespace cachalot::tools {
 namespace {
 
+// Optional; rises if a name ever changes its meaning.
+constexpr char kVersionName[] = "config-version";
+
 // What belongs to one start, or to one call.
 constexpr const char* kNotInFiles[] = {"config", "print-config", "help",
                                        "bootstrap", "force-bootstrap"};
@@ -188,6 +191,15 @@ void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
     }
     fail(error.source(), what);
   }
+  has_file_ = true;
+  if (const toml::node* const version = table.get(kVersionName)) {
+    if (version->value<int64_t>() != 1) {
+      fail(version->source(),
+           "this program reads config-version 1: the file may be for a newer "
+           "cachalot");
+    }
+    table.erase(kVersionName);
+  }
   for (const auto& [key, node] : table) {
     const std::string name(key.str());
     CLI::Option* const option = command.get_option_no_throw("--" + name);
@@ -213,6 +225,34 @@ void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
   }
 }
 
+std::string ConfigFile::OriginOf(const CLI::Option& option) const {
+  const auto origin = origins_.find(&option);
+  return origin == origins_.end() ? "the command line" : Escape(origin->second);
+}
+
+std::map<std::string, std::vector<std::string>> ConfigFile::Given(
+    const CLI::App& command) const {
+  std::map<std::string, std::vector<std::string>> given;
+  if (has_file_) given["config"] = {};
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string name = NameOf(*option);
+    if (option->count() > 0 && MayBeInFiles(name))
+      given[name] = option->results();
+  }
+  return given;
+}
+
+void ConfigFile::RequireApart(const CLI::App& command, const std::string& one,
+                              const std::string& other) const {
+  const CLI::Option* const a = command.get_option("--" + one);
+  const CLI::Option* const b = command.get_option("--" + other);
+  if (!origins_.contains(a) && !origins_.contains(b)) return;
+  if (a->as<std::string>().empty() || b->as<std::string>().empty()) return;
+  throw CLI::ValidationError(absl::StrCat(one, " (", OriginOf(*a), ") and ",
+                                          other, " (", OriginOf(*b),
+                                          ") exclude each other: keep one"));
+}
+
 std::string ConfigFile::Print(const CLI::App& command) const {
   std::string text;
   for (const CLI::Option* option : command.get_options()) {
@@ -223,15 +263,12 @@ std::string ConfigFile::Print(const CLI::App& command) const {
       const bool is_word = value == "true" || value == "false";
       values.push_back(is_word ? value : Quoted(value));
     }
-    const auto origin = origins_.find(option);
-    absl::StrAppend(
-        &text, name, " = ",
-        values.size() == 1
-            ? values[0]
-            : absl::StrCat("[", absl::StrJoin(values, ", "), "]"),
-        "  # ",
-        origin == origins_.end() ? "the command line" : Escape(origin->second),
-        "\n");
+
+    absl::StrAppend(&text, name, " = ",
+                    values.size() == 1
+                        ? values[0]
+                        : absl::StrCat("[", absl::StrJoin(values, ", "), "]"),
+                    "  # ", OriginOf(*option), "\n");
   }
   return text;
 }

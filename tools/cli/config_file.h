@@ -23,18 +23,27 @@ class ConfigFile {
   bool is_to_be_printed() const { return is_to_be_printed_; }
   // What holds, as such a file: each option that was given, and where.
   std::string Print(const CLI::App& command) const;
+  // The same by name, without origins; with "config" if a file was read.
+  std::map<std::string, std::vector<std::string>> Given(
+      const CLI::App& command) const;
+  // Throws CLI::ValidationError if both have a text, and one is not from the
+  // command line: it says where each was given.
+  void RequireApart(const CLI::App& command, const std::string& one,
+                    const std::string& other) const;
 
  private:
   // Both throw CLI::ValidationError, which names the variable, or the file and
   // the line.
   void ApplyEnvironment(CLI::App& command);
   void ApplyFile(CLI::App& command, const std::string& path);
+  std::string OriginOf(const CLI::Option& option) const;
   // Unless it was given before.
   void Take(CLI::Option& option, const std::vector<std::string>& texts,
             std::string origin);
 
   std::map<const CLI::Option*, std::string> origins_;  // "FILE:LINE", "$NAME"
   bool is_to_be_printed_ = false;
+  bool has_file_ = false;
 };
 
 }  // namespace cachalot::tools

@@ -126,7 +126,8 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   const End end = AwaitEnd(**belief);
   if (end == End::kReleased) return ExitCode::kOk;
   if (end == End::kLost) {
-    const auto& loss = (*belief)->loss();
+    const auto& loss = (*belief)->loss().has_value() ? (*belief)->loss()
+                                                     : (*belief)->revocation();
     Complain(absl::StrCat(
         "lost ", key, ": ",
         loss.has_value() ? Escape(loss->text)

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 #include "tools/cli/lock_json.h"
+#include "tools/replay/replay_command.h"
 
 namespace cachalot::tools {
 namespace {
@@ -86,31 +88,6 @@ std::string InWords(const std::string& key, const LockState& lock) {
   return words;
 }
 
-template <typename Item>
-Json ListToJson(const std::vector<Item>& items, Json (*to_json)(const Item&)) {
-  Json list = Json::array();
-  for (const Item& item : items) list.push_back(to_json(item));
-  return list;
-}
-
-Json ValueToJson(const std::string& key, const LockState& lock) {
-  Json body;
-  AddText(body, "key", key);
-  AddText(body, "value", lock.value);
-  body["value_stays"] = lock.value_stays;
-  return body;
-}
-
-Json StateToJson(const std::string& key, const LockState& lock) {
-  Json body = ValueToJson(key, lock);
-  body["holders"] = ListToJson(lock.holders, LockToJson);
-  body["waiters"] = ListToJson(lock.waiters, WaiterToJson);
-  body["more"] = lock.more;
-  body["delay_ms"] = absl::ToInt64Milliseconds(lock.delay_remaining);
-  body["events"] = ListToJson(lock.events, EventToJson);
-  return body;
-}
-
 Asked Get(const ClientOptions& options, const std::string& key,
           GetOptions how) {
   return AskOrRefuse(options,
@@ -119,6 +96,14 @@ Asked Get(const ClientOptions& options, const std::string& key,
                       .with_events = how.with_events,
                       .is_local = how.local},
                      absl::StrCat("not read ", Escape(key)));
+}
+
+Asked GetFrom(const Node& node, const ClientOptions& options,
+              const GetRequest& request) {
+  Answer answer = node.LocalLock(request, node.now());
+  if (answer.outcome == Outcome::kOk)
+    return {LocalReply{.answer = std::move(answer)}};
+  return {.exit_code = Refuse(options, "not in this record", answer)};
 }
 
 }  // namespace
@@ -133,8 +118,23 @@ ExitCode Explain(const ClientOptions& options,
   std::string words = arguments.local
                           ? "As this agent has it, perhaps out of date:\n"
                           : "As the leader has it:\n";
+  std::unique_ptr<Replay> past;
+  if (!arguments.record.empty()) {
+    auto replay = ReplayUntil(arguments.record, arguments.at);
+    if (!replay.ok()) return Fail(kProgram, replay.status());
+    past = *std::move(replay);
+    const std::string at =
+        MomentInWords(past->TimeOf(past->node()->now().fast));
+    body["linearizable"] = false;
+    body["at"] = at;
+    words = absl::StrCat("As ", Escape(past->node()->options().name),
+                         " had it at ", at, ":\n");
+  }
   for (size_t i = 0; i < keys.size() && i < kExplainedMax; ++i) {
-    const Asked asked = Get(options, keys[i], {arguments.local, i == 0});
+    const Asked asked = past != nullptr
+                            ? GetFrom(*past->node(), options,
+                                      {.key = keys[i], .with_events = i == 0})
+                            : Get(options, keys[i], {arguments.local, i == 0});
     if (!asked.reply.has_value()) return asked.exit_code;
     const LockState lock = LockState::From(asked.reply->answer);
     body["locks"].push_back(StateToJson(keys[i], lock));

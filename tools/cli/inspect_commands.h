@@ -19,6 +19,9 @@ struct InspectArguments {
   bool local = false;   // why, value: this agent's copy
   bool prefix = false;  // watch: `key` is one
   uint64_t count = 0;   // watch: ends after so many events; 0: never
+  // why: from this directory of an agent's --record, as it was then.
+  std::string record;
+  absl::Time at = absl::InfiniteFuture();
 };
 
 // `why`: holders, queue and last events of the lock, and of the locks for which

@@ -68,4 +68,32 @@ Json EventToJson(const LockEvent& event) {
   return body;
 }
 
+Json ValueToJson(const std::string& key, const LockState& lock) {
+  Json body;
+  AddText(body, "key", key);
+  AddText(body, "value", lock.value);
+  body["value_stays"] = lock.value_stays;
+  return body;
+}
+
+Json StateToJson(const std::string& key, const LockState& lock) {
+  Json body = ValueToJson(key, lock);
+  body["holders"] = ListToJson(lock.holders, LockToJson);
+  body["waiters"] = ListToJson(lock.waiters, WaiterToJson);
+  body["more"] = lock.more;
+  body["delay_ms"] = absl::ToInt64Milliseconds(lock.delay_remaining);
+  body["events"] = ListToJson(lock.events, EventToJson);
+  return body;
+}
+
+Json MemberToJson(const MemberInfo& member) {
+  Json body;
+  AddText(body, "name", member.name);
+  body["id"] = member.id.ToString();
+  body["address"] = member.address.ToString();
+  body["state"] = MemberStateName(member.state);
+  body["role"] = MemberRoleName(member.role);
+  return body;
+}
+
 }  // namespace cachalot::tools

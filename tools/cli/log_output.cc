@@ -3,8 +3,11 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <syslog.h>
 #include <unistd.h>
 
+#include <cstdlib>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -45,6 +48,13 @@ LogRecord LinesLost(uint64_t lines, int error_number) {
 
 }  // namespace
 
+bool IsJournal(int fd) {
+  const char* const stream = std::getenv("JOURNAL_STREAM");
+  struct stat info = {};
+  return stream != nullptr && fstat(fd, &info) == 0 &&
+         stream == absl::StrCat(info.st_dev, ":", info.st_ino);
+}
+
 std::string FormatLog(const LogRecord& record, LogFormat format,
                       absl::TimeZone zone) {
   switch (format) {
@@ -52,6 +62,13 @@ std::string FormatLog(const LogRecord& record, LogFormat format,
       return ToLine(record, zone);
     case LogFormat::kJson:
       return ToJsonLine(record, zone);
+    case LogFormat::kJournal: {
+      constexpr int kPriorities[] = {LOG_DEBUG, LOG_INFO, LOG_WARNING, LOG_ERR};
+      // The journal has the time and the level in fields of its own.
+      const std::string line = ToLine(record, zone);
+      return absl::StrCat("<", kPriorities[static_cast<int>(record.level)], ">",
+                          line.substr(line.find(' ', line.find(' ') + 1) + 1));
+    }
   }
   return "";
 }

@@ -13,7 +13,11 @@ namespace cachalot::tools {
 enum class LogFormat {
   kText,  // ToLine() of io/log.h
   kJson,  // an object with "time", "level", "event", "message" and the fields
+  kJournal,  // the priority as in sd-daemon(3), the event and the message
 };
+
+// Whether `fd` leads to journald: JOURNAL_STREAM in systemd.exec(5).
+bool IsJournal(int fd);
 
 std::string FormatLog(const LogRecord& record, LogFormat format,
                       absl::TimeZone zone);

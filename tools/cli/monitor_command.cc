@@ -4,21 +4,31 @@
 
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "engine/limits.h"
 #include "io/agent_status.h"
+#include "io/escape.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "io/wait_deadline.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
+#include "tools/cli/lock_json.h"
+#include "tools/cli/overview.h"
 #include "tools/monitor/http_server.h"
 #include "tools/monitor/metrics.h"
+#include "tools/monitor/page/assets.h"
 #include "tools/monitor/process_use.h"
 
 namespace cachalot::tools {
@@ -84,6 +94,77 @@ HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found) {
   return answer;
 }
 
+Json ToJson(const Overview& view, const std::string& key) {
+  Json body = {{"problems", Json::array()}};
+  for (const std::string& problem : view.problems) {
+    body["problems"].push_back(Escape(problem));
+  }
+  if (!view.status.has_value()) return body;
+  const AgentStatus& status = *view.status;
+  AddText(body, "name", status.name);
+  AddText(body, "cluster", status.cluster_name);
+  AddText(body, "standing", StandingInWords(status));
+  body["ready"] = IsReady(status);
+  body["leader"] = status.leader.ToString();
+  body["term"] = status.term.value();
+  body["voters"] = status.survival.voters.size();
+  body["voters_alive"] = status.survival.alive_count();
+  body["deaths"] = status.survival.deaths;
+  body["members"] = ListToJson(view.members, MemberToJson);
+  body["locks"] = ListToJson(view.locks, LockToJson);
+  body["more"] = view.has_more_locks;
+  body["events"] = ListToJson(view.events, EventToJson);
+  if (view.story.has_value()) body["story"] = StateToJson(key, *view.story);
+  return body;
+}
+
+// The web page. However many look at it, the agent is asked a bounded number of
+// times, and probes do not wait long.
+class Page {
+ public:
+  explicit Page(const ClientOptions& options) : reader_(options) {}
+
+  // Nothing if `path` is no part of it.
+  std::optional<HttpAnswer> Show(absl::string_view path) {
+    if (path == "/") return {{200, "text/html; charset=utf-8", kOverviewHtml}};
+    if (path == "/page.css") return {{200, "text/css", kOverviewCss}};
+    if (path == "/page.js") return {{200, "text/javascript", kOverviewJs}};
+    if (!absl::ConsumePrefix(&path, "/live/")) return std::nullopt;
+    const std::vector<absl::string_view> parts = absl::StrSplit(path, '.');
+    std::string prefix;
+    std::string key;
+    if (parts.size() != 3 || !absl::WebSafeBase64Unescape(parts[0], &prefix) ||
+        !absl::WebSafeBase64Unescape(parts[1], &key) ||
+        std::max(prefix.size(), key.size()) > limits::kKeyBytesMax) {
+      return std::nullopt;
+    }
+    return HttpAnswer{.body = Look(prefix, key), .is_live = true};
+  }
+
+ private:
+  static constexpr int kLooksPerSecondMax = 32;
+  static constexpr absl::Duration kPatience = absl::Milliseconds(500);
+
+  // Empty if there were enough in this second.
+  std::string Look(const std::string& prefix, const std::string& key) {
+    if (second_.has_passed()) {
+      second_ = WaitDeadline::After(absl::Seconds(1));
+      looks_ = 0;
+      spent_ = absl::ZeroDuration();
+    }
+    if (++looks_ > kLooksPerSecondMax || spent_ > kPatience / 2) return "";
+    const WaitDeadline deadline = WaitDeadline::After(kPatience);
+    std::string line = ToLine(ToJson(reader_.Read(prefix, key, deadline), key));
+    spent_ += kPatience - deadline.left();
+    return line;
+  }
+
+  OverviewReader reader_;
+  WaitDeadline second_ = WaitDeadline::After(absl::ZeroDuration());
+  int looks_ = 0;
+  absl::Duration spent_;
+};
+
 HttpAnswer Show(AgentWatch& agent, absl::string_view path) {
   if (path == "/") return {.body = absl::StrCat(kPages, "\n")};
   if (path != "/metrics" && path != "/healthz" && path != "/readyz") {
@@ -105,12 +186,15 @@ ExitCode Monitor(const ClientOptions& options,
   signal(SIGPIPE, SIG_IGN);  // of those who ask and do not wait
   CatchInterrupts(HangUp::kInterruptsAtTerminal);
   AgentWatch agent(options);
-  const absl::StatusOr<std::unique_ptr<HttpServer>> server = HttpServer::Create(
-      arguments.http,
-      [&agent](absl::string_view path) { return Show(agent, path); });
+  Page page(options);
+  const absl::StatusOr<std::unique_ptr<HttpServer>> server =
+      HttpServer::Create(arguments.http, [&](absl::string_view path) {
+        auto part = arguments.no_page ? std::nullopt : page.Show(path);
+        return part.has_value() ? *std::move(part) : Show(agent, path);
+      });
   if (!server.ok()) return Fail(kProgram, server.status());
   const absl::Status said = WriteOutput(
-      absl::StrCat("answers at port ", (*server)->port(), ": ", kPages, "\n"));
+      absl::StrCat(kMonitorListens, (*server)->port(), ": ", kPages, "\n"));
   if (!said.ok()) return Fail(kProgram, said);
   (*server)->Run(InterruptFd());
   return ExitCode::kOk;

@@ -8,13 +8,17 @@
 
 namespace cachalot::tools {
 
+// With this it begins its first line, once it listens.
+inline constexpr char kMonitorListens[] = "answers at port ";
+
 struct MonitorArguments {
   std::string http;  // HOST:PORT
+  bool no_page = false;
 };
 
 // Answers monitors and orchestrators over HTTP about the agent that `options`
-// name, until Ctrl+C or SIGTERM: /metrics, /healthz, /readyz. A process of its
-// own, so that whoever asks can do the agent no harm.
+// name, until Ctrl+C or SIGTERM: /metrics, /healthz, /readyz and the page. A
+// process of its own, so that whoever asks can do the agent no harm.
 ExitCode Monitor(const ClientOptions& options,
                  const MonitorArguments& arguments);
 

@@ -11,7 +11,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -190,14 +189,7 @@ void Command::Become(pid_t parent, int go, int exec_error) const {
   const bool has_zero = key.find('\0') != std::string::npos;
   setenv("CACHALOT_KEY", (has_zero ? Escape(key) : key).c_str(), 1);
   setenv("CACHALOT_TOKEN", token_.ToString().c_str(), 1);
-  // Wherever the command goes.
-  std::error_code ignored;
-  const std::filesystem::path agent =
-      std::filesystem::absolute(client_.path(), ignored);
-  setenv("CACHALOT_AGENT", ignored ? client_.path().c_str() : agent.c_str(), 1);
-  if (!options_.agent_user.empty()) {
-    setenv("CACHALOT_AGENT_USER", options_.agent_user.c_str(), 1);
-  }
+  ExportAgent(options_, client_);
   signals_.Restore();
   if (arguments_.body != nullptr) {
     close(exec_error);

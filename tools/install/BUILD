@@ -41,6 +41,7 @@ cc_binary(
         "-labsl_time_zone",
         "-lcrypto",
         "-lssl",
+        "-lzstd",
         "-pthread",
     ],
     linkshared = True,
@@ -106,10 +107,10 @@ PROGRAMS = [
     for program in PROGRAMS
 ]
 
-sh_binary(
-    name = "install",
-    srcs = ["install.sh"],
-    data = [
+filegroup(
+    name = "files",
+    srcs = [
+        "install.sh",
         ":archive",
         ":cachalot.pc",
         ":cachalotConfig.cmake",
@@ -118,8 +119,20 @@ sh_binary(
         "//io/include:headers",
         "//tools/python",
     ] + [program + "_files" for program in PROGRAMS],
+    visibility = ["//tools/install/debian:__pkg__"],
+)
+
+sh_binary(
+    name = "install",
+    srcs = ["install.sh"],
+    data = [":files"],
     visibility = [
         "//tests/tools/install:__pkg__",
         "//tools:__pkg__",
     ],
+)
+
+exports_files(
+    ["kubernetes.yaml"],
+    visibility = ["//tests/e2e:__pkg__"],
 )

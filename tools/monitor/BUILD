@@ -49,3 +49,8 @@ cc_library(
         "@libevent//:http",
     ],
 )
+
+exports_files([
+    "alerts.yaml",
+    "dashboard.json",
+])

@@ -21,7 +21,7 @@ inline constexpr Dropped kDropped[] = {
     {"other_cluster", "of another cluster", &AgentStatus::other_cluster},
     {"other_name", "of a cluster of another name", &AgentStatus::other_name},
     {"misaddressed", "for another node", &AgentStatus::misaddressed},
-    {"impersonations", "for the session of another node",
+    {"impersonations", "in the name of another node",
      &AgentStatus::impersonations},
     {"unasked", "answers to nothing that was asked", &AgentStatus::unasked},
     {"strangers_refused", "of strangers", &AgentStatus::strangers_refused},

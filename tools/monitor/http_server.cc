@@ -2,12 +2,14 @@
 
 #include <errno.h>
 #include <event2/buffer.h>
+#include <event2/bufferevent.h>
 #include <event2/event.h>
 #include <event2/http.h>
 #include <event2/keyvalq_struct.h>
 #include <event2/listener.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <utility>
@@ -23,6 +25,11 @@ namespace {
 constexpr ev_ssize_t kHeadersBytesMax = 8192;
 constexpr ev_ssize_t kBodyBytesMax = 1024;  // which nobody needs
 constexpr int kSilenceSecondsMax = 10;
+constexpr size_t kUnreadBytesMax = size_t{32} << 10;
+constexpr rlim_t kDescriptorsMax = 1024;
+constexpr size_t kStreamsMax = 32;
+// Then its browser asks again, and another may have its place.
+constexpr int kStreamSecondsMax = 60;
 // Kept for what a handler opens, whoever connects.
 constexpr rlim_t kDescriptorsOfHandler = 16;
 // When no other descriptor is left, nobody is accepted for so long.
@@ -56,22 +63,29 @@ class AllDescriptors {
   rlimit before_;
 };
 
-void Answer(evhttp_request* request, void* handler) {
-  const AllDescriptors all;
-  const evhttp_uri* const uri = evhttp_request_get_evhttp_uri(request);
-  const char* const path = uri == nullptr ? nullptr : evhttp_uri_get_path(uri);
-  const HttpAnswer answer = (*static_cast<const HttpServer::Handler*>(handler))(
-      path == nullptr ? "" : path);
-  evkeyvalq* const headers = evhttp_request_get_output_headers(request);
-  evhttp_add_header(headers, "Content-Type", answer.type.c_str());
-  evhttp_add_header(headers, "Cache-Control", "no-store");
-  evbuffer* const body = evbuffer_new();
-  CHECK(body != nullptr);
-  if (evhttp_request_get_command(request) != EVHTTP_REQ_HEAD) {
-    evbuffer_add(body, answer.body.data(), answer.body.size());
-  }
-  evhttp_send_reply(request, answer.code, nullptr, body);
-  evbuffer_free(body);
+// libevent keeps all that comes while it answers, and a chunk's size of any
+// length.
+bufferevent* NewConnection(event_base* base, void*) {
+  bufferevent* const connection = bufferevent_socket_new(base, -1, 0);
+  CHECK(connection != nullptr);
+  evbuffer_add_cb(
+      bufferevent_get_input(connection),
+      [](evbuffer* input, const evbuffer_cb_info*, void* its) {
+        if (evbuffer_get_length(input) <= kUnreadBytesMax) return;
+        shutdown(bufferevent_getfd(static_cast<bufferevent*>(its)), SHUT_RDWR);
+      },
+      connection);
+  return connection;
+}
+
+void SendEvent(evhttp_request* request, const std::string& line) {
+  if (line.empty()) return;
+  const std::string event = absl::StrCat("retry: 500\ndata: ", line, "\n\n");
+  evbuffer* const bytes = evbuffer_new();
+  CHECK(bytes != nullptr);
+  evbuffer_add(bytes, event.data(), event.size());
+  evhttp_send_reply_chunk(request, bytes);
+  evbuffer_free(bytes);
 }
 
 }  // namespace
@@ -85,6 +99,7 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Create(
 }
 
 HttpServer::~HttpServer() {
+  for (const Stream& stream : streams_) evhttp_send_reply_end(stream.request);
   if (http_ != nullptr) evhttp_free(http_);
   if (base_ != nullptr) event_base_free(base_);
 }
@@ -100,7 +115,13 @@ absl::Status HttpServer::Listen(const std::string& address) {
   evhttp_set_max_headers_size(http_, kHeadersBytesMax);
   evhttp_set_max_body_size(http_, kBodyBytesMax);
   evhttp_set_timeout(http_, kSilenceSecondsMax);
-  evhttp_set_gencb(http_, Answer, const_cast<Handler*>(&handler_));
+  evhttp_set_bevcb(http_, NewConnection, nullptr);
+  evhttp_set_gencb(
+      http_,
+      [](evhttp_request* request, void* server) {
+        static_cast<HttpServer*>(server)->Answer(request);
+      },
+      this);
   const auto bind = [&](const char* host) {
     errno = 0;
     return evhttp_bind_socket_with_handle(http_, host, place->port);
@@ -122,12 +143,68 @@ absl::Status HttpServer::Listen(const std::string& address) {
   return absl::OkStatus();
 }
 
+void HttpServer::Answer(evhttp_request* request) {
+  const AllDescriptors all;
+  const evhttp_uri* const uri = evhttp_request_get_evhttp_uri(request);
+  const char* const named = uri == nullptr ? nullptr : evhttp_uri_get_path(uri);
+  const std::string path = named == nullptr ? "" : named;
+  HttpAnswer answer = handler_(path);
+  if (answer.is_live && streams_.size() >= kStreamsMax) {
+    answer = {.code = 503, .body = "too many are watching\n"};
+  }
+  evkeyvalq* const headers = evhttp_request_get_output_headers(request);
+  evhttp_add_header(headers, "Content-Type",
+                    answer.is_live ? "text/event-stream" : answer.type.c_str());
+  evhttp_add_header(headers, "Cache-Control", "no-store");
+  evhttp_add_header(headers, "X-Content-Type-Options", "nosniff");
+  evhttp_add_header(headers, "Content-Security-Policy",
+                    "default-src 'self'; img-src data:");
+  const bool has_body = evhttp_request_get_command(request) != EVHTTP_REQ_HEAD;
+  if (answer.is_live && has_body) {
+    evhttp_connection* const connection =
+        evhttp_request_get_connection(request);
+    evhttp_connection_set_timeout(connection, 2 * kStreamSecondsMax);
+    evhttp_add_header(headers, "Connection", "close");
+    evhttp_send_reply_start(request, answer.code, nullptr);
+    SendEvent(request, answer.body);
+    return streams_.push_back({request, path});
+  }
+  if (has_body) {
+    evbuffer_add(evhttp_request_get_output_buffer(request), answer.body.data(),
+                 answer.body.size());
+  }
+  evhttp_send_reply(request, answer.code, nullptr, nullptr);
+}
+
+void HttpServer::FeedStreams() {
+  const AllDescriptors all;
+  for (Stream& stream : std::exchange(streams_, {})) {
+    // Null once the other side has gone.
+    evhttp_connection* const connection =
+        evhttp_request_get_connection(stream.request);
+    if (connection == nullptr || ++stream.seconds > kStreamSecondsMax) {
+      evhttp_send_reply_end(stream.request);
+      continue;
+    }
+    evbuffer* const unread =
+        bufferevent_get_output(evhttp_connection_get_bufferevent(connection));
+    if (evbuffer_get_length(unread) == 0) {
+      SendEvent(stream.request, handler_(stream.path).body);
+    }
+    streams_.push_back(std::move(stream));
+  }
+  // The handler may not have time for all: each is the first in its turn.
+  if (!streams_.empty()) {
+    std::rotate(streams_.begin(), streams_.begin() + 1, streams_.end());
+  }
+}
+
 void HttpServer::Run(int stop_fd) {
   rlimit limit;
   CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
   const rlim_t usual = limit.rlim_cur;
   if (usual > 2 * kDescriptorsOfHandler) {
-    limit.rlim_cur -= kDescriptorsOfHandler;
+    limit.rlim_cur = std::min(usual, kDescriptorsMax) - kDescriptorsOfHandler;
     setrlimit(RLIMIT_NOFILE, &limit);
   }
   event* const stop = event_new(
@@ -138,7 +215,17 @@ void HttpServer::Run(int stop_fd) {
       base_);
   CHECK(stop != nullptr);
   event_add(stop, nullptr);
+  event* const tick = event_new(
+      base_, -1, EV_PERSIST,
+      [](evutil_socket_t, short, void* server) {
+        static_cast<HttpServer*>(server)->FeedStreams();
+      },
+      this);
+  CHECK(tick != nullptr);
+  const timeval second = {.tv_sec = 1, .tv_usec = 0};
+  event_add(tick, &second);
   event_base_dispatch(base_);
+  event_free(tick);
   event_free(stop);
   limit.rlim_cur = usual;
   setrlimit(RLIMIT_NOFILE, &limit);

@@ -2,6 +2,7 @@
 #define TOOLS_MONITOR_HTTP_SERVER_H_
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -12,6 +13,7 @@
 
 struct event_base;
 struct evhttp;
+struct evhttp_request;
 
 namespace cachalot::tools {
 
@@ -19,6 +21,9 @@ struct HttpAnswer {
   int code = 200;
   std::string type = "text/plain; charset=utf-8";
   std::string body;
+  // `body` is one line, and is sent as a server-sent event. The handler is
+  // asked again each second; an empty body is not sent.
+  bool is_live = false;
 };
 
 // Answers GET and HEAD over HTTP/1.1, one request at a time, on the thread that
@@ -48,12 +53,21 @@ class HttpServer {
  private:
   explicit HttpServer(Handler handler) : handler_(std::move(handler)) {}
 
+  struct Stream {
+    evhttp_request* request = nullptr;
+    std::string path;
+    int seconds = 0;
+  };
+
   absl::Status Listen(const std::string& address);
+  void Answer(evhttp_request* request);
+  void FeedStreams();
 
   const Handler handler_;
   event_base* base_ = nullptr;
   evhttp* http_ = nullptr;
   uint16_t port_ = 0;
+  std::deque<Stream> streams_;
 };
 
 }  // namespace cachalot::tools

@@ -1,5 +1,6 @@
 #include "tools/monitor/metrics.h"
 
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -76,6 +77,75 @@ void AddLimits(const AgentStatus& status, Text& text) {
   add("cachalot_limit_used", "How much of a limit is used.", &LimitUse::used);
   add("cachalot_limit_max", "From where on requests are refused.",
       &LimitUse::max);
+}
+
+void AddHistogram(const std::string& name, absl::string_view help,
+                  const DurationCounts& durations, Text& text) {
+  text.Begin(name, help, "histogram");
+  const auto& ends = DurationCounts::kMicroseconds;
+  double count = 0;
+  for (size_t i = 0; i <= ends.size(); ++i) {
+    count += static_cast<double>(durations.counts[i]);
+    const std::string end =
+        i == ends.size() ? "+Inf"
+                         : absl::StrCat(static_cast<double>(ends[i]) / 1e6);
+    text.Add(name + "_bucket", Label("le", end), count);
+  }
+  text.Add(name + "_sum", "",
+           static_cast<double>(durations.sum_microseconds) / 1e6);
+  text.Add(name + "_count", "", count);
+}
+
+template <size_t kCount>
+void AddByReason(absl::string_view name, absl::string_view help,
+                 const std::array<int64_t, kCount>& counts,
+                 const char* const (&reasons)[kCount], Text& text) {
+  text.Begin(name, help, "counter");
+  for (size_t i = 0; i < kCount; ++i) {
+    text.Add(name, Label("reason", reasons[i]), static_cast<double>(counts[i]));
+  }
+}
+
+void AddMeasures(const Measures& measures, Text& text) {
+  AddHistogram("cachalot_grant_duration_seconds",
+               "From a request for a lock to its grant.", measures.grants,
+               text);
+  AddHistogram("cachalot_commit_duration_seconds",
+               "From the proposal of an entry to its commit, at the leader.",
+               measures.commits, text);
+  AddHistogram("cachalot_session_slack_seconds",
+               "What was left of its session when that was renewed.",
+               measures.slack, text);
+  AddByReason("cachalot_elections_started_total", "It has asked for votes.",
+              measures.elections, {"no_leader", "founding", "handover"}, text);
+  AddByReason(
+      "cachalot_leaderships_lost_total", "It has ceased to lead.",
+      measures.leaderships_lost,
+      {"no_quorum", "higher_term", "no_voter", "handed_over", "disk_hangs"},
+      text);
+  text.Counter("cachalot_suspicions_total", "Another member was suspected.",
+               static_cast<double>(measures.suspicions));
+  text.Counter("cachalot_stalls_total", "Its thread was late for a deadline.",
+               static_cast<double>(measures.stalls));
+  text.Counter("cachalot_locks_lost_total",
+               "Locks of its callers that ended without a release.",
+               static_cast<double>(measures.locks_lost));
+  text.Counter("cachalot_denied_total", "Requests that no access rule allows.",
+               static_cast<double>(measures.denied));
+  text.Counter("cachalot_clients_refused_total",
+               "Clients from other machines that were sent away.",
+               static_cast<double>(measures.clients_refused));
+  text.Gauge("cachalot_waiting_requests", "Its callers that wait for a lock.",
+             static_cast<double>(measures.waiting));
+  text.Gauge("cachalot_clients", "Connections of programs.",
+             static_cast<double>(measures.clients));
+  text.Gauge("cachalot_clock_drift_ratio",
+             "By which part its clock runs faster than the leader's.",
+             static_cast<double>(measures.clock_drift_ppm) / 1e6);
+  if (measures.certificate_end == 0) return;
+  text.Gauge("cachalot_certificate_end_time_seconds",
+             "When its certificate or its authority's expires, since 1970.",
+             static_cast<double>(measures.certificate_end));
 }
 
 void AddProcess(const ProcessUse& process, Text& text) {
@@ -176,6 +246,7 @@ std::string FormatMetrics(const AgentStatus& status,
                absl::ToDoubleSeconds(status.saves.total));
   text.Gauge("cachalot_longest_save_seconds", "The longest of them.",
              absl::ToDoubleSeconds(status.saves.longest));
+  AddMeasures(status.measures, text);
   AddLimits(status, text);
   AddDropped(status, text);
   AddProcess(process, text);

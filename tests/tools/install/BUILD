@@ -56,3 +56,13 @@ cc_test(
         "@com_google_googletest//:gtest_main",
     ],
 )
+
+sh_test(
+    name = "deb_test",
+    srcs = ["deb_test.sh"],
+    data = ["//tools:deb"],
+    tags = [
+        "local",
+        "uninstrumented",
+    ],
+)

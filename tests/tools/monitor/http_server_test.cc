@@ -1,5 +1,6 @@
 #include "tools/monitor/http_server.h"
 
+#include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -107,6 +108,18 @@ TEST_F(HttpServerTest, SaysWhyItCannotListen) {
   EXPECT_THAT(twice.status().message(), HasSubstr("already in use"));
   EXPECT_TRUE(
       absl::IsInvalidArgument(HttpServer::Create("nowhere", never).status()));
+}
+
+TEST_F(HttpServerTest, WhoSendsWithoutEndIsCutOff) {
+  signal(SIGPIPE, SIG_IGN);
+  const std::string digits(1 << 16, '1');
+  const FileDescriptor fd = Connect();
+  std::string next = "GET / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  for (size_t sent = 0; send(fd.get(), next.data(), next.size(), 0) > 0;
+       next = digits) {
+    ASSERT_LT(sent += next.size(), size_t{20} << 20);
+  }
+  EXPECT_THAT(Get("/a"), HasSubstr("this is /a"));
 }
 
 }  // namespace

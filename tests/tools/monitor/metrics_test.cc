@@ -13,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "engine/member.h"
 #include "gmock/gmock.h"
@@ -34,7 +35,17 @@ AgentStatus LeaderStatus() {
   status.term = Term(7);
   status.outage.leaderless = absl::Milliseconds(1500);
   status.other_version = 3;
+  status.measures.certificate_end = 1;
   return status;
+}
+
+// Without labels, and without the ending that a part of a histogram has.
+std::string MetricOf(absl::string_view series) {
+  series = series.substr(0, series.find('{'));
+  for (const char* part : {"_bucket", "_sum", "_count"}) {
+    absl::ConsumeSuffix(&series, part);
+  }
+  return std::string(series);
 }
 
 // The values by name and labels, each checked as a reader of the format would:
@@ -57,7 +68,7 @@ std::map<std::string, double> Parse(const std::string& text) {
     }
     const size_t value_at = line.rfind(' ');
     const std::string series = line.substr(0, value_at);
-    const std::string name = series.substr(0, series.find('{'));
+    const std::string name = MetricOf(series);
     EXPECT_TRUE(types.contains(name)) << line;
     double value = -1;
     EXPECT_TRUE(absl::SimpleAtod(line.substr(value_at + 1), &value)) << line;
@@ -114,7 +125,7 @@ TEST(MetricsTest, ThePageHasEachOfThem) {
   std::set<std::string> names = {"cachalot_up"};
   for (const auto& [series, value] :
        Parse(FormatMetrics(LeaderStatus(), ReadProcessUse(getpid())))) {
-    names.insert(series.substr(0, series.find('{')));
+    names.insert(MetricOf(series));
   }
   for (const std::string& name : names) {
     EXPECT_THAT(page.str(), HasSubstr(absl::StrCat("`", name, "`")));

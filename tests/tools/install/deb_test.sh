@@ -1,0 +1,74 @@
+#!/bin/bash
+#
+# The Debian package: its contents; and, for root, its life in a throw-away copy
+# of this machine's files.
+
+set -euxo pipefail
+export PATH="${PATH}:/usr/sbin:/sbin"
+
+# Within that copy.
+live() {
+  dpkg --install /tmp/old.deb
+  # What systemd does with the unit.
+  install -d -o cachalot -g cachalot /run/cachalot /var/lib/cachalot
+  start() {
+    setpriv --reuid cachalot --regid cachalot --clear-groups --no-new-privs \
+      $(sed -n 's/^ExecStart=//p' /lib/systemd/system/cachalot.service) &
+    timeout 30 sh -c 'until cachalot members --agent-user cachalot; do sleep 0.1; done'
+  }
+  start
+  cachalot run job --agent-user cachalot --wait 20s -- cachalot value job --set kept --stay
+  /usr/bin/python3 -c 'import cachalot'
+
+  echo 'name = "edited"' >>/etc/cachalot/cachalot.toml
+  dpkg-deb --raw-extract /tmp/old.deb /tmp/new
+  sed -i 's/^Version: .*/&+1/' /tmp/new/DEBIAN/control
+  dpkg-deb -Znone --build /tmp/new /tmp/new.deb
+  dpkg --install /tmp/new.deb
+  kill $!
+  wait $!
+  start
+  [[ "$(cachalot status --agent-user cachalot)" == *edited* ]]
+  [[ "$(cachalot value job --agent-user cachalot)" == kept ]]
+  kill $!
+  wait $!
+
+  dpkg --remove cachalot
+  [[ ! -e /usr/bin/cachalot && ! -e /usr/lib/python3/dist-packages/cachalot ]]
+  [[ -e /etc/cachalot/cachalot.toml && -e /var/lib/cachalot/7946 ]]
+  dpkg --purge cachalot
+  [[ ! -e /etc/cachalot && ! -e /var/lib/cachalot/7946 ]]
+}
+
+# Within namespaces of its own.
+copy_machine() {
+  mount -t tmpfs none "${TEST_TMPDIR}"
+  cd "${TEST_TMPDIR}"
+  mkdir upper scratch copy
+  mount -t overlay none -o lowerdir=/,upperdir=upper,workdir=scratch copy
+  mount -t proc none copy/proc
+  mount -t tmpfs -o mode=755 none copy/run
+  mount -t tmpfs none copy/tmp
+  mount --rbind /dev copy/dev
+  ip link set lo up
+  cp "${package}" copy/tmp/old.deb
+}
+
+package="$(realpath tools/install/debian/cachalot.deb)"
+contents="$(dpkg-deb --contents "${package}")"
+for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot.service \
+    usr/{bin/cachalot,include/cachalot/coordinator.h,lib/libcachalot.so.0} \
+    usr/share/{man/man1/cachalot.1.gz,bash-completion/completions/cachalot}; do
+  grep -q " root/root .* \./${file}" <<<"${contents}"
+done
+[[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]
+
+export package
+export -f copy_machine live
+apart=(unshare --mount --net --pid --kill-child bash -euxo pipefail -c)
+if "${apart[@]}" copy_machine; then
+  "${apart[@]}" 'copy_machine; TMPDIR=/tmp chroot copy bash -euxo pipefail -c live'
+else
+  echo "only the contents are tested: the rest takes root and overlayfs" |
+    tee "${TEST_WARNINGS_OUTPUT_FILE}"
+fi

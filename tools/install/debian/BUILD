@@ -1,0 +1,22 @@
+# tools/bazel build -c opt //tools:deb
+
+genrule(
+    name = "deb",
+    srcs = [
+        "cachalot.service",
+        "cachalot.toml",
+        "postinst",
+        "postrm",
+        "prerm",
+        "//tools/install:files",
+        "//tools/monitor:alerts.yaml",
+        "//tools/monitor:dashboard.json",
+    ],
+    outs = ["cachalot.deb"],
+    cmd = "$(location build.sh) $@ $(SRCS)",
+    tools = ["build.sh"],
+    visibility = [
+        "//tests/tools/install:__pkg__",
+        "//tools:__pkg__",
+    ],
+)

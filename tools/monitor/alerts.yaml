@@ -1,0 +1,102 @@
+# Rules for Prometheus. They take one cluster to be one job, named cachalot.
+groups:
+  - name: cachalot
+    rules:
+      - alert: CachalotAgentDown
+        expr: cachalot_up == 0 or up{job="cachalot"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has ended or hangs"
+          action: "Start it. Its log says why it ended."
+      - alert: CachalotNoLeader
+        expr: cachalot_has_leader == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader, and can take no lock"
+          action: "Run `cachalot status` there, and start or reconnect the voters that it names."
+      - alert: CachalotNoSpareVoter
+        expr: cachalot_is_leader == 1 and cachalot_deaths_survived == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} leads a cluster that the next death stops"
+          action: "Run `cachalot members --all`, and start those that are missing."
+      - alert: CachalotTwoClusters
+        expr: sum by (job) (cachalot_is_leader) > 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Two clusters grant the same locks"
+          action: "Mend the network between them; `cachalot status` then names both. Check what the locks protect."
+      - alert: CachalotProblem
+        expr: cachalot_problems > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a problem with an address, a file or a disk"
+          action: "Run `cachalot status` there, which says what to do."
+      - alert: CachalotManyElections
+        expr: increase(cachalot_elections_started_total{reason="no_leader"}[10m]) > 3
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} starts many elections"
+          action: "Look for a slow disk, a busy processor or a link that flaps; else raise --election-timeout."
+      - alert: CachalotLocksLost
+        expr: increase(cachalot_locks_lost_total[10m]) > 0
+        for: 0m
+        labels: {severity: info}
+        annotations:
+          summary: "{{ $labels.instance }} had locks that ended without a release"
+          action: "Its log has them as lock_lost. Run `cachalot why KEY`."
+      - alert: CachalotLittleSlack
+        expr: increase(cachalot_session_slack_seconds_bucket{le=~"1(.0)?"}[10m]) > 0
+        for: 0m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has renewed its session with less than a second left"
+          action: "Find what delays the way to the leader, or raise --session-ttl."
+      - alert: CachalotClockDrift
+        expr: abs(cachalot_clock_drift_ratio) > 0.0005
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a clock whose rate differs from the leader's"
+          action: "Mend its clock source, or the leader's if all followers say so; else raise --clock-error at all agents."
+      - alert: CachalotSlowDisk
+        expr: rate(cachalot_saving_seconds_total[5m]) / rate(cachalot_saves_total[5m]) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} takes more than 50 ms for a save"
+          action: "Move its --data-dir to a faster disk. If it leads, run `cachalot transfer-leader`."
+      - alert: CachalotLimitNear
+        expr: cachalot_limit_used / cachalot_limit_max > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is near its limit of {{ $labels.limit }}"
+          action: "Run `cachalot locks` to find who takes so much."
+      - alert: CachalotDescriptorsShort
+        expr: process_open_fds / process_max_fds > 0.8 and cachalot_up
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} runs out of descriptors"
+          action: "Raise LimitNOFILE."
+      - alert: CachalotCertificateEnds
+        expr: cachalot_certificate_end_time_seconds - time() < 14 * 86400
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a certificate that expires within two weeks"
+          action: "Replace the files of --cert and --key. It needs no restart."
+      - alert: CachalotStrangers
+        expr: rate(cachalot_dropped_total{reason=~"without_key|impersonations"}[5m]) > 0.1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses somebody again and again"
+          action: "Its log has the address as stranger_refused. Mend that member, or close the port to it."

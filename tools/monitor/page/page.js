@@ -1,0 +1,178 @@
+// Shows what live/PREFIX.KEY.json sends each second (tools/cli/monitor_command.cc).
+// Keys, owners and names come from anybody: they only ever become text.
+"use strict";
+
+const SILENCE_MAX_MS = 5000;
+const element = (id) => document.getElementById(id);
+
+// --- Words -------------------------------------------------------------------
+
+function lasting(ms) {
+  const seconds = Math.max(0, Math.round(ms / 1000));
+  if (seconds < 120) return `${seconds} s`;
+  return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
+}
+
+const urlSafe = (base64) => base64.replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
+const encode = (text) => urlSafe(btoa(String.fromCharCode(...new TextEncoder().encode(text))));
+const link = (item) =>
+  ({text: item.key, href: `#${item.key_base64 ? urlSafe(item.key_base64) : encode(item.key)}`});
+const who = (member, owner) => owner ? `${member} for ${owner}` : member;
+const mode = (item) => item.permits ? `${item.takes} of ${item.permits} permits` : item.mode;
+
+function remark(item) {
+  if (item.revoked) return `must release it: ${item.revoked}`;
+  if (item.waits_for) return `waits for ${item.waits_for}`;
+  if (item.delay_ms) return `delayed for ${lasting(item.delay_ms)}`;
+  return item.cached ? "cached" : "";
+}
+
+// The events that end a lock against its holder's will.
+const LOSSES = {
+  "expired": "its lease was not renewed",
+  "session-ended": "its member died, left or was cut off",
+  "lost": "its program ended, or had to give it up",
+};
+const reason = (event) => event.reason ?? LOSSES[event.event];
+
+const HOLDER = {
+  "Holder": (lock) => who(lock.holder ?? "nobody", lock.owner),
+  "Mode": mode,
+  "Lease": (lock) => lock.token && lasting(lock.lease_remaining_ms),
+};
+const EVENT = {
+  "Event": (event) => event.event,
+  "Ago": (event) => lasting(event.age_ms),
+  "Who": (event) => who(event.member, event.owner),
+  "Reason": reason,
+};
+
+// --- Tables ------------------------------------------------------------------
+
+// Leaves alone what is the same, so that a selection stays.
+function setText(node, text) {
+  if (node.textContent !== `${text ?? ""}`) node.textContent = text ?? "";
+}
+
+function fillCell(cell, value) {
+  if (!value?.href) return setText(cell, value);
+  const anchor = cell.firstChild ?? cell.appendChild(document.createElement("a"));
+  anchor.href = value.href;
+  setText(anchor, value.text);
+}
+
+function fill(id, items, columns, isBad = () => false) {
+  const table = element(id);
+  if (!table.tHead) {
+    const head = table.createTHead().insertRow();
+    for (const title in columns) setText(head.appendChild(document.createElement("th")), title);
+    table.createTBody();
+  }
+  const body = table.tBodies[0];
+  const focused = body.contains(document.activeElement) && document.activeElement.href;
+  table.classList.toggle("empty", items.length === 0);
+  while (body.rows.length > items.length) body.deleteRow(-1);
+  items.forEach((item, place) => {
+    const row = body.rows[place] ?? body.insertRow();
+    row.classList.toggle("bad", Boolean(isBad(item)));
+    Object.entries(columns).forEach(([title, value], i) => {
+      const cell = row.cells[i] ?? row.insertCell();
+      cell.dataset.title = title;
+      fillCell(cell, value(item, place));
+    });
+  });
+  // The focus follows its key to another row.
+  if (focused && document.activeElement.href !== focused) {
+    [...body.querySelectorAll("a")].find((anchor) => anchor.href === focused)?.focus();
+  }
+}
+
+// --- The page ----------------------------------------------------------------
+
+let stream = null;
+let silence = 0;
+let storyIsNew = false;
+
+function showStanding(words, {isReady = false, isStale = false}) {
+  setText(element("standing"), words);
+  element("standing").classList.toggle("ready", isReady);
+  document.querySelector("main").classList.toggle("stale", isStale);
+}
+
+function showStory(story) {
+  element("story").hidden = !story;
+  if (!story) return;
+  setText(element("story-key"), story.key);
+  fill("holders", story.holders, {...HOLDER, "Token": (lock) => lock.token, "Note": remark});
+  fill("queue", story.waiters, {
+    "Waiter": (waiter, place) => `${place + 1}. ${who(waiter.waiter, waiter.owner)}`,
+    "Mode": mode,
+    "Note": remark,
+  });
+  fill("history", story.events.reverse(), {...EVENT, "Token": (event) => event.token}, reason);
+  if (storyIsNew) element("story-key").focus();
+  storyIsNew = false;
+}
+
+function show(view) {
+  setText(element("problems"), view.problems.join("\n"));
+  if (!view.standing) return showStanding("the agent does not answer", {isStale: true});
+  showStanding(view.standing, {isReady: view.ready});
+  document.title = `${view.name} in ${view.cluster}`;
+  setText(element("title"), document.title);
+  setText(element("leader"), view.members.find((member) => member.id === view.leader)?.name ?? "none");
+  setText(element("voters"), `${view.voters_alive} of ${view.voters}`);
+  setText(element("survives"), view.deaths === 1 ? "1 death" : `${view.deaths} deaths`);
+  setText(element("term"), view.term);
+  fill("locks", view.locks, {"Key": link, ...HOLDER, "Waiters": (lock) => lock.waiters, "Note": remark},
+       (lock) => lock.revoked);
+  element("more").hidden = !view.more;
+  fill("members", view.members, {
+    "Name": (member) => member.name,
+    "Role": (member) => member.role,
+    "State": (member) => member.state,
+    "Address": (member) => member.address,
+  }, (member) => ["suspect", "failed"].includes(member.state));
+  fill("events", view.events, {"Key": link, ...EVENT}, reason);
+  showStory(view.story);
+}
+
+function expectNews() {
+  clearTimeout(silence);
+  silence = setTimeout(() => {
+    showStanding("no connection: this is out of date", {isStale: true});
+    listen();
+  }, SILENCE_MAX_MS);
+}
+
+function listen() {
+  stream?.close();
+  element("pause").ariaPressed = "false";
+  stream = new EventSource(`live/${encode(element("prefix").value)}.${location.hash.slice(1)}.json`);
+  stream.onmessage = (message) => {
+    expectNews();
+    show(JSON.parse(message.data));
+  };
+  expectNews();
+}
+
+element("pause").onclick = () => {
+  if (element("pause").ariaPressed === "true") return listen();
+  element("pause").ariaPressed = "true";
+  stream.close();
+  clearTimeout(silence);
+  showStanding("paused", {});
+};
+element("prefix").oninput = listen;
+window.onhashchange = () => {
+  storyIsNew = true;
+  listen();
+};
+document.onkeydown = (event) => {
+  if (event.key === "Escape") location.hash = "";
+  if (event.key === "/" && event.target !== element("prefix")) {
+    event.preventDefault();
+    element("prefix").focus();
+  }
+};
+listen();
