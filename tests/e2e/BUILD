@@ -106,19 +106,56 @@ cc_library(
 )
 
 # With --seconds=N for as long as one likes: see the file.
+cc_binary(
+    name = "odd_machine.so",
+    testonly = True,
+    srcs = ["odd_machine.cc"],
+    linkshared = True,
+)
+
 cc_test(
     name = "faults_test",
-    srcs = ["faults_test.cc"],
     tags = ["exclusive"],
+    deps = [":faults"],
+)
+
+# Sanitizers allow no library before theirs.
+cc_test(
+    name = "soak_test",
+    args = [
+        "--deployed",
+        "--seconds=60",
+    ],
+    tags = [
+        "exclusive",
+        "uninstrumented",
+    ],
+    deps = [":faults"],
+)
+
+cc_library(
+    name = "faults",
+    testonly = True,
+    srcs = ["faults_test.cc"],
+    data = [
+        ":embedded_member",
+        ":odd_machine.so",
+    ],
+    visibility = ["//tools:__pkg__"],
+    alwayslink = True,
     deps = [
+        ":own_network",
         ":recorded_client",
+        ":soak_report",
         "//engine:random",
         "//io:wait_deadline",
         "//sim/clients:history",
         "//sim/clients:linearizability",
         "//tools/base:child_process",
         "//tools/cli:agent_cluster",
+        "//tools/secure:authority",
         "@cli11//:cli11",
+        "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
@@ -312,5 +349,75 @@ cc_test(
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
+    ],
+)
+
+cc_library(
+    name = "own_network",
+    srcs = ["own_network.cc"],
+    hdrs = ["own_network.h"],
+    testonly = True,
+    deps = [
+        "//engine:check",
+        "//tools/base:child_process",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "soak_report",
+    srcs = ["soak_report.cc"],
+    hdrs = ["soak_report.h"],
+    testonly = True,
+    deps = [
+        "//engine:check",
+        "//sim/clients:history",
+        "//tools/cli:belief_watch",
+        "//tools/monitor:process_use",
+        "@com_google_absl//absl/algorithm:container",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/strings:str_format",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_test(
+    name = "soak_report_test",
+    size = "small",
+    srcs = ["soak_report_test.cc"],
+    deps = [
+        ":soak_report",
+        "//io:socket",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+sh_test(
+    name = "deployment_test",
+    srcs = ["deployment_test.sh"],
+    data = [
+        "deployment_test.py",
+        "//tests/sim/report:browser.py",
+        "//tools:cachalot",
+        "//tools/install:kubernetes.yaml",
+        "//tools/monitor:alerts.yaml",
+        "//tools/monitor:dashboard.json",
+    ],
+    tags = ["exclusive"],
+)
+
+cc_binary(
+    name = "embedded_member",
+    srcs = ["embedded_member.cc"],
+    testonly = True,
+    deps = [
+        "//engine:check",
+        "//io:embedded_coordinator",
+        "//tools/base:exit_codes",
+        "//tools/base:interrupt",
+        "//tools/base:words",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/strings",
     ],
 )

@@ -1,9 +1,11 @@
 // Real agents that keep their logs on disk, programs that use their locks, and
 // faults by chance: killed, stopped, restarted, with damaged, lost, old and
 // swapped directories, and full disks. The simulator's checkers judge what the
-// programs saw. For an hour:
+// programs saw. With --deployed the agents have certificates and records, one
+// is a service that embeds the library, some programs come over TLS, and the
+// network, clocks and disks misbehave, too. For an hour:
 //
-//   tools/bazel run -c opt //tests/e2e:faults_test -- --seconds=3600
+//   tools/bazel run -c opt //tools:soak -- --seconds=3600 --graph=/tmp/soak.svg
 
 #include <signal.h>
 #include <sys/resource.h>
@@ -23,6 +25,7 @@
 #include <vector>
 
 #include "CLI/CLI.hpp"
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -34,9 +37,12 @@
 #include "io/wait_deadline.h"
 #include "sim/clients/history.h"
 #include "sim/clients/linearizability.h"
+#include "tests/e2e/own_network.h"
 #include "tests/e2e/recorded_client.h"
+#include "tests/e2e/soak_report.h"
 #include "tools/base/child_process.h"
 #include "tools/cli/agent_cluster.h"
+#include "tools/secure/authority.h"
 
 namespace cachalot::tools {
 namespace {
@@ -47,6 +53,8 @@ namespace fs = std::filesystem;
 struct Run {
   int seconds = 40;
   uint64_t seed = std::random_device()();
+  bool is_deployed = false;
+  std::string graph;
 } g_run;
 
 constexpr int kAgents = 3;
@@ -70,27 +78,49 @@ class Faults {
   Faults(AgentCluster& cluster, uint64_t seed)
       : cluster_(cluster), random_(seed, "faults") {}
 
+  void StartAll() {
+    for (int i = 0; i < kAgents; ++i) Launch(i);
+  }
+
   // One fault, and its end. Its name.
-  std::string Next() {
+  std::string Next(bool may_restart) {
     struct Choice {
       const char* name;
       void (Faults::*fault)(int agent);
     };
-    constexpr Choice kChoices[] = {
+    constexpr Choice kRestarts[] = {
         {"kill one", &Faults::KillOne},
         {"kill all", &Faults::KillAll},
         {"restart one", &Faults::RestartOne},
-        {"stop one", &Faults::StopOne},
         {"flip a bit", &Faults::FlipBit},
         {"cut a journal short", &Faults::CutShort},
         {"remove a directory", &Faults::RemoveDirectory},
         {"put an old directory back", &Faults::PutOldDirectoryBack},
         {"kill all, and roll one back", &Faults::RollBack},
-        {"swap directories", &Faults::SwapDirectories},
+    };
+    constexpr Choice kOfDeployed[] = {
+        {"cut one off", &Faults::CutOff},
+        {"cut some ways", &Faults::CutSomeWays},
+        {"flap", &Faults::Flap},
+        {"cut clients off", &Faults::CutClientsOff},
+        {"slow a disk down", &Faults::SlowDisk},
+        {"set a wall clock", &Faults::SetClock},
+        {"renew a certificate", &Faults::RenewCertificate},
+    };
+    std::vector<Choice> choices = {
+        {"stop one", &Faults::StopOne},
         {"fill a disk", &Faults::FillDisk},
         {"fill all disks", &Faults::FillAllDisks},
     };
-    const Choice& choice = kChoices[random_.Below(std::size(kChoices))];
+    if (may_restart) absl::c_copy(kRestarts, std::back_inserter(choices));
+    if (g_run.is_deployed) {
+      absl::c_copy(kOfDeployed, std::back_inserter(choices));
+    } else {
+      // With certificates an agent refuses the directory of another.
+      choices.push_back({"swap directories", &Faults::SwapDirectories});
+    }
+    for (int i = 0; i < kAgents; ++i) ReadLog(i);
+    const Choice& choice = choices[random_.Below(choices.size())];
     const int agent = AnyAgent();
     story_.push_back(absl::StrCat("--- ", choice.name, ", n", agent + 1));
     (this->*choice.fault)(agent);
@@ -271,8 +301,94 @@ class Faults {
         0);
   }
 
+  void CutBothWays(int agent, const std::string& other) {
+    CutWay(AgentHost(agent), other);
+    CutWay(other, AgentHost(agent));
+  }
+  void Isolate(int agent) {
+    for (int i = 1; i < kAgents; ++i) {
+      CutBothWays(agent, AgentHost((agent + i) % kAgents));
+    }
+  }
+
+  void CutOff(int agent) {
+    Isolate(agent);
+    // Or the cuts would prove nothing.
+    EXPECT_TRUE(Eventually("the cut to be noticed", Patience(), [&] {
+                  return !cluster_.Ask(agent, {"status"})
+                              .body.value("has_leader", true);
+                }).ok());
+    Wait(absl::Seconds(4));
+    MendAllWays();
+  }
+
+  void CutSomeWays(int /*agent*/) {
+    for (int from = 0; from < kAgents; ++from) {
+      for (int to = 0; to < kAgents; ++to) {
+        if (from != to && random_.Chance(1, 3))
+          CutWay(AgentHost(from), AgentHost(to));
+      }
+    }
+    Wait(absl::Seconds(5));
+    MendAllWays();
+  }
+
+  void Flap(int agent) {
+    for (int i = 0; i < 6; ++i) {
+      Isolate(agent);
+      Wait(absl::Milliseconds(700));
+      MendAllWays();
+      Wait(absl::Milliseconds(300));
+    }
+  }
+
+  void CutClientsOff(int agent) {
+    CutBothWays(agent, kClientHost);
+    Wait(absl::Seconds(9));
+    MendAllWays();
+  }
+
+  void SlowDisk(int agent) { MakeOdd(agent, ".disk", random_.Below(1000)); }
+  // By up to a month, and back.
+  void SetClock(int agent) {
+    MakeOdd(agent, ".clock", random_.Below(30 * 86400));
+  }
+  // See odd_machine.cc.
+  void MakeOdd(int agent, const char* part, uint64_t amount) {
+    const std::string path = cluster_.DirectoryOf(agent) + part;
+    std::ofstream{path};
+    fs::resize_file(path, amount);
+    Wait(absl::Seconds(3));
+    fs::remove(path);
+  }
+
+  void RenewCertificate(int agent) {
+    EXPECT_TRUE(
+        Authority(cluster_.folder())
+            .Issue(AgentCluster::NameOf(agent), CertificateRole::kMember, {})
+            .ok());
+    cluster_.ProcessOf(agent).Signal(SIGHUP);
+  }
+
   void Start(int agent) {
     ReadLog(agent);
+    Launch(agent);
+  }
+
+  void Launch(int agent) {
+    if (g_run.is_deployed) {
+      // As after a boot, the monotonic clocks of each process begin elsewhere.
+      std::vector<std::string> launcher = {
+          "/usr/bin/unshare",
+          "--time",
+          absl::StrCat("--monotonic=", random_.Below(1'000'000)),
+          absl::StrCat("--boottime=", random_.Below(1'000'000)),
+          "/usr/bin/env",
+          "LD_PRELOAD=tests/e2e/odd_machine.so",
+          "ODD_MACHINE=" + cluster_.DirectoryOf(agent)};
+      if (agent == kAgents - 1) launcher.push_back("tests/e2e/embedded_member");
+      cluster_.set_launcher(launcher);
+    }
     const absl::Status started = cluster_.Start(agent);
     ASSERT_TRUE(started.ok()) << started;
   }
@@ -315,30 +431,73 @@ void CheckTokens(const sim::History& history) {
   }
 }
 
+AgentCluster CreateCluster() {
+  AgentCluster::Options options = {
+      .size = kAgents, .session_ttl = absl::Seconds(2), .keeps_log = true};
+  if (g_run.is_deployed) {
+    EnterOwnNetwork(kAgents);
+    options.security = AgentCluster::Security::kCertificates;
+    options.records = true;
+    for (int i = 0; i < kAgents; ++i) options.hosts.push_back(AgentHost(i));
+  }
+  return AgentCluster::Create(options).value();
+}
+
+ClientOptions AgentOf(const AgentCluster& cluster, int client) {
+  if (!g_run.is_deployed || client >= kAgents)
+    return {cluster.SocketOf(client % kAgents)};
+  return {.socket = cluster.ClientsOf(client),
+          .certificates = Authority(cluster.folder()).FilesOf("client")};
+}
+
+std::vector<pid_t> ProcessesOf(AgentCluster& cluster) {
+  std::vector<pid_t> processes;
+  for (int i = 0; i < kAgents; ++i)
+    processes.push_back(cluster.ProcessOf(i).pid());
+  return processes;
+}
+
+// Full disks leave parts that cannot be read; all others must be repeated.
+void CheckRecords(AgentCluster& cluster) {
+  for (int i = 0; i < kAgents; ++i) cluster.Kill(i);
+  for (int i = 0; i < kAgents; ++i) {
+    const CommandResult replay =
+        RunCommand({FindCachalot().value(), "replay", cluster.RecordOf(i)},
+                   absl::Now() + Patience() + absl::Seconds(g_run.seconds))
+            .value();
+    std::cout << replay.output;
+    EXPECT_TRUE(
+        replay.exit_status.ok() ||
+        absl::EndsWith(replay.output, "a part of the record cannot be read\n"));
+  }
+}
+
 TEST(FaultsTest, NothingThatProgramsSawIsWrong) {
   std::cout << "--seconds=" << g_run.seconds << " --seed=" << g_run.seed
             << "\n";
-  AgentCluster cluster =
-      AgentCluster::Create(
-          {.size = kAgents, .session_ttl = absl::Seconds(2), .keeps_log = true})
-          .value();
-  ASSERT_TRUE(cluster.StartAll().ok());
+  AgentCluster cluster = CreateCluster();
+  Faults faults(cluster, g_run.seed);
+  faults.StartAll();
   ASSERT_TRUE(cluster.AwaitVoters(0, Patience()).ok());
   const std::string id = cluster.Ask(0, {"status"}).body.value("cluster", "");
   std::vector<std::unique_ptr<RecordedClient>> clients;
   for (int i = 0; i < kAgents * kClientsPerAgent; ++i) {
     clients.push_back(std::make_unique<RecordedClient>(
         RecordedClient::Options{.name = absl::StrCat("c", i),
-                                .socket = cluster.SocketOf(i % kAgents),
+                                .agent = AgentOf(cluster, i),
                                 .keys = {"a", "b", "c", "d"},
                                 .seed = g_run.seed}));
   }
 
-  Faults faults(cluster, g_run.seed);
+  SoakReport report;
+  report.Look(ProcessesOf(cluster));
   std::map<std::string, int> counts;
   const WaitDeadline end = WaitDeadline::After(absl::Seconds(g_run.seconds));
   while (!end.has_passed() && !HasFailure()) {
-    const std::string fault = faults.Next();
+    const bool may_restart =
+        !g_run.is_deployed || end.left() > absl::Seconds(g_run.seconds) / 2;
+    const std::string fault = faults.Next(may_restart);
+    if (may_restart) report.BeginLongLives();
     ++counts[fault];
     std::vector<int> before;
     for (const auto& client : clients) before.push_back(client->grants());
@@ -356,6 +515,7 @@ TEST(FaultsTest, NothingThatProgramsSawIsWrong) {
     // A disk that was lost is no reason to found another cluster.
     ASSERT_EQ(cluster.Ask(0, {"status"}).body.value("cluster", ""), id)
         << faults.Story();
+    report.Look(ProcessesOf(cluster));
   }
 
   sim::History history;
@@ -372,6 +532,13 @@ TEST(FaultsTest, NothingThatProgramsSawIsWrong) {
   const sim::Complaint complaint = sim::CheckHistory(history, {});
   EXPECT_FALSE(complaint.has_value()) << *complaint;
   CheckTokens(history);
+  std::cout << "longest time without a grant: " << report.AddGaps(history)
+            << "\n";
+  EXPECT_EQ(absl::StrJoin(report.FindLeaks(), "; "), "");
+  if (!g_run.graph.empty()) {
+    EXPECT_TRUE(std::ofstream(g_run.graph) << report.ToSvg()) << g_run.graph;
+  }
+  if (g_run.is_deployed) CheckRecords(cluster);
 }
 
 }  // namespace
@@ -384,6 +551,11 @@ int main(int argc, char** argv) {
                  "how long faults go on");
   app.add_option("--seed", cachalot::tools::g_run.seed,
                  "which faults, and what programs do; timing is the machine's");
+  app.add_flag("--deployed", cachalot::tools::g_run.is_deployed,
+               "with certificates and records, in a network namespace");
+  app.add_option(
+      "--graph", cachalot::tools::g_run.graph,
+      "write memory, descriptors, threads and gaps to this SVG file");
   CLI11_PARSE(app, argc, argv);
   return RUN_ALL_TESTS();
 }

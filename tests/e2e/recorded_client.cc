@@ -54,8 +54,8 @@ void RecordedClient::Run(const std::stop_token& stop) {
 }
 
 void RecordedClient::Connect() {
-  absl::StatusOr<std::unique_ptr<LocalClient>> agent = LocalClient::Connect(
-      options_.socket, {.timeout = absl::Milliseconds(100)});
+  absl::StatusOr<std::unique_ptr<LocalClient>> agent =
+      ConnectToAgent(options_.agent, WaitDeadline::After(absl::Seconds(1)));
   if (!agent.ok()) {
     absl::SleepFor(absl::Milliseconds(5));  // nothing tells that it is back
     return;
@@ -70,8 +70,8 @@ void RecordedClient::Visit() {
   const std::optional<FencingToken> token = Acquire(key);
   if (!token.has_value()) return;
   const RealInstant granted = Now();
-  const absl::StatusOr<std::unique_ptr<BeliefWatch>> watch = StartBeliefWatch(
-      {.socket = options_.socket, .timeout = CallTimeout()}, key, *token);
+  const absl::StatusOr<std::unique_ptr<BeliefWatch>> watch =
+      StartBeliefWatch(options_.agent, key, *token);
   if (!watch.ok()) {
     // It never knew for how long.
     agent_.reset();

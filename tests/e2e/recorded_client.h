@@ -16,6 +16,7 @@
 #include "io/local/client.h"
 #include "sim/clients/history.h"
 #include "sim/world/instant.h"
+#include "tools/cli/ask.h"
 #include "tools/cli/belief_watch.h"
 
 namespace cachalot::tools {
@@ -27,7 +28,7 @@ class RecordedClient {
  public:
   struct Options {
     std::string name;
-    std::string socket;
+    ClientOptions agent;
     std::vector<std::string> keys;
     uint64_t seed = 0;
   };

@@ -1,3 +1,5 @@
+load(":fuzz.bzl", "fuzz_target")
+
 # Each target X has X_fuzz, for libFuzzer and thus for clang alone:
 #   tools/bazel run --config=fuzz //tests/fuzz:codec_fuzz -- -max_total_time=60
 # and X_fuzz_test, which runs generated inputs and replays findings.
@@ -215,4 +217,110 @@ cc_binary(
     linkopts = ["-fsanitize=fuzzer"],
     tags = ["manual"],
     deps = [":choices_fuzz_target"],
+)
+
+cc_library(
+    name = "take_input",
+    srcs = ["take_input.cc"],
+    hdrs = [
+        "corpus.h",
+        "input_file.h",
+        "mutations.h",
+    ],
+    testonly = True,
+    alwayslink = True,
+    deps = [
+        "//engine:check",
+        "//engine:random",
+        "//io:socket",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+fuzz_target(
+    name = "frame_fuzz",
+    deps = [
+        "//engine:check",
+        "//io:frame_reader",
+    ],
+)
+
+fuzz_target(
+    name = "datagram_fuzz",
+    deps = [
+        "//engine:check",
+        "//io/secure:key_ring",
+        "//io/secure:sealed_datagrams",
+    ],
+)
+
+fuzz_target(
+    name = "handshake_fuzz",
+    deps = [
+        "//engine:check",
+        "//engine/storage:bytes",
+        "//tests/io/secure:stream_pair",
+        "//tests/io/secure:test_authority",
+    ],
+)
+
+fuzz_target(
+    name = "local_fuzz",
+    deps = [
+        "//engine:check",
+        "//io/local:access_rules",
+        "//io/local:protocol",
+        "@com_google_absl//absl/status",
+    ],
+)
+
+fuzz_target(
+    name = "rules_fuzz",
+    deps = [
+        "//engine:check",
+        "//io/local:access_rules",
+        "//io/secure:key_ring",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+fuzz_target(
+    name = "config_fuzz",
+    deps = [
+        "//engine:check",
+        "//tools/cli:agent",
+        "//tools/cli:agent_flags",
+        "//tools/cli:config_file",
+    ],
+)
+
+fuzz_target(
+    name = "http_fuzz",
+    deps = [
+        "//engine:check",
+        "//io:socket",
+        "//tools/monitor:http_server",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+fuzz_target(
+    name = "journal_fuzz",
+    deps = [
+        "//engine:check",
+        "//engine:saved_state",
+        "//engine/storage:change_codec",
+        "@com_google_absl//absl/status:statusor",
+    ],
+)
+
+fuzz_target(
+    name = "record_fuzz",
+    deps = [
+        "//engine:check",
+        "//engine/record:steps",
+        "//io/record:segment",
+        "@com_google_absl//absl/strings",
+    ],
 )

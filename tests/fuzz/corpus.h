@@ -6,9 +6,12 @@
 
 namespace cachalot {
 
-// The initial inputs of one fuzz target. Each *_fuzz.cc has a *_corpus.cc that
-// defines this function.
+// The initial inputs of one fuzz target. Its *_fuzz.cc or *_corpus.cc defines
+// this function.
 std::vector<std::string> Corpus();
+
+// A target of fuzz.bzl. It fails by a crash or a CHECK.
+void TakeInput(const std::string& input);
 
 }  // namespace cachalot
 

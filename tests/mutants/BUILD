@@ -333,7 +333,11 @@ mutants(
             "stuck_stream_kept",
         ],
         "//io:transport.cc": [
+            "revoked_member_sends_datagrams",
             "unfinished_input_uncounted",
+        ],
+        "//io/secure:secure_stream.cc": [
+            "removed_key_keeps_its_streams",
         ],
     },
     program = "//tests/io:transport_test_body",
@@ -349,6 +353,10 @@ mutants(
             "cluster_given_up_for_a_stranger",
             "list_in_a_datagram_answered",
             "tokens_from_a_stranger",
+        ],
+        "//engine:node_events.cc": [
+            "member_speaks_under_any_id",
+            "member_takes_any_name",
         ],
     },
     program = "//tests/engine:strangers_test_body",
@@ -795,6 +803,7 @@ mutants(
         "//engine/client:client.cc": [
             "late_answer_revives_a_lost_session",
             "late_renewal_not_told",
+            "refusal_gives_the_lock_back",
             "refused_renewal_keeps_the_lock",
             "session_closed_before_all_are_told",
         ],
@@ -965,6 +974,56 @@ mutants(
         ],
     },
     program = "//tests/io:journal_dir_test_body",
+)
+
+mutants(
+    name = "of_certificates",
+    patches = {
+        "//io/secure:secure_stream.cc": [
+            "client_joins_as_a_member",
+            "stream_outlives_its_certificate",
+        ],
+        "//io/secure:certificates.cc": [
+            "certificate_for_every_purpose",
+            "revoked_authority_counts",
+        ],
+    },
+    program = "//tests/io/secure:certificates_test_body",
+)
+
+mutants(
+    name = "of_access",
+    patches = {
+        "//io/local:access_rules.cc": [
+            "only_the_first_key_needs_a_rule",
+        ],
+        "//io/local:server_access.cc": [
+            "token_is_proof_for_anybody",
+        ],
+        "//io/local:server_remote.cc": [
+            "ending_lock_promised_again",
+            "give_back_told_as_release",
+            "promise_outlasts_leaving",
+            "reset_frees_a_lock_at_once",
+        ],
+    },
+    program = "//tests/io/local:access_test_body",
+)
+
+mutants(
+    name = "of_records",
+    patches = {
+        "//io/record:ring.cc": [
+            "record_grows_for_ever",
+        ],
+        "//io/record:replay.cc": [
+            "replay_compares_nothing",
+        ],
+        "//io/record:step_recorder.cc": [
+            "failed_check_loses_its_step",
+        ],
+    },
+    program = "//tests/io/record:replay_test_body",
 )
 
 mutants(
@@ -1149,11 +1208,13 @@ filegroup(
     testonly = True,
     tags = ["manual"],
     srcs = glob(["*.patch"]) + [
+        ":of_access",
         ":of_belief_checkers",
         ":of_beliefs",
         ":of_births",
         ":of_cache",
         ":of_callers",
+        ":of_certificates",
         ":of_checkers",
         ":of_clock",
         ":of_closeness",
@@ -1194,6 +1255,7 @@ filegroup(
         ":of_ownership",
         ":of_peer_watch",
         ":of_reachability",
+        ":of_records",
         ":of_requests",
         ":of_runner",
         ":of_save_queue",

@@ -1,0 +1,9 @@
+#!/bin/bash
+# See deployment_test.py. All that it starts ends with its namespaces.
+set -euo pipefail
+
+as_root=()
+((EUID == 0)) || as_root=(--map-root-user)
+# Debian's Python, which is the one that has Debian's Selenium.
+LANG=C.UTF-8 exec unshare "${as_root[@]}" --net --mount-proc --pid --kill-child \
+  /usr/bin/python3 -B -m tests.e2e.deployment_test "$@"

@@ -1,0 +1,41 @@
+// The agent's TOML file is taken, or refused with a message.
+
+#include <string>
+#include <vector>
+
+#include "engine/check.h"
+#include "tests/fuzz/corpus.h"
+#include "tests/fuzz/input_file.h"
+#include "tests/fuzz/mutations.h"
+#include "tools/cli/agent.h"
+#include "tools/cli/agent_flags.h"
+#include "tools/cli/config_file.h"
+
+namespace cachalot {
+
+void TakeInput(const std::string& input) {
+  const InputFile file(input);
+  CLI::App app;
+  tools::ConfigFile config;
+  tools::AgentOptions options;
+  config.AddTo(app);
+  for (const auto add :
+       {tools::AddMemberFlags, tools::AddTrustFlags, tools::AddSightFlags,
+        tools::AddLogFlags, tools::AddProtocolFlags}) {
+    add(app, options);
+  }
+  try {
+    app.parse("--config " + file.path());
+    CHECK(!config.Print(app).empty());
+  } catch (const CLI::ParseError& error) {
+    CHECK(*error.what() != '\0');
+  }
+}
+
+std::vector<std::string> Corpus() {
+  return WithMutations(
+      {"config-version = 1\nbind = ':1'\njoin = [\"a:1\", 'b:2']\nvoters = 3\n"
+       "insecure = true\nsession-ttl = '1m'\nrecord-size = '2GiB'\n"});
+}
+
+}  // namespace cachalot
