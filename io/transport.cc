@@ -185,6 +185,7 @@ FastInstant Transport::NextDeadline() const {
 }
 
 void Transport::OnTime(FastInstant now) {
+  has_shaken_hands_ = false;
   if (accept_at_ <= now) {
     accept_at_ = FastInstant::Never();
     loop_->Modify(sockets_.listener.get(), EPOLLIN);
@@ -277,6 +278,9 @@ void Transport::OnIncomingReady(Incoming* incoming, uint32_t events) {
 }
 
 void Transport::Receive(Incoming* incoming) {
+  const bool is_handshake =
+      certificates() != nullptr && !incoming->secure->is_open();
+  if (is_handshake && std::exchange(has_shaken_hands_, true)) return;
   const ssize_t count =
       recv(incoming->socket.get(), buffer_.data(), buffer_.size(), 0);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;

@@ -141,7 +141,7 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
                                         : options_.security->certificates();
   }
 
-  // When to call OnTime().
+  // OnTime() is to be called in each turn; a turn is due at NextDeadline().
   FastInstant NextDeadline() const;
   void OnTime(FastInstant now);
 
@@ -231,6 +231,9 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
   size_t stranger_bytes_ = 0;    // of the strangers among them
   size_t answer_bytes_ = 0;
   uint64_t frames_begun_ = 0;
+  // Since OnTime(). A step of a handshake with certificates may take
+  // milliseconds, and any stranger can ask for it: each turn has one.
+  bool has_shaken_hands_ = false;
   FastInstant look_at_ = FastInstant::Never();
   std::vector<Address> unflushed_answers_;
 

@@ -52,6 +52,7 @@ RemoteListener::~RemoteListener() {
 
 void RemoteListener::OnTime(FastInstant now) {
   now_ = now;
+  had_worked_ = std::exchange(has_worked_, false);
   if (paused_until_ <= now) {
     paused_until_ = FastInstant::Never();
     options_.loop->Modify(socket_.get(), EPOLLIN);
@@ -71,8 +72,8 @@ void RemoteListener::NoteRefused(const Address& from, absl::string_view why) {
   });
 }
 
-// One in each turn: a handshake takes as long as a hundred requests.
 void RemoteListener::OnReady(uint32_t) {
+  if (had_worked_) return;
   if (handshakes_.size() >= options_.handshakes_max) {
     if (now_ - handshakes_.front().began < kHandshakeMin) return Pause();
     NoteRefused(Remove(handshakes_.front()).from, "too many handshakes");
@@ -101,6 +102,7 @@ void RemoteListener::Pause() {
 }
 
 void RemoteListener::Continue(Handshake& handshake) {
+  if (has_worked_) return;
   RemoteClient& client = handshake.client;
   SecureStream& secure = *client.secure;
   const int fd = client.socket.get();
@@ -110,6 +112,7 @@ void RemoteListener::Continue(Handshake& handshake) {
       count > 0 ? secure.Receive({buffer.data(), static_cast<size_t>(count)},
                                  &client.said)
                 : count < 0 && (errno == EAGAIN || errno == EINTR);
+  has_worked_ = secure.bytes_waiting() > 0;
   FrameWriter nothing;
   is_sound &= secure.Write(nothing, fd) != FrameWriter::Progress::kBroken;
   if (!is_sound) {

@@ -79,6 +79,10 @@ class RemoteListener : private EventLoop::Handler {
   FastInstant paused_until_ = FastInstant::Never();
   std::list<Handshake> handshakes_;  // the oldest first
   int64_t refused_ = 0;
+  // A step of a handshake may take milliseconds, and heartbeats wait meanwhile.
+  // So each turn has one, and nobody is accepted while others wait for theirs.
+  bool has_worked_ = false;  // in this turn
+  bool had_worked_ = false;  // in the last one
 };
 
 }  // namespace cachalot

@@ -22,7 +22,7 @@ namespace cachalot {
 namespace {
 
 // Speed before size: the member may need this processor.
-constexpr int kLevel = -1;
+constexpr int kLevel = -8;
 // The size of a packed block, and its complement.
 constexpr size_t kPrefixBytes = 8;
 

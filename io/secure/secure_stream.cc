@@ -288,13 +288,14 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
     const int taken =
         BIO_write(arrived_, part.data(), static_cast<int>(part.size()));
     CHECK(taken == static_cast<int>(part.size()));
-    ERR_clear_error();
+    if (ERR_peek_error() != 0) ERR_clear_error();
     do {
       result = SSL_read(stream_.get(), buffer.data(),
                         static_cast<int>(buffer.size()));
       if (result > 0) plain->append(buffer.data(), static_cast<size_t>(result));
-    } while (result > 0);
-    is_sound = SSL_get_error(stream_.get(), result) == SSL_ERROR_WANT_READ;
+    } while (result > 0 && BIO_pending(arrived_) > 0);
+    is_sound = result > 0 ||
+               SSL_get_error(stream_.get(), result) == SSL_ERROR_WANT_READ;
   }
   is_sound = is_sound && Welcome(plain, first);
   TakeSealed();

@@ -849,6 +849,26 @@ TEST_F(CertifiedTransportTest, ARevocationEndsWhatIsOpen) {
   EXPECT_EQ(a->speakers.size(), 2u);
 }
 
+TEST_F(CertifiedTransportTest, ATurnHasOneHandshake) {
+  auto b = OpenAs("b");
+  std::vector<FileDescriptor> strangers;
+  const SocketAddress to = ToSocketAddress(b->address(), AF_INET);
+  for (int i = 0; i < 10; ++i) {
+    const int fd =
+        strangers.emplace_back(socket(AF_INET, SOCK_STREAM, 0)).get();
+    ASSERT_EQ(connect(fd, to.get(), to.length), 0);
+    FrameWriter nothing;
+    static_cast<void>(
+        SecureStream(options_.security, SecureStream::Side::kOpened)
+            .Write(nothing, fd));
+  }
+  int before = 0;
+  RunUntil([&] {
+    EXPECT_LE(b->reads - std::exchange(before, b->reads), 1);
+    return b->reads == 10;
+  });
+}
+
 TEST_F(CertifiedTransportTest, SpeaksToNobodyWithAKeyOrWithout) {
   for (const std::optional<KeyRing>& ring : {std::optional(NewRing()), {}}) {
     auto a = OpenAs("a");

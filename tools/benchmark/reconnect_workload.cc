@@ -1,5 +1,7 @@
 #include "tools/benchmark/reconnect_workload.h"
 
+#include <sched.h>
+
 #include <chrono>
 #include <latch>
 #include <memory>
@@ -27,6 +29,10 @@ absl::StatusOr<absl::Duration> MeasureReconnect(const AgentCluster& cluster,
       static_cast<size_t>(clients));
   std::latch start(1);
   const auto connect_and_lock = [&](size_t i) {
+    // They stand for other machines, and must not take the processors of the
+    // agents.
+    const sched_param none = {};
+    sched_setscheduler(0, SCHED_IDLE, &none);
     start.wait();
     auto& client = connections[i];
     client =
@@ -45,6 +51,10 @@ absl::StatusOr<absl::Duration> MeasureReconnect(const AgentCluster& cluster,
       client = absl::UnavailableError(reply->answer.text);
     }
   };
+  const auto find_term = [&] {
+    return cluster.Ask(0, {"status"}).body["term"];
+  };
+  const auto term = find_term();
   std::vector<std::jthread> threads;
   for (size_t i = 0; i < connections.size(); ++i) {
     threads.emplace_back(connect_and_lock, i);
@@ -57,7 +67,8 @@ absl::StatusOr<absl::Duration> MeasureReconnect(const AgentCluster& cluster,
   for (const auto& client : connections) {
     if (!client.ok()) return client.status();
   }
-  return time;
+  if (find_term() == term) return time;
+  return absl::UnavailableError("the handshakes have caused an election");
 }
 
 }  // namespace cachalot::tools

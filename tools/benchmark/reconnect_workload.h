@@ -9,7 +9,8 @@ namespace cachalot::tools {
 
 // So many clients connect to the first agent at once, each with a handshake of
 // its own, and take a lock. The time until all have it.
-// REQUIRES: the agents have certificates. Errors: the first of a client.
+// REQUIRES: the agents have certificates. Errors: the first of a client;
+// Unavailable (the leader has changed).
 absl::StatusOr<absl::Duration> MeasureReconnect(const AgentCluster& cluster,
                                                 int clients);
 
