@@ -125,6 +125,8 @@ TEST_F(LockTableTest, TheLocksOfAnEndedSessionAreFreedByAFewEntries) {
   Apply({BeginTerm{.frees_per_entry = 2}, Try(kAlice, 1, "a"),
          Try(kAlice, 2, "b"), Try(kAlice, 3, "c"), Try(kAlice, 4, "d"),
          Try(kAlice, 5, "e"), Wait(kBob, 1, "b"), Wait(kBob, 2, "d")});
+  // After this a new leader would extend it, if it were open.
+  Apply({KeepAlive{.session = kAlice, .renewal = 1}});
   EXPECT_THAT(Apply({CloseSession{kAlice}}),
               ElementsAre(Says(Kind::kClosed, kAlice), GrantsNow(kBob, 1)));
   EXPECT_EQ(table_.lock_count(), 4u);
