@@ -147,6 +147,7 @@ cc_library(
         ":own_network",
         ":recorded_client",
         ":soak_report",
+        "//engine:check",
         "//engine:random",
         "//io:wait_deadline",
         "//sim/clients:history",

@@ -32,6 +32,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "engine/check.h"
 #include "engine/random.h"
 #include "gtest/gtest.h"
 #include "io/wait_deadline.h"
@@ -55,6 +56,7 @@ struct Run {
   uint64_t seed = std::random_device()();
   bool is_deployed = false;
   std::string graph;
+  std::string only;
 } g_run;
 
 constexpr int kAgents = 3;
@@ -119,6 +121,10 @@ class Faults {
       // With certificates an agent refuses the directory of another.
       choices.push_back({"swap directories", &Faults::SwapDirectories});
     }
+    std::erase_if(choices, [](const Choice& each) {
+      return !absl::StartsWith(each.name, g_run.only);
+    });
+    CHECK(!choices.empty()) << "no such fault in this half: " << g_run.only;
     for (int i = 0; i < kAgents; ++i) ReadLog(i);
     const Choice& choice = choices[random_.Below(choices.size())];
     const int agent = AnyAgent();
@@ -325,8 +331,9 @@ class Faults {
   void CutSomeWays(int /*agent*/) {
     for (int from = 0; from < kAgents; ++from) {
       for (int to = 0; to < kAgents; ++to) {
-        if (from != to && random_.Chance(1, 3))
+        if (from != to && random_.Chance(1, 3)) {
           CutWay(AgentHost(from), AgentHost(to));
+        }
       }
     }
     Wait(absl::Seconds(5));
@@ -444,16 +451,18 @@ AgentCluster CreateCluster() {
 }
 
 ClientOptions AgentOf(const AgentCluster& cluster, int client) {
-  if (!g_run.is_deployed || client >= kAgents)
+  if (!g_run.is_deployed || client >= kAgents) {
     return {cluster.SocketOf(client % kAgents)};
+  }
   return {.socket = cluster.ClientsOf(client),
           .certificates = Authority(cluster.folder()).FilesOf("client")};
 }
 
 std::vector<pid_t> ProcessesOf(AgentCluster& cluster) {
   std::vector<pid_t> processes;
-  for (int i = 0; i < kAgents; ++i)
+  for (int i = 0; i < kAgents; ++i) {
     processes.push_back(cluster.ProcessOf(i).pid());
+  }
   return processes;
 }
 
@@ -538,7 +547,11 @@ TEST(FaultsTest, NothingThatProgramsSawIsWrong) {
   if (!g_run.graph.empty()) {
     EXPECT_TRUE(std::ofstream(g_run.graph) << report.ToSvg()) << g_run.graph;
   }
-  if (g_run.is_deployed) CheckRecords(cluster);
+  if (!g_run.is_deployed) return;
+  CheckRecords(cluster);
+  if (!HasFailure()) return;
+  fs::rename(cluster.folder(), cluster.folder() + ".failed");
+  std::cout << "the records are in " << cluster.folder() << ".failed\n";
 }
 
 }  // namespace
@@ -556,6 +569,8 @@ int main(int argc, char** argv) {
   app.add_option(
       "--graph", cachalot::tools::g_run.graph,
       "write memory, descriptors, threads and gaps to this SVG file");
+  app.add_option("--only", cachalot::tools::g_run.only,
+                 "only faults whose names begin so");
   CLI11_PARSE(app, argc, argv);
   return RUN_ALL_TESTS();
 }

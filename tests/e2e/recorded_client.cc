@@ -69,13 +69,14 @@ void RecordedClient::Visit() {
       options_.keys[static_cast<size_t>(random_.Below(options_.keys.size()))];
   const std::optional<FencingToken> token = Acquire(key);
   if (!token.has_value()) return;
-  const RealInstant granted = Now();
+  const RealInstant asked = history_.back().called;
   const absl::StatusOr<std::unique_ptr<BeliefWatch>> watch =
       StartBeliefWatch(options_.agent, key, *token);
   if (!watch.ok()) {
-    // It never knew for how long.
+    // It has never believed in it. Over a network that was cut, the answer may
+    // even have come after the end of the lease.
     agent_.reset();
-    return Lose(key, *token, granted);
+    return Lose(key, *token, asked);
   }
   // Some hold a lock for longer than a session lasts without its agent.
   const absl::Duration time =

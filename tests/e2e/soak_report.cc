@@ -91,8 +91,9 @@ std::string SoakReport::ToSvg() const {
       absl::ToDoubleSeconds(whole));
   for (size_t series = 0; series < kSeries; ++series) {
     double top = 1;
-    for (const Values& look : looks_)
+    for (const Values& look : looks_) {
       top = std::max(top, std::ceil(look.of[series] * 1.1));
+    }
     absl::StrAppendFormat(
         &svg,
         "<g transform='translate(0 %d)'><text y='-8'>%s</text>"
