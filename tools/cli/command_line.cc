@@ -286,8 +286,9 @@ CLI::Option* AddMoment(CLI::App& command, const std::string& flag,
       "'2026-12-24 03:00:05', RFC 3339, or 2h for so long ago";
   const auto read = [&time, flag](const std::string& text) {
     const std::optional<absl::Time> moment = ReadMoment(text);
-    if (!moment.has_value())
+    if (!moment.has_value()) {
       throw CLI::ValidationError(flag, absl::StrCat("write ", kForms));
+    }
     time = *moment;
   };
   return command

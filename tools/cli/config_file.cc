@@ -69,10 +69,12 @@ std::string NearestName(const CLI::App& command, absl::string_view name) {
 // none of these.
 std::optional<std::string> TextOf(const toml::node& node) {
   if (const auto* text = node.as_string()) return text->get();
-  if (const auto* number = node.as_integer())
+  if (const auto* number = node.as_integer()) {
     return absl::StrCat(number->get());
-  if (const auto* word = node.as_boolean())
+  }
+  if (const auto* word = node.as_boolean()) {
     return word->get() ? "true" : "false";
+  }
   return std::nullopt;
 }
 
@@ -236,8 +238,9 @@ std::map<std::string, std::vector<std::string>> ConfigFile::Given(
   if (has_file_) given["config"] = {};
   for (const CLI::Option* option : command.get_options()) {
     const std::string name = NameOf(*option);
-    if (option->count() > 0 && MayBeInFiles(name))
+    if (option->count() > 0 && MayBeInFiles(name)) {
       given[name] = option->results();
+    }
   }
   return given;
 }

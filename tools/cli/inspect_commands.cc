@@ -101,8 +101,9 @@ Asked Get(const ClientOptions& options, const std::string& key,
 Asked GetFrom(const Node& node, const ClientOptions& options,
               const GetRequest& request) {
   Answer answer = node.LocalLock(request, node.now());
-  if (answer.outcome == Outcome::kOk)
+  if (answer.outcome == Outcome::kOk) {
     return {LocalReply{.answer = std::move(answer)}};
+  }
   return {.exit_code = Refuse(options, "not in this record", answer)};
 }
 

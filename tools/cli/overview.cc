@@ -95,14 +95,16 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
   deadline_ = deadline;
   if (client_ == nullptr) {
     auto client = ConnectToAgent(options_, deadline);
-    if (!client.ok())
+    if (!client.ok()) {
       return {.problems = {std::string(client.status().message())}};
+    }
     client_ = *std::move(client);
   }
   using enum LocalOperation;
   Overview view;
-  if (auto reply = Ask({.operation = kStatus}, view))
+  if (auto reply = Ask({.operation = kStatus}, view)) {
     view.status = reply->status;
+  }
   if (!view.status.has_value()) return view;
   view.problems = view.status->problems;
   if (auto reply = Ask({.operation = kListMembers, .is_local = true}, view)) {
@@ -168,8 +170,9 @@ ExitCode ShowTop(const ClientOptions& options, const std::string& prefix) {
     return Fail(kProgram,
                 absl::UnavailableError(absl::StrJoin(view.problems, "; ")));
   }
-  if (isatty(STDOUT_FILENO) == 0)
+  if (isatty(STDOUT_FILENO) == 0) {
     return Finish(WriteOutput(Draw(view, SIZE_MAX)));
+  }
   CatchInterrupts();
   while (true) {
     constexpr int kRowsOfFrame = 11;

@@ -96,8 +96,9 @@ ExitCode EditKeys(const KeyArguments& arguments) {
     return Print(file.empty() ? key + "\n"
                               : EditKeyFile(file, KeyEdit::kAdd, key));
   }
-  if (file.empty())
+  if (file.empty()) {
     return Print(absl::InvalidArgumentError("name the --key-file"));
+  }
   if (what == "add") {
     // Not an argument, which every user could see.
     std::string key;
@@ -126,8 +127,9 @@ ExitCode CheckAccess(const AccessArguments& arguments) {
         "name read, acquire, force or administer, and then a key or PREFIX*"));
   }
   const absl::StatusOr<int> line = rules->Check(*caller, {*right, *keys});
-  if (line.ok())
+  if (line.ok()) {
     return Print(absl::StrCat("allowed by ", arguments.file, ":", *line, "\n"));
+  }
   Complain(line.status().message());
   return ExitCode::kRefused;
 }

@@ -80,8 +80,9 @@ class Replays : private sim::Scene, private Observer {
   }
   void Note(absl::string_view decision) override {
     if (draws()) page_.Noted(decision);
-    if (is_shown_ && arguments_.trace)
+    if (is_shown_ && arguments_.trace) {
       std::cout << "    | " << Escape(decision) << "\n";
+    }
   }
 
   ReplayArguments arguments_;
@@ -117,8 +118,9 @@ absl::Status Replays::Open() {
 void Replays::ReadNext(Member& member) {
   member.has_next = member.replay->Read();
   if (member.has_next && !member.replay->begins_anew()) return;
-  if (std::exchange(member.is_on_page, false))
+  if (std::exchange(member.is_on_page, false)) {
     page_.Stopping(*this, member.host);
+  }
   if (!member.has_next) return;
   const NodeOptions& options = member.replay->next_node().options();
   member.name = Escape(options.name);
@@ -152,8 +154,9 @@ absl::Status Replays::Run() {
     }
     ReadNext(*member);
   }
-  if (shown_steps_ == 0)
+  if (shown_steps_ == 0) {
     return absl::OutOfRangeError("no step of that time can be replayed");
+  }
   if (arguments_.until_token == 0) return absl::OkStatus();
   return absl::OutOfRangeError("the record ends before that token");
 }
@@ -172,8 +175,9 @@ absl::Status Replays::Step(Member& member) {
   if (traces && replay.begins_anew()) Trace(member, "begins at a checkpoint");
   if (traces) Trace(member, describer_.Describe(event));
   if (draws()) {
-    if (!std::exchange(member.is_on_page, true))
+    if (!std::exchange(member.is_on_page, true)) {
       page_.Started(*this, member.host);
+    }
     page_.Stepping(*this, member.host, event);
   }
   if (!replay.next().actions.has_value()) {
@@ -229,10 +233,12 @@ absl::Status Replays::Report(absl::Status result) {
               << "; restarts or gaps: " << member.beginnings - 1 << "\n";
   }
   if (result.ok()) std::cout << "all actions are as they were recorded\n";
-  if (draws() && !absl::IsInvalidArgument(result))
+  if (draws() && !absl::IsInvalidArgument(result)) {
     result.Update(WritePage(result));
-  if (!std::cout.flush())
+  }
+  if (!std::cout.flush()) {
     result.Update(absl::DataLossError("cannot write the answer"));
+  }
   return result;
 }
 

@@ -179,8 +179,9 @@ absl::Status Authority::Create(const Validity& validity) const {
             {NID_key_usage, "critical,keyCertSign,cRLSign"}},
            nullptr);
   status = SignAndSave(Owned<X509_CRL>(X509_CRL_new()).get(), made, files.crl);
-  if (status.ok())
+  if (status.ok()) {
     status = ReplaceFile(FilesOf("issued").cert, ToPem(made.certificate), 0644);
+  }
   return status.ok() ? Save(made, files) : status;
 }
 

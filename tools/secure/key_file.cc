@@ -66,8 +66,9 @@ absl::StatusOr<std::string> EditKeyFile(const std::string& path, KeyEdit edit,
   const std::string text = absl::StrJoin(lines, "\n") + "\n";
   const absl::StatusOr<KeyRing> ring = KeyRing::Parse(text);
   status.Update(ring.status());
-  if (status.ok() && edit != KeyEdit::kList)
+  if (status.ok() && edit != KeyEdit::kList) {
     status = ReplaceFile(path, text, 0600);
+  }
   if (!status.ok()) return status;
   std::string list;
   for (const KeyRing::Key& key : ring->keys()) {
