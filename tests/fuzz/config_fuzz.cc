@@ -33,9 +33,14 @@ void TakeInput(const std::string& input) {
 }
 
 std::vector<std::string> Corpus() {
-  return WithMutations(
+  std::vector<std::string> inputs = WithMutations(
       {"config-version = 1\nbind = ':1'\njoin = [\"a:1\", 'b:2']\nvoters = 3\n"
        "insecure = true\nsession-ttl = '1m'\nrecord-size = '2GiB'\n"});
+  // These have crashed it.
+  std::string deep;
+  for (int i = 0; i < 200'000; ++i) deep += "a.";
+  inputs.insert(inputs.end(), {"[ ;]\n", "[[,\n", "a=[}\n", deep + "a=1"});
+  return inputs;
 }
 
 }  // namespace cachalot

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <numeric>
 #include <optional>
 #include <system_error>
@@ -16,7 +17,14 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "io/escape.h"
+
+// toml++ 3.3 asserts things of its input, which it then checks after all. With
+// NDEBUG it would tell the compiler to assume them.
+#pragma push_macro("NDEBUG")
+#undef NDEBUG
+#define TOML_ASSERT(condition) static_assert(true)
 #include "toml++/toml.h"
+#pragma pop_macro("NDEBUG")
 
 namespace cachalot::tools {
 namespace {
@@ -117,6 +125,24 @@ std::string ForOneStart(absl::string_view option) {
                       " on the command line");
 }
 
+// Throws toml::parse_error or CLI::ValidationError.
+toml::table ReadToml(const std::string& path) {
+  constexpr size_t kBytesMax = size_t{1} << 20;
+  // The parser recurses for each dot of a key, without a limit.
+  constexpr int kDotsMax = 2000;
+  std::ifstream file(path);
+  if (!file) return toml::parse_file(path);  // which says why
+  std::string text(kBytesMax, '\0');
+  text.resize(static_cast<size_t>(file.read(text.data(), kBytesMax).gcount()));
+  if (!file.eof() || std::count(text.begin(), text.end(), '.') > kDotsMax) {
+    throw CLI::ValidationError(absl::StrCat(
+        Escape(path),
+        " is no configuration: it has 1 MiB or more, or more than ", kDotsMax,
+        " dots"));
+  }
+  return toml::parse(text, path);
+}
+
 std::string Quoted(const std::string& text) {
   std::ostringstream out;
   out << toml::value<std::string>(text);
@@ -185,7 +211,7 @@ void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
   }
   toml::table table;
   try {
-    table = toml::parse_file(path);
+    table = ReadToml(path);
   } catch (const toml::parse_error& error) {
     const std::string what(error.description());
     if (error.source().begin.line == 0) {
