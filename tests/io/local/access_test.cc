@@ -206,19 +206,25 @@ TEST_F(RemoteTest, AnEndingLockIsPromisedNoLonger) {
 TEST_F(RemoteTest, ClientsThatDoNotReadAreBoundedTogether) {
   std::vector<std::unique_ptr<LocalClient>> greedy;
   Hold();
-  ASSERT_EQ(Ask({.operation = kSetValue,
-                 .key = "jobs/a",
-                 .token = token_,
-                 .value = std::string(4000, 'v')})
-                .outcome,
-            Outcome::kOk);
   for (int i = 0; i < 12; ++i) {
+    ASSERT_EQ(Ask({.operation = kSetValue,
+                   .key = "jobs/a",
+                   .token = token_,
+                   .value = std::string(4000, 'v')})
+                  .outcome,
+              Outcome::kOk);
     greedy.push_back(Connect("web-2"));
-    for (int j = 0; j < 3500; ++j) {
-      greedy.back()->Send(
-          {.operation = kGet, .key = "jobs/a", .is_local = true});
+  }
+  // Few replies of 50 KB, so that they pile up before the kernel ends these
+  // connections by itself.
+  for (const auto& client : greedy) {
+    for (int i = 0; i < 300; ++i) {
+      client->Send({.operation = kGet,
+                    .key = "jobs/a",
+                    .with_events = true,
+                    .is_local = true});
     }
-    greedy.back()->Flush(absl::ZeroDuration()).IgnoreError();
+    client->Flush(absl::ZeroDuration()).IgnoreError();
   }
   const WaitDeadline end = WaitDeadline::After(kPatience);
   while (web_->Call({}, kPatience).value().status->measures.clients_refused ==
