@@ -405,6 +405,7 @@ cc_library(
         "//engine:instant",
         "//engine:limits",
         "//engine:random",
+        "//io/secure:handshakes",
         "//io/secure:key_ring",
         "//io/secure:sealed_datagrams",
         "//io/secure:secure_stream",

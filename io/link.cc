@@ -125,6 +125,12 @@ void Link::OnPeerHeard() {
   if (IsStuck()) Break(&surroundings_.stats->stuck);
 }
 
+void Link::OnNewStreamOf(const Speaker& member) {
+  if (state_ != State::kUp || secure_->peer().id_mark != member.id_mark) return;
+  secure_->UpdateKey();
+  Write();
+}
+
 bool Link::IsStuck() const {
   tcp_info info = {};
   socklen_t length = sizeof(info);

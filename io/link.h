@@ -128,6 +128,10 @@ class Link : private EventLoop::Handler {
   // it tries again, the stream is given up: the way was cut and is mended, and
   // a new stream is faster than the end of that wait.
   void OnPeerHeard();
+  // With certificates: `member` has opened a stream to this process. If it is
+  // the peer, its machine may have restarted and forgotten this stream, and so
+  // the key of its datagrams. A few bytes on the stream find that out.
+  void OnNewStreamOf(const Speaker& member);
   // True if nobody has used the link for so long that it can be forgotten.
   bool IsForgotten(FastInstant now) const;
 

@@ -15,7 +15,8 @@ namespace {
 // Of the kernel's ephemeral range, about 28,000 ports; that so many in a row
 // are taken for datagrams only is not a matter of chance.
 constexpr int kEphemeralTries = 64;
-constexpr int kListenBacklog = 1024;
+// Those who find the queue full try again only after a second.
+constexpr int kListenBacklog = 4096;
 // Gossip of a large cluster comes in bursts.
 constexpr int kDatagramBufferBytes = 4 << 20;
 

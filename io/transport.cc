@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -59,7 +60,7 @@ class Transport::Incoming : public EventLoop::Handler {
   FileDescriptor socket;
   const Address from;
   std::unique_ptr<SecureStream> secure;  // null: the stream is plain
-  // With certificates, once it is open.
+  // With certificates.
   std::string key_id;
   std::unique_ptr<SealedDatagrams> datagrams;
   FrameReader reader;
@@ -109,9 +110,17 @@ Transport::Transport(const TransportOptions& options, BoundSockets sockets,
   const DescriptorShares shares = ShareDescriptors(DescriptorsMax());
   options_.links_max = std::min(options_.links_max, shares.links);
   options_.incoming_max = std::min(options_.incoming_max, shares.incoming);
-  if (options_.security != nullptr && options_.security->ring().has_value()) {
+  if (options_.security == nullptr) return;
+  if (options_.security->ring().has_value()) {
     sealed_ = std::make_unique<SealedDatagrams>(*options_.security->ring());
   }
+  handshakes_.emplace(Handshakes::Options{
+      .security = &options_.security,
+      .loop = loop_,
+      .places = std::max<size_t>(1, options_.incoming_max / 4),
+      .on_proved = std::bind_front(&Transport::AcceptProved, this),
+      .on_refused = std::bind_front(&Transport::NoteRefused, this)});
+  options_.incoming_max -= options_.incoming_max / 4;
 }
 
 void Transport::UseSecurity(std::shared_ptr<const StreamSecurity> security) {
@@ -181,11 +190,13 @@ void Transport::Flush() {
 }
 
 FastInstant Transport::NextDeadline() const {
-  return std::min({links_deadline_, accept_at_, look_at_});
+  return std::min({links_deadline_, accept_at_, look_at_,
+                   handshakes_.has_value() ? handshakes_->NextDeadline()
+                                           : FastInstant::Never()});
 }
 
 void Transport::OnTime(FastInstant now) {
-  has_shaken_hands_ = false;
+  if (handshakes_.has_value()) handshakes_->OnTime(now);
   if (accept_at_ <= now) {
     accept_at_ = FastInstant::Never();
     loop_->Modify(sockets_.listener.get(), EPOLLIN);
@@ -217,7 +228,12 @@ void Transport::OnReady(uint32_t) {
     SocketAddress from;
     switch (acceptor_.Accept(&socket, &from)) {
       case Acceptor::Outcome::kAccepted:
-        Accept(std::move(socket), FromSocketAddress(from));
+        if (handshakes_.has_value()) {
+          handshakes_->Add(clock_->Read().fast, std::move(socket),
+                           FromSocketAddress(from));
+        } else {
+          Accept(std::move(socket), FromSocketAddress(from));
+        }
         break;
       case Acceptor::Outcome::kNobody:
         return;
@@ -242,7 +258,8 @@ void Transport::OnReady(uint32_t) {
   }
 }
 
-void Transport::Accept(FileDescriptor socket, const Address& from) {
+Transport::Incoming* Transport::Accept(FileDescriptor socket,
+                                       const Address& from) {
   const size_t strangers_max = std::max<size_t>(1, options_.incoming_max / 2);
   const bool is_full = incoming_.size() >= options_.incoming_max;
   if (is_full || strangers_ >= strangers_max) {
@@ -253,19 +270,51 @@ void Transport::Accept(FileDescriptor socket, const Address& from) {
   ProbeWhenSilent(socket.get());
   Incoming& incoming = incoming_.emplace_back(this, std::move(socket), from);
   incoming.position = std::prev(incoming_.end());
-  if (options_.security != nullptr) {
-    incoming.secure = std::make_unique<SecureStream>(
-        options_.security, SecureStream::Side::kAccepted);
-  }
   incoming_by_source_[from] = &incoming;
   ++strangers_;
   if (!loop_->Add(incoming.socket.get(), EPOLLIN, &incoming).ok()) {
     Close(&incoming, &stats_.streams_refused, "");
-    return;
+    return nullptr;
   }
   if (look_at_ == FastInstant::Never()) {
     look_at_ = clock_->Read().fast + options_.look_interval;
   }
+  return &incoming;
+}
+
+void Transport::AcceptProved(ProvedStream stream) {
+  Incoming* const incoming = Accept(std::move(stream.socket), stream.from);
+  if (incoming == nullptr) return;
+  receiver_->OnBytesRead();
+  incoming->secure = std::move(stream.secure);
+  NoteMember(incoming);
+  if (certificates() != nullptr) {
+    KeyRing key = incoming->secure->ExportKey();
+    incoming->key_id = key.first().id;
+    incoming->datagrams =
+        std::make_unique<SealedDatagrams>(std::move(key), /*senders_max=*/1);
+    incoming_by_key_.emplace(incoming->key_id, incoming);
+    for (auto& [address, outgoing] : links_) {
+      outgoing.link->OnNewStreamOf(incoming->secure->peer());
+    }
+  }
+  if (Write(incoming)) TakeBytes(incoming, stream.said);
+}
+
+void Transport::NoteRefused(const Address& from, Handshakes::Refusal refusal,
+                            absl::string_view why) {
+  switch (refusal) {
+    case Handshakes::Refusal::kUnproven:
+      ++stats_.streams_unproven;
+      break;
+    case Handshakes::Refusal::kTooMany:
+      ++stats_.streams_evicted;
+      break;
+    case Handshakes::Refusal::kTooSlow:
+      ++stats_.streams_stalled;
+      break;
+  }
+  Tell(from, why);
 }
 
 void Transport::OnIncomingReady(Incoming* incoming, uint32_t events) {
@@ -278,9 +327,6 @@ void Transport::OnIncomingReady(Incoming* incoming, uint32_t events) {
 }
 
 void Transport::Receive(Incoming* incoming) {
-  const bool is_handshake =
-      certificates() != nullptr && !incoming->secure->is_open();
-  if (is_handshake && std::exchange(has_shaken_hands_, true)) return;
   const ssize_t count =
       recv(incoming->socket.get(), buffer_.data(), buffer_.size(), 0);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
@@ -303,6 +349,10 @@ void Transport::Receive(Incoming* incoming) {
           "this process has none");
     return;
   }
+  TakeBytes(incoming, bytes);
+}
+
+void Transport::TakeBytes(Incoming* incoming, absl::string_view bytes) {
   const bool is_well_formed = incoming->reader.Read(bytes, &frames_);
   if (!frames_.empty() || incoming->reader.is_between_frames()) {
     incoming->frame_begun = 0;
@@ -358,14 +408,6 @@ bool Transport::Unseal(Incoming* incoming, absl::string_view arrived,
     static_cast<void>(secure.Write(incoming->writer, incoming->socket.get()));
     Close(incoming, &stats_.streams_unproven, secure.problem());
     return false;
-  }
-  if (sealed_ == nullptr && secure.is_open() && incoming->key_id.empty()) {
-    KeyRing key = secure.ExportKey();
-    incoming->key_id = key.first().id;
-    incoming->datagrams =
-        std::make_unique<SealedDatagrams>(std::move(key), /*senders_max=*/1);
-    incoming_by_key_.emplace(incoming->key_id, incoming);
-    NoteMember(incoming);
   }
   return secure.bytes_waiting() == 0 || Write(incoming);
 }

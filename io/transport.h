@@ -22,6 +22,7 @@
 #include "io/frame_reader.h"
 #include "io/link.h"
 #include "io/log.h"
+#include "io/secure/handshakes.h"
 #include "io/secure/key_ring.h"
 #include "io/secure/sealed_datagrams.h"
 #include "io/secure/secure_stream.h"
@@ -37,7 +38,8 @@ struct TransportOptions {
   // Streams from others and to others. Each is held to its share of the
   // descriptors, too (io/descriptors.h). Beyond it the one that has been silent
   // for longest is closed; among those from others a stranger's before a
-  // member's. Half of the streams from others may be strangers'.
+  // member's. Half of the streams from others may be strangers'. With
+  // `security` a quarter is kept for handshakes.
   size_t incoming_max = 1024;
   size_t links_max = 8192;
   // What the frames that are not complete yet take in memory, over all streams
@@ -85,7 +87,7 @@ struct TransportStats {
 // Datagrams leave at once, frames with Flush(), all of one turn in one write.
 //
 // Whoever has opened a stream is a stranger until it has sent a frame that the
-// receiver takes for a member's, or has shown a certificate.
+// receiver takes for a member's, or has shown a key or a certificate.
 //
 // With certificates each stream has a key under which its opener sends
 // datagrams, and nobody else: tools/security.md.
@@ -161,9 +163,14 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
   };
 
   void OnReady(uint32_t events) override;  // of the listener
-  void Accept(FileDescriptor socket, const Address& from);
+  // Null: it was closed.
+  Incoming* Accept(FileDescriptor socket, const Address& from);
+  void AcceptProved(ProvedStream stream);
+  void NoteRefused(const Address& from, Handshakes::Refusal refusal,
+                   absl::string_view why);
   void OnIncomingReady(Incoming* incoming, uint32_t events);
   void Receive(Incoming* incoming);
+  void TakeBytes(Incoming* incoming, absl::string_view bytes);
   // Takes what a secure stream says out of `arrived`. False: it was closed.
   bool Unseal(Incoming* incoming, absl::string_view arrived,
               std::string* plain);
@@ -220,6 +227,7 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
 
   RateLimitedLog log_;
   Acceptor acceptor_;
+  std::optional<Handshakes> handshakes_;  // with `security`
   // The listener is left alone until then.
   FastInstant accept_at_ = FastInstant::Never();
 
@@ -231,9 +239,6 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
   size_t stranger_bytes_ = 0;    // of the strangers among them
   size_t answer_bytes_ = 0;
   uint64_t frames_begun_ = 0;
-  // Since OnTime(). A step of a handshake with certificates may take
-  // milliseconds, and any stranger can ask for it: each turn has one.
-  bool has_shaken_hands_ = false;
   FastInstant look_at_ = FastInstant::Never();
   std::vector<Address> unflushed_answers_;
 

@@ -55,7 +55,6 @@ cc_library(
         ":values",
         "//engine:action",
         "//engine:event",
-        "//engine:fingerprint",
         "//engine:instant",
         "//engine/storage:bytes",
         "//engine/wire:checksum",

@@ -1,8 +1,10 @@
 #include "engine/record/steps.h"
 
+#include <array>
+#include <bit>
 #include <cstring>
+#include <utility>
 
-#include "engine/fingerprint.h"
 #include "engine/record/values.h"
 #include "engine/wire/checksum.h"
 
@@ -10,20 +12,50 @@ namespace cachalot {
 namespace {
 
 struct HashSink {
-  Fingerprint hash;
+  uint64_t hash = 1;
 
+  // One multiplication, since an answer has dozens of fields. Each round can be
+  // undone, so one field that differs always changes the result.
+  void Add(uint64_t number) {
+    hash = std::rotl((hash ^ number) * 0x9e3779b97f4a7c15u, 29);
+  }
   void Plain(const void* data, size_t size) {
     uint64_t number = 0;
     if (size > sizeof(number)) {
       return Sized(absl::string_view(static_cast<const char*>(data), size));
     }
     std::memcpy(&number, data, size);
-    hash.Add(number);
+    Add(number);
+  }
+  void Sized(absl::string_view text) { Add(text.empty() ? 0 : Checksum(text)); }
+  void Sized(const absl::Cord& text) { Add(uint64_t{text.size()}); }
+};
+
+// Writes what a StringSink does, but appends once for many small fields.
+class GatheringSink {
+ public:
+  explicit GatheringSink(std::string& bytes) : bytes_(bytes) {}
+
+  void Plain(const void* data, size_t size) {
+    if (size <= gathered_.size() - size_) {
+      std::memcpy(gathered_.data() + size_, data, size);
+      size_ += size;
+      return;
+    }
+    Flush();
+    bytes_.append(static_cast<const char*>(data), size);
   }
   void Sized(absl::string_view text) {
-    hash.Add(text.empty() ? 0 : Checksum(text));
+    const uint64_t size = text.size();
+    Plain(&size, sizeof(size));
+    if (size > 0) Plain(text.data(), size);
   }
-  void Sized(const absl::Cord& text) { hash.Add(uint64_t{text.size()}); }
+  void Flush() { bytes_.append(gathered_.data(), std::exchange(size_, 0)); }
+
+ private:
+  std::string& bytes_;
+  std::array<char, 256> gathered_;
+  size_t size_ = 0;
 };
 
 }  // namespace
@@ -32,14 +64,15 @@ uint64_t HashActions(const Actions& actions) {
   HashSink sink;
   ValueWriter write(sink);
   for (const Action& action : actions) write(action);
-  return sink.hash.value();
+  return sink.hash;
 }
 
 void AppendEvent(const Now& now, const Event& event, std::string& bytes) {
-  StringSink sink{bytes};
+  GatheringSink sink(bytes);
   ValueWriter write(sink);
   write(now);
   write(event);
+  sink.Flush();
 }
 
 void AppendActions(const Actions& actions, std::string& bytes) {

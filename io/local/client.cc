@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 
 namespace cachalot {
 namespace {
@@ -55,6 +56,10 @@ absl::Status NoRemoteAgent(const std::string& address, int error_number) {
                   error_number)
           .message());
 }
+
+// Between two handshakes with an agent that is crowded.
+constexpr absl::Duration kRetryMin = absl::Milliseconds(100);
+constexpr absl::Duration kRetryMax = absl::Seconds(1);
 
 // How often somebody who waits to be accepted looks whether to go on.
 constexpr timeval kLookInterval = {.tv_sec = 0, .tv_usec = 100'000};
@@ -149,6 +154,22 @@ absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::ConnectToAny(
 absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::ConnectRemote(
     const Address& address, std::shared_ptr<const StreamSecurity> security,
     const ConnectOptions& options) {
+  const WaitDeadline deadline = WaitDeadline::After(options.timeout);
+  for (absl::Duration pause = kRetryMin;;
+       pause = std::min(2 * pause, kRetryMax)) {
+    auto client = BeginRemote(address, security);
+    if (!client.ok() || options.timeout == absl::ZeroDuration()) return client;
+    const absl::Status status = (*client)->AwaitHandshake(options, deadline);
+    if (status.ok()) return client;
+    if (!absl::IsAborted(status)) return status;
+    if (deadline.left() <= pause)
+      return absl::UnavailableError(status.message());
+    absl::SleepFor(pause);
+  }
+}
+
+absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::BeginRemote(
+    const Address& address, std::shared_ptr<const StreamSecurity> security) {
   const int family = FamilyOf(address);
   FileDescriptor fd(
       socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
@@ -163,20 +184,23 @@ absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::ConnectRemote(
       new LocalClient(std::move(fd), address.ToString(), Peer()));
   client->secure_ = std::make_unique<SecureStream>(std::move(security),
                                                    SecureStream::Side::kOpened);
-  if (options.timeout == absl::ZeroDuration()) return client;
-  const absl::Status status = client->AwaitHandshake(options);
-  if (!status.ok()) return status;
   return client;
 }
 
-absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options) {
-  const WaitDeadline deadline = WaitDeadline::After(options.timeout);
+absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options,
+                                         const WaitDeadline& deadline) {
+  const absl::Status closed = absl::AbortedError(
+      absl::StrCat(path_,
+                   " closes connections before their handshakes: too many "
+                   "connect at once, or it is no agent"));
   while (!secure_->is_open()) {
-    if (WriteSome() == FrameWriter::Progress::kBroken) {
-      return NoRemoteAgent(path_, errno);
-    }
     if (options.is_interrupted != nullptr && options.is_interrupted()) {
       return absl::CancelledError("interrupted");
+    }
+    if (WriteSome() == FrameWriter::Progress::kBroken) {
+      return errno == ECONNRESET || errno == EPIPE
+                 ? closed
+                 : NoRemoteAgent(path_, errno);
     }
     if (deadline.has_passed()) return NoRemoteAgent(path_, ETIMEDOUT);
     const bool writes = secure_->bytes_waiting() > 0;
@@ -185,7 +209,7 @@ absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options) {
                 deadline.left(), absl::DurationFromTimeval(kLookInterval))));
     if (writes) continue;
     const absl::Status read = ReadSome();
-    if (!read.ok()) return read;
+    if (!read.ok()) return read == Gone() ? closed : read;
   }
   return absl::OkStatus();
 }

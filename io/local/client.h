@@ -53,7 +53,8 @@ class LocalClient {
   // To the port for clients of an agent on any machine. `security` has
   // certificates and StreamUse::kClients. With a timeout of zero it returns at
   // once, and the handshake goes on in Flush() and Receive(). Believe in a lock
-  // only for as long as kCheck says.
+  // only for as long as kCheck says. If the agent has no place for the
+  // handshake, it tries again within the timeout.
   // Errors: Unavailable, PermissionDenied (a certificate), Cancelled, Internal.
   static absl::StatusOr<std::unique_ptr<LocalClient>> ConnectRemote(
       const Address& address, std::shared_ptr<const StreamSecurity> security,
@@ -91,7 +92,11 @@ class LocalClient {
   // Reads what has come, without waiting for it.
   absl::Status ReadSome();
   FrameWriter::Progress WriteSome();
-  absl::Status AwaitHandshake(const ConnectOptions& options);
+  static absl::StatusOr<std::unique_ptr<LocalClient>> BeginRemote(
+      const Address& address, std::shared_ptr<const StreamSecurity> security);
+  // Aborted: the agent has closed the connection, and has given no reason.
+  absl::Status AwaitHandshake(const ConnectOptions& options,
+                              const WaitDeadline& deadline);
 
   const FileDescriptor socket_;
   const std::string path_;

@@ -3,9 +3,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <memory>
-#include <string>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -14,22 +12,15 @@
 #include "io/acceptor.h"
 #include "io/event_loop.h"
 #include "io/log.h"
+#include "io/secure/handshakes.h"
 #include "io/secure/secure_stream.h"
 #include "io/socket.h"
 
 namespace cachalot {
 
-// A connection from another machine whose certificate is proved.
-struct RemoteClient {
-  FileDescriptor socket;
-  Address from;
-  std::unique_ptr<SecureStream> secure;
-  std::string said;  // together with the end of the handshake
-};
-
-// Takes TCP connections through their TLS handshakes. Strangers get a bounded
-// number of descriptors for a bounded time, and take none from proved clients.
-// Of the driver's thread.
+// The port for clients on other machines. Strangers get a bounded number of
+// descriptors for a bounded time, and take none from proved clients. Of the
+// driver's thread.
 class RemoteListener : private EventLoop::Handler {
  public:
   // The pointers are not owned, and outlive it. `log` may be null.
@@ -38,9 +29,8 @@ class RemoteListener : private EventLoop::Handler {
     const std::shared_ptr<const StreamSecurity>* security = nullptr;
     EventLoop* loop = nullptr;
     Logger* log = nullptr;
-    // Beyond it the oldest one is closed, if it has had a moment.
     size_t handshakes_max = 1;
-    std::function<void(RemoteClient)> on_client;
+    std::function<void(ProvedStream)> on_client;
   };
 
   // Errors: those of BindListener().
@@ -55,21 +45,9 @@ class RemoteListener : private EventLoop::Handler {
   int64_t refused() const { return refused_; }
 
  private:
-  struct Handshake : EventLoop::Handler {
-    void OnReady(uint32_t) override { listener->Continue(*this); }
-
-    RemoteListener* listener = nullptr;
-    std::list<Handshake>::iterator position;
-    FastInstant began;
-    RemoteClient client;
-  };
-
   RemoteListener(Options options, FileDescriptor socket, FastInstant now);
 
   void OnReady(uint32_t events) override;
-  void Pause();
-  void Continue(Handshake& handshake);
-  RemoteClient Remove(Handshake& handshake);
 
   const Options options_;
   const FileDescriptor socket_;
@@ -77,12 +55,8 @@ class RemoteListener : private EventLoop::Handler {
   RateLimitedLog log_;
   FastInstant now_;
   FastInstant paused_until_ = FastInstant::Never();
-  std::list<Handshake> handshakes_;  // the oldest first
+  Handshakes handshakes_;
   int64_t refused_ = 0;
-  // A step of a handshake may take milliseconds, and heartbeats wait meanwhile.
-  // So each turn has one, and nobody is accepted while others wait for theirs.
-  bool has_worked_ = false;  // in this turn
-  bool had_worked_ = false;  // in the last one
 };
 
 }  // namespace cachalot

@@ -233,6 +233,7 @@ void LocalServer::Connection::OnAcquired(uint64_t id, Answer&& answer,
     Taken& taken = *server_->taken_.Find(grant->token());
     taken.grant = grant;
     taken.taker = caller_;
+    taken.taken_from = from_;
     taken.releases_itself = releases_itself;
     // Not yet: a program that is stopped never reads its answer, and must not
     // keep the lock from others for ever.

@@ -27,6 +27,7 @@
 #include "io/local/remote_listener.h"
 #include "io/lock_service.h"
 #include "io/log.h"
+#include "io/secure/handshakes.h"
 #include "io/secure/secure_stream.h"
 #include "io/socket.h"
 
@@ -95,6 +96,7 @@ class LocalServer : private EventLoop::Handler {
     // Why its program must release it; kNone: it need not.
     LockLoss revocation;
     std::shared_ptr<const Caller> taker;
+    Address taken_from;            // none: this machine
     bool releases_itself = false;  // LocalRequest::releases_itself
     // Of a taker on another machine: it may believe in the lock until then,
     // whatever happens here. Once `is_ending`, that does not move.
@@ -131,7 +133,7 @@ class LocalServer : private EventLoop::Handler {
   bool IsTakenBy(const Caller& caller, FencingToken token);
 
   absl::Status ListenToOtherMachines();
-  void Welcome(RemoteClient client);
+  void Welcome(ProvedStream client);
   // For how long its taker is told to believe in the lock.
   absl::Duration Promise(Taken& taken);
   // Gives the lock back when all that was promised has run out.

@@ -51,6 +51,14 @@ std::optional<Answer> LocalServer::FindDenial(const Caller& caller,
     // The refusal of the service would name the holder.
     are_own &= absl::IsInvalidArgument(token.status()) ||
                is_own(token.value_or(FencingToken()));
+    // Replicas share a certificate and an owner. One whose lock has expired
+    // must not release or renew that of the next.
+    if (are_own && token.ok() && *token != request.token &&
+        caller.is_remote() && taken_.Find(*token)->taken_from.ip != from.ip) {
+      return Answer{
+          .outcome = Outcome::kNotHeld,
+          .text = "it was taken from another machine: name its token"};
+    }
   }
   if (are_own) return std::nullopt;
   return Answer{.outcome = Outcome::kNotHeld,

@@ -48,14 +48,14 @@ absl::Status LocalServer::ListenToOtherMachines() {
        .log = options_.log,
        .handshakes_max = handshakes,
        .on_client =
-           [this](RemoteClient client) { Welcome(std::move(client)); }},
+           [this](ProvedStream client) { Welcome(std::move(client)); }},
       service_->ReadClock().fast);
   if (!listener.ok()) return listener.status();
   remote_ = *std::move(listener);
   return absl::OkStatus();
 }
 
-void LocalServer::Welcome(RemoteClient client) {
+void LocalServer::Welcome(ProvedStream client) {
   if (remote_count_ >= remote_max_ && !PushOutIdle(/*is_remote=*/true)) {
     return remote_->NoteRefused(
         client.from,
@@ -66,7 +66,7 @@ void LocalServer::Welcome(RemoteClient client) {
   const auto connection = std::make_shared<Connection>(
       this, std::move(client.socket), std::move(caller),
       std::move(client.secure), client.from);
-  if (!Add(connection) || !connection->CheckTrust()) return;
+  if (!Add(connection)) return;
   connection->TakeBytes(client.said);
   connection->Flush();
 }

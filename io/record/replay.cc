@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "engine/record/checkpoint.h"
 
 namespace cachalot {
@@ -110,11 +111,9 @@ absl::StatusOr<bool> Replay::ReadInSegment() {
     absl::string_view steps = block_;
     const absl::StatusOr<BlockHead> head = BlockHead::Take(steps);
     if (!head.ok()) return head.status();
-    const bool goes_on = node_.has_value() && head->process == head_.process &&
-                         head->first_step == head_.first_step;
-    if (!goes_on) {
+    if (!node_.has_value() || !head->IsAtStepOf(head_)) {
       const absl::Status loaded =
-          is_first ? LoadCheckpoint()
+          is_first ? LoadCheckpoint(*head)
                    : absl::DataLossError("steps are missing");
       if (!loaded.ok()) return loaded;
     }
@@ -128,7 +127,7 @@ absl::StatusOr<bool> Replay::ReadInSegment() {
   return true;
 }
 
-absl::Status Replay::LoadCheckpoint() {
+absl::Status Replay::LoadCheckpoint(const BlockHead& of_steps) {
   auto file = BlockReader::Open(StatePath(directory_, segments_.front()));
   if (!file.ok()) return file.status();
   std::string state;
@@ -138,7 +137,12 @@ absl::Status Replay::LoadCheckpoint() {
     if (block->empty()) break;
     state += *block;
   }
-  absl::StatusOr<Node> node = DecodeCheckpoint(state, observer_);
+  absl::string_view rest = absl::StripPrefix(state, kCheckpointMark);
+  const absl::StatusOr<BlockHead> head = BlockHead::Take(rest);
+  if (!head.ok() || !head->IsAtStepOf(of_steps)) {
+    return absl::DataLossError("its checkpoint does not belong to its steps");
+  }
+  absl::StatusOr<Node> node = DecodeCheckpoint(rest, observer_);
   if (!node.ok()) return node.status();
   fresh_ = *std::move(node);
   return absl::OkStatus();

@@ -60,7 +60,7 @@ class Replay {
 
   // False at the end of the segment.
   absl::StatusOr<bool> ReadInSegment();
-  absl::Status LoadCheckpoint();
+  absl::Status LoadCheckpoint(const BlockHead& of_steps);
 
   std::string directory_;
   Observer* observer_ = nullptr;

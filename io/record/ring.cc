@@ -133,13 +133,16 @@ bool Ring::IsSegmentFull() const {
   return file_->size() >= options_.bytes_max / kSegments;
 }
 
-void Ring::WriteStateAndExit(uint64_t segment,
+void Ring::WriteStateAndExit(uint64_t segment, uint64_t next_step,
                              const Node& node) const noexcept {
   StandBack();
   const std::string path = StatePath(options_.directory, segment);
   const std::string state = EncodeCheckpoint(node);
   absl::StatusOr<BlockWriter> file = BlockWriter::Create(DraftOf(path));
-  bool is_ok = file.ok();
+  bool is_ok = file.ok() &&
+               file->Append(kCheckpointMark +
+                            BlockHead{node.options().seed, next_step}.Encode())
+                   .ok();
   for (size_t at = 0; is_ok && at < state.size(); at += kStateBlockBytes) {
     is_ok = file->Append(absl::string_view(state).substr(at, kStateBlockBytes))
                 .ok();

@@ -42,7 +42,7 @@ class Ring {
   bool IsSegmentFull() const;
 
   // In a child of fork(), whose memory stays as it was while the node goes on.
-  [[noreturn]] void WriteStateAndExit(uint64_t segment,
+  [[noreturn]] void WriteStateAndExit(uint64_t segment, uint64_t next_step,
                                       const Node& node) const noexcept;
   // When that child has ended.
   absl::Status CheckState(uint64_t segment) const;

@@ -21,8 +21,9 @@
 namespace cachalot {
 namespace {
 
-// Speed before size: the member may need this processor.
-constexpr int kLevel = -8;
+// Speed before size: the member may need this processor. Level -8 is a tenth
+// faster, but writes more than twice as much.
+constexpr int kLevel = -1;
 // The size of a packed block, and its complement.
 constexpr size_t kPrefixBytes = 8;
 

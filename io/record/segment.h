@@ -24,16 +24,22 @@ std::string StatePath(const std::string& directory, uint64_t segment);
 absl::StatusOr<std::vector<uint64_t>> ListSegments(
     const std::string& directory);
 
-// The beginning of each block of steps.
+// The beginning of each block of steps, and of a checkpoint.
 struct BlockHead {
   uint64_t process = 0;     // NodeOptions::seed
   uint64_t first_step = 0;  // counts the steps of that process
   int64_t wall_offset = 0;  // nanoseconds since 1970, less the fast clock
 
+  bool IsAtStepOf(const BlockHead& other) const {
+    return process == other.process && first_step == other.first_step;
+  }
   std::string Encode() const;
   // Takes it from the front. Errors: DataLoss, Unimplemented (another version).
   static absl::StatusOr<BlockHead> Take(absl::string_view& block);
 };
+
+// In front of the head of a checkpoint, so that nobody takes it for steps.
+inline constexpr char kCheckpointMark[] = "checkpoint";
 
 class BlockWriter {
  public:

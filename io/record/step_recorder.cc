@@ -70,7 +70,7 @@ class StepRecorder::Writer {
   };
 
   // These are called with the mutex.
-  void BeginSegment(const Node& node);
+  void BeginSegment(const Node& node, uint64_t step);
   void CloseBlock();
   void Fail(const absl::Status& why);
 
@@ -131,7 +131,7 @@ void StepRecorder::Writer::BeginStep(const Node& node, const Now& now,
   const std::lock_guard lock(mutex_);
   const uint64_t step = steps_++;
   if (is_finishing_) return;
-  if (wants_segment_) BeginSegment(node);
+  if (wants_segment_) BeginSegment(node, step);
   if (!is_recording_) return;
   if (open_.empty()) {
     open_ += BlockHead{node.options().seed, step,
@@ -149,13 +149,13 @@ void StepRecorder::Writer::EndStep(const Actions& actions) {
   if (is_block_due_ || open_.size() >= kBlockBytes) CloseBlock();
 }
 
-void StepRecorder::Writer::BeginSegment(const Node& node) {
+void StepRecorder::Writer::BeginSegment(const Node& node, uint64_t step) {
   CloseBlock();
   wants_segment_ = false;
   const pid_t child = fork();
   if (child < 0) return Fail(SystemError("fork", errno));
   ++segment_;
-  if (child == 0) ring_.WriteStateAndExit(segment_, node);
+  if (child == 0) ring_.WriteStateAndExit(segment_, step, node);
   child_ = child;
   is_recording_ = true;
 }

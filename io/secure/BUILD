@@ -10,6 +10,7 @@ package(default_visibility = [
 exports_files(
     [
         "certificates.cc",
+        "handshakes.cc",
         "key_ring.cc",
         "sealed_datagrams.cc",
         "secure_stream.cc",
@@ -93,5 +94,22 @@ cc_library(
         "@com_google_absl//absl/time",
         "@openssl//:crypto",
         "@openssl//:ssl",
+    ],
+)
+
+cc_library(
+    name = "handshakes",
+    srcs = ["handshakes.cc"],
+    hdrs = ["handshakes.h"],
+    deps = [
+        ":secure_stream",
+        "//engine:address",
+        "//engine:check",
+        "//engine:instant",
+        "//io:event_loop",
+        "//io:frame_writer",
+        "//io:socket",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
     ],
 )

@@ -31,6 +31,7 @@ constexpr size_t kRestBytesMax = size_t{64} << 10;
 constexpr size_t kRecordBytesMax = size_t{16} << 10;
 // Of a stranger, before it has shown that it has the key. A hello has some 300.
 constexpr size_t kHelloBytesMax = size_t{16} << 10;
+constexpr uint64_t kBusyUses = 256;
 
 int IndexOfSecurity() {
   static const int index =
@@ -146,11 +147,10 @@ SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
     : security_(std::move(security)),
       trust_(security_),
       side_(side),
-      stream_(SSL_new(security_->context())),
-      arrived_(BIO_new(BIO_s_mem())),
-      leaving_(BIO_new(BIO_s_mem())) {
-  CHECK(stream_ != nullptr && arrived_ != nullptr && leaving_ != nullptr);
-  SSL_set_bio(stream_.get(), arrived_, leaving_);
+      stream_(SSL_new(security_->context())) {
+  CHECK(stream_ != nullptr);
+  BIO* const channel = NewChannel();
+  SSL_set_bio(stream_.get(), channel, channel);
   SSL_set_app_data(stream_.get(), this);
   if (side == Side::kAccepted) {
     SSL_set_accept_state(stream_.get());
@@ -166,10 +166,56 @@ SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
   }
   SSL_do_handshake(stream_.get());  // says hello, and waits for the answer
   ERR_clear_error();
-  TakeSealed();
 }
 
 SecureStream::~SecureStream() = default;
+
+BIO* SecureStream::NewChannel() {
+  static const BIO_METHOD* const kind = [] {
+    BIO_METHOD* const method =
+        BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "cachalot");
+    CHECK(method != nullptr);
+    BIO_meth_set_read(method, [](BIO* channel, char* to, int room) {
+      auto& arrived =
+          static_cast<SecureStream*>(BIO_get_data(channel))->arrived_;
+      const size_t count = arrived.copy(to, static_cast<size_t>(room));
+      arrived.remove_prefix(count);
+      if (count > 0) return static_cast<int>(count);
+      BIO_set_retry_read(channel);
+      return -1;
+    });
+    BIO_meth_set_write(method, [](BIO* channel, const char* bytes, int count) {
+      static_cast<SecureStream*>(BIO_get_data(channel))
+          ->sealed_.append(bytes, static_cast<size_t>(count));
+      return count;
+    });
+    BIO_meth_set_ctrl(method, [](BIO*, int command, long, void*) -> long {
+      return command == BIO_CTRL_FLUSH;
+    });
+    return method;
+  }();
+  BIO* const channel = BIO_new(kind);
+  CHECK(channel != nullptr);
+  BIO_set_data(channel, this);
+  BIO_set_init(channel, 1);
+  return channel;
+}
+
+// Most streams are quiet, and give their buffers back after each record. The
+// few that carry the log keep them.
+void SecureStream::CountUse() {
+  if (++uses_ == kBusyUses && security_->use() == StreamUse::kMembers) {
+    SSL_clear_mode(stream_.get(), SSL_MODE_RELEASE_BUFFERS);
+  }
+}
+
+void SecureStream::UpdateKey() {
+  CHECK(is_open());
+  if (SSL_key_update(stream_.get(), SSL_KEY_UPDATE_NOT_REQUESTED) == 1) {
+    SSL_do_handshake(stream_.get());
+  }
+  ERR_clear_error();
+}
 
 bool SecureStream::is_open() const {
   if (security_->certificates() != nullptr) return is_welcome_;
@@ -279,26 +325,20 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
   const size_t first = plain->size();
   if (!was_open) hello_bytes_ += arrived.size();
   std::array<char, kRecordBytesMax> buffer;
-  bool is_sound = true;
+  CountUse();
+  if (ERR_peek_error() != 0) ERR_clear_error();
+  arrived_ = arrived;
   int result = 0;
-  // In parts, so that OpenSSL keeps no more memory than for one.
-  while (is_sound && !arrived.empty()) {
-    const absl::string_view part = arrived.substr(0, kRecordBytesMax);
-    arrived.remove_prefix(part.size());
-    const int taken =
-        BIO_write(arrived_, part.data(), static_cast<int>(part.size()));
-    CHECK(taken == static_cast<int>(part.size()));
-    if (ERR_peek_error() != 0) ERR_clear_error();
-    do {
-      result = SSL_read(stream_.get(), buffer.data(),
-                        static_cast<int>(buffer.size()));
-      if (result > 0) plain->append(buffer.data(), static_cast<size_t>(result));
-    } while (result > 0 && BIO_pending(arrived_) > 0);
-    is_sound = result > 0 ||
-               SSL_get_error(stream_.get(), result) == SSL_ERROR_WANT_READ;
-  }
-  is_sound = is_sound && Welcome(plain, first);
-  TakeSealed();
+  do {
+    result =
+        SSL_read(stream_.get(), buffer.data(), static_cast<int>(buffer.size()));
+    if (result > 0) plain->append(buffer.data(), static_cast<size_t>(result));
+  } while (result > 0 && !arrived_.empty());
+  const bool is_all_read = std::exchange(arrived_, {}).empty();
+  const bool is_sound = is_all_read &&
+                        (result > 0 || SSL_get_error(stream_.get(), result) ==
+                                           SSL_ERROR_WANT_READ) &&
+                        Welcome(plain, first);
   if (is_sound && (is_open() || hello_bytes_ <= kHelloBytesMax)) return true;
   if (problem_.empty()) problem_ = DescribeError(result, was_open);
   // The thread may have other streams of OpenSSL, which would take this error
@@ -325,18 +365,6 @@ std::string SecureStream::DescribeError(int result, bool was_open) const {
                       detail, ")");
 }
 
-void SecureStream::TakeSealed() {
-  char* bytes = nullptr;
-  const long count = BIO_get_mem_data(leaving_, &bytes);
-  if (count <= 0) return;
-  if (written_ >= kSealedBytesMax) {
-    sealed_.erase(0, written_);
-    written_ = 0;
-  }
-  sealed_.append(bytes, static_cast<size_t>(count));
-  static_cast<void>(BIO_reset(leaving_));
-}
-
 FrameWriter::Progress SecureStream::Write(FrameWriter& frames, int socket) {
   while (true) {
     while (is_open() && !frames.empty() && bytes_waiting() < kSealedBytesMax) {
@@ -348,7 +376,7 @@ FrameWriter::Progress SecureStream::Write(FrameWriter& frames, int socket) {
         return FrameWriter::Progress::kBroken;
       }
       frames.Consume(static_cast<size_t>(sealed));
-      TakeSealed();
+      CountUse();
     }
     if (bytes_waiting() == 0) return FrameWriter::Progress::kDrained;
     const ssize_t count =
@@ -365,6 +393,8 @@ FrameWriter::Progress SecureStream::Write(FrameWriter& frames, int socket) {
       sealed_.clear();
       // A snapshot has gone: the stream may live for months after it.
       if (sealed_.capacity() > kRestBytesMax) sealed_.shrink_to_fit();
+    } else if (written_ >= kSealedBytesMax) {
+      sealed_.erase(0, std::exchange(written_, 0));
     }
   }
 }

@@ -2,6 +2,7 @@
 #define IO_SECURE_SECURE_STREAM_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -97,6 +98,9 @@ class SecureStream {
   // Writes what the handshake has to say and, once the stream is open, the
   // frames. Like FrameWriter::WriteTo().
   [[nodiscard]] FrameWriter::Progress Write(FrameWriter& frames, int socket);
+  // Gives Write() a few bytes that the other side takes in silence (RFC
+  // 8446, 4.6.3). ExportKey() stays as it is. REQUIRES: is_open().
+  void UpdateKey();
   // That are sealed, and wait for the socket.
   size_t bytes_waiting() const { return sealed_.size() - written_; }
 
@@ -107,6 +111,8 @@ class SecureStream {
 
   friend class StreamSecurity;
 
+  // Through which OpenSSL reads arrived_, and appends to sealed_.
+  BIO* NewChannel();
   // OpenSSL calls these within the handshake.
   static int FindKey(SSL* stream, const unsigned char* id, size_t id_length,
                      ssl_session_st** session);
@@ -115,7 +121,7 @@ class SecureStream {
   int CheckPeer(x509_st* certificate, stack_st_X509* others);
   // Sends or takes the StreamUse, which `plain` has at `first`, if it is due.
   bool Welcome(std::string* plain, size_t first);
-  void TakeSealed();
+  void CountUse();
   std::string DescribeError(int result, bool was_open) const;
 
   const std::shared_ptr<const StreamSecurity> security_;
@@ -126,8 +132,8 @@ class SecureStream {
   Speaker peer_;
   absl::Time peer_end_ = absl::InfiniteFuture();
   std::unique_ptr<SSL, FreeStream> stream_;
-  BIO* const arrived_;  // both are owned by stream_
-  BIO* const leaving_;
+  absl::string_view arrived_;  // during Receive(): what is not read yet
+  uint64_t uses_ = 0;          // reads and writes
   std::string sealed_;
   size_t written_ = 0;      // of sealed_
   size_t hello_bytes_ = 0;  // that arrived before the stream was open

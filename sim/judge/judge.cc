@@ -153,6 +153,10 @@ void Judge::Stepped(const World& world, HostId host, const Event& event,
   if (!node.consensus().leader().IsNone()) process.led_at = world.now();
   CheckAnnounced(step);
   NoteMajority(step);
+  // Nobody forges here (engine/README.md, D6).
+  if (node.stats().impersonations > 0) {
+    Check(step, "it has taken an honest message for an impersonation");
+  }
   const bool is_thorough = world.steps() % options_.invariants_every == 0;
   const FastInstant session_end = node.client().session_belief_end();
   if (session_end != process.session_end) step.beliefs_grew = true;

@@ -58,6 +58,10 @@ std::optional<HostId> FindLeader(const World& world) {
 // One that founds alone cannot know that its disk is that of a machine which
 // has been in no cluster yet.
 bool MaySwap(World& world, HostId a, HostId b) {
+  // No process starts with the disk of another certificate.
+  if (world.node_options(a).id_mark != world.node_options(b).id_mark) {
+    return false;
+  }
   const auto may_have = [&world](HostId host, HostId former) {
     const std::optional<Memory>& memory = world.disk(former).contents().memory;
     return !world.node_options(host).is_own_seed ||

@@ -241,6 +241,8 @@ void DrawHosts(Plan& plan, ChoiceSource* choices) {
       common.save_delay.min = common.save_delay.max / 2;
     }
   }
+  const bool has_certificates =
+      Chance(choices, "plan-certificates").Happens(Rate::Percent(30));
   for (uint64_t i = 1; i <= std::min(count + latecomers, kHostsMax); ++i) {
     HostOptions host = common;
     host.clock =
@@ -252,6 +254,8 @@ void DrawHosts(Plan& plan, ChoiceSource* choices) {
     }
     if (knows_dead_seed) host.node.seeds.push_back(HostAddress(kUnusedHost));
     if (names_conflict && i == count) host.node.name = HostName(HostId(1));
+    // Two with one name have one certificate.
+    if (has_certificates) host.node.id_mark = host.node.name.empty() ? i : 1;
     for (uint64_t j = 1; j <= (knows_all_seeds ? count : 1); ++j) {
       if (j != i) host.node.seeds.push_back(HostAddress(HostId(j)));
     }
@@ -509,6 +513,7 @@ std::string Plan::Describe() const {
   std::string text = absl::StrCat(
       "seed ", seed, ": ", hosts.size(), " machines",
       hosts[0].keeps_disk ? " with disks" : " without disks",
+      node.id_mark != 0 ? ", with certificates" : "",
       latecomers.empty() ? "" : ", some of which join later",
       founds_again ? ", founding again and again" : "",
       nemesis.power_failure.has_value() ? ", whose power fails once" : "",

@@ -14,6 +14,16 @@
 #include "sim/world/other_version.h"
 
 namespace cachalot::sim {
+namespace {
+
+// What a driver proves of a sender (engine/README.md, D6).
+Speaker CertificateOf(HostId host, const NodeOptions& options) {
+  if (options.id_mark == 0) return Speaker();
+  return {options.id_mark,
+          options.name.empty() ? HostName(host) : options.name};
+}
+
+}  // namespace
 
 // Passes a node's notes to the world.
 class World::Listener : public Observer {
@@ -385,8 +395,16 @@ void World::RunNext() {
   if (!host.has_value()) return;
   const auto* const frame = std::get_if<FrameReceived>(&arrival->what);
   if (frame != nullptr && !MayTalk(*host, frame->from)) return;
-  std::visit([&](auto&& what) { Enqueue(*host, Event(std::move(what))); },
-             std::move(arrival->what));
+  std::visit(
+      [&](auto&& what) {
+        if constexpr (requires { what.speaker; }) {
+          if (const std::optional<HostId> sender = HostAt(what.from)) {
+            what.speaker = CertificateOf(*sender, At(*sender).options.node);
+          }
+        }
+        Enqueue(*host, Event(std::move(what)));
+      },
+      std::move(arrival->what));
 }
 
 void World::Enqueue(HostId id, Event event) {

@@ -4,11 +4,13 @@ They run with the arguments of tools/install/kubernetes.yaml, in a network
 namespace in which this test plays the part of the kubelet and of DNS.
 """
 
+import contextlib
 import datetime
 import json
 import os
 import pathlib
 import re
+import resource
 import signal
 import socket
 import subprocess
@@ -130,6 +132,15 @@ class TrustTest(unittest.TestCase):
         cachalot("run", "jobs/run", *remote("web"), "--", "cachalot", "value", "jobs/run", "--set", "done", "--stay")
         self.assertEqual(cachalot("value", "jobs/run", PODS[2].local), "done")
 
+    def test_a_replica_does_not_release_the_lock_of_another(self):
+        web = remote("web", f"{PODS[1].ip}:7947")
+        token = cachalot("try", "jobs/replica", "--owner=job", "--ttl", "1h", "--print-token", *web).strip()
+        route = ["ip", "route", "replace", "local", PODS[1].ip, "dev", "lo", "table", "local", "src"]
+        subprocess.check_call([*route, PODS[2].ip])
+        self.addCleanup(subprocess.check_call, [*route, PODS[1].ip])
+        self.assertIn("another machine", cachalot("release", "jobs/replica", "--owner=job", *web, code=None))
+        cachalot("release", "jobs/replica", "--token", token, *web)
+
     def test_the_death_of_a_client_frees_its_lock(self):
         with start("lock", "jobs/dies", "--hold", "--ttl", "1h", *remote("web")) as holder:
             self.assertIn("locked", holder.stdout.readline())
@@ -233,6 +244,17 @@ class ServiceTest(unittest.TestCase):
             finally:
                 agent.kill()
         subprocess.check_call(["umount", "--lazy", disk])
+
+    def test_a_flood_does_not_make_a_probe_fail(self):
+        resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+        port = PODS[1].ip, PODS[1].probe["port"]
+        with contextlib.ExitStack() as stack:
+            probe = stack.enter_context(socket.create_connection(port, 5))
+            for _ in range(2500):
+                stack.enter_context(socket.create_connection(port, 5, (PODS[2].ip, 0)))
+            self.assertIn("answers", PODS[1].get("/healthz"))
+            probe.sendall(b"GET /healthz HTTP/1.0\r\n\r\n")
+            self.assertIn(b" 200 ", probe.recv(100))
 
     def test_http_comes_back_after_its_death(self):
         subprocess.check_call(["pkill", "-KILL", "--parent", str(PODS[1].process.pid), "--full", " monitor "])

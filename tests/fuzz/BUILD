@@ -324,3 +324,45 @@ fuzz_target(
         "@com_google_absl//absl/strings",
     ],
 )
+
+cc_library(
+    name = "lone_life",
+    srcs = ["lone_life.cc"],
+    hdrs = ["lone_life.h"],
+    testonly = True,
+    deps = [
+        "//engine:node",
+        "@com_google_absl//absl/functional:function_ref",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+fuzz_target(
+    name = "restart_fuzz",
+    deps = [
+        ":lone_life",
+        "//engine:check",
+        "//engine:node",
+        "//engine/storage:bytes",
+        "//engine/storage:journal",
+        "//engine/wire:checksum",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/strings",
+    ],
+)
+
+fuzz_target(
+    name = "replay_fuzz",
+    deps = [
+        ":lone_life",
+        "//engine:check",
+        "//engine:node",
+        "//engine/record:checkpoint",
+        "//engine/record:steps",
+        "//engine/storage:bytes",
+        "//io/record:replay",
+        "//io/record:segment",
+        "@com_google_absl//absl/status:statusor",
+    ],
+)

@@ -28,7 +28,8 @@ struct Server {
   FileDescriptor stop{eventfd(0, 0)};
   std::unique_ptr<tools::HttpServer> http =
       tools::HttpServer::Create("127.0.0.1:0", [](absl::string_view path) {
-        return tools::HttpAnswer{.body = "body", .is_live = path == "/live"};
+        if (path != "/live") return tools::HttpAnswer{.body = "body"};
+        return tools::HttpAnswer{.feed = [] { return "event"; }};
       }).value();
   std::jthread thread{[this] { http->Run(stop.get()); }};
 };

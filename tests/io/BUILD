@@ -252,10 +252,9 @@ test_of_mutants(
     name = "transport_test",
     size = "small",
     deps = [
+        ":transport_fixture",
         "//engine:limits",
         "//io:transport",
-        "//io/secure:key_ring",
-        "//tests/io/secure:test_authority",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
@@ -900,6 +899,46 @@ cc_test(
         "//tests/io/secure:test_authority",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)
+
+cc_library(
+    name = "connect_from",
+    hdrs = ["connect_from.h"],
+    testonly = True,
+    visibility = ["//tests:__subpackages__"],
+    deps = [
+        "//engine:address",
+        "//engine:check",
+        "//io:socket",
+    ],
+)
+
+cc_library(
+    name = "transport_fixture",
+    hdrs = ["transport_fixture.h"],
+    testonly = True,
+    deps = [
+        ":connect_from",
+        "//io:transport",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest",
+    ],
+)
+
+test_of_mutants(
+    name = "secure_transport_test",
+    size = "small",
+    deps = [
+        ":connect_from",
+        ":transport_fixture",
+        "//engine:limits",
+        "//io:transport",
+        "//io/secure:key_ring",
+        "//tests/io/secure:test_authority",
+        "@com_google_absl//absl/strings",
         "@com_google_googletest//:gtest_main",
     ],
 )

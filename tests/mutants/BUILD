@@ -20,6 +20,7 @@ mutants(
             "majority_lost_at_once",
         ],
         "//engine:node_birth.cc": [
+            "new_id_without_its_mark",
             "same_name_after_starting_over",
         ],
         "//engine:node_duties.cc": [
@@ -333,14 +334,39 @@ mutants(
             "stuck_stream_kept",
         ],
         "//io:transport.cc": [
-            "revoked_member_sends_datagrams",
             "unfinished_input_uncounted",
+        ],
+    },
+    program = "//tests/io:transport_test_body",
+)
+
+mutants(
+    name = "of_secure_links",
+    patches = {
+        "//io:transport.cc": [
+            "revoked_member_sends_datagrams",
         ],
         "//io/secure:secure_stream.cc": [
             "removed_key_keeps_its_streams",
         ],
+        "//io:link.cc": [
+            "datagrams_under_a_forgotten_key",
+        ],
     },
-    program = "//tests/io:transport_test_body",
+    program = "//tests/io:secure_transport_test_body",
+)
+
+mutants(
+    name = "of_handshakes",
+    patches = {
+        "//io/secure:handshakes.cc": [
+            "all_handshakes_in_one_turn",
+            "flood_takes_all_places",
+            "flood_takes_all_turns",
+            "handshake_outlives_a_revocation",
+        ],
+    },
+    program = "//tests/io/secure:handshakes_test_body",
 )
 
 mutants(
@@ -1017,6 +1043,7 @@ mutants(
             "record_grows_for_ever",
         ],
         "//io/record:replay.cc": [
+            "checkpoint_of_other_steps",
             "replay_compares_nothing",
         ],
         "//io/record:step_recorder.cc": [
@@ -1231,6 +1258,7 @@ filegroup(
         ":of_founders",
         ":of_founding_walks",
         ":of_grant_order",
+        ":of_handshakes",
         ":of_holding",
         ":of_io",
         ":of_journal",
@@ -1260,6 +1288,7 @@ filegroup(
         ":of_runner",
         ":of_save_queue",
         ":of_save_writer",
+        ":of_secure_links",
         ":of_seed_resolver",
         ":of_seeds",
         ":of_sharing",

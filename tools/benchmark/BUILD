@@ -17,6 +17,7 @@ cc_library(
     srcs = ["bench.cc"],
     visibility = ["//tools:__pkg__"],
     deps = [
+        ":cost_workload",
         ":held_workload",
         ":histogram",
         ":outage_workload",
@@ -105,6 +106,21 @@ cc_library(
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+cc_library(
+    name = "cost_workload",
+    srcs = ["cost_workload.cc"],
+    hdrs = ["cost_workload.h"],
+    deps = [
+        ":pair_workload",
+        "//engine:check",
+        "//tools/base:interrupt",
+        "//tools/cli:agent_cluster",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/time",
     ],
 )

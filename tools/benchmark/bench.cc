@@ -18,6 +18,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "CLI/CLI.hpp"
@@ -29,6 +30,7 @@
 #include "tools/base/exit_codes.h"
 #include "tools/base/flags.h"
 #include "tools/base/interrupt.h"
+#include "tools/benchmark/cost_workload.h"
 #include "tools/benchmark/held_workload.h"
 #include "tools/benchmark/histogram.h"
 #include "tools/benchmark/outage_workload.h"
@@ -340,10 +342,77 @@ absl::Status RunReconnect(Options options) {
   return absl::OkStatus();
 }
 
+void PrintCost(const Options& options, const char* name, int clients,
+               const CostFigures& figures) {
+  const Estimate& lost = figures.lost_percent;
+  const Estimate& added = figures.added_p50_us;
+  if (!options.json) {
+    std::printf(
+        "%-12s %7d %9.0f %7.0f %7.1f (%5.1f to %5.1f) %6.0f (%.0f to %.0f)\n",
+        name, clients, figures.pairs_per_s.median, figures.p50_us.median,
+        lost.median, lost.low, lost.high, added.median, added.low, added.high);
+    return;
+  }
+  const nlohmann::ordered_json line = {
+      {"workload", options.workload},
+      {"with", name},
+      {"clients", clients},
+      {"pairs_per_s", figures.pairs_per_s.median},
+      {"p50_us", figures.p50_us.median},
+      {"lost_percent", lost.median},
+      {"lost_percent_range", {lost.low, lost.high}},
+      {"added_p50_us", added.median},
+      {"added_p50_us_range", {added.low, added.high}}};
+  std::printf("%s\n", line.dump().c_str());
+}
+
+absl::Status RunCosts(Options options) {
+  using enum AgentCluster::Security;
+  if (options.rate > 0 || options.table > 0 || options.records ||
+      options.security != kNone) {
+    return absl::InvalidArgumentError(
+        "the workload costs has no --rate, --table, --record and --security");
+  }
+  // The last one shows what chance alone makes of it.
+  static constexpr struct {
+    const char* name;
+    AgentCluster::Security security;
+    bool records;
+  } kKinds[] = {{"none", kNone},
+                {"key", kKey},
+                {"certificates", kCertificates},
+                {"record", kNone, true},
+                {"none again", kNone}};
+  std::vector<AgentCluster> clusters;
+  for (const auto& kind : kKinds) {
+    options.security = kind.security;
+    options.records = kind.records;
+    absl::StatusOr<AgentCluster> cluster = StartCluster(options);
+    if (!cluster.ok()) return cluster.status();
+    clusters.push_back(*std::move(cluster));
+  }
+  if (!options.json) {
+    std::printf("%-12s %7s %9s %7s %24s    %s\n", "with", "clients", "pairs/s",
+                "p50 us", "pairs lost, %", "p50 added, us");
+  }
+  for (const int clients : options.clients) {
+    const auto figures =
+        MeasureCosts(clusters, {.clients = clients,
+                                .duration = absl::Seconds(options.seconds),
+                                .via = options.via});
+    if (!figures.ok()) return figures.status();
+    for (size_t i = 0; i < figures->size(); ++i) {
+      PrintCost(options, kKinds[i].name, clients, (*figures)[i]);
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunWorkload(const Options& options) {
   const std::string& name = options.workload;
   if (name == "held" || name == "renewed") return RunHeld(options);
   if (name == "reconnect") return RunReconnect(options);
+  if (name == "costs") return RunCosts(options);
   if (name == "cached") return RunCached(options);
   if (name == "failover_kill") return RunOutage(options, Outage::kKillLeader);
   if (name == "failover_stop") return RunOutage(options, Outage::kStopLeader);
@@ -365,9 +434,10 @@ ExitCode Main(int argc, char** argv) {
                  "restart_all: the longest time without a grant when the "
                  "leader is killed, or stopped, or all agents are killed and "
                  "started again; reconnect: clients connect over TLS at once, "
-                 "until all have a lock")
+                 "until all have a lock; costs: what a key, certificates and a "
+                 "record cost, side by side")
       ->check(CLI::IsMember({"uncontended", "contended", "shared", "mixed",
-                             "cached", "held", "renewed", "reconnect",
+                             "cached", "held", "renewed", "reconnect", "costs",
                              "failover_kill", "failover_stop", "restart_all"}));
   app.add_option("--mode", options.mode,
                  "where the agents keep the locks; disk: in a --data-dir in "

@@ -24,9 +24,6 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// Before anything is counted: caches, branch predictors, the first growth of
-// queues.
-constexpr absl::Duration WarmUp() { return absl::Milliseconds(500); }
 constexpr absl::Duration Ttl() { return absl::Minutes(1); }
 constexpr absl::Duration ReplyTimeout() { return absl::Seconds(10); }
 
@@ -240,7 +237,7 @@ absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
       ChooseAgents(cluster, options.via);
   if (!agents.ok()) return agents.status();
   Schedule schedule = {.first = Clock::now(), .interval = {}};
-  schedule.counted_from = schedule.first + ToClock(WarmUp());
+  schedule.counted_from = schedule.first + ToClock(options.warm_up);
   schedule.end = schedule.counted_from + ToClock(options.duration);
   if (options.rate > 0) {
     schedule.interval = ToClock(absl::Seconds(options.clients / options.rate));

@@ -31,6 +31,9 @@ struct PairOptions {
   // NOT to Measure Latency"). 0: each begins when the one before is done.
   double rate = 0;
   std::string via = "all";  // or the agents: "leader", "follower"
+  // Before anything is counted: caches, branch predictors, the first growth of
+  // queues.
+  absl::Duration warm_up = absl::Milliseconds(500);
 };
 
 struct PairFigures {

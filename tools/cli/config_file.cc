@@ -132,8 +132,8 @@ toml::table ReadToml(const std::string& path) {
   constexpr int kDotsMax = 2000;
   std::ifstream file(path);
   if (!file) return toml::parse_file(path);  // which says why
-  std::string text(kBytesMax, '\0');
-  text.resize(static_cast<size_t>(file.read(text.data(), kBytesMax).gcount()));
+  std::string text;
+  for (char byte; text.size() < kBytesMax && file.get(byte);) text += byte;
   if (!file.eof() || std::count(text.begin(), text.end(), '.') > kDotsMax) {
     throw CLI::ValidationError(absl::StrCat(
         Escape(path),

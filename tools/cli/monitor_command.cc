@@ -138,21 +138,20 @@ class Page {
         std::max(prefix.size(), key.size()) > limits::kKeyBytesMax) {
       return std::nullopt;
     }
-    return HttpAnswer{.body = Look(prefix, key), .is_live = true};
+    return HttpAnswer{
+        .feed = [this, prefix, key] { return Look(prefix, key); }};
   }
 
  private:
-  static constexpr int kLooksPerSecondMax = 32;
   static constexpr absl::Duration kPatience = absl::Milliseconds(500);
 
-  // Empty if there were enough in this second.
+  // Empty if others have taken too long in this second.
   std::string Look(const std::string& prefix, const std::string& key) {
     if (second_.has_passed()) {
       second_ = WaitDeadline::After(absl::Seconds(1));
-      looks_ = 0;
       spent_ = absl::ZeroDuration();
     }
-    if (++looks_ > kLooksPerSecondMax || spent_ > kPatience / 2) return "";
+    if (spent_ > kPatience / 2) return "";
     const WaitDeadline deadline = WaitDeadline::After(kPatience);
     std::string line = ToLine(ToJson(reader_.Read(prefix, key, deadline), key));
     spent_ += kPatience - deadline.left();
@@ -161,7 +160,6 @@ class Page {
 
   OverviewReader reader_;
   WaitDeadline second_ = WaitDeadline::After(absl::ZeroDuration());
-  int looks_ = 0;
   absl::Duration spent_;
 };
 

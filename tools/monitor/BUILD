@@ -40,6 +40,7 @@ cc_library(
     srcs = ["http_server.cc"],
     hdrs = ["http_server.h"],
     deps = [
+        "//engine:address",
         "//engine:check",
         "//io:host_port",
         "//io:socket",

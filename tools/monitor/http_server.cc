@@ -7,13 +7,19 @@
 #include <event2/http.h>
 #include <event2/keyvalq_struct.h>
 #include <event2/listener.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <map>
+#include <tuple>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/check.h"
 #include "io/host_port.h"
@@ -28,18 +34,64 @@ constexpr int kSilenceSecondsMax = 10;
 constexpr size_t kUnreadBytesMax = size_t{32} << 10;
 constexpr rlim_t kDescriptorsMax = 1024;
 constexpr size_t kStreamsMax = 32;
+// New streams in a second that need not wait for their first event.
+constexpr int kEarlyFeedsMax = 8;
 // Then its browser asks again, and another may have its place.
 constexpr int kStreamSecondsMax = 60;
 // Kept for what a handler opens, whoever connects.
 constexpr rlim_t kDescriptorsOfHandler = 16;
 // When no other descriptor is left, nobody is accepted for so long.
-constexpr timeval kAcceptPause = {.tv_sec = 0, .tv_usec = 200'000};
+constexpr timeval kAcceptPause = {.tv_sec = 0, .tv_usec = 10'000};
 
 void Resume(evutil_socket_t, short, void* listener) {
   evconnlistener_enable(static_cast<evconnlistener*>(listener));
 }
 
+// Without its port. None if `fd` is no TCP connection.
+Address HostAt(int fd) {
+  SocketAddress name;
+  name.length = sizeof(name.storage);
+  if (getpeername(fd, name.get(), &name.length) != 0) return Address();
+  return {.ip = FromSocketAddress(name).ip};
+}
+
+// Ends a quarter of the connections, so that a flood cannot make a liveness
+// probe fail: of the most crowded hosts, those that were answered the longest
+// ago. libevent 2.1 does not list its connections, so this asks the kernel.
+void ThinOut(uint16_t port) {
+  std::map<Address, std::multimap<uint32_t, int>> hosts;
+  for (int fd = 0; fd < static_cast<int>(kDescriptorsMax); ++fd) {
+    tcp_info info = {};
+    socklen_t size = sizeof(info);
+    if (LocalAddress(fd).port == port &&
+        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 &&
+        info.tcpi_state != TCP_LISTEN) {
+      hosts[HostAt(fd)].emplace(info.tcpi_last_data_sent, fd);
+    }
+  }
+  // The place of each among those of its host, its silence, its descriptor.
+  std::vector<std::tuple<int, uint32_t, int>> all;
+  for (const auto& [host, by_silence] : hosts) {
+    int place = 0;
+    for (const auto& [silence, fd] : by_silence) {
+      all.emplace_back(place++, silence, fd);
+    }
+  }
+  std::sort(all.rbegin(), all.rend());
+  all.resize(all.size() / 4);
+  for (const auto& [place, silence, fd] : all) shutdown(fd, SHUT_RDWR);
+}
+
+// Any web site can have its own name resolve to 127.0.0.1, and so read what
+// listens there through a visitor's browser (DNS rebinding).
+bool NamesThisMachine(evhttp_request* request) {
+  const char* const host = evhttp_request_get_host(request);
+  return host == nullptr || absl::EqualsIgnoreCase(host, "localhost") ||
+         Address::Parse(absl::StrCat(host, ":1")).has_value();
+}
+
 void PauseAccepting(evconnlistener* listener, void*) {
+  ThinOut(LocalAddress(evconnlistener_get_fd(listener)).port);
   evconnlistener_disable(listener);
   event_base_once(evconnlistener_get_base(listener), -1, EV_TIMEOUT, Resume,
                   listener, &kAcceptPause);
@@ -139,7 +191,9 @@ absl::Status HttpServer::Listen(const std::string& address) {
   }
   evconnlistener_set_error_cb(evhttp_bound_socket_get_listener(bound),
                               PauseAccepting);
-  port_ = LocalAddress(evhttp_bound_socket_get_fd(bound)).port;
+  // libevent has asked for a queue of 128.
+  listen(evhttp_bound_socket_get_fd(bound), SOMAXCONN);
+  address_ = LocalAddress(evhttp_bound_socket_get_fd(bound));
   return absl::OkStatus();
 }
 
@@ -149,25 +203,28 @@ void HttpServer::Answer(evhttp_request* request) {
   const char* const named = uri == nullptr ? nullptr : evhttp_uri_get_path(uri);
   const std::string path = named == nullptr ? "" : named;
   HttpAnswer answer = handler_(path);
-  if (answer.is_live && streams_.size() >= kStreamsMax) {
+  evhttp_connection* const connection = evhttp_request_get_connection(request);
+  const Address from =
+      HostAt(bufferevent_getfd(evhttp_connection_get_bufferevent(connection)));
+  if (answer.feed && address_.IsLoopback() && !NamesThisMachine(request)) {
+    answer = {.code = 403, .body = "ask for localhost, or for an IP address\n"};
+  } else if (answer.feed && !MakeRoomForStream(from)) {
     answer = {.code = 503, .body = "too many are watching\n"};
   }
   evkeyvalq* const headers = evhttp_request_get_output_headers(request);
   evhttp_add_header(headers, "Content-Type",
-                    answer.is_live ? "text/event-stream" : answer.type.c_str());
+                    answer.feed ? "text/event-stream" : answer.type.c_str());
   evhttp_add_header(headers, "Cache-Control", "no-store");
   evhttp_add_header(headers, "X-Content-Type-Options", "nosniff");
   evhttp_add_header(headers, "Content-Security-Policy",
                     "default-src 'self'; img-src data:");
   const bool has_body = evhttp_request_get_command(request) != EVHTTP_REQ_HEAD;
-  if (answer.is_live && has_body) {
-    evhttp_connection* const connection =
-        evhttp_request_get_connection(request);
+  if (answer.feed && has_body) {
     evhttp_connection_set_timeout(connection, 2 * kStreamSecondsMax);
     evhttp_add_header(headers, "Connection", "close");
     evhttp_send_reply_start(request, answer.code, nullptr);
-    SendEvent(request, answer.body);
-    return streams_.push_back({request, path});
+    if (++early_feeds_ <= kEarlyFeedsMax) SendEvent(request, answer.feed());
+    return streams_.push_back({request, std::move(answer.feed), from});
   }
   if (has_body) {
     evbuffer_add(evhttp_request_get_output_buffer(request), answer.body.data(),
@@ -176,7 +233,22 @@ void HttpServer::Answer(evhttp_request* request) {
   evhttp_send_reply(request, answer.code, nullptr, nullptr);
 }
 
+bool HttpServer::MakeRoomForStream(const Address& from) {
+  if (streams_.size() < kStreamsMax) return true;
+  std::map<Address, int> counts;
+  for (const Stream& stream : streams_) ++counts[stream.from];
+  const auto victim = std::max_element(streams_.begin(), streams_.end(),
+                                       [&](const Stream& a, const Stream& b) {
+                                         return counts[a.from] < counts[b.from];
+                                       });
+  if (counts[victim->from] <= counts[from] + 1) return false;
+  evhttp_send_reply_end(victim->request);
+  streams_.erase(victim);
+  return true;
+}
+
 void HttpServer::FeedStreams() {
+  early_feeds_ = 0;
   const AllDescriptors all;
   for (Stream& stream : std::exchange(streams_, {})) {
     // Null once the other side has gone.
@@ -189,11 +261,11 @@ void HttpServer::FeedStreams() {
     evbuffer* const unread =
         bufferevent_get_output(evhttp_connection_get_bufferevent(connection));
     if (evbuffer_get_length(unread) == 0) {
-      SendEvent(stream.request, handler_(stream.path).body);
+      SendEvent(stream.request, stream.feed());
     }
     streams_.push_back(std::move(stream));
   }
-  // The handler may not have time for all: each is the first in its turn.
+  // The feeds may not have time for all: each is the first in its turn.
   if (!streams_.empty()) {
     std::rotate(streams_.begin(), streams_.begin() + 1, streams_.end());
   }

@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/address.h"
 
 struct event_base;
 struct evhttp;
@@ -21,15 +22,16 @@ struct HttpAnswer {
   int code = 200;
   std::string type = "text/plain; charset=utf-8";
   std::string body;
-  // `body` is one line, and is sent as a server-sent event. The handler is
-  // asked again each second; an empty body is not sent.
-  bool is_live = false;
+  // If set, the answer is a stream of server-sent events. This gives the next
+  // one each second: one line, or nothing. Whatever strangers do, the feeds of
+  // all streams are called at most 40 times a second.
+  std::function<std::string()> feed;
 };
 
 // Answers GET and HEAD over HTTP/1.1, one request at a time, on the thread that
 // calls Run(). Whoever asks is a stranger: what is malformed, long or slow is
-// refused or cut off by libevent, and when no descriptor is left, the others
-// wait.
+// refused or cut off by libevent, and when no descriptor is left, the host with
+// the most connections loses some.
 class HttpServer {
  public:
   // `path` has no query.
@@ -48,26 +50,30 @@ class HttpServer {
   // Serves until `stop_fd` is readable.
   void Run(int stop_fd);
 
-  uint16_t port() const { return port_; }
+  uint16_t port() const { return address_.port; }
 
  private:
   explicit HttpServer(Handler handler) : handler_(std::move(handler)) {}
 
   struct Stream {
     evhttp_request* request = nullptr;
-    std::string path;
+    std::function<std::string()> feed;
+    Address from;
     int seconds = 0;
   };
 
   absl::Status Listen(const std::string& address);
   void Answer(evhttp_request* request);
+  // False: all places are taken, and no host has more than its share.
+  bool MakeRoomForStream(const Address& from);
   void FeedStreams();
 
   const Handler handler_;
   event_base* base_ = nullptr;
   evhttp* http_ = nullptr;
-  uint16_t port_ = 0;
+  Address address_;
   std::deque<Stream> streams_;
+  int early_feeds_ = 0;  // of new streams, in this second
 };
 
 }  // namespace cachalot::tools

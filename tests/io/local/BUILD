@@ -43,6 +43,7 @@ test_of_mutants(
         "//io:wait_deadline",
         "//io/local:access_rules",
         "//io/local:client",
+        "//tests/io:connect_from",
         "//tests/io/secure:test_authority",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/strings",

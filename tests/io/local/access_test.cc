@@ -1,4 +1,3 @@
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -18,6 +17,7 @@
 #include "io/local/client.h"
 #include "io/socket.h"
 #include "io/wait_deadline.h"
+#include "tests/io/connect_from.h"
 #include "tests/io/secure/test_authority.h"
 
 namespace cachalot {
@@ -269,11 +269,8 @@ TEST_F(RemoteTest, BadRulesLeaveTheOldOnes) {
 
 TEST_F(RemoteTest, SilentStrangersShutNobodyOut) {
   std::vector<FileDescriptor> strangers;
-  const SocketAddress to = ToSocketAddress(address_, AF_INET);
-  for (int i = 0; i < 550; ++i) {
-    strangers.emplace_back(socket(AF_INET, SOCK_STREAM, 0));
-    ASSERT_EQ(connect(strangers.back().get(), to.get(), to.length), 0);
-  }
+  // They are on its own host, so the client has to try again.
+  for (int i = 0; i < 550; ++i) strangers.push_back(ConnectFrom(1, address_));
   EXPECT_GE(Connect("web-2", 2 * kPatience)
                 ->Call({}, kPatience)
                 ->status->measures.clients_refused,

@@ -114,6 +114,16 @@ class ReplayTest : public testing::Test {
   std::unique_ptr<Replay> replay_;
 };
 
+TEST_F(ReplayTest, ACheckpointOfOtherStepsIsSkipped) {
+  Start();
+  WorkForSegments(3);
+  recorder_.reset();
+  fs::copy(StatePath(directory_, 2), StatePath(directory_, 1),
+           fs::copy_options::overwrite_existing);
+  ReplayAll();
+  EXPECT_THAT(replay_->skipped(), ElementsAre(HasSubstr("does not belong")));
+}
+
 TEST_F(ReplayTest, TheRingIsBoundedAndWhatIsLeftIsReplayed) {
   Start();
   WorkUntil([&] { return requests_ > 5000; });

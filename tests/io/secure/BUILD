@@ -74,3 +74,18 @@ test_of_mutants(
         "@com_google_googletest//:gtest_main",
     ],
 )
+
+test_of_mutants(
+    name = "handshakes_test",
+    size = "small",
+    deps = [
+        ":test_authority",
+        "//engine:check",
+        "//io:frame_writer",
+        "//io/secure:handshakes",
+        "@com_google_absl//absl/algorithm:container",
+        "@com_google_absl//absl/strings",
+        "@com_google_absl//absl/time",
+        "@com_google_googletest//:gtest_main",
+    ],
+)

@@ -13,6 +13,7 @@ cc_test(
     srcs = ["pair_workload_test.cc"],
     tags = ["exclusive"],  # three threads and an agent
     deps = [
+        "//tools/benchmark:cost_workload",
         "//tools/benchmark:pair_workload",
         "//tools/cli:agent_cluster",
         "@com_google_absl//absl/status:statusor",

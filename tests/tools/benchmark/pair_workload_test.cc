@@ -5,11 +5,14 @@
 #include <algorithm>
 #include <future>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
+#include "tools/benchmark/cost_workload.h"
 #include "tools/cli/agent_cluster.h"
 
 namespace cachalot::tools {
@@ -43,6 +46,28 @@ TEST_F(PairWorkloadTest, EveryClientGetsEachKindOfLock) {
     EXPECT_GT(figures->cores, 0);
     EXPECT_GT(figures->largest_mib, 1);
   }
+}
+
+TEST_F(PairWorkloadTest, CostsAreAgainstTheFirstCluster) {
+  std::vector<AgentCluster> clusters;
+  clusters.push_back(*std::move(cluster_));
+  clusters.push_back(
+      AgentCluster::Create({.size = 1, .keeps_log = true}).value());
+  ASSERT_TRUE(clusters[1].StartAll().ok());
+  ASSERT_TRUE(clusters[1].AwaitVoters(0, absl::Seconds(30)).ok());
+  const std::vector<CostFigures> one_round = MeasureCosts(clusters, {}).value();
+  EXPECT_EQ(one_round[0].lost_percent.median, 0);
+  EXPECT_EQ(one_round[1].added_p50_us.median,
+            one_round[1].p50_us.median - one_round[0].p50_us.median);
+  EXPECT_EQ(one_round[1].lost_percent.median > 0,
+            one_round[1].pairs_per_s.median < one_round[0].pairs_per_s.median);
+}
+
+TEST(EstimateTest, OfAHundredValuesTheMiddleFifthCounts) {
+  std::vector<double> values = {1e9};
+  for (int i = 98; i >= 0; --i) values.push_back(i);
+  const auto [median, low, high] = Estimate::Of(values);
+  EXPECT_EQ(std::vector({low, median, high}), std::vector({40.0, 50.0, 59.0}));
 }
 
 // An agent that stops for 0.4 s delays a fifth of all pairs that are due in 2

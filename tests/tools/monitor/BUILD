@@ -21,6 +21,7 @@ cc_test(
     deps = [
         "//engine:address",
         "//io:socket",
+        "//tests/io:connect_from",
         "//tools/monitor:http_server",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",

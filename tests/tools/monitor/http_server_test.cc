@@ -3,7 +3,6 @@
 #include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <unistd.h>
 
 #include <memory>
@@ -20,6 +19,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "io/socket.h"
+#include "tests/io/connect_from.h"
 
 namespace cachalot::tools {
 namespace {
@@ -34,6 +34,9 @@ class HttpServerTest : public testing::Test {
  protected:
   HttpServerTest() : stop_(eventfd(0, EFD_CLOEXEC)) {
     server_ = HttpServer::Create("127.0.0.1:0", [](absl::string_view path) {
+                if (path == "/live") {
+                  return HttpAnswer{.feed = [] { return "event"; }};
+                }
                 return HttpAnswer{.code = path == "/no" ? 503 : 200,
                                   .body = absl::StrCat("this is ", path, "\n")};
               }).value();
@@ -45,14 +48,18 @@ class HttpServerTest : public testing::Test {
     thread_.join();
   }
 
-  FileDescriptor Connect() const {
-    const Address server = Address::V4(127, 0, 0, 1, server_->port());
-    const SocketAddress to = ToSocketAddress(server, AF_INET);
-    FileDescriptor fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-    const timeval patience = {.tv_sec = 20, .tv_usec = 0};
-    setsockopt(fd.get(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
-    EXPECT_EQ(connect(fd.get(), to.get(), to.length), 0);
-    return fd;
+  FileDescriptor Connect(uint8_t host = 1) const {
+    return ConnectFrom(host, Address::V4(127, 0, 0, 1, server_->port()));
+  }
+  // Asks for a stream, which stays open. The code of the answer.
+  std::string Watch(uint8_t host, const std::string& name = "localhost") {
+    const int fd = streams_.emplace_back(Connect(host)).get();
+    const std::string request =
+        absl::StrCat("GET /live HTTP/1.1\r\nHost: ", name, "\r\n\r\n");
+    send(fd, request.data(), request.size(), MSG_NOSIGNAL);
+    std::string begin = "HTTP/1.1 ...";
+    recv(fd, begin.data(), begin.size(), MSG_WAITALL);
+    return begin.substr(begin.size() - 3);
   }
 
   // All that the server says until it closes.
@@ -72,6 +79,7 @@ class HttpServerTest : public testing::Test {
         "GET ", path, " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n"));
   }
 
+  std::vector<FileDescriptor> streams_;
   FileDescriptor stop_;
   std::unique_ptr<HttpServer> server_;
   std::thread thread_;
@@ -99,6 +107,21 @@ TEST_F(HttpServerTest, NonsenseHarmsNobodyElse) {
   EXPECT_THAT(Say(std::string("\0\xff\x01 \r\n\r\n", 9)),
               Not(HasSubstr(" 200 ")));
   EXPECT_THAT(Get("/"), StartsWith("HTTP/1.1 200 "));
+}
+
+TEST_F(HttpServerTest, HostsShareTheStreams) {
+  for (int i = 0; i < 32; ++i) ASSERT_EQ(Watch(66), "200");
+  EXPECT_EQ(Watch(66), "503");
+  for (int i = 0; i < 16; ++i) ASSERT_EQ(Watch(1), "200");
+  EXPECT_EQ(Watch(1), "503");
+  EXPECT_EQ(Watch(66), "503");
+}
+
+TEST_F(HttpServerTest, AWebSiteCannotWatchThroughItsVisitor) {
+  for (const char* name : {"localhost:7980", "127.0.0.1", "[::1]:7980"}) {
+    EXPECT_EQ(Watch(1, name), "200") << name;
+  }
+  EXPECT_EQ(Watch(1, "localhost.example.com:7980"), "403");
 }
 
 TEST_F(HttpServerTest, SaysWhyItCannotListen) {
