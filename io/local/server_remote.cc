@@ -22,7 +22,7 @@ namespace {
 
 // Or fewer: a share of the descriptors.
 constexpr size_t kClientsMax = 4096;
-constexpr size_t kHandshakesMax = 512;
+constexpr size_t kHandshakesMax = 1024;
 // After a reload each takes the check of a signature.
 constexpr int kChecksPerTurnMax = 32;
 constexpr absl::Duration kCheckInterval = absl::Seconds(1);

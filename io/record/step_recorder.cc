@@ -1,6 +1,7 @@
 #include "io/record/step_recorder.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,7 +27,8 @@
 namespace cachalot {
 namespace {
 
-constexpr size_t kBlockBytes = size_t{256} << 10;
+// Each block wakes the writer, which costs the node more than its bytes do.
+constexpr size_t kBlockBytesMax = size_t{2} << 20;
 constexpr size_t kQueueBytesMax = size_t{32} << 20;
 // So much of the last steps is lost with kill -9.
 constexpr auto kWriteInterval = std::chrono::milliseconds(200);
@@ -41,7 +43,10 @@ constexpr absl::Duration kRetryMax = absl::Minutes(1);
 class StepRecorder::Writer {
  public:
   Writer(const RecordOptions& options, std::shared_ptr<Logger> log)
-      : directory_(options.directory), log_(std::move(log)), ring_(options) {}
+      : directory_(options.directory),
+        block_bytes_(std::min(kBlockBytesMax, options.bytes_max / 8)),
+        log_(std::move(log)),
+        ring_(options) {}
 
   // Before Run().
   absl::Status Open() {
@@ -80,6 +85,7 @@ class StepRecorder::Writer {
   void Retry(std::unique_lock<std::mutex>& lock);
 
   const std::string directory_;
+  const size_t block_bytes_;
   const std::shared_ptr<Logger> log_;
   const pid_t process_ = getpid();
 
@@ -146,7 +152,7 @@ void StepRecorder::Writer::EndStep(const Actions& actions) {
   const std::lock_guard lock(mutex_);
   if (!std::exchange(is_in_step_, false)) return;
   AppendActions(actions, open_);
-  if (is_block_due_ || open_.size() >= kBlockBytes) CloseBlock();
+  if (is_block_due_ || open_.size() >= block_bytes_) CloseBlock();
 }
 
 void StepRecorder::Writer::BeginSegment(const Node& node, uint64_t step) {
@@ -197,8 +203,11 @@ bool StepRecorder::Writer::Finish() {
 }
 
 void StepRecorder::Writer::Run() {
+  // It keeps its share of a busy processor, but does not interrupt the node
+  // when it is woken (sched(7)).
+  const sched_param none = {};
+  sched_setscheduler(0, SCHED_BATCH, &none);
   std::unique_lock lock(mutex_);
-
   while (!is_finishing_ || !queue_.empty() || child_ != 0) {
     if (queue_.empty() && has_changed_.wait_for(lock, kWriteInterval) ==
                               std::cv_status::timeout) {

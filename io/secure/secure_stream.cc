@@ -217,13 +217,6 @@ void SecureStream::UpdateKey() {
   ERR_clear_error();
 }
 
-bool SecureStream::is_open() const {
-  if (security_->certificates() != nullptr) return is_welcome_;
-  // A session that is used again is the key (SessionOf()).
-  return SSL_is_init_finished(stream_.get()) == 1 &&
-         SSL_session_reused(stream_.get()) == 1;
-}
-
 int SecureStream::FindKey(SSL* stream, const unsigned char* id,
                           size_t id_length, SSL_SESSION** session) {
   const KeyRing::Key* const key = RingOf(stream).Find(
@@ -283,25 +276,27 @@ bool SecureStream::HasOldKey(const StreamSecurity& present) const {
 }
 
 bool SecureStream::Welcome(std::string* plain, size_t first) {
-  if (security_->certificates() == nullptr || is_welcome_ ||
-      SSL_is_init_finished(stream_.get()) != 1) {
-    return true;
+  if (is_open_ || SSL_is_init_finished(stream_.get()) != 1) return true;
+  if (security_->ring().has_value()) {
+    // A session that is used again is the key (SessionOf()).
+    is_open_ = SSL_session_reused(stream_.get()) == 1;
+    return is_open_;
   }
   CHECK(peer_.id_mark != 0);
   const char use = static_cast<char>(security_->use());
   if (side_ == Side::kAccepted) {
-    is_welcome_ = SSL_write(stream_.get(), &use, 1) == 1;
-    return is_welcome_;
+    is_open_ = SSL_write(stream_.get(), &use, 1) == 1;
+    return is_open_;
   }
   if (plain->size() == first) return true;
-  is_welcome_ = (*plain)[first] == use;
+  is_open_ = (*plain)[first] == use;
   plain->erase(first, 1);
-  if (!is_welcome_) {
+  if (!is_open_) {
     problem_ =
         "that is the wrong port: members use that of --bind, and clients that "
         "of --clients";
   }
-  return is_welcome_;
+  return is_open_;
 }
 
 KeyRing SecureStream::ExportKey() const {
@@ -326,7 +321,7 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
   if (!was_open) hello_bytes_ += arrived.size();
   std::array<char, kRecordBytesMax> buffer;
   CountUse();
-  if (ERR_peek_error() != 0) ERR_clear_error();
+  if (!was_open) ERR_clear_error();
   arrived_ = arrived;
   int result = 0;
   do {
@@ -336,8 +331,7 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
   } while (result > 0 && !arrived_.empty());
   const bool is_all_read = std::exchange(arrived_, {}).empty();
   const bool is_sound = is_all_read &&
-                        (result > 0 || SSL_get_error(stream_.get(), result) ==
-                                           SSL_ERROR_WANT_READ) &&
+                        (result > 0 || SSL_want_read(stream_.get())) &&
                         Welcome(plain, first);
   if (is_sound && (is_open() || hello_bytes_ <= kHelloBytesMax)) return true;
   if (problem_.empty()) problem_ = DescribeError(result, was_open);

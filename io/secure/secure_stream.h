@@ -75,7 +75,7 @@ class SecureStream {
   SecureStream& operator=(const SecureStream&) = delete;
 
   // Both sides have shown that they have a key, or a certificate.
-  bool is_open() const;
+  bool is_open() const { return is_open_; }
   // Of an open stream with certificates: who is at the other end. Else empty.
   const Speaker& peer() const { return peer_; }
   // A key that only the two ends know (RFC 8446, 7.5). REQUIRES: is_open().
@@ -119,7 +119,8 @@ class SecureStream {
   static int CheckCertificate(X509_STORE_CTX* check, void* unused);
   // Certified::error.
   int CheckPeer(x509_st* certificate, stack_st_X509* others);
-  // Sends or takes the StreamUse, which `plain` has at `first`, if it is due.
+  // Opens the stream if its handshake is done. With certificates that sends or
+  // takes the StreamUse, which `plain` has at `first`.
   bool Welcome(std::string* plain, size_t first);
   void CountUse();
   std::string DescribeError(int result, bool was_open) const;
@@ -127,7 +128,7 @@ class SecureStream {
   const std::shared_ptr<const StreamSecurity> security_;
   std::shared_ptr<const StreamSecurity> trust_;  // the latest of StillTrusts()
   const Side side_;
-  bool is_welcome_ = false;
+  bool is_open_ = false;
   std::string key_id_;  // of the ring, once it is known
   Speaker peer_;
   absl::Time peer_end_ = absl::InfiniteFuture();

@@ -55,19 +55,20 @@ std::optional<HostId> FindLeader(const World& world) {
   return leader;
 }
 
+// No process starts with a disk that was written under another certificate.
+bool HaveOneMark(World& world, HostId a, HostId b) {
+  return world.node_options(a).id_mark == world.node_options(b).id_mark;
+}
+
 // One that founds alone cannot know that its disk is that of a machine which
 // has been in no cluster yet.
 bool MaySwap(World& world, HostId a, HostId b) {
-  // No process starts with the disk of another certificate.
-  if (world.node_options(a).id_mark != world.node_options(b).id_mark) {
-    return false;
-  }
   const auto may_have = [&world](HostId host, HostId former) {
     const std::optional<Memory>& memory = world.disk(former).contents().memory;
     return !world.node_options(host).is_own_seed ||
            (memory.has_value() && !memory->cluster.IsNone());
   };
-  return may_have(a, b) && may_have(b, a);
+  return HaveOneMark(world, a, b) && may_have(a, b) && may_have(b, a);
 }
 
 }  // namespace

@@ -270,11 +270,11 @@ TEST_F(RemoteTest, BadRulesLeaveTheOldOnes) {
 TEST_F(RemoteTest, SilentStrangersShutNobodyOut) {
   std::vector<FileDescriptor> strangers;
   // They are on its own host, so the client has to try again.
-  for (int i = 0; i < 550; ++i) strangers.push_back(ConnectFrom(1, address_));
+  for (int i = 0; i < 1050; ++i) strangers.push_back(ConnectFrom(1, address_));
   EXPECT_GE(Connect("web-2", 2 * kPatience)
                 ->Call({}, kPatience)
                 ->status->measures.clients_refused,
-            550 - 512);
+            1050 - 1024);
   Hold();
 }
 
