@@ -321,7 +321,7 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
   if (!was_open) hello_bytes_ += arrived.size();
   std::array<char, kRecordBytesMax> buffer;
   CountUse();
-  if (!was_open) ERR_clear_error();
+  if (ERR_peek_error() != 0) ERR_clear_error();
   arrived_ = arrived;
   int result = 0;
   do {
@@ -331,7 +331,8 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
   } while (result > 0 && !arrived_.empty());
   const bool is_all_read = std::exchange(arrived_, {}).empty();
   const bool is_sound = is_all_read &&
-                        (result > 0 || SSL_want_read(stream_.get())) &&
+                        (result > 0 || SSL_get_error(stream_.get(), result) ==
+                                           SSL_ERROR_WANT_READ) &&
                         Welcome(plain, first);
   if (is_sound && (is_open() || hello_bytes_ <= kHelloBytesMax)) return true;
   if (problem_.empty()) problem_ = DescribeError(result, was_open);

@@ -55,11 +55,6 @@ std::optional<HostId> FindLeader(const World& world) {
   return leader;
 }
 
-// No process starts with a disk that was written under another certificate.
-bool HaveOneMark(World& world, HostId a, HostId b) {
-  return world.node_options(a).id_mark == world.node_options(b).id_mark;
-}
-
 // One that founds alone cannot know that its disk is that of a machine which
 // has been in no cluster yet.
 bool MaySwap(World& world, HostId a, HostId b) {
@@ -68,7 +63,9 @@ bool MaySwap(World& world, HostId a, HostId b) {
     return !world.node_options(host).is_own_seed ||
            (memory.has_value() && !memory->cluster.IsNone());
   };
-  return HaveOneMark(world, a, b) && may_have(a, b) && may_have(b, a);
+  // No process starts with the disk of another certificate.
+  return world.node_options(a).id_mark == world.node_options(b).id_mark &&
+         may_have(a, b) && may_have(b, a);
 }
 
 }  // namespace

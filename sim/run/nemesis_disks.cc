@@ -67,7 +67,9 @@ void Nemesis::Handle(World& world, const PutBack& due) {
   const Fault fault = victim == due.from ? Fault::kRollback : Fault::kClone;
   world.fault_counts().AddAttempted(fault);
   const Node* const node = world.node(victim);
-  if (node == nullptr ||
+  const bool fits_certificate = world.node_options(victim).id_mark ==
+                                world.node_options(due.from).id_mark;
+  if (node == nullptr || !fits_certificate ||
       node->identity().cluster != due.copy->identity.cluster ||
       world.FindWitnesses(*due.copy).empty() ||
       !MayTakeDown(world, /*loses_memory=*/true)) {
