@@ -162,8 +162,9 @@ absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::ConnectRemote(
     const absl::Status status = (*client)->AwaitHandshake(options, deadline);
     if (status.ok()) return client;
     if (!absl::IsAborted(status)) return status;
-    if (deadline.left() <= pause)
+    if (deadline.left() <= pause) {
       return absl::UnavailableError(status.message());
+    }
     absl::SleepFor(pause);
   }
 }

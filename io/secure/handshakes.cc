@@ -146,8 +146,9 @@ ProvedStream Handshakes::Remove(Handshake& handshake) {
   Unqueue(handshake);
   ProvedStream stream = std::move(handshake.stream);
   options_.loop->Remove(stream.socket.get());
-  if (--handshake.host->places == 0)
+  if (--handshake.host->places == 0) {
     hosts_.erase(Address{.ip = stream.from.ip});
+  }
   all_.erase(handshake.position);
   return stream;
 }

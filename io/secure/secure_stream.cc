@@ -31,6 +31,7 @@ constexpr size_t kRestBytesMax = size_t{64} << 10;
 constexpr size_t kRecordBytesMax = size_t{16} << 10;
 // Of a stranger, before it has shown that it has the key. A hello has some 300.
 constexpr size_t kHelloBytesMax = size_t{16} << 10;
+// Heartbeats reach it within seconds, and probes of a large cluster do not.
 constexpr uint64_t kBusyUses = 256;
 
 int IndexOfSecurity() {
@@ -180,6 +181,7 @@ BIO* SecureStream::NewChannel() {
           static_cast<SecureStream*>(BIO_get_data(channel))->arrived_;
       const size_t count = arrived.copy(to, static_cast<size_t>(room));
       arrived.remove_prefix(count);
+      BIO_clear_retry_flags(channel);
       if (count > 0) return static_cast<int>(count);
       BIO_set_retry_read(channel);
       return -1;
