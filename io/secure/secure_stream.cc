@@ -33,6 +33,9 @@ constexpr size_t kRecordBytesMax = size_t{16} << 10;
 constexpr size_t kHelloBytesMax = size_t{16} << 10;
 // Heartbeats reach it within seconds, and probes of a large cluster do not.
 constexpr uint64_t kBusyUses = 256;
+// AES-GCM is safe for 2^24.5 records under one key (RFC 8446, 5.5), which a
+// busy leader writes within an hour. OpenSSL 3.0 never changes a key by itself.
+constexpr uint64_t kRecordsPerKeyMax = uint64_t{1} << 16;
 
 int IndexOfSecurity() {
   static const int index =
@@ -374,6 +377,7 @@ FrameWriter::Progress SecureStream::Write(FrameWriter& frames, int socket) {
       }
       frames.Consume(static_cast<size_t>(sealed));
       CountUse();
+      if (++records_ % kRecordsPerKeyMax == 0) UpdateKey();
     }
     if (bytes_waiting() == 0) return FrameWriter::Progress::kDrained;
     const ssize_t count =

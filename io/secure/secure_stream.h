@@ -135,6 +135,7 @@ class SecureStream {
   std::unique_ptr<SSL, FreeStream> stream_;
   absl::string_view arrived_;  // during Receive(): what is not read yet
   uint64_t uses_ = 0;          // reads and writes
+  uint64_t records_ = 0;       // that were written
   std::string sealed_;
   size_t written_ = 0;      // of sealed_
   size_t hello_bytes_ = 0;  // that arrived before the stream was open

@@ -1079,6 +1079,7 @@ mutants(
     patches = {
         "//io/secure:secure_stream.cc": [
             "certificate_taken_for_the_key",
+            "one_key_for_a_long_stream",
         ],
     },
     program = "//tests/io/secure:secure_stream_test_body",

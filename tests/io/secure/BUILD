@@ -27,6 +27,7 @@ test_of_mutants(
     name = "secure_stream_test",
     size = "small",
     deps = [
+        ":stream_pair",
         "//io:frame_writer",
         "//io:socket",
         "//io/secure:key_ring",

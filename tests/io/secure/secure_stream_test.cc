@@ -15,6 +15,7 @@
 #include "io/frame_writer.h"
 #include "io/secure/key_ring.h"
 #include "io/socket.h"
+#include "tests/io/secure/stream_pair.h"
 
 namespace cachalot {
 namespace {
@@ -85,6 +86,28 @@ TEST(SecureStreamTest, ACertificateIsNoKey) {
   EXPECT_FALSE(stream.is_open());
   static_cast<void>(stream.Write(frames, ours.get()));
   EXPECT_EQ(server.Read(), "");
+}
+
+TEST(SecureStreamTest, ALongStreamChangesItsKeyAndLosesNothing) {
+  const auto security = std::make_shared<const StreamSecurity>(
+      *KeyRing::Parse(KeyRing::MakeKey()));
+  int updates = 0;
+  SSL_CTX_set_msg_callback_arg(security->context(), &updates);
+  SSL_CTX_set_msg_callback(
+      security->context(), [](int is_sent, int, int type, const void* message,
+                              size_t, SSL*, void* count) {
+        *static_cast<int*>(count) +=
+            is_sent == 0 && type == SSL3_RT_HANDSHAKE &&
+            *static_cast<const char*>(message) == SSL3_MT_KEY_UPDATE;
+      });
+  StreamPair pair(security, security);
+  ASSERT_NE(pair.Speak(), "");
+  const std::string datagram_key = pair.opener.ExportKey().first().id;
+  for (int record = 0; record < 140'000; ++record) {
+    ASSERT_EQ(pair.Send("frame").substr(4), "frame") << record;
+  }
+  EXPECT_EQ(updates, 2);
+  EXPECT_EQ(pair.acceptor.ExportKey().first().id, datagram_key);
 }
 
 }  // namespace

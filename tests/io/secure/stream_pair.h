@@ -18,40 +18,59 @@
 namespace cachalot {
 
 // The two ends of a secure stream, before their handshake.
-struct StreamPair {
+class StreamPair {
+ public:
   using Security = std::shared_ptr<const StreamSecurity>;
   // May change what is under way.
   using Meddle = std::function<void(std::string& bytes)>;
 
   StreamPair(Security opens, Security accepts)
       : opener(std::move(opens), SecureStream::Side::kOpened),
-        acceptor(std::move(accepts), SecureStream::Side::kAccepted) {}
+        acceptor(std::move(accepts), SecureStream::Side::kAccepted) {
+    std::array<int, 2> fds;
+    CHECK(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds.data()) == 0);
+    in_ = FileDescriptor(fds[0]);
+    out_ = FileDescriptor(fds[1]);
+  }
 
   // The opener sends the frame "hello". What the acceptor has read in the end.
   std::string Speak(const Meddle& meddle = [](std::string&) {}) {
-    std::array<int, 2> fds;
-    CHECK(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds.data()) == 0);
-    const FileDescriptor in(fds[0]);
-    const FileDescriptor out(fds[1]);
-    std::array<FrameWriter, 2> frames;
-    frames[0].Add("hello");
-    std::array<std::string, 2> heard;
-    const std::array ends = {&opener, &acceptor};
-    for (size_t turn = 0; turn < 8; ++turn) {
-      const size_t from = turn % 2;
-      static_cast<void>(ends[from]->Write(frames[from], in.get()));
-      std::string bytes(16 << 10, '\0');
-      bytes.resize(static_cast<size_t>(std::max<ssize_t>(
-          recv(out.get(), bytes.data(), bytes.size(), 0), 0)));
-      meddle(bytes);
-      if (!ends[1 - from]->problem().empty()) continue;
-      static_cast<void>(ends[1 - from]->Receive(bytes, &heard[1 - from]));
+    frames_.Add("hello");
+    FrameWriter nothing;
+    std::string heard;
+    for (int round = 0; round < 4; ++round) {
+      heard += Carry(opener, frames_, acceptor, meddle);
+      Carry(acceptor, nothing, opener, meddle);
     }
-    return heard[1];
+    return heard;
+  }
+
+  // After Speak(): the opener sends one more. What the acceptor reads.
+  std::string Send(std::string frame) {
+    frames_.Add(std::move(frame));
+    return Carry(opener, frames_, acceptor, [](std::string&) {});
   }
 
   SecureStream opener;
   SecureStream acceptor;
+
+ private:
+  std::string Carry(SecureStream& from, FrameWriter& frames, SecureStream& to,
+                    const Meddle& meddle) {
+    static_cast<void>(from.Write(frames, in_.get()));
+    std::array<char, 16 << 10> buffer;
+    const ssize_t count = recv(out_.get(), buffer.data(), buffer.size(), 0);
+    std::string bytes(buffer.data(),
+                      static_cast<size_t>(std::max<ssize_t>(count, 0)));
+    meddle(bytes);
+    std::string heard;
+    if (to.problem().empty()) static_cast<void>(to.Receive(bytes, &heard));
+    return heard;
+  }
+
+  FileDescriptor in_;
+  FileDescriptor out_;
+  FrameWriter frames_;  // of the opener
 };
 
 }  // namespace cachalot
