@@ -9,8 +9,9 @@
 namespace cachalot::tools {
 
 // Whoever started this process and wants to know how it is, as systemd does of
-// a service with Type=notify. The protocol is that of sd_notify(3), which may
-// be spoken without its library. Says nothing if nobody asked.
+// a service with Type=notify. The protocol is that of sd_notify(3). That
+// function waits while the manager's queue is full, and the member's own thread
+// calls Tell(): so libsystemd is not used. Says nothing if nobody asked.
 //
 // Thread-safe once it is created.
 class ServiceManager {

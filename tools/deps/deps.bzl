@@ -71,6 +71,7 @@ def cachalot_development_deps():
         "com_google_googletest",
         "libevent",
         "nlohmann_json",
+        "prometheus_cpp",
         "rapidcheck",
         "tomlplusplus",
     ])

@@ -30,8 +30,8 @@ cc_library(
         "//io:escape",
         "//io:version",
         "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/strings:str_format",
         "@com_google_absl//absl/time",
+        "@prometheus_cpp//:core",
     ],
 )
 
