@@ -49,7 +49,6 @@ absl::StatusOr<std::string> ReadBytes(int fd, size_t size_max,
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
                                           absl::string_view what,
                                           Secrecy secrecy) {
-  constexpr off_t kBytesMax = 4 << 20;
   const std::string doing = absl::StrCat("read ", what, " ", path);
   // O_NONBLOCK: it may be a pipe to which nobody writes.
   const FileDescriptor file(
@@ -58,7 +57,8 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
   if (!file.is_open() || fstat(file.get(), &info) != 0) {
     return SystemError(doing, errno);
   }
-  if (!S_ISREG(info.st_mode) || info.st_size > kBytesMax) {
+  if (!S_ISREG(info.st_mode) ||
+      static_cast<size_t>(info.st_size) > kSmallFileBytesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat(doing, ": it is no regular file of up to 4 MiB"));
   }

@@ -17,11 +17,14 @@ namespace cachalot {
 absl::StatusOr<std::string> ReadBytes(int fd, size_t size_max,
                                       absl::string_view doing);
 
+enum class Secrecy { kPublic, kSecret };
+inline constexpr size_t kSmallFileBytesMax = size_t{4} << 20;
+
 // The whole of a small file that people write, such as "the key file": `what`
 // is for errors.
 // Errors: those of SystemError(); InvalidArgument (no regular file, or above
-// 4 MiB); FailedPrecondition (kSecret, and every user may read it).
-enum class Secrecy { kPublic, kSecret };
+// kSmallFileBytesMax); FailedPrecondition (kSecret, and every user may read
+// it).
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
                                           absl::string_view what,
                                           Secrecy secrecy = Secrecy::kPublic);

@@ -208,8 +208,14 @@ absl::Status Authority::Issue(const std::string& name, CertificateRole role,
                             {NID_authority_key_identifier, "keyid"}},
                            &*authority);
   // First, or there might be one that cannot be revoked.
-  const absl::Status noted =
-      ReplaceFile(path, *issued + ToPem(made.certificate), 0644);
+  const std::string list = *issued + ToPem(made.certificate);
+  if (list.size() > kSmallFileBytesMax) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        path,
+        " is full, and this authority could not revoke more "
+        "certificates: make a new one in another --dir, and add it to --ca"));
+  }
+  const absl::Status noted = ReplaceFile(path, list, 0644);
   return noted.ok() ? Save(made, FilesOf(name)) : noted;
 }
 

@@ -70,6 +70,7 @@ test_of_mutants(
     deps = [
         ":stream_pair",
         ":test_authority",
+        "//io:file_bytes",
         "//io/secure:certificates",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "io/file_bytes.h"
 #include "tests/io/secure/stream_pair.h"
 #include "tests/io/secure/test_authority.h"
 
@@ -156,6 +157,17 @@ TEST_F(CertificatesTest, AnAuthorityIsNeverOverwritten) {
     EXPECT_FALSE(authority_.files().Issue(name, kMember, {}).ok()) << name;
   }
   EXPECT_EQ(ErrorOf(files_), "");
+}
+
+TEST_F(CertificatesTest, AnAuthorityIssuesNoMoreThanItCanRevoke) {
+  const std::string list = authority_.files().FilesOf("issued").cert;
+  const std::string padding(kSmallFileBytesMax - fs::file_size(list) - 1000,
+                            '\n');
+  std::ofstream(list, std::ios::app) << padding;
+  EXPECT_TRUE(authority_.files().Issue("last", kMember, {}).ok());
+  EXPECT_THAT(authority_.files().Issue("more", kMember, {}).ToString(),
+              HasSubstr("is full"));
+  EXPECT_TRUE(authority_.files().Revoke("last").ok());
 }
 
 }  // namespace
