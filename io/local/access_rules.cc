@@ -133,8 +133,10 @@ AccessRules AccessRules::Default() {
 
 absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
     absl::string_view line) {
-  const std::vector<absl::string_view> words =
+  std::vector<absl::string_view> words =
       absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
+  // Only there: a key may begin with a #.
+  if (words.size() > 3 && words[3][0] == '#') words.resize(3);
   if (words.size() != 3) {
     return absl::InvalidArgumentError(
         "a rule has three words, such as \"cert:web-1 acquire,force jobs/*\"");
@@ -165,6 +167,7 @@ absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text) {
   AccessRules all;
   int number = 0;
   bool has_administrator = false;
+  absl::ConsumePrefix(&text, "\xef\xbb\xbf");  // of editors on Windows
   for (absl::string_view line : absl::StrSplit(text, '\n')) {
     ++number;
     line = absl::StripAsciiWhitespace(line);

@@ -55,6 +55,16 @@ TEST(AccessRulesTest, GroupsCountAndCertificatesAreNoUsers) {
       AccessRules::Default().Check(Caller::OfCertificate("a"), need).ok());
 }
 
+TEST(AccessRulesTest, CommentsAndEditorsOfWindowsDoNoHarm) {
+  const AccessRules rules = AccessRules::Parse(
+                                "\xef\xbb\xbfuser:0 administer * # root\r\n"
+                                "cert:a read #b\t#c\r\n")
+                                .value();
+  const Caller caller = Caller::OfCertificate("a");
+  EXPECT_TRUE(rules.Check(caller, {Right::kRead, {"#b"}}).ok());
+  EXPECT_FALSE(rules.Check(caller, {Right::kRead, {"#c"}}).ok());
+}
+
 TEST(AccessRulesTest, MistakesHaveTheirLines) {
   for (const char* rule :
        {"web read *", "cert:a read", "cert:a write *", "cert:a read a*b",
