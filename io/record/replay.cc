@@ -41,11 +41,18 @@ absl::Status NoRecord(const std::string& directory) {
       directory, " has no record: name the directory of an agent's --record"));
 }
 
+absl::StatusOr<std::vector<uint64_t>> FindSegments(
+    const std::string& directory) {
+  std::error_code error;
+  const bool is_missing = !std::filesystem::exists(directory, error) && !error;
+  return is_missing ? NoRecord(directory) : ListSegments(directory);
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Replay>> Replay::Open(
     const std::string& directory, absl::Time from, Observer* observer) {
-  const auto segments = ListSegments(directory);
+  const auto segments = FindSegments(directory);
   if (!segments.ok()) return segments.status();
   std::unique_ptr<Replay> replay(new Replay());
   replay->directory_ = directory;
@@ -67,7 +74,7 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Open(
 }
 
 absl::StatusOr<absl::Time> Replay::FindEnd(const std::string& directory) {
-  auto segments = ListSegments(directory);
+  auto segments = FindSegments(directory);
   if (!segments.ok()) return segments.status();
   for (; !segments->empty(); segments->pop_back()) {
     const auto end =

@@ -141,6 +141,10 @@ class TrustTest(unittest.TestCase):
         self.assertIn("another machine", cachalot("release", "jobs/replica", "--owner=job", *web, code=None))
         cachalot("release", "jobs/replica", "--token", token, *web)
 
+    def test_a_client_is_told_a_command_that_releases_its_lock(self):
+        said = cachalot("try", "jobs/hint", *remote("web", f"{PODS[1].ip}:7947"))
+        cachalot(*re.search("release it with: cachalot (.*)", said)[1].split())
+
     def test_the_death_of_a_client_frees_its_lock(self):
         with start("lock", "jobs/dies", "--hold", "--ttl", "1h", *remote("web")) as holder:
             self.assertIn("locked", holder.stdout.readline())
@@ -351,6 +355,7 @@ class BrowserTest(unittest.TestCase):
         self.assertIn("does not have that moment", cachalot(*why, "--at", "24h", code=2))
         trace = cachalot("replay", pod.record, "--until-token", token, "--trace")
         self.assertIn("try past", trace)
+        self.assertIn("has no record", cachalot("replay", FOLDER / "none", code=2))
         self.assertNotIn("release past", trace)
         page = FOLDER / "replay.html"
         said = cachalot("replay", *(each.record for each in PODS), "--last", "20s", "--html", page)

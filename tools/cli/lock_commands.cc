@@ -72,6 +72,12 @@ void SayWhatReleasesIt(const ClientOptions& options,
   if (!options.agent_user.empty()) {
     absl::StrAppend(&command, " --agent-user ", Quoted(options.agent_user));
   }
+  const CertificateFiles& files = options.certificates;
+  for (const auto& [flag, file] :
+       {std::pair(" --cert ", files.cert), std::pair(" --key ", files.key),
+        std::pair(" --ca ", files.ca), std::pair(" --crl ", files.crl)}) {
+    if (!file.empty()) absl::StrAppend(&command, flag, Quoted(file));
+  }
   if (looks_like_flag) absl::StrAppend(&command, " -- ", Quoted(escaped));
   absl::StrAppend(&command, "\n");
   std::fputs(command.c_str(), stderr);
