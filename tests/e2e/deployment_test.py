@@ -177,6 +177,7 @@ class TrustTest(unittest.TestCase):
         self.assertIn("in use", cachalot(*agent, "--http=10.7.0.1:7980", code=4))
         self.assertIn("--record", cachalot(*agent, "--record=/proc/none", code=2))
         for text, error in [("config-version = 2", ":1: this program reads"),
+                            ("record = '/proc/none'", f"(record: {FOLDER}/bad:1)"),
                             ("cert = 'a'\nkey-file = 'b'", ":2) and cert (")]:
             (FOLDER / "bad").write_text(text)
             self.assertIn(error, cachalot(*agent, "--config", FOLDER / "bad", code=2))
@@ -214,6 +215,7 @@ class ServiceTest(unittest.TestCase):
         pod = PODS[1]
         before = pod.config.read_text()
         for more, told in [("voter = 3", "do you mean voters"),
+                           ("voters = 4", f"must be odd (voters: {pod.config}:2)"),
                            ("log-level = 'debug'\nvoters = 3", "voters has changed, which takes a restart")]:
             pod.config.write_text(before + more)
             pod.process.send_signal(signal.SIGHUP)
@@ -353,9 +355,9 @@ class BrowserTest(unittest.TestCase):
         eventually(lambda: "released" in cachalot(*why, code=None))
         self.assertIn("held by cachalot-1 for night", cachalot(*why, "--at", then))
         self.assertIn("does not have that moment", cachalot(*why, "--at", "24h", code=2))
+        self.assertIn("has no record", cachalot("replay", FOLDER / "none", code=2))
         trace = cachalot("replay", pod.record, "--until-token", token, "--trace")
         self.assertIn("try past", trace)
-        self.assertIn("has no record", cachalot("replay", FOLDER / "none", code=2))
         self.assertNotIn("release past", trace)
         page = FOLDER / "replay.html"
         said = cachalot("replay", *(each.record for each in PODS), "--last", "20s", "--html", page)

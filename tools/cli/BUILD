@@ -9,7 +9,10 @@ cc_library(
     name = "flag_names",
     srcs = ["flag_names.cc"],
     hdrs = ["flag_names.h"],
-    deps = ["@com_google_absl//absl/strings"],
+    deps = [
+        "@com_google_absl//absl/algorithm:container",
+        "@com_google_absl//absl/strings",
+    ],
 )
 
 cc_library(

@@ -19,6 +19,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -129,6 +130,37 @@ absl::Status CheckSocketMode(const AgentOptions& options) {
   return absl::InvalidArgumentError(
       "--socket-mode 0660 and --socket-group GROUP go together: the group's "
       "members may use the local socket");
+}
+
+absl::Status CheckRanges(const AgentOptions& options) {
+  const absl::Status status = Validate(
+      NodeOptions{.name = options.name,
+                  .cluster = options.cluster,
+                  .address = Address::V4(127, 0, 0, 1, 1),  // any will do
+                  .founders = options.founders,
+                  .birth_delay = options.birth_delay,
+                  .membership = options.membership,
+                  .consensus = options.consensus,
+                  .lease = options.lease});
+  if (!absl::StartsWith(status.message(), "consensus.election_timeout")) {
+    return status;
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      status.message(), ", and at least three times heartbeat_interval"));
+}
+
+absl::Status CheckClients(const AgentOptions& options) {
+  if (options.clients.empty() || !options.certificates.empty()) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      "--clients needs certificates (--cert, --key, --ca)");
+}
+
+// With the names of flags, and with the places where they were given.
+absl::Status Explain(const absl::Status& status, const AgentOptions& options) {
+  return absl::Status(
+      status.code(), NameOrigins(NameFlags(status.message()), options.origins));
 }
 
 bool HasKeys(const AgentOptions& options) {
@@ -322,15 +354,18 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
 
 }  // namespace
 
+absl::Status CheckValues(const AgentOptions& options) {
+  absl::Status status = CheckRanges(options);
+  status.Update(CheckSocketMode(options));
+  status.Update(CheckClients(options));
+  return Explain(status, options);
+}
+
 ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
-  if (absl::Status status = RequireSeeds(options); !status.ok()) {
-    return Fail(kCommand, status);
-  }
-  if (absl::Status status = RequireKeys(options); !status.ok()) {
-    return Fail(kCommand, status);
-  }
-  if (absl::Status status = CheckSocketMode(options); !status.ok()) {
-    return Fail(kCommand, status);
+  for (const absl::Status& status :
+       {Explain(RequireSeeds(options), options),
+        Explain(RequireKeys(options), options), CheckValues(options)}) {
+    if (!status.ok()) return Fail(kCommand, status);
   }
   const absl::StatusOr<std::string> socket = SocketPath(options);
   if (!socket.ok()) return Fail(kCommand, socket.status());
@@ -342,7 +377,10 @@ ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
   const absl::StatusOr<std::unique_ptr<Logger>> log = OpenLog(options);
   if (!log.ok()) return Fail(kCommand, log.status());
   CoordinatorOptions coordinator = ToCoordinatorOptions(options, *socket);
-  coordinator.log = [&log](const LogRecord& record) { (*log)->Write(record); };
+  coordinator.log = [&log](const LogRecord& record) {
+    // The agent says that itself, in the words of its command line.
+    if (record.event != LogEvent::kInsecure) (*log)->Write(record);
+  };
   if (options.insecure && !HasKeys(options)) {
     LogTo(log->get(), LogEvent::kInsecure, [] {
       return LogText{
@@ -359,8 +397,7 @@ ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
   if (status.ok()) status = RunMember(std::move(coordinator), chores);
   (*log)->Stop(LogPatience());
   if (status.ok()) return ExitCode::kOk;
-  return Fail(kCommand,
-              absl::Status(status.code(), NameFlags(status.message())));
+  return Fail(kCommand, Explain(status, options));
 }
 
 }  // namespace cachalot::tools

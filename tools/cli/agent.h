@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/options.h"
@@ -54,7 +55,14 @@ struct AgentOptions {
   LogFormat log_format = LogFormat::kText;
   // What was given for each option, by its name.
   std::map<std::string, std::vector<std::string>> given;
+  // ConfigFile::Origins().
+  std::map<std::string, std::string> origins;
 };
+
+// Whether the values are within their ranges, and fit each other. It looks at
+// no file and no address, and does not ask whether enough is given for a start.
+// Errors: InvalidArgument, which names the flags and where they were given.
+absl::Status CheckValues(const AgentOptions& options);
 
 // The options, with what the configuration file has now.
 using RereadOptions = std::function<absl::StatusOr<AgentOptions>()>;

@@ -228,6 +228,7 @@ void AddAgent(CLI::App& app, CommandLine& line,
     line.config.RequireApart(command, "key-file", "cert");
     line.config.RequireApart(command, "state-dir", "data-dir");
     line.agent.given = line.config.Given(command);
+    line.agent.origins = line.config.Origins();
     run(command);
   });
 }
@@ -241,6 +242,9 @@ absl::StatusOr<AgentOptions> Reread(const std::vector<std::string>& words) {
   } catch (const CLI::ParseError& error) {
     return absl::InvalidArgumentError(error.what());
   }
+  // Or the next start would be the first to tell.
+  const absl::Status checked = CheckValues(line.agent);
+  if (!checked.ok()) return checked;
   return line.agent;
 }
 
@@ -299,10 +303,14 @@ CLI::Option* AddMoment(CLI::App& command, const std::string& flag,
 
 void AddAgent(CLI::App& app, CommandLine& line) {
   AddAgent(app, line, [&line](const CLI::App& command) {
+    if (line.config.is_to_be_printed()) {
+      absl::Status status = WriteOutput(line.config.Print(command));
+      status.Update(CheckValues(line.agent));
+      line.exit_code = Finish(status);
+      return;
+    }
     line.exit_code =
-        line.config.is_to_be_printed()
-            ? Finish(WriteOutput(line.config.Print(command)))
-            : RunAgent(line.agent, [&line] { return Reread(line.words); });
+        RunAgent(line.agent, [&line] { return Reread(line.words); });
   });
 }
 

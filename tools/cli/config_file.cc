@@ -149,6 +149,15 @@ std::string Quoted(const std::string& text) {
   return out.str();
 }
 
+// The word in brackets at the end of its help. Empty if it has none, or one
+// that takes a sentence.
+std::string DefaultOf(const CLI::Option& option) {
+  const std::string& help = option.get_description();
+  const std::string last = help.substr(help.rfind(' ') + 1);
+  const bool is_default = last.starts_with('[') && last.ends_with(']');
+  return is_default ? last.substr(1, last.size() - 2) : "";
+}
+
 }  // namespace
 
 void ConfigFile::AddTo(CLI::App& command) {
@@ -271,6 +280,14 @@ std::map<std::string, std::vector<std::string>> ConfigFile::Given(
   return given;
 }
 
+std::map<std::string, std::string> ConfigFile::Origins() const {
+  std::map<std::string, std::string> by_name;
+  for (const auto& [option, origin] : origins_) {
+    by_name[NameOf(*option)] = Escape(origin);
+  }
+  return by_name;
+}
+
 void ConfigFile::RequireApart(const CLI::App& command, const std::string& one,
                               const std::string& other) const {
   const CLI::Option* const a = command.get_option("--" + one);
@@ -284,22 +301,28 @@ void ConfigFile::RequireApart(const CLI::App& command, const std::string& one,
 
 std::string ConfigFile::Print(const CLI::App& command) const {
   std::string text;
+  std::string defaults = "\n# By default:\n";
   for (const CLI::Option* option : command.get_options()) {
     const std::string name = NameOf(*option);
-    if (option->count() == 0 || !MayBeInFiles(name)) continue;
+    if (!MayBeInFiles(name)) continue;
+    if (option->count() == 0) {
+      const std::string value = DefaultOf(*option);
+      if (value.empty()) continue;
+      absl::StrAppend(&defaults, "# ", name, " = ", Quoted(value), "\n");
+      continue;
+    }
     std::vector<std::string> values;
     for (const std::string& value : option->results()) {
       const bool is_word = value == "true" || value == "false";
       values.push_back(is_word ? value : Quoted(value));
     }
-
     absl::StrAppend(&text, name, " = ",
                     values.size() == 1
                         ? values[0]
                         : absl::StrCat("[", absl::StrJoin(values, ", "), "]"),
                     "  # ", OriginOf(*option), "\n");
   }
-  return text;
+  return text + defaults;
 }
 
 }  // namespace cachalot::tools

@@ -21,11 +21,14 @@ class ConfigFile {
 
   // Whether to print what holds, and not to run.
   bool is_to_be_printed() const { return is_to_be_printed_; }
-  // What holds, as such a file: each option that was given, and where.
+  // What holds, as such a file: each option that was given, and where; then the
+  // defaults of the others, as comments.
   std::string Print(const CLI::App& command) const;
   // The same by name, without origins; with "config" if a file was read.
   std::map<std::string, std::vector<std::string>> Given(
       const CLI::App& command) const;
+  // "FILE:LINE" or "$VARIABLE", of those that are not from the command line.
+  std::map<std::string, std::string> Origins() const;
   // Throws CLI::ValidationError if both have a text, and one is not from the
   // command line: it says where each was given.
   void RequireApart(const CLI::App& command, const std::string& one,

@@ -2,9 +2,14 @@
 
 #include <algorithm>
 #include <iterator>
+#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 
 namespace cachalot::tools {
@@ -84,6 +89,20 @@ std::string NameFlags(absl::string_view text) {
     text.remove_prefix(end);
   }
   return named;
+}
+
+std::string NameOrigins(absl::string_view text,
+                        const std::map<std::string, std::string>& origins) {
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(text, absl::ByAnyChar(" ,:;()"));
+  std::vector<std::string> named;
+  for (const auto& [name, origin] : origins) {
+    if (absl::c_linear_search(words, "--" + name)) {
+      named.push_back(absl::StrCat(name, ": ", origin));
+    }
+  }
+  if (named.empty()) return std::string(text);
+  return absl::StrCat(text, " (", absl::StrJoin(named, ", "), ")");
 }
 
 }  // namespace cachalot::tools

@@ -1,6 +1,7 @@
 #ifndef TOOLS_CLI_FLAG_NAMES_H_
 #define TOOLS_CLI_FLAG_NAMES_H_
 
+#include <map>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -12,6 +13,11 @@ namespace cachalot::tools {
 // the agent's flags instead ("--session-ttl is 1ms, ..."). Text that does not
 // begin with such a name stays as it is.
 std::string NameFlags(absl::string_view text);
+
+// `text`, and where the flags that it names were given: "--voters must be odd
+// (voters: /etc/cachalot.toml:7)". `origins` is by the names without dashes.
+std::string NameOrigins(absl::string_view text,
+                        const std::map<std::string, std::string>& origins);
 
 }  // namespace cachalot::tools
 

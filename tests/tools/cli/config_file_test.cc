@@ -26,6 +26,7 @@ namespace {
 using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
+using testing::StartsWith;
 
 class ConfigFileTest : public testing::Test {
  protected:
@@ -57,8 +58,20 @@ TEST_F(ConfigFileTest, DoesWhatThePageSays) {
   const CommandResult result =
       Print(Block(page, "```toml\n"), {"--name", "lock1"});
   EXPECT_EQ(result.exit_status.value, 0);
-  EXPECT_EQ(absl::StrReplaceAll(result.output, {{path_, "/etc/cachalot.toml"}}),
-            console.substr(console.find('\n') + 1));
+  const size_t first = console.find('\n') + 1;
+  EXPECT_THAT(
+      absl::StrReplaceAll(result.output, {{path_, "/etc/cachalot.toml"}}),
+      StartsWith(console.substr(first, console.find("...") - first)));
+}
+
+TEST_F(ConfigFileTest, TheDefaultsCanBeWrittenIntoAFile) {
+  const std::string printed = Print("bind = 'a:1'\nvoters = 3\n").output;
+  EXPECT_THAT(printed, AllOf(HasSubstr("\n# session-ttl = '10s'\n"),
+                             Not(HasSubstr("# voters"))));
+  const CommandResult again = Print(
+      absl::StrReplaceAll(printed, {{"\n# By default:", ""}, {"\n# ", "\n"}}));
+  EXPECT_EQ(again.exit_status.value, 0) << again.output;
+  EXPECT_THAT(again.output, HasSubstr("\nsession-ttl = '10s'  # "));
 }
 
 TEST_F(ConfigFileTest, TheCommandLineCounts) {
@@ -83,7 +96,7 @@ TEST_F(ConfigFileTest, TheEnvironmentCountsBeforeTheFile) {
   const CommandResult result =
       Print("bind = 'a:1'\nvoters = 3\nname = 'a'\nfsync = 'none'\n",
             {"--fsync", "always"});
-  EXPECT_EQ(result.output,
+  EXPECT_EQ(result.output.substr(0, result.output.find("\n# By default")),
             absl::StrCat("bind = 'a:1'  # ", path_,
                          ":1\n"
                          "name = 'a'  # ",
@@ -155,6 +168,12 @@ TEST_F(ConfigFileTest, RefusesWithTheLine) {
       {"bind = ':1'\nbootstrap = true", ":2: bootstrap is for one start"},
       {"bind = ':1'\nvoters = = 3", ":2: "},
       {"bind = ':1'\nbind = ':2'", ":2: "},
+      {"bind = ':1'\nvoters = 4", "must be odd (voters: " + path_ + ":2)"},
+      {"bind = ':1'\nheartbeat = '1s'",
+       "three times --heartbeat (heartbeat: " + path_ + ":2)"},
+      {"bind = ':1'\nprobe-timeout = '2s'\nprobe-interval = '1s'",
+       "(probe-interval: " + path_ + ":3, probe-timeout: " + path_ + ":2)"},
+      {"bind = ':1'\nclients = ':2'", "(clients: " + path_ + ":2)"},
       {"voters = 3", "--bind is required"},
   };
   for (const auto& [file, message] : cases) {
