@@ -108,6 +108,16 @@ void LogAddresses(Logger* log, const Endpoints& endpoints) {
   }
 }
 
+void WarnIfOpenToAll(Logger* log, const Address& bind,
+                     const Credentials& credentials) {
+  if (credentials.members != nullptr || bind.IsLoopback()) return;
+  LogTo(log, LogEvent::kInsecure, [] {
+    return LogText{
+        "whoever reaches this member's port can join the cluster and take "
+        "every lock: give it a key_file, or certificates"};
+  });
+}
+
 // Null if nobody listens.
 absl::StatusOr<std::shared_ptr<Logger>> CreateLogger(LogFunction write,
                                                      LogLevel level,
@@ -228,6 +238,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     driver_options.recorder = *std::move(recorder);
   }
   LogAddresses(log->get(), *endpoints);
+  WarnIfOpenToAll(log->get(), endpoints->bind, *credentials);
   absl::StatusOr<std::unique_ptr<Driver>> created =
       Driver::Create(std::move(driver_options));
   if (!created.ok()) return created.status();

@@ -122,5 +122,18 @@ TEST(CoordinatorLogTest, AFunctionThatIsSlowDoesNotStopTheMember) {
   member.reset();
 }
 
+TEST(CoordinatorLogTest, WarnsIfStrangersCouldJoin) {
+  for (const bool is_open : {false, true}) {
+    Told told;
+    CoordinatorOptions options = Founder();
+    if (is_open) options.bind = ":0";
+    options.log = told.Function();
+    StartFounder(std::move(options)).reset();
+    const std::vector<LogEvent> events = told.Events();
+    EXPECT_EQ(std::count(events.begin(), events.end(), LogEvent::kInsecure),
+              is_open ? 1 : 0);
+  }
+}
+
 }  // namespace
 }  // namespace cachalot
