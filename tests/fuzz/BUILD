@@ -275,6 +275,25 @@ fuzz_target(
 )
 
 fuzz_target(
+    name = "requests_fuzz",
+    deps = [
+        ":tape",
+        "//engine:check",
+        "//engine:limits",
+        "//engine:random",
+        "//io:embedded_coordinator",
+        "//io:socket",
+        "//io:wait_deadline",
+        "//io/local:client",
+        "//io/local:protocol",
+        "//tests/io/secure:test_authority",
+        "@com_google_absl//absl/status",
+        "@com_google_absl//absl/status:statusor",
+        "@com_google_absl//absl/time",
+    ],
+)
+
+fuzz_target(
     name = "rules_fuzz",
     deps = [
         "//engine:check",
