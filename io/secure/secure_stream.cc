@@ -33,8 +33,8 @@ constexpr size_t kRecordBytesMax = size_t{16} << 10;
 constexpr size_t kHelloBytesMax = size_t{16} << 10;
 // Heartbeats reach it within seconds, and probes of a large cluster do not.
 constexpr uint64_t kBusyUses = 256;
-// AES-GCM is safe for 2^24.5 records under one key (RFC 8446, 5.5), which a
-// busy leader writes within an hour. OpenSSL 3.0 never changes a key by itself.
+// AES-GCM is safe for 2^24.5 full records under one key (RFC 8446, 5.5), and a
+// stream may live for months. OpenSSL 3.0 never changes a key by itself.
 constexpr uint64_t kRecordsPerKeyMax = uint64_t{1} << 16;
 
 int IndexOfSecurity() {
