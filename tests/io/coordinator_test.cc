@@ -398,7 +398,7 @@ TEST(CoordinatorCreateTest, NeedsASeedAndSaysSo) {
 
 TEST(CoordinatorCreateTest, OnlyNamedFoundersRecoverByThemselves) {
   // One alone would be most of itself wherever it is cut off.
-  for (const size_t founders : {0, 1}) {
+  for (const size_t founders : {0u, 1u}) {
     CoordinatorOptions member = Member({"127.0.0.1:1"});
     member.name = "n1";
     member.founders.resize(founders, "n1");
