@@ -5,9 +5,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
-#include "engine/fingerprint.h"
+#include "engine/base/check.h"
 #include "engine/locks/token_counter.h"
+#include "engine/types/fingerprint.h"
 
 namespace cachalot {
 namespace {

@@ -10,14 +10,14 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/observer.h"
-#include "engine/outbox.h"
-#include "engine/random.h"
-#include "engine/saved_state.h"
+#include "engine/base/random.h"
+#include "engine/types/address.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/observer.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
+#include "engine/wire/outbox.h"
 
 namespace cachalot {
 

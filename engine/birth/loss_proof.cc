@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/consensus/quorum.h"
-#include "engine/fingerprint.h"
-#include "engine/limits.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

@@ -9,9 +9,9 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
-#include "engine/ids.h"
-#include "engine/memory.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/memory.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 
 namespace cachalot {

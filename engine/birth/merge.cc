@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/fingerprint.h"
-#include "engine/limits.h"
 #include "engine/locks/token_counter.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

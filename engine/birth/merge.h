@@ -8,10 +8,10 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/address.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "engine/wire/message.h"
 
 namespace cachalot {

@@ -8,8 +8,8 @@
 #include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/fingerprint.h"
-#include "engine/instant.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/instant.h"
 
 namespace cachalot {
 

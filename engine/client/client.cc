@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
+#include "engine/base/overloaded.h"
 #include "engine/client/refusals.h"
-#include "engine/demand.h"
-#include "engine/fingerprint.h"
-#include "engine/limits.h"
-#include "engine/overloaded.h"
+#include "engine/types/demand.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/limits.h"
 
 // The session, and what is sent to and heard from the leader. Callers' requests
 // are in client_requests.cc and client_reads.cc, what the node believes of its

@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/client/client.h"
-#include "engine/fingerprint.h"
-#include "engine/limits.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/limits.h"
 
 // What this node believes of the locks it was granted (README.md of this
 // folder: why belief ends before anybody else is granted the lock).

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/client/client.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 
 // What the leader answers without the log: lists, watches, and the orders of
 // administrators.

@@ -6,11 +6,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/overloaded.h"
 #include "engine/client/client.h"
 #include "engine/client/refusals.h"
-#include "engine/demand.h"
-#include "engine/limits.h"
-#include "engine/overloaded.h"
+#include "engine/types/demand.h"
+#include "engine/types/limits.h"
 
 // The requests of callers, each from its submission to its only answer.
 

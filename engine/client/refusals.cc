@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/demand.h"
-#include "engine/limits.h"
+#include "engine/types/demand.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "engine/command.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 

@@ -5,9 +5,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
-#include "engine/fingerprint.h"
-#include "engine/overloaded.h"
+#include "engine/base/check.h"
+#include "engine/base/overloaded.h"
+#include "engine/types/fingerprint.h"
 #include "engine/wire/codec.h"
 
 // The start, timers, what is saved, and views. Votes are in consensus_votes.cc,

@@ -6,7 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/consensus/consensus.h"
 #include "engine/wire/codec.h"
 

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/consensus/consensus.h"
 #include "engine/consensus/quorum.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
 // The leader's side of Consensus: replication, commitment, reads, the change of

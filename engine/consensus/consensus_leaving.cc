@@ -4,8 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/consensus/consensus.h"
-#include "engine/limits.h"
-#include "engine/observer.h"
+#include "engine/types/limits.h"
+#include "engine/types/observer.h"
 #include "engine/wire/message.h"
 
 // Consensus's part of leaving: a member goes only when no majority needs it.

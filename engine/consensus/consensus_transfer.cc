@@ -2,7 +2,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/consensus/consensus.h"
 #include "engine/wire/message.h"
 

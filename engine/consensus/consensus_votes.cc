@@ -4,7 +4,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/consensus/consensus.h"
 #include "engine/consensus/quorum.h"
 

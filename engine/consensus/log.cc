@@ -5,7 +5,7 @@
 #include <iterator>
 #include <utility>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 

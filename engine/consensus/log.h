@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

@@ -7,9 +7,9 @@
 #include <optional>
 
 #include "absl/time/time.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "engine/limits.h"
-#include "engine/saved_state.h"
+#include "engine/types/limits.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

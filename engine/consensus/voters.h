@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "engine/saved_state.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

@@ -1,6 +1,6 @@
 #include "engine/locks/closed_sessions.h"
 
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 

@@ -8,8 +8,8 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

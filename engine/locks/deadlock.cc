@@ -4,7 +4,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
-#include "engine/demand.h"
+#include "engine/types/demand.h"
 
 namespace cachalot {
 namespace {

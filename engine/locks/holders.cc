@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

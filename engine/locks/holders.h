@@ -9,12 +9,12 @@
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "engine/cluster_time.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
 #include "engine/locks/boxed.h"
 #include "engine/locks/label.h"
 #include "engine/locks/slots.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

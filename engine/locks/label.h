@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 

@@ -16,13 +16,13 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
+#include "engine/base/shared_bytes.h"
+#include "engine/base/strong_id.h"
 #include "engine/locks/boxed.h"
 #include "engine/locks/holders.h"
 #include "engine/locks/slots.h"
-#include "engine/shared_bytes.h"
-#include "engine/strong_id.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

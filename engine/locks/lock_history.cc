@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/match.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

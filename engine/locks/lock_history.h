@@ -9,11 +9,11 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
-#include "engine/cluster_time.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/lock_event.h"
-#include "engine/request.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/lock_event.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 
@@ -48,7 +48,7 @@ class LockHistory {
     next_ = {index};
     time_ = time;
   }
-  // REQUIRES: its texts are within engine/limits.h.
+  // REQUIRES: its texts are within engine/types/limits.h.
   void Add(const Event& event);
 
   // After all events so far.

@@ -7,8 +7,8 @@
 #include <variant>
 
 #include "absl/time/time.h"
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/types/limits.h"
 
 // The commands, and that each request takes effect once. Who is granted what is
 // in lock_table_claims.cc, what can be read in lock_table_views.cc.

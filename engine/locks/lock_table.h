@@ -14,11 +14,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "engine/cluster_time.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/limits.h"
-#include "engine/lock_event.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/locks/closed_sessions.h"
 #include "engine/locks/lock.h"
 #include "engine/locks/lock_history.h"
@@ -27,8 +23,12 @@
 #include "engine/locks/slots.h"
 #include "engine/locks/succession.h"
 #include "engine/locks/token_counter.h"
-#include "engine/request.h"
-#include "engine/shared_bytes.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
+#include "engine/types/lock_event.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 
@@ -37,7 +37,8 @@ namespace cachalot {
 // cluster time, no random number, and not even which node it is on.
 //
 // The rules:
-//  - A lock has one holder, or several whose demands (engine/demand.h) can be
+//  - A lock has one holder, or several whose demands (engine/types/demand.h)
+//  can be
 //    met together, or none. Each grant belongs to one Acquire
 //    and has a token above all before it. Waiters are served in the order of
 //    their arrival, in the same entry in which the lock came free for them; of
@@ -81,7 +82,8 @@ namespace cachalot {
 // Each Reply carries the index of the entry that caused it, also if it repeats
 // an earlier answer; `granted_at` then says which entry made the grant.
 //
-// A copyable value. Requests beyond the limits of engine/limits.h are refused.
+// A copyable value. Requests beyond the limits of engine/types/limits.h are
+// refused.
 class LockTable {
  public:
   // How many answers of decided requests a KeepAlive repeats, the oldest first:

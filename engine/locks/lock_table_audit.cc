@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
 #include "engine/locks/lock_table.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 

@@ -11,9 +11,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/limits.h"
 #include "engine/locks/deadlock.h"
 #include "engine/locks/lock_table.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

@@ -15,8 +15,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/limits.h"
 #include "engine/locks/lock_table_generated.h"
+#include "engine/types/limits.h"
 #include "flatbuffers/flatbuffers.h"
 
 namespace cachalot {

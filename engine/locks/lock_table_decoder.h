@@ -11,11 +11,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/cord.h"
-#include "engine/ids.h"
 #include "engine/locks/holders.h"
 #include "engine/locks/lock_table.h"
 #include "engine/locks/memos.h"
 #include "engine/locks/slots.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

@@ -11,7 +11,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/locks/lock_table.h"
 #include "engine/locks/lock_table_generated.h"
 #include "flatbuffers/flatbuffers.h"

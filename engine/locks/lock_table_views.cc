@@ -7,8 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/time/time.h"
-#include "engine/limits.h"
 #include "engine/locks/lock_table.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

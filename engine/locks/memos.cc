@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 

@@ -9,12 +9,12 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
-#include "engine/command.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
 #include "engine/locks/lock.h"
 #include "engine/locks/slots.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 

@@ -13,10 +13,10 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
 #include "engine/locks/memos.h"
 #include "engine/locks/slots.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

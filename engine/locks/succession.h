@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "engine/command.h"
+#include "engine/types/command.h"
 
 namespace cachalot {
 

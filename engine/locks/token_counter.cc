@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 

@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "engine/check.h"
-#include "engine/ids.h"
+#include "engine/base/check.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

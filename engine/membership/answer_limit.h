@@ -4,9 +4,9 @@
 #include <cstddef>
 
 #include "absl/container/btree_map.h"
-#include "engine/fingerprint.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 
 namespace cachalot {
 

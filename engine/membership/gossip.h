@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "engine/fingerprint.h"
-#include "engine/ids.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/ids.h"
 #include "engine/wire/message.h"
 
 namespace cachalot {

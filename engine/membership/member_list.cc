@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 

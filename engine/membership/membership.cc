@@ -7,11 +7,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "engine/check.h"
-#include "engine/fingerprint.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/base/overloaded.h"
 #include "engine/membership/timing.h"
-#include "engine/overloaded.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
 // What is received and what is sent. What is believed is in

@@ -3,9 +3,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/limits.h"
 #include "engine/membership/membership.h"
 #include "engine/membership/timing.h"
+#include "engine/types/limits.h"
 
 // How Membership finds out who is silent: probes, helpers and suspicions, and
 // how it notices that this node itself is slow or isolated.

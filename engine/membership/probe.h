@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "engine/fingerprint.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 
 namespace cachalot {
 

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "engine/address.h"
-#include "engine/fingerprint.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/address.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 
 namespace cachalot {
 

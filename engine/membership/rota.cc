@@ -3,7 +3,7 @@
 #include <cstddef>
 
 #include "absl/algorithm/container.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 

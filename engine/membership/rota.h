@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
-#include "engine/fingerprint.h"
-#include "engine/ids.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

@@ -4,7 +4,7 @@
 #include <array>
 
 #include "absl/algorithm/container.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 namespace {

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/fingerprint.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 
 namespace cachalot {
 

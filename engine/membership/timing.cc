@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdint>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 namespace {

@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "absl/time/time.h"
-#include "engine/options.h"
+#include "engine/types/options.h"
 
 namespace cachalot {
 

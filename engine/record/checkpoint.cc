@@ -3,9 +3,9 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
+#include "engine/base/checksum.h"
 #include "engine/record/values.h"
 #include "engine/storage/bytes.h"
-#include "engine/wire/checksum.h"
 
 namespace cachalot {
 

@@ -5,8 +5,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/node.h"
-#include "engine/observer.h"
+#include "engine/node/node.h"
+#include "engine/types/observer.h"
 
 namespace cachalot {
 

@@ -5,8 +5,8 @@
 #include <cstring>
 #include <utility>
 
+#include "engine/base/checksum.h"
 #include "engine/record/values.h"
-#include "engine/wire/checksum.h"
 
 namespace cachalot {
 namespace {

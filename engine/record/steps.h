@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "engine/action.h"
-#include "engine/event.h"
-#include "engine/instant.h"
 #include "engine/storage/bytes.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
+#include "engine/types/instant.h"
 
 namespace cachalot {
 

@@ -17,11 +17,11 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/observer.h"
-#include "engine/outbox.h"
+#include "engine/base/sharded_map.h"
 #include "engine/record/fields.h"
-#include "engine/sharded_map.h"
 #include "engine/storage/bytes.h"
+#include "engine/types/observer.h"
+#include "engine/wire/outbox.h"
 
 // Any value of the engine as bytes, and back, field by field. Numbers are as
 // the machine has them in memory. README.md says who can read the bytes.

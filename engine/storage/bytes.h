@@ -8,7 +8,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/string_view.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

@@ -7,11 +7,11 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
-#include "engine/shared_bytes.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/storage/bytes.h"
 #include "engine/storage/memory_file.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
 #include "engine/wire/codec.h"
 
 namespace cachalot {

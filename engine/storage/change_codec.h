@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/saved_state.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

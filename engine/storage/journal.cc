@@ -9,10 +9,10 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
+#include "engine/base/checksum.h"
 #include "engine/storage/bytes.h"
 #include "engine/storage/change_codec.h"
-#include "engine/wire/checksum.h"
 
 namespace cachalot {
 namespace {

@@ -13,8 +13,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

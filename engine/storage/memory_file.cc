@@ -9,12 +9,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/check.h"
-#include "engine/ids.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/base/checksum.h"
 #include "engine/storage/bytes.h"
-#include "engine/wire/checksum.h"
+#include "engine/types/address.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

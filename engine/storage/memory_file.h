@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/memory.h"
+#include "engine/types/memory.h"
 
 namespace cachalot {
 

@@ -2,24 +2,38 @@ load("@com_github_google_flatbuffers//:build_defs.bzl", "flatbuffer_cc_library")
 
 package(default_visibility = [
     "//engine:__subpackages__",
+    "//io:__subpackages__",
     "//sim:__subpackages__",
     "//tests:__subpackages__",
+    "//tools:__subpackages__",
 ])
+
+cc_library(
+    name = "outbox",
+    srcs = ["outbox.cc"],
+    hdrs = ["outbox.h"],
+    deps = [
+        "//engine/types:address",
+        "//engine/types:ids",
+        "//engine/types:saved_state",
+        "//engine/wire:message",
+    ],
+)
 
 # The messages between nodes, typed.
 cc_library(
     name = "message",
     hdrs = ["message.h"],
     deps = [
-        "//engine:address",
-        "//engine:cluster_time",
-        "//engine:command",
-        "//engine:ids",
-        "//engine:member",
-        "//engine:memory",
-        "//engine:request",
-        "//engine:saved_state",
-        "//engine:shared_bytes",
+        "//engine/types:address",
+        "//engine/types:cluster_time",
+        "//engine/types:command",
+        "//engine/types:ids",
+        "//engine/types:member",
+        "//engine/types:memory",
+        "//engine/types:request",
+        "//engine/types:saved_state",
+        "//engine/base:shared_bytes",
         "@com_google_absl//absl/time",
     ],
 )
@@ -28,18 +42,6 @@ flatbuffer_cc_library(
     name = "wire_fbs",
     srcs = ["wire.fbs"],
     flatc_args = ["--scoped-enums"],
-    visibility = [  # which forge messages
-        "//sim/world:__pkg__",
-        "//tests/engine/wire:__pkg__",
-    ],
-)
-
-# XXH64: detects damaged messages.
-cc_library(
-    name = "checksum",
-    srcs = ["checksum.cc"],
-    hdrs = ["checksum.h"],
-    deps = ["@com_google_absl//absl/strings"],
 )
 
 # Typed values to FlatBuffers tables and back, by machine.
@@ -67,20 +69,19 @@ cc_library(
         "reader.h",
         "writer.h",
     ],
-    visibility = ["//visibility:private"],
     deps = [
         ":message",
         ":wire_fbs",
-        "//engine:address",
-        "//engine:cluster_time",
-        "//engine:command",
-        "//engine:demand",
-        "//engine:ids",
-        "//engine:limits",
-        "//engine:member",
-        "//engine:memory",
-        "//engine:request",
-        "//engine:saved_state",
+        "//engine/types:address",
+        "//engine/types:cluster_time",
+        "//engine/types:command",
+        "//engine/types:demand",
+        "//engine/types:ids",
+        "//engine/types:limits",
+        "//engine/types:member",
+        "//engine/types:memory",
+        "//engine/types:request",
+        "//engine/types:saved_state",
         "@com_github_google_flatbuffers//:runtime_cc",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/strings",
@@ -93,22 +94,15 @@ cc_library(
     name = "codec",
     srcs = ["codec.cc"],
     hdrs = ["codec.h"],
-    visibility = [
-        "//engine:__subpackages__",
-        "//io:__pkg__",
-        "//sim:__subpackages__",
-        "//tests:__subpackages__",
-        "//tools/replay:__pkg__",
-    ],
     deps = [
-        ":checksum",
+        "//engine/base:checksum",
         ":message",
         ":tables",
         ":wire_fbs",
-        "//engine:command",
-        "//engine:limits",
-        "//engine:overloaded",
-        "//engine:saved_state",
+        "//engine/types:command",
+        "//engine/types:limits",
+        "//engine/base:overloaded",
+        "//engine/types:saved_state",
         "@com_github_google_flatbuffers//:runtime_cc",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
@@ -116,3 +110,9 @@ cc_library(
         "@com_google_absl//absl/types:span",
     ],
 )
+
+exports_files([
+    "client_codec.cc",
+    "codec.cc",
+    "consensus_codec.cc",
+])

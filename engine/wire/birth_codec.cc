@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "engine/wire/consensus_codec.h"
 #include "engine/wire/parts.h"
 

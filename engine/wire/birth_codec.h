@@ -1,7 +1,7 @@
 #ifndef ENGINE_WIRE_BIRTH_CODEC_H_
 #define ENGINE_WIRE_BIRTH_CODEC_H_
 
-#include "engine/memory.h"
+#include "engine/types/memory.h"
 #include "engine/wire/message.h"
 #include "engine/wire/reader.h"
 #include "engine/wire/wire_generated.h"

@@ -6,7 +6,7 @@
 #include <variant>
 
 #include "absl/time/time.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "engine/wire/command_codec.h"
 #include "engine/wire/parts.h"
 

@@ -1,9 +1,9 @@
 #ifndef ENGINE_WIRE_CLIENT_CODEC_H_
 #define ENGINE_WIRE_CLIENT_CODEC_H_
 
-#include "engine/command.h"
-#include "engine/member.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/member.h"
+#include "engine/types/request.h"
 #include "engine/wire/message.h"
 #include "engine/wire/reader.h"
 #include "engine/wire/wire_generated.h"

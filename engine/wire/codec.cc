@@ -4,10 +4,10 @@
 #include <utility>
 #include <variant>
 
-#include "engine/limits.h"
-#include "engine/overloaded.h"
+#include "engine/base/checksum.h"
+#include "engine/base/overloaded.h"
+#include "engine/types/limits.h"
 #include "engine/wire/birth_codec.h"
-#include "engine/wire/checksum.h"
 #include "engine/wire/client_codec.h"
 #include "engine/wire/command_codec.h"
 #include "engine/wire/consensus_codec.h"

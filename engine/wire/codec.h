@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "engine/command.h"
-#include "engine/saved_state.h"
+#include "engine/types/command.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 
 namespace cachalot {
@@ -19,11 +19,11 @@ namespace cachalot {
 // not include the code that is generated from wire.fbs.
 //
 // The bytes to decode may come from anybody. They are verified before they are
-// read, sizes are checked against engine/limits.h, and enums and durations
-// against their ranges. A message never decodes to more bytes than it has.
-// Decode(Encode(x)) == x for every x within the limits. Decode() of other bytes
-// is a message within the limits or an error, never a crash. Random damage is
-// missed with a probability of 2^-64.
+// read, sizes are checked against engine/types/limits.h, and enums and
+// durations against their ranges. A message never decodes to more bytes than it
+// has. Decode(Encode(x)) == x for every x within the limits. Decode() of other
+// bytes is a message within the limits or an error, never a crash. Random
+// damage is missed with a probability of 2^-64.
 
 // The protocol version of this build. Messages of other versions are refused as
 // such (Unimplemented), not as malformed.

@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "absl/time/time.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "engine/wire/parts.h"
 
 namespace cachalot::codec {

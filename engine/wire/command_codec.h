@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/types/span.h"
-#include "engine/command.h"
+#include "engine/types/command.h"
 #include "engine/wire/reader.h"
 #include "engine/wire/wire_generated.h"
 #include "engine/wire/writer.h"

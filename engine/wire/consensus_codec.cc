@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "engine/wire/parts.h"
 
 namespace cachalot::codec {

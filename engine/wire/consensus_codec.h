@@ -1,7 +1,7 @@
 #ifndef ENGINE_WIRE_CONSENSUS_CODEC_H_
 #define ENGINE_WIRE_CONSENSUS_CODEC_H_
 
-#include "engine/saved_state.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 #include "engine/wire/reader.h"
 #include "engine/wire/wire_generated.h"

@@ -9,15 +9,15 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/cluster_time.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/member.h"
-#include "engine/memory.h"
-#include "engine/request.h"
-#include "engine/saved_state.h"
-#include "engine/shared_bytes.h"
+#include "engine/base/shared_bytes.h"
+#include "engine/types/address.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/member.h"
+#include "engine/types/memory.h"
+#include "engine/types/request.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

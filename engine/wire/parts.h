@@ -1,9 +1,9 @@
 #ifndef ENGINE_WIRE_PARTS_H_
 #define ENGINE_WIRE_PARTS_H_
 
-#include "engine/address.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
+#include "engine/types/address.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
 #include "engine/wire/reader.h"
 #include "engine/wire/wire_generated.h"
 

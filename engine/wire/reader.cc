@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 
 namespace cachalot::codec {
 

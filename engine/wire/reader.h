@@ -9,9 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
-#include "engine/limits.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
 #include "engine/wire/writer.h"
 #include "flatbuffers/flatbuffers.h"
 

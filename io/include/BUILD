@@ -1,5 +1,4 @@
-load("//engine:public_headers.bzl", "ENGINE_HEADERS")
-load(":headers.bzl", "IO_HEADERS")
+load(":headers.bzl", "ENGINE_HEADERS", "IO_HEADERS")
 load(":public_headers.bzl", "public_headers")
 
 # What embedders may include, as <cachalot/coordinator.h>: the API and the words
@@ -10,8 +9,7 @@ load(":public_headers.bzl", "public_headers")
 
 public_headers(
     name = "headers",
-    srcs = ["//io:%s.h" % name for name in IO_HEADERS] +
-           ["//engine:%s.h" % name for name in ENGINE_HEADERS],
+    srcs = IO_HEADERS + ENGINE_HEADERS,
     visibility = [
         "//tests/io/include:__pkg__",
         "//tools/install:__pkg__",
@@ -25,16 +23,16 @@ cc_library(
     includes = ["."],
     visibility = ["//:__pkg__"],
     deps = [
-        "//io:await",
-        "//io:barrier",
-        "//io:cachalot",
-        "//io:coordinator",
-        "//io:cron",
-        "//io:election",
-        "//io:embedded_coordinator",
-        "//io:fence_guard",
-        "//io:version",
-        "//io:work_queue",
+        "//io/api:await",
+        "//io/recipes:barrier",
+        "//io/api:cachalot",
+        "//io/api:coordinator",
+        "//io/recipes:cron",
+        "//io/recipes:election",
+        "//io/api:embedded_coordinator",
+        "//io/recipes:fence_guard",
+        "//io/api:version",
+        "//io/recipes:work_queue",
         "@com_google_absl//absl/base:core_headers",
         "@com_google_absl//absl/container:btree",
         "@com_google_absl//absl/container:inlined_vector",

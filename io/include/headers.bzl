@@ -1,39 +1,74 @@
 """Which headers are for embedders."""
 
-load("//engine:public_headers.bzl", "ENGINE_HEADERS")
-
+# Installed as cachalot/NAME.h, whichever folder they come from.
 IO_HEADERS = [
-    "agent_status",
-    "async_coordinator",
-    "await",
-    "barrier",
-    "cachalot",
-    "caller_limits",
-    "certificate_files",
-    "coordinator",
-    "coordinator_options",
-    "cron",
-    "cron_schedule",
-    "election",
-    "embedded_coordinator",
-    "fence_guard",
-    "grant",
-    "held_lock",
-    "host_lookup",
-    "lock_query",
-    "lock_scope",
-    "log",
-    "log_event",
-    "measures",
-    "run_result",
-    "save_times",
-    "seed_timing",
-    "status_codes",
-    "time_span",
-    "version",
-    "work_queue",
+    "//io/api:async_coordinator.h",
+    "//io/api:await.h",
+    "//io/api:cachalot.h",
+    "//io/api:coordinator.h",
+    "//io/api:coordinator_options.h",
+    "//io/api:embedded_coordinator.h",
+    "//io/api:held_lock.h",
+    "//io/api:lock_query.h",
+    "//io/api:run_result.h",
+    "//io/api:time_span.h",
+    "//io/api:version.h",
+    "//io/discovery:host_lookup.h",
+    "//io/discovery:seed_timing.h",
+    "//io/recipes:barrier.h",
+    "//io/recipes:cron.h",
+    "//io/recipes:cron_schedule.h",
+    "//io/recipes:election.h",
+    "//io/recipes:fence_guard.h",
+    "//io/recipes:work_queue.h",
+    "//io/secure:certificate_files.h",
+    "//io/service:caller_limits.h",
+    "//io/service:grant.h",
+    "//io/service:lock_scope.h",
+    "//io/service:status_codes.h",
+    "//io/telemetry:agent_status.h",
+    "//io/telemetry:log.h",
+    "//io/telemetry:log_event.h",
+    "//io/telemetry:measures.h",
+    "//io/telemetry:save_times.h",
 ]
 
+# Installed as cachalot/engine/NAME.h.
+ENGINE_HEADERS = [
+    "//engine/base:shared_bytes.h",
+    "//engine/base:strong_id.h",
+    "//engine/types:action.h",
+    "//engine/types:address.h",
+    "//engine/types:cluster_time.h",
+    "//engine/types:demand.h",
+    "//engine/types:ids.h",
+    "//engine/types:instant.h",
+    "//engine/types:lock_event.h",
+    "//engine/types:member.h",
+    "//engine/types:memory.h",
+    "//engine/types:observer.h",
+    "//engine/types:options.h",
+    "//engine/types:request.h",
+    "//engine/types:saved_state.h",
+    "//engine/types:survival.h",
+]
+
+def file_name(label):
+    return label.partition(":")[2]
+
 # As embedders include them.
-PUBLIC_HEADERS = ["cachalot/%s.h" % name for name in IO_HEADERS] + \
-                 ["cachalot/engine/%s.h" % name for name in ENGINE_HEADERS]
+PUBLIC_HEADERS = ["cachalot/" + file_name(header) for header in IO_HEADERS] + \
+                 ["cachalot/engine/" + file_name(header) for header in ENGINE_HEADERS]
+
+def forwarding_headers(name, headers):
+    """For each header, one of the same name in this package that includes it."""
+    native.genrule(
+        name = name,
+        outs = [file_name(header) for header in headers],
+        cmd = "\n".join([
+            "echo '#include \"%s\"' > $(RULEDIR)/%s" %
+            (header[2:].replace(":", "/"), file_name(header))
+            for header in headers
+        ]),
+        visibility = ["//io:__pkg__"],
+    )

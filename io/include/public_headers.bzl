@@ -3,8 +3,7 @@
 def _public_headers_impl(ctx):
     outputs = []
     for source in ctx.files.srcs:
-        folder, _, name = source.short_path.lstrip("./").rpartition("/")
-        folder = folder.split("/")[-1]
+        folder, _, name = source.short_path.split("/")[-3:]
 
         # io/ is how the library is built; engine/ is a word of its own.
         path = "cachalot/" + ("" if folder == "io" else folder + "/") + name
@@ -13,10 +12,10 @@ def _public_headers_impl(ctx):
             inputs = [source],
             outputs = [output],
             command = "sed -E -e '%s' -e '%s' -e '%s' \"$1\" > \"$2\"" % (
-                's|^#include "io/|#include "cachalot/|',
-                's|^#include "engine/|#include "cachalot/engine/|',
+                's|^#include "io/[a-z]+/|#include "cachalot/|',
+                's|^#include "engine/[a-z]+/|#include "cachalot/engine/|',
                 # An embedder's own io/log.h may well have this guard, too.
-                "s/^(#ifndef|#define|#endif  \\/\\/) ((IO|ENGINE)_[A-Z_]+_H_)$/\\1 CACHALOT_\\2/",
+                "s/^(#ifndef|#define|#endif  \\/\\/) (IO|ENGINE)_[A-Z]+_([A-Z_]+_H_)$/\\1 CACHALOT_\\2_\\3/",
             ),
             arguments = [source.path, output.path],
             mnemonic = "PublicHeader",
@@ -32,8 +31,8 @@ public_headers = rule(
     attrs = {
         "srcs": attr.label_list(
             allow_files = [".h"],
-            doc = "Headers of //io and //engine, which include each other as \"io/x.h\" and \"engine/x.h\".",
+            doc = "Headers of the folders of //io and //engine.",
         ),
     },
-    doc = "Copies \"io/x.h\" to \"cachalot/x.h\" and \"engine/x.h\" to \"cachalot/engine/x.h\".",
+    doc = "Copies \"io/ROOM/x.h\" to \"cachalot/x.h\" and \"engine/ROOM/x.h\" to \"cachalot/engine/x.h\".",
 )

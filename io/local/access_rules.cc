@@ -12,8 +12,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "io/escape.h"
-#include "io/file_bytes.h"
+#include "io/os/escape.h"
+#include "io/os/file_bytes.h"
 
 namespace cachalot {
 namespace {

@@ -14,14 +14,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "io/frame_reader.h"
-#include "io/frame_writer.h"
+#include "engine/types/address.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
+#include "io/os/frame_reader.h"
+#include "io/os/frame_writer.h"
+#include "io/os/socket.h"
+#include "io/os/wait_deadline.h"
 #include "io/secure/secure_stream.h"
-#include "io/socket.h"
-#include "io/wait_deadline.h"
 
 namespace cachalot {
 

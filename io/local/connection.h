@@ -10,10 +10,10 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "io/frame_reader.h"
-#include "io/frame_writer.h"
 #include "io/local/protocol.h"
 #include "io/local/server.h"
+#include "io/os/frame_reader.h"
+#include "io/os/frame_writer.h"
 
 namespace cachalot {
 

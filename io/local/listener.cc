@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "io/local/path.h"
-#include "io/unshared.h"
+#include "io/os/unshared.h"
 
 namespace cachalot {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 namespace cachalot {
 

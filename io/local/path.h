@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 namespace cachalot {
 

@@ -8,9 +8,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/address.h"
-#include "engine/limits.h"
 #include "engine/storage/bytes.h"
+#include "engine/types/address.h"
+#include "engine/types/limits.h"
 #include "flatbuffers/flatbuffers.h"
 #include "io/local/local_generated.h"
 

@@ -10,10 +10,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/request.h"
-#include "io/agent_status.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
+#include "io/telemetry/agent_status.h"
 
 namespace cachalot {
 
@@ -37,11 +37,12 @@ enum class LocalOperation : uint8_t {
   // kOk when the program must release it: LocalReply::loss says why, and
   // `belief` for how long it has the lock yet. With kNotHeld when it is lost.
   kAwaitRevocation,
-  // For administrators. The first two: io/administration.h.
+  // For administrators. The first two: io/service/administration.h.
   kTransferLeader,
   kKick,
   kStop,      // LockService::StopWithoutLeaving()
-  kRecover,   // Recover() of io/administration.h; Answer::text is its plan
+  kRecover,   // Recover() of io/service/administration.h; Answer::text is its
+              // plan
   kSetValue,  // names its lock as kRenew does
   kGet,
   kVerify,

@@ -5,7 +5,7 @@
 
 #include "absl/base/attributes.h"
 #include "absl/functional/function_ref.h"
-#include "engine/address.h"
+#include "engine/types/address.h"
 #include "flatbuffers/flatbuffers.h"
 #include "io/local/local_generated.h"
 #include "io/local/protocol.h"

@@ -7,14 +7,14 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/address.h"
-#include "engine/instant.h"
-#include "io/acceptor.h"
-#include "io/event_loop.h"
-#include "io/log.h"
+#include "engine/types/address.h"
+#include "engine/types/instant.h"
+#include "io/os/acceptor.h"
+#include "io/os/event_loop.h"
+#include "io/os/socket.h"
 #include "io/secure/handshakes.h"
 #include "io/secure/secure_stream.h"
-#include "io/socket.h"
+#include "io/telemetry/log.h"
 
 namespace cachalot {
 

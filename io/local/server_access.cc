@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "io/local/server.h"
-#include "io/lock_scope.h"
+#include "io/service/lock_scope.h"
 
 namespace cachalot {
 namespace {

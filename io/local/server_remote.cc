@@ -13,9 +13,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "io/descriptors.h"
 #include "io/local/connection.h"
 #include "io/local/server.h"
+#include "io/os/descriptors.h"
 
 namespace cachalot {
 namespace {

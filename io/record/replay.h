@@ -11,10 +11,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/node.h"
-#include "engine/observer.h"
+#include "engine/node/node.h"
 #include "engine/record/steps.h"
 #include "engine/storage/bytes.h"
+#include "engine/types/observer.h"
 #include "io/record/segment.h"
 
 namespace cachalot {

@@ -12,9 +12,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/record/checkpoint.h"
-#include "io/disk_error.h"
-#include "io/socket.h"
-#include "io/state_dir.h"
+#include "io/disk/state_dir.h"
+#include "io/os/disk_error.h"
+#include "io/os/socket.h"
 
 namespace cachalot {
 namespace {

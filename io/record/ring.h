@@ -9,8 +9,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/node.h"
-#include "io/directory_lock.h"
+#include "engine/node/node.h"
+#include "io/os/directory_lock.h"
 #include "io/record/segment.h"
 
 namespace cachalot {

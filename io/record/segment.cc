@@ -11,12 +11,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
+#include "engine/base/version.h"
 #include "engine/storage/bytes.h"
-#include "engine/version.h"
-#include "io/disk_error.h"
-#include "io/escape.h"
-#include "io/file_bytes.h"
+#include "io/os/disk_error.h"
+#include "io/os/escape.h"
+#include "io/os/file_bytes.h"
 
 namespace cachalot {
 namespace {

@@ -19,10 +19,10 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/record/steps.h"
-#include "io/quiet_thread.h"
+#include "io/os/quiet_thread.h"
+#include "io/os/socket.h"
+#include "io/os/wait_deadline.h"
 #include "io/record/segment.h"
-#include "io/socket.h"
-#include "io/wait_deadline.h"
 
 namespace cachalot {
 namespace {

@@ -7,11 +7,11 @@
 #include <thread>
 
 #include "absl/status/statusor.h"
-#include "engine/action.h"
-#include "engine/event.h"
-#include "engine/node.h"
-#include "io/log.h"
+#include "engine/node/node.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
 #include "io/record/ring.h"
+#include "io/telemetry/log.h"
 
 namespace cachalot {
 

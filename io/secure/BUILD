@@ -23,8 +23,8 @@ cc_library(
     srcs = ["key_ring.cc"],
     hdrs = ["key_ring.h"],
     deps = [
-        "//engine:check",
-        "//io:file_bytes",
+        "//engine/base:check",
+        "//io/os:file_bytes",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
@@ -38,7 +38,7 @@ cc_library(
     hdrs = ["sealed_datagrams.h"],
     deps = [
         ":key_ring",
-        "//engine:check",
+        "//engine/base:check",
         "@com_google_absl//absl/container:btree",
         "@com_google_absl//absl/strings",
         "@openssl//:crypto",
@@ -52,10 +52,10 @@ cc_library(
     deps = [
         ":certificates",
         ":key_ring",
-        "//engine:check",
-        "//engine:event",
-        "//io:escape",
-        "//io:frame_writer",
+        "//engine/base:check",
+        "//engine/types:event",
+        "//io/os:escape",
+        "//io/os:frame_writer",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@openssl//:crypto",
@@ -68,7 +68,7 @@ cc_library(
     srcs = ["pem.cc"],
     hdrs = ["pem.h"],
     deps = [
-        "//io:file_bytes",
+        "//io/os:file_bytes",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
@@ -83,10 +83,10 @@ cc_library(
     deps = [
         ":key_ring",
         ":pem",
-        "//engine:check",
-        "//engine:limits",
+        "//engine/base:check",
+        "//engine/types:limits",
         "//engine/storage:bytes",
-        "//io:certificate_files",
+        "//io/secure:certificate_files",
         "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
@@ -103,13 +103,24 @@ cc_library(
     hdrs = ["handshakes.h"],
     deps = [
         ":secure_stream",
-        "//engine:address",
-        "//engine:check",
-        "//engine:instant",
-        "//io:event_loop",
-        "//io:frame_writer",
-        "//io:socket",
+        "//engine/types:address",
+        "//engine/base:check",
+        "//engine/types:instant",
+        "//io/os:event_loop",
+        "//io/os:frame_writer",
+        "//io/os:socket",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
     ],
 )
+
+cc_library(
+    name = "certificate_files",
+    hdrs = ["certificate_files.h"],
+    visibility = ["//visibility:public"],
+    deps = [],
+)
+
+exports_files([
+    "certificate_files.h",
+])

@@ -10,9 +10,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
 #include "engine/storage/bytes.h"
+#include "engine/types/limits.h"
 #include "io/secure/key_ring.h"
 
 namespace cachalot {

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "io/certificate_files.h"
+#include "io/secure/certificate_files.h"
 #include "io/secure/pem.h"
 
 namespace cachalot {

@@ -9,8 +9,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
-#include "io/frame_writer.h"
+#include "engine/base/check.h"
+#include "io/os/frame_writer.h"
 
 namespace cachalot {
 namespace {

@@ -12,11 +12,11 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "engine/address.h"
-#include "engine/instant.h"
-#include "io/event_loop.h"
+#include "engine/types/address.h"
+#include "engine/types/instant.h"
+#include "io/os/event_loop.h"
+#include "io/os/socket.h"
 #include "io/secure/secure_stream.h"
-#include "io/socket.h"
 
 namespace cachalot {
 

@@ -11,8 +11,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "engine/check.h"
-#include "io/file_bytes.h"
+#include "engine/base/check.h"
+#include "io/os/file_bytes.h"
 
 namespace cachalot {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "io/file_bytes.h"
+#include "io/os/file_bytes.h"
 
 namespace cachalot {
 namespace {

@@ -14,8 +14,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "engine/check.h"
-#include "io/escape.h"
+#include "engine/base/check.h"
+#include "io/os/escape.h"
 #include "io/secure/certificates.h"
 
 namespace cachalot {

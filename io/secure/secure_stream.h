@@ -9,8 +9,8 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/event.h"
-#include "io/frame_writer.h"
+#include "engine/types/event.h"
+#include "io/os/frame_writer.h"
 #include "io/secure/key_ring.h"
 
 extern "C" {

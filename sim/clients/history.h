@@ -8,9 +8,9 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/request.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "sim/world/instant.h"
 
 namespace cachalot::sim {

@@ -9,9 +9,9 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/request.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "sim/judge/complaint.h"
 #include "sim/judge/demands.h"
 #include "sim/world/instant.h"

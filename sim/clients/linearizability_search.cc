@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/request.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "sim/clients/history.h"
 #include "sim/clients/linearizability.h"
 #include "sim/judge/demands.h"

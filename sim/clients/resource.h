@@ -8,7 +8,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 #include "sim/judge/checkers.h"
 #include "sim/world/agenda.h"
 #include "sim/world/chance.h"

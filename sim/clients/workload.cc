@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/client/client.h"
-#include "engine/node.h"
+#include "engine/node/node.h"
 
 namespace cachalot::sim {
 namespace {

@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
-#include "engine/node.h"
-#include "engine/saved_state.h"
+#include "engine/node/node.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot::sim {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/check.h"
-#include "engine/fingerprint.h"
+#include "engine/base/check.h"
+#include "engine/types/fingerprint.h"
 #include "sim/explore/beginning.h"
 #include "sim/judge/complaint.h"
 

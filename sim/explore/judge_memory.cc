@@ -4,7 +4,7 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
-#include "engine/fingerprint.h"
+#include "engine/types/fingerprint.h"
 
 namespace cachalot::sim {
 namespace {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 #include "sim/judge/complaint.h"
 
 namespace cachalot::sim {

@@ -10,13 +10,13 @@
 #include <variant>
 #include <vector>
 
-#include "engine/action.h"
-#include "engine/event.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/node.h"
-#include "engine/options.h"
-#include "engine/saved_state.h"
+#include "engine/node/node.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/options.h"
+#include "engine/types/saved_state.h"
 #include "sim/judge/complaint.h"
 #include "sim/world/host.h"
 

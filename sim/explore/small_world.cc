@@ -8,12 +8,12 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
-#include "engine/event.h"
-#include "engine/fingerprint.h"
-#include "engine/node.h"
+#include "engine/node/node.h"
+#include "engine/types/event.h"
+#include "engine/types/fingerprint.h"
 #include "sim/judge/checkers.h"
 
 namespace cachalot::sim {

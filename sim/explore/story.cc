@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/action.h"
-#include "engine/address.h"
-#include "engine/event.h"
-#include "engine/observer.h"
+#include "engine/types/action.h"
+#include "engine/types/address.h"
+#include "engine/types/event.h"
+#include "engine/types/observer.h"
 #include "sim/explore/machine.h"
 #include "sim/explore/turn_cache.h"
 #include "sim/world/describe.h"

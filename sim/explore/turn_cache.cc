@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "engine/fingerprint.h"
+#include "engine/types/fingerprint.h"
 
 namespace cachalot::sim {
 

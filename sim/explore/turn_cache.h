@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "absl/container/flat_hash_map.h"
-#include "engine/instant.h"
+#include "engine/types/instant.h"
 #include "sim/explore/machine.h"
 
 namespace cachalot::sim {

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
-#include "engine/check.h"
-#include "engine/fingerprint.h"
+#include "engine/base/check.h"
+#include "engine/types/fingerprint.h"
 #include "sim/explore/beginning.h"
 #include "sim/judge/complaint.h"
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "sim/explore/choice.h"
 #include "sim/explore/explorer.h"
 #include "sim/explore/small_world.h"

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
-#include "engine/fingerprint.h"
-#include "engine/wire/checksum.h"
+#include "engine/base/check.h"
+#include "engine/base/checksum.h"
+#include "engine/types/fingerprint.h"
 #include "engine/wire/codec.h"
 #include "sim/judge/demands.h"
 

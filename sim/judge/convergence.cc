@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "engine/client/client.h"
-#include "engine/ids.h"
-#include "engine/member.h"
 #include "engine/membership/membership.h"
-#include "engine/node.h"
+#include "engine/node/node.h"
+#include "engine/types/ids.h"
+#include "engine/types/member.h"
 #include "engine/wire/message.h"
 #include "sim/judge/complaint.h"
 

@@ -3,12 +3,12 @@
 
 #include <vector>
 
-#include "engine/demand.h"
-#include "engine/ids.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
 
 namespace cachalot::sim {
 
-// The rules of engine/demand.h written a second time.
+// The rules of engine/types/demand.h written a second time.
 
 // Whether a request may want that.
 bool IsDemand(const Demand& demand);

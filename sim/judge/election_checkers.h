@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "sim/judge/complaint.h"
 
 namespace cachalot::sim {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <variant>
 
-#include "engine/request.h"
+#include "engine/types/request.h"
 #include "sim/judge/demands.h"
 
 namespace cachalot::sim {

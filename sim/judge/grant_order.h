@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
-#include "engine/command.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/limits.h"
+#include "engine/types/command.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
 #include "sim/judge/complaint.h"
 #include "sim/judge/demands.h"
 

@@ -3,7 +3,7 @@
 #include <optional>
 #include <variant>
 
-#include "engine/overloaded.h"
+#include "engine/base/overloaded.h"
 
 namespace cachalot::sim {
 namespace {

@@ -4,9 +4,9 @@
 #include <set>
 
 #include "absl/types/span.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "sim/judge/complaint.h"
 
 namespace cachalot::sim {

@@ -7,8 +7,8 @@
 #include <type_traits>
 #include <variant>
 
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/types/limits.h"
 #include "sim/judge/demands.h"
 
 namespace cachalot::sim {

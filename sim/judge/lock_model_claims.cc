@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/types/limits.h"
 #include "sim/judge/demands.h"
 #include "sim/judge/lock_model.h"
 

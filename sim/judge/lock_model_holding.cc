@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "sim/judge/demands.h"
 #include "sim/judge/lock_model.h"
 

@@ -2,7 +2,7 @@
 #include <tuple>
 
 #include "absl/strings/match.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "sim/judge/lock_model.h"
 
 // What the model shows, and how the table must agree with it.

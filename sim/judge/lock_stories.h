@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/lock_event.h"
-#include "engine/request.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/lock_event.h"
+#include "engine/types/request.h"
 #include "sim/judge/complaint.h"
 
 namespace cachalot::sim {

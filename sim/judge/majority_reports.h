@@ -6,8 +6,8 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "sim/judge/complaint.h"
 #include "sim/world/instant.h"
 

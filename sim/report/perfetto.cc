@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 #include "nlohmann/json.hpp"
 #include "sim/world/host.h"
 #include "sim/world/instant.h"

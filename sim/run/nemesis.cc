@@ -4,14 +4,14 @@
 #include <numeric>
 
 #include "absl/strings/str_cat.h"
-#include "engine/address.h"
 #include "engine/consensus/consensus.h"
-#include "engine/ids.h"
-#include "engine/member.h"
-#include "engine/memory.h"
-#include "engine/node.h"
-#include "engine/options.h"
-#include "engine/request.h"
+#include "engine/node/node.h"
+#include "engine/types/address.h"
+#include "engine/types/ids.h"
+#include "engine/types/member.h"
+#include "engine/types/memory.h"
+#include "engine/types/options.h"
+#include "engine/types/request.h"
 
 namespace cachalot::sim {
 namespace {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "sim/world/agenda.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"

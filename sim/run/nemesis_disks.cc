@@ -2,8 +2,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/node.h"
-#include "engine/saved_state.h"
+#include "engine/node/node.h"
+#include "engine/types/saved_state.h"
 #include "sim/run/nemesis.h"
 
 // What operators do to disks: they let them fill up, and put old copies back.

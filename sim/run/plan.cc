@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/options.h"
+#include "engine/types/options.h"
 #include "sim/clients/resource.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"

@@ -131,7 +131,7 @@ class Shrinker {
   uint64_t tries_ = 0;
 };
 
-// True for a source location, as a CHECK prints it: "engine/node.cc:17:".
+// True for a source location, as a CHECK prints it: "engine/node/node.cc:17:".
 bool IsPlace(absl::string_view word) {
   return absl::StrContains(word, ".cc:") || absl::StrContains(word, ".h:");
 }

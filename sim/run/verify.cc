@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/address.h"
+#include "engine/types/address.h"
 
 namespace cachalot::sim {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/action.h"
-#include "engine/event.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
 #include "sim/world/describe.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "sim/world/instant.h"
 
 namespace cachalot::sim {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/numeric/int128.h"
-#include "engine/check.h"
-#include "engine/random.h"
+#include "engine/base/check.h"
+#include "engine/base/random.h"
 
 namespace cachalot::sim {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "absl/numeric/int128.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot::sim {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "engine/instant.h"
+#include "engine/types/instant.h"
 #include "sim/world/instant.h"
 
 namespace cachalot::sim {
@@ -33,7 +33,7 @@ class Clock {
   int64_t rate_ppm_ = 0;
 };
 
-// The two clocks that one machine's node reads (engine/instant.h).
+// The two clocks that one machine's node reads (engine/types/instant.h).
 struct ClockPair {
   Clock slow;
   Clock fast;

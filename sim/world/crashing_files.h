@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "engine/storage/journal.h"
 
 namespace cachalot::sim {

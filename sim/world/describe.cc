@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "engine/command.h"
-#include "engine/demand.h"
-#include "engine/overloaded.h"
+#include "engine/base/overloaded.h"
+#include "engine/types/command.h"
+#include "engine/types/demand.h"
 #include "engine/wire/codec.h"
 
 namespace cachalot::sim {

@@ -5,11 +5,11 @@
 #include <string>
 #include <utility>
 
-#include "engine/action.h"
-#include "engine/address.h"
-#include "engine/event.h"
-#include "engine/ids.h"
-#include "engine/request.h"
+#include "engine/types/action.h"
+#include "engine/types/address.h"
+#include "engine/types/event.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "engine/wire/message.h"
 
 namespace cachalot::sim {

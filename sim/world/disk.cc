@@ -9,10 +9,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
-#include "engine/memory.h"
-#include "engine/random.h"
+#include "engine/base/check.h"
+#include "engine/base/random.h"
 #include "engine/storage/memory_file.h"
+#include "engine/types/memory.h"
 
 namespace cachalot::sim {
 
@@ -210,7 +210,7 @@ bool Disk::Rot(Random& random) {
   return true;
 }
 
-// As OpenMemory() does in io/kept_memory.cc.
+// As OpenMemory() does in io/disk/kept_memory.cc.
 void Disk::GiveUpLog() {
   std::optional<Memory> memory = contents_.memory;
   if (memory.has_value()) {

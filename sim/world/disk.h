@@ -7,11 +7,11 @@
 #include <optional>
 #include <vector>
 
-#include "engine/action.h"
-#include "engine/ids.h"
-#include "engine/random.h"
-#include "engine/saved_state.h"
+#include "engine/base/random.h"
 #include "engine/storage/journal.h"
+#include "engine/types/action.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "sim/world/chance.h"
 #include "sim/world/crashing_files.h"
 #include "sim/world/instant.h"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
-#include "engine/address.h"
-#include "engine/strong_id.h"
+#include "engine/base/strong_id.h"
+#include "engine/types/address.h"
 
 namespace cachalot::sim {
 

@@ -1,7 +1,7 @@
 #ifndef SIM_WORLD_INSTANT_H_
 #define SIM_WORLD_INSTANT_H_
 
-#include "engine/instant.h"
+#include "engine/types/instant.h"
 
 namespace cachalot::sim {
 

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <cstring>
 
-#include "engine/check.h"
-#include "engine/wire/checksum.h"
+#include "engine/base/check.h"
+#include "engine/base/checksum.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/wire_generated.h"
 #include "flatbuffers/flatbuffers.h"

@@ -8,13 +8,13 @@
 #include "absl/numeric/int128.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/member.h"
-#include "engine/overloaded.h"
-#include "engine/request.h"
-#include "engine/saved_state.h"
+#include "engine/base/overloaded.h"
+#include "engine/types/address.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/member.h"
+#include "engine/types/request.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot::sim {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "engine/action.h"
-#include "engine/event.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
 #include "sim/world/instant.h"
 
 namespace cachalot::sim {

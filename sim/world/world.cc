@@ -6,11 +6,11 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
+#include "engine/base/overloaded.h"
+#include "engine/base/random.h"
 #include "engine/locks/token_counter.h"
-#include "engine/overloaded.h"
-#include "engine/random.h"
-#include "engine/saved_state.h"
+#include "engine/types/saved_state.h"
 #include "sim/world/other_version.h"
 
 namespace cachalot::sim {
@@ -427,7 +427,7 @@ void World::PlanTurn(HostId id) {
               TurnDue{.host = id, .process = host.process});
 }
 
-// The loop of io/driver.h, for all nodes.
+// The loop of io/driver/driver.h, for all nodes.
 void World::Handle(const TurnDue& due) {
   Host& host = At(due.host);
   if (!host.node.has_value() || host.process != due.process) return;

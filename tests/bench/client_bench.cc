@@ -9,13 +9,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "benchmark/benchmark.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/client/client.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/options.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/options.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 namespace {

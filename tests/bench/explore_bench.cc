@@ -1,8 +1,8 @@
 #include <cstdint>
 
 #include "benchmark/benchmark.h"
-#include "engine/check.h"
-#include "engine/node.h"
+#include "engine/base/check.h"
+#include "engine/node/node.h"
 #include "sim/explore/beginning.h"
 #include "sim/explore/choice.h"
 #include "sim/explore/explorer.h"

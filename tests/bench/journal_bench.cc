@@ -16,12 +16,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "benchmark/benchmark.h"
-#include "engine/check.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
-#include "engine/shared_bytes.h"
-#include "io/journal_dir.h"
-#include "io/socket.h"
+#include "engine/base/check.h"
+#include "engine/base/shared_bytes.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
+#include "io/disk/journal_dir.h"
+#include "io/os/socket.h"
 
 namespace cachalot {
 namespace {

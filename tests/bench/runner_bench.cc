@@ -5,7 +5,7 @@
 
 #include "absl/time/time.h"
 #include "benchmark/benchmark.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "sim/run/plan.h"
 #include "sim/run/runner.h"
 #include "sim/world/choices.h"

@@ -21,10 +21,10 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 #include "nlohmann/json.hpp"
 #include "tools/base/child_process.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

@@ -17,13 +17,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/coordinator.h"
+#include "io/api/coordinator.h"
 #include "nlohmann/json.hpp"
 #include "tools/base/child_process.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

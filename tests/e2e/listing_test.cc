@@ -7,11 +7,11 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/escape.h"
+#include "io/os/escape.h"
 #include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
 #include "tools/base/json_text.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

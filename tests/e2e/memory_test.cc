@@ -1,6 +1,6 @@
 // What agents remember after their end, and what they do with it.
 
-#include "engine/memory.h"
+#include "engine/types/memory.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -21,14 +21,14 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/ids.h"
-#include "engine/options.h"
+#include "engine/types/ids.h"
+#include "engine/types/options.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/state_dir.h"
+#include "io/disk/state_dir.h"
 #include "nlohmann/json.hpp"
 #include "tools/base/child_process.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

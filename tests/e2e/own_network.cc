@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "tools/base/child_process.h"
 
 namespace cachalot::tools {

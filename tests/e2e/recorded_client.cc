@@ -6,10 +6,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "engine/request.h"
+#include "engine/types/request.h"
 #include "io/local/protocol.h"
 #include "tools/base/interrupt.h"
-#include "tools/cli/ask.h"
+#include "tools/cli/client/ask.h"
 
 namespace cachalot::tools {
 namespace {

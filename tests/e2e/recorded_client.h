@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/ids.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
+#include "engine/types/ids.h"
 #include "io/local/client.h"
 #include "sim/clients/history.h"
 #include "sim/world/instant.h"
-#include "tools/cli/ask.h"
-#include "tools/cli/belief_watch.h"
+#include "tools/cli/client/ask.h"
+#include "tools/cli/run/belief_watch.h"
 
 namespace cachalot::tools {
 

@@ -24,7 +24,7 @@
 #include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
 #include "tools/base/interrupt.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

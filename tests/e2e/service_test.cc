@@ -15,9 +15,9 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 #include "tools/base/child_process.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

@@ -8,8 +8,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "engine/check.h"
-#include "tools/cli/belief_watch.h"
+#include "engine/base/check.h"
+#include "tools/cli/run/belief_watch.h"
 #include "tools/monitor/process_use.h"
 
 namespace cachalot::tools {

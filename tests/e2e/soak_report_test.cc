@@ -9,7 +9,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 namespace cachalot::tools {
 namespace {

@@ -30,7 +30,7 @@ cc_test(
     deps = [
         ":codec_fuzz_target",
         ":corpus_main",
-        "//engine:random",
+        "//engine/base:random",
         "//engine/wire:codec",
         "//tests/engine/wire:hostile",
         "//tests/engine/wire:message_generator",
@@ -63,7 +63,7 @@ cc_test(
     deps = [
         ":corpus_main",
         ":memory_file_fuzz_target",
-        "//engine:random",
+        "//engine/base:random",
         "//engine/storage:memory_file",
         "//tests/engine/storage:memory_generator",
         "//tests/engine/wire:hostile",
@@ -91,17 +91,17 @@ cc_library(
     srcs = ["contract_driver.cc"],
     hdrs = ["contract_driver.h"],
     deps = [
-        "//engine:action",
-        "//engine:address",
-        "//engine:check",
-        "//engine:event",
-        "//engine:ids",
-        "//engine:instant",
-        "//engine:limits",
-        "//engine:node",
-        "//engine:options",
-        "//engine:request",
-        "//engine:saved_state",
+        "//engine/types:action",
+        "//engine/types:address",
+        "//engine/base:check",
+        "//engine/types:event",
+        "//engine/types:ids",
+        "//engine/types:instant",
+        "//engine/types:limits",
+        "//engine/node:node",
+        "//engine/types:options",
+        "//engine/types:request",
+        "//engine/types:saved_state",
         "//engine/wire:codec",
         "@com_google_absl//absl/container:btree",
         "@com_google_absl//absl/status:statusor",
@@ -116,15 +116,15 @@ cc_library(
     hdrs = ["forger.h"],
     deps = [
         ":tape",
-        "//engine:address",
-        "//engine:cluster_time",
-        "//engine:command",
-        "//engine:ids",
-        "//engine:limits",
-        "//engine:node",
-        "//engine:request",
-        "//engine:saved_state",
-        "//engine:shared_bytes",
+        "//engine/types:address",
+        "//engine/types:cluster_time",
+        "//engine/types:command",
+        "//engine/types:ids",
+        "//engine/types:limits",
+        "//engine/node:node",
+        "//engine/types:request",
+        "//engine/types:saved_state",
+        "//engine/base:shared_bytes",
         "//engine/consensus",
         "//engine/locks:lock_table",
         "//engine/wire:codec",
@@ -141,9 +141,9 @@ cc_library(
         ":contract_driver",
         ":forger",
         ":tape",
-        "//engine:event",
-        "//engine:node",
-        "//engine:options",
+        "//engine/types:event",
+        "//engine/node:node",
+        "//engine/types:options",
         "//engine/wire:codec",
         "//engine/wire:message",
         "//tests/engine/wire:hostile",
@@ -159,7 +159,7 @@ cc_test(
     deps = [
         ":corpus_main",
         ":seam_fuzz_target",
-        "//engine:random",
+        "//engine/base:random",
     ],
 )
 
@@ -189,8 +189,8 @@ cc_library(
     srcs = ["choices_fuzz.cc"],
     deps = [
         ":brief_run",
-        "//engine:check",
-        "//engine:random",
+        "//engine/base:check",
+        "//engine/base:random",
         "//sim/run:runner",
         "//sim/world:choices",
         "@com_google_absl//absl/status:statusor",
@@ -230,9 +230,9 @@ cc_library(
     testonly = True,
     alwayslink = True,
     deps = [
-        "//engine:check",
-        "//engine:random",
-        "//io:socket",
+        "//engine/base:check",
+        "//engine/base:random",
+        "//io/os:socket",
         "@com_google_absl//absl/strings",
     ],
 )
@@ -240,15 +240,15 @@ cc_library(
 fuzz_target(
     name = "frame_fuzz",
     deps = [
-        "//engine:check",
-        "//io:frame_reader",
+        "//engine/base:check",
+        "//io/os:frame_reader",
     ],
 )
 
 fuzz_target(
     name = "datagram_fuzz",
     deps = [
-        "//engine:check",
+        "//engine/base:check",
         "//io/secure:key_ring",
         "//io/secure:sealed_datagrams",
     ],
@@ -257,7 +257,7 @@ fuzz_target(
 fuzz_target(
     name = "handshake_fuzz",
     deps = [
-        "//engine:check",
+        "//engine/base:check",
         "//engine/storage:bytes",
         "//tests/io/secure:stream_pair",
         "//tests/io/secure:test_authority",
@@ -267,7 +267,7 @@ fuzz_target(
 fuzz_target(
     name = "local_fuzz",
     deps = [
-        "//engine:check",
+        "//engine/base:check",
         "//io/local:access_rules",
         "//io/local:protocol",
         "@com_google_absl//absl/status",
@@ -278,12 +278,12 @@ fuzz_target(
     name = "requests_fuzz",
     deps = [
         ":tape",
-        "//engine:check",
-        "//engine:limits",
-        "//engine:random",
-        "//io:embedded_coordinator",
-        "//io:socket",
-        "//io:wait_deadline",
+        "//engine/base:check",
+        "//engine/types:limits",
+        "//engine/base:random",
+        "//io/api:embedded_coordinator",
+        "//io/os:socket",
+        "//io/os:wait_deadline",
         "//io/local:client",
         "//io/local:protocol",
         "//tests/io/secure:test_authority",
@@ -296,7 +296,7 @@ fuzz_target(
 fuzz_target(
     name = "rules_fuzz",
     deps = [
-        "//engine:check",
+        "//engine/base:check",
         "//io/local:access_rules",
         "//io/secure:key_ring",
         "@com_google_absl//absl/status:statusor",
@@ -307,18 +307,18 @@ fuzz_target(
 fuzz_target(
     name = "config_fuzz",
     deps = [
-        "//engine:check",
-        "//tools/cli:agent",
-        "//tools/cli:agent_flags",
-        "//tools/cli:config_file",
+        "//engine/base:check",
+        "//tools/cli/agent:agent",
+        "//tools/cli/agent:agent_flags",
+        "//tools/cli/agent:config_file",
     ],
 )
 
 fuzz_target(
     name = "http_fuzz",
     deps = [
-        "//engine:check",
-        "//io:socket",
+        "//engine/base:check",
+        "//io/os:socket",
         "//tools/monitor:http_server",
         "@com_google_absl//absl/strings",
     ],
@@ -327,8 +327,8 @@ fuzz_target(
 fuzz_target(
     name = "journal_fuzz",
     deps = [
-        "//engine:check",
-        "//engine:saved_state",
+        "//engine/base:check",
+        "//engine/types:saved_state",
         "//engine/storage:change_codec",
         "@com_google_absl//absl/status:statusor",
     ],
@@ -337,7 +337,7 @@ fuzz_target(
 fuzz_target(
     name = "record_fuzz",
     deps = [
-        "//engine:check",
+        "//engine/base:check",
         "//engine/record:steps",
         "//io/record:segment",
         "@com_google_absl//absl/strings",
@@ -350,7 +350,7 @@ cc_library(
     hdrs = ["lone_life.h"],
     testonly = True,
     deps = [
-        "//engine:node",
+        "//engine/node:node",
         "@com_google_absl//absl/functional:function_ref",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
@@ -361,11 +361,11 @@ fuzz_target(
     name = "restart_fuzz",
     deps = [
         ":lone_life",
-        "//engine:check",
-        "//engine:node",
+        "//engine/base:check",
+        "//engine/node:node",
         "//engine/storage:bytes",
         "//engine/storage:journal",
-        "//engine/wire:checksum",
+        "//engine/base:checksum",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
     ],
@@ -375,8 +375,8 @@ fuzz_target(
     name = "replay_fuzz",
     deps = [
         ":lone_life",
-        "//engine:check",
-        "//engine:node",
+        "//engine/base:check",
+        "//engine/node:node",
         "//engine/record:checkpoint",
         "//engine/record:steps",
         "//engine/storage:bytes",

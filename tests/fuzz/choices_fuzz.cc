@@ -14,8 +14,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/check.h"
-#include "engine/random.h"
+#include "engine/base/check.h"
+#include "engine/base/random.h"
 #include "sim/run/runner.h"
 #include "sim/world/choices.h"
 #include "tests/fuzz/brief_run.h"

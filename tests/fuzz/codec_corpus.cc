@@ -2,7 +2,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "engine/wire/codec.h"
 #include "tests/engine/wire/hostile.h"
 #include "tests/engine/wire/message_generator.h"

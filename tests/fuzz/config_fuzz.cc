@@ -3,13 +3,13 @@
 #include <string>
 #include <vector>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/input_file.h"
 #include "tests/fuzz/mutations.h"
-#include "tools/cli/agent.h"
-#include "tools/cli/agent_flags.h"
-#include "tools/cli/config_file.h"
+#include "tools/cli/agent/agent.h"
+#include "tools/cli/agent/agent_flags.h"
+#include "tools/cli/agent/config_file.h"
 
 namespace cachalot {
 

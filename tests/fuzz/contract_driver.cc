@@ -5,8 +5,8 @@
 #include <variant>
 
 #include "absl/status/statusor.h"
-#include "engine/check.h"
-#include "engine/limits.h"
+#include "engine/base/check.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
 namespace cachalot {

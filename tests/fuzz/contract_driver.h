@@ -10,21 +10,21 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
-#include "engine/action.h"
-#include "engine/address.h"
-#include "engine/event.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/node.h"
-#include "engine/options.h"
-#include "engine/request.h"
-#include "engine/saved_state.h"
+#include "engine/node/node.h"
+#include "engine/types/action.h"
+#include "engine/types/address.h"
+#include "engine/types/event.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/options.h"
+#include "engine/types/request.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 
 // A correct driver for one node among arbitrary peers: clocks never go back,
 // saves finish in order, and request ids are unique. After each step it CHECKs
-// the node's invariants and the guarantees of engine/action.h:
+// the node's invariants and the guarantees of engine/types/action.h:
 //
 //  - the deadline is later than now;
 //  - saves are numbered without gaps, and a node starts from the saved state;

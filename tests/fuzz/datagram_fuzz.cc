@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "io/secure/key_ring.h"
 #include "io/secure/sealed_datagrams.h"
 #include "tests/fuzz/corpus.h"

@@ -7,10 +7,10 @@
 #include <utility>
 #include <variant>
 
+#include "engine/base/shared_bytes.h"
 #include "engine/consensus/consensus.h"
-#include "engine/limits.h"
 #include "engine/locks/lock_table.h"
-#include "engine/shared_bytes.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
 namespace cachalot {

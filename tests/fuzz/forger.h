@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/cluster_time.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/node.h"
-#include "engine/request.h"
-#include "engine/saved_state.h"
+#include "engine/node/node.h"
+#include "engine/types/address.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 #include "tests/fuzz/tape.h"
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/check.h"
-#include "io/frame_reader.h"
+#include "engine/base/check.h"
+#include "io/os/frame_reader.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 

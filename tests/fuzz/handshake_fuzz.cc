@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/storage/bytes.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"

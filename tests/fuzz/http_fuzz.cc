@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "engine/check.h"
-#include "io/socket.h"
+#include "engine/base/check.h"
+#include "io/os/socket.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 #include "tools/monitor/http_server.h"

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
-#include "io/socket.h"
+#include "engine/base/check.h"
+#include "io/os/socket.h"
 
 namespace cachalot {
 

@@ -4,9 +4,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/check.h"
-#include "engine/saved_state.h"
+#include "engine/base/check.h"
 #include "engine/storage/change_codec.h"
+#include "engine/types/saved_state.h"
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "io/local/access_rules.h"
 #include "io/local/protocol.h"
 #include "tests/fuzz/corpus.h"

@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "absl/functional/function_ref.h"
-#include "engine/node.h"
+#include "engine/node/node.h"
 
 namespace cachalot {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "engine/storage/memory_file.h"
 #include "tests/engine/storage/memory_generator.h"
 #include "tests/engine/wire/hostile.h"

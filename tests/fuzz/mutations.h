@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/random.h"
+#include "engine/base/random.h"
 
 namespace cachalot {
 

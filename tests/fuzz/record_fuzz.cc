@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "engine/record/steps.h"
 #include "io/record/segment.h"
 #include "tests/fuzz/corpus.h"

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/check.h"
-#include "engine/node.h"
+#include "engine/base/check.h"
+#include "engine/node/node.h"
 #include "engine/record/checkpoint.h"
 #include "engine/record/steps.h"
 #include "engine/storage/bytes.h"

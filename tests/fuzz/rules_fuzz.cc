@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "io/local/access_rules.h"
 #include "io/secure/key_ring.h"
 #include "tests/fuzz/corpus.h"

@@ -2,7 +2,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "tests/fuzz/corpus.h"
 
 namespace cachalot {

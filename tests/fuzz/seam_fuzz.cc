@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "engine/event.h"
-#include "engine/node.h"
-#include "engine/options.h"
+#include "engine/node/node.h"
+#include "engine/types/event.h"
+#include "engine/types/options.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "tests/engine/wire/hostile.h"

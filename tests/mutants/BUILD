@@ -6,24 +6,24 @@ load(":mutant.bzl", "SHARES", "mutants", "share")
 mutants(
     name = "of_engine",
     patches = {
-        "//engine:node.cc": [
+        "//engine/node:node.cc": [
             "identity_saved_without_its_cluster",
             "moved_voter_sought_where_it_was",
             "session_announced_with_answers_alone",
             "sessions_numbered_again_after_a_restart",
         ],
-        "//engine:node_events.cc": [
+        "//engine/node:node_events.cc": [
             "any_save_frees_every_promise",
         ],
-        "//engine:majority_watch.cc": [
+        "//engine/birth:majority_watch.cc": [
             "lost_majority_not_reported",
             "majority_lost_at_once",
         ],
-        "//engine:node_birth.cc": [
+        "//engine/node:node_birth.cc": [
             "new_id_without_its_mark",
             "same_name_after_starting_over",
         ],
-        "//engine:node_duties.cc": [
+        "//engine/node:node_duties.cc": [
             "dead_voter_keeps_its_vote",
             "goodbye_before_it_is_saved",
             "last_leavers_wait_for_somebody_to_stay",
@@ -31,7 +31,7 @@ mutants(
             "leaver_goes_when_its_removal_is_appended",
             "leaver_is_made_a_voter_again",
         ],
-        "//engine:node_table.cc": [
+        "//engine/node:node_table.cc": [
             "history_goes_on_over_a_snapshot",
             "snapshot_without_its_table",
         ],
@@ -152,7 +152,7 @@ mutants(
         "//engine/wire:consensus_codec.cc": [
             "time_cut_on_the_wire",
         ],
-        "//engine:witness.cc": [
+        "//engine/birth:witness.cc": [
             "old_copy_goes_on",
             "unsaved_promise_witnessed",
         ],
@@ -178,23 +178,23 @@ mutants(
         "//engine/client:client_belief.cc": [
             "revoked_lock_taken_from_who_releases_it",
         ],
-        "//io:async_coordinator.cc": [
+        "//io/api:async_coordinator.cc": [
             "child_stops_its_parent",
             "granted_after_the_stop",
             "stopped_call_waits_on",
         ],
-        "//io:grant.cc": [
+        "//io/service:grant.cc": [
             "holder_called_after_it_gave_up",
             "suspicion_does_not_trip",
         ],
-        "//io:held_lock.cc": [
+        "//io/api:held_lock.cc": [
             "assignment_keeps_the_old_lock",
             "child_believes",
             "detached_holder_not_told",
             "release_by_destructor_not_sent",
             "release_does_not_trip",
         ],
-        "//io:lock_service.cc": [
+        "//io/service:lock_service.cc": [
             "belief_outlives_the_engines",
             "claim_across_the_doors",
             "claim_without_proof",
@@ -213,7 +213,7 @@ mutants(
             "unread_grant_renewed",
             "withdrawal_answers_the_acquire_too",
         ],
-        "//io:lock_cache.cc": [
+        "//io/service:lock_cache.cc": [
             "cache_serves_after_a_recall",
             "cache_serves_two_at_once",
             "recall_ends_the_use",
@@ -329,31 +329,31 @@ mutants(
 mutants(
     name = "of_links",
     patches = {
-        "//io:link.cc": [
+        "//io/net:link.cc": [
             "link_that_never_idles_out",
             "stuck_stream_kept",
         ],
-        "//io:transport.cc": [
+        "//io/net:transport.cc": [
             "unfinished_input_uncounted",
         ],
     },
-    program = "//tests/io:transport_test_body",
+    program = "//tests/io/net:transport_test_body",
 )
 
 mutants(
     name = "of_secure_links",
     patches = {
-        "//io:transport.cc": [
+        "//io/net:transport.cc": [
             "revoked_member_sends_datagrams",
         ],
         "//io/secure:secure_stream.cc": [
             "removed_key_keeps_its_streams",
         ],
-        "//io:link.cc": [
+        "//io/net:link.cc": [
             "datagrams_under_a_forgotten_key",
         ],
     },
-    program = "//tests/io:secure_transport_test_body",
+    program = "//tests/io/net:secure_transport_test_body",
 )
 
 mutants(
@@ -372,20 +372,20 @@ mutants(
 mutants(
     name = "of_strangers",
     patches = {
-        "//engine:node_duties.cc": [
+        "//engine/node:node_duties.cc": [
             "learners_by_id",
         ],
-        "//engine:node_birth.cc": [
+        "//engine/node:node_birth.cc": [
             "cluster_given_up_for_a_stranger",
             "list_in_a_datagram_answered",
             "tokens_from_a_stranger",
         ],
-        "//engine:node_events.cc": [
+        "//engine/node:node_events.cc": [
             "member_speaks_under_any_id",
             "member_takes_any_name",
         ],
     },
-    program = "//tests/engine:strangers_test_body",
+    program = "//tests/engine/node:strangers_test_body",
 )
 
 mutants(
@@ -401,29 +401,29 @@ mutants(
 mutants(
     name = "of_majorities",
     patches = {
-        "//engine:majority_watch.cc": [
+        "//engine/birth:majority_watch.cc": [
             "silent_voters_not_asked",
         ],
     },
-    program = "//tests/engine:majority_test_body",
+    program = "//tests/engine/node:majority_test_body",
 )
 
 mutants(
     name = "of_births",
     patches = {
-        "//engine:node.cc": [
+        "//engine/node:node.cc": [
             "commands_before_the_first_commit",
             "commands_before_the_terms_first_commit",
             "session_longer_than_is_remembered",
         ],
-        "//engine:memory.cc": [
+        "//engine/types:memory.cc": [
             "birth_vote_comes_back_from_the_disk",
             "birth_votes_forgotten",
             "past_clusters_forgotten",
             "persons_word_forgotten",
             "votes_come_back_from_the_disk",
         ],
-        "//engine:node_birth.cc": [
+        "//engine/node:node_birth.cc": [
             "birth_never_given_up",
             "end_of_another_cluster_believed",
             "memory_does_not_bar",
@@ -440,7 +440,7 @@ mutants(
             "tokens_of_the_second_cluster_kept_back",
             "uncommitted_cluster_kept_by_joiners",
         ],
-        "//engine:node_memory.cc": [
+        "//engine/node:node_memory.cc": [
             "birth_agreed_to_before_it_is_saved",
             "former_votes_without_their_tokens",
             "good_end_forgets_the_quarantine",
@@ -463,13 +463,13 @@ mutants(
             "no_quarantine",
         ],
     },
-    program = "//tests/engine:births_test_body",
+    program = "//tests/engine/node:births_test_body",
 )
 
 mutants(
     name = "of_founding_walks",
     patches = {
-        "//engine:node_birth.cc": [
+        "//engine/node:node_birth.cc": [
             "promise_under_the_next_id",
         ],
     },
@@ -479,13 +479,13 @@ mutants(
 mutants(
     name = "of_leaving",
     patches = {
-        "//engine:node_duties.cc": [
+        "//engine/node:node_duties.cc": [
             "cluster_over_while_others_vote",
             "leader_leaves_nobody_by_hearsay",
             "leader_pauses_without_an_heir",
             "pause_gives_up_the_vote",
         ],
-        "//engine:node_events.cc": [
+        "//engine/node:node_events.cc": [
             "answering_voter_not_proven",
             "cut_off_member_taken_for_dead",
             "permission_outlives_an_arrival",
@@ -494,24 +494,24 @@ mutants(
             "only_whom_the_leader_knows_is_asked",
         ],
     },
-    program = "//tests/engine:leave_test_body",
+    program = "//tests/engine/node:leave_test_body",
 )
 
 mutants(
     name = "of_orders",
     patches = {
-        "//engine:node_admin.cc": [
+        "//engine/node:node_admin.cc": [
             "kicked_member_is_kept_alive",
             "kicked_members_locks_are_free_at_once",
         ],
-        "//engine:node_duties.cc": [
+        "//engine/node:node_duties.cc": [
             "kicked_member_votes_again",
         ],
         "//engine/consensus:consensus_transfer.cc": [
             "leader_proposes_after_handing_over",
         ],
     },
-    program = "//tests/engine:orders_test_body",
+    program = "//tests/engine/node:orders_test_body",
 )
 
 mutants(
@@ -556,17 +556,17 @@ mutants(
 mutants(
     name = "of_merges",
     patches = {
-        "//engine:node_birth.cc": [
+        "//engine/node:node_birth.cc": [
             "half_read_snapshot_outlives_its_cluster",
             "leader_silence_not_awaited",
         ],
-        "//engine:node_merge.cc": [
+        "//engine/node:node_merge.cc": [
             "end_told_by_a_stranger",
             "leader_goes_first",
             "leaver_waits_for_a_cluster_that_is_over",
         ],
     },
-    program = "//tests/engine:merge_test_body",
+    program = "//tests/engine/node:merge_test_body",
 )
 
 mutants(
@@ -613,7 +613,7 @@ mutants(
 mutants(
     name = "of_sharing",
     patches = {
-        "//engine:demand.cc": [
+        "//engine/types:demand.cc": [
             "writer_beside_readers",
         ],
         "//engine/locks:holders.cc": [
@@ -677,40 +677,40 @@ mutants(
             "cursor_of_another_cluster_taken",
             "rest_of_the_events_skipped",
         ],
-        "//engine:watches.cc": [
+        "//engine/node:watches.cc": [
             "prefix_misses_its_own_key",
             "waiting_watch_overrun_unseen",
         ],
-        "//engine:node_callers.cc": [
+        "//engine/node:node_callers.cc": [
             "quiet_watch_doubts_the_leader",
         ],
-        "//engine:node.cc": [
+        "//engine/node:node.cc": [
             "values_overflow_the_frame",
         ],
     },
-    program = "//tests/engine:watch_test_body",
+    program = "//tests/engine/node:watch_test_body",
 )
 
 mutants(
     name = "of_cache",
     patches = {
-        "//io:lock_cache.cc": [
+        "//io/service:lock_cache.cc": [
             "cache_exceeds_its_tokens",
             "cache_serves_after_its_lease",
         ],
     },
-    program = "//tests/io:terms_test_body",
+    program = "//tests/io/api:terms_test_body",
 )
 
 mutants(
     name = "of_cron",
     patches = {
-        "//io:cron_schedule.cc": [
+        "//io/recipes:cron_schedule.cc": [
             "tick_repeated_in_autumn",
             "tick_runs_unrecorded",
         ],
     },
-    program = "//tests/io:cron_schedule_test_body",
+    program = "//tests/io/recipes:cron_schedule_test_body",
 )
 
 mutants(
@@ -732,11 +732,11 @@ mutants(
 mutants(
     name = "of_cluster_names",
     patches = {
-        "//engine:node_events.cc": [
+        "//engine/node:node_events.cc": [
             "other_name_admitted",
         ],
     },
-    program = "//tests/engine:cluster_name_test_body",
+    program = "//tests/engine/node:cluster_name_test_body",
 )
 
 mutants(
@@ -768,13 +768,13 @@ mutants(
 mutants(
     name = "of_voters",
     patches = {
-        "//engine:node.cc": [
+        "//engine/node:node.cc": [
             "expiries_wait_as_long_as_the_pause",
         ],
-        "//engine:node_events.cc": [
+        "//engine/node:node_events.cc": [
             "dead_leader_awaited",
         ],
-        "//engine:node_duties.cc": [
+        "//engine/node:node_duties.cc": [
             "free_vote_waits",
             "last_vote_left_to_a_silent_voter",
         ],
@@ -789,28 +789,28 @@ mutants(
             "rumour_names_loopback",
         ],
     },
-    program = "//tests/engine:loopback_test_body",
+    program = "//tests/engine/node:loopback_test_body",
 )
 
 mutants(
     name = "of_callers",
     patches = {
-        "//engine:node.cc": [
+        "//engine/node:node.cc": [
             "all_is_asked_of_a_guess",
             "answers_before_what_is_due",
             "granted_before_the_loss_is_told",
         ],
-        "//engine:node_callers.cc": [
+        "//engine/node:node_callers.cc": [
             "only_the_log_names_the_leader",
             "turn_refuses_what_is_larger",
         ],
-        "//engine:node_duties.cc": [
+        "//engine/node:node_duties.cc": [
             "hung_disk_is_given_a_vote",
             "hung_disk_keeps_its_vote",
             "lost_expiry_awaited",
             "thousand_expiries_in_one_entry",
         ],
-        "//engine:node_table.cc": [
+        "//engine/node:node_table.cc": [
             "long_log_applied_at_once",
         ],
         "//engine/consensus:consensus.cc": [
@@ -820,7 +820,7 @@ mutants(
             "freed_locks_are_no_work",
         ],
     },
-    program = "//tests/engine:node_test_body",
+    program = "//tests/engine/node:node_test_body",
 )
 
 mutants(
@@ -919,28 +919,28 @@ mutants(
 mutants(
     name = "of_old_states",
     patches = {
-        "//engine:node_birth.cc": [
+        "//engine/node:node_birth.cc": [
             "starts_over_instead_of_leaving",
         ],
-        "//engine:node_memory.cc": [
+        "//engine/node:node_memory.cc": [
             "backup_proves_its_votes_ended",
             "backup_speaks_for_its_id",
             "witness_forgets_at_a_restart",
         ],
-        "//engine:node_duties.cc": [
+        "//engine/node:node_duties.cc": [
             "disk_voter_replaced_soon",
         ],
         "//engine/consensus:consensus_follower.cc": [
             "lost_writes_not_noticed",
         ],
-        "//engine:witness.cc": [
+        "//engine/birth:witness.cc": [
             "copy_judged_by_its_starts_alone",
         ],
-        "//engine:node_events.cc": [
+        "//engine/node:node_events.cc": [
             "copy_votes_before_it_has_asked",
         ],
     },
-    program = "//tests/engine:old_state_test_body",
+    program = "//tests/engine/node:old_state_test_body",
 )
 
 mutants(
@@ -989,7 +989,7 @@ mutants(
 mutants(
     name = "of_journal_dir",
     patches = {
-        "//io:journal_dir.cc": [
+        "//io/disk:journal_dir.cc": [
             "child_loses_a_file_of_the_program",
             "emptied_journal_means_nothing",
             "failed_file_written_on",
@@ -999,7 +999,7 @@ mutants(
             "oldest_journal_put_aside_last",
         ],
     },
-    program = "//tests/io:journal_dir_test_body",
+    program = "//tests/io/disk:journal_dir_test_body",
 )
 
 mutants(
@@ -1088,146 +1088,146 @@ mutants(
 mutants(
     name = "of_failing_disk",
     patches = {
-        "//io:journal_dir.cc": [
+        "//io/disk:journal_dir.cc": [
             "failed_sync_ignored",
             "record_written_before_its_room",
             "successor_named_before_it_is_synced",
         ],
     },
-    program = "//tests/io:journal_disk_test_body",
+    program = "//tests/io/disk:journal_disk_test_body",
 )
 
 mutants(
     name = "of_kept_memory",
     patches = {
-        "//io:kept_memory.cc": [
+        "//io/disk:kept_memory.cc": [
             "damaged_log_proves_its_votes_ended",
             "leaver_comes_back_with_its_log",
             "old_log_looks_new",
             "start_counted_by_the_memory_alone",
         ],
     },
-    program = "//tests/io:kept_memory_test_body",
+    program = "//tests/io/disk:kept_memory_test_body",
 )
 
 mutants(
     name = "of_save_writer",
     patches = {
-        "//io:save_writer.cc": [
+        "//io/disk:save_writer.cc": [
             "failed_write_counts_as_saved",
         ],
     },
-    program = "//tests/io:save_writer_test_body",
+    program = "//tests/io/disk:save_writer_test_body",
 )
 
 mutants(
     name = "of_save_queue",
     patches = {
-        "//io:save_queue.cc": [
+        "//io/disk:save_queue.cc": [
             "later_saves_overtake_a_memory",
         ],
     },
-    program = "//tests/io:save_queue_test_body",
+    program = "//tests/io/disk:save_queue_test_body",
 )
 
 mutants(
     name = "of_state_dir",
     patches = {
-        "//io:directory_lock.cc": [
+        "//io/os:directory_lock.cc": [
             "children_inherit_the_lock",
             "directory_locked_by_a_file_alone",
         ],
-        "//io:state_dir.cc": [
+        "//io/disk:state_dir.cc": [
             "memory_named_before_its_bytes",
             "memory_written_in_place",
             "start_not_counted",
         ],
     },
-    program = "//tests/io:state_dir_test_body",
+    program = "//tests/io/disk:state_dir_test_body",
 )
 
 mutants(
     name = "of_endpoints",
     patches = {
-        "//io:endpoints.cc": [
+        "//io/discovery:endpoints.cc": [
             "loopback_advertised",
         ],
     },
-    program = "//tests/io:endpoints_test_body",
+    program = "//tests/io/discovery:endpoints_test_body",
 )
 
 mutants(
     name = "of_peer_watch",
     patches = {
-        "//io:peer_watch.cc": [
+        "//io/net:peer_watch.cc": [
             "unreachable_peer_told_once",
         ],
     },
-    program = "//tests/io:peer_watch_test_body",
+    program = "//tests/io/net:peer_watch_test_body",
 )
 
 mutants(
     name = "of_ownership",
     patches = {
-        "//io:lock_service.cc": [
+        "//io/service:lock_service.cc": [
             "waiters_renewed_too_late",
         ],
     },
-    program = "//tests/io:ownership_test_body",
+    program = "//tests/io/api:ownership_test_body",
 )
 
 mutants(
     name = "of_local_network",
     patches = {
-        "//io:local_network.cc": [
+        "//io/discovery:local_network.cc": [
             "every_address_taken_for_its_own",
         ],
     },
-    program = "//tests/io:local_network_test_body",
+    program = "//tests/io/discovery:local_network_test_body",
 )
 
 mutants(
     name = "of_fence_guard",
     patches = {
-        "//io:fence_guard.cc": [
+        "//io/recipes:fence_guard.cc": [
             "fence_without_its_directory",
         ],
     },
-    program = "//tests/io:fence_guard_test_body",
+    program = "//tests/io/recipes:fence_guard_test_body",
 )
 
 mutants(
     name = "of_reachability",
     patches = {
-        "//io:reachability.cc": [
+        "//io/net:reachability.cc": [
             "datagrams_excuse_blocked_streams",
         ],
     },
-    program = "//tests/io:reachability_test_body",
+    program = "//tests/io/net:reachability_test_body",
 )
 
 mutants(
     name = "of_seed_resolver",
     patches = {
-        "//io:resolver.cc": [
+        "//io/discovery:resolver.cc": [
             "first_address_of_a_name_only",
         ],
-        "//io:seed_resolver.cc": [
+        "//io/discovery:seed_resolver.cc": [
             "failed_lookup_forgets_the_addresses",
             "names_resolved_once",
         ],
     },
-    program = "//tests/io:seed_resolver_test_body",
+    program = "//tests/io/discovery:seed_resolver_test_body",
 )
 
 mutants(
     name = "of_seeds",
     patches = {
-        "//io:seeds.cc": [
+        "//io/discovery:seeds.cc": [
             "own_address_stands_for_its_whole_name",
         ],
     },
-    program = "//tests/io:seeds_test_body",
+    program = "//tests/io/discovery:seeds_test_body",
 )
 
 # All programs, and what they are.

@@ -7,8 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "engine/memory.h"
 #include "engine/storage/memory_file.h"
+#include "engine/types/memory.h"
 #include "gtest/gtest.h"
 #include "rapidcheck/gtest.h"
 #include "tests/engine/storage/memory_generator.h"

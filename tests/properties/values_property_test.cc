@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
+#include "engine/types/address.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "gtest/gtest.h"
 #include "rapidcheck/gtest.h"
 

@@ -6,9 +6,9 @@
 #include <variant>
 #include <vector>
 
-#include "engine/command.h"
-#include "engine/limits.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
+#include "engine/types/command.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"

@@ -9,7 +9,7 @@ cc_library(
     data = ["//:WORKSPACE"],
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//engine:check",
+        "//engine/base:check",
         "@com_google_absl//absl/strings",
     ],
 )

@@ -41,10 +41,10 @@ struct Exception {
 
 // CHECK says why on its way down.
 constexpr Exception kExceptions[] = {
-    {"engine/check.cc", "atomic"},
-    {"engine/check.cc", "cstdio"},
-    {"engine/check.cc", "cstdlib"},
-    {"engine/check.cc", "iostream"},
+    {"engine/base/check.cc", "atomic"},
+    {"engine/base/check.cc", "cstdio"},
+    {"engine/base/check.cc", "cstdlib"},
+    {"engine/base/check.cc", "iostream"},
 };
 
 // Time, threads, chance and hash order, for which the simulator has its own.
@@ -77,7 +77,7 @@ constexpr absl::string_view kBannedWords[] = {
     "std::unordered_", "thread_local",
 };
 
-// They go by the wall clock, which may be set: io/wait_deadline.h does not.
+// They go by the wall clock, which may be set: io/os/wait_deadline.h does not.
 constexpr absl::string_view kBannedInPrograms[] = {
     "AwaitWithDeadline(",
     "AwaitWithTimeout(",
@@ -100,12 +100,16 @@ struct FolderRule {
 const std::vector<FolderRule>& FolderRules() {
   static const auto* const rules = new std::vector<FolderRule>{
       {"engine/membership/",
-       {"engine/*", "engine/wire/", "engine/membership/"}},
-      {"engine/consensus/", {"engine/*", "engine/wire/", "engine/consensus/"}},
-      {"engine/locks/", {"engine/*", "engine/wire/", "engine/locks/"}},
-      {"engine/client/", {"engine/*", "engine/wire/", "engine/client/"}},
-      {"engine/storage/", {"engine/*", "engine/wire/", "engine/storage/"}},
-      {"engine/wire/", {"engine/*", "engine/wire/"}},
+       {"engine/base/", "engine/types/", "engine/wire/", "engine/membership/"}},
+      {"engine/consensus/",
+       {"engine/base/", "engine/types/", "engine/wire/", "engine/consensus/"}},
+      {"engine/locks/",
+       {"engine/base/", "engine/types/", "engine/wire/", "engine/locks/"}},
+      {"engine/client/",
+       {"engine/base/", "engine/types/", "engine/wire/", "engine/client/"}},
+      {"engine/storage/",
+       {"engine/base/", "engine/types/", "engine/wire/", "engine/storage/"}},
+      {"engine/wire/", {"engine/base/", "engine/types/", "engine/wire/"}},
       {"engine/", {"engine/"}},
       {"io/", {"engine/", "io/"}},
       {"sim/world/", {"engine/", "sim/world/"}},
@@ -127,14 +131,15 @@ const std::vector<FolderRule>& FolderRules() {
       {"tools/secure/", {"engine/", "io/", "tools/secure/"}},
       {"tools/replay/",
        {"engine/", "io/", "sim/", "tools/base/", "tools/replay/"}},
+      {"tools/harness/", {"engine/", "io/", "tools/base/", "tools/harness/"}},
       {"tools/cli/",
        {"engine/", "io/", "tools/base/", "tools/install/", "tools/monitor/",
         "tools/replay/", "tools/secure/", "tools/cli/"}},
       {"tools/examples/",
-       {"engine/", "io/", "tools/base/", "tools/cli/agent_cluster.h",
+       {"engine/", "io/", "tools/base/", "tools/harness/agent_cluster.h",
         "tools/examples/"}},
       {"tools/benchmark/",
-       {"engine/", "io/", "tools/base/", "tools/cli/agent_cluster.h",
+       {"engine/", "io/", "tools/base/", "tools/harness/agent_cluster.h",
         "tools/secure/", "tools/benchmark/"}},
       {"tools/simulator/",
        {"engine/", "sim/", "tools/base/", "tools/install/",

@@ -26,15 +26,15 @@ TEST(IncludeRulesTest, TheWholeTreeObeysThem) {
 }
 
 TEST(IncludeRulesTest, AClockPlantedInTheEngineIsFound) {
-  EXPECT_THAT(Violations("engine/node.cc",
+  EXPECT_THAT(Violations("engine/node/node.cc",
                          "#include <vector>\n"
                          "#include <chrono>\n"),
-              ElementsAre("engine/node.cc:2: may not include chrono"));
+              ElementsAre("engine/node/node.cc:2: may not include chrono"));
   EXPECT_THAT(
-      Violations("engine/node.cc", "#include \"absl/time/clock.h\"\n"),
-      ElementsAre("engine/node.cc:1: may not include absl/time/clock.h"));
-  EXPECT_THAT(Violations("engine/node.cc", "x = absl::Now();\n"),
-              ElementsAre("engine/node.cc:1: may not use absl::Now("));
+      Violations("engine/node/node.cc", "#include \"absl/time/clock.h\"\n"),
+      ElementsAre("engine/node/node.cc:1: may not include absl/time/clock.h"));
+  EXPECT_THAT(Violations("engine/node/node.cc", "x = absl::Now();\n"),
+              ElementsAre("engine/node/node.cc:1: may not use absl::Now("));
 }
 
 TEST(IncludeRulesTest, AnIncludeIsRecognisedInAnySpelling) {
@@ -48,13 +48,15 @@ TEST(IncludeRulesTest, CommentsMaySpeakOfAnything) {
 }
 
 TEST(IncludeRulesTest, DependenciesPointOneWay) {
-  EXPECT_THAT(Violations("engine/node.cc", "#include \"io/clock.h\"\n"),
-              ElementsAre("engine/node.cc:1: may not include io/clock.h"));
-  EXPECT_EQ(Violations("sim/a.cc", "#include \"io/clock.h\"\n").size(), 1);
+  EXPECT_THAT(
+      Violations("engine/node/node.cc", "#include \"io/os/clock.h\"\n"),
+      ElementsAre("engine/node/node.cc:1: may not include io/os/clock.h"));
+  EXPECT_EQ(Violations("sim/a.cc", "#include \"io/os/clock.h\"\n").size(), 1);
   EXPECT_EQ(Violations("io/a.cc", "#include \"sim/world/network.h\"\n").size(),
             1);
   EXPECT_EQ(Violations("tools/a.cc", "#include \"tests/b.h\"\n").size(), 1);
-  EXPECT_THAT(Violations("tools/a.cc", "#include \"io/clock.h\"\n"), IsEmpty());
+  EXPECT_THAT(Violations("tools/a.cc", "#include \"io/os/clock.h\"\n"),
+              IsEmpty());
 }
 
 TEST(IncludeRulesTest, MachinesDoNotIncludeEachOther) {
@@ -67,8 +69,8 @@ TEST(IncludeRulesTest, MachinesDoNotIncludeEachOther) {
                 .size(),
             1);
   EXPECT_THAT(Violations("engine/consensus/log.h",
-                         "#include \"engine/ids.h\"\n"
-                         "#include \"engine/command.h\"\n"),
+                         "#include \"engine/types/ids.h\"\n"
+                         "#include \"engine/types/command.h\"\n"),
               IsEmpty());
   EXPECT_EQ(
       Violations("engine/consensus/log.h", "#include \"engine/locks/lock.h\"\n")
@@ -107,14 +109,16 @@ TEST(IncludeRulesTest, ProgramsDoNotIncludeEachOther) {
       Violations("tools/cli/a.cc", "#include \"sim/world/world.h\"\n").size(),
       1);
   EXPECT_EQ(
-      Violations("tools/simulator/a.cc", "#include \"io/driver.h\"\n").size(),
+      Violations("tools/simulator/a.cc", "#include \"io/driver/driver.h\"\n")
+          .size(),
       1);
   EXPECT_EQ(
-      Violations("tools/base/a.cc", "#include \"tools/cli/ask.h\"\n").size(),
+      Violations("tools/base/a.cc", "#include \"tools/cli/client/ask.h\"\n")
+          .size(),
       1);
   EXPECT_THAT(Violations("tools/benchmark/a.cc",
                          "#include \"tools/base/words.h\"\n"
-                         "#include \"tools/cli/agent_cluster.h\"\n"),
+                         "#include \"tools/harness/agent_cluster.h\"\n"),
               IsEmpty());
 }
 

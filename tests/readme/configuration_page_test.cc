@@ -21,14 +21,14 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/check.h"
-#include "engine/options.h"
+#include "engine/base/check.h"
+#include "engine/types/address.h"
+#include "engine/types/options.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/purity/source_tree.h"
 #include "tools/base/child_process.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot {
 namespace {

@@ -4,7 +4,7 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/coordinator.h"
+#include "io/api/coordinator.h"
 
 // The lines of io/README.md, as they stand there.
 void SetLog(cachalot::CoordinatorOptions& options) {

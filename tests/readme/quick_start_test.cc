@@ -3,9 +3,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "engine/address.h"
+#include "engine/types/address.h"
 #include "gtest/gtest.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 std::string OwnAddress() {
   // Found once, so that the program is its own seed; free again by then.

@@ -7,10 +7,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/caller_limits.h"
+#include "io/service/caller_limits.h"
 #include "tests/purity/source_tree.h"
 
 namespace cachalot {

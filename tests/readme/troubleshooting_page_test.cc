@@ -8,7 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "gtest/gtest.h"
-#include "io/log_event.h"
+#include "io/telemetry/log_event.h"
 #include "tests/purity/source_tree.h"
 
 namespace cachalot {

@@ -16,7 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "gtest/gtest.h"
 #include "sim/run/plan.h"
 #include "sim/run/runner.h"

@@ -11,7 +11,7 @@ cc_test(
     srcs = ["log_page_test.cc"],
     data = ["//tools:README.md"],
     deps = [
-        "//io:log_event",
+        "//io/telemetry:log_event",
         "@com_google_absl//absl/strings",
         "@com_google_googletest//:gtest_main",
     ],

@@ -103,7 +103,7 @@ a_program_needs_nothing_that_only_tests_need() {
   expect "stdout" "${stdout}" "bazel ran: run -c opt //tools:demo*"
   run test //tools:demo
   expect "exit code" "${code}" 1
-  run build //tools:demo //tests/io:clock_test
+  run build //tools:demo //tests/io/os:clock_test
   expect "exit code" "${code}" 1
   run build --config=clang //tools:demo
   expect "exit code" "${code}" 1

@@ -9,7 +9,7 @@
 #include "absl/strings/str_split.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/log_event.h"
+#include "io/telemetry/log_event.h"
 
 namespace cachalot {
 namespace {

@@ -35,7 +35,7 @@ cc_library(
     srcs = ["service_manager.cc"],
     hdrs = ["service_manager.h"],
     deps = [
-        "//io:socket",
+        "//io/os:socket",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
     ],
@@ -47,8 +47,8 @@ cc_library(
     hdrs = ["interrupt.h"],
     deps = [
         ":wall_wait",
-        "//engine:check",
-        "//io:wait_deadline",
+        "//engine/base:check",
+        "//io/os:wait_deadline",
         "@com_google_absl//absl/time",
     ],
 )
@@ -58,7 +58,7 @@ cc_library(
     srcs = ["json_text.cc"],
     hdrs = ["json_text.h"],
     deps = [
-        "//io:escape",
+        "//io/os:escape",
         "@com_google_absl//absl/strings",
         "@nlohmann_json//:json",
     ],
@@ -69,8 +69,8 @@ cc_library(
     srcs = ["table.cc"],
     hdrs = ["table.h"],
     deps = [
-        "//engine:check",
-        "//io:escape",
+        "//engine/base:check",
+        "//io/os:escape",
         "@com_google_absl//absl/strings",
     ],
 )
@@ -80,7 +80,7 @@ cc_library(
     srcs = ["version.cc"],
     hdrs = ["version.h"],
     deps = [
-        "//io:version",
+        "//io/api:version",
         "@com_google_absl//absl/strings",
     ],
 )
@@ -98,8 +98,8 @@ cc_library(
     srcs = ["words.cc"],
     hdrs = ["words.h"],
     deps = [
-        "//engine:request",
-        "//io:agent_status",
+        "//engine/types:request",
+        "//io/telemetry:agent_status",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
     ],
@@ -112,7 +112,7 @@ cc_library(
     hdrs = ["child_process.h"],
     deps = [
         ":interrupt",
-        "//io:socket",
+        "//io/os:socket",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
@@ -125,8 +125,8 @@ cc_library(
     srcs = ["output.cc"],
     hdrs = ["output.h"],
     deps = [
-        "//engine:check",
-        "//io:wait_deadline",
+        "//engine/base:check",
+        "//io/os:wait_deadline",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/strings",
     ],

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 namespace cachalot::tools {
 

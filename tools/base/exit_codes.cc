@@ -8,7 +8,7 @@
 namespace cachalot::tools {
 
 ExitCode ExitCodeOf(const absl::Status& status) {
-  // The codes' meanings: the top of io/coordinator.h.
+  // The codes' meanings: the top of io/api/coordinator.h.
   switch (status.code()) {
     case absl::StatusCode::kOk:
       return ExitCode::kOk;

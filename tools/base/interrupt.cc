@@ -11,7 +11,7 @@
 #include <atomic>
 
 #include "absl/time/clock.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "tools/base/wall_wait.h"
 
 namespace cachalot::tools {

@@ -4,7 +4,7 @@
 #include <optional>
 
 #include "absl/time/time.h"
-#include "io/wait_deadline.h"
+#include "io/os/wait_deadline.h"
 
 namespace cachalot::tools {
 

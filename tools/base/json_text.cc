@@ -2,7 +2,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "io/escape.h"
+#include "io/os/escape.h"
 
 namespace cachalot::tools {
 namespace {

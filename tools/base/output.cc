@@ -10,7 +10,7 @@
 #include <cstdio>
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot::tools {
 

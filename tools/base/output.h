@@ -3,7 +3,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "io/wait_deadline.h"
+#include "io/os/wait_deadline.h"
 
 namespace cachalot::tools {
 

@@ -9,7 +9,7 @@
 #include <cstdlib>
 
 #include "absl/strings/numbers.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 namespace cachalot::tools {
 namespace {

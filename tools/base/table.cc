@@ -5,8 +5,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
-#include "io/escape.h"
+#include "engine/base/check.h"
+#include "io/os/escape.h"
 
 namespace cachalot::tools {
 

@@ -1,7 +1,7 @@
 #include "tools/base/version.h"
 
 #include "absl/strings/str_cat.h"
-#include "io/version.h"
+#include "io/api/version.h"
 
 namespace cachalot::tools {
 

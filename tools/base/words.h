@@ -6,8 +6,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/request.h"
-#include "io/agent_status.h"
+#include "engine/types/request.h"
+#include "io/telemetry/agent_status.h"
 
 namespace cachalot::tools {
 

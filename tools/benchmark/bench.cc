@@ -36,7 +36,7 @@
 #include "tools/benchmark/outage_workload.h"
 #include "tools/benchmark/pair_workload.h"
 #include "tools/benchmark/reconnect_workload.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

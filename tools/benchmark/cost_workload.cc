@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "tools/base/interrupt.h"
 
 namespace cachalot::tools {

@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "tools/benchmark/pair_workload.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 

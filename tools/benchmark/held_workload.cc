@@ -18,9 +18,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
 #include "absl/time/clock.h"
-#include "engine/request.h"
-#include "io/agent_status.h"
-#include "io/coordinator.h"
+#include "engine/types/request.h"
+#include "io/api/coordinator.h"
+#include "io/telemetry/agent_status.h"
 
 namespace cachalot::tools {
 namespace {

@@ -4,7 +4,7 @@
 #include <bit>
 #include <cmath>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot::tools {
 

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/request.h"
+#include "engine/types/request.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "nlohmann/json.hpp"

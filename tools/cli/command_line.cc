@@ -9,8 +9,8 @@
 #include "absl/strings/str_join.h"
 #include "tools/base/flags.h"
 #include "tools/base/output.h"
-#include "tools/cli/agent_flags.h"
-#include "tools/cli/overview.h"
+#include "tools/cli/agent/agent_flags.h"
+#include "tools/cli/client/overview.h"
 
 namespace cachalot::tools {
 namespace {

@@ -20,13 +20,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 #include "nlohmann/json.hpp"
 #include "tools/base/child_process.h"
 #include "tools/base/exit_codes.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/words.h"
-#include "tools/cli/agent_cluster.h"
+#include "tools/harness/agent_cluster.h"
 
 namespace cachalot::tools {
 namespace {

@@ -69,10 +69,10 @@ cc_library(
         name = name + "_file",
         srcs = [
             name + ".in",
-            "//engine:version.h",
+            "//engine/base:version.h",
         ],
         outs = [name],
-        cmd = "version=$$(sed -n 's/.*kVersion\\[\\] = \"\\(.*\\)\";/\\1/p' $(location //engine:version.h)) && " +
+        cmd = "version=$$(sed -n 's/.*kVersion\\[\\] = \"\\(.*\\)\";/\\1/p' $(location //engine/base:version.h)) && " +
               "test -n \"$$version\" && " +
               "sed \"s/@VERSION@/$$version/g\" $(location %s.in) > $@" % name,
     )

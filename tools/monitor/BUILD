@@ -15,7 +15,7 @@ cc_library(
 cc_library(
     name = "dropped",
     hdrs = ["dropped.h"],
-    deps = ["//io:agent_status"],
+    deps = ["//io/telemetry:agent_status"],
 )
 
 cc_library(
@@ -25,10 +25,10 @@ cc_library(
     deps = [
         ":dropped",
         ":process_use",
-        "//engine:member",
-        "//io:agent_status",
-        "//io:escape",
-        "//io:version",
+        "//engine/types:member",
+        "//io/telemetry:agent_status",
+        "//io/os:escape",
+        "//io/api:version",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/time",
         "@prometheus_cpp//:core",
@@ -40,10 +40,10 @@ cc_library(
     srcs = ["http_server.cc"],
     hdrs = ["http_server.h"],
     deps = [
-        "//engine:address",
-        "//engine:check",
-        "//io:host_port",
-        "//io:socket",
+        "//engine/types:address",
+        "//engine/base:check",
+        "//io/discovery:host_port",
+        "//io/os:socket",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",

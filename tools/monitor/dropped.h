@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "io/agent_status.h"
+#include "io/telemetry/agent_status.h"
 
 namespace cachalot::tools {
 

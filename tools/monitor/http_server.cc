@@ -21,9 +21,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
-#include "io/host_port.h"
-#include "io/socket.h"
+#include "engine/base/check.h"
+#include "io/discovery/host_port.h"
+#include "io/os/socket.h"
 
 namespace cachalot::tools {
 namespace {

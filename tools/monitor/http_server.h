@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/address.h"
+#include "engine/types/address.h"
 
 struct event_base;
 struct evhttp;

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "io/agent_status.h"
+#include "io/telemetry/agent_status.h"
 #include "tools/monitor/process_use.h"
 
 namespace cachalot::tools {

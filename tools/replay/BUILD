@@ -10,9 +10,9 @@ cc_library(
     srcs = ["replay_command.cc"],
     hdrs = ["replay_command.h"],
     deps = [
-        "//engine:ids",
+        "//engine/types:ids",
         "//engine/wire:codec",
-        "//io:escape",
+        "//io/os:escape",
         "//io/record:replay",
         "//sim/report:record",
         "//sim/report/page:page",

@@ -12,7 +12,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "engine/wire/codec.h"
-#include "io/escape.h"
+#include "io/os/escape.h"
 #include "sim/report/page/page.h"
 #include "sim/report/record.h"
 #include "sim/world/describe.h"

@@ -7,7 +7,7 @@
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "io/certificate_files.h"
+#include "io/secure/certificate_files.h"
 #include "io/secure/certificates.h"
 
 namespace cachalot::tools {

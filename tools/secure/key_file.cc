@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "io/file_bytes.h"
+#include "io/os/file_bytes.h"
 #include "io/secure/key_ring.h"
 #include "tools/secure/secret_files.h"
 

@@ -11,8 +11,8 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "io/disk_error.h"
-#include "io/file_bytes.h"
+#include "io/os/disk_error.h"
+#include "io/os/file_bytes.h"
 
 namespace cachalot::tools {
 

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 namespace cachalot::tools {
 

@@ -100,7 +100,7 @@ cc_library(
     srcs = ["mutants.cc"],
     visibility = ["//tools:__pkg__"],
     deps = [
-        "//engine:random",
+        "//engine/base:random",
         "//tools/base:child_process",
         "//tools/base:table",
         "@cli11//:cli11",

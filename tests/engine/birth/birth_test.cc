@@ -11,13 +11,13 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/base/random.h"
 #include "engine/locks/token_counter.h"
-#include "engine/outbox.h"
-#include "engine/random.h"
+#include "engine/types/address.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "engine/wire/message.h"
+#include "engine/wire/outbox.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "engine/ids.h"
-#include "engine/memory.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/memory.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 

@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/address.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
 #include "engine/locks/succession.h"
+#include "engine/types/address.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 

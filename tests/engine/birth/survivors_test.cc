@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/instant.h"
+#include "engine/types/instant.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {

@@ -1,7 +1,7 @@
 #include "tests/engine/client/lone_client.h"
 
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 
 namespace cachalot {
 namespace {

@@ -13,13 +13,13 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/action.h"
 #include "engine/client/client.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/options.h"
-#include "engine/request.h"
+#include "engine/types/action.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/options.h"
+#include "engine/types/request.h"
 #include "engine/wire/message.h"
 
 namespace cachalot {

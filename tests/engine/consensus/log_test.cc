@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "gtest/gtest.h"
 #include "tests/engine/consensus/parts.h"
 

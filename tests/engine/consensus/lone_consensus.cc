@@ -1,7 +1,7 @@
 #include "tests/engine/consensus/lone_consensus.h"
 
-#include "engine/check.h"
-#include "engine/random.h"
+#include "engine/base/check.h"
+#include "engine/base/random.h"
 #include "tests/engine/consensus/parts.h"
 
 namespace cachalot {

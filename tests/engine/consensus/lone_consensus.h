@@ -12,14 +12,14 @@
 
 #include "absl/strings/cord.h"
 #include "absl/time/time.h"
-#include "engine/action.h"
 #include "engine/consensus/consensus.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/options.h"
-#include "engine/outbox.h"
-#include "engine/saved_state.h"
+#include "engine/types/action.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/options.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
+#include "engine/wire/outbox.h"
 
 namespace cachalot {
 

@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "engine/address.h"
-#include "engine/cluster_time.h"
-#include "engine/shared_bytes.h"
+#include "engine/base/shared_bytes.h"
+#include "engine/types/address.h"
+#include "engine/types/cluster_time.h"
 #include "engine/wire/codec.h"
 
 namespace cachalot {

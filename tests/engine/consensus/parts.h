@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "engine/consensus/log.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

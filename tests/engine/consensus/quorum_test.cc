@@ -5,8 +5,8 @@
 #include <map>
 #include <vector>
 
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "gtest/gtest.h"
 #include "tests/engine/consensus/parts.h"
 

@@ -6,14 +6,14 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "engine/check.h"
-#include "engine/fingerprint.h"
-#include "engine/options.h"
+#include "engine/base/check.h"
+#include "engine/types/fingerprint.h"
+#include "engine/types/options.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "sim/world/chance.h"
 #include "tests/engine/consensus/parts.h"
-#include "tests/engine/narrow_message.h"
+#include "tests/engine/testing/narrow_message.h"
 
 namespace cachalot {
 namespace {

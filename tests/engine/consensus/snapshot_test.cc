@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
 #include "engine/consensus/consensus.h"
-#include "engine/ids.h"
-#include "engine/limits.h"
-#include "engine/saved_state.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 #include "tests/engine/consensus/lone_consensus.h"

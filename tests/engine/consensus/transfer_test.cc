@@ -2,8 +2,8 @@
 
 #include "absl/time/time.h"
 #include "engine/consensus/consensus.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 #include "tests/engine/consensus/lone_consensus.h"

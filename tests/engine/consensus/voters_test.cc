@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/saved_state.h"
+#include "engine/types/saved_state.h"
 #include "gtest/gtest.h"
 #include "tests/engine/consensus/parts.h"
 

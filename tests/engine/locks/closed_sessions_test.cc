@@ -3,9 +3,9 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
-#include "engine/limits.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {

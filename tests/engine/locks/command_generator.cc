@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

@@ -8,10 +8,10 @@
 
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "engine/command.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
+#include "engine/types/command.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
 
 namespace cachalot {
 

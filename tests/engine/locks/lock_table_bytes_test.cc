@@ -9,10 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/command.h"
-#include "engine/ids.h"
+#include "engine/base/random.h"
 #include "engine/locks/lock_table.h"
-#include "engine/random.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
 #include "gtest/gtest.h"
 #include "tests/engine/locks/command_generator.h"
 

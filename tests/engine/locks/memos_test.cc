@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <variant>
 
-#include "engine/ids.h"
-#include "engine/limits.h"
-#include "engine/request.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
+#include "engine/types/request.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {

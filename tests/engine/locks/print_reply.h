@@ -3,9 +3,9 @@
 
 #include <ostream>
 
-#include "engine/command.h"
-#include "engine/demand.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/demand.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 

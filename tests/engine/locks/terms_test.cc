@@ -8,10 +8,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/command.h"
-#include "engine/limits.h"
 #include "engine/locks/lock_table.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/limits.h"
+#include "engine/types/request.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/engine/locks/lock_table_fixture.h"

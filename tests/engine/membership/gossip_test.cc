@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "engine/address.h"
-#include "engine/ids.h"
-#include "engine/member.h"
+#include "engine/types/address.h"
+#include "engine/types/ids.h"
+#include "engine/types/member.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"

@@ -5,10 +5,10 @@
 #include <optional>
 #include <vector>
 
-#include "engine/address.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/member.h"
+#include "engine/types/address.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/member.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 

@@ -1,10 +1,10 @@
 #include <cstdint>
 
 #include "absl/time/time.h"
-#include "engine/limits.h"
-#include "engine/member.h"
 #include "engine/membership/membership.h"
-#include "engine/options.h"
+#include "engine/types/limits.h"
+#include "engine/types/member.h"
+#include "engine/types/options.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 #include "tests/engine/membership/membership_network.h"

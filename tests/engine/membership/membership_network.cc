@@ -6,11 +6,11 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "engine/limits.h"
 #include "engine/membership/member_list.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 #include "gtest/gtest.h"
-#include "tests/engine/narrow_message.h"
+#include "tests/engine/testing/narrow_message.h"
 
 namespace cachalot {
 namespace {

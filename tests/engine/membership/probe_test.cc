@@ -2,8 +2,8 @@
 
 #include <cstdint>
 
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {

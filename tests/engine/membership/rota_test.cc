@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
-#include "engine/ids.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
+#include "engine/types/ids.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {

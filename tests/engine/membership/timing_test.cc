@@ -1,7 +1,7 @@
 #include "engine/membership/timing.h"
 
 #include "absl/time/time.h"
-#include "engine/options.h"
+#include "engine/types/options.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {

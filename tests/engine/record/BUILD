@@ -4,7 +4,7 @@ test_of_mutants(
     name = "checkpoint_test",
     size = "medium",
     deps = [
-        "//engine:random",
+        "//engine/base:random",
         "//engine/record:checkpoint",
         "//engine/record:steps",
         "//sim/run:runner",

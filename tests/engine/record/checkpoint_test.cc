@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "engine/record/steps.h"
 #include "gtest/gtest.h"
 #include "sim/run/runner.h"

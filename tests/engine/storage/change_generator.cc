@@ -6,11 +6,11 @@
 
 #include "absl/strings/cord.h"
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
-#include "engine/ids.h"
-#include "engine/memory.h"
-#include "engine/shared_bytes.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/storage/change_codec.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/ids.h"
+#include "engine/types/memory.h"
 
 namespace cachalot {
 namespace {

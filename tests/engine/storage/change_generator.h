@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/random.h"
-#include "engine/saved_state.h"
+#include "engine/base/random.h"
+#include "engine/types/saved_state.h"
 
 namespace cachalot {
 

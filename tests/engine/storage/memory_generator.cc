@@ -6,13 +6,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/address.h"
-#include "engine/check.h"
-#include "engine/ids.h"
-#include "engine/limits.h"
-#include "engine/random.h"
+#include "engine/base/check.h"
+#include "engine/base/checksum.h"
+#include "engine/base/random.h"
 #include "engine/storage/memory_file.h"
-#include "engine/wire/checksum.h"
+#include "engine/types/address.h"
+#include "engine/types/ids.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "engine/memory.h"
+#include "engine/types/memory.h"
 
 namespace cachalot {
 

@@ -1,4 +1,6 @@
-package(default_visibility = ["//tests:__subpackages__"])
+package(default_visibility = [
+    "//tests:__subpackages__",
+])
 
 cc_library(
     name = "message_generator",
@@ -6,12 +8,12 @@ cc_library(
     srcs = ["message_generator.cc"],
     hdrs = ["message_generator.h"],
     deps = [
-        "//engine:command",
-        "//engine:demand",
-        "//engine:limits",
-        "//engine:random",
-        "//engine:saved_state",
-        "//engine:shared_bytes",
+        "//engine/types:command",
+        "//engine/types:demand",
+        "//engine/types:limits",
+        "//engine/base:random",
+        "//engine/types:saved_state",
+        "//engine/base:shared_bytes",
         "//engine/wire:message",
         "@com_google_absl//absl/time",
     ],
@@ -23,10 +25,10 @@ cc_library(
     srcs = ["within_limits.cc"],
     hdrs = ["within_limits.h"],
     deps = [
-        "//engine:command",
-        "//engine:limits",
-        "//engine:overloaded",
-        "//engine:saved_state",
+        "//engine/types:command",
+        "//engine/types:limits",
+        "//engine/base:overloaded",
+        "//engine/types:saved_state",
         "//engine/wire:message",
         "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/time",
@@ -40,27 +42,16 @@ cc_library(
     hdrs = ["hostile.h"],
     deps = [
         ":within_limits",
-        "//engine:check",
-        "//engine:command",
-        "//engine:limits",
-        "//engine:random",
-        "//engine:saved_state",
-        "//engine/wire:checksum",
+        "//engine/base:check",
+        "//engine/types:command",
+        "//engine/types:limits",
+        "//engine/base:random",
+        "//engine/types:saved_state",
+        "//engine/base:checksum",
         "//engine/wire:codec",
         "//engine/wire:message",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/strings",
-    ],
-)
-
-cc_test(
-    name = "checksum_test",
-    size = "small",
-    srcs = ["checksum_test.cc"],
-    deps = [
-        "//engine/wire:checksum",
-        "@com_google_absl//absl/strings",
-        "@com_google_googletest//:gtest_main",
     ],
 )
 
@@ -85,8 +76,8 @@ cc_test(
     deps = [
         ":hostile",
         ":message_generator",
-        "//engine:limits",
-        "//engine:random",
+        "//engine/types:limits",
+        "//engine/base:random",
         "//engine/wire:codec",
         "//engine/wire:message",
         "//engine/wire:wire_fbs",

@@ -3,11 +3,11 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "engine/check.h"
-#include "engine/command.h"
-#include "engine/limits.h"
-#include "engine/saved_state.h"
-#include "engine/wire/checksum.h"
+#include "engine/base/check.h"
+#include "engine/base/checksum.h"
+#include "engine/types/command.h"
+#include "engine/types/limits.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "tests/engine/wire/within_limits.h"

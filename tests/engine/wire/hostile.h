@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
 
 namespace cachalot {
 

@@ -9,8 +9,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "engine/limits.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "engine/wire/wire_generated.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "absl/time/time.h"
-#include "engine/limits.h"
-#include "engine/shared_bytes.h"
+#include "engine/base/shared_bytes.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 

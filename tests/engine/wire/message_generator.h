@@ -5,10 +5,10 @@
 #include <variant>
 #include <vector>
 
-#include "engine/command.h"
-#include "engine/demand.h"
-#include "engine/random.h"
-#include "engine/saved_state.h"
+#include "engine/base/random.h"
+#include "engine/types/command.h"
+#include "engine/types/demand.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 
 namespace cachalot {

@@ -6,8 +6,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/time/time.h"
-#include "engine/limits.h"
-#include "engine/overloaded.h"
+#include "engine/base/overloaded.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {

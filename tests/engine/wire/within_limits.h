@@ -3,14 +3,14 @@
 
 #include <vector>
 
-#include "engine/command.h"
-#include "engine/saved_state.h"
+#include "engine/types/command.h"
+#include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 
 namespace cachalot {
 
-// Whether every part is held to engine/limits.h: said a second time, apart from
-// the codec, to judge it.
+// Whether every part is held to engine/types/limits.h: said a second time,
+// apart from the codec, to judge it.
 bool WithinLimits(const Message& message);
 bool WithinLimits(const std::vector<LockCommand>& commands);
 bool WithinLimits(const Configuration& configuration);

@@ -10,9 +10,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/ids.h"
-#include "io/coordinator.h"
-#include "io/held_lock.h"
+#include "engine/types/ids.h"
+#include "io/api/coordinator.h"
+#include "io/api/held_lock.h"
 #include "sim/world/chance.h"
 #include "tests/io/judge/judge.h"
 

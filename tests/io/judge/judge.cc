@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "engine/event.h"
-#include "engine/instant.h"
+#include "engine/types/event.h"
+#include "engine/types/instant.h"
 #include "sim/judge/complaint.h"
 
 namespace cachalot::io_judge {

@@ -3,7 +3,7 @@
 #include <iterator>
 #include <memory>
 
-#include "engine/limits.h"
+#include "engine/types/limits.h"
 #include "sim/judge/complaint.h"
 #include "tests/io/judge/judge.h"
 

@@ -9,10 +9,10 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
-#include "engine/ids.h"
-#include "io/frame_reader.h"
+#include "engine/types/ids.h"
 #include "io/local/protocol.h"
-#include "io/socket.h"
+#include "io/os/frame_reader.h"
+#include "io/os/socket.h"
 #include "sim/world/chance.h"
 #include "tests/io/judge/judge.h"
 #include "tests/io/judge/virtual_time.h"

@@ -5,8 +5,8 @@
 #include <variant>
 
 #include "absl/status/statusor.h"
-#include "engine/check.h"
-#include "engine/overloaded.h"
+#include "engine/base/check.h"
+#include "engine/base/overloaded.h"
 
 namespace cachalot::io_judge {
 namespace {

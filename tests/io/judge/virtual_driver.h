@@ -9,15 +9,15 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "engine/action.h"
-#include "engine/event.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/node.h"
-#include "engine/options.h"
-#include "io/engine_driver.h"
-#include "io/event_loop.h"
-#include "io/transport.h"
+#include "engine/node/node.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/options.h"
+#include "io/driver/engine_driver.h"
+#include "io/net/transport.h"
+#include "io/os/event_loop.h"
 #include "sim/world/chance.h"
 #include "sim/world/clock.h"
 #include "tests/io/judge/virtual_time.h"
@@ -34,10 +34,10 @@ class DriverWatcher {
   virtual void OnTurnEnded() = 0;
 };
 
-// Runs a real Node in virtual time, turn by turn as io/driver.h does it, and
-// the lock service on top of it. What it leaves out is the thread, the sockets
-// of peers and the clocks of the machine; the event loop is a real one, since
-// the local socket is.
+// Runs a real Node in virtual time, turn by turn as io/driver/driver.h does it,
+// and the lock service on top of it. What it leaves out is the thread, the
+// sockets of peers and the clocks of the machine; the event loop is a real one,
+// since the local socket is.
 //
 // A turn may come late, take in some of what has arrived, and go on with clocks
 // that it read some time ago.

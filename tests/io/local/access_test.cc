@@ -12,13 +12,13 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/coordinator.h"
+#include "io/api/coordinator.h"
 #include "io/local/access_rules.h"
 #include "io/local/client.h"
-#include "io/socket.h"
-#include "io/wait_deadline.h"
-#include "tests/io/connect_from.h"
+#include "io/os/socket.h"
+#include "io/os/wait_deadline.h"
 #include "tests/io/secure/test_authority.h"
+#include "tests/io/testing/connect_from.h"
 
 namespace cachalot {
 namespace {

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/socket.h"
+#include "io/os/socket.h"
 
 namespace cachalot {
 namespace {

@@ -4,10 +4,10 @@ test_of_mutants(
     name = "replay_test",
     size = "medium",
     deps = [
-        "//engine:random",
+        "//engine/base:random",
         "//engine/record:steps",
-        "//io:clock",
-        "//io:wait_deadline",
+        "//io/os:clock",
+        "//io/os:wait_deadline",
         "//io/record:replay",
         "//io/record:segment",
         "//io/record:step_recorder",

@@ -17,14 +17,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "engine/record/steps.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/clock.h"
+#include "io/os/clock.h"
+#include "io/os/wait_deadline.h"
 #include "io/record/segment.h"
 #include "io/record/step_recorder.h"
-#include "io/wait_deadline.h"
 
 namespace cachalot {
 namespace {

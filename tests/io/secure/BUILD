@@ -28,8 +28,8 @@ test_of_mutants(
     size = "small",
     deps = [
         ":stream_pair",
-        "//io:frame_writer",
-        "//io:socket",
+        "//io/os:frame_writer",
+        "//io/os:socket",
         "//io/secure:key_ring",
         "//io/secure:secure_stream",
         "@com_google_absl//absl/strings",
@@ -44,7 +44,7 @@ cc_library(
     testonly = True,
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//engine:check",
+        "//engine/base:check",
         "//io/secure:certificates",
         "//io/secure:secure_stream",
         "//tools/secure:authority",
@@ -57,9 +57,9 @@ cc_library(
     testonly = True,
     visibility = ["//tests:__subpackages__"],
     deps = [
-        "//engine:check",
-        "//io:frame_writer",
-        "//io:socket",
+        "//engine/base:check",
+        "//io/os:frame_writer",
+        "//io/os:socket",
         "//io/secure:secure_stream",
     ],
 )
@@ -70,7 +70,7 @@ test_of_mutants(
     deps = [
         ":stream_pair",
         ":test_authority",
-        "//io:file_bytes",
+        "//io/os:file_bytes",
         "//io/secure:certificates",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",
@@ -82,8 +82,8 @@ test_of_mutants(
     size = "small",
     deps = [
         ":test_authority",
-        "//engine:check",
-        "//io:frame_writer",
+        "//engine/base:check",
+        "//io/os:frame_writer",
         "//io/secure:handshakes",
         "@com_google_absl//absl/algorithm:container",
         "@com_google_absl//absl/strings",

@@ -11,7 +11,7 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/file_bytes.h"
+#include "io/os/file_bytes.h"
 #include "tests/io/secure/stream_pair.h"
 #include "tests/io/secure/test_authority.h"
 

@@ -12,10 +12,10 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/frame_writer.h"
+#include "io/os/frame_writer.h"
 #include "tests/io/secure/test_authority.h"
 
 namespace cachalot {

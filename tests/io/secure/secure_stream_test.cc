@@ -12,9 +12,9 @@
 
 #include "absl/strings/string_view.h"
 #include "gtest/gtest.h"
-#include "io/frame_writer.h"
+#include "io/os/frame_writer.h"
+#include "io/os/socket.h"
 #include "io/secure/key_ring.h"
-#include "io/socket.h"
 #include "tests/io/secure/stream_pair.h"
 
 namespace cachalot {

@@ -10,10 +10,10 @@
 #include <string>
 #include <utility>
 
-#include "engine/check.h"
-#include "io/frame_writer.h"
+#include "engine/base/check.h"
+#include "io/os/frame_writer.h"
+#include "io/os/socket.h"
 #include "io/secure/secure_stream.h"
-#include "io/socket.h"
 
 namespace cachalot {
 

@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "engine/check.h"
+#include "engine/base/check.h"
 #include "io/secure/certificates.h"
 #include "io/secure/secure_stream.h"
 #include "tools/secure/authority.h"

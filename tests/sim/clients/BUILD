@@ -4,9 +4,9 @@ cc_test(
     name = "history_test",
     srcs = ["history_test.cc"],
     deps = [
-        "//engine:demand",
-        "//engine:ids",
-        "//engine:request",
+        "//engine/types:demand",
+        "//engine/types:ids",
+        "//engine/types:request",
         "//sim/clients:history",
         "//sim/world:instant",
         "@com_google_absl//absl/status",
@@ -19,10 +19,10 @@ cc_test(
 test_of_mutants(
     name = "linearizability_test",
     deps = [
-        "//engine:demand",
-        "//engine:ids",
-        "//engine:random",
-        "//engine:request",
+        "//engine/types:demand",
+        "//engine/types:ids",
+        "//engine/base:random",
+        "//engine/types:request",
         "//sim/clients:history",
         "//sim/clients:linearizability",
         "//sim/judge:demands",
@@ -36,7 +36,7 @@ cc_test(
     name = "resource_test",
     srcs = ["resource_test.cc"],
     deps = [
-        "//engine:ids",
+        "//engine/types:ids",
         "//sim/clients:resource",
         "//sim/world",
         "//sim/world:chance",

@@ -6,9 +6,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/request.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "gtest/gtest.h"
 #include "sim/world/instant.h"
 

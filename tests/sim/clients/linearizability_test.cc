@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/random.h"
-#include "engine/request.h"
+#include "engine/base/random.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sim/clients/history.h"

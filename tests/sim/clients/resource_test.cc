@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sim/world/chance.h"

@@ -5,7 +5,7 @@ cc_test(
     size = "large",
     srcs = ["explore_test.cc"],
     deps = [
-        "//engine:random",
+        "//engine/base:random",
         "//sim/explore:choice",
         "//sim/explore:explorer",
         "//sim/explore:small_world",

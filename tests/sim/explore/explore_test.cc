@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "engine/random.h"
+#include "engine/base/random.h"
 #include "gtest/gtest.h"
 #include "sim/explore/beginning.h"
 #include "sim/explore/choice.h"

@@ -1,10 +1,10 @@
 #include "sim/judge/belief_checkers.h"
 
 #include "absl/time/time.h"
-#include "engine/action.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
-#include "engine/request.h"
+#include "engine/types/action.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/request.h"
 #include "gtest/gtest.h"
 #include "sim/world/instant.h"
 

@@ -1,7 +1,7 @@
 #include "sim/judge/election_checkers.h"
 
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "gtest/gtest.h"
 
 namespace cachalot::sim {

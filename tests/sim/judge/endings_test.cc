@@ -1,7 +1,7 @@
 #include "sim/judge/endings.h"
 
 #include "absl/time/time.h"
-#include "engine/ids.h"
+#include "engine/types/ids.h"
 #include "gtest/gtest.h"
 
 namespace cachalot::sim {

@@ -5,10 +5,10 @@
 #include <variant>
 #include <vector>
 
-#include "engine/command.h"
-#include "engine/demand.h"
-#include "engine/ids.h"
-#include "engine/request.h"
+#include "engine/types/command.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "gtest/gtest.h"
 
 namespace cachalot::sim {

@@ -1,8 +1,8 @@
 #include "sim/judge/kicked.h"
 
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "gtest/gtest.h"
 
 namespace cachalot::sim {

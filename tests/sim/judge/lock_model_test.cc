@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/cluster_time.h"
-#include "engine/command.h"
-#include "engine/ids.h"
 #include "engine/locks/lock_table.h"
-#include "engine/request.h"
+#include "engine/types/cluster_time.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
 #include "gtest/gtest.h"
 
 namespace cachalot::sim {

@@ -1,8 +1,8 @@
 #include "sim/judge/majority_reports.h"
 
 #include "absl/time/time.h"
-#include "engine/ids.h"
-#include "engine/instant.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
 #include "gtest/gtest.h"
 #include "sim/world/instant.h"
 

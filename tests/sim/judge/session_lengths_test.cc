@@ -1,9 +1,9 @@
 #include "sim/judge/session_lengths.h"
 
 #include "absl/time/time.h"
-#include "engine/command.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
+#include "engine/types/command.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "gtest/gtest.h"
 
 namespace cachalot::sim {

@@ -3,8 +3,8 @@ cc_binary(
     testonly = True,
     srcs = ["write_runs.cc"],
     deps = [
-        "//engine:check",
-        "//engine:request",
+        "//engine/base:check",
+        "//engine/types:request",
         "//sim/report:heading",
         "//sim/report:record",
         "//sim/report:recorder",
@@ -26,8 +26,8 @@ cc_test(
     name = "record_test",
     srcs = ["record_test.cc"],
     deps = [
-        "//engine:event",
-        "//engine:request",
+        "//engine/types:event",
+        "//engine/types:request",
         "//sim/report:record",
         "//sim/report:recorder",
         "//sim/run:runner",
@@ -46,7 +46,7 @@ cc_test(
     name = "perfetto_test",
     srcs = ["perfetto_test.cc"],
     deps = [
-        "//engine:ids",
+        "//engine/types:ids",
         "//sim/report:perfetto",
         "//sim/report:record",
         "//sim/report:recorder",

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/event.h"
-#include "engine/request.h"
+#include "engine/types/event.h"
+#include "engine/types/request.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "sim/report/recorder.h"

@@ -37,7 +37,7 @@ cc_test(
 test_of_mutants(
     name = "clock_test",
     deps = [
-        "//engine:instant",
+        "//engine/types:instant",
         "//sim/world:chance",
         "//sim/world:choices",
         "//sim/world:clock",
@@ -49,10 +49,10 @@ test_of_mutants(
 test_of_mutants(
     name = "disk_test",
     deps = [
-        "//engine:action",
-        "//engine:ids",
-        "//engine:saved_state",
-        "//engine:shared_bytes",
+        "//engine/types:action",
+        "//engine/types:ids",
+        "//engine/types:saved_state",
+        "//engine/base:shared_bytes",
         "//sim/world:chance",
         "//sim/world:choices",
         "//sim/world:disk",
@@ -65,8 +65,8 @@ test_of_mutants(
 test_of_mutants(
     name = "network_test",
     deps = [
-        "//engine:address",
-        "//engine:event",
+        "//engine/types:address",
+        "//engine/types:event",
         "//sim/world:chance",
         "//sim/world:choices",
         "//sim/world:fault",

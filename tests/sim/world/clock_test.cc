@@ -1,6 +1,6 @@
 #include "sim/world/clock.h"
 
-#include "engine/instant.h"
+#include "engine/types/instant.h"
 #include "gtest/gtest.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"

@@ -6,10 +6,10 @@
 #include <string>
 
 #include "absl/time/time.h"
-#include "engine/action.h"
-#include "engine/ids.h"
-#include "engine/saved_state.h"
-#include "engine/shared_bytes.h"
+#include "engine/base/shared_bytes.h"
+#include "engine/types/action.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
 #include "gtest/gtest.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"

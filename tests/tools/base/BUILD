@@ -36,7 +36,7 @@ cc_test(
     size = "small",
     srcs = ["words_test.cc"],
     deps = [
-        "//engine:request",
+        "//engine/types:request",
         "//tools/base:words",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",

@@ -1,7 +1,7 @@
 #include "tools/base/words.h"
 
 #include "absl/time/time.h"
-#include "engine/request.h"
+#include "engine/types/request.h"
 #include "gtest/gtest.h"
 
 namespace cachalot::tools {

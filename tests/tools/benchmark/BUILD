@@ -15,7 +15,7 @@ cc_test(
     deps = [
         "//tools/benchmark:cost_workload",
         "//tools/benchmark:pair_workload",
-        "//tools/cli:agent_cluster",
+        "//tools/harness:agent_cluster",
         "@com_google_absl//absl/status:statusor",
         "@com_google_absl//absl/time",
         "@com_google_googletest//:gtest_main",

@@ -5,7 +5,7 @@ sh_test(
     data = [
         "outside.cc",
         "outside_cmake.txt",
-        "//tests/io:c_program_test.c",
+        "//tests/io/api:c_program_test.c",
         "//tools/install",
     ],
     tags = ["uninstrumented"],

@@ -106,7 +106,7 @@ exports_what_the_c_header_declares() {
 
 builds_a_program_in_c() {
   mkdir -p "${work}/c" && cd "${work}/c"
-  sed 's|"io/cachalot.h"|"cachalot/cachalot.h"|' "${c_program}" > outside.c
+  sed 's|"io/api/cachalot.h"|"cachalot/cachalot.h"|' "${c_program}" > outside.c
   gcc -std=c11 -pedantic -Wall -Wextra -Werror outside.c -o outside \
       -I"${prefix}/include" -L"${prefix}/lib" -lcachalot ||
     fail "does not compile"

@@ -1,7 +1,7 @@
 #!/bin/bash
 #
 # A workspace of somebody else's, which depends on this one by one load and one
-# call. It has an engine/ids.h and an io/log.h of its own.
+# call. It has an engine/types/ids.h and an io/telemetry/log.h of its own.
 #
 #   outside_bazel_test.sh compile   its program, with our public headers
 #   outside_bazel_test.sh run       all of the library too, and runs the program
@@ -16,7 +16,7 @@ readonly tree="$(dirname "$(readlink -f WORKSPACE)")"
 readonly outside="${PWD}/tests/tools/install/outside.cc"
 readonly work="${TEST_TMPDIR}/elsewhere"
 
-mkdir -p "${work}/engine" "${work}/io" && cd "${work}"
+mkdir -p "${work}/engine/types" "${work}/io/telemetry" && cd "${work}"
 cat > WORKSPACE <<TEXT
 workspace(name = "outside")
 
@@ -33,8 +33,8 @@ cat > BUILD <<'TEXT'
 cc_library(
     name = "program",
     srcs = [
-        "engine/ids.h",
-        "io/log.h",
+        "engine/types/ids.h",
+        "io/telemetry/log.h",
         "outside.cc",
     ],
     deps = ["@cachalot//:cachalot"],
@@ -45,8 +45,8 @@ cc_binary(
     deps = [":program"],
 )
 TEXT
-echo '#error "not this one"' > engine/ids.h
-cp engine/ids.h io/log.h
+echo '#error "not this one"' > engine/types/ids.h
+cp engine/types/ids.h io/telemetry/log.h
 cp "${outside}" outside.cc
 printf 'build --cxxopt=-std=c++20\nbuild --nosandbox_debug\n' > .bazelrc
 [[ -z "${CACHALOT_OUTSIDE_CACHE:-}" ]] ||

@@ -4,8 +4,8 @@ cc_test(
     srcs = ["metrics_test.cc"],
     data = ["//tools:monitoring.md"],
     deps = [
-        "//engine:member",
-        "//io:agent_status",
+        "//engine/types:member",
+        "//io/telemetry:agent_status",
         "//tools/monitor:metrics",
         "//tools/monitor:process_use",
         "@com_google_absl//absl/strings",
@@ -19,9 +19,9 @@ cc_test(
     size = "small",
     srcs = ["http_server_test.cc"],
     deps = [
-        "//engine:address",
-        "//io:socket",
-        "//tests/io:connect_from",
+        "//engine/types:address",
+        "//io/os:socket",
+        "//tests/io/testing:connect_from",
         "//tools/monitor:http_server",
         "@com_google_absl//absl/status",
         "@com_google_absl//absl/status:statusor",

@@ -15,11 +15,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "engine/address.h"
+#include "engine/types/address.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/socket.h"
-#include "tests/io/connect_from.h"
+#include "io/os/socket.h"
+#include "tests/io/testing/connect_from.h"
 
 namespace cachalot::tools {
 namespace {

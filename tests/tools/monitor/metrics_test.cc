@@ -15,10 +15,10 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "engine/member.h"
+#include "engine/types/member.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/agent_status.h"
+#include "io/telemetry/agent_status.h"
 #include "tools/monitor/process_use.h"
 
 namespace cachalot::tools {

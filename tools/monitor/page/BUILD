@@ -23,5 +23,5 @@ cc_library(
     name = "assets",
     srcs = ["assets.cc"],
     hdrs = ["assets.h"],
-    visibility = ["//tools/cli:__pkg__"],
+    visibility = ["//tools/cli:__subpackages__"],
 )

@@ -1,4 +1,4 @@
-// Shows what live/PREFIX.KEY.json sends each second (tools/cli/monitor_command.cc).
+// Shows what live/PREFIX.KEY.json sends each second (tools/cli/commands/monitor_command.cc).
 // Keys, owners and names come from anybody: they only ever become text.
 "use strict";
 

@@ -1,0 +1,694 @@
+#ifndef ENGINE_NODE_NODE_H_
+#define ENGINE_NODE_NODE_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "absl/container/btree_set.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/random.h"
+#include "engine/birth/birth.h"
+#include "engine/birth/loss_proof.h"
+#include "engine/birth/majority_watch.h"
+#include "engine/birth/merge.h"
+#include "engine/birth/survivors.h"
+#include "engine/birth/witness.h"
+#include "engine/client/client.h"
+#include "engine/consensus/consensus.h"
+#include "engine/consensus/voters.h"
+#include "engine/locks/lock_history.h"
+#include "engine/locks/lock_table.h"
+#include "engine/locks/lock_table_decoder.h"
+#include "engine/membership/membership.h"
+#include "engine/node/watches.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
+#include "engine/types/ids.h"
+#include "engine/types/instant.h"
+#include "engine/types/limits.h"
+#include "engine/types/member.h"
+#include "engine/types/memory.h"
+#include "engine/types/observer.h"
+#include "engine/types/options.h"
+#include "engine/types/origin.h"
+#include "engine/types/request.h"
+#include "engine/types/saved_state.h"
+#include "engine/types/survival.h"
+#include "engine/wire/message.h"
+#include "engine/wire/outbox.h"
+
+namespace cachalot {
+
+// How many messages a node has dropped, and why; how many it has taken in; and
+// how often it was stepped late. Never falls.
+struct NodeStats {
+  uint64_t undecodable = 0;    // not a message, or beyond a limit
+  uint64_t other_version = 0;  // of another protocol version
+  uint64_t other_cluster = 0;  // of another cluster
+  uint64_t other_name = 0;     // of a cluster of another name
+  // For another node, from ourselves, or from an earlier process of an id.
+  uint64_t misaddressed = 0;
+  uint64_t unroutable = 0;      // to a node whose address is not known
+  uint64_t impersonations = 0;  // under the id, name or session of another
+  uint64_t unasked = 0;         // answers from a node that was asked nothing
+  // Member lists in datagrams: they could come from anybody.
+  uint64_t lists_in_datagrams = 0;
+  // From nodes without a cluster: anything but an introduction on a stream, and
+  // introductions beyond the number that is answered.
+  uint64_t strangers = 0;
+  // Numbers that no correct node has: a token in the far future.
+  uint64_t implausible = 0;
+  uint64_t stalls = 0;  // stepped long after the deadline
+  // From nodes that say they listen where this machine cannot reach them.
+  uint64_t misadvertised = 0;
+  // Messages that were not dropped: of our cluster and for this node.
+  uint64_t admitted = 0;
+
+  friend bool operator==(const NodeStats&, const NodeStats&) = default;
+};
+
+// Whether a node can give up a cluster because an administrator says that it is
+// lost.
+enum class Recovery : uint8_t {
+  kPossible,
+  kHasLeader,    // nothing is lost
+  kMayElect,     // a majority may answer yet; soon it is known
+  kNothingLost,  // it has been in no cluster
+  kFounding,     // the founders, this node among them, are founding another
+  kLeaving,
+};
+
+// One member of the cluster: a function of its options and its events.
+//
+// No clock, no thread, no socket, no randomness but the seed. A driver hands in
+// each event with the time at which it was learnt and carries out the actions
+// that come back, in their order. The same list of (now, event) gives the same
+// list of actions, in every build.
+//
+// Not thread-safe. A value: a copy is independent of the original.
+class Node {
+ public:
+  // `saved` is what a driver with a disk kept of this node's SaveState orders;
+  // without it the node draws a new identity.
+  //
+  // Errors: InvalidArgument (an option or a part of `saved` breaks a rule).
+  static absl::StatusOr<Node> Create(
+      NodeOptions options, const Now& now,
+      std::optional<SavedState> saved = std::nullopt);
+
+  // Defined in one place: generated in each file that needs them, they take the
+  // compiler seconds.
+  Node(const Node& other);
+  Node& operator=(const Node& other);
+  Node(Node&& other) noexcept;
+  Node& operator=(Node&& other) noexcept;
+  ~Node();
+
+  // The only function that changes the node. Fires the timers that are due at
+  // `now`, then handles `event`, and returns what the driver is to do.
+  //
+  // `now` must have been read after the event's bytes were received: an older
+  // reading would let cluster time run fast (engine/client/README.md, lemma 1).
+  // REQUIRES: neither part of `now` is earlier than in the call before.
+  [[nodiscard]] Actions Step(const Now& now, const Event& event);
+
+  // When to call Step() with TimeAdvanced if no other event comes first. Later
+  // than the last `now`.
+  Deadline NextDeadline() const { return deadline_; }
+
+  // --- For watching only ----------------------------------------------------
+
+  NodeId id() const { return identity_.node; }
+  // Of the last step.
+  const Now& now() const { return now_; }
+  // What it remembers of clusters, whether a driver keeps it or not.
+  const Memory& memory() const { return memory_; }
+  // The cluster is none until the node has founded or joined one.
+  const Identity& identity() const { return identity_; }
+  const NodeOptions& options() const { return options_; }
+  const NodeStats& stats() const { return stats_; }
+  // Asked to leave, and not gone yet.
+  bool is_leaving() const { return phase_ == Phase::kLeaving; }
+  bool has_left() const { return phase_ == Phase::kLeft; }
+
+  const Membership& membership() const { return membership_; }
+  const Consensus& consensus() const { return consensus_; }
+  // As of consensus().applied().
+  const LockTable& table() const { return table_; }
+  const Client& client() const { return client_; }
+
+  // Members with their roles as this node knows them, ordered by id. Local: it
+  // may lag behind the cluster.
+  std::vector<MemberInfo> Members() const;
+  // Whether `address` is of this machine, as far as the options say. Its port
+  // is ignored.
+  bool IsOfThisMachine(const Address& address) const;
+  // Who leads, as far as this node knows: the leader that it follows or, if it
+  // does not receive the log, the node that answers its requests. None:
+  // unknown.
+  NodeId leader() const;
+  // Whether this node keeps a copy of the table: voters and learners do. Other
+  // members ask the leader for everything.
+  bool has_table_copy() const;
+  // Locks as this node's copy of the table has them. Local: it may lag.
+  // kUnavailable if it has none.
+  Answer LocalLocks(const ListLocksRequest& request, const Now& now) const;
+  Answer LocalLock(const GetRequest& request, const Now& now) const;
+  // How full the limits are, as far as this node knows.
+  std::vector<LimitUse> ListLimits() const;
+  // How many deaths the cluster survives. Local: it may lag behind the cluster.
+  Survival FindSurvival() const;
+  // Why this node knows no leader.
+  Outage FindOutage() const;
+  // Of a node that looks for the cluster that it remembers: how far it is
+  // proven that this one is lost (engine/birth/README.md, B8).
+  LossProof::Standing FindLoss() const {
+    return loss_proof_.Find(memory_.votes);
+  }
+  // No session of this node, and of the cluster that it is in or remembers, is
+  // longer, as far as it knows: so long it quarantines a cluster that it
+  // founds.
+  absl::Duration FindSessionTtlMax() const;
+  // What RecoveryOrdered would do.
+  Recovery FindRecovery() const;
+  // Other clusters of our name that grant locks, as far as this node has met
+  // them.
+  const absl::btree_map<ClusterId, Merge::Contact>& other_clusters() const {
+    return merge_.contacts();
+  }
+
+  // CHECKs what must hold between steps; too slow for production.
+  void CheckInvariants() const;
+  // A hash of the whole state, the same in every build.
+  uint64_t Fingerprint() const;
+
+ private:
+  friend struct FieldAccess;  // engine/record/README.md
+
+  enum class Phase : uint8_t {
+    kSeeking,  // no cluster yet
+    kMember,
+    kLeaving,
+    kLeft,
+  };
+
+  // If the driver does not end the turn, it ends after this time.
+  static constexpr absl::Duration TurnMax() { return absl::Milliseconds(1); }
+
+  Node(NodeOptions options, const Now& now, Identity identity);
+
+  Actions StepAfterLeaving(const Now& now, const Event& event);
+
+  // Events.
+  void Handle(const TimeAdvanced&, Outbox&) {}
+  void Handle(const TurnEnded& event, Outbox& out);
+  void Handle(const DatagramReceived& event, Outbox& out);
+  void Handle(const FrameReceived& event, Outbox& out);
+  void Handle(const LinkChanged& event, Outbox& out);
+  void Handle(const SeedsResolved& event, Outbox& out);
+  void Handle(const StateSaved& event, Outbox& out);
+  void Handle(const RequestSubmitted& event, Outbox& out);
+  void Handle(const RequestWithdrawn& event, Outbox& out);
+  void Handle(const LeaveRequested& event, Outbox& out);
+  void Handle(const RecoveryOrdered& event, Outbox& out);
+
+  static NodeId DrawId(const NodeOptions& options, Random& random);
+
+  // Messages.
+  void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin,
+               Outbox& out);
+  void RefuseAddress(const Envelope& envelope, const Origin& origin);
+  void RefuseOtherName(const Envelope& envelope, const Origin& origin,
+                       Outbox& out);
+  bool Admit(const Envelope& envelope, const Origin& origin, Outbox& out);
+  bool AdmitWithoutCluster(const Envelope& envelope, const Origin& origin,
+                           Outbox& out);
+  bool AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin,
+                             Outbox& out);
+  void Dispatch(Envelope envelope, const Origin& origin, Outbox& out);
+  void OnForward(NodeId from, Forward forward, Outbox& out);
+  void SendRedirect(NodeId to, bool busy, Outbox& out);
+  void OnLeaveIntent(NodeId from, const LeaveIntent& intent, Outbox& out);
+  void OnReplies(NodeId from, const Replies& replies);
+  void OnRedirect(NodeId from, const Redirect& redirect);
+  // Whether `from` may answer what we asked: it leads, or did when we asked it.
+  bool MayAnswer(NodeId from) const;
+
+  // Cluster: birth, joining, giving one up for another.
+  Birth MakeBirth(absl::Duration listening);
+  absl::Duration ListeningTime() const;
+  bool FoundsAlone() const;
+  bool IsFirst() const;
+  std::vector<std::string> FounderNames() const;
+  void GiveUpVotes(absl::Duration listening);
+  void BeginToSeek(absl::Duration listening);
+  void IntroduceSeeker();
+  void NoteEnd(ClusterId ended, bool is_lost);
+  void SayOnceRemembered(Outbox birth, Outbox& out);
+  LossProof MakeLossProof(ClusterId cluster) const;
+  void CheckLoss();
+  void TellVotes(const Envelope& envelope, const Origin& origin, Outbox& out);
+  const VotingRecord* FindPastVotes(ClusterId cluster) const;
+  bool TellPast(ClusterId cluster, PushPull& introduction) const;
+  void AnswerSeeker(const Envelope& envelope, const PushPull& list,
+                    const Origin& origin, Outbox& out);
+  PushPull FormerVotes() const;
+  std::optional<PushPull> AnswerVotes(const PushPull& told) const;
+  void AskForFormerVotes(Outbox& out);
+  bool MayRecover() const {
+    return options_.on_majority_loss == OnMajorityLoss::kRecover;
+  }
+  void HearSurvivor(NodeId from, const PushPull& list);
+  void RecoverWithoutOrder();
+  void NoteFormerVoter(NodeId from, const PushPull& list);
+  void MeetFounder(const Envelope& envelope, const PushPull& list);
+  void GiveWayToFounder(NodeId from, const PushPull& list);
+  void FoundAfterAll();
+  void FireBirth(Outbox& out);
+  absl::Duration Patience() const;
+  void GiveUpDeadBirth();
+  void AskMissingFounders(Outbox& out);
+  void FoundCluster(Birth::Founding founding, Outbox& out);
+  void AdoptBirth(const Birth::Founding& founding);
+  void Adopt(ClusterId cluster, FencingToken token_base);
+  void EnterCluster(absl::Duration patience);
+  void AddRememberedSeeds();
+  void NoteMemory();
+  bool NoteTokens();
+  bool NoteVotes();
+  void RememberLeaving();
+  std::vector<Address> PeersToRemember() const;
+  void ComeBackToCluster();
+  bool IsLed() const;
+  bool MayBeLed() const;
+  void NoteLeadership();
+  // `other` and `hint`: the cluster that is joined instead and where it is, if
+  // they are known.
+  void StartOver(ClusterDissolved::Reason reason, ClusterId other,
+                 const Address& hint);
+  void MeetOtherCluster(const Envelope& envelope, const PushPull& message,
+                        const Origin& origin, Outbox& out);
+  bool MayGiveUp() const;
+  FencingToken FindTokensSeen() const;
+  static FencingToken AboveUnheard(FencingToken heard);
+  FencingToken AboveSilence(FencingToken heard) const;
+  void AskToJoin(const Origin& origin, Outbox& out);
+  void RestoreWitness(const SavedState& saved);
+  void AskWitnesses(Outbox& out);
+  bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin,
+                         Outbox& out);
+  void GiveUpOldId(const Origin& origin);
+  void AnswerStranger(NodeId stranger, const Origin& origin, PushPull answer,
+                      Outbox& out);
+
+  // Two clusters with leaders: node_merge.cc.
+  void MeetLedCluster(const Envelope& envelope, const Origin& origin,
+                      Outbox& out);
+  void NoteContact(ClusterId cluster, const Merge::Contact& contact);
+  void OnMergeMessage(NodeId from, const Origin& origin,
+                      const MergeMessage& message, Outbox& out);
+  void OnClusterMet(NodeId from, const ClusterMet& met, Outbox& out);
+  bool TakeFromOtherLeader(const Envelope& envelope, const Origin& origin,
+                           Outbox& out);
+  template <typename Words>
+  void Carry(NodeId from, const Words& words, Outbox& out);
+  void SendAcross(ClusterId cluster, Message message, Outbox& out);
+  bool MayMerge() const;
+  Merge::Standing FindStanding() const;
+  void AskToMerge(ClusterId host, Outbox& out);
+  void Decide(const MergeQuestion& question);
+  void Decide(const MergeAnswer& answer);
+  void SettleMerge(Outbox& out);
+  void OnClusterEnded(NodeId from, const Origin& origin,
+                      const ClusterEnded& ended, Outbox& out);
+  void BeginFarewell(const EndCluster& end, Outbox& out);
+  void FireFarewell(Outbox& out);
+  void TellMembers(Outbox& out);
+  void GoOver();
+  void RememberSuccessor(const ClusterEnded& ended);
+  bool HasSeenEnd(ClusterId cluster) const;
+
+  // No token that this node has heard of, or may have, is above it.
+  FencingToken TokenFloor() const {
+    return std::min(tokens_seen_, FencingToken(limits::kTokenFloorMax));
+  }
+  void JoinSession();
+
+  // What the machines tell each other.
+  void FireTimers(const Now& now, Outbox& out);
+  void NoteStall(absl::Duration lateness);
+  Deadline FindDeadline() const;
+  void AddGathered(class Fingerprint& hash) const;
+  void GoOnNextTurn();
+  void EndTurn();
+  void Settle(Outbox& out);
+  void TakeSnapshot(Outbox& out);
+  void ApplyCommitted();
+  void FireSnapshot();
+  void ReplaceTable(LockTable table);
+  void RestartHistory();
+  void DropTable(LockTable table);
+  void DropDecoder();
+  void DestroyOldTables();
+  void Deliver(std::vector<Reply> replies);
+
+  // Orders of administrators (node_admin.cc).
+  struct Order;
+  void TakeRead(NodeId from, Read&& read);
+  void AnswerRead(NodeId to, ReadResult&& result, Outbox& out);
+  void FireOrders(Outbox& out);
+  std::optional<ReadResult> CarryOut(Order& order, Outbox& out);
+  std::optional<ReadResult> TransferLeader(const TransferLeaderRequest& what,
+                                           Order& order, Outbox& out);
+  std::optional<ReadResult> Kick(NodeId id, Order& order, Outbox& out);
+  std::optional<ReadResult> AwaitDeparture(NodeId kicked, Order& order,
+                                           Outbox& out);
+  bool IsMember(NodeId id) const;
+  std::string NameOf(NodeId id) const;
+  std::vector<MemberInfo> InfoOf(NodeId id) const;
+  void TellKicked(NodeId id, Outbox& out);
+  void DropCommandsOfKicked();
+  void NoteKicked();
+
+  void AnswerReads(Outbox& out);
+  Answer RefuseLocalRead() const;
+  Answer GetLock(const GetRequest& request, ClusterTime time) const;
+  std::pair<NodeId, Read> TakeOpenRead(uint64_t number);
+  // Orders are carried out and not looked up.
+  void LookUp(const TransferLeaderRequest&, ReadResult&) const {}
+  void LookUp(const KickRequest&, ReadResult&) const {}
+  void LookUp(const ListLocksRequest& what, ReadResult& result) const;
+  void LookUp(const ListMembersRequest& what, ReadResult& result) const;
+  void LookUp(const ListWaitersRequest& what, ReadResult& result) const;
+  void LookUp(const GetRequest& what, ReadResult& result);
+  void LookUp(const WatchRequest& what, ReadResult& result);
+  // Answers it; or lets it wait, if it is a watch for which nothing has
+  // happened.
+  void CarryOutRead(NodeId from, const Read& read, Outbox& out);
+  void UpdateLeader();
+  void AnnounceSessionEnd();
+  void DrainClient();
+  void ProposeExpiry();
+  void ReviewVoters();
+  void NoteMovedVoters();
+  std::vector<Voter> ChooseLearners();
+  bool IsOnOneMachine() const;
+  // `kicked`, if any, is judged as one that leaves.
+  std::vector<VoterHealth> JudgeVoters(NodeId kicked = NodeId()) const;
+  bool AnsweredLately(NodeId id) const;
+  bool Answers(NodeId voter) const;
+  void NoteHeard(NodeId id);
+  void WatchMajority(Outbox& out);
+  void FireLeave(Outbox& out);
+  bool MayPause(Outbox& out);
+  void FinishLeaving(const Event& event);
+  void SayGoodbye(Outbox& out);
+  bool MayLeave(Outbox& out);
+  bool EndWithLastVote(Outbox& out);
+  bool HasOnlyVote() const;
+  bool MayComeBack(const MemberFact& fact) const;
+  void AskToLeave(Outbox& out);
+  bool MayPropose() const;
+  void Flush(Outbox& out);
+  void AdmitLongSessions();
+  void FlushProposals();
+  void FlushForward(Outbox& out);
+  void NoteAsked(NodeId leader);
+  void Announce();
+
+  // Actions.
+  void Emit(Outbox& out);
+  void Emit(Outgoing outgoing);
+  std::optional<Address> AddressOf(NodeId id) const;
+  SlowInstant FindExpiry() const;
+  template <typename Make>
+  void Note(const Make& text) const {
+    NoteTo(options_.observer, text);
+  }
+  template <typename Make>
+  void Observe(const Make& observation) const {
+    ObserveTo(options_.observer, observation);
+  }
+
+  // Fixed, but for the seeds, which SeedsResolved and Create() replace, and
+  // is_own_seed, which FoundAfterAll() sets.
+  NodeOptions options_;
+  // For ids, guesses and pauses. Each machine has a generator of its own.
+  Random random_;
+  // The node's id, and the cluster to which it is bound with its token base;
+  // no cluster while it seeks one. Within one id the cluster is set once, by
+  // Adopt(), FoundCluster() or a saved state; StartOver() takes another id
+  // (D1).
+  Identity identity_;
+  // An order to save has carried identity_. Flush() sets it, StartOver() clears
+  // it.
+  bool identity_saved_ = false;
+  // Whether this process, or another one, has an old copy of a directory (D5).
+  Witness witness_;
+  // Moves from kSeeking to kMember to kLeaving to kLeft, or leaves some out;
+  // StartOver() alone goes back, to kSeeking.
+  Phase phase_ = Phase::kSeeking;
+  // The times of the current step, or of the last one. Neither part falls.
+  Now now_;
+  SlowInstant created_;  // fixed
+  // What NextDeadline() returns. Step() computes it once for each step, since
+  // drivers ask for it more often.
+  Deadline deadline_;
+  NodeStats stats_;
+
+  Membership membership_;
+  Consensus consensus_;
+  // As of consensus_.applied(): ApplyCommitted() and TakeSnapshot() change it.
+  LockTable table_;
+  // The latest events of table_, and who waits for the next ones.
+  LockHistory history_{options_.consensus.portions.events_kept};
+  Watches watches_;
+  // Those that nobody uses any more, until they are destroyed.
+  std::vector<LockTable> old_tables_;
+  // While the table is being encoded for a snapshot: the last entry that the
+  // snapshot covers.
+  LogIndex encoded_at_;
+  // The table of a snapshot that has arrived, while it is being decoded.
+  std::optional<LockTableDecoder> decoder_;
+  // What was applied (LockTable::last_work()) and listed since the last turn
+  // ended.
+  size_t applied_in_turn_ = 0;
+  size_t listed_in_turn_ = 0;
+  // When the rest is due of what was too much for a turn; never if there is
+  // none.
+  SlowInstant next_turn_ = SlowInstant::Never();
+  // Of any of these: when the next slice is due.
+  SlowInstant next_slice_;
+  Client client_;
+
+  // --- Seeking a cluster ----------------------------------------------------
+
+  // How this node founds a cluster with others, or alone. Made anew when it
+  // starts to seek one; takes part in nothing once it has one.
+  Birth birth_;
+  // Whether the cluster that this node looks for, or is in without a leader, is
+  // lost. Made anew whenever that becomes another one.
+  LossProof loss_proof_;
+  // Decides nothing unless people allow founders to replace a lost cluster.
+  Survivors survivors_;
+  // Set while the order to save that this node has given up its cluster is
+  // under way: how long it listens for others when it then begins to look for
+  // one.
+  std::optional<absl::Duration> to_seek_;
+  // The cluster that an administrator has said to be lost: this node founds
+  // another alone, whatever the options say, and joins this one no more, though
+  // some of its members may take it to have a leader for a while. None once the
+  // node is in another.
+  ClusterId lost_by_order_;
+  // Another node was told to found a cluster, or this one gave its own up for
+  // one that is there to be joined: it founds nothing before then.
+  SlowInstant founds_not_before_;
+  // As a member that has lost its majority: when others are next asked whether
+  // they have voted before, and who was asked last.
+  SlowInstant next_votes_asked_;
+  NodeId votes_asked_of_;
+  // No other cluster's member is asked or told before then.
+  SlowInstant next_join_ask_;
+  // When founders that are members but have not been met are next asked.
+  SlowInstant next_founder_ask_;
+  // This node is one of the founders of its cluster.
+  bool is_founder_ = false;
+  // When this node gives up its cluster, if no leader is known and nothing is
+  // committed. Never once that is so.
+  SlowInstant unbind_at_ = SlowInstant::Never();
+  // What it remembers of clusters, and has reason to save if the driver keeps
+  // it (NodeOptions::memory).
+  Memory memory_;
+  // `memory_` was ordered to be saved as it is.
+  bool memory_is_saved_ = true;
+  // Members have come or gone since their addresses were remembered, and when
+  // they are remembered again.
+  bool peers_have_changed_ = false;
+  SlowInstant next_peers_;
+  // No token of the clusters that this node has been in is higher; those of its
+  // present one may be. Never falls. What other nodes merely say does not raise
+  // it.
+  FencingToken tokens_seen_;
+  // When this node last knew a leader; nothing: never in this cluster.
+  std::optional<SlowInstant> last_led_;
+  // When this node joined a cluster whose members said that it has a leader.
+  std::optional<SlowInstant> told_of_leader_;
+  // What the introductions that are sent now say: PushPull::is_led.
+  bool introduced_as_led_ = false;
+
+  // --- Clusters that meet ---------------------------------------------------
+
+  // What it knows of other clusters of its name, and agrees on with them.
+  Merge merge_;
+  // This node's cluster has ended for another one (B12).
+  struct Farewell {
+    ClusterEnded ended;
+    // When this node starts over. A leader waits until all members know, so
+    // that no minority is left behind.
+    SlowInstant until;
+    // Of a leader: the members that have not said that they know, and when they
+    // are told again. At most limits::kMembersMax.
+    absl::btree_set<NodeId> untold;
+    SlowInstant next_telling = SlowInstant::Never();
+  };
+  // Set once it knows; StartOver() clears it.
+  std::optional<Farewell> farewell_;
+  // The clusters that this process has seen end, the last one last. At most
+  // kEndsSeenMax. It joins none of them: there may be members that do not know
+  // yet.
+  std::vector<ClusterId> ends_seen_;
+
+  // --- Without a leader ------------------------------------------------------
+
+  // Whether a majority of the voters answers. Settle() brings it up to date.
+  MajorityWatch majority_;
+
+  // --- Requests on their way to the leader ----------------------------------
+
+  // Whom to ask while consensus knows no leader, and whether that node has
+  // answered. One that answers is kept until it is silent for too long.
+  NodeId leader_guess_;
+  bool guess_answers_ = false;
+  // When another one is drawn.
+  SlowInstant next_guess_;
+  // Nodes to which requests were sent, the latest first; at most kAskedMax.
+  // Answers from others are dropped.
+  std::vector<NodeId> asked_;
+
+  // Gathered within the turn and sent when it ends: what the leader proposes,
+  // what goes to the leader, and what the leader answers. Flush() empties them,
+  // at `flush_by_` at the latest.
+  std::vector<LockCommand> proposals_;
+  Forward forward_;
+  absl::btree_map<NodeId, Replies> replies_;
+  SlowInstant flush_by_ = SlowInstant::Never();
+
+  // Messages that promise something which is not saved yet, in the order of the
+  // saves they wait for (engine/consensus/README.md, rule 11). All wait for a
+  // save above consensus_.saved().
+  std::deque<Outgoing> withheld_;
+
+  // As leader: reads that wait for proof of leadership, by the number that this
+  // node gave them, and who asked. At most Portions::proposals_per_turn of
+  // other nodes.
+  absl::btree_map<uint64_t, std::pair<NodeId, Read>> reads_;
+  // Who asked them, and the numbers that those gave them.
+  absl::btree_set<std::pair<NodeId, uint64_t>> open_reads_;
+  // Those that are proven and not answered yet, in the order of the proofs.
+  std::deque<uint64_t> ready_reads_;
+  // The number of the last read. Rises by one.
+  uint64_t last_read_ = 0;
+
+  // --- Orders of administrators ----------------------------------------------
+
+  // Of a leader: what it was told to do and has not answered yet.
+  struct Order {
+    NodeId from;  // who asks
+    Read read;    // what
+    SlowInstant came;
+    // Of a transfer that has begun: to whom.
+    NodeId heir;
+    // Of a kick: when it was found committed, and the member was told.
+    std::optional<SlowInstant> committed;
+  };
+  // In the order in which they came; at most limits::kOrdersMax. Dropped when
+  // this node steps down: whoever asked asks the next leader.
+  std::vector<Order> orders_;
+  // When they are looked at again; used while there are any.
+  SlowInstant next_order_look_;
+  // The cluster has ended this node's membership. StartOver() clears it, with
+  // the id.
+  bool was_kicked_ = false;
+
+  // --- Leader's duties ------------------------------------------------------
+
+  // The last entry that proposed expiries, and its term: the next one waits
+  // until it is applied. In a later term it may be lost.
+  LogIndex expiry_proposed_;
+  Term expiry_term_;
+  // After a stall: no expiry is proposed before then (rule 20).
+  SlowInstant expiry_not_before_;
+  // When the next one is to be proposed, as ProposeExpiry() found in this step.
+  SlowInstant next_expiry_ = SlowInstant::Never();
+  // When ReviewVoters() next runs; brought forward by changes of members.
+  SlowInstant next_voter_review_;
+  // After a pause the voters seem silent until they are heard.
+  SlowInstant review_not_before_;
+
+  // --- Leaving --------------------------------------------------------------
+
+  // When the node leaves in any case; never if it was not asked to.
+  SlowInstant leave_by_ = SlowInstant::Never();
+  // Its next process goes on as this member (LeaveRequested::comes_back).
+  bool comes_back_ = false;
+  // As leader it has asked another voter to lead, once.
+  bool has_handed_over_ = false;
+  // Set once it has left, while it waits until that is saved.
+  struct Parting {
+    SaveId save;
+    SlowInstant until;  // it waits no longer
+  };
+  std::optional<Parting> parting_;
+  // As leader: nobody stays, and it has told all members that they may go.
+  // When the leader is next asked for permission, and which one was asked last.
+  SlowInstant next_leave_intent_;
+  // When a member was last heard of that was not there before.
+  SlowInstant last_arrival_;
+  NodeId leave_asked_of_;
+  // Members' addresses at which no process listens, as their machines have
+  // answered last. At most limits::kMembersMax.
+  absl::btree_set<Address> deserted_;
+
+  // --- Limits and news ------------------------------------------------------
+
+  // A step that is late before then does not count as another stall.
+  SlowInstant stall_remembered_until_;
+
+  // How many introductions of strangers were answered since
+  // `introductions_since_`; both begin anew each IntroductionsPeriod().
+  SlowInstant introductions_since_;
+  int introductions_ = 0;
+
+  // HashClusterName() of the options' cluster; fixed.
+  uint64_t cluster_name_ = 0;
+  // Who has told us another name: each is told of once. At most
+  // kOtherNamesMax, never forgotten.
+  absl::btree_set<Address> other_names_;
+
+  // The last of each that was ordered: ordered again only if it changes.
+  AnnounceStanding standing_;
+  AnnounceSession session_announced_;
+  // The messages and actions of the current step; empty between steps.
+  Outbox outbox_;
+  Actions actions_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_NODE_NODE_H_

@@ -1,0 +1,824 @@
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/consensus/quorum.h"
+#include "engine/locks/token_counter.h"
+#include "engine/node/node.h"
+#include "engine/types/limits.h"
+#include "engine/wire/codec.h"
+
+// How a node comes to have a cluster: it founds one, joins one, or gives up its
+// own for another. Two clusters never have the same id. Nodes that remember
+// nothing cannot exclude that two clusters exist for a while; their tokens
+// differ then, and rise when one is given up.
+
+namespace cachalot {
+namespace {
+
+// A node that has heard nothing of its cluster for this long gives it up and
+// starts over under another id. A founder soon knows whether its cluster has a
+// leader; an existing cluster may be without one for a while.
+constexpr absl::Duration FounderPatience() { return absl::Seconds(3); }
+constexpr absl::Duration JoinerPatience() { return absl::Seconds(30); }
+// Longer than elections take. A cluster that has had no leader for so long has
+// lost its majority, or this node cannot reach it.
+constexpr absl::Duration LeaderlessMax() { return absl::Seconds(10); }
+constexpr absl::Duration FounderAskInterval() { return absl::Seconds(1); }
+constexpr absl::Duration JoinAskInterval() { return absl::Milliseconds(200); }
+// Each answer to a stranger is a whole list of members, so answers are limited
+// to so many in a period.
+constexpr absl::Duration IntroductionsPeriod() { return absl::Seconds(1); }
+constexpr int kIntroductionsMax = 256;
+// Whose other names are told of.
+constexpr size_t kOtherNamesMax = 64;
+
+// Tokens that others of a cluster may have been granted since this node heard
+// of the last: as many as 2^28 grants take, or 4.9 hours of a wall clock. But a
+// node that nobody reaches joins and gives up clusters again and again. So then
+// it leaves no more than up to so far ahead of its wall clock, or for 2^18.
+constexpr uint64_t kUnheardTokens = TokenCounter::kStep << 28;
+constexpr uint64_t kUnheardTokensMin = TokenCounter::kStep << 18;
+
+FencingToken Above(FencingToken heard, uint64_t room) {
+  return std::max(heard, FencingToken(std::min(heard.number() + room,
+                                               limits::kTokenFloorMax)));
+}
+
+template <typename Messages>
+bool IsOneOf(const Message& message) {
+  return std::visit(
+      [](const auto& m) {
+        return std::is_constructible_v<Messages, decltype(m)>;
+      },
+      message);
+}
+
+std::string DissolutionInWords(ClusterDissolved::Reason reason,
+                               ClusterId other) {
+  switch (reason) {
+    case ClusterDissolved::Reason::kNobodyLeads:
+      return "nobody leads this cluster";
+    case ClusterDissolved::Reason::kOtherHasLeader:
+      return absl::StrCat("cluster ", other.ToShortString(), " has a leader");
+    case ClusterDissolved::Reason::kVotersLost:
+      return "its voters have lost their logs";
+    case ClusterDissolved::Reason::kAgreed:
+      return absl::StrCat("this cluster has ended for ", other.ToShortString());
+    case ClusterDissolved::Reason::kOrdered:
+      return "an administrator says that its voters are gone";
+    case ClusterDissolved::Reason::kRecovers:
+      return "its majority is lost, and most founders are here";
+    case ClusterDissolved::Reason::kOldState:
+      return "a later process has promised more under this id";
+  }
+  return "";
+}
+
+// The first entry of each term.
+std::string OpeningPayload(const NodeOptions& options,
+                           const Identity& identity) {
+  const absl::Duration grace =
+      options.consensus.election_timeout + 2 * (options.lease.session_ttl / 3);
+  return EncodeCommands(
+      {BeginTerm{.grace = grace,
+                 .token_base = identity.token_base,
+                 .quarantine = identity.quarantine,
+                 .frees_per_entry = options.consensus.portions.frees_per_entry,
+                 .lock_bytes_max = options.consensus.portions.lock_bytes}});
+}
+
+}  // namespace
+
+// Decides whether this node takes in a message, and acts on what the message
+// says about the sender's cluster.
+//
+// A sender that names our cluster, or this node's id, has heard of it from a
+// member or from us: neither can be guessed. All others are strangers. The
+// first message of a node that looks for a cluster is a stranger's, too: a list
+// of members, on a stream, addressed to no id. It is a question: it changes
+// nothing here, and is answered on its stream. What the stranger then says to
+// this node's id, which it knows from our answer, is believed.
+bool Node::Admit(const Envelope& envelope, const Origin& origin, Outbox& out) {
+  if (envelope.from == identity_.node || envelope.from.IsNone()) {
+    ++stats_.misaddressed;
+    return false;
+  }
+  const bool is_list = std::holds_alternative<PushPull>(envelope.message);
+  // The source of a datagram may be forged, and the answer would be many times
+  // as long as the question.
+  if (is_list && !origin.on_stream) {
+    ++stats_.lists_in_datagrams;
+    return false;
+  }
+  if (envelope.cluster.IsNone()) {
+    return AdmitWithoutCluster(envelope, origin, out);
+  }
+  if (envelope.cluster != identity_.cluster) {
+    return AdmitFromOtherCluster(envelope, origin, out);
+  }
+  if (envelope.to == identity_.node || (envelope.to.IsNone() && is_list)) {
+    return !origin.on_stream || IsOfLatestProcess(envelope, origin, out);
+  }
+  ++stats_.misaddressed;
+  return false;
+}
+
+bool Node::AdmitWithoutCluster(const Envelope& envelope, const Origin& origin,
+                               Outbox& out) {
+  const auto* list = std::get_if<PushPull>(&envelope.message);
+  const bool names_us = envelope.to == identity_.node;
+  const bool introduces = list != nullptr && (envelope.to.IsNone() || names_us);
+  if (!identity_.cluster.IsNone() || !names_us) {
+    if (introduces) {
+      if (names_us && list->is_reply) {
+        HearSurvivor(envelope.from, *list);
+        NoteFormerVoter(envelope.from, *list);
+        std::optional<PushPull> answer = AnswerVotes(*list);
+        if (answer.has_value()) {
+          AnswerStranger(envelope.from, origin, *std::move(answer), out);
+        }
+      } else {
+        AnswerStranger(envelope.from, origin, membership_.WholeList(), out);
+      }
+    } else {
+      ++stats_.strangers;
+    }
+    return false;
+  }
+  // Two nodes without a cluster exchange nothing but messages of membership and
+  // of births.
+  if (!IsOneOf<MembershipMessage>(envelope.message) &&
+      !IsOneOf<BirthMessage>(envelope.message)) {
+    ++stats_.strangers;
+    return false;
+  }
+  if (list != nullptr) {
+    MeetFounder(envelope, *list);
+    AnswerSeeker(envelope, *list, origin, out);
+  }
+  return true;
+}
+
+// A node without a cluster has answered to our id: what it says of itself is
+// its own.
+void Node::MeetFounder(const Envelope& envelope, const PushPull& list) {
+  const MemberFact* const fact = list.Find(envelope.from);
+  if (fact == nullptr || fact->address != envelope.from_address) return;
+  NoteEnd(list.ended, list.is_lost);
+  loss_proof_.Observe(fact->id, fact->name, list);
+  HearSurvivor(fact->id, list);
+  // The network may have kept what it said when it lived.
+  const auto member = membership_.others().find(fact->id);
+  const bool has_failed = member != membership_.others().end() &&
+                          member->second.state >= MemberState::kFailed;
+  // One that founds by order does so without the others.
+  if (!has_failed && lost_by_order_.IsNone()) {
+    birth_.Meet(fact->id, fact->address, fact->name, list);
+  }
+  GiveWayToFounder(fact->id, list);
+}
+
+bool Node::AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin,
+                                 Outbox& out) {
+  const auto* list = std::get_if<PushPull>(&envelope.message);
+  if (!identity_.cluster.IsNone()) {
+    if (TakeFromOtherLeader(envelope, origin, out)) return false;
+    ++stats_.other_cluster;
+    if (list != nullptr) MeetOtherCluster(envelope, *list, origin, out);
+    return false;
+  }
+  if (phase_ != Phase::kSeeking || HasSeenEnd(envelope.cluster)) return false;
+  const Birth::Founding* const birth = birth_.FindBinding(envelope.cluster);
+  if (birth != nullptr && envelope.to == identity_.node) {
+    AdoptBirth(*birth);
+    return true;
+  }
+  if (list == nullptr || envelope.to != identity_.node) {
+    // From a member that does not know us: it looks for other members, or for a
+    // process that listened here before. Its cluster may let us join: ask
+    // before founding another one.
+    AskToJoin(origin, out);
+    return false;
+  }
+  if (list->token_base.number() > limits::kTokenFloorMax) {
+    ++stats_.implausible;
+    return false;
+  }
+  // It has been told ours, and answers with its own.
+  if (list->sought == envelope.cluster) {
+    loss_proof_.Observe(envelope.from, /*name=*/"", *list);
+    return false;
+  }
+  // It has begun without this founder, which has agreed to that: without its
+  // vote there may be no majority. A later birth may count on it by now.
+  const VotingRecord* const votes = memory_.FindVotes(envelope.cluster);
+  const ClusterId agreed_to = birth_.agreed_to();
+  const bool has_vote = votes != nullptr &&
+                        absl::c_linear_search(votes->ids, identity_.node) &&
+                        (agreed_to.IsNone() || agreed_to == envelope.cluster);
+  if (has_vote && !list->is_led && envelope.cluster != lost_by_order_) {
+    AdoptBirth({.cluster = envelope.cluster,
+                .token_base = list->token_base,
+                .quarantine = FindSessionTtlMax()});
+    return true;
+  }
+  // A cluster that never had a leader, or lost it for good, would keep us from
+  // one that has.
+  if (!list->is_led || envelope.cluster == lost_by_order_) {
+    TellVotes(envelope, origin, out);
+    return false;
+  }
+  Adopt(envelope.cluster, list->token_base);
+  told_of_leader_ = now_.slow;
+  EnterCluster(JoinerPatience());
+  JoinSession();
+  return true;
+}
+
+// This process is a seed of one whose cluster has another name, or the other
+// way round. Nothing of what it says is taken in. It is answered with our name
+// and nothing else, so that its operator, too, reads why they do not meet.
+void Node::RefuseOtherName(const Envelope& envelope, const Origin& origin,
+                           Outbox& out) {
+  ++stats_.other_name;
+  const auto* list = std::get_if<PushPull>(&envelope.message);
+  if (list == nullptr || !origin.on_stream) return;
+  const Address source = origin.SourceListener();
+  const bool is_told = other_names_.contains(source);
+  if (!is_told && other_names_.size() < kOtherNamesMax) {
+    other_names_.insert(source);
+    Observe([&] {
+      return OtherNameMet{source, list->cluster_name, options_.cluster};
+    });
+  }
+  if (list->is_reply) return;
+  AnswerStranger(envelope.from, origin, PushPull{.is_reply = true}, out);
+}
+
+// Answers a stranger on the stream on which it asked, mostly with the list of
+// members. A sender that then replies to our id has received it, so its address
+// is proven.
+void Node::AnswerStranger(NodeId stranger, const Origin& origin,
+                          PushPull answer, Outbox& out) {
+  if (now_.slow - introductions_since_ >= IntroductionsPeriod()) {
+    introductions_since_ = now_.slow;
+    introductions_ = 0;
+  }
+  if (introductions_ >= kIntroductionsMax) {
+    ++stats_.strangers;
+    return;
+  }
+  ++introductions_;
+  out.Send({.to = stranger,
+            .address = origin.source,
+            .channel = Outgoing::Channel::kSameStream,
+            .message = std::move(answer)});
+}
+
+void Node::AskToJoin(const Origin& origin, Outbox& out) {
+  if (next_join_ask_ > now_.slow || origin.claimed.IsNone()) return;
+  next_join_ask_ = now_.slow + JoinAskInterval();
+  PushPull introduction{.is_join = true};
+  introduction.members.push_back(membership_.self());
+  if (origin.on_stream) {
+    out.Send({.address = origin.source,
+              .channel = Outgoing::Channel::kSameStream,
+              .message = std::move(introduction)});
+  } else {
+    out.Send({.address = origin.SourceListener(),
+              .message = std::move(introduction)});
+  }
+}
+
+// The inviter has founded the cluster to which this node is bound.
+void Node::AdoptBirth(const Birth::Founding& founding) {
+  identity_.quarantine = founding.quarantine;
+  is_founder_ = true;
+  Adopt(founding.cluster, founding.token_base);
+  EnterCluster(FounderPatience());
+  JoinSession();
+}
+
+// The tokens that its session is granted must be above all that it has heard
+// of. Its cluster grants none below them if it has been told before.
+void Node::JoinSession() {
+  const bool is_told = memory_.tokens_told_to == identity_.cluster;
+  client_.Join(now_.fast, is_told ? FencingToken() : TokenFloor());
+  if (is_told || memory_.tokens_told_to.IsNone()) return;
+  // Should it go back to the last one, that has to hear of this one's tokens.
+  memory_.tokens_told_to = ClusterId();
+  if (!options_.memory.has_value()) return;
+  memory_is_saved_ = false;
+  consensus_.RequestSave();
+}
+
+void Node::Adopt(ClusterId cluster, FencingToken token_base) {
+  CHECK(identity_.cluster.IsNone());
+  Note([&] { return absl::StrCat("join cluster ", cluster.ToShortString()); });
+  identity_.cluster = cluster;
+  identity_.token_base = token_base;
+  tokens_seen_ = std::max(tokens_seen_, token_base);
+  Observe([&] { return ClusterJoined{cluster, token_base}; });
+}
+
+void Node::EnterCluster(absl::Duration patience) {
+  phase_ = Phase::kMember;
+  lost_by_order_ = ClusterId();
+  birth_ = Birth();
+  loss_proof_ = MakeLossProof(identity_.cluster);
+  // If nothing is heard of this cluster by then, the node may look for another.
+  // This is safe: to the others it is a crash.
+  unbind_at_ = now_.slow + patience;
+  membership_.Introduce({.token_base = identity_.token_base});
+  consensus_.SetOpening(OpeningPayload(options_, identity_));
+}
+
+// For a node that restarts from its disk. The founding of its cluster may have
+// failed, so it waits for a sign of it as one that joins does. Until it had
+// time to hear a leader it takes it that there is one.
+void Node::ComeBackToCluster() {
+  told_of_leader_ = now_.slow;
+  EnterCluster(JoinerPatience());
+}
+
+// A member that does not receive the log sees from its session that there is a
+// leader.
+bool Node::IsLed() const {
+  return client_.session_belief_end() > now_.fast ||
+         (last_led_.has_value() && now_.slow - *last_led_ < LeaderlessMax());
+}
+
+// A node that has just joined was told that there is a leader, but may not have
+// heard it yet.
+bool Node::MayBeLed() const {
+  return IsLed() || (told_of_leader_.has_value() &&
+                     now_.slow - *told_of_leader_ < LeaderlessMax());
+}
+
+absl::Duration Node::Patience() const {
+  return is_founder_ ? FounderPatience() : JoinerPatience();
+}
+
+// Keeps the introductions that are sent to strangers up to date.
+void Node::NoteLeadership() {
+  // One without the log knows it by its answers.
+  const bool knows_leader = !leader().IsNone();
+  if (knows_leader) last_led_ = now_.slow;
+  const bool takes_part = consensus_.commit() > LogIndex() ||
+                          (!is_founder_ && client_.has_session());
+  if (takes_part) {
+    unbind_at_ = SlowInstant::Never();
+  } else if (knows_leader) {
+    unbind_at_ = now_.slow + Patience();
+  }
+  // Nobody is to join a cluster that has ended, or lost its majority.
+  const bool is_led =
+      IsLed() && !farewell_.has_value() && !majority_.lost_since().has_value();
+  if (introduced_as_led_ == is_led) return;
+  introduced_as_led_ = is_led;
+  membership_.Introduce(
+      {.token_base = identity_.token_base, .is_led = introduced_as_led_});
+}
+
+// --- Births ------------------------------------------------------------------
+
+bool Node::FoundsAlone() const {
+  if (!lost_by_order_.IsNone()) return true;
+  if (options_.founders.empty()) {
+    return options_.bootstrap || options_.force_bootstrap ||
+           options_.is_own_seed;
+  }
+  return options_.founders.size() == 1 && options_.founders[0] == options_.name;
+}
+
+// This node knows that nobody holds a lock in a cluster of this name that it
+// has been in.
+bool Node::IsFirst() const {
+  return (options_.bootstrap || options_.memory.has_value()) &&
+         (memory_.cluster.IsNone() || memory_.is_over);
+}
+
+absl::Duration Node::FindSessionTtlMax() const {
+  return std::max(options_.lease.session_ttl, memory_.session_ttl_max);
+}
+
+// With whom this node founds a cluster; none if it founds nothing. Sorted.
+std::vector<std::string> Node::FounderNames() const {
+  if (FoundsAlone()) return {options_.name};
+  return options_.founders;
+}
+
+// A founder that may have forgotten a cluster listens for it first. So does one
+// that founds alone: with nobody else to agree, it may have been told wrong.
+absl::Duration Node::ListeningTime() const {
+  return !FoundsAlone() && IsFirst() ? absl::ZeroDuration()
+                                     : options_.birth_delay;
+}
+
+// REQUIRES: no cluster.
+Birth Node::MakeBirth(absl::Duration listening) {
+  if (options_.memory.has_value() && memory_.remembers_cluster()) {
+    return Birth();
+  }
+  return Birth(FounderNames(),
+               {.id = identity_.node,
+                .name = options_.name,
+                .address = options_.address,
+                .is_first = IsFirst(),
+                .knows_loss = memory_.is_lost,
+                .session_ttl_max = FindSessionTtlMax(),
+                .tokens_seen = TokenFloor(),
+                .token_base = FencingToken(options_.token_base),
+                .may_begin_with_most = MayRecover()},
+               std::max(now_.slow + listening, founds_not_before_),
+               Random(random_.Next(), "birth"), options_.observer);
+}
+
+// This node has started over. If it has voted, and a disk may have its log,
+// that must not come back: it is saved before anybody may rely on it. Until
+// then the node founds nothing and says nothing of its votes.
+void Node::GiveUpVotes(absl::Duration listening) {
+  const bool may_be_relied_on =
+      (memory_.remembers_cluster() || !lost_by_order_.IsNone()) &&
+      !memory_.votes.ids.empty();
+  if (!options_.memory.has_value() ||
+      (!may_be_relied_on && memory_.given_up_id.IsNone())) {
+    BeginToSeek(listening);
+    return;
+  }
+  to_seek_ = listening;
+  birth_ = Birth();
+  loss_proof_ = LossProof();
+  membership_.Introduce({.token_base = TokenFloor()});
+  if (may_be_relied_on) memory_.has_given_up = true;
+  memory_is_saved_ = false;
+  consensus_.RequestSave();
+}
+
+// REQUIRES: no cluster.
+void Node::BeginToSeek(absl::Duration listening) {
+  to_seek_.reset();
+  loss_proof_ = MakeLossProof(memory_.remembers_cluster() ? memory_.cluster
+                                                          : ClusterId());
+  birth_ = MakeBirth(listening);
+  IntroduceSeeker();
+}
+
+// What a node without a cluster says of itself to others.
+void Node::IntroduceSeeker() {
+  Membership::Introduction introduction = {
+      .token_base = TokenFloor(),
+      .founders = lost_by_order_.IsNone() ? options_.founders
+                                          : std::vector<std::string>(),
+      .is_first = IsFirst(),
+      .session_ttl_max = FindSessionTtlMax(),
+      .founds_by_order = !lost_by_order_.IsNone()};
+  if (memory_.remembers_cluster()) {
+    introduction.sought = memory_.cluster;
+    introduction.votes = memory_.votes;
+  } else {
+    introduction.ended = memory_.cluster;
+    introduction.is_lost = memory_.is_lost;
+    // Others may look for one of these. Who does, and asks, is answered.
+    const VotingRecord* const past =
+        memory_.past.empty() ? nullptr
+                             : FindPastVotes(memory_.past.back().cluster);
+    if (past != nullptr) {
+      introduction.sought = memory_.past.back().cluster;
+      introduction.votes = *past;
+    }
+  }
+  membership_.Introduce(introduction);
+}
+
+// `ended` is over, or lost. If that is the cluster that this node remembers, it
+// has nothing to look for any more: all that were in one cluster may found
+// another, whoever left last, and whoever has proven the loss.
+void Node::NoteEnd(ClusterId ended, bool is_lost) {
+  if (phase_ != Phase::kSeeking || !memory_.remembers_cluster() ||
+      ended != memory_.cluster) {
+    return;
+  }
+  Note([&] {
+    return absl::StrCat("cluster ", ended.ToShortString(),
+                        is_lost ? " is lost" : " is over",
+                        " -> another may be founded");
+  });
+  Observe([&] { return SearchEnded{.cluster = ended, .is_lost = is_lost}; });
+  memory_.is_over = !is_lost;
+  memory_.is_lost = is_lost;
+  if (options_.memory.has_value()) {
+    memory_is_saved_ = false;
+    consensus_.RequestSave();
+  }
+  if (to_seek_.has_value()) {
+    // Not before it has saved that it gave its votes up.
+    to_seek_ = ListeningTime();
+    return;
+  }
+  BeginToSeek(ListeningTime());
+}
+
+// The names of the seeds did not resolve when this node started. A node that
+// has met another, or has ever been in a cluster, may merely be cut off from
+// the others, so it does not found one but goes on looking.
+void Node::FoundAfterAll() {
+  const bool has_met_nobody = phase_ == Phase::kSeeking &&
+                              !memory_.remembers_cluster() &&
+                              membership_.others().empty();
+  const bool is_settled = FoundsAlone() || !options_.founders.empty();
+  if (is_settled || !has_met_nobody) return;
+  Note([&] { return "the seeds lead to this node alone -> a founder"; });
+  options_.is_own_seed = true;
+  birth_ = MakeBirth(ListeningTime());
+}
+
+// Founds a cluster if this node was told to (engine/README.md, D4).
+void Node::FireBirth(Outbox& out) {
+  GiveUpDeadBirth();
+  if (phase_ != Phase::kSeeking) return;
+  if (to_seek_.has_value()) {
+    const bool is_saved =
+        memory_is_saved_ && consensus_.saved() == consensus_.last_save();
+    if (!is_saved) return;
+    BeginToSeek(*to_seek_);
+  }
+  CheckLoss();
+  AskMissingFounders(out);
+  Outbox birth;
+  birth_.FireTimers(now_.slow, birth);
+  SayOnceRemembered(std::move(birth), out);
+  std::optional<Birth::Founding> founding = birth_.TakeFounding();
+  if (founding.has_value()) FoundCluster(*std::move(founding), out);
+}
+
+// Gossip tells of founders that have not introduced themselves, or whose
+// introduction was lost.
+void Node::AskMissingFounders(Outbox& out) {
+  if (next_founder_ask_ > now_.slow || !birth_.takes_part()) return;
+  next_founder_ask_ = now_.slow + FounderAskInterval();
+  for (const auto& [id, fact] : membership_.others()) {
+    if (fact.state != MemberState::kAlive) continue;
+    if (!birth_.MissesFounder(id, fact.name)) continue;
+    out.Send({.to = id,
+              .address = fact.address,
+              .message = membership_.WholeList()});
+  }
+}
+
+// Gives up a cluster that has no leader, if this node knows of no commit and
+// has helped to make use of none (B4).
+void Node::GiveUpDeadBirth() {
+  if (unbind_at_ > now_.slow) return;
+  unbind_at_ = SlowInstant::Never();
+  if (phase_ != Phase::kMember) return;
+  if (!leader().IsNone()) {
+    unbind_at_ = now_.slow + Patience();
+    return;
+  }
+  // A voter that restarted from its disk has forgotten what was committed, but
+  // remembers that something was.
+  const bool has_forgotten =
+      !is_founder_ && memory_.cluster == identity_.cluster &&
+      consensus_.configuration().Contains(identity_.node);
+  const bool has_nothing = consensus_.commit() == LogIndex() &&
+                           !consensus_.log().HasMoreThanOpenings();
+  if (has_forgotten || !has_nothing) return;
+  StartOver(ClusterDissolved::Reason::kNobodyLeads, ClusterId(), Address());
+}
+
+// All founders are bound to this birth.
+void Node::FoundCluster(Birth::Founding founding, Outbox& out) {
+  identity_.cluster = founding.cluster;
+  identity_.token_base = founding.token_base;
+  identity_.quarantine = founding.quarantine;
+  is_founder_ = true;
+  tokens_seen_ = std::max(tokens_seen_, identity_.token_base);
+  Note([&] {
+    return absl::StrCat("found cluster ", identity_.cluster.ToShortString(),
+                        " with ", founding.voters.size(), " voters");
+  });
+  Observe([&] {
+    ClusterFounded founded{.cluster = identity_.cluster,
+                           .token_base = identity_.token_base,
+                           .quarantine = identity_.quarantine};
+    for (const Voter& voter : founding.voters) {
+      founded.voters.push_back(voter.id);
+    }
+    return founded;
+  });
+  EnterCluster(FounderPatience());
+  consensus_.Found(now_.slow,
+                   {.voters = std::move(founding.voters),
+                    .session_ttl_max = founding.session_ttl_max},
+                   out);
+  JoinSession();
+}
+
+// --- By order ----------------------------------------------------------------
+
+Recovery Node::FindRecovery() const {
+  if (phase_ == Phase::kSeeking) {
+    if (memory_.cluster.IsNone()) return Recovery::kNothingLost;
+    // They would have a second cluster beside this node's own.
+    return birth_.is_bound() ? Recovery::kFounding : Recovery::kPossible;
+  }
+  if (phase_ != Phase::kMember) return Recovery::kLeaving;
+  if (!leader().IsNone()) return Recovery::kHasLeader;
+  if (majority_.lost_since().has_value()) return Recovery::kPossible;
+  // A member without the log does not know who votes, but that nobody leads it.
+  const bool knows_voters = majority_.is_watching();
+  return knows_voters || MayBeLed() ? Recovery::kMayElect : Recovery::kPossible;
+}
+
+// What this node remembers, with or without its log, may come back no more: its
+// votes are given up before others rely on it.
+void Node::Handle(const RecoveryOrdered&, Outbox& /*out*/) {
+  if (FindRecovery() != Recovery::kPossible) return;
+  if (phase_ == Phase::kSeeking && !lost_by_order_.IsNone()) return;  // again
+  Note([] { return "told that its cluster is lost -> found another alone"; });
+  lost_by_order_ =
+      phase_ == Phase::kMember ? identity_.cluster : memory_.cluster;
+  // A member that never took part remembers it from now on, so that it does not
+  // take its own cluster for the first.
+  memory_.GoTo(lost_by_order_);
+  memory_.is_lost = true;
+  // It may have been down while others went on, and nobody is asked.
+  tokens_seen_ = AboveUnheard(FindTokensSeen());
+  if (phase_ == Phase::kMember) {
+    StartOver(ClusterDissolved::Reason::kOrdered, ClusterId(), Address());
+  } else {
+    Observe([&] {
+      return SearchEnded{.cluster = memory_.cluster, .is_lost = true};
+    });
+    GiveUpVotes(ListeningTime());
+  }
+}
+
+// An administrator has told that node to found a cluster. If this one would
+// also found one alone, it waits for it; of two that were told, one waits.
+void Node::GiveWayToFounder(NodeId from, const PushPull& list) {
+  if (!list.founds_by_order || phase_ != Phase::kSeeking) return;
+  if (!lost_by_order_.IsNone() && identity_.node < from) return;
+  founds_not_before_ = now_.slow + JoinerPatience();
+  birth_.Defer(founds_not_before_);
+}
+
+// --- Two clusters ------------------------------------------------------------
+
+// Two clusters have met: one was founded by nodes that had forgotten the other,
+// or could not hear it. One that has had no leader for long is given up for one
+// that has a leader, by each of its nodes for itself: to those who stay, it is
+// a crash, which is safe at any time. Two that have leaders agree on which of
+// them ends (node_merge.cc).
+//
+// A stranger's word alone does not suffice: it is asked first, on its own
+// stream, and has to answer to this node's id.
+void Node::MeetOtherCluster(const Envelope& envelope, const PushPull& message,
+                            const Origin& origin, Outbox& out) {
+  if (phase_ != Phase::kMember) return;
+  if (message.token_base.number() > limits::kTokenFloorMax) return;
+  const bool names_us = envelope.to == identity_.node;
+  if (!names_us && !envelope.to.IsNone()) return;
+  const bool is_led = message.is_led && !HasSeenEnd(envelope.cluster);
+  const bool is_better = is_led && !MayBeLed() && MayGiveUp();
+  if (is_better && names_us) {
+    StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
+              origin.SourceListener());
+    AskToJoin(origin, out);
+    return;
+  }
+  if (is_led && names_us) MeetLedCluster(envelope, origin, out);
+  const bool is_worth_asking = is_led && !names_us;
+  const bool is_worth_telling = IsLed() && !message.is_reply;
+  if (!is_worth_asking && !is_worth_telling) return;
+  if (next_join_ask_ > now_.slow) return;
+  next_join_ask_ = now_.slow + JoinAskInterval();
+  PushPull answer{.is_reply = names_us,
+                  .token_base = identity_.token_base,
+                  .is_led = introduced_as_led_};
+  answer.members.push_back(membership_.self());
+  out.Send({.to = envelope.from,
+            .address = origin.source,
+            .channel = Outgoing::Channel::kSameStream,
+            .message = std::move(answer)});
+}
+
+// If told to leave splits to people, a node gives up nothing but a cluster that
+// never was: one in which it knows of no commit.
+bool Node::MayGiveUp() const {
+  return options_.on_split == OnSplit::kMerge ||
+         (consensus_.commit() == LogIndex() && !told_of_leader_.has_value());
+}
+
+// No token of the cluster that is given up is above it: this node has heard of
+// them with the entries of the log or, without it, with each keep-alive.
+FencingToken Node::FindTokensSeen() const {
+  const FencingToken heard =
+      std::max({tokens_seen_, table_.last_token(), client_.tokens_seen()});
+  // A cluster that has ended grants nothing more.
+  if (farewell_.has_value()) {
+    return std::max(heard, farewell_->ended.last_token);
+  }
+  const bool may_have_granted =
+      last_led_.has_value() || told_of_leader_.has_value();
+  // Who was the only voter has granted all of them itself.
+  const bool was_alone = HasOnlyVote() && consensus_.HasAppliedAll();
+  return !may_have_granted || was_alone ? heard : AboveSilence(heard);
+}
+
+// For what is done once for a cluster.
+FencingToken Node::AboveUnheard(FencingToken heard) {
+  return Above(heard, kUnheardTokens);
+}
+
+FencingToken Node::AboveSilence(FencingToken heard) const {
+  const auto age =
+      static_cast<uint64_t>(absl::ToInt64Nanoseconds(now_.slow - created_));
+  const uint64_t highest = options_.token_base + age + kUnheardTokens;
+  return Above(heard, std::clamp(highest - std::min(heard.number(), highest),
+                                 kUnheardTokensMin, kUnheardTokens));
+}
+
+// Forgets the cluster and takes another id: no process speaks under an id whose
+// promises it has forgotten (engine/README.md, D1).
+void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
+                     const Address& hint) {
+  Observe([&] { return ClusterDissolved{identity_.cluster, reason, other}; });
+  Note([&] {
+    return absl::StrCat(DissolutionInWords(reason, other),
+                        " -> start over under another name");
+  });
+  // What it has said in this step it said under its old id. What promises
+  // something that is not saved yet is never said.
+  Emit(outbox_);
+  std::vector<Address> seeds = options_.seeds;
+  if (!hint.IsNone()) seeds.push_back(hint);
+  for (const auto& [id, fact] : membership_.others()) {
+    if (fact.state <= MemberState::kSuspect &&
+        seeds.size() < limits::kSeedsMax) {
+      seeds.push_back(fact.address);
+    }
+  }
+  std::sort(seeds.begin(), seeds.end());
+  seeds.erase(std::unique(seeds.begin(), seeds.end()), seeds.end());
+  tokens_seen_ = FindTokensSeen();
+  if (identity_saved_) memory_.given_up_id = identity_.node;
+  identity_ = Identity{.node = DrawId(options_, random_)};
+  is_founder_ = false;
+  const bool leaves = phase_ == Phase::kLeaving;
+  phase_ = leaves ? Phase::kLeaving : Phase::kSeeking;
+  membership_ = Membership(options_.membership, identity_.node,
+                           options_.address, options_.name, std::move(seeds),
+                           Random(random_.Next(), "membership"), now_.slow,
+                           options_.observer);
+  const SaveId last_save = consensus_.last_save();
+  consensus_ = Consensus(options_.consensus, identity_.node,
+                         Random(random_.Next(), "consensus"), now_.slow,
+                         options_.observer);
+  consensus_.NumberSavesFrom(last_save);
+  identity_saved_ = false;
+  witness_.StartOver();
+  DropDecoder();
+  ReplaceTable(LockTable());
+  client_.Dissolve(now_.fast, identity_.node);
+  last_led_.reset();
+  majority_ = MajorityWatch(options_.consensus);
+  told_of_leader_.reset();
+  introduced_as_led_ = false;
+  withheld_.clear();
+  proposals_.clear();
+  forward_ = Forward();
+  replies_.clear();
+  reads_.clear();
+  open_reads_.clear();
+  ready_reads_.clear();
+  orders_.clear();
+  was_kicked_ = false;
+  expiry_proposed_ = LogIndex();
+  expiry_term_ = Term();
+  leader_guess_ = NodeId();
+  guess_answers_ = false;
+  next_guess_ = now_.slow;
+  asked_.clear();
+  unbind_at_ = SlowInstant::Never();
+  merge_ = Merge();
+  farewell_.reset();
+  has_handed_over_ = false;
+  // The cluster that this one is given up for is there to be joined, though its
+  // answer may take longer than `birth_delay`. Otherwise a founder would found
+  // again and again, whatever else it learns of its old cluster.
+  if (!other.IsNone()) {
+    founds_not_before_ =
+        std::max(founds_not_before_, now_.slow + JoinerPatience());
+  }
+  GiveUpVotes(ListeningTime());
+  if (leaves) birth_ = Birth();
+  next_join_ask_ = now_.slow;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,522 @@
+#include "io/api/async_coordinator.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <iterator>
+#include <limits>
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/types/limits.h"
+#include "io/api/coordinator_parts.h"
+#include "io/os/fork_guard.h"
+#include "io/service/administration.h"
+#include "io/service/blocking.h"
+#include "io/service/lock_service.h"
+
+namespace cachalot {
+namespace {
+
+HeldClaim ByOwner(absl::string_view key, absl::string_view owner) {
+  return {.key = std::string(key), .owner = std::string(owner)};
+}
+
+HeldClaim ByToken(absl::string_view key, FencingToken token) {
+  return {.key = std::string(key), .token = token};
+}
+
+// Collects a list that comes in pages, one after the other. `ask(last, count,
+// done)` asks for the page after the `count` items that were read; `page` is
+// where an answer has it.
+template <typename Item>
+class PageReader : public std::enable_shared_from_this<PageReader<Item>> {
+ public:
+  using Done = absl::AnyInvocable<void(absl::StatusOr<std::vector<Item>>)>;
+  using Ask = absl::AnyInvocable<void(const Item& last, size_t count,
+                                      LockService::AnswerCallback done)>;
+  struct Source {
+    Ask ask;
+    std::vector<Item> Answer::*page;
+    size_t items_max = std::numeric_limits<size_t>::max();
+    std::function<bool(const Item&)> accepts;  // null: all
+  };
+
+  static void Read(Source source, Done done) {
+    std::make_shared<PageReader>(std::move(source), std::move(done))->ReadOn();
+  }
+
+  PageReader(Source source, Done done)
+      : source_(std::move(source)), done_(std::move(done)) {}
+
+ private:
+  void ReadOn() {
+    source_.ask(last_, count_,
+                [self = this->shared_from_this()](Answer answer) {
+                  self->Take(std::move(answer));
+                });
+  }
+
+  void Take(Answer answer) {
+    if (answer.outcome != Outcome::kOk) {
+      done_(ToStatus(answer));
+      return;
+    }
+    std::vector<Item>& page = answer.*source_.page;
+    const bool is_last = !answer.more || page.empty();
+    if (!is_last) last_ = page.back();
+    count_ += page.size();
+    for (Item& item : page) {
+      if (items_.size() == source_.items_max) break;
+      if (source_.accepts == nullptr || source_.accepts(item)) {
+        items_.push_back(std::move(item));
+      }
+    }
+    if (is_last || items_.size() >= source_.items_max) {
+      done_(std::move(items_));
+    } else {
+      ReadOn();
+    }
+  }
+
+  Source source_;
+  Item last_;
+  size_t count_ = 0;
+  std::vector<Item> items_;
+  Done done_;
+};
+
+// The engine checks the rest.
+absl::StatusOr<Demand> ToDemand(const LockOptions& options) {
+  if (options.permits == 0) {
+    if (options.takes <= 1) return Demand{.mode = options.mode};
+    return absl::InvalidArgumentError(absl::StrCat(
+        "takes ", options.takes,
+        " permits of a lock that has none: say how many it has, as permits"));
+  }
+  const uint32_t most = std::max(options.permits, options.takes);
+  if (most > kPermitsMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(most, " permits: a lock has at most ", kPermitsMax));
+  }
+  return Demand{.mode = options.mode,
+                .permits = static_cast<uint16_t>(options.permits),
+                .takes = static_cast<uint16_t>(options.takes)};
+}
+
+// Whatever else is asked for with `cache` is refused on the usual way.
+bool MayComeFromCache(const LockOptions& options) {
+  return options.cache && options.mode == LockMode::kExclusive &&
+         options.permits == 0 && options.takes <= 1 &&
+         options.holding.empty() && options.also.empty() &&
+         !options.must_progress &&
+         absl::Duration(options.delay) == absl::ZeroDuration() &&
+         absl::Duration(options.max_hold) == absl::InfiniteDuration();
+}
+
+std::optional<HeldLock> TakeFromCache(
+    const std::shared_ptr<LockService>& service, absl::string_view key,
+    absl::Duration ttl, absl::string_view owner, ChangeCallback& on_change) {
+  std::shared_ptr<Grant> use = service->cache().Take(
+      key, ttl, owner, service->ReadClock().fast, on_change);
+  if (use == nullptr) return std::nullopt;
+  return HeldLock(service, std::move(use));
+}
+
+absl::StatusOr<std::vector<LockInfo>> ReadLocalPages(LockService& service,
+                                                     absl::string_view prefix) {
+  std::vector<LockInfo> locks;
+  ListLocksRequest request = {.prefix = std::string(prefix)};
+  for (;;) {
+    Answer page = service.LocalLocks(request);
+    if (page.outcome != Outcome::kOk) {
+      return absl::FailedPreconditionError(page.text);
+    }
+    const bool is_last = !page.more || page.locks.empty();
+    std::move(page.locks.begin(), page.locks.end(), std::back_inserter(locks));
+    if (is_last) break;
+    request.after = locks.back().key;
+    request.after_token = locks.back().token;
+  }
+  std::erase_if(locks,
+                [](const LockInfo& lock) { return lock.token.IsNone(); });
+  return locks;
+}
+
+// Reads something on the driver's thread. Callbacks may: it waits for nothing.
+template <typename Value>
+absl::StatusOr<Value> ReadOnThread(
+    const std::shared_ptr<LockService>& service,
+    std::function<absl::StatusOr<Value>()> read) {
+  if (service->is_forked()) return service->ClosedError();
+  if (service->IsOnThread()) return read();
+  using Callback = absl::AnyInvocable<void(absl::StatusOr<Value>)>;
+  return RunBlocking<absl::StatusOr<Value>>(service, [&](Callback done) {
+    PostCall(*service, std::move(done),
+             [read](Callback done) { done(read()); });
+  });
+}
+
+MemberInfo FirstOf(const std::vector<MemberInfo>& members) {
+  return members.empty() ? MemberInfo() : members.front();
+}
+
+absl::Status Cancelled() {
+  return absl::CancelledError("cancelled by the caller; the lock is not held");
+}
+
+absl::Status WatchCancelled() {
+  return absl::CancelledError("cancelled by the caller");
+}
+
+// `done`, with `request` withdrawn when `stop` trips before the answer.
+template <typename Result>
+absl::AnyInvocable<void(Result)> Cancellable(
+    const std::shared_ptr<LockService>& service, RequestId request,
+    std::stop_token stop, absl::AnyInvocable<void(Result)> done,
+    absl::Status (*cancelled)()) {
+  if (!stop.stop_possible() || service->is_forked()) return done;
+  using OnStop = std::stop_callback<std::function<void()>>;
+  auto on_stop = std::make_unique<OnStop>(
+      stop, [service, request] { PostWithdraw(*service, request); });
+  return [on_stop = std::move(on_stop), cancelled, stop = std::move(stop),
+          done = std::move(done)](Result result) mutable {
+    on_stop.reset();
+    // Granted and stopped at one time: given back.
+    if (result.ok() && stop.stop_requested()) result = cancelled();
+    done(std::move(result));
+  };
+}
+
+void PostRenew(LockService& service, HeldClaim claim, absl::Duration ttl,
+               StatusCallback done) {
+  PostCall(
+      service, std::move(done),
+      [service = &service, claim = std::move(claim), ttl](StatusCallback done) {
+        const absl::StatusOr<FencingToken> token = service->Find(claim);
+        if (!token.ok()) return done(token.status());
+        service->Renew(claim, ttl, AnswerWithStatus(std::move(done)));
+      });
+}
+
+void PostRelease(LockService& service, HeldClaim claim, StatusCallback done) {
+  PostCall(service, std::move(done),
+           [service = &service, claim = std::move(claim)](StatusCallback done) {
+             const absl::StatusOr<FencingToken> token = service->Find(claim);
+             if (!token.ok()) return done(token.status());
+             service->Release(claim, AnswerWithStatus(std::move(done)));
+           });
+}
+
+}  // namespace
+
+AsyncCoordinator::AsyncCoordinator(std::unique_ptr<CoordinatorParts> parts)
+    : parts_(std::move(parts)) {}
+
+AsyncCoordinator::~AsyncCoordinator() {
+  if (service()->is_forked()) {
+    KeepForever(service());
+    KeepForever(std::shared_ptr<LocalServer>(std::move(parts_->local_server)));
+    KeepForever(std::shared_ptr<SeedWatch>(std::move(parts_->seeds)));
+    KeepForever(
+        std::shared_ptr<CredentialFiles>(std::move(parts_->credentials)));
+    KeepForever(parts_->log);
+    return;
+  }
+  service()->Stop();
+  service()->AwaitCallers();
+  // Locks may keep the service, and with it the log, for longer.
+  if (parts_->log != nullptr) parts_->log->Stop(absl::InfiniteDuration());
+}
+
+const std::shared_ptr<LockService>& AsyncCoordinator::service() const {
+  return parts_->service;
+}
+
+absl::Status AsyncCoordinator::ReloadKeys() {
+  if (service()->is_forked() || parts_->credentials == nullptr) {
+    return service()->ClosedError();
+  }
+  return parts_->credentials->Reload();
+}
+
+void AsyncCoordinator::SetLogLevel(LogLevel level) {
+  if (parts_->log != nullptr) parts_->log->set_level(level);
+}
+
+std::optional<HeldLock> AsyncCoordinator::TakeCached(absl::string_view key,
+                                                     absl::Duration ttl,
+                                                     LockOptions& options) {
+  if (!MayComeFromCache(options) || options.stop.stop_requested() ||
+      service()->is_forked()) {
+    return std::nullopt;
+  }
+  return TakeFromCache(service(), key, ttl, options.owner, options.on_change);
+}
+
+RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
+                                      LockOptions options, LockCallback done) {
+  const RequestId request = service()->NewRequest();
+  const absl::StatusOr<Demand> demand = ToDemand(options);
+  if (!demand.ok()) {
+    PostCall(*service(), std::move(done),
+             [status = demand.status()](LockCallback done) { done(status); });
+    return request;
+  }
+  const bool may_be_cached = MayComeFromCache(options);
+  AcquireRequest body = {
+      .key = std::string(key),
+      .ttl = ttl,
+      .wait = std::clamp<absl::Duration>(options.wait, absl::ZeroDuration(),
+                                         limits::WaitMax()),
+      .owner = std::move(options.owner),
+      .demand = *demand,
+      .holding = std::move(options.holding),
+      .also = std::move(options.also),
+      .delay = options.delay,
+      .is_cached = options.cache};
+  done =
+      Cancellable(service(), request, options.stop, std::move(done), Cancelled);
+  PostCall(*service(), std::move(done),
+           [service = service(), request, may_be_cached, body = std::move(body),
+            stop = std::move(options.stop),
+            terms = HoldTerms{.on_change = std::move(options.on_change),
+                              .renew = options.renew || options.cache,
+                              .max_hold = options.max_hold,
+                              .must_progress = options.must_progress}](
+               LockCallback done) mutable {
+             // A withdrawal was posted before this, and has found nothing.
+             if (stop.stop_requested()) return done(Cancelled());
+             if (may_be_cached) {
+               std::optional<HeldLock> lock = TakeFromCache(
+                   service, body.key, body.ttl, body.owner, terms.on_change);
+               if (lock.has_value()) return done(*std::move(lock));
+             }
+             LockService::GrantCallback answer =
+                 [service, done = std::move(done)](
+                     const Answer& answer,
+                     std::shared_ptr<Grant> grant) mutable {
+                   if (grant == nullptr) {
+                     done(ToStatus(answer));
+                   } else {
+                     done(HeldLock(std::move(service), std::move(grant)));
+                   }
+                 };
+             service->Acquire(request, std::move(body), std::move(terms),
+                              std::move(answer));
+           });
+  return request;
+}
+
+RequestId AsyncCoordinator::TryLockAsync(absl::string_view key, TimeSpan ttl,
+                                         LockOptions options,
+                                         LockCallback done) {
+  options.wait = absl::ZeroDuration();
+  return LockAsync(key, ttl, std::move(options), std::move(done));
+}
+
+void AsyncCoordinator::Withdraw(RequestId request) {
+  PostWithdraw(*service(), request);
+}
+
+void AsyncCoordinator::RenewAsync(absl::string_view key, TimeSpan ttl,
+                                  absl::string_view owner,
+                                  StatusCallback done) {
+  PostRenew(*service(), ByOwner(key, owner), ttl, std::move(done));
+}
+
+void AsyncCoordinator::RenewAsync(absl::string_view key, TimeSpan ttl,
+                                  FencingToken token, StatusCallback done) {
+  PostRenew(*service(), ByToken(key, token), ttl, std::move(done));
+}
+
+void AsyncCoordinator::ReleaseAsync(absl::string_view key,
+                                    absl::string_view owner,
+                                    StatusCallback done) {
+  PostRelease(*service(), ByOwner(key, owner), std::move(done));
+}
+
+void AsyncCoordinator::ReleaseAsync(absl::string_view key, FencingToken token,
+                                    StatusCallback done) {
+  PostRelease(*service(), ByToken(key, token), std::move(done));
+}
+
+void AsyncCoordinator::GetLocksAsync(absl::string_view prefix,
+                                     LocksCallback done) {
+  FindLocksAsync({.prefix = std::string(prefix)}, std::move(done));
+}
+
+void AsyncCoordinator::FindLocksAsync(LockFilter filter, LocksCallback done) {
+  auto ask = [service = service().get(), prefix = filter.prefix](
+                 const LockInfo& last, size_t,
+                 LockService::AnswerCallback answer) {
+    service->ListLocks(
+        {.prefix = prefix, .after = last.key, .after_token = last.token},
+        std::move(answer));
+  };
+  PageReader<LockInfo>::Source source = {
+      .ask = std::move(ask),
+      .page = &Answer::locks,
+      .items_max = filter.limit,
+      .accepts = std::bind_front(&LockFilter::Accepts, filter)};
+  PostCall(*service(), std::move(done),
+           [source = std::move(source)](LocksCallback done) mutable {
+             PageReader<LockInfo>::Read(std::move(source), std::move(done));
+           });
+}
+
+void AsyncCoordinator::GetAsync(absl::string_view key, GetOptions options,
+                                StateCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get(), key = std::string(key),
+            options](StateCallback done) {
+             service->Get({.key = key, .with_events = options.with_events},
+                          options.local,
+                          AnswerWith(std::move(done), LockState::From));
+           });
+}
+
+void AsyncCoordinator::VerifyAsync(absl::string_view key, FencingToken token,
+                                   StatusCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get(), key = std::string(key),
+            token](StatusCallback done) {
+             service->Verify(key, token, AnswerWithStatus(std::move(done)));
+           });
+}
+
+void AsyncCoordinator::WatchAsync(absl::string_view key, WatchOptions options,
+                                  EventsCallback done) {
+  const RequestId request = service()->NewRequest();
+  done = Cancellable(service(), request, options.stop, std::move(done),
+                     WatchCancelled);
+  PostCall(*service(), std::move(done),
+           [service = service().get(), request, key = std::string(key),
+            options](EventsCallback done) {
+             if (options.stop.stop_requested()) return done(WatchCancelled());
+             const auto news = [](Answer answer) {
+               return std::move(answer.news);
+             };
+             service->Watch(request,
+                            {key, options.prefix, options.from, options.wait},
+                            AnswerWith(std::move(done), news));
+           });
+}
+
+void AsyncCoordinator::GetWaitersAsync(absl::string_view key,
+                                       WaitersCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get(),
+            key = std::string(key)](WaitersCallback done) {
+             PageReader<WaiterInfo>::Read(
+                 {.ask =
+                      [service, key](const WaiterInfo&, size_t count,
+                                     LockService::AnswerCallback answer) {
+                        service->ListWaiters(
+                            {.key = key, .skip = static_cast<uint32_t>(count)},
+                            std::move(answer));
+                      },
+                  .page = &Answer::waiters,
+                  .items_max = limits::kWaitersPerLockMax},
+                 std::move(done));
+           });
+}
+
+void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
+                                         absl::string_view reason,
+                                         FencingToken token,
+                                         LockInfoCallback done) {
+  PostCall(
+      *service(), std::move(done),
+      [service = service().get(),
+       body = RevokeRequest{.key = std::string(key),
+                            .token = token,
+                            .reason = std::string(reason)}](
+          LockInfoCallback done) mutable {
+        service->Revoke(std::move(body), [done = std::move(done)](
+                                             const Answer& answer) mutable {
+          if (answer.outcome == Outcome::kOk && answer.holder.has_value()) {
+            done(*answer.holder);
+          } else {
+            done(ToStatus(answer));
+          }
+        });
+      });
+}
+
+void AsyncCoordinator::GetMembersAsync(MembersCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get()](MembersCallback done) {
+             service->ListMembers(AnswerWith(
+                 std::move(done),
+                 [](Answer answer) { return std::move(answer.members); }));
+           });
+}
+
+void AsyncCoordinator::TransferLeadershipAsync(absl::string_view who,
+                                               LeaderCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get(),
+            who = std::string(who)](LeaderCallback done) mutable {
+             TransferLeader(
+                 *service, std::move(who),
+                 AnswerWith(std::move(done), [](const Answer& answer) {
+                   return NewLeader{FirstOf(answer.members), answer.term};
+                 }));
+           });
+}
+
+void AsyncCoordinator::KickAsync(absl::string_view who, KickedCallback done) {
+  PostCall(
+      *service(), std::move(done),
+      [service = service().get(),
+       who = std::string(who)](KickedCallback done) mutable {
+        KickMember(
+            *service, std::move(who),
+            AnswerWith(std::move(done), [](const Answer& answer) {
+              return KickedMember{FirstOf(answer.members), answer.remaining};
+            }));
+      });
+}
+
+void AsyncCoordinator::LeaveAsync(StatusCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get()](StatusCallback done) {
+             service->Leave(AnswerWithStatus(std::move(done)));
+           });
+}
+
+void AsyncCoordinator::ShutdownAsync(StatusCallback done) {
+  PostCall(*service(), std::move(done),
+           [service = service().get()](StatusCallback done) {
+             service->Shutdown(AnswerWithStatus(std::move(done)));
+           });
+}
+
+absl::StatusOr<std::vector<LockInfo>> AsyncCoordinator::GetLocksLocal(
+    absl::string_view prefix) {
+  return ReadOnThread<std::vector<LockInfo>>(
+      service(), [this, prefix] { return ReadLocalPages(*service(), prefix); });
+}
+
+absl::StatusOr<std::vector<MemberInfo>> AsyncCoordinator::GetMembersLocal() {
+  return ReadOnThread<std::vector<MemberInfo>>(
+      service(), [this] { return service()->LocalMembers(); });
+}
+
+absl::StatusOr<AgentStatus> AsyncCoordinator::GetStatus() {
+  return ReadOnThread<AgentStatus>(service(),
+                                   [this] { return service()->Status(); });
+}
+
+const Address& AsyncCoordinator::address() const {
+  return service()->address();
+}
+
+const std::string& AsyncCoordinator::name() const { return service()->name(); }
+
+}  // namespace cachalot

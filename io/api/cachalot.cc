@@ -1,0 +1,379 @@
+#include "io/api/cachalot.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <cstring>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "engine/types/demand.h"
+#include "engine/types/ids.h"
+#include "engine/types/request.h"
+#include "io/api/coordinator.h"
+#include "io/api/coordinator_options.h"
+#include "io/api/held_lock.h"
+#include "io/api/version.h"
+#include "io/os/escape.h"
+#include "io/service/grant.h"
+
+using cachalot::Coordinator;
+using cachalot::CoordinatorOptions;
+using cachalot::FencingToken;
+using cachalot::HeldLock;
+using cachalot::LockChange;
+using cachalot::LockMode;
+using cachalot::LockOptions;
+
+struct cachalot_member {
+  std::unique_ptr<Coordinator> coordinator;
+};
+
+struct cachalot_lock {
+  HeldLock held;
+};
+
+struct cachalot_call {
+  // The member's thread may answer when nobody waits any more. The standard
+  // library's mutex, because a timed wait of Abseil's goes by the wall clock.
+  struct Answer {
+    void Set(absl::StatusOr<HeldLock> granted) {
+      const std::lock_guard<std::mutex> guard(mutex);
+      lock = std::move(granted);
+      is_there.notify_all();
+    }
+
+    std::mutex mutex;
+    std::condition_variable is_there;
+    std::optional<absl::StatusOr<HeldLock>> lock;  // guarded by mutex
+  };
+
+  std::stop_source stop;
+  std::shared_ptr<Answer> answer = std::make_shared<Answer>();
+  pid_t process = getpid();  // in a child of fork() nobody answers
+};
+
+namespace {
+
+constexpr absl::Duration DefaultTtl() { return absl::Seconds(30); }
+// No options will ever be longer: a size above it was never set.
+constexpr size_t kOptionsBytesMax = 4096;
+// A year: more is for ever, and would overflow the clock.
+constexpr int64_t kLongestWaitMs = int64_t{366} * 24 * 3600 * 1000;
+
+static_assert(CACHALOT_INTERNAL ==
+              static_cast<int>(absl::StatusCode::kInternal));
+static_assert(CACHALOT_ABORTED == static_cast<int>(absl::StatusCode::kAborted));
+static_assert(CACHALOT_UNAVAILABLE ==
+              static_cast<int>(absl::StatusCode::kUnavailable));
+static_assert(CACHALOT_DATA_LOSS ==
+              static_cast<int>(absl::StatusCode::kDataLoss));
+static_assert(CACHALOT_LOST == static_cast<int>(cachalot::Belief::kLost));
+
+// Without a destructor: exit() runs those of a thread before what was
+// registered with atexit(), which may release a lock.
+constexpr size_t kErrorBytesMax = 1024;
+thread_local char last_error[kErrorBytesMax];
+
+cachalot_status Return(const absl::Status& status) {
+  if (!status.ok()) {
+    absl::SNPrintF(last_error, kErrorBytesMax, "%s", status.message());
+  }
+  return static_cast<cachalot_status>(status.code());
+}
+
+// What a program gave that was built with this header, or an older or a newer
+// one: fields that it does not know are zero, and those that we do not know
+// have to be.
+template <typename Options>
+absl::StatusOr<Options> Read(const Options* given) {
+  Options options = {};
+  if (given == nullptr) return options;
+  if (given->size < sizeof(size_t) || given->size > kOptionsBytesMax) {
+    return absl::InvalidArgumentError(
+        "the size of the options is wrong: set it to sizeof(options)");
+  }
+  const absl::Span<const char> bytes(reinterpret_cast<const char*>(given),
+                                     given->size);
+  const size_t known = std::min(bytes.size(), sizeof(Options));
+  if (absl::c_any_of(bytes.subspan(known),
+                     [](char byte) { return byte != 0; })) {
+    return absl::InvalidArgumentError(
+        "the options ask for something that this version of libcachalot does "
+        "not know: install a newer one");
+  }
+  std::memcpy(&options, bytes.data(), known);
+  return options;
+}
+
+std::string Text(const char* text) { return text == nullptr ? "" : text; }
+
+std::vector<std::string> Texts(const char* const* texts, size_t count) {
+  std::vector<std::string> copies;
+  for (size_t i = 0; i < count; ++i) copies.push_back(Text(texts[i]));
+  return copies;
+}
+
+absl::Duration Timeout(int64_t milliseconds) {
+  return milliseconds < 0 ? absl::InfiniteDuration()
+                          : absl::Milliseconds(milliseconds);
+}
+
+CoordinatorOptions ToOptions(const cachalot_member_options& given) {
+  CoordinatorOptions options;
+  options.bind = Text(given.bind);
+  options.seeds = Texts(given.seeds, given.seed_count);
+  options.name = Text(given.name);
+  if (given.cluster != nullptr) options.cluster = given.cluster;
+  options.advertise = Text(given.advertise);
+  options.founders = Texts(given.founders, given.founder_count);
+  options.state_dir = Text(given.state_dir);
+  options.data_dir = Text(given.data_dir);
+  options.key_file = Text(given.key_file);
+  options.certificates = {Text(given.cert_file), Text(given.private_key_file),
+                          Text(given.ca_file), Text(given.crl_file)};
+  options.record_dir = Text(given.record_dir);
+  options.bootstrap = given.bootstrap != 0;
+  if (given.session_ttl_ms != 0) {
+    options.lease.session_ttl = absl::Milliseconds(given.session_ttl_ms);
+  }
+  return options;
+}
+
+absl::StatusOr<LockMode> ToMode(const char* name) {
+  if (Text(name).empty()) return LockMode::kExclusive;
+  const std::optional<LockMode> mode = cachalot::ParseLockMode(name);
+  if (mode.has_value()) return *mode;
+  return absl::InvalidArgumentError(absl::StrCat(
+      "\"", cachalot::Escape(name), "\" is not a mode: say exclusive, ",
+      "shared, or another one of <cachalot/engine/demand.h>"));
+}
+
+// How a lock is taken.
+struct Terms {
+  absl::Duration ttl;
+  bool waits = true;
+  LockOptions options;
+};
+
+absl::StatusOr<Terms> ToTerms(const cachalot_lock_options* options) {
+  const absl::StatusOr<cachalot_lock_options> given = Read(options);
+  if (!given.ok()) return given.status();
+  Terms terms = {.ttl = given->ttl_ms == 0 ? DefaultTtl()
+                                           : absl::Milliseconds(given->ttl_ms),
+                 .waits = given->wait_ms >= 0};
+  if (given->wait_ms > 0) {
+    terms.options.wait = absl::Milliseconds(given->wait_ms);
+  }
+  terms.options.owner = Text(given->owner);
+  terms.options.renew = given->renew != 0;
+  terms.options.must_progress = given->must_progress != 0;
+  const absl::StatusOr<LockMode> mode = ToMode(given->mode);
+  if (!mode.ok()) return mode.status();
+  terms.options.mode = *mode;
+  for (size_t i = 0; i < given->also_count; ++i) {
+    const absl::StatusOr<LockMode> other =
+        ToMode(given->also_modes == nullptr ? nullptr : given->also_modes[i]);
+    if (!other.ok()) return other.status();
+    terms.options.also.push_back({Text(given->also[i]), {.mode = *other}});
+  }
+  terms.options.delay = absl::Milliseconds(given->delay_ms);
+  terms.options.cache = given->cache != 0;
+  terms.options.permits = given->permits;
+  if (given->takes > 0) terms.options.takes = given->takes;
+  for (size_t i = 0; i < given->holding_count; ++i) {
+    const uint64_t number = given->holding[i];
+    if (number > FencingToken::kMax) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("there is no token ", number));
+    }
+    terms.options.holding.emplace_back(number);
+  }
+  if (given->on_change != nullptr) {
+    terms.options.on_change = [on_change = given->on_change,
+                               context =
+                                   given->context](const LockChange& change) {
+      on_change(context, static_cast<cachalot_belief>(change.belief),
+                cachalot::LossReasonName(change.reason));
+    };
+  }
+  return terms;
+}
+
+// Hands the lock over, or keeps the error.
+cachalot_status Return(absl::StatusOr<HeldLock> granted, cachalot_lock** lock) {
+  if (!granted.ok()) return Return(granted.status());
+  *lock = new cachalot_lock{*std::move(granted)};
+  return CACHALOT_OK;
+}
+
+}  // namespace
+
+const char* cachalot_version() {
+  static const std::string* const version =
+      new std::string(cachalot::LibraryVersion());
+  return version->c_str();
+}
+
+const char* cachalot_error() { return last_error; }
+
+// --- Members -----------------------------------------------------------------
+
+cachalot_status cachalot_member_create(const cachalot_member_options* options,
+                                       cachalot_member** member) {
+  *member = nullptr;
+  const absl::StatusOr<cachalot_member_options> read = Read(options);
+  if (!read.ok()) return Return(read.status());
+  absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
+      Coordinator::Create(ToOptions(*read));
+  if (!coordinator.ok()) return Return(coordinator.status());
+  *member = new cachalot_member{*std::move(coordinator)};
+  return CACHALOT_OK;
+}
+
+cachalot_status cachalot_member_connect(cachalot_member* member,
+                                        int64_t timeout_ms) {
+  return Return(member->coordinator->Connect(Timeout(timeout_ms)));
+}
+
+cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,
+                                       uint64_t token) {
+  return Return(member->coordinator->Verify(
+      Text(key), FencingToken(token > FencingToken::kMax ? 0 : token)));
+}
+
+cachalot_status cachalot_member_leave(cachalot_member* member) {
+  return Return(member->coordinator->Leave());
+}
+
+cachalot_status cachalot_member_shutdown(cachalot_member* member) {
+  return Return(member->coordinator->Shutdown());
+}
+
+void cachalot_member_destroy(cachalot_member* member) { delete member; }
+
+// --- Locks -------------------------------------------------------------------
+
+cachalot_status cachalot_lock_acquire(cachalot_member* member, const char* key,
+                                      const cachalot_lock_options* options,
+                                      cachalot_lock** lock) {
+  *lock = nullptr;
+  absl::StatusOr<Terms> terms = ToTerms(options);
+  if (!terms.ok()) return Return(terms.status());
+  Coordinator& coordinator = *member->coordinator;
+  LockOptions& how = terms->options;
+  return Return(
+      terms->waits ? coordinator.Lock(Text(key), terms->ttl, std::move(how))
+                   : coordinator.TryLock(Text(key), terms->ttl, std::move(how)),
+      lock);
+}
+
+cachalot_call* cachalot_lock_begin(cachalot_member* member, const char* key,
+                                   const cachalot_lock_options* options) {
+  auto* const call = new cachalot_call;
+  const auto done = [answer = call->answer](absl::StatusOr<HeldLock> lock) {
+    answer->Set(std::move(lock));
+  };
+  absl::StatusOr<Terms> terms = ToTerms(options);
+  if (!terms.ok()) {
+    done(terms.status());
+    return call;
+  }
+  Coordinator& coordinator = *member->coordinator;
+  LockOptions& how = terms->options;
+  how.stop = call->stop.get_token();
+  if (terms->waits) {
+    coordinator.LockAsync(Text(key), terms->ttl, std::move(how), done);
+  } else {
+    coordinator.TryLockAsync(Text(key), terms->ttl, std::move(how), done);
+  }
+  return call;
+}
+
+cachalot_status cachalot_call_wait(cachalot_call* call, int64_t timeout_ms,
+                                   int32_t* is_done, cachalot_lock** lock) {
+  *is_done = 0;
+  *lock = nullptr;
+  if (call->process != getpid()) {
+    *is_done = 1;
+    return Return(absl::FailedPreconditionError(
+        "this call was begun before fork(), by the parent"));
+  }
+  cachalot_call::Answer& answer = *call->answer;
+  std::unique_lock<std::mutex> guard(answer.mutex);
+  const auto is_answered = [&answer] { return answer.lock.has_value(); };
+  if (timeout_ms < 0 || timeout_ms > kLongestWaitMs) {
+    answer.is_there.wait(guard, is_answered);
+  } else if (!answer.is_there.wait_for(
+                 guard, std::chrono::milliseconds(timeout_ms), is_answered)) {
+    return CACHALOT_OK;
+  }
+  *is_done = 1;
+  return Return(
+      std::exchange(*answer.lock, absl::FailedPreconditionError(
+                                      "this call has handed its lock over")),
+      lock);
+}
+
+void cachalot_call_destroy(cachalot_call* call) {
+  if (call == nullptr) return;
+  call->stop.request_stop();
+  delete call;
+}
+
+uint64_t cachalot_lock_token(const cachalot_lock* lock) {
+  return lock->held.token().number();
+}
+
+int64_t cachalot_lock_remaining_ns(const cachalot_lock* lock) {
+  return absl::ToInt64Nanoseconds(lock->held.remaining());
+}
+
+const void* cachalot_lock_value(const cachalot_lock* lock, size_t number,
+                                size_t* size) {
+  const absl::string_view value = lock->held.value(number);
+  *size = value.size();
+  return value.data();
+}
+
+cachalot_status cachalot_lock_set_value(cachalot_lock* lock, const char* key,
+                                        const void* value, size_t size,
+                                        int32_t stays) {
+  return Return(lock->held.SetValue({static_cast<const char*>(value), size},
+                                    {.stays = stays != 0, .key = Text(key)}));
+}
+
+void cachalot_lock_made_progress(cachalot_lock* lock) {
+  lock->held.MadeProgress();
+}
+
+cachalot_status cachalot_lock_renew(cachalot_lock* lock, int64_t ttl_ms) {
+  return Return(lock->held.Renew(absl::Milliseconds(ttl_ms)));
+}
+
+cachalot_status cachalot_lock_release(cachalot_lock* lock) {
+  return Return(lock->held.Release());
+}
+
+cachalot_status cachalot_lock_hand_over(cachalot_lock* lock, const char* heir,
+                                        int32_t* has_heir) {
+  const absl::StatusOr<bool> handed = lock->held.HandOver(Text(heir));
+  *has_heir = handed.value_or(false);
+  return Return(handed.status());
+}
+
+void cachalot_lock_destroy(cachalot_lock* lock) { delete lock; }

@@ -1,0 +1,297 @@
+#include "io/api/coordinator_parts.h"
+
+#include <errno.h>
+#include <sys/random.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "engine/locks/token_counter.h"
+#include "io/discovery/endpoints.h"
+#include "io/discovery/local_network.h"
+#include "io/discovery/resolver.h"
+#include "io/discovery/seeds.h"
+#include "io/disk/kept_memory.h"
+#include "io/local/path.h"
+#include "io/os/escape.h"
+#include "io/os/socket.h"
+#include "io/secure/certificates.h"
+#include "io/service/service_log.h"
+#include "io/telemetry/log_event.h"
+
+namespace cachalot {
+namespace {
+
+absl::StatusOr<uint64_t> DrawSeed() {
+  uint64_t seed = 0;
+  if (getrandom(&seed, sizeof(seed), 0) != sizeof(seed)) {
+    return SystemError("getrandom", errno);
+  }
+  return seed;
+}
+
+// What people would otherwise be told in the words of the engine.
+absl::Status CheckFounding(const CoordinatorOptions& options) {
+  if (options.on_majority_loss == OnMajorityLoss::kRecover &&
+      options.founders.size() < 2) {
+    return absl::InvalidArgumentError(
+        "most of several named founders may recover from the loss of a "
+        "majority, and nobody else: name them (--founders), or let people "
+        "decide (--on-majority-loss wait)");
+  }
+  if (!options.seeds.empty() || options.bootstrap || options.force_bootstrap ||
+      !options.founders.empty()) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "no seeds: name a member of the cluster, or this process itself (\"",
+      options.bind, "\") to found one"));
+}
+
+DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
+                              const Endpoints& endpoints,
+                              const SeedAddresses& seeds, KeptMemory kept) {
+  DriverOptions driver;
+  driver.node = {
+      .seed = seed,
+      .id_mark = options.certificates.empty() ? 0 : IdMarkOf(options.name),
+      .name = options.name,
+      .cluster = options.cluster,
+      .address = endpoints.advertise,
+      .local_addresses = SystemNetwork().Addresses(),
+      .seeds = seeds.others,
+      .founders = options.founders,
+      // Beside a memory of a cluster it says less.
+      .bootstrap = options.bootstrap && !options.force_bootstrap,
+      .force_bootstrap = options.force_bootstrap,
+      .is_own_seed = seeds.is_self_only,
+      .memory = std::move(kept.memory),
+      .keeps_log = kept.keeps_log,
+      .birth_delay = options.birth_delay,
+      // Tokens of a cluster that is born later are higher; wall time enters
+      // nowhere else.
+      .token_base = TokenCounter::BaseAt(absl::GetCurrentTimeNanos(), seed),
+      .on_split = options.on_split,
+      .on_majority_loss = options.on_majority_loss,
+      .membership = options.membership,
+      .consensus = options.consensus,
+      .lease = options.lease,
+      .observer = options.observer};
+  driver.transport.bind = endpoints.bind;
+  driver.transport.seed = seed;
+  driver.saved = std::move(kept.saved);
+  driver.save_writer = std::move(kept.writer);
+  driver.keeps_log = kept.keeps_log;
+  return driver;
+}
+
+// Whether it is to found a cluster, alone or with others, if it finds none.
+bool IsFounder(const NodeOptions& node, bool remembers_cluster) {
+  if (remembers_cluster) return false;
+  if (node.founders.empty()) {
+    return node.bootstrap || node.force_bootstrap || node.is_own_seed;
+  }
+  return absl::c_linear_search(node.founders, node.name);
+}
+
+void LogAddresses(Logger* log, const Endpoints& endpoints) {
+  for (const std::string& warning : endpoints.warnings) {
+    LogTo(log, LogEvent::kAddressDoubtful, [&] {
+      return LogText{Escape(warning), {{"reason", warning}}};
+    });
+  }
+}
+
+void WarnIfOpenToAll(Logger* log, const Address& bind,
+                     const Credentials& credentials) {
+  if (credentials.members != nullptr || bind.IsLoopback()) return;
+  LogTo(log, LogEvent::kInsecure, [] {
+    return LogText{
+        "whoever reaches this member's port can join the cluster and take "
+        "every lock: give it a key_file, or certificates"};
+  });
+}
+
+// Null if nobody listens.
+absl::StatusOr<std::shared_ptr<Logger>> CreateLogger(LogFunction write,
+                                                     LogLevel level,
+                                                     Threading threading) {
+  if (write == nullptr) return nullptr;
+  if (threading == Threading::kNone) {
+    return Logger::CreateWithoutThread(level, std::move(write));
+  }
+  return Logger::Create(level, std::move(write));
+}
+
+// Null if the options name no socket.
+absl::StatusOr<std::unique_ptr<LocalServer>> CreateLocalServer(
+    const CoordinatorOptions& options, const Credentials& credentials,
+    LockService* service, Logger* log) {
+  if (options.local_socket.empty() && options.clients.empty()) return nullptr;
+  LocalServerOptions local = {.path = options.local_socket,
+                              .rules = credentials.rules,
+                              .security = credentials.clients,
+                              .log = log};
+  if (!options.clients.empty()) {
+    const absl::StatusOr<BindAddress> bind =
+        ResolveBind(options.clients, options.lookup);
+    if (!bind.ok()) return bind.status();
+    local.remote = bind->address;
+    if (local.security == nullptr || local.remote.IsNone()) {
+      return absl::InvalidArgumentError(
+          "--clients needs a port above 0, and certificates (--cert, --key, "
+          "--ca)");
+    }
+  }
+  if (!options.local_socket_group.empty()) {
+    const absl::StatusOr<gid_t> group = FindGroup(options.local_socket_group);
+    if (!group.ok()) return group.status();
+    local.group = *group;
+  }
+  return LocalServer::Create(std::move(local), service);
+}
+
+// Gives the member the name in its certificate, if it has one.
+absl::Status TakeName(const std::string& certified,
+                      CoordinatorOptions& options) {
+  if (options.name.empty()) options.name = certified;
+  if (certified.empty() || options.name == certified) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the certificate ", options.certificates.cert, " is for ",
+      Escape(certified), ", but --name says ", Escape(options.name)));
+}
+
+// Hands what was read again to the driver's thread.
+CredentialFiles::Use UseIn(const CoordinatorParts& parts) {
+  return [driver = parts.driver, server = parts.local_server.get()](
+             Credentials read, absl::Status problem) {
+    driver->Post([=] {
+      driver->UseSecurity(read.members, problem);
+      if (server == nullptr) return;
+      if (read.clients != nullptr) server->UseSecurity(read.clients);
+      if (read.rules != nullptr) server->UseRules(read.rules);
+    });
+  };
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
+    CoordinatorOptions options, Threading threading) {
+  const absl::Status can_begin = CheckFounding(options);
+  if (!can_begin.ok()) return can_begin;
+  if (options.lookup == nullptr) options.lookup = LookUpHost;
+  const absl::StatusOr<BindAddress> bind =
+      ResolveBind(options.bind, options.lookup);
+  if (!bind.ok()) return bind.status();
+  auto files = std::make_unique<CredentialFiles>(CredentialFiles::Paths{
+      options.key_file, options.certificates, options.access_file});
+  const absl::StatusOr<Credentials> credentials = files->Load();
+  if (!credentials.ok()) return credentials.status();
+  const absl::Status named = TakeName(files->name(), options);
+  if (!named.ok()) return named;
+  const absl::StatusOr<uint64_t> seed = DrawSeed();
+  if (!seed.ok()) return seed.status();
+  absl::StatusOr<std::unique_ptr<SeedWatch>> seeds = SeedWatch::Create(
+      options.seeds, options.lookup, options.seed_timing, *seed);
+  if (!seeds.ok()) return seeds.status();
+  const absl::StatusOr<Endpoints> endpoints = ResolveEndpoints(
+      *bind, options.advertise, (*seeds)->first(), options.lookup);
+  if (!endpoints.ok()) return endpoints.status();
+  const SeedAddresses sorted =
+      SortSeeds((*seeds)->first(), endpoints->own(), SystemNetwork());
+  absl::StatusOr<std::shared_ptr<Logger>> log =
+      CreateLogger(std::move(options.log), options.log_level, threading);
+  if (!log.ok()) return log.status();
+  absl::StatusOr<KeptMemory> kept =
+      OpenMemory({.state_dir = options.state_dir,
+                  .data_dir = options.data_dir,
+                  .fsync = options.fsync,
+                  .cluster = options.cluster,
+                  .bootstrap = options.bootstrap,
+                  .force_bootstrap = options.force_bootstrap,
+                  .salt = *seed,
+                  .on_failed_sync = std::move(options.on_failed_sync)},
+                 *log);
+  if (!kept.ok()) return kept.status();
+  const bool remembers_cluster =
+      kept->remembers_cluster() && !options.force_bootstrap;
+  DriverOptions driver_options =
+      ToDriverOptions(options, *seed, *endpoints, sorted, *std::move(kept));
+  driver_options.has_thread = threading == Threading::kOwnThread;
+  driver_options.log = *log;
+  driver_options.transport.security = credentials->members;
+  if (!options.record_dir.empty()) {
+    auto recorder =
+        StepRecorder::Create({options.record_dir, options.record_bytes}, *log);
+    if (!recorder.ok()) {
+      return absl::Status(
+          recorder.status().code(),
+          absl::StrCat("--record: ", recorder.status().message()));
+    }
+    driver_options.recorder = *std::move(recorder);
+  }
+  LogAddresses(log->get(), *endpoints);
+  WarnIfOpenToAll(log->get(), endpoints->bind, *credentials);
+  absl::StatusOr<std::unique_ptr<Driver>> created =
+      Driver::Create(std::move(driver_options));
+  if (!created.ok()) return created.status();
+  Driver* const driver = created->get();
+  const bool is_founder =
+      IsFounder(driver->node().options(), remembers_cluster);
+  const bool may_found =
+      options.founders.empty() && !is_founder && !remembers_cluster;
+  absl::StatusOr<std::unique_ptr<CoordinatorParts>> parts = CreatePartsOver(
+      *std::move(created), *log, std::move(options), *credentials);
+  if (!parts.ok()) return parts.status();
+  LockService* const service = (*parts)->service.get();
+  (*parts)->driver = driver;
+  const absl::Status watched =
+      files->Start(UseIn(**parts), *log, threading == Threading::kOwnThread);
+  if (!watched.ok()) {
+    service->Stop();
+    return watched;
+  }
+  (*parts)->credentials = std::move(files);
+  (*parts)->seeds = *std::move(seeds);
+  (*parts)->seeds->Serve(
+      {.service = service,
+       .log = log->get(),
+       .own = {.bind = endpoints->bind, .advertise = service->address()},
+       .seeds = sorted.others,
+       .is_founder = is_founder,
+       .may_found = may_found,
+       .remembers_cluster = remembers_cluster});
+  return parts;
+}
+
+absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
+    std::unique_ptr<EngineDriver> driver, std::shared_ptr<Logger> log,
+    CoordinatorOptions options, const Credentials& credentials) {
+  auto parts = std::make_unique<CoordinatorParts>();
+  parts->log = std::move(log);
+  parts->service =
+      LockService::Create(std::move(driver),
+                          {.on_standing = std::move(options.on_standing),
+                           .on_left = std::move(options.on_left),
+                           .on_stop = std::move(options.on_stop)},
+                          options.limits);
+  parts->service->SetStateDir(options.state_dir.empty() ? options.data_dir
+                                                        : options.state_dir);
+  absl::StatusOr<std::unique_ptr<LocalServer>> server = CreateLocalServer(
+      options, credentials, parts->service.get(), parts->log.get());
+  if (!server.ok()) return server.status();
+  parts->local_server = *std::move(server);
+  LogStarted(parts->log.get(), parts->service->Status(), options.local_socket);
+  const absl::Status started = parts->service->Start();
+  if (!started.ok()) return started;
+  return parts;
+}
+
+}  // namespace cachalot

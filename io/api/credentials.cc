@@ -1,0 +1,144 @@
+#include "io/api/credentials.h"
+
+#include <sys/stat.h>
+
+#include <chrono>
+#include <cstdint>
+
+#include "absl/strings/str_cat.h"
+#include "io/os/escape.h"
+#include "io/os/quiet_thread.h"
+#include "io/secure/certificates.h"
+#include "io/secure/key_ring.h"
+
+namespace cachalot {
+
+CredentialFiles::~CredentialFiles() {
+  if (!thread_.joinable()) return;
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopping_ = true;
+  }
+  has_stopped_.notify_all();
+  thread_.join();
+}
+
+absl::StatusOr<Credentials> CredentialFiles::Load() {
+  if (!paths_.key_file.empty() && !paths_.certificates.empty()) {
+    return absl::InvalidArgumentError(
+        "members have one key (--key-file) or certificates (--cert): name one "
+        "of the two");
+  }
+  Credentials credentials;
+  const absl::Status status = Read(credentials);
+  if (!status.ok()) return status;
+  return credentials;
+}
+
+absl::Status CredentialFiles::Read(Credentials& credentials) {
+  stamp_ = Stamp();
+  absl::Status status = ReadSecurity(credentials);
+  if (paths_.access_file.empty()) return status;
+  absl::StatusOr<AccessRules> rules = AccessRules::Load(paths_.access_file);
+  status.Update(rules.status());
+  if (rules.ok()) {
+    credentials.rules = std::make_shared<const AccessRules>(*std::move(rules));
+  }
+  return status;
+}
+
+absl::Status CredentialFiles::ReadSecurity(Credentials& credentials) {
+  if (!paths_.key_file.empty()) {
+    absl::StatusOr<KeyRing> ring = KeyRing::Load(paths_.key_file);
+    if (!ring.ok()) return ring.status();
+    credentials.members = std::make_shared<StreamSecurity>(*std::move(ring));
+  }
+  if (paths_.certificates.empty()) return absl::OkStatus();
+  const auto loaded =
+      Certificates::Load(paths_.certificates, CertificateRole::kMember);
+  if (!loaded.ok()) return loaded.status();
+  const std::string& name = (*loaded)->own().name;
+  if (name_.empty()) name_ = name;
+  if (name != name_) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the certificate ", paths_.certificates.cert, " is for ",
+                     Escape(name), ", but this member is ", Escape(name_)));
+  }
+  credentials.members =
+      std::make_shared<StreamSecurity>(*loaded, StreamUse::kMembers);
+  credentials.clients =
+      std::make_shared<StreamSecurity>(*loaded, StreamUse::kClients);
+  return absl::OkStatus();
+}
+
+absl::Status CredentialFiles::Start(Use use, std::shared_ptr<Logger> log,
+                                    bool watches) {
+  use_ = std::move(use);
+  log_ = std::move(log);
+  if (!watches || stamp_.empty()) return absl::OkStatus();
+  absl::StatusOr<std::thread> thread = StartQuietThread([this] { Watch(); });
+  if (!thread.ok()) return thread.status();
+  thread_ = *std::move(thread);
+  return absl::OkStatus();
+}
+
+absl::Status CredentialFiles::Reload() {
+  const std::lock_guard lock(mutex_);
+  if (stamp_.empty()) {
+    return absl::FailedPreconditionError(
+        "this member has no key file, certificate or access file");
+  }
+  return ReadAgain(/*is_retry=*/false);
+}
+
+absl::Status CredentialFiles::ReadAgain(bool is_retry) {
+  Credentials credentials;
+  const absl::Status status = Read(credentials);
+  has_failed_ = !status.ok();
+  use_(std::move(credentials), status);
+  if (status.ok()) {
+    LogTo(log_.get(), LogEvent::kKeysRead, [] {
+      return LogText{
+          "uses the keys, certificates and rules that its files have now"};
+    });
+  } else if (!is_retry) {
+    LogTo(log_.get(), LogEvent::kKeysUnreadable,
+          [&] { return WithReason("keeps what it has: ", status.message()); });
+  }
+  return status;
+}
+
+// stat(2) follows links, which Kubernetes exchanges, and inotify(7) does not.
+std::string CredentialFiles::Stamp() const {
+  const CertificateFiles& files = paths_.certificates;
+  std::string stamp;
+  for (const std::string* path :
+       {&paths_.key_file, &paths_.access_file, &files.cert, &files.key,
+        &files.ca, &files.crl}) {
+    if (path->empty()) continue;
+    struct stat info = {};
+    stat(path->c_str(), &info);
+    absl::StrAppend(&stamp, info.st_ino, " ", info.st_size, " ",
+                    info.st_ctim.tv_sec, " ", info.st_ctim.tv_nsec, "\n");
+  }
+  return stamp;
+}
+
+void CredentialFiles::Watch() {
+  // A certificate may become valid, and a directory server may come back.
+  constexpr int kLooksPerRetry = 30;
+  std::unique_lock lock(mutex_);
+  std::string last = stamp_;
+  for (int64_t look = 1; !has_stopped_.wait_for(
+           lock, std::chrono::seconds(1), [this] { return is_stopping_; });
+       ++look) {
+    const std::string stamp = Stamp();
+    // Somebody may still be writing.
+    if (std::exchange(last, stamp) != stamp) continue;
+    if (stamp != stamp_ || (has_failed_ && look % kLooksPerRetry == 0)) {
+      ReadAgain(/*is_retry=*/stamp == stamp_).IgnoreError();
+    }
+  }
+}
+
+}  // namespace cachalot

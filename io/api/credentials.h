@@ -1,0 +1,81 @@
+#ifndef IO_API_CREDENTIALS_H_
+#define IO_API_CREDENTIALS_H_
+
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "io/local/access_rules.h"
+#include "io/secure/certificate_files.h"
+#include "io/secure/secure_stream.h"
+#include "io/telemetry/log.h"
+
+namespace cachalot {
+
+// Whom a member trusts. A part is null if there is no file for it, or, after a
+// reload, if its files cannot be used.
+struct Credentials {
+  std::shared_ptr<const StreamSecurity> members;
+  std::shared_ptr<const StreamSecurity> clients;
+  std::shared_ptr<const AccessRules> rules;
+};
+
+// Reads them from their files, and again when these have changed.
+class CredentialFiles {
+ public:
+  // As in CoordinatorOptions.
+  struct Paths {
+    std::string key_file;
+    CertificateFiles certificates;
+    std::string access_file;
+  };
+  // Gets what was read again, and why a part of it cannot be used.
+  using Use = std::function<void(Credentials, absl::Status)>;
+
+  explicit CredentialFiles(Paths paths) : paths_(std::move(paths)) {}
+  ~CredentialFiles();
+
+  // The first time. Errors: InvalidArgument (both a key file and certificates),
+  // and those of KeyRing, Certificates and AccessRules.
+  absl::StatusOr<Credentials> Load();
+  // The name in the certificate; empty without one.
+  const std::string& name() const { return name_; }
+
+  // After Load(). If it `watches`, a thread looks at the files each second.
+  // `log` may be null. Errors: ResourceExhausted (no thread).
+  absl::Status Start(Use use, std::shared_ptr<Logger> log, bool watches);
+  // After Start(), on any thread.
+  // Errors: those of Load(); FailedPrecondition (there are no files).
+  absl::Status Reload();
+
+ private:
+  absl::Status Read(Credentials& credentials);
+  absl::Status ReadSecurity(Credentials& credentials);
+  // With the mutex. `is_retry`: a failure is no news.
+  absl::Status ReadAgain(bool is_retry);
+  // Changes when one of the files does; empty if there are none.
+  std::string Stamp() const;
+  void Watch();
+
+  const Paths paths_;
+  std::string name_;
+  Use use_;
+  std::shared_ptr<Logger> log_;
+  std::thread thread_;
+
+  std::mutex mutex_;  // guards the rest
+  std::condition_variable has_stopped_;
+  bool is_stopping_ = false;
+  std::string stamp_;  // of what was read last
+  bool has_failed_ = false;
+};
+
+}  // namespace cachalot
+
+#endif  // IO_API_CREDENTIALS_H_

@@ -1,0 +1,259 @@
+#include "io/disk/kept_memory.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "engine/storage/memory_file.h"
+#include "engine/types/ids.h"
+#include "engine/types/saved_state.h"
+#include "io/disk/journal_dir.h"
+#include "io/disk/state_dir.h"
+#include "io/os/escape.h"
+#include "io/telemetry/log_event.h"
+
+namespace cachalot {
+namespace {
+
+absl::Status Refuse(absl::string_view text) {
+  return absl::InvalidArgumentError(text);
+}
+
+void TellWithout(Logger* log) {
+  LogTo(log, LogEvent::kMemoryNone, [] {
+    return LogText{
+        "remembers nothing after its end (no state directory): a cluster that "
+        "it founds later may be a second one",
+        {}};
+  });
+}
+
+void TellRead(Logger* log, const Memory& memory, const std::string& path) {
+  LogTo(log, LogEvent::kMemoryRead, [&] {
+    std::string message = absl::StrCat("start ", memory.starts, " with ",
+                                       Escape(path), ": remembers ");
+    if (memory.cluster.IsNone()) {
+      absl::StrAppend(&message, "no cluster");
+    } else {
+      absl::StrAppend(&message, "cluster ", memory.cluster.ToShortString(),
+                      memory.is_over    ? ", which is over"
+                      : memory.has_left ? ", which it left"
+                                        : "",
+                      " and ", memory.peers.size(), " addresses of members");
+    }
+    return LogText{
+        std::move(message),
+        {{"state_dir", path},
+         {"starts", memory.starts},
+         {"cluster", memory.cluster.IsNone() ? "" : memory.cluster.ToString()},
+         {"has_left", memory.has_left}}};
+  });
+}
+
+void TellForced(Logger* log, const Memory& memory, const std::string& path) {
+  LogTo(log, LogEvent::kMemoryForced, [&] {
+    return LogText{
+        absl::StrCat("was told to found another cluster although it remembers ",
+                     memory.cluster.ToShortString(),
+                     ": does so unless a member of that one answers first, "
+                     "with tokens above ",
+                     memory.tokens_seen.ToString(),
+                     "; leave force_bootstrap (--force-bootstrap) out from the "
+                     "next start on"),
+        {{"state_dir", path},
+         {"cluster", memory.cluster.ToString()},
+         {"tokens_seen", memory.tokens_seen.number()}}};
+  });
+}
+
+void TellLog(Logger* log, const SavedState& saved, absl::string_view path) {
+  LogTo(log, LogEvent::kLogRead, [&] {
+    const uint64_t last = saved.first.value() + saved.entries.size() - 1;
+    return LogText{
+        absl::StrCat("comes back as ", saved.identity.node.ToShortString(),
+                     " with its log up to entry ", last, " from ",
+                     Escape(path)),
+        {{"data_dir", std::string(path)},
+         {"node", saved.identity.node.ToString()},
+         {"cluster", saved.identity.cluster.ToString()},
+         {"last_entry", last}}};
+  });
+}
+
+// A process without the log gives it up, and its old votes with it. Who merely
+// forgot to name the directory as it was is to know that before.
+absl::Status CheckNoLog(const std::string& path) {
+  const absl::StatusOr<bool> has_log = JournalDir::HasFiles(path);
+  if (!has_log.ok()) return has_log.status();
+  if (!*has_log) return absl::OkStatus();
+  return Refuse(absl::StrCat(
+      Escape(path),
+      " has the log of this member, too: name it as the data directory "
+      "(data_dir, --data-dir). To go on without the log, remove its files "
+      "journal.*: then the member comes back as a new one"));
+}
+
+// What others rely on is damaged, so this process must not go on with a part of
+// it. It comes back as a new member and gets the log from the others. It proves
+// nothing about its old votes (engine/birth/README.md, B8): should the others
+// not have the log either, nobody takes the cluster for lost before a person
+// has looked.
+absl::Status GiveUpLog(const absl::Status& damage, StateDir& state,
+                       Logger* log) {
+  const std::string label = absl::StrCat("damaged-", state.memory().starts);
+  Memory memory = state.memory();
+  memory.ForgetVotes();
+  memory.has_given_up = true;
+  absl::Status status = state.Save(memory);
+  if (status.ok()) status = JournalDir::PutAside(state.path(), label);
+  if (!status.ok()) return status;
+  LogTo(log, LogEvent::kLogDamaged, [&] {
+    return LogText{
+        absl::StrCat(damage.message(), ". Its files are kept as ", label,
+                     "-journal.*, and this process comes back as a new member, "
+                     "which gets the log from the others"),
+        {{"data_dir", state.path()},
+         {"reason", std::string(damage.message())},
+         {"kept_as", label}}};
+  });
+  return absl::OkStatus();
+}
+
+// Opens the journal beside the memory of `state`, and saves that this process
+// has started.
+absl::StatusOr<std::shared_ptr<JournalDir>> OpenJournal(
+    StateDir& state, const MemoryChoice& choice, Logger* log) {
+  const auto open = [&] {
+    return JournalDir::Open(state.path(), choice.cluster,
+                            {.salt = choice.salt, .syncs = choice.fsync});
+  };
+  absl::StatusOr<std::unique_ptr<JournalDir>> opened = open();
+  if (absl::IsDataLoss(opened.status())) {
+    if (state.memory().cluster.IsNone()) {
+      return absl::DataLossError(absl::StrCat(
+          opened.status().message(),
+          "; and the file memory beside it knows of no cluster, so this "
+          "process could found a second one. Start the other members, move the "
+          "files journal.* away, and start again: then it joins them as a new "
+          "member"));
+    }
+    const absl::Status given_up = GiveUpLog(opened.status(), state, log);
+    if (!given_up.ok()) return given_up;
+    opened = open();
+  }
+  if (!opened.ok()) return opened.status();
+  std::shared_ptr<JournalDir> journal = *std::move(opened);
+  // The journal's memory is at least as new as the file's, but for this start.
+  // So the file is not asked for the number of starts: each process saves its
+  // own in the journal before it speaks, and one that goes on from an old copy
+  // of the journal must have a number that the peers have heard.
+  StateChange start;
+  start.memory = state.memory();
+  if (const std::optional<Memory>& saved = journal->state().memory) {
+    start.memory = *saved;
+    start.memory->starts = std::min(kStartsMax, saved->starts + 1);
+  }
+  if (start.memory->has_no_votes() || choice.force_bootstrap) {
+    start.identity = Identity();
+  }
+  const absl::Status begun = journal->Save({start});
+  // A sync has failed: nothing is damaged, and it may work the next time.
+  if (absl::IsDataLoss(begun)) return absl::UnavailableError(begun.message());
+  if (!begun.ok()) return begun;
+  return journal;
+}
+
+// What saves the changes of a process that keeps its log.
+std::function<absl::Status(absl::Span<const StateChange>)> SaveAll(
+    std::shared_ptr<StateDir> state, std::shared_ptr<JournalDir> journal) {
+  return [state = std::move(state),
+          journal = std::move(journal)](absl::Span<const StateChange> changes) {
+    absl::Status saved = journal->Save(changes);
+    if (!saved.ok() || journal->state().memory == state->memory()) {
+      return saved;
+    }
+    // For a start without the journal.
+    return state->Save(*journal->state().memory);
+  };
+}
+
+// What saves the memories of one that does not.
+std::function<absl::Status(absl::Span<const StateChange>)> SaveMemories(
+    std::shared_ptr<StateDir> state) {
+  return [state = std::move(state),
+          memory = Memory()](absl::Span<const StateChange> changes) mutable {
+    if (!changes.empty()) memory = *changes.back().memory;
+    return state->Save(memory);
+  };
+}
+
+}  // namespace
+
+absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
+                                      std::shared_ptr<Logger> log) {
+  KeptMemory kept;
+  if (!choice.state_dir.empty() && !choice.data_dir.empty()) {
+    return Refuse(
+        "both a state directory and a data directory are named: a data "
+        "directory is for both, so leave state_dir (--state-dir) out");
+  }
+  kept.keeps_log = !choice.data_dir.empty();
+  const std::string& path = kept.keeps_log ? choice.data_dir : choice.state_dir;
+  if (path.empty()) {
+    if (choice.force_bootstrap) {
+      return Refuse(
+          "force_bootstrap overrules what a state directory remembers, and "
+          "there is none: leave it out, or name the directory");
+    }
+    TellWithout(log.get());
+    return kept;
+  }
+  absl::StatusOr<std::unique_ptr<StateDir>> opened =
+      StateDir::Open(path, choice.cluster);
+  if (!opened.ok()) return opened.status();
+  const std::shared_ptr<StateDir> state = *std::move(opened);
+  kept.memory = state->memory();
+  std::shared_ptr<JournalDir> journal;
+  if (kept.keeps_log) {
+    absl::StatusOr<std::shared_ptr<JournalDir>> found =
+        OpenJournal(*state, choice, log.get());
+    if (!found.ok()) return found.status();
+    journal = *std::move(found);
+    kept.memory = journal->state().memory;
+  } else {
+    const absl::Status none = CheckNoLog(state->path());
+    if (!none.ok()) return none;
+  }
+  const Memory& memory = *kept.memory;
+  if (memory.remembers_cluster() && choice.bootstrap &&
+      !choice.force_bootstrap) {
+    return Refuse(absl::StrCat(
+        "bootstrap is for a cluster's first start, and ", Escape(state->path()),
+        " remembers cluster ", memory.cluster.ToShortString(),
+        ": leave it out, and this process looks for that cluster; if none of "
+        "its members will ever come back, start once with force_bootstrap "
+        "instead"));
+  }
+  TellRead(log.get(), memory, state->path());
+  if (memory.remembers_cluster() && choice.force_bootstrap) {
+    TellForced(log.get(), memory, state->path());
+  }
+  if (journal != nullptr && !journal->state().identity.cluster.IsNone()) {
+    kept.saved = journal->state();
+    TellLog(log.get(), *kept.saved, state->path());
+  }
+  absl::StatusOr<std::unique_ptr<SaveWriter>> writer =
+      SaveWriter::Create({.write = journal != nullptr ? SaveAll(state, journal)
+                                                      : SaveMemories(state),
+                          .log = std::move(log),
+                          .on_failed_sync = choice.on_failed_sync});
+  if (!writer.ok()) return writer.status();
+  kept.writer = *std::move(writer);
+  return kept;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,56 @@
+#ifndef IO_DISK_KEPT_MEMORY_H_
+#define IO_DISK_KEPT_MEMORY_H_
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "engine/types/memory.h"
+#include "engine/types/saved_state.h"
+#include "io/disk/save_writer.h"
+#include "io/telemetry/log.h"
+
+namespace cachalot {
+
+// What a member's options say of its memory: the fields of CoordinatorOptions
+// of the same names.
+struct MemoryChoice {
+  std::string state_dir;
+  std::string data_dir;
+  bool fsync = true;
+  std::string cluster;
+  bool bootstrap = false;
+  bool force_bootstrap = false;
+  uint64_t salt = 0;  // drawn at random: see JournalDir
+  std::function<void(const absl::Status&)> on_failed_sync;
+};
+
+// What a member finds of its memory when it starts.
+struct KeptMemory {
+  std::optional<Memory> memory;        // unset: nothing is kept
+  std::optional<SavedState> saved;     // its log; unset: there is none (yet)
+  bool keeps_log = false;              // the writer is for all that is saved,
+  std::unique_ptr<SaveWriter> writer;  // or for memories. Null: nothing is kept
+
+  bool remembers_cluster() const {
+    return memory.has_value() && memory->remembers_cluster();
+  }
+};
+
+// Opens the state directory or the data directory, if there is to be one, and
+// counts this start. `log`, which may be null, is told what the member
+// remembers.
+//
+// Errors: those of StateDir::Open(), JournalDir and SaveWriter::Create();
+// InvalidArgument (bootstrap, but a cluster is remembered; force_bootstrap
+// without a directory; both directories; a log in the state directory).
+absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
+                                      std::shared_ptr<Logger> log);
+
+}  // namespace cachalot
+
+#endif  // IO_DISK_KEPT_MEMORY_H_

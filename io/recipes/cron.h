@@ -1,0 +1,42 @@
+#ifndef IO_RECIPES_CRON_H_
+#define IO_RECIPES_CRON_H_
+
+#include <stop_token>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "io/api/coordinator.h"
+#include "io/api/held_lock.h"
+#include "io/api/time_span.h"
+#include "io/recipes/cron_schedule.h"
+
+namespace cachalot {
+
+struct CronOptions {
+  MissedTicks missed = MissedTicks::kRunOnce;
+  TimeSpan ttl =
+      absl::Seconds(15);  // how soon another takes over from the dead
+  std::stop_token stop;
+};
+
+// Of all processes that call this with one name, one runs `job` at each tick:
+// the holder of the lock "cron/NAME", whose value is the last tick that was
+// begun. So no tick runs twice while clocks differ by less than three hours;
+// and one whose process dies, or loses the lock, just when it begins is not
+// repeated. `job` runs in this thread, and should end when its lock's
+// stop_token() trips.
+//
+// Returns OK when `options.stop` has tripped, and goes on through times without
+// a leader. Errors: InvalidArgument, ResourceExhausted, FailedPrecondition
+// (closed).
+absl::Status RunCron(
+    Coordinator& coordinator, absl::string_view name,
+    const CronSchedule& schedule,
+    absl::FunctionRef<void(absl::Time tick, const HeldLock& lock)> job,
+    const CronOptions& options = {});
+
+}  // namespace cachalot
+
+#endif  // IO_RECIPES_CRON_H_

@@ -1,0 +1,103 @@
+#include "io/recipes/fence_guard.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <optional>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "io/os/disk_error.h"
+#include "io/os/file_bytes.h"
+#include "io/os/socket.h"
+
+namespace cachalot {
+namespace {
+
+// A token in decimal, always of this length: so it is replaced in one piece.
+constexpr size_t kFileBytes = 20;
+
+absl::Status TooLate(FencingToken token, FencingToken highest) {
+  return absl::FailedPreconditionError(absl::StrCat(
+      "token ", token.ToString(), " is too old: ", highest.ToString(),
+      " was here, so another has had the lock since"));
+}
+
+absl::Status Lock(int fd) {
+  while (flock(fd, LOCK_EX) != 0) {
+    if (errno != EINTR) return DiskError("cannot lock the fence", errno);
+  }
+  return absl::OkStatus();
+}
+
+// Closing it is not enough: a child of fork() may have it open, too.
+class Unlocker {
+ public:
+  explicit Unlocker(int fd) : fd_(fd) {}
+  ~Unlocker() {
+    // Such a child may come by here, too, while its parent still writes.
+    if (getpid() == process_) flock(fd_, LOCK_UN);
+  }
+  Unlocker(const Unlocker&) = delete;
+  Unlocker& operator=(const Unlocker&) = delete;
+
+ private:
+  const int fd_;
+  const pid_t process_ = getpid();
+};
+
+}  // namespace
+
+absl::Status FenceGuard::Write(FencingToken token,
+                               absl::FunctionRef<absl::Status()> write) {
+  if (token.IsNone()) return absl::InvalidArgumentError("there is no token");
+  const absl::MutexLock lock(&mutex_);
+  if (!path_.empty()) return WriteInFile(token, write);
+  if (token < highest_) return TooLate(token, highest_);
+  highest_ = token;
+  return write();
+}
+
+absl::Status FenceGuard::WriteInFile(FencingToken token,
+                                     absl::FunctionRef<absl::Status()> write) {
+  const std::string doing = absl::StrCat("cannot use the fence ", path_);
+  const FileDescriptor file(
+      open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666));
+  if (file.get() < 0) return DiskError(doing, errno);
+  if (absl::Status locked = Lock(file.get()); !locked.ok()) return locked;
+  const Unlocker unlocker(file.get());
+  const absl::StatusOr<std::string> text =
+      ReadBytes(file.get(), kFileBytes + 1, doing);
+  if (!text.ok()) return text.status();
+  FencingToken highest;
+  if (!text->empty()) {
+    const std::optional<FencingToken> read =
+        text->size() == kFileBytes
+            ? FencingToken::Parse(absl::StripAsciiWhitespace(*text))
+            : std::nullopt;
+    if (!read.has_value()) {
+      return absl::DataLossError(
+          absl::StrCat(doing, ": it has no token in it; name another file"));
+    }
+    highest = *read;
+  }
+  if (token < highest) return TooLate(token, highest);
+  if (token != highest_) {
+    // Before what it stands for: whoever is late stays late, whatever happens.
+    // Also if it is there already: who wrote it may have failed to sync it.
+    const std::string line = absl::StrFormat(
+        "%*s\n", static_cast<int>(kFileBytes - 1), token.ToString());
+    absl::Status saved = WriteBytes(file.get(), 0, line, doing);
+    if (!saved.ok()) return saved;
+    if (fdatasync(file.get()) != 0) return DiskError(doing, errno);
+    if (highest_.IsNone()) SyncParent(path_);
+    highest_ = token;
+  }
+  return write();
+}
+
+}  // namespace cachalot

@@ -1,0 +1,46 @@
+#ifndef IO_SERVICE_ADMINISTRATION_H_
+#define IO_SERVICE_ADMINISTRATION_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "engine/types/member.h"
+#include "io/service/lock_service.h"
+
+namespace cachalot {
+
+// What a person orders who knows members by their names. Each of these asks the
+// leader who the members are, and then for what is to be done, by the id: so an
+// order that is sent again never concerns a process that came later.
+
+// The member that `who` means: its name, its id, or the beginning of its id, of
+// eight digits or more, as `cachalot members` prints it. Members that have
+// failed count only if they still vote, or if nobody else is meant; those that
+// have left only if they still vote.
+//
+// Errors: NotFound; FailedPrecondition (several: names up to eight, with their
+// ids).
+absl::StatusOr<MemberInfo> FindMember(const std::vector<MemberInfo>& members,
+                                      absl::string_view who);
+
+// On the driver's thread, as all calls of LockService. The answers are those of
+// TransferLeaderRequest and KickRequest, and kRefused with a reason.
+
+// `who` is to lead; if it is empty, the best of the other voters.
+void TransferLeader(LockService& service, std::string who,
+                    LockService::AnswerCallback done);
+void KickMember(LockService& service, std::string who,
+                LockService::AnswerCallback done);
+
+// For a cluster whose majority will never come back (engine/birth/README.md,
+// B13). Answer::text says what is lost, and what becomes of the members; only
+// if `is_confirmed` is it done. Answer::remaining: after so long the new
+// cluster grants locks. kRefused, with the reason, while nothing is known to be
+// lost.
+Answer Recover(LockService& service, bool is_confirmed);
+
+}  // namespace cachalot
+
+#endif  // IO_SERVICE_ADMINISTRATION_H_

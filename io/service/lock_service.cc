@@ -1,0 +1,757 @@
+#include "io/service/lock_service.h"
+
+#include <algorithm>
+#include <optional>
+#include <stop_token>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/client/refusals.h"
+#include "engine/types/limits.h"
+#include "engine/types/survival.h"
+#include "io/os/wait_deadline.h"
+#include "io/service/service_log.h"
+#include "io/telemetry/survival_text.h"
+
+namespace cachalot {
+namespace {
+
+constexpr char kClosed[] = "this member was closed before the answer came";
+// What one client of the engine may have open (limits::kRequestsPerSessionMax,
+// half of which is for callers), divided so that no kind keeps out another: a
+// process full of waiters must be able to release.
+constexpr size_t kAcquiresInEngineMax = 7168;
+constexpr size_t kQuestionsInEngineMax = 512;
+constexpr size_t kRenewalsInEngineMax = 512;
+static_assert(kAcquiresInEngineMax + kQuestionsInEngineMax +
+                  kRenewalsInEngineMax <=
+              limits::kRequestsPerSessionMax / 2);
+
+Answer Closed(Outcome outcome) { return {.outcome = outcome, .text = kClosed}; }
+
+Answer Refused(Outcome outcome, std::string text) {
+  return {.outcome = outcome, .text = std::move(text)};
+}
+
+Answer Left() {
+  return {.outcome = Outcome::kLeaving, .text = "this member has left"};
+}
+
+Answer Refusal(const absl::Status& status) {
+  return {.outcome = absl::IsInvalidArgument(status) ? Outcome::kInvalid
+                                                     : Outcome::kNotHeld,
+          .text = std::string(status.message())};
+}
+
+// Why `claim` is not good for `grant`, and what would be.
+std::string HeldByAnother(const Grant& grant, const HeldClaim& claim) {
+  if (grant.scope() != claim.scope) {
+    return grant.scope() == LockScope::kEmbedder
+               ? "held by the program that this member runs in: only its token "
+                 "proves the right to it here"
+               : "held through the local socket: only its token proves the "
+                 "right to it here";
+  }
+  if (grant.owner().empty()) {
+    return absl::StrCat("held in this process without an owner, not by \"",
+                        claim.owner, "\": name the token");
+  }
+  return absl::StrCat("held in this process by owner \"", grant.owner(),
+                      "\", not by \"", claim.owner,
+                      "\": name the token or that owner");
+}
+
+// Where the grant is among those of its key, which are ordered by token, or
+// would be.
+template <typename Grants>
+auto PlaceOf(Grants& grants, FencingToken token) {
+  return std::partition_point(
+      grants.begin(), grants.end(),
+      [token](const auto& grant) { return grant->token() < token; });
+}
+
+void TakeRenewal(Grant& grant, const Answer& answer) {
+  if (answer.outcome == Outcome::kOk) grant.ExtendLease(answer.lease_end);
+}
+
+}  // namespace
+
+std::shared_ptr<LockService> LockService::Create(
+    std::unique_ptr<EngineDriver> driver, Watcher watcher,
+    CallerLimits limits) {
+  limits.acquires_max = std::min(limits.acquires_max, kAcquiresInEngineMax);
+  std::shared_ptr<LockService> service(
+      new LockService(std::move(driver), std::move(watcher), limits));
+  service->driver_->SetDelegate(service.get());
+  return service;
+}
+
+LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
+                         CallerLimits limits)
+    : driver_(std::move(driver)),
+      watcher_(std::move(watcher)),
+      limits_(limits),
+      address_(driver_->node().options().address),
+      name_(driver_->node().options().name),
+      questions_({.in_engine_max = kQuestionsInEngineMax,
+                  .questions_max = limits.calls_max,
+                  .patience = driver_->node().options().lease.request_timeout},
+                 [this](RequestId request, Request body) {
+                   Submit(request, std::move(body));
+                 }),
+      renewals_({.in_engine_max = kRenewalsInEngineMax,
+                 .questions_max = kRenewalsInEngineMax,
+                 .patience = driver_->node().options().lease.request_timeout},
+                [this](RequestId request, Request body) {
+                  Submit(request, std::move(body));
+                }),
+      session_end_(std::make_shared<Grant::SessionEnd>(0)) {}
+
+void LockService::Stop() {
+  driver_->Stop();
+  Set(is_stopped_, true);
+  on_turn_ended_ = nullptr;
+  AbandonCalls();
+  AbandonGrants();
+}
+
+absl::Status LockService::ClosedError() const {
+  return is_forked() ? ForkedError()
+                     : absl::FailedPreconditionError("this member was closed");
+}
+
+absl::Status LockService::WaitUntilReady(absl::Duration timeout,
+                                         std::stop_token stop) {
+  if (is_forked()) return ForkedError();
+  const auto is_decided = [&] {
+    return is_ready_ || is_leaving_ || is_stopped_ || stop.stop_requested();
+  };
+  const std::stop_callback on_stop(stop, [this] {
+    const std::lock_guard lock(mutex_);
+    has_changed_.notify_all();
+  });
+  const WaitDeadline deadline = WaitDeadline::After(timeout);
+  std::unique_lock lock(mutex_);
+  while (!is_decided() && !deadline.has_passed()) {
+    // Some part of it: the sum of now and a long time has no representation.
+    const absl::Duration part = std::min(deadline.left(), absl::Hours(1));
+    has_changed_.wait_for(lock, absl::ToChronoNanoseconds(part));
+  }
+  if (is_stopped_) return ClosedError();
+  if (is_leaving_) {
+    return absl::FailedPreconditionError(
+        "this member has left, or is leaving: create another");
+  }
+  if (stop.stop_requested()) {
+    return absl::CancelledError("cancelled by the caller");
+  }
+  if (is_ready_) return absl::OkStatus();
+  return absl::DeadlineExceededError("not ready in time");
+}
+
+void LockService::AwaitCallers() {
+  std::unique_lock lock(mutex_);
+  has_changed_.wait(lock, [this] { return callers_ == 0; });
+}
+
+void LockService::Set(bool& flag, bool value) {
+  const std::lock_guard lock(mutex_);
+  flag = value;
+  has_changed_.notify_all();
+}
+
+CallerScope::CallerScope(std::shared_ptr<LockService> service)
+    : service_(std::move(service)) {
+  const std::lock_guard lock(service_->mutex_);
+  ++service_->callers_;
+}
+
+CallerScope::~CallerScope() {
+  const std::lock_guard lock(service_->mutex_);
+  --service_->callers_;
+  service_->has_changed_.notify_all();
+}
+
+absl::Status LockService::BeginPostedCall() {
+  if (++posted_calls_ <= limits_.posted_calls_max) return absl::OkStatus();
+  --posted_calls_;
+  return absl::ResourceExhaustedError(
+      absl::StrCat("more than ", limits_.posted_calls_max,
+                   " calls wait for this member's thread: wait for answers "
+                   "before asking for more"));
+}
+
+Answer LockService::CheckAcquire(const AcquireRequest& body,
+                                 const HoldTerms& terms) const {
+  if (has_left_) return Left();
+  if (!leavers_.empty()) {
+    return Refused(Outcome::kLeaving, "this member leaves the cluster");
+  }
+  if (terms.renew && terms.max_hold < body.ttl) {
+    return Refused(
+        Outcome::kInvalid,
+        absl::StrCat("max_hold is ", absl::FormatDuration(terms.max_hold),
+                     "; it must not be below the ttl, ",
+                     absl::FormatDuration(body.ttl)));
+  }
+  if (body.is_cached &&
+      (terms.must_progress || terms.max_hold != absl::InfiniteDuration())) {
+    return Refused(Outcome::kInvalid,
+                   "a lock with must_progress or max_hold cannot be cached");
+  }
+  if (terms.must_progress && !terms.renew) {
+    return Refused(Outcome::kInvalid,
+                   "must_progress is for locks that are renewed: say renew");
+  }
+  if (acquisitions_.size() >= limits_.acquires_max) {
+    return Refused(Outcome::kBusy,
+                   absl::StrCat("more than ", limits_.acquires_max,
+                                " requests for locks of this process wait"));
+  }
+  const size_t* const held =
+      locks_of_owners_[static_cast<size_t>(terms.scope)].Find(body.owner);
+  if (held != nullptr && *held >= limits_.locks_per_owner_max) {
+    return Refused(Outcome::kBusy,
+                   absl::StrCat("owner \"", body.owner, "\" holds or asks for ",
+                                limits_.locks_per_owner_max,
+                                " locks here, as many as one owner may"));
+  }
+  return {.outcome = Outcome::kOk};
+}
+
+void LockService::CountOwner(LockScope scope, const std::string& owner) {
+  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
+  size_t* const locks = owners.Find(owner);
+  if (locks != nullptr) {
+    ++*locks;
+  } else {
+    owners.Put(owner, 1);
+  }
+}
+
+void LockService::UncountOwner(LockScope scope, const std::string& owner) {
+  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
+  if (--*owners.Find(owner) == 0) owners.Erase(owner);
+}
+
+void LockService::Acquire(RequestId request, AcquireRequest body,
+                          HoldTerms terms, GrantCallback done) {
+  Answer refusal = CheckAcquire(body, terms);
+  if (refusal.outcome != Outcome::kOk) {
+    done(std::move(refusal), nullptr);
+    return;
+  }
+  LogWaiting(driver_->log(), body);
+  CountOwner(terms.scope, body.owner);
+  body.releases_itself = terms.releases_itself;
+  for (FencingToken& token : body.holding) token = cache_.Resolve(token);
+  Acquisition acquisition;
+  acquisition.is_cached = body.is_cached;
+  acquisition.key = body.key;
+  acquisition.owner = body.owner;
+  acquisition.ttl = body.ttl;
+  acquisition.terms = std::move(terms);
+  acquisition.done = std::move(done);
+  acquisitions_.Put(request, std::move(acquisition));
+  Submit(request, std::move(body));
+}
+
+void LockService::Withdraw(RequestId request) {
+  driver_->Learn(RequestWithdrawn{request});
+}
+
+void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
+                        AnswerCallback done) {
+  const absl::StatusOr<FencingToken> token = Find(claim);
+  if (!token.ok()) {
+    done(Refusal(token.status()));
+    return;
+  }
+  const std::shared_ptr<Grant> grant = FindGrant(claim.key, *token);
+  Ask(RenewRequest{.key = claim.key, .token = *token, .ttl = ttl},
+      [this, grant, key = claim.key, token = *token, ttl,
+       done = std::move(done)](Answer answer) mutable {
+        LogRenewed(driver_->log(), key, token, ttl, answer);
+        if (grant != nullptr) TakeRenewal(*grant, answer);
+        done(std::move(answer));
+      });
+}
+
+void LockService::KeepRenewed(const Grant& grant, FastInstant granted,
+                              absl::Duration ttl) {
+  if (grants_.Find(grant.request()) == nullptr) return;
+  schedule_.Add(granted, grant.request(), ttl, FastInstant::Never());
+}
+
+void LockService::Release(const HeldClaim& claim, AnswerCallback done,
+                          ReleaseRequest how) {
+  const absl::StatusOr<FencingToken> token = Find(claim);
+  if (!token.ok()) {
+    done(Refusal(token.status()));
+    return;
+  }
+  how.key = claim.key;
+  how.token = *token;
+  // Before the lock is taken off the schedule: it stays held.
+  if (std::string fault = how.heir.empty() ? "" : FindFault(how);
+      !fault.empty()) {
+    return done(Refused(Outcome::kInvalid, std::move(fault)));
+  }
+  // The engine ends belief, says so in a notice, and then sends the release.
+  const std::shared_ptr<Grant> grant = FindGrant(claim.key, *token);
+  QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies;
+  if (grant != nullptr) {
+    schedule_.Remove(grant->request());
+    how.is_lost |= grant->loss_reason() == LossReason::kExpired;
+    // One for each grant: as many as there are grants.
+    if (grant->BeginRelease()) limit = QuestionQueue::Limit::kNone;
+  }
+  Ask(std::move(how), std::move(done), limit);
+}
+
+void LockService::GiveBack(const Grant& grant) {
+  Release({.key = grant.key(), .token = grant.token()}, [](const Answer&) {});
+}
+
+void LockService::SetValue(const HeldClaim& claim, std::string value,
+                           bool stays, AnswerCallback done) {
+  const absl::StatusOr<FencingToken> token = Find(claim);
+  if (!token.ok()) return done(Refusal(token.status()));
+  // Lists show the token of a cached grant, but it is no caller's.
+  const std::shared_ptr<Grant> named = FindGrant(claim.key, claim.token);
+  if (named != nullptr && named->is_cached()) {
+    return done({.outcome = Outcome::kNotHeld});
+  }
+  Ask(SetValueRequest{claim.key, *token, std::move(value), stays},
+      std::move(done));
+}
+
+void LockService::Get(GetRequest body, bool is_local, AnswerCallback done) {
+  if (is_local) return done(node().LocalLock(body, ReadClock()));
+  Ask(std::move(body), std::move(done));
+}
+
+void LockService::Verify(std::string key, FencingToken token,
+                         AnswerCallback done) {
+  if (token.IsNone()) {
+    return done(Refused(Outcome::kInvalid, "no token is given"));
+  }
+  Ask(GetRequest{std::move(key), token},
+      [done = std::move(done)](Answer answer) mutable {
+        if (answer.outcome == Outcome::kOk && answer.locks.empty()) {
+          answer = Refused(Outcome::kNotHeld,
+                           "the lock is not held under this token");
+        }
+        done(std::move(answer));
+      });
+}
+
+void LockService::Watch(RequestId request, WatchRequest body,
+                        AnswerCallback done) {
+  if (has_left_) return done(Left());
+  watches_[request] = std::move(done);
+  Submit(request, std::move(body));
+}
+
+void LockService::Revoke(RevokeRequest body, AnswerCallback done) {
+  Ask(std::move(body), std::move(done));
+}
+
+void LockService::ListWaiters(ListWaitersRequest body, AnswerCallback done) {
+  Ask(std::move(body), std::move(done));
+}
+
+void LockService::ListLocks(ListLocksRequest body, AnswerCallback done) {
+  Ask(std::move(body), std::move(done));
+}
+
+void LockService::ListMembers(AnswerCallback done) {
+  Ask(ListMembersRequest{}, std::move(done));
+}
+
+void LockService::Transfer(TransferLeaderRequest body, AnswerCallback done) {
+  Ask(body, std::move(done));
+}
+
+void LockService::Kick(KickRequest body, AnswerCallback done) {
+  Ask(body, std::move(done));
+}
+
+Answer LockService::StopWithoutLeaving(bool is_forced) {
+  if (watcher_.on_stop == nullptr) {
+    return Refused(Outcome::kRefused,
+                   "the program that this member runs in does not end for "
+                   "others");
+  }
+  const Node& node = driver_->node();
+  const Survival survival = node.FindSurvival();
+  const bool has_vote = node.consensus().IsVoter(node.id());
+  if (has_vote && survival.deaths == 0 && !is_forced) {
+    std::string why =
+        "its vote is needed: without it the majority is lost, and the cluster "
+        "ends";
+    if (node.options().keeps_log) {
+      why =
+          "its vote is needed: without it nothing is granted until it is "
+          "started again";
+    } else if (survival.voters.size() == 1) {
+      why = "it has the last vote: the cluster ends with it";
+    } else if (!survival.has_majority) {
+      why =
+          "no majority answers it: it may be needed when the others come back, "
+          "since it has the log";
+    }
+    return Refused(Outcome::kRefused, std::move(why));
+  }
+  Answer answer = {.outcome = Outcome::kOk};
+  if (!grants_.empty()) answer.remaining = node.options().lease.session_ttl;
+  LogStopping(driver_->log(), has_vote, grants_.size());
+  watcher_.on_stop();
+  return answer;
+}
+
+void LockService::Leave(AnswerCallback done) {
+  Leave(std::move(done), LossReason::kLeft);
+}
+
+void LockService::Shutdown(AnswerCallback done) {
+  Leave(std::move(done), LossReason::kLeft,
+        driver_->node().options().keeps_log);
+}
+
+void LockService::Leave(AnswerCallback done, LossReason reason,
+                        bool comes_back) {
+  if (has_left_ && comes_back_ && !comes_back) {
+    done(Refused(Outcome::kRefused,
+                 "it has ended and keeps its vote: `cachalot kick` it at "
+                 "another member"));
+    return;
+  }
+  if (has_left_) {
+    done({.outcome = Outcome::kOk});
+    return;
+  }
+  Set(is_leaving_, true);
+  leavers_.push_back(std::move(done));
+  if (leavers_.size() > 1) {
+    // Whoever says so last wants it to leave for good.
+    if (!comes_back && std::exchange(comes_back_, false) &&
+        leave_by_ == FastInstant::Never()) {
+      driver_->Learn(LeaveRequested{});
+    }
+    return;
+  }
+  leaves_for_ = reason;
+  comes_back_ = comes_back;
+  LogLeaving(driver_->log(), comes_back);
+  const FastInstant now = ReadClock().fast;
+  leave_by_ = now + driver_->node().options().lease.leave_timeout;
+  // The callbacks may give locks up.
+  const std::vector<RequestId> told(self_releasing_.begin(),
+                                    self_releasing_.end());
+  for (const RequestId request : told) {
+    const std::shared_ptr<Grant>* const found = grants_.Find(request);
+    if (found == nullptr) continue;
+    const std::shared_ptr<Grant> grant = *found;
+    TellToRelease(*grant, leaves_for_, "");
+  }
+  LeaveIfDue(now);
+}
+
+void LockService::TellToRelease(Grant& grant, LossReason reason,
+                                absl::string_view text) {
+  schedule_.Remove(grant.request());
+  if (leave_by_ != FastInstant::Never()) grant.EndBy(leave_by_);
+  LogBelief(driver_->log(), grant.key(), grant.owner(), grant.token(),
+            Belief::kSuspect, reason, text);
+  grant.Change(Belief::kSuspect, reason, text);
+}
+
+void LockService::LeaveIfDue(FastInstant now) {
+  if (leave_by_ == FastInstant::Never()) return;
+  if (!self_releasing_.empty() && now < leave_by_) return;
+  leave_by_ = FastInstant::Never();
+  driver_->Learn(LeaveRequested{.comes_back = comes_back_});
+}
+
+absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
+  if (!claim.token.IsNone()) return cache_.Resolve(claim.token);
+  if (claim.owner.empty()) {
+    return absl::InvalidArgumentError(
+        "only its holder may renew or release a lock: name the token or the "
+        "owner");
+  }
+  const GrantsOfKey* const held = grants_by_key_.Find(claim.key);
+  if (held == nullptr) {
+    return absl::FailedPreconditionError("not held by this process");
+  }
+  for (const std::shared_ptr<Grant>& grant : *held) {
+    if (grant->is_cached()) {
+      return absl::FailedPreconditionError(
+          "a cached lock goes by its token only");
+    }
+    if (grant->owner() == claim.owner && grant->scope() == claim.scope) {
+      return grant->token();
+    }
+  }
+  return absl::PermissionDeniedError(HeldByAnother(*held->front(), claim));
+}
+
+Answer LockService::LocalLocks(const ListLocksRequest& body) {
+  return driver_->node().LocalLocks(body, driver_->ReadClock());
+}
+
+std::vector<MemberInfo> LockService::LocalMembers() const {
+  return driver_->node().Members();
+}
+
+void LockService::Submit(RequestId request, Request body) {
+  driver_->Learn(RequestSubmitted{request, std::move(body)});
+}
+
+void LockService::Ask(Request body, AnswerCallback done,
+                      QuestionQueue::Limit limit) {
+  if (has_left_) {
+    done(Left());
+    return;
+  }
+  questions_.Ask([this] { return ReadClock().fast; }, NewRequest(),
+                 std::move(body), limit, std::move(done));
+}
+
+std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
+                                             Acquisition&& acquisition,
+                                             const Answer& answer) {
+  const HoldTerms& terms = acquisition.terms;
+  if (terms.renew) {
+    const FastInstant now = ReadClock().fast;
+    const FastInstant until = terms.max_hold == absl::InfiniteDuration()
+                                  ? FastInstant::Never()
+                                  : now + terms.max_hold;
+    // Who waited has his lease from before the grant.
+    schedule_.Add(std::min(now, answer.lease_end - acquisition.ttl), request,
+                  acquisition.ttl, until);
+  }
+  ChangeCallback on_change = std::move(acquisition.terms.on_change);
+  ChangeCallback of_first_use;
+  if (acquisition.is_cached) {
+    of_first_use = std::exchange(on_change, [this](const LockChange& change) {
+      cache_.OnChange(change);
+    });
+  }
+  auto grant = std::make_shared<Grant>(
+      Grant::Identity{.request = request,
+                      .key = std::move(acquisition.key),
+                      .owner = std::move(acquisition.owner),
+                      .scope = terms.scope,
+                      .token = answer.token,
+                      .must_progress = terms.must_progress,
+                      .is_cached = acquisition.is_cached,
+                      .values = answer.values},
+      answer.lease_end, session_end_, std::move(on_change));
+  if (terms.releases_itself) self_releasing_.insert(request);
+  grants_.Put(request, grant);
+  GrantsOfKey* held = grants_by_key_.Find(grant->key());
+  if (held == nullptr) {
+    grants_by_key_.Put(grant->key(), {grant});
+  } else {
+    held->insert(PlaceOf(*held, grant->token()), grant);
+  }
+  if (!acquisition.is_cached) return grant;
+  return cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
+}
+
+void LockService::RenewDue(FastInstant now) {
+  while (renewals_.size() < kRenewalsInEngineMax) {
+    const std::optional<RenewalSchedule::Due> due = schedule_.TakeDue(now);
+    if (!due.has_value()) return;
+    RenewNow(now, *due);
+  }
+}
+
+void LockService::RenewNow(FastInstant now, const RenewalSchedule::Due& due) {
+  const std::shared_ptr<Grant> grant = *grants_.Find(due.grant);
+  // Its holder has seen by a later look at the clock that it is lost, and does
+  // not believe in it any more, whatever the cluster says.
+  if (grant->loss_reason() == LossReason::kExpired) return GiveBack(*grant);
+  if (grant->is_cached() && cache_.RecallIfIdle(grant->token())) {
+    return GiveBack(*grant);
+  }
+  if (!grant->TakeProgress()) return schedule_.Retry(now, due.grant);
+  renewals_.Ask(
+      [now] { return now; }, NewRequest(),
+      RenewRequest{
+          .key = grant->key(), .token = grant->token(), .ttl = due.ttl},
+      QuestionQueue::Limit::kNone,
+      [this, now, grant, ttl = due.ttl](const Answer& answer) {
+        LogRenewed(driver_->log(), grant->key(), grant->token(), ttl, answer);
+        TakeRenewal(*grant, answer);
+        if (answer.outcome == Outcome::kOk) {
+          schedule_.Schedule(now, grant->request());
+        } else {
+          // What is lost has been removed from the schedule, or will be.
+          schedule_.Retry(ReadClock().fast, grant->request());
+          grant->NoteProgress();
+        }
+      });
+}
+
+std::shared_ptr<Grant> LockService::FindGrant(absl::string_view key,
+                                              FencingToken token) const {
+  const GrantsOfKey* const held = grants_by_key_.Find(key);
+  if (held == nullptr) return nullptr;
+  const auto place = PlaceOf(*held, token);
+  const bool is_held = place != held->end() && (*place)->token() == token;
+  return is_held ? *place : nullptr;
+}
+
+void LockService::DropGrant(const Grant& grant) {
+  schedule_.Remove(grant.request());
+  self_releasing_.erase(grant.request());
+  UncountOwner(grant.scope(), grant.owner());
+  GrantsOfKey* const held = grants_by_key_.Find(grant.key());
+  if (held == nullptr) return;
+  const auto place = PlaceOf(*held, grant.token());
+  if (place == held->end() || place->get() != &grant) return;
+  held->erase(place);
+  if (held->empty()) grants_by_key_.Erase(grant.key());
+}
+
+void LockService::AbandonCalls() {
+  // The callbacks may come back to the service, which now refuses them.
+  auto acquisitions = acquisitions_.TakeAll();
+  auto leavers = std::exchange(leavers_, {});
+  for (auto& [request, acquisition] : acquisitions) {
+    acquisition.done(Closed(Outcome::kUnknown), nullptr);
+  }
+  questions_.Abandon(kClosed);
+  for (auto& [request, done] : std::exchange(watches_, {})) {
+    done(Closed(Outcome::kLeaving));
+  }
+  for (AnswerCallback& done : leavers) done(Closed(Outcome::kUnknown));
+}
+
+void LockService::AbandonGrants() {
+  grants_by_key_.TakeAll();
+  for (const auto& [request, grant] : grants_.TakeAll()) {
+    LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
+              Belief::kLost, LossReason::kClosed);
+    grant->Change(Belief::kLost, LossReason::kClosed);
+  }
+}
+
+void LockService::AddOutage(Answer& answer) const {
+  const bool may_be_outage = answer.outcome == Outcome::kUnavailable ||
+                             answer.outcome == Outcome::kTimedOut ||
+                             answer.outcome == Outcome::kUnknown;
+  if (!may_be_outage) return;
+  const auto add = [&answer](absl::string_view text) {
+    absl::StrAppend(&answer.text, answer.text.empty() ? "" : "; ", text);
+  };
+  const absl::Status disk = driver_->DiskProblem();
+  if (!disk.ok()) add(disk.message());
+  const Outage outage = driver_->node().FindOutage();
+  if (outage.kind == Outage::Kind::kMajorityLost) add(DescribeOutage(outage));
+  // There has to be room first: to try again at once is of no use.
+  if (answer.outcome == Outcome::kUnavailable &&
+      absl::IsResourceExhausted(disk)) {
+    answer.outcome = Outcome::kBusy;
+  }
+}
+
+void LockService::OnAnswer(RequestId request, Answer&& answer) {
+  if (renewals_.OnAnswer(request, answer)) return;
+  AddOutage(answer);
+  if (questions_.OnAnswer(request, answer)) return;
+  if (auto watch = watches_.extract(request); !watch.empty()) {
+    return watch.mapped()(std::move(answer));
+  }
+  Acquisition* const found = acquisitions_.Find(request);
+  if (found == nullptr) return;
+  Acquisition acquisition = std::move(*found);
+  acquisitions_.Erase(request);
+  LogAcquired(driver_->log(), acquisition.key, acquisition.owner, answer);
+  GrantCallback done = std::move(acquisition.done);
+  std::shared_ptr<Grant> grant;
+  if (answer.outcome == Outcome::kOk) {
+    grant = AddGrant(request, std::move(acquisition), answer);
+  } else {
+    UncountOwner(acquisition.terms.scope, acquisition.owner);
+  }
+  done(std::move(answer), grant);
+  // Asked for before this member was told to leave.
+  const bool is_late = grant != nullptr && leave_by_ != FastInstant::Never() &&
+                       self_releasing_.contains(request);
+  if (is_late) TellToRelease(*grant, leaves_for_, "");
+}
+
+void LockService::OnHolderNotified(const NotifyHolder& notice) {
+  const std::shared_ptr<Grant>* const found = grants_.Find(notice.request);
+  if (found == nullptr) return;
+  const std::shared_ptr<Grant> grant = *found;
+  if (notice.is_wanted) {
+    if (cache_.Recall(grant->token())) GiveBack(*grant);
+    return;
+  }
+  if (notice.belief == Belief::kLost) {
+    grants_.Erase(notice.request);
+    DropGrant(*grant);
+  } else {
+    grant->ExtendLease(notice.lease_end);
+    if (notice.lease_moved) return;
+  }
+  if (notice.belief == Belief::kSuspect && notice.reason != LossReason::kNone) {
+    TellToRelease(*grant, notice.reason, notice.text);
+    return;
+  }
+  LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
+            notice.belief, notice.reason, notice.text);
+  grant->Change(notice.belief, notice.reason, notice.text);
+}
+
+void LockService::OnSession(const AnnounceSession& session) {
+  const int64_t end = session.belief_end.nanoseconds();
+  if (session.session == session_) {
+    session_end_->store(end);
+    return;
+  }
+  session_ = session.session;
+  session_end_ = std::make_shared<Grant::SessionEnd>(end);
+}
+
+void LockService::OnStanding(const AnnounceStanding& standing) {
+  standing_ = standing;
+  // Its session ends on the way out, which is no news of its own.
+  if (!is_leaving_) LogStanding(driver_->log(), standing);
+  Set(is_ready_,
+      standing.joined && standing.has_leader && standing.has_session);
+  if (watcher_.on_standing != nullptr) watcher_.on_standing(standing);
+  if (standing.was_kicked && leavers_.empty()) {
+    Leave([](const Answer&) {}, LossReason::kKicked);
+  }
+}
+
+void LockService::OnLeft() {
+  has_left_ = true;
+  LogLeft(driver_->log());
+  Set(is_leaving_, true);
+  for (AnswerCallback& done : std::exchange(leavers_, {})) {
+    done({.outcome = Outcome::kOk});
+  }
+  if (watcher_.on_left != nullptr) watcher_.on_left();
+}
+
+void LockService::OnTurnEnded(const Now& now) {
+  questions_.OnTime(now.fast);
+  RenewDue(now.fast);
+  LeaveIfDue(now.fast);
+  if (on_turn_ended_ != nullptr) on_turn_ended_();
+}
+
+FastInstant LockService::NextDeadline() const {
+  const FastInstant next = std::min(questions_.NextDeadline(), leave_by_);
+  if (renewals_.size() >= kRenewalsInEngineMax) return next;
+  return std::min(next, schedule_.NextDeadline());
+}
+
+}  // namespace cachalot

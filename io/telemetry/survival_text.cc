@@ -1,0 +1,130 @@
+#include "io/telemetry/survival_text.h"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "io/os/escape.h"
+
+namespace cachalot {
+namespace {
+
+std::string NamesOf(const Survival& survival, bool alive) {
+  std::string names;
+  for (const Survival::Voter& voter : survival.voters) {
+    if (voter.is_alive != alive) continue;
+    if (!names.empty()) names += ", ";
+    names += voter.name.empty() ? voter.id.ToShortString() : Escape(voter.name);
+  }
+  return names;
+}
+
+// Elections take less, unless something is wrong.
+constexpr absl::Duration LongestElection() { return absl::Seconds(10); }
+
+// Names of so many are written out.
+constexpr size_t kMissingNamedMax = 5;
+
+std::string InWords(absl::Duration duration) {
+  return absl::FormatDuration(absl::Trunc(duration, absl::Milliseconds(100)));
+}
+
+// "n2 (10.0.0.2:7946, silent for 5s), n3 (...)".
+std::string DescribeMissing(const Outage& outage) {
+  std::string text;
+  size_t named = 0;
+  for (const MissingVoter& voter : outage.missing) {
+    if (!text.empty()) text += ", ";
+    if (named++ == kMissingNamedMax) {
+      absl::StrAppend(&text, outage.missing.size() - kMissingNamedMax, " more");
+      break;
+    }
+    absl::StrAppend(
+        &text,
+        voter.name.empty() ? voter.id.ToShortString() : Escape(voter.name),
+        " (", voter.address.ToString(), ", silent for ", InWords(voter.silent),
+        ")");
+  }
+  return text;
+}
+
+}  // namespace
+
+absl::string_view OutageKindName(Outage::Kind kind) {
+  switch (kind) {
+    case Outage::Kind::kNone:
+      return "none";
+    case Outage::Kind::kNoLeaderYet:
+      return "no_leader_yet";
+    case Outage::Kind::kElecting:
+      return "electing";
+    case Outage::Kind::kMajorityLost:
+      return "majority_lost";
+  }
+  return "";
+}
+
+std::string DescribeOutage(const Outage& outage) {
+  switch (outage.kind) {
+    case Outage::Kind::kNone:
+      return "";
+    case Outage::Kind::kNoLeaderYet:
+      return "no leader is known yet: this member has just founded or joined "
+             "its cluster";
+    case Outage::Kind::kElecting:
+      return absl::StrCat(
+          "there has been no leader for ", InWords(outage.leaderless), ": ",
+          outage.leaderless < LongestElection()
+              ? "the voters are electing one"
+              : "the voters cannot elect one, or this member cannot reach "
+                "them; ask a voter why (`cachalot status` there)");
+    case Outage::Kind::kMajorityLost:
+      break;
+  }
+  return absl::StrCat(
+      "the majority of the voters is lost: ", outage.missing.size(), " of ",
+      outage.voters, outage.missing.size() == 1 ? " does" : " do",
+      " not answer, and there has been no leader for ",
+      InWords(outage.leaderless), "; missing: ", DescribeMissing(outage), ". ",
+      outage.hears_nobody
+          ? "This member hears no other: they are all gone, or it is cut off "
+            "from them; look at its network first. "
+          : "",
+      "No lock is granted until a majority answers. Voters that are paused or "
+      "cut off come back by themselves when they run and are reached again. "
+      "Start again those that were killed: with their data directories the "
+      "cluster goes on. If too many had none, the founders found another one, "
+      "without the locks of this one. If some will never come back, see that "
+      "they are "
+      "gone, then type `cachalot recover` at one that is left");
+}
+
+std::string DescribeSurvival(const Survival& survival) {
+  if (survival.voters.empty()) return "no voters are known yet";
+  const size_t count = survival.voters.size();
+  const uint64_t alive = survival.alive_count();
+  const std::string ratio =
+      absl::StrCat(alive, " of ", count, count == 1 ? " voter" : " voters",
+                   alive == 1 ? " is alive" : " are alive");
+  if (!survival.has_majority) {
+    return absl::StrCat("has no majority: ", ratio, ", not ",
+                        NamesOf(survival, /*alive=*/false));
+  }
+  std::string words =
+      absl::StrCat("survives ", survival.deaths,
+                   survival.deaths == 1 ? " more death: " : " more deaths: ");
+  if (count == 1) {
+    absl::StrAppend(&words, "its only voter is ",
+                    NamesOf(survival, /*alive=*/true));
+  } else if (alive == count) {
+    absl::StrAppend(&words, "its voters are ",
+                    NamesOf(survival, /*alive=*/true));
+  } else {
+    absl::StrAppend(&words, ratio, ", not ",
+                    NamesOf(survival, /*alive=*/false));
+  }
+  return words;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,43 @@
+#include "io/discovery/local_network.h"
+
+#include <sched.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <fstream>
+
+#include "engine/types/address.h"
+#include "gtest/gtest.h"
+
+namespace cachalot {
+namespace {
+
+// Nobody has it (RFC 5737).
+const Address kElsewhere = Address::V4(203, 0, 113, 7, 7946);
+const Address kHere = Address::V4(127, 0, 0, 1, 7946);
+
+TEST(LocalNetworkTest, KnowsWhatIsLocal) {
+  EXPECT_TRUE(SystemNetwork().IsLocal(kHere));
+  EXPECT_FALSE(SystemNetwork().IsLocal(kElsewhere));
+}
+
+// As on machines between which an address moves. Else a member would take each
+// seed for itself, and found a cluster of its own. Where nobody may make a
+// network, the setting is that of the machine.
+TEST(LocalNetworkTest, AnAddressThatCanBeBoundNeedNotBeLocal) {
+  const pid_t child = fork();
+  if (child == 0) {
+    if (unshare(CLONE_NEWNET) == 0 ||
+        unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0) {
+      std::ofstream("/proc/sys/net/ipv4/ip_nonlocal_bind") << "1" << std::endl;
+    }
+    const LocalNetwork& network = SystemNetwork();
+    _exit(network.IsLocal(kHere) && !network.IsLocal(kElsewhere) ? 0 : 1);
+  }
+  int status = 0;
+  ASSERT_EQ(waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
+}
+
+}  // namespace
+}  // namespace cachalot

@@ -1,0 +1,81 @@
+#ifndef TOOLS_CLI_AGENT_AGENT_H_
+#define TOOLS_CLI_AGENT_AGENT_H_
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "engine/types/options.h"
+#include "io/api/coordinator.h"
+#include "io/telemetry/log_event.h"
+#include "tools/base/exit_codes.h"
+#include "tools/cli/agent/log_output.h"
+#include "tools/cli/commands/monitor_command.h"
+
+namespace cachalot::tools {
+
+// `cachalot agent`: a member of a cluster as a process of its own, for programs
+// that do not link the library.
+struct AgentOptions {
+  std::string bind;
+  std::vector<std::string> join;
+  std::string advertise;  // empty: see CoordinatorOptions
+  std::string name;
+  std::string cluster = kDefaultCluster;
+  std::vector<std::string> founders;
+  bool bootstrap = false;
+  // Unset: StatePlaces::DirectoryOf(), if it can be made. Empty: none.
+  std::optional<std::string> state_dir;
+  std::string data_dir;  // empty: none
+  std::string key_file;  // empty: none
+  CertificateFiles certificates;
+  std::string clients;      // empty: none
+  std::string access_file;  // empty: none
+  std::string record;       // empty: none
+  uint64_t record_bytes = CoordinatorOptions().record_bytes;
+  MonitorArguments monitor;  // without `http`: none
+  bool insecure = false;
+  bool fsync = true;
+  bool force_bootstrap = false;
+  OnSplit on_split = OnSplit::kMerge;
+  OnMajorityLoss on_majority_loss = OnMajorityLoss::kWait;
+  absl::Duration birth_delay = CoordinatorOptions().birth_delay;
+  MembershipOptions membership;
+  ConsensusOptions consensus;
+  LeaseOptions lease;
+  std::string socket;        // empty: LocalSocketPlaces::Prepare() of the port
+  std::string socket_group;  // empty: none
+  std::string socket_mode;   // "0600", "0660"; empty: as the group has it
+  LogLevel log_level = LogLevel::kInfo;
+  LogFormat log_format = LogFormat::kText;
+  // What was given for each option, by its name.
+  std::map<std::string, std::vector<std::string>> given;
+  // ConfigFile::Origins().
+  std::map<std::string, std::string> origins;
+};
+
+// Whether the values are within their ranges, and fit each other. It looks at
+// no file and no address, and does not ask whether enough is given for a start.
+// Errors: InvalidArgument, which names the flags and where they were given.
+absl::Status CheckValues(const AgentOptions& options);
+
+// The options, with what the configuration file has now.
+using RereadOptions = std::function<absl::StatusOr<AgentOptions>()>;
+
+// Runs until Ctrl+C, SIGTERM or `cachalot leave`, then leaves the cluster;
+// after a signal it keeps its place if it has a data directory. A second signal
+// ends it at once, as `cachalot stop` does. One that is kicked says so and
+// ends. SIGHUP ends it only at a terminal; else it reads its files again, and
+// calls `reread`. Signals that were ignored when it was started stay ignored.
+// Writes a line to standard output for whatever an operator asks about
+// (tools/README.md); whoever reads it, or does not, cannot stop the agent.
+ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread);
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_CLI_AGENT_AGENT_H_

@@ -1,0 +1,328 @@
+#include "tools/cli/agent/config_file.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <numeric>
+#include <optional>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "io/os/escape.h"
+
+// toml++ 3.3 asserts things of its input, which it then checks after all. With
+// NDEBUG it would tell the compiler to assume them.
+#pragma push_macro("NDEBUG")
+#undef NDEBUG
+#define TOML_ASSERT(condition) static_assert(true)
+#include "toml++/toml.h"
+#pragma pop_macro("NDEBUG")
+
+namespace cachalot::tools {
+namespace {
+
+// Optional; rises if a name ever changes its meaning.
+constexpr char kVersionName[] = "config-version";
+
+// What belongs to one start, or to one call.
+constexpr const char* kNotInFiles[] = {"config", "print-config", "help",
+                                       "bootstrap", "force-bootstrap"};
+
+// How many characters have to be added, removed or replaced (Levenshtein 1966).
+size_t Distance(absl::string_view a, absl::string_view b) {
+  std::vector<size_t> row(b.size() + 1);
+  std::iota(row.begin(), row.end(), 0);
+  for (size_t i = 1; i <= a.size(); ++i) {
+    size_t diagonal = row[0]++;
+    for (size_t j = 1; j <= b.size(); ++j) {
+      const size_t replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
+      diagonal = row[j];
+      row[j] = std::min({row[j] + 1, row[j - 1] + 1, replaced});
+    }
+  }
+  return row[b.size()];
+}
+
+std::string NameOf(const CLI::Option& option) {
+  return option.get_lnames().empty() ? "" : option.get_lnames().front();
+}
+
+bool MayBeInFiles(absl::string_view name) {
+  return !name.empty() &&
+         std::find(std::begin(kNotInFiles), std::end(kNotInFiles), name) ==
+             std::end(kNotInFiles);
+}
+
+std::string NearestName(const CLI::App& command, absl::string_view name) {
+  std::string nearest;
+  size_t distance = SIZE_MAX;
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string other = NameOf(*option);
+    if (!MayBeInFiles(other) || Distance(name, other) >= distance) continue;
+    distance = Distance(name, other);
+    nearest = other;
+  }
+  return nearest;
+}
+
+// A value as a person would write it on the command line; nothing if it is
+// none of these.
+std::optional<std::string> TextOf(const toml::node& node) {
+  if (const auto* text = node.as_string()) return text->get();
+  if (const auto* number = node.as_integer()) {
+    return absl::StrCat(number->get());
+  }
+  if (const auto* word = node.as_boolean()) {
+    return word->get() ? "true" : "false";
+  }
+  return std::nullopt;
+}
+
+std::optional<std::vector<std::string>> TextsOf(const toml::node& node) {
+  std::vector<std::string> texts;
+  const auto add = [&texts](const toml::node& each) {
+    std::optional<std::string> text = TextOf(each);
+    if (text.has_value()) texts.push_back(*std::move(text));
+    return text.has_value();
+  };
+  const toml::array* const list = node.as_array();
+  const bool is_sound = list == nullptr
+                            ? add(node)
+                            : std::all_of(list->begin(), list->end(), add);
+  if (!is_sound || texts.empty()) return std::nullopt;
+  return texts;
+}
+
+// "session-ttl" is in CACHALOT_SESSION_TTL.
+std::string VariableOf(absl::string_view option) {
+  return absl::StrCat("CACHALOT_", absl::AsciiStrToUpper(absl::StrReplaceAll(
+                                       option, {{"-", "_"}})));
+}
+
+// Empty: it is not set, or to nothing.
+std::string Read(absl::string_view option) {
+  const char* const value = std::getenv(VariableOf(option).c_str());
+  return value == nullptr ? "" : value;
+}
+
+// Nothing is a directory, too: none. For all others an empty variable is as
+// good as none.
+bool IsSetToNothing(absl::string_view option) {
+  return option == "state-dir" && Read(option).empty() &&
+         std::getenv(VariableOf(option).c_str()) != nullptr;
+}
+
+std::string ForOneStart(absl::string_view option) {
+  return absl::StrCat(option, " is for one start: give it as --", option,
+                      " on the command line");
+}
+
+// Throws toml::parse_error or CLI::ValidationError.
+toml::table ReadToml(const std::string& path) {
+  constexpr size_t kBytesMax = size_t{1} << 20;
+  // The parser recurses for each dot of a key, without a limit.
+  constexpr int kDotsMax = 2000;
+  std::ifstream file(path);
+  if (!file) return toml::parse_file(path);  // which says why
+  std::string text;
+  for (char byte; text.size() < kBytesMax && file.get(byte);) text += byte;
+  if (!file.eof() || std::count(text.begin(), text.end(), '.') > kDotsMax) {
+    throw CLI::ValidationError(absl::StrCat(
+        Escape(path),
+        " is no configuration: it has 1 MiB or more, or more than ", kDotsMax,
+        " dots"));
+  }
+  return toml::parse(text, path);
+}
+
+std::string Quoted(const std::string& text) {
+  std::ostringstream out;
+  out << toml::value<std::string>(text);
+  return out.str();
+}
+
+// The word in brackets at the end of its help. Empty if it has none, or one
+// that takes a sentence.
+std::string DefaultOf(const CLI::Option& option) {
+  const std::string& help = option.get_description();
+  const std::string last = help.substr(help.rfind(' ') + 1);
+  const bool is_default = last.starts_with('[') && last.ends_with(']');
+  return is_default ? last.substr(1, last.size() - 2) : "";
+}
+
+}  // namespace
+
+void ConfigFile::AddTo(CLI::App& command) {
+  command
+      .add_option_function<std::string>(
+          "--config",
+          [this, &command](std::string path) {
+            // CLI11 also asks for those of the other commands.
+            const bool asks_for_help = command.get_help_ptr()->count() > 0;
+            if (!command.parsed() || asks_for_help) return;
+            ApplyEnvironment(command);
+            if (path.empty()) path = Read("config");
+            if (!path.empty()) ApplyFile(command, path);
+          },
+          "take what is not given here from this TOML file, where "
+          "--session-ttl "
+          "30s is session-ttl = \"30s\"")
+      ->force_callback()  // also without it
+      ->type_name("FILE");
+  command.add_flag("--print-config", is_to_be_printed_,
+                   "print what holds, and where that was said, and end");
+}
+
+void ConfigFile::Take(CLI::Option& option,
+                      const std::vector<std::string>& texts,
+                      std::string origin) {
+  if (option.count() > 0) return;
+  option.add_result(texts);
+  option.run_callback();
+  origins_[&option] = std::move(origin);
+}
+
+void ConfigFile::ApplyEnvironment(CLI::App& command) {
+  for (CLI::Option* const option : command.get_options()) {
+    const std::string name = NameOf(*option);
+    const std::string value = Read(name);
+    if (value.empty() && !IsSetToNothing(name)) continue;
+    if (name == "config" || name == "help") continue;
+    const std::string variable = VariableOf(name);
+    try {
+      if (!MayBeInFiles(name)) throw CLI::ValidationError(ForOneStart(name));
+      const bool is_list = option->get_items_expected_max() > 1;
+      Take(*option, is_list ? absl::StrSplit(value, ',') : std::vector{value},
+           absl::StrCat("$", variable));
+    } catch (const CLI::Error& error) {
+      throw CLI::ValidationError(absl::StrCat(variable, ": ", error.what()));
+    }
+  }
+}
+
+void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
+  const auto fail = [&path](const toml::source_region& where,
+                            absl::string_view what) {
+    throw CLI::ValidationError(
+        absl::StrCat(Escape(path), ":", where.begin.line, ": ", what));
+  };
+  std::error_code ignored;
+  if (std::filesystem::is_directory(path, ignored)) {
+    throw CLI::ValidationError(absl::StrCat(Escape(path), " is a directory"));
+  }
+  toml::table table;
+  try {
+    table = ReadToml(path);
+  } catch (const toml::parse_error& error) {
+    const std::string what(error.description());
+    if (error.source().begin.line == 0) {
+      throw CLI::ValidationError(absl::StrCat(Escape(path), ": ", what));
+    }
+    fail(error.source(), what);
+  }
+  has_file_ = true;
+  if (const toml::node* const version = table.get(kVersionName)) {
+    if (version->value<int64_t>() != 1) {
+      fail(version->source(),
+           "this program reads config-version 1: the file may be for a newer "
+           "cachalot");
+    }
+    table.erase(kVersionName);
+  }
+  for (const auto& [key, node] : table) {
+    const std::string name(key.str());
+    CLI::Option* const option = command.get_option_no_throw("--" + name);
+    if (option == nullptr) {
+      fail(key.source(),
+           absl::StrCat("there is no option ", Escape(name), "; do you mean ",
+                        NearestName(command, name), "?"));
+    }
+    if (!MayBeInFiles(name)) {
+      fail(key.source(), ForOneStart(name));
+    }
+    const std::optional<std::vector<std::string>> texts = TextsOf(node);
+    if (!texts.has_value()) {
+      fail(node.source(), absl::StrCat(name,
+                                       " must be a string, a whole number, "
+                                       "true, false, or a list of these"));
+    }
+    try {
+      Take(*option, *texts, absl::StrCat(path, ":", node.source().begin.line));
+    } catch (const CLI::Error& error) {
+      fail(node.source(), error.what());
+    }
+  }
+}
+
+std::string ConfigFile::OriginOf(const CLI::Option& option) const {
+  const auto origin = origins_.find(&option);
+  return origin == origins_.end() ? "the command line" : Escape(origin->second);
+}
+
+std::map<std::string, std::vector<std::string>> ConfigFile::Given(
+    const CLI::App& command) const {
+  std::map<std::string, std::vector<std::string>> given;
+  if (has_file_) given["config"] = {};
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string name = NameOf(*option);
+    if (option->count() > 0 && MayBeInFiles(name)) {
+      given[name] = option->results();
+    }
+  }
+  return given;
+}
+
+std::map<std::string, std::string> ConfigFile::Origins() const {
+  std::map<std::string, std::string> by_name;
+  for (const auto& [option, origin] : origins_) {
+    by_name[NameOf(*option)] = Escape(origin);
+  }
+  return by_name;
+}
+
+void ConfigFile::RequireApart(const CLI::App& command, const std::string& one,
+                              const std::string& other) const {
+  const CLI::Option* const a = command.get_option("--" + one);
+  const CLI::Option* const b = command.get_option("--" + other);
+  if (!origins_.contains(a) && !origins_.contains(b)) return;
+  if (a->as<std::string>().empty() || b->as<std::string>().empty()) return;
+  throw CLI::ValidationError(absl::StrCat(one, " (", OriginOf(*a), ") and ",
+                                          other, " (", OriginOf(*b),
+                                          ") exclude each other: keep one"));
+}
+
+std::string ConfigFile::Print(const CLI::App& command) const {
+  std::string text;
+  std::string defaults = "\n# By default:\n";
+  for (const CLI::Option* option : command.get_options()) {
+    const std::string name = NameOf(*option);
+    if (!MayBeInFiles(name)) continue;
+    if (option->count() == 0) {
+      const std::string value = DefaultOf(*option);
+      if (value.empty()) continue;
+      absl::StrAppend(&defaults, "# ", name, " = ", Quoted(value), "\n");
+      continue;
+    }
+    std::vector<std::string> values;
+    for (const std::string& value : option->results()) {
+      const bool is_word = value == "true" || value == "false";
+      values.push_back(is_word ? value : Quoted(value));
+    }
+    absl::StrAppend(&text, name, " = ",
+                    values.size() == 1
+                        ? values[0]
+                        : absl::StrCat("[", absl::StrJoin(values, ", "), "]"),
+                    "  # ", OriginOf(*option), "\n");
+  }
+  return text + defaults;
+}
+
+}  // namespace cachalot::tools

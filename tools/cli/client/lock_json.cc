@@ -1,0 +1,99 @@
+#include "tools/cli/client/lock_json.h"
+
+#include "absl/time/time.h"
+#include "engine/types/demand.h"
+#include "tools/cli/client/ask.h"
+
+namespace cachalot::tools {
+namespace {
+
+// "mode", or "permits" and "takes".
+void AddDemand(Json& body, const Demand& demand) {
+  if (demand.permits == 0) {
+    body["mode"] = LockModeName(demand.mode);
+  } else {
+    body["permits"] = demand.permits;
+    body["takes"] = demand.takes;
+  }
+}
+
+}  // namespace
+
+Json LockToJson(const LockInfo& lock) {
+  Json body;
+  AddText(body, "key", lock.key);
+  body["waiters"] = lock.waiters;
+  if (lock.has_value) body["value_stays"] = lock.value_stays;
+  if (lock.delay_remaining > absl::ZeroDuration()) {
+    body["delay_ms"] = absl::ToInt64Milliseconds(lock.delay_remaining);
+  }
+  if (lock.token.IsNone()) return body;
+  AddToken(body, lock.token);
+  AddText(body, "holder", lock.holder_name);
+  body["holder_id"] = lock.holder.node.ToString();
+  AddText(body, "owner", lock.owner);
+  AddTimesLeft(body, lock);
+  AddDemand(body, lock.demand);
+  if (lock.is_cached) body["cached"] = true;
+  if (!lock.revoke_reason.empty()) AddText(body, "revoked", lock.revoke_reason);
+  if (!lock.waits_for.empty()) AddText(body, "waits_for", lock.waits_for);
+  return body;
+}
+
+Json WaiterToJson(const WaiterInfo& waiter) {
+  Json body;
+  AddText(body, "waiter", waiter.name);
+  body["node"] = waiter.session.node.ToString();
+  AddText(body, "owner", waiter.owner);
+  AddDemand(body, waiter.demand);
+  if (!waiter.waits_for.empty()) AddText(body, "waits_for", waiter.waits_for);
+  return body;
+}
+
+Json EventToJson(const LockEvent& event) {
+  Json body;
+  body["event"] = LockEventName(event.kind);
+  AddText(body, "key", event.key);
+  if (!event.token.IsNone()) AddToken(body, event.token);
+  AddText(body, "member", event.member);
+  AddText(body, "owner", event.owner);
+  AddDemand(body, event.demand);
+  if (event.kind == LockEvent::Kind::kValueSet) {
+    AddText(body, "value", event.text);
+  }
+  if (event.kind == LockEvent::Kind::kRevoked) {
+    AddText(body, "reason", event.text);
+  }
+  body["age_ms"] = absl::ToInt64Milliseconds(event.age);
+  return body;
+}
+
+Json ValueToJson(const std::string& key, const LockState& lock) {
+  Json body;
+  AddText(body, "key", key);
+  AddText(body, "value", lock.value);
+  body["value_stays"] = lock.value_stays;
+  return body;
+}
+
+Json StateToJson(const std::string& key, const LockState& lock) {
+  Json body = ValueToJson(key, lock);
+  body["holders"] = ListToJson(lock.holders, LockToJson);
+  body["waiters"] = ListToJson(lock.waiters, WaiterToJson);
+  body["more"] = lock.more;
+  body["delay_ms"] = absl::ToInt64Milliseconds(lock.delay_remaining);
+  body["events"] = ListToJson(lock.events, EventToJson);
+  return body;
+}
+
+Json MemberToJson(const MemberInfo& member) {
+  Json body;
+  AddText(body, "name", member.name);
+  body["id"] = member.id.ToString();
+  body["address"] = member.address.ToString();
+  body["state"] = MemberStateName(member.state);
+  body["role"] = MemberRoleName(member.role);
+  return body;
+}
+
+}  // namespace cachalot::tools

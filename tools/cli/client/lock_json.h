@@ -1,0 +1,32 @@
+#ifndef TOOLS_CLI_CLIENT_LOCK_JSON_H_
+#define TOOLS_CLI_CLIENT_LOCK_JSON_H_
+
+#include <string>
+#include <vector>
+
+#include "engine/types/lock_event.h"
+#include "engine/types/member.h"
+#include "engine/types/request.h"
+#include "io/api/lock_query.h"
+#include "tools/base/json_text.h"
+
+namespace cachalot::tools {
+
+// What --json says of locks, events and members, in every command.
+Json LockToJson(const LockInfo& lock);
+Json WaiterToJson(const WaiterInfo& waiter);
+Json EventToJson(const LockEvent& event);
+Json ValueToJson(const std::string& key, const LockState& lock);
+Json StateToJson(const std::string& key, const LockState& lock);
+Json MemberToJson(const MemberInfo& member);
+
+template <typename Item>
+Json ListToJson(const std::vector<Item>& items, Json (*to_json)(const Item&)) {
+  Json list = Json::array();
+  for (const Item& item : items) list.push_back(to_json(item));
+  return list;
+}
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_CLI_CLIENT_LOCK_JSON_H_

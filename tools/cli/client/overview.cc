@@ -1,0 +1,191 @@
+#include "tools/cli/client/overview.h"
+
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <tuple>
+
+#include "absl/algorithm/container.h"
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/time.h"
+#include "io/os/escape.h"
+#include "tools/base/interrupt.h"
+#include "tools/base/output.h"
+#include "tools/base/table.h"
+#include "tools/base/words.h"
+
+namespace cachalot::tools {
+namespace {
+
+void HideValues(std::vector<LockEvent>& events) {
+  for (LockEvent& event : events) {
+    if (event.kind == LockEvent::Kind::kValueSet) event.text.clear();
+  }
+}
+
+// Members and events have up to a quarter of `rows` each.
+std::string Draw(Overview view, size_t rows) {
+  std::string text;
+  if (const std::optional<AgentStatus>& status = view.status) {
+    absl::StrAppend(
+        &text, Escape(status->name), " in ", Escape(status->cluster_name), ", ",
+        StandingInWords(*status), "\nterm ", status->term.value(),
+        ", members alive ", status->members_alive, ", deaths survived ",
+        status->survival.deaths, ", locks ", status->locks, ", waiting here ",
+        status->measures.waiting, "\n");
+  }
+  for (const std::string& problem : view.problems) {
+    absl::StrAppend(&text, "problem: ", Escape(problem), "\n");
+  }
+  const auto keep = [](auto& items, size_t count) {
+    items.resize(std::min(items.size(), count));
+  };
+  keep(view.members, rows / 4);
+  keep(view.events, rows / 4);
+  const size_t room = rows - view.members.size() - view.events.size();
+  view.has_more_locks |= view.locks.size() > room;
+  absl::c_stable_sort(view.locks, [](const auto& a, const auto& b) {
+    return a.waiters > b.waiters;
+  });
+  keep(view.locks, room);
+  Table members({"MEMBER", "ROLE", "STATE", "ADDRESS"});
+  for (const MemberInfo& member : view.members) {
+    members.Add({Escape(member.name), MemberRoleName(member.role),
+                 MemberStateName(member.state), member.address.ToString()});
+  }
+  Table locks({"KEY", "WAITERS", "LEASE", "HOLDER", "OWNER"});
+  for (const LockInfo& lock : view.locks) {
+    locks.Add({Escape(lock.key), absl::StrCat(lock.waiters),
+               Words(lock.lease_remaining), Escape(lock.holder_name),
+               Escape(lock.owner)});
+  }
+  Table events({"AGO", "EVENT", "KEY", "MEMBER", "REASON"});
+  for (const LockEvent& event : view.events) {
+    events.Add({Words(event.age), LockEventName(event.kind), Escape(event.key),
+                Escape(event.member), Escape(event.text)});
+  }
+  return absl::StrCat(text, "\n", members.ToString(), "\n", locks.ToString(),
+                      view.has_more_locks ? "and more: see --prefix\n\n" : "\n",
+                      events.ToString());
+}
+
+}  // namespace
+
+std::optional<LocalReply> OverviewReader::Ask(LocalRequest request,
+                                              Overview& view) {
+  if (client_ == nullptr) return std::nullopt;
+  auto reply = client_->Call(std::move(request), deadline_.left());
+  if (reply.ok() && reply->answer.outcome == Outcome::kOk) {
+    return *std::move(reply);
+  }
+  if (!reply.ok()) client_ = nullptr;
+  const std::string why =
+      reply.ok() ? reply->answer.text
+                 : "the agent or its leader does not answer in time";
+  if (!absl::c_linear_search(view.problems, why)) view.problems.push_back(why);
+  return std::nullopt;
+}
+
+Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
+                              const WaitDeadline& deadline) {
+  deadline_ = deadline;
+  if (client_ == nullptr) {
+    auto client = ConnectToAgent(options_, deadline);
+    if (!client.ok()) {
+      return {.problems = {std::string(client.status().message())}};
+    }
+    client_ = *std::move(client);
+  }
+  using enum LocalOperation;
+  Overview view;
+  if (auto reply = Ask({.operation = kStatus}, view)) {
+    view.status = reply->status;
+  }
+  if (!view.status.has_value()) return view;
+  view.problems = view.status->problems;
+  if (auto reply = Ask({.operation = kListMembers, .is_local = true}, view)) {
+    view.members = std::move(reply->answer.members);
+    absl::c_sort(view.members, [](const auto& a, const auto& b) {
+      return std::tie(b.role, a.state, a.name) <
+             std::tie(a.role, b.state, b.name);
+    });
+  }
+  // So it shows something when there is no leader, too.
+  const bool is_local = view.status->role != MemberRole::kMember;
+  if (auto reply =
+          Ask({.operation = kListLocks,
+               .list = {.prefix = prefix, .limit = Overview::kLocksMax},
+               .is_local = is_local},
+              view)) {
+    view.locks = std::move(reply->answer.locks);
+    view.has_more_locks = reply->answer.more;
+  }
+  if (!key.empty()) {
+    if (auto reply = Ask({.operation = kGet,
+                          .key = key,
+                          .with_events = true,
+                          .is_local = is_local},
+                         view)) {
+      view.story = LockState::From(reply->answer);
+      view.story->value.clear();
+      HideValues(view.story->events);
+    }
+  }
+  if (view.status->standing.has_leader) ReadEvents(prefix, view);
+  return view;
+}
+
+// Looks back over more and more entries, until there are enough events, or the
+// leader does not have them.
+void OverviewReader::ReadEvents(const std::string& prefix, Overview& view) {
+  LocalRequest watch = {
+      .operation = LocalOperation::kWatch, .key = prefix, .is_prefix = true};
+  std::optional<LocalReply> reply = Ask(watch, view);
+  if (!reply.has_value()) return;
+  watch.from = reply->answer.news.next;
+  const uint64_t end = watch.from.place.index.value();
+  constexpr uint64_t kEntriesMax = 4096;
+  for (uint64_t back = 4; back <= kEntriesMax; back *= 4) {
+    watch.from.place = {LogIndex(end > back ? end - back : 1)};
+    reply = Ask(watch, view);
+    if (!reply.has_value()) break;
+    const LockEvents& news = reply->answer.news;
+    const bool is_cut_off = news.next.place.index.value() < end;
+    if (news.missed || (is_cut_off && !view.events.empty())) break;
+    view.events.assign(news.events.rbegin(), news.events.rend());
+    if (back >= end || view.events.size() >= Overview::kEventsMax) break;
+  }
+  view.events.resize(std::min(view.events.size(), Overview::kEventsMax));
+  HideValues(view.events);
+}
+
+ExitCode ShowTop(const ClientOptions& options, const std::string& prefix) {
+  OverviewReader reader(options);
+  Overview view = reader.Read(prefix, "", WaitDeadline::After(options.timeout));
+  if (!view.status.has_value()) {
+    return Fail(kProgram,
+                absl::UnavailableError(absl::StrJoin(view.problems, "; ")));
+  }
+  if (isatty(STDOUT_FILENO) == 0) {
+    return Finish(WriteOutput(Draw(view, SIZE_MAX)));
+  }
+  CatchInterrupts();
+  while (true) {
+    constexpr int kRowsOfFrame = 11;
+    winsize size = {};
+    ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
+    const auto rows =
+        static_cast<size_t>(std::max(size.ws_row - kRowsOfFrame, 12));
+    // From the top, on a cleared screen; long lines are cut off, not wrapped.
+    const absl::Status written = WriteOutput(
+        absl::StrCat("\033[H\033[J\033[?7l", Draw(view, rows), "\033[?7h"));
+    if (!written.ok() || !Pause(absl::Seconds(1))) return Finish(written);
+    view = reader.Read(prefix, "", WaitDeadline::After(absl::Seconds(1)));
+  }
+}
+
+}  // namespace cachalot::tools

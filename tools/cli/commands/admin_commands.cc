@@ -1,0 +1,143 @@
+#include "tools/cli/commands/admin_commands.h"
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/types/member.h"
+#include "engine/types/request.h"
+#include "io/local/protocol.h"
+#include "io/os/escape.h"
+#include "tools/base/json_text.h"
+#include "tools/base/output.h"
+#include "tools/base/words.h"
+
+namespace cachalot::tools {
+
+namespace {
+
+// The member that an answer is about; without a name if the leader does not
+// know it any more.
+MemberInfo MemberOf(const Answer& answer) {
+  return answer.members.empty() ? MemberInfo() : answer.members.front();
+}
+
+Json MemberToJson(const MemberInfo& member) {
+  Json body;
+  body["outcome"] = OutcomeName(Outcome::kOk);
+  AddText(body, "member", member.name);
+  body["id"] = member.id.ToString();
+  body["address"] = member.address.ToString();
+  return body;
+}
+
+// "n2 (1ea2f691 at 10.0.0.2:7946)".
+std::string InWords(const MemberInfo& member) {
+  return absl::StrCat(Escape(member.name), " (", member.id.ToShortString(),
+                      " at ", member.address.ToString(), ")");
+}
+
+}  // namespace
+
+ExitCode TransferLeader(const ClientOptions& options,
+                        const AdminArguments& arguments) {
+  const Asked asked = AskOrRefuse(options,
+                                  {.operation = LocalOperation::kTransferLeader,
+                                   .member = arguments.member},
+                                  "not transferred");
+  if (!asked.reply.has_value()) return asked.exit_code;
+  const Answer& answer = asked.reply->answer;
+  const MemberInfo leader = MemberOf(answer);
+  if (options.json) {
+    Json body = MemberToJson(leader);
+    body["term"] = answer.term.value();
+    return Finish(WriteJson(body));
+  }
+  return Finish(WriteOutput(absl::StrCat(InWords(leader), " leads, in term ",
+                                         answer.term.value(), "\n")));
+}
+
+ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
+  const Asked asked = AskOrRefuse(
+      options, {.operation = LocalOperation::kKick, .member = arguments.member},
+      absl::StrCat("not kicked ", Escape(arguments.member)));
+  if (!asked.reply.has_value()) return asked.exit_code;
+  const Answer& answer = asked.reply->answer;
+  const MemberInfo member = MemberOf(answer);
+  if (options.json) {
+    Json body = MemberToJson(member);
+    body["remaining_ms"] = absl::ToInt64Milliseconds(answer.remaining);
+    return Finish(WriteJson(body));
+  }
+  std::string words = absl::StrCat("kicked ", InWords(member));
+  if (answer.remaining > absl::ZeroDuration()) {
+    absl::StrAppend(&words,
+                    "; what it holds is held until it gives it back, for ",
+                    Words(answer.remaining), " at most\n");
+  } else {
+    absl::StrAppend(&words, "; it holds no locks any more\n");
+  }
+  return Finish(WriteOutput(words));
+}
+
+ExitCode Stop(const ClientOptions& options, const AdminArguments& arguments) {
+  constexpr char kDoing[] = "not stopped";
+  const Asked asked = AskOrRefuse(
+      options,
+      {.operation = LocalOperation::kStop, .is_forced = arguments.force},
+      kDoing);
+  if (!asked.reply.has_value()) return asked.exit_code;
+  if (!HasEnded(asked, options.timeout)) {
+    return Refuse(options, kDoing,
+                  {.outcome = Outcome::kUnknown,
+                   .text = absl::StrCat(
+                       "the agent was told to end, and still runs after ",
+                       Words(options.timeout))});
+  }
+  const Answer& answer = asked.reply->answer;
+  if (options.json) {
+    Json body;
+    body["outcome"] = OutcomeName(Outcome::kOk);
+    body["remaining_ms"] = absl::ToInt64Milliseconds(answer.remaining);
+    return Finish(WriteJson(body));
+  }
+  std::string words = "stopped without leaving; ";
+  if (answer.remaining > absl::ZeroDuration()) {
+    absl::StrAppend(&words, "its locks are held until their leases end, for ",
+                    Words(answer.remaining), " at most\n");
+  } else {
+    absl::StrAppend(&words, "it held no locks\n");
+  }
+  return Finish(WriteOutput(words));
+}
+
+ExitCode Recover(const ClientOptions& options,
+                 const AdminArguments& arguments) {
+  const Asked asked = AskOrRefuse(
+      options,
+      {.operation = LocalOperation::kRecover, .is_forced = arguments.yes},
+      "not recovered");
+  if (!asked.reply.has_value()) return asked.exit_code;
+  const Answer& answer = asked.reply->answer;
+  if (options.json) {
+    Json body;
+    body["outcome"] = OutcomeName(Outcome::kOk);
+    body["is_done"] = arguments.yes;
+    body["remaining_ms"] = absl::ToInt64Milliseconds(answer.remaining);
+    AddText(body, "text", answer.text);
+    return Finish(WriteJson(body));
+  }
+  // It may name members, whose names are theirs to choose, and has two lines.
+  std::string words;
+  for (const absl::string_view line : absl::StrSplit(answer.text, '\n')) {
+    absl::StrAppend(&words, Escape(line), "\n");
+  }
+  if (!arguments.yes) {
+    absl::StrAppend(&words,
+                    "Nothing is done yet. If you know that the missing ones "
+                    "are gone: cachalot recover --yes\n");
+  }
+  return Finish(WriteOutput(words));
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,217 @@
+#include "tools/cli/commands/inspect_commands.h"
+
+#include <unistd.h>
+
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "io/api/lock_query.h"
+#include "io/local/protocol.h"
+#include "io/os/escape.h"
+#include "io/os/wait_deadline.h"
+#include "tools/base/output.h"
+#include "tools/base/words.h"
+#include "tools/cli/client/lock_json.h"
+#include "tools/replay/replay_command.h"
+
+namespace cachalot::tools {
+namespace {
+
+// How many locks `why` follows.
+constexpr size_t kExplainedMax = 16;
+// After so long without an event a watch sees whether its agent still answers.
+constexpr absl::Duration WatchRound() { return absl::Seconds(10); }
+
+// "n1 for backup (shared)".
+std::string Who(const std::string& member, const std::string& owner,
+                const Demand& demand) {
+  return absl::StrCat(Escape(member), owner.empty() ? "" : " for ",
+                      Escape(owner), " (", Describe(demand), ")");
+}
+
+std::string InWords(const LockEvent& event) {
+  std::string words =
+      absl::StrCat(LockEventName(event.kind), " ", Escape(event.key), ": ");
+  if (event.kind == LockEvent::Kind::kDelayEnded) {
+    return words + "others may have it";
+  }
+  const bool is_value = event.kind == LockEvent::Kind::kValueSet;
+  if (is_value && event.token.IsNone()) {
+    return words + "ended with the last use of the lock";
+  }
+  absl::StrAppend(&words, Who(event.member, event.owner, event.demand));
+  if (!event.token.IsNone()) {
+    absl::StrAppend(&words, ", token ", event.token.ToString());
+  }
+  if (is_value || !event.text.empty()) {
+    absl::StrAppend(&words, ", \"", Escape(event.text), "\"");
+  }
+  return words;
+}
+
+std::string InWords(const std::string& key, const LockState& lock) {
+  std::string words = absl::StrCat(Escape(key), "\n");
+  const auto add_if_any = [&words](const char* before,
+                                   const std::string& text) {
+    if (!text.empty()) absl::StrAppend(&words, before, Escape(text), "\n");
+  };
+  if (lock.holders.empty()) absl::StrAppend(&words, "  held by nobody\n");
+  for (const LockInfo& holder : lock.holders) {
+    absl::StrAppend(&words, holder.is_cached ? "  cached by " : "  held by ",
+                    Who(holder.holder_name, holder.owner, holder.demand),
+                    ", token ", holder.token.ToString(), ", lease ",
+                    Words(holder.lease_remaining), ", session ",
+                    Words(holder.session_remaining), "\n");
+    add_if_any("    who must release it: ", holder.revoke_reason);
+    add_if_any("    who waits for ", holder.waits_for);
+  }
+  if (lock.delay_remaining > absl::ZeroDuration()) {
+    absl::StrAppend(&words, "  delayed after a loss, for another ",
+                    Words(lock.delay_remaining), "\n");
+  }
+  size_t place = 0;
+  for (const WaiterInfo& waiter : lock.waiters) {
+    absl::StrAppend(&words, "  waiter ", ++place, ": ",
+                    Who(waiter.name, waiter.owner, waiter.demand), "\n");
+    add_if_any("    who also waits for ", waiter.waits_for);
+  }
+  if (lock.more) absl::StrAppend(&words, "  and more: see `cachalot locks`\n");
+  add_if_any(lock.value_stays ? "  value, which stays: " : "  value: ",
+             lock.value);
+  for (const LockEvent& event : lock.events) {
+    absl::StrAppend(&words, "  ", Words(event.age), " ago ", InWords(event),
+                    "\n");
+  }
+  return words;
+}
+
+Asked Get(const ClientOptions& options, const std::string& key,
+          GetOptions how) {
+  return AskOrRefuse(options,
+                     {.operation = LocalOperation::kGet,
+                      .key = key,
+                      .with_events = how.with_events,
+                      .is_local = how.local},
+                     absl::StrCat("not read ", Escape(key)));
+}
+
+Asked GetFrom(const Node& node, const ClientOptions& options,
+              const GetRequest& request) {
+  Answer answer = node.LocalLock(request, node.now());
+  if (answer.outcome == Outcome::kOk) {
+    return {LocalReply{.answer = std::move(answer)}};
+  }
+  return {.exit_code = Refuse(options, "not in this record", answer)};
+}
+
+}  // namespace
+
+ExitCode Explain(const ClientOptions& options,
+                 const InspectArguments& arguments) {
+  std::vector<std::string> keys = {arguments.key};
+  const auto follow = [&keys](const std::string& key) {
+    if (!key.empty() && !absl::c_linear_search(keys, key)) keys.push_back(key);
+  };
+  Json body = {{"linearizable", !arguments.local}, {"locks", Json::array()}};
+  std::string words = arguments.local
+                          ? "As this agent has it, perhaps out of date:\n"
+                          : "As the leader has it:\n";
+  std::unique_ptr<Replay> past;
+  if (!arguments.record.empty()) {
+    auto replay = ReplayUntil(arguments.record, arguments.at);
+    if (!replay.ok()) return Fail(kProgram, replay.status());
+    past = *std::move(replay);
+    const std::string at =
+        MomentInWords(past->TimeOf(past->node()->now().fast));
+    body["linearizable"] = false;
+    body["at"] = at;
+    words = absl::StrCat("As ", Escape(past->node()->options().name),
+                         " had it at ", at, ":\n");
+  }
+  for (size_t i = 0; i < keys.size() && i < kExplainedMax; ++i) {
+    const Asked asked = past != nullptr
+                            ? GetFrom(*past->node(), options,
+                                      {.key = keys[i], .with_events = i == 0})
+                            : Get(options, keys[i], {arguments.local, i == 0});
+    if (!asked.reply.has_value()) return asked.exit_code;
+    const LockState lock = LockState::From(asked.reply->answer);
+    body["locks"].push_back(StateToJson(keys[i], lock));
+    absl::StrAppend(&words, InWords(keys[i], lock));
+    for (const LockInfo& holder : lock.holders) follow(holder.waits_for);
+    for (const WaiterInfo& waiter : lock.waiters) follow(waiter.waits_for);
+  }
+  return Finish(options.json ? WriteJson(body) : WriteOutput(words));
+}
+
+ExitCode ShowValue(const ClientOptions& options,
+                   const InspectArguments& arguments) {
+  const Asked asked = Get(options, arguments.key, {arguments.local});
+  if (!asked.reply.has_value()) return asked.exit_code;
+  const LockState lock = LockState::From(asked.reply->answer);
+  if (options.json) return Finish(WriteJson(ValueToJson(arguments.key, lock)));
+  return Finish(WriteOutput(
+      isatty(STDOUT_FILENO) == 1 ? Escape(lock.value) + "\n" : lock.value));
+}
+
+ExitCode Watch(const ClientOptions& options,
+               const InspectArguments& arguments) {
+  bool has_begun = false;
+  uint64_t count = 0;
+  const auto print = [&](const LockEvents& news) -> std::optional<ExitCode> {
+    absl::Status written;
+    if (news.missed) {
+      const char* const word =
+          std::exchange(has_begun, true) ? "missed" : "watching";
+      written = options.json ? WriteJson({{"event", word}})
+                             : WriteOutput(absl::StrCat(word, "\n"));
+    }
+    for (const LockEvent& event : news.events) {
+      written = options.json ? WriteJson(EventToJson(event))
+                             : WriteOutput(InWords(event) + "\n");
+      if (!written.ok() || ++count == arguments.count) return Finish(written);
+    }
+    if (!written.ok()) return Finish(written);
+    return std::nullopt;
+  };
+  return Follow(options, arguments, print);
+}
+
+ExitCode Follow(
+    const ClientOptions& options, const InspectArguments& arguments,
+    absl::FunctionRef<std::optional<ExitCode>(const LockEvents&)> take) {
+  const std::string doing =
+      absl::StrCat("not watching ", Escape(arguments.key));
+  const auto client =
+      ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
+  LocalRequest request = {.operation = LocalOperation::kWatch,
+                          .key = arguments.key,
+                          .wait = WatchRound(),
+                          .is_prefix = arguments.prefix};
+  bool is_waiting = false;
+  while (true) {
+    const absl::StatusOr<LocalReply> reply =
+        (*client)->Call(request, request.wait + options.timeout);
+    if (!reply.ok()) {
+      return Refuse(options, doing,
+                    NoAnswer(absl::UnavailableError(reply.status().message())));
+    }
+    const Answer& answer = reply->answer;
+    const bool was_waiting =
+        std::exchange(is_waiting, answer.outcome == Outcome::kUnavailable);
+    if (is_waiting) {
+      if (!was_waiting) {
+        Complain(absl::StrCat("waiting: ", Escape(answer.text)));
+      }
+      continue;
+    }
+    if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);
+    request.from = answer.news.next;
+    if (const std::optional<ExitCode> end = take(answer.news)) return *end;
+  }
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,201 @@
+#include "tools/cli/commands/monitor_command.h"
+
+#include <signal.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "absl/time/time.h"
+#include "engine/types/limits.h"
+#include "io/local/client.h"
+#include "io/local/protocol.h"
+#include "io/os/escape.h"
+#include "io/os/wait_deadline.h"
+#include "io/telemetry/agent_status.h"
+#include "tools/base/interrupt.h"
+#include "tools/base/output.h"
+#include "tools/cli/client/lock_json.h"
+#include "tools/cli/client/overview.h"
+#include "tools/monitor/http_server.h"
+#include "tools/monitor/metrics.h"
+#include "tools/monitor/page/assets.h"
+#include "tools/monitor/process_use.h"
+
+namespace cachalot::tools {
+namespace {
+
+constexpr char kPages[] = "/metrics, /healthz, /readyz";
+
+// An agent that takes longer is not well, and others wait to be answered.
+constexpr absl::Duration AgentPatience() { return absl::Seconds(3); }
+
+struct Findings {
+  AgentStatus status;
+  ProcessUse process;
+};
+
+// Errors: Unavailable or another, if the agent does not answer.
+absl::StatusOr<Findings> AskAgent(const ClientOptions& options) {
+  const WaitDeadline deadline =
+      WaitDeadline::After(std::min(options.timeout, AgentPatience()));
+  const absl::StatusOr<std::unique_ptr<LocalClient>> client =
+      ConnectToAgent(options, deadline);
+  if (!client.ok()) return client.status();
+  absl::StatusOr<LocalReply> reply =
+      (*client)->Call({.operation = LocalOperation::kStatus}, deadline.left());
+  if (!reply.ok()) return reply.status();
+  if (!reply->status.has_value()) {
+    return absl::UnavailableError("the agent's answer is empty");
+  }
+  return Findings{.status = *std::move(reply->status),
+                  .process = ReadProcessUse((*client)->agent().process)};
+}
+
+// Asks the agent at most twice a second, however often it is asked itself.
+class AgentWatch {
+ public:
+  explicit AgentWatch(const ClientOptions& options) : options_(options) {}
+
+  const absl::StatusOr<Findings>& Look() {
+    if (fresh_.has_passed()) {
+      found_ = AskAgent(options_);
+      fresh_ = WaitDeadline::After(absl::Milliseconds(500));
+    }
+    return found_;
+  }
+
+ private:
+  const ClientOptions& options_;
+  absl::StatusOr<Findings> found_;
+  WaitDeadline fresh_ = WaitDeadline::After(absl::ZeroDuration());
+};
+
+HttpAnswer Refuse(absl::string_view why) {
+  return {.code = 503, .body = absl::StrCat(why, "\n")};
+}
+
+HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found) {
+  HttpAnswer answer = {.type = "text/plain; version=0.0.4; charset=utf-8"};
+  answer.body = absl::StrCat(
+      "# HELP cachalot_up 1 if the agent answers.\n# TYPE cachalot_up gauge\n"
+      "cachalot_up ",
+      found.ok() ? 1 : 0, "\n",
+      found.ok() ? FormatMetrics(found->status, found->process) : "");
+  return answer;
+}
+
+Json ToJson(const Overview& view, const std::string& key) {
+  Json body = {{"problems", Json::array()}};
+  for (const std::string& problem : view.problems) {
+    body["problems"].push_back(Escape(problem));
+  }
+  if (!view.status.has_value()) return body;
+  const AgentStatus& status = *view.status;
+  AddText(body, "name", status.name);
+  AddText(body, "cluster", status.cluster_name);
+  AddText(body, "standing", StandingInWords(status));
+  body["ready"] = IsReady(status);
+  body["leader"] = status.leader.ToString();
+  body["term"] = status.term.value();
+  body["voters"] = status.survival.voters.size();
+  body["voters_alive"] = status.survival.alive_count();
+  body["deaths"] = status.survival.deaths;
+  body["members"] = ListToJson(view.members, MemberToJson);
+  body["locks"] = ListToJson(view.locks, LockToJson);
+  body["more"] = view.has_more_locks;
+  body["events"] = ListToJson(view.events, EventToJson);
+  if (view.story.has_value()) body["story"] = StateToJson(key, *view.story);
+  return body;
+}
+
+// The web page. However many look at it, the agent is asked a bounded number of
+// times, and probes do not wait long.
+class Page {
+ public:
+  explicit Page(const ClientOptions& options) : reader_(options) {}
+
+  // Nothing if `path` is no part of it.
+  std::optional<HttpAnswer> Show(absl::string_view path) {
+    if (path == "/") return {{200, "text/html; charset=utf-8", kOverviewHtml}};
+    if (path == "/page.css") return {{200, "text/css", kOverviewCss}};
+    if (path == "/page.js") return {{200, "text/javascript", kOverviewJs}};
+    if (!absl::ConsumePrefix(&path, "/live/")) return std::nullopt;
+    const std::vector<absl::string_view> parts = absl::StrSplit(path, '.');
+    std::string prefix;
+    std::string key;
+    if (parts.size() != 3 || !absl::WebSafeBase64Unescape(parts[0], &prefix) ||
+        !absl::WebSafeBase64Unescape(parts[1], &key) ||
+        std::max(prefix.size(), key.size()) > limits::kKeyBytesMax) {
+      return std::nullopt;
+    }
+    return HttpAnswer{
+        .feed = [this, prefix, key] { return Look(prefix, key); }};
+  }
+
+ private:
+  static constexpr absl::Duration kPatience = absl::Milliseconds(500);
+
+  // Empty if others have taken too long in this second.
+  std::string Look(const std::string& prefix, const std::string& key) {
+    if (second_.has_passed()) {
+      second_ = WaitDeadline::After(absl::Seconds(1));
+      spent_ = absl::ZeroDuration();
+    }
+    if (spent_ > kPatience / 2) return "";
+    const WaitDeadline deadline = WaitDeadline::After(kPatience);
+    std::string line = ToLine(ToJson(reader_.Read(prefix, key, deadline), key));
+    spent_ += kPatience - deadline.left();
+    return line;
+  }
+
+  OverviewReader reader_;
+  WaitDeadline second_ = WaitDeadline::After(absl::ZeroDuration());
+  absl::Duration spent_;
+};
+
+HttpAnswer Show(AgentWatch& agent, absl::string_view path) {
+  if (path == "/") return {.body = absl::StrCat(kPages, "\n")};
+  if (path != "/metrics" && path != "/healthz" && path != "/readyz") {
+    return {.code = 404, .body = absl::StrCat("there are ", kPages, "\n")};
+  }
+  const absl::StatusOr<Findings>& found = agent.Look();
+  if (path == "/metrics") return ShowMetrics(found);
+  if (!found.ok()) return Refuse(found.status().message());
+  if (path == "/healthz") return {.body = "the agent answers\n"};
+  const absl::string_view words = StandingInWords(found->status);
+  if (!IsReady(found->status)) return Refuse(words);
+  return {.body = absl::StrCat(words, "\n")};
+}
+
+}  // namespace
+
+ExitCode Monitor(const ClientOptions& options,
+                 const MonitorArguments& arguments) {
+  signal(SIGPIPE, SIG_IGN);  // of those who ask and do not wait
+  CatchInterrupts(HangUp::kInterruptsAtTerminal);
+  AgentWatch agent(options);
+  Page page(options);
+  const absl::StatusOr<std::unique_ptr<HttpServer>> server =
+      HttpServer::Create(arguments.http, [&](absl::string_view path) {
+        auto part = arguments.no_page ? std::nullopt : page.Show(path);
+        return part.has_value() ? *std::move(part) : Show(agent, path);
+      });
+  if (!server.ok()) return Fail(kProgram, server.status());
+  const absl::Status said = WriteOutput(
+      absl::StrCat(kMonitorListens, (*server)->port(), ": ", kPages, "\n"));
+  if (!said.ok()) return Fail(kProgram, said);
+  (*server)->Run(InterruptFd());
+  return ExitCode::kOk;
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,137 @@
+#include "tools/cli/commands/security_commands.h"
+
+#include <grp.h>
+#include <pwd.h>
+
+#include <algorithm>
+#include <climits>
+#include <iostream>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "io/local/access_rules.h"
+#include "io/local/path.h"
+#include "io/secure/key_ring.h"
+#include "tools/base/output.h"
+#include "tools/cli/client/ask.h"
+#include "tools/secure/authority.h"
+#include "tools/secure/key_file.h"
+
+namespace cachalot::tools {
+namespace {
+
+ExitCode Print(const absl::StatusOr<std::string>& text) {
+  return text.ok() ? Finish(WriteOutput(*text))
+                   : Fail(kProgram,
+                          absl::InvalidArgumentError(text.status().message()));
+}
+
+absl::StatusOr<std::string> Make(const CertArguments& arguments) {
+  const Authority authority(arguments.directory);
+  const bool is_authority = arguments.what == "ca";
+  if (is_authority != arguments.names.empty()) {
+    return absl::InvalidArgumentError(is_authority
+                                          ? "an authority needs no name"
+                                          : "name a member or a client");
+  }
+  Authority::Validity validity;
+  if (is_authority) validity.length *= 10;
+  if (arguments.days > 0) validity.length = arguments.days * absl::Hours(24);
+  absl::Status status;
+  std::string said;
+  if (is_authority) {
+    status = authority.Create(validity);
+    said = absl::StrCat("made an authority; keep ", authority.FilesOf("ca").key,
+                        " off the members' machines\n");
+  }
+  for (const std::string& name : arguments.names) {
+    const CertificateFiles files = authority.FilesOf(name);
+    if (arguments.what == "revoke") {
+      status.Update(authority.Revoke(name));
+      absl::StrAppend(&said, "revoked ", name, "; copy ", files.crl,
+                      " to the --crl of all agents\n");
+      continue;
+    }
+    status.Update(authority.Issue(name,
+                                  arguments.what == "node"
+                                      ? CertificateRole::kMember
+                                      : CertificateRole::kClient,
+                                  validity));
+    absl::StrAppend(&said, "--cert ", files.cert, " --key ", files.key,
+                    " --ca ", files.ca, " --crl ", files.crl, "\n");
+  }
+  if (!status.ok()) return status;
+  return said;
+}
+
+// A user has the groups that a login would give.
+absl::StatusOr<Caller> FindCaller(absl::string_view who) {
+  if (absl::ConsumePrefix(&who, "cert:")) return Caller::OfCertificate(who);
+  if (!absl::ConsumePrefix(&who, "user:")) {
+    return absl::InvalidArgumentError("name user:NAME or cert:NAME");
+  }
+  const absl::StatusOr<uid_t> user = FindUser(std::string(who));
+  if (!user.ok()) return user.status();
+  const passwd* const entry = getpwuid(*user);
+  if (entry == nullptr) return Caller{{absl::StrCat("user:", *user)}};
+  int count = NGROUPS_MAX;
+  Peer peer = {.user = *user,
+               .group = entry->pw_gid,
+               .groups = std::vector<gid_t>(NGROUPS_MAX)};
+  getgrouplist(entry->pw_name, peer.group, peer.groups.data(), &count);
+  peer.groups.resize(static_cast<size_t>(std::min(count, NGROUPS_MAX)));
+  return Caller::Of(peer);
+}
+
+}  // namespace
+
+ExitCode EditKeys(const KeyArguments& arguments) {
+  const auto& [what, id, file] = arguments;
+  if (what == "generate") {
+    const std::string key = KeyRing::MakeKey();
+    return Print(file.empty() ? key + "\n"
+                              : EditKeyFile(file, KeyEdit::kAdd, key));
+  }
+  if (file.empty()) {
+    return Print(absl::InvalidArgumentError("name the --key-file"));
+  }
+  if (what == "add") {
+    // Not an argument, which every user could see.
+    std::string key;
+    std::getline(std::cin, key);
+    return Print(EditKeyFile(file, KeyEdit::kAdd, key));
+  }
+  if (what == "list") return Print(EditKeyFile(file, KeyEdit::kList, ""));
+  return Print(
+      EditKeyFile(file, what == "use" ? KeyEdit::kUse : KeyEdit::kRemove, id));
+}
+
+ExitCode MakeCertificates(const CertArguments& arguments) {
+  return Print(Make(arguments));
+}
+
+ExitCode CheckAccess(const AccessArguments& arguments) {
+  const absl::StatusOr<AccessRules> rules = AccessRules::Load(arguments.file);
+  if (!rules.ok()) return Print(rules.status());
+  if (arguments.who.empty()) return Print("an agent would take these rules\n");
+  const absl::StatusOr<Caller> caller = FindCaller(arguments.who);
+  if (!caller.ok()) return Print(caller.status());
+  const std::optional<Right> right = ParseRight(arguments.right);
+  const std::optional<KeyPattern> keys = KeyPattern::Parse(arguments.keys);
+  if (!right.has_value() || !keys.has_value()) {
+    return Print(absl::InvalidArgumentError(
+        "name read, acquire, force or administer, and then a key or PREFIX*"));
+  }
+  const absl::StatusOr<int> line = rules->Check(*caller, {*right, *keys});
+  if (line.ok()) {
+    return Print(absl::StrCat("allowed by ", arguments.file, ":", *line, "\n"));
+  }
+  Complain(line.status().message());
+  return ExitCode::kRefused;
+}
+
+}  // namespace cachalot::tools

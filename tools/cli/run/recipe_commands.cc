@@ -1,0 +1,201 @@
+#include "tools/cli/run/recipe_commands.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <optional>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "engine/base/check.h"
+#include "io/api/lock_query.h"
+#include "io/local/protocol.h"
+#include "io/os/escape.h"
+#include "io/os/socket.h"
+#include "io/recipes/election.h"
+#include "tools/base/child_process.h"
+#include "tools/base/interrupt.h"
+#include "tools/base/output.h"
+#include "tools/cli/commands/inspect_commands.h"
+
+namespace cachalot::tools {
+namespace {
+
+// Before `cron` asks again: for a job that it has lost, or to record a tick.
+constexpr absl::Duration RetryPause() { return absl::Seconds(2); }
+constexpr int kEndingSignals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT};
+
+ExitCode Write(const ClientOptions& options, const std::string& key,
+               FencingToken token, std::string value, bool stays) {
+  return AskOrRefuse(options,
+                     {.operation = LocalOperation::kSetValue,
+                      .key = key,
+                      .token = token,
+                      .value = std::move(value),
+                      .stays = stays},
+                     absl::StrCat("not set ", Escape(key)))
+      .exit_code;
+}
+
+// Returns the exit code of a command that cannot be run.
+int Become(const std::vector<std::string>& command) {
+  const int error = Execute(command);
+  Complain(SystemError(absl::StrCat("cannot run ", Escape(command[0])), error)
+               .message());
+  return static_cast<int>(error == ENOENT ? ExitCode::kNoSuchCommand
+                                          : ExitCode::kNotExecutable);
+}
+
+// A signal for the group ends the command first, in its own time, and then this
+// process. A command that cannot be run ends it, too: another machine is to
+// have the job.
+void RunTick(const std::vector<std::string>& command, absl::Time tick) {
+  const std::string when = absl::FormatTime(tick, absl::UTCTimeZone());
+  sigset_t ending;
+  sigset_t before;
+  sigemptyset(&ending);
+  for (const int signal : kEndingSignals) sigaddset(&ending, signal);
+  CHECK(sigprocmask(SIG_BLOCK, &ending, &before) == 0);
+  int failed[2];  // has a byte if the command could not be run
+  const pid_t pid = pipe2(failed, O_CLOEXEC | O_NONBLOCK) == 0 ? fork() : -1;
+  if (pid < 0) {
+    _exit(static_cast<int>(Fail(kProgram, SystemError("fork", errno))));
+  }
+  const FileDescriptor read_end(failed[0]);
+  const FileDescriptor write_end(failed[1]);
+  if (pid == 0) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    sigprocmask(SIG_SETMASK, &before, nullptr);
+    setenv("CACHALOT_TICK", when.c_str(), 1);
+    const int code = Become(command);
+    static_cast<void>(write(write_end.get(), "", 1) < 0);
+    _exit(code);
+  }
+  int status = 0;
+  waitpid(pid, &status, 0);
+  const int code = ExitStatus::FromWaitStatus(status).value;
+  if (char byte; read(read_end.get(), &byte, 1) == 1) _exit(code);
+  if (code != 0) {
+    Complain(
+        absl::StrCat("tick ", when, ": the command ended with code ", code));
+  }
+  CHECK(sigprocmask(SIG_SETMASK, &before, nullptr) == 0);
+}
+
+absl::Status Print(const ClientOptions& options, const Leadership& leader) {
+  const bool is_led = !leader.token.IsNone();
+  if (options.json) {
+    Json body = {{"has_leader", is_led}};
+    if (is_led) AddToken(body, leader.token);
+    AddText(body, "leader", leader.label);
+    AddText(body, "value", leader.value);
+    return WriteJson(body);
+  }
+  if (!is_led) return WriteOutput("nobody leads\n");
+  return WriteOutput(absl::StrCat(
+      Escape(leader.label), " leads, token ", leader.token.ToString(),
+      leader.value.empty() ? "" : ": ", Escape(leader.value), "\n"));
+}
+
+}  // namespace
+
+int Elect(const ClientOptions& options, RunArguments run,
+          const std::string& value) {
+  run.lock.key.insert(0, "election/");
+  run.body = [&](const Answer& grant) {
+    const ExitCode code =
+        value.empty() ? ExitCode::kOk
+                      : Write(options, run.lock.key, grant.token,
+                              Leadership::ToLockValue(grant.token, value),
+                              /*stays=*/false);
+    if (code == ExitCode::kOk) return Become(run.command);
+    return static_cast<int>(
+        code == ExitCode::kInvalid ? code : ExitCode::kUnreachable);
+  };
+  return Run(options, run);
+}
+
+ExitCode ObserveElection(const ClientOptions& options,
+                         const std::string& name) {
+  const std::string key = absl::StrCat("election/", name);
+  std::optional<Leadership> told;
+  const auto look = [&](const LockEvents&) -> std::optional<ExitCode> {
+    const Asked asked = AskOrRefuse(
+        options, {.operation = LocalOperation::kGet, .key = key}, "not read");
+    if (!asked.reply.has_value()) return std::nullopt;  // in the next round
+    const Leadership now = Leadership::Of(LockState::From(asked.reply->answer));
+    if (std::exchange(told, now) == now) return std::nullopt;
+    const absl::Status printed = Print(options, now);
+    if (printed.ok()) return std::nullopt;
+    return Finish(printed);
+  };
+  return Follow(options, {.key = key}, look);
+}
+
+int Cron(const ClientOptions& options, RunArguments run,
+         const CronArguments& cron) {
+  absl::TimeZone zone;
+  const absl::StatusOr<CronSchedule> schedule =
+      absl::LoadTimeZone(cron.zone, &zone)
+          ? CronSchedule::Parse(cron.schedule, zone)
+          : absl::InvalidArgumentError(absl::StrCat(
+                "this machine knows no time zone ", Escape(cron.zone),
+                ": say UTC, or a name such as Europe/Berlin"));
+  if (!schedule.ok()) {
+    return static_cast<int>(Fail(kProgram, schedule.status()));
+  }
+  run.lock.key.insert(0, "cron/");
+  run.body = [&](const Answer& grant) {
+    // They are for the command, which starts without these handlers.
+    for (const int number : {SIGUSR1, SIGUSR2}) signal(number, [](int) {});
+    signal(SIGCHLD, SIG_DFL);
+    const auto pause = [](absl::Duration duration) {
+      absl::SleepFor(duration);
+      return true;  // the watchdog of `run` ends this process
+    };
+    // Does not give up while the lock is held: what a tick has left running
+    // would keep it from all others.
+    const auto record = [&](const std::string& value) {
+      while (true) {
+        const ExitCode code =
+            Write(options, run.lock.key, grant.token, value, /*stays=*/true);
+        if (code == ExitCode::kOk) return absl::OkStatus();
+        if (code == ExitCode::kNotHeld) return absl::AbortedError("lost");
+        absl::SleepFor(RetryPause());
+      }
+    };
+    const auto tick = [&](absl::Time time) { RunTick(run.command, time); };
+    // Write() has said why it ends.
+    RunTicks(*schedule, cron.missed,
+             grant.values.empty() ? "" : grant.values.front(),
+             {absl::Now, pause, record, tick})
+        .IgnoreError();
+    return static_cast<int>(ExitCode::kLost);
+  };
+  bool is_to_end = false;
+  run.on_signal = [&is_to_end](int signal) {
+    is_to_end |= absl::c_linear_search(kEndingSignals, signal);
+  };
+  sigset_t mask;
+  CHECK(sigprocmask(SIG_SETMASK, nullptr, &mask) == 0);
+  const int code = Run(options, run);
+  if (is_to_end || Interrupted()) return code;
+  if (code != static_cast<int>(ExitCode::kLost) &&
+      code != static_cast<int>(ExitCode::kUnreachable) &&
+      code != static_cast<int>(ExitCode::kNotAcquired)) {
+    return code;
+  }
+  // Run() has taken over this process's signals for good.
+  CHECK(sigprocmask(SIG_SETMASK, &mask, nullptr) == 0);
+  absl::SleepFor(RetryPause());
+  return Become(cron.program);
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,44 @@
+#ifndef TOOLS_CLI_RUN_RUN_COMMAND_H_
+#define TOOLS_CLI_RUN_RUN_COMMAND_H_
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "tools/cli/client/ask.h"
+#include "tools/cli/commands/lock_commands.h"
+#include "tools/cli/run/watchdog.h"
+
+namespace cachalot::tools {
+
+// `cachalot run KEY -- COMMAND`: runs a command while it holds a lock.
+struct RunArguments {
+  LockArguments lock = {.ttl = absl::Seconds(15), .wait = absl::Seconds(30)};
+  OnLost on_lost = OnLost::kTerminate;
+  absl::Duration grace = absl::Seconds(5);
+  std::vector<std::string> command;
+  // Runs in the command's process and place, with the grant, and returns its
+  // exit code. Null: `command` does.
+  std::function<int(const Answer& grant)> body;
+  // Told of each signal that is sent to this process while that runs. May be
+  // null.
+  std::function<void(int signal)> on_signal;
+};
+
+// The command's exit code, or one of RunExitCodesHelp().
+//
+// The command runs in a process group of its own, and gets the terminal if we
+// have it, the signals that we get, and the signal dispositions that we were
+// started with. It dies with this process. It and all that it starts inherit
+// the connection on which the lock hangs, so that the lock is free as soon as
+// the last of them is gone, and not before; the agent renews it until then. A
+// Watchdog ends the command before belief ends.
+int Run(const ClientOptions& options, const RunArguments& arguments);
+
+// This process becomes `command`. Returns errno if it cannot.
+int Execute(const std::vector<std::string>& command);
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_CLI_RUN_RUN_COMMAND_H_
