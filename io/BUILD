@@ -1,4 +1,5 @@
 load("//io/include:headers.bzl", "IO_HEADERS", "forwarding_headers")
+load("//tools/build:room.bzl", "room")
 
 # The labels and include paths ("io/election.h") that releases up to 0.9.0 made
 # public. New programs use //:cachalot.
@@ -13,7 +14,7 @@ forwarding_headers(
     headers = [header for header in IO_HEADERS if header != "//io/api:coordinator.h"],
 )
 
-cc_library(
+room(
     name = "coordinator",
     hdrs = [
         "coordinator.h",
@@ -22,16 +23,15 @@ cc_library(
     ],
     visibility = ["//visibility:public"],
     deps = [
-        "//io/api:await",
-        "//io/api:cachalot",
-        "//io/api:coordinator",
-        "//io/api:embedded_coordinator",
+        "//engine/base",
+        "//engine/types",
+        "//io/api",
         "//io/api:version",
-        "//io/recipes:barrier",
-        "//io/recipes:cron",
-        "//io/recipes:election",
-        "//io/recipes:fence_guard",
-        "//io/recipes:work_queue",
+        "//io/discovery",
+        "//io/recipes",
+        "//io/secure",
+        "//io/service",
+        "//io/telemetry",
     ],
 )
 

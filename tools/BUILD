@@ -49,7 +49,7 @@ cc_binary(
 cc_binary(
     name = "simulate",
     visibility = [
-        "//tests/sim:__subpackages__",
+        "//tests:__subpackages__",
         "//tools/install:__pkg__",
     ],
     deps = ["//tools/simulator:simulate_main"],

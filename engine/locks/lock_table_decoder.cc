@@ -64,7 +64,7 @@ bool IsAligned(const flatbuffers::Vector<const Struct*>* vector) {
          reinterpret_cast<uintptr_t>(vector->Data()) % alignof(Struct) == 0;
 }
 
-bool IsTtl(absl::Duration ttl) {
+bool IsStoredTtl(absl::Duration ttl) {
   return limits::TtlMin() <= ttl && ttl <= limits::TtlMax();
 }
 
@@ -250,7 +250,7 @@ struct LockTableDecoder::PageRest {
       claim.is_cached = more->is_cached();
       if (!HasValidTerms(claim)) return std::nullopt;
     }
-    if (!IsTtl(claim.ttl) || !claim.demand.IsValid()) return std::nullopt;
+    if (!IsStoredTtl(claim.ttl) || !claim.demand.IsValid()) return std::nullopt;
     return claim;
   }
 
@@ -374,7 +374,8 @@ absl::Status LockTableDecoder::LoadSession(const saved::Session& saved) {
       (!by_id.empty() && session.id <= by_id.rbegin()->first)) {
     return Bad("sessions out of order");
   }
-  if (session.name.size() > limits::kNameBytesMax || !IsTtl(session.ttl)) {
+  if (session.name.size() > limits::kNameBytesMax ||
+      !IsStoredTtl(session.ttl)) {
     return Bad("a session beyond the limits");
   }
   const absl::Status status = LoadMemos(saved, session.memos);

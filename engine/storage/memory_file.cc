@@ -20,8 +20,8 @@ namespace cachalot {
 namespace {
 
 // Readable, so that a person who looks at the file knows what it is.
-constexpr absl::string_view kMagic = "Cachalot memory\n";
-constexpr size_t kChecksumBytes = 8;
+constexpr absl::string_view kFileMagic = "Cachalot memory\n";
+constexpr size_t kFileChecksumBytes = 8;
 constexpr size_t kFormatBytes = 4;
 constexpr uint8_t kHasLeft = 1;
 constexpr uint8_t kIsOver = 2;
@@ -68,7 +68,7 @@ absl::Duration ReadDuration(ByteReader& reader) {
   return absl::Nanoseconds(static_cast<int64_t>(reader.Number(8)));
 }
 
-absl::Status Damaged(absl::string_view how) {
+absl::Status DamagedFile(absl::string_view how) {
   return absl::DataLossError(absl::StrCat("is damaged: ", how));
 }
 
@@ -193,24 +193,25 @@ absl::string_view ReadEarlierRest(uint64_t format, uint64_t name_size,
 
 // Of what is the same in every format: the first bytes and the last.
 absl::Status CheckFrame(absl::string_view bytes) {
-  if (bytes.empty()) return Damaged("it is empty");
+  if (bytes.empty()) return DamagedFile("it is empty");
   // A part of the magic may be all that is left of the file.
-  const absl::string_view start = bytes.substr(0, kMagic.size());
-  if (!absl::StartsWith(kMagic, start)) {
+  const absl::string_view start = bytes.substr(0, kFileMagic.size());
+  if (!absl::StartsWith(kFileMagic, start)) {
     return absl::InvalidArgumentError(
         "is not a file in which a node keeps what it remembers of its cluster");
   }
   if (bytes.size() > kMemoryFileBytesMax) {
-    return Damaged(
+    return DamagedFile(
         absl::StrCat("it has more than ", kMemoryFileBytesMax, " bytes"));
   }
-  if (bytes.size() < kMagic.size() + kFormatBytes + kChecksumBytes) {
-    return Damaged("its end is missing");
+  if (bytes.size() < kFileMagic.size() + kFormatBytes + kFileChecksumBytes) {
+    return DamagedFile("its end is missing");
   }
-  const absl::string_view body = bytes.substr(0, bytes.size() - kChecksumBytes);
+  const absl::string_view body =
+      bytes.substr(0, bytes.size() - kFileChecksumBytes);
   const uint64_t checksum =
-      ByteReader(bytes.substr(body.size())).Number(kChecksumBytes);
-  if (Checksum(body) != checksum) return Damaged("its checksum is wrong");
+      ByteReader(bytes.substr(body.size())).Number(kFileChecksumBytes);
+  if (Checksum(body) != checksum) return DamagedFile("its checksum is wrong");
   return absl::OkStatus();
 }
 
@@ -221,7 +222,7 @@ std::string EncodeMemory(absl::string_view cluster_name, const Memory& memory) {
   CHECK(cluster_name.size() <= limits::kNameBytesMax);
   CHECK(IsValid(memory));
   ByteWriter writer;
-  writer.Text(kMagic);
+  writer.Text(kFileMagic);
   writer.Number(kMemoryFormat, kFormatBytes);
   writer.Number(cluster_name.size(), 1);
   writer.Number((memory.has_left ? kHasLeft : 0u) |
@@ -248,7 +249,7 @@ std::string EncodeMemory(absl::string_view cluster_name, const Memory& memory) {
         (before.is_over ? kIsOver : 0u) | (before.is_lost ? kIsLost : 0u), 1);
     WriteVotes(before.votes, writer);
   }
-  writer.Number(Checksum(writer.bytes()), kChecksumBytes);
+  writer.Number(Checksum(writer.bytes()), kFileChecksumBytes);
   return writer.Take();
 }
 
@@ -256,8 +257,9 @@ absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
                                     absl::string_view bytes) {
   const absl::Status frame = CheckFrame(bytes);
   if (!frame.ok()) return frame;
-  ByteReader reader(bytes.substr(
-      kMagic.size(), bytes.size() - kMagic.size() - kChecksumBytes));
+  ByteReader reader(
+      bytes.substr(kFileMagic.size(),
+                   bytes.size() - kFileMagic.size() - kFileChecksumBytes));
   const uint64_t format = reader.Number(kFormatBytes);
   if (format > kMemoryFormat) {
     return absl::UnimplementedError(
@@ -282,7 +284,7 @@ absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
   if (format == 0 || name.empty() || name.size() > limits::kNameBytesMax ||
       flags > kFlags[format] || token > FencingToken::kMax ||
       !reader.IsDone() || !IsValid(memory)) {
-    return Damaged("its checksum is right, but its numbers make no sense");
+    return DamagedFile("its checksum is right, but its numbers make no sense");
   }
   memory.tokens_seen = FencingToken(token);
   if (name != cluster_name) {

@@ -126,7 +126,7 @@ void Discard(FileDescriptor file) {
   while (size > 0 && ftruncate(file.get(), size) == 0) size -= kPieceBytes;
 }
 
-absl::StatusOr<FileDescriptor> OpenDirectory(const std::string& path) {
+absl::StatusOr<FileDescriptor> OpenJournalDirectory(const std::string& path) {
   FileDescriptor directory(
       open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
   if (!directory.is_open()) {
@@ -222,7 +222,7 @@ absl::StatusOr<SavedState> ReadState(int directory, const std::string& path,
 }  // namespace
 
 absl::StatusOr<bool> JournalDir::HasFiles(const std::string& path) {
-  const absl::StatusOr<FileDescriptor> directory = OpenDirectory(path);
+  const absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
   if (!directory.ok()) return directory.status();
   const absl::StatusOr<std::vector<uint64_t>> files =
       ListFiles(directory->get(), path);
@@ -232,7 +232,7 @@ absl::StatusOr<bool> JournalDir::HasFiles(const std::string& path) {
 
 absl::Status JournalDir::PutAside(const std::string& path,
                                   absl::string_view label) {
-  const absl::StatusOr<FileDescriptor> opened = OpenDirectory(path);
+  const absl::StatusOr<FileDescriptor> opened = OpenJournalDirectory(path);
   if (!opened.ok()) return opened.status();
   const int directory = opened->get();
   absl::StatusOr<std::vector<uint64_t>> files = ListFiles(directory, path);
@@ -254,7 +254,7 @@ absl::Status JournalDir::PutAside(const std::string& path,
 
 absl::StatusOr<std::vector<JournalDir::File>> JournalDir::ReadFiles(
     const std::string& path) {
-  const absl::StatusOr<FileDescriptor> directory = OpenDirectory(path);
+  const absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
   if (!directory.ok()) return directory.status();
   const absl::StatusOr<std::vector<uint64_t>> numbers =
       ListFiles(directory->get(), path);
@@ -273,7 +273,7 @@ absl::StatusOr<std::vector<JournalDir::File>> JournalDir::ReadFiles(
 absl::StatusOr<std::unique_ptr<JournalDir>> JournalDir::Open(
     const std::string& path, absl::string_view cluster_name,
     const Options& options) {
-  absl::StatusOr<FileDescriptor> directory = OpenDirectory(path);
+  absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
   if (!directory.ok()) return directory.status();
   const absl::StatusOr<std::vector<uint64_t>> numbers =
       ListFiles(directory->get(), path);

@@ -90,7 +90,7 @@ constexpr char kDamaged[] =
     "the file away and start again";
 
 // What a person does about a memory that cannot be used.
-absl::Status Unusable(const absl::Status& status, absl::string_view file) {
+absl::Status UnusableFile(const absl::Status& status, absl::string_view file) {
   const char* advice = "";
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
@@ -190,7 +190,7 @@ absl::Status StateDir::Load() {
     }
     if (!bytes.ok()) return bytes.status();
     const absl::StatusOr<Memory> read = DecodeMemory(cluster_name_, *bytes);
-    if (!read.ok()) return Unusable(read.status(), name);
+    if (!read.ok()) return UnusableFile(read.status(), name);
     memory = *read;
     if (memory.starts < kStartsMax) ++memory.starts;
   }

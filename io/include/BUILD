@@ -1,3 +1,4 @@
+load("//tools/build:room.bzl", "ABSEIL")
 load(":headers.bzl", "ENGINE_HEADERS", "IO_HEADERS")
 load(":public_headers.bzl", "public_headers")
 
@@ -22,28 +23,9 @@ cc_library(
     hdrs = [":headers"],
     includes = ["."],
     visibility = ["//:__pkg__"],
-    deps = [
-        "//io/api:await",
-        "//io/recipes:barrier",
-        "//io/api:cachalot",
-        "//io/api:coordinator",
-        "//io/recipes:cron",
-        "//io/recipes:election",
-        "//io/api:embedded_coordinator",
-        "//io/recipes:fence_guard",
+    deps = ABSEIL + [
+        "//io/api",
         "//io/api:version",
-        "//io/recipes:work_queue",
-        "@com_google_absl//absl/base:core_headers",
-        "@com_google_absl//absl/container:btree",
-        "@com_google_absl//absl/container:inlined_vector",
-        "@com_google_absl//absl/functional:any_invocable",
-        "@com_google_absl//absl/functional:function_ref",
-        "@com_google_absl//absl/numeric:int128",
-        "@com_google_absl//absl/status",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/synchronization",
-        "@com_google_absl//absl/time",
-        "@com_google_absl//absl/types:span",
+        "//io/recipes",
     ],
 )

@@ -21,7 +21,7 @@
 namespace cachalot {
 namespace {
 
-constexpr size_t kReadBytesMax = size_t{64} << 10;
+constexpr size_t kReplyReadBytesMax = size_t{64} << 10;
 
 absl::Status Gone() {
   return absl::UnavailableError("the agent closed the connection");
@@ -224,7 +224,7 @@ LocalClient::LocalClient(FileDescriptor socket, std::string path, Peer agent)
       path_(std::move(path)),
       agent_(std::move(agent)),
       reader_(kLocalFrameBytesMax),
-      buffer_(kReadBytesMax) {}
+      buffer_(kReplyReadBytesMax) {}
 
 absl::StatusOr<LocalReply> LocalClient::Call(LocalRequest request,
                                              absl::Duration timeout) {

@@ -13,7 +13,7 @@ namespace cachalot {
 namespace {
 
 constexpr int kAcceptsPerTurnMax = 64;
-constexpr absl::Duration kAcceptPause = absl::Milliseconds(10);
+constexpr absl::Duration kRemoteAcceptPause = absl::Milliseconds(10);
 // A client whose machine has not answered for so long is gone.
 constexpr int kSilenceSecondsMax = 6;
 
@@ -73,7 +73,7 @@ void RemoteListener::OnReady(uint32_t) {
     SocketAddress from;
     if (acceptor_.Accept(&socket, &from) == Acceptor::Outcome::kStuck) {
       options_.loop->Modify(socket_.get(), 0);
-      paused_until_ = now_ + kAcceptPause;
+      paused_until_ = now_ + kRemoteAcceptPause;
     }
     if (!socket.is_open()) return;
     const int fd = socket.get();

@@ -17,7 +17,7 @@
 namespace cachalot {
 namespace {
 
-const unsigned char* AsBytes(absl::string_view text) {
+const unsigned char* AsUnsigned(absl::string_view text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
@@ -27,7 +27,7 @@ std::string DeriveSecret(absl::string_view secret, absl::string_view purpose) {
   std::string derived(KeyRing::kSecretBytes, '\0');
   const unsigned char* const made = HMAC(
       EVP_sha256(), secret.data(), static_cast<int>(secret.size()),
-      AsBytes(purpose), purpose.size(),
+      AsUnsigned(purpose), purpose.size(),
       reinterpret_cast<unsigned char*>(derived.data()), /*md_len=*/nullptr);
   CHECK(made != nullptr);
   return derived;

@@ -26,7 +26,7 @@ constexpr absl::Duration LongestElection() { return absl::Seconds(10); }
 // Names of so many are written out.
 constexpr size_t kMissingNamedMax = 5;
 
-std::string InWords(absl::Duration duration) {
+std::string Roughly(absl::Duration duration) {
   return absl::FormatDuration(absl::Trunc(duration, absl::Milliseconds(100)));
 }
 
@@ -43,7 +43,7 @@ std::string DescribeMissing(const Outage& outage) {
     absl::StrAppend(
         &text,
         voter.name.empty() ? voter.id.ToShortString() : Escape(voter.name),
-        " (", voter.address.ToString(), ", silent for ", InWords(voter.silent),
+        " (", voter.address.ToString(), ", silent for ", Roughly(voter.silent),
         ")");
   }
   return text;
@@ -74,7 +74,7 @@ std::string DescribeOutage(const Outage& outage) {
              "its cluster";
     case Outage::Kind::kElecting:
       return absl::StrCat(
-          "there has been no leader for ", InWords(outage.leaderless), ": ",
+          "there has been no leader for ", Roughly(outage.leaderless), ": ",
           outage.leaderless < LongestElection()
               ? "the voters are electing one"
               : "the voters cannot elect one, or this member cannot reach "
@@ -86,7 +86,7 @@ std::string DescribeOutage(const Outage& outage) {
       "the majority of the voters is lost: ", outage.missing.size(), " of ",
       outage.voters, outage.missing.size() == 1 ? " does" : " do",
       " not answer, and there has been no leader for ",
-      InWords(outage.leaderless), "; missing: ", DescribeMissing(outage), ". ",
+      Roughly(outage.leaderless), "; missing: ", DescribeMissing(outage), ". ",
       outage.hears_nobody
           ? "This member hears no other: they are all gone, or it is cut off "
             "from them; look at its network first. "

@@ -1,79 +1,30 @@
-# Shows a run: see README.md.
+load("//tools/build:room.bzl", "room")
 
-package(default_visibility = [
-    "//sim/report:__subpackages__",
-    "//tests:__subpackages__",
-    "//tools:__subpackages__",
-])
-
-# A run as plain data; page/ and perfetto show it.
-cc_library(
-    name = "record",
-    srcs = ["record.cc"],
-    hdrs = ["record.h"],
+room(
+    name = "report",
+    exclude = ["record.*"],
     deps = [
-        "//engine/types:action",
-        "//engine/types:address",
-        "//engine/types:event",
-        "//engine/types:ids",
-        "//engine/types:instant",
-        "//engine/node:node",
-        "//engine/types:request",
-        "//engine/client",
-        "//engine/consensus",
-        "//engine/locks:lock_table",
-        "//engine/wire:codec",
-        "//engine/wire:message",
+        ":record",
+        "//engine/types",
+        "//sim/run",
+        "//sim/world",
         "//sim/world:describe",
-        "//sim/world:host",
-        "//sim/world:instant",
-        "//sim/world:trace",
-        "@com_google_absl//absl/container:btree",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/strings",
-    ],
-)
-
-# The summary of a run.
-cc_library(
-    name = "heading",
-    srcs = ["heading.cc"],
-    hdrs = ["heading.h"],
-    deps = [
-        ":record",
-        "//sim/run:plan",
-        "//sim/run:runner",
-        "//sim/world:host",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/strings:str_format",
-        "@com_google_absl//absl/time",
-    ],
-)
-
-# Writes a run for the viewers of Perfetto and Chrome.
-cc_library(
-    name = "perfetto",
-    srcs = ["perfetto.cc"],
-    hdrs = ["perfetto.h"],
-    deps = [
-        ":record",
-        "//engine/types:ids",
-        "//sim/world:host",
-        "//sim/world:instant",
-        "@com_google_absl//absl/strings",
         "@nlohmann_json//:json",
     ],
 )
 
-cc_library(
-    name = "recorder",
-    srcs = ["recorder.cc"],
-    hdrs = ["recorder.h"],
+# Separate, because `cachalot replay` shows records without the simulator.
+room(
+    name = "record",
+    srcs = ["record.cc"],
+    hdrs = ["record.h"],
     deps = [
-        ":record",
-        "//sim/world:clock",
-        "//sim/world:network",
-        "//sim/world:world",
-        "@com_google_absl//absl/strings",
+        "//engine/client",
+        "//engine/consensus",
+        "//engine/locks",
+        "//engine/node",
+        "//engine/types",
+        "//engine/wire",
+        "//sim/world:describe",
     ],
 )

@@ -1,12 +1,20 @@
 """A fuzz target in one file."""
 
-def fuzz_target(name, deps):
-    """NAME for libFuzzer, and NAME_test, of NAME.cc with TakeInput() and Corpus()."""
-    native.cc_library(
+load("//tools/build:room.bzl", "room")
+
+def fuzz_target(name, deps, corpus = None):
+    """NAME for libFuzzer, and NAME_test, which runs the corpus.
+
+    Args:
+      name: NAME.cc defines TakeInput() and Corpus(), unless `corpus` is given.
+      deps: what the files include, besides Abseil and :testing.
+      corpus: the file with Corpus(), if NAME.cc defines libFuzzer's entry points.
+    """
+    room(
         name = name + "_body",
-        testonly = True,
-        srcs = [name + ".cc"],
-        deps = deps + [":take_input"],
+        srcs = [name + ".cc"] + ([corpus] if corpus else []),
+        hdrs = [],
+        deps = deps + [":testing"] + ([] if corpus else [":take_input"]),
         alwayslink = True,
     )
     native.cc_test(

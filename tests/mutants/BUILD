@@ -1,1337 +1,719 @@
-# Bugs that were planted to see whether the simulator finds them: README.md.
-# Each is a patch; the engine's own source knows nothing of them.
+load(":mutant.bzl", "SIMULATOR", "mutants")
 
-load(":mutant.bzl", "SHARES", "mutants", "share")
-
-mutants(
-    name = "of_engine",
-    patches = {
-        "//engine/node:node.cc": [
-            "identity_saved_without_its_cluster",
-            "moved_voter_sought_where_it_was",
-            "session_announced_with_answers_alone",
-            "sessions_numbered_again_after_a_restart",
-        ],
-        "//engine/node:node_events.cc": [
-            "any_save_frees_every_promise",
-        ],
-        "//engine/birth:majority_watch.cc": [
-            "lost_majority_not_reported",
-            "majority_lost_at_once",
-        ],
-        "//engine/node:node_birth.cc": [
-            "new_id_without_its_mark",
-            "same_name_after_starting_over",
-        ],
-        "//engine/node:node_duties.cc": [
-            "dead_voter_keeps_its_vote",
-            "goodbye_before_it_is_saved",
-            "last_leavers_wait_for_somebody_to_stay",
-            "leaver_goes_before_its_locks_are_free",
-            "leaver_goes_when_its_removal_is_appended",
-            "leaver_is_made_a_voter_again",
-        ],
-        "//engine/node:node_table.cc": [
-            "history_goes_on_over_a_snapshot",
-            "snapshot_without_its_table",
-        ],
-        "//engine/client:client.cc": [
-            "belief_from_the_arrival_of_the_answer",
-            "locks_taken_into_the_next_session",
-            "opening_counts_from_its_last_sending",
-            "renewal_counts_from_its_last_sending",
-            "waiter_is_not_answered",
-        ],
-        "//engine/client:client_belief.cc": [
-            "belief_for_the_whole_ttl",
-            "lease_earned_by_a_later_keep_alive",
-            "lease_from_the_arrival_of_the_grant",
-            "loss_sent_as_a_release",
-            "value_lost_while_the_grant_is_renewed",
-        ],
-        "//engine/client:client_requests.cc": [
-            "abandoned_request_not_withdrawn",
-            "release_before_belief_ends",
-            "unknown_answered_once_more",
-        ],
-        "//engine/consensus:consensus.cc": [
-            "change_of_voters_while_another_is_in_flight",
-            "snapshot_with_a_later_configuration",
-            "snapshot_without_configuration",
-            "vote_forgotten_by_restart",
-        ],
-        "//engine/consensus:consensus_follower.cc": [
-            "accepts_its_whole_log",
-            "anchor_left_behind_by_appends",
-            "anchor_left_behind_by_snapshots",
-            "append_accepted_before_its_save",
-            "append_cuts_off_what_agrees",
-            "clock_merged_over_truncations",
-            "commit_beyond_what_was_proven",
-            "late_save_vouches_for_replaced_entries",
-            "snapshot_leaves_old_entries_on_the_disk",
-        ],
-        "//engine/consensus:consensus_leader.cc": [
-            "change_of_voters_before_the_term_has_committed",
-            "change_of_voters_in_one_step",
-            "commit_without_the_outgoing_voters",
-            "leader_counts_what_it_has_not_saved",
-            "leader_stamps_its_own_clock",
-            "old_term_committed_by_counting",
-            "read_before_the_term_has_committed",
-            "read_without_asking_the_others",
-        ],
-        "//engine/consensus:consensus_leaving.cc": [
-            "permission_to_go_when_the_removal_is_appended",
-        ],
-        "//engine/consensus:consensus_votes.cc": [
-            "election_without_the_outgoing_voters",
-            "pre_vote_counts_as_a_vote",
-            "vote_cleared_by_stepping_down",
-            "vote_for_a_shorter_log",
-            "vote_sent_before_its_save",
-        ],
-        "//engine/consensus:log.cc": [
-            "truncated_configuration_stays",
-        ],
-        "//engine/locks:lock.cc": [
-            "bytes_of_waiters_not_given_back",
-            "last_come_first_served",
-            "lock_encoded_after_it_has_changed",
-            "one_ready_key_is_enough",
-            "renewal_shortens_the_lease",
-            "value_encoded_after_it_has_changed",
-        ],
-        "//engine/locks:lock_table.cc": [
-            "grant_repeated_without_its_value",
-            "lock_expired_unconditionally",
-            "release_forgets_the_waiters",
-            "release_without_token",
-            "repeated_grant_looks_new",
-            "retry_queues_again",
-            "revoked_lock_is_passed_on_at_once",
-            "revoked_lock_is_renewed",
-            "session_expired_unconditionally",
-            "waiter_outlives_its_session",
-            "withdrawal_leaves_what_was_granted",
-        ],
-        "//engine/locks:lock_table_decoder.cc": [
-            "tokens_not_in_the_snapshot",
-        ],
-        "//engine/locks:lock_table_encoding.cc": [
-            "revocation_not_in_the_snapshot",
-            "terms_not_in_the_snapshot",
-            "values_not_in_the_snapshot",
-            "waiters_not_in_the_snapshot",
-        ],
-        "//engine/locks:sessions.cc": [
-            "grace_shortens_the_session",
-            "keep_alive_renews_whatever_its_number",
-            "rest_of_an_ended_session_waits",
-        ],
-        "//engine/locks:token_counter.cc": [
-            "tokens_reach_the_floor",
-        ],
-        "//engine/membership:member_list.cc": [
-            "stale_alive_resurrects",
-        ],
-        "//engine/membership:membership.cc": [
-            "helper_answers_by_itself",
-            "nobody_looks_for_the_failed",
-        ],
-        "//engine/membership:membership_beliefs.cc": [
-            "denial_of_the_own_incarnation_alone",
-            "denial_with_the_same_incarnation",
-        ],
-        "//engine/wire:client_codec.cc": [
-            "token_cut_on_the_wire",
-        ],
-        "//engine/wire:codec.cc": [
-            "checksum_not_compared",
-        ],
-        "//engine/wire:consensus_codec.cc": [
-            "time_cut_on_the_wire",
-        ],
-        "//engine/birth:witness.cc": [
-            "old_copy_goes_on",
-            "unsaved_promise_witnessed",
-        ],
-        "//engine/locks:lock_table_claims.cc": [
-            "token_from_a_counter_in_the_lock",
-            "waiter_does_not_recall",
-        ],
-        "//engine/locks:lock_history.cc": [
-            "forgotten_event_not_missed",
-        ],
-        "//engine/client:client_reads.cc": [
-            "watch_before_the_session_spins",
-        ],
-    },
-    program = "//tools/simulator:simulate_main",
-)
-
-# Bugs of io are found by its judge, in virtual time.
-
-mutants(
-    name = "of_io",
-    patches = {
-        "//engine/client:client_belief.cc": [
-            "revoked_lock_taken_from_who_releases_it",
-        ],
-        "//io/api:async_coordinator.cc": [
-            "child_stops_its_parent",
-            "granted_after_the_stop",
-            "stopped_call_waits_on",
-        ],
-        "//io/service:grant.cc": [
-            "holder_called_after_it_gave_up",
-            "suspicion_does_not_trip",
-        ],
-        "//io/api:held_lock.cc": [
-            "assignment_keeps_the_old_lock",
-            "child_believes",
-            "detached_holder_not_told",
-            "release_by_destructor_not_sent",
-            "release_does_not_trip",
-        ],
-        "//io/service:lock_service.cc": [
-            "belief_outlives_the_engines",
-            "claim_across_the_doors",
-            "claim_without_proof",
-            "released_by_another_and_not_told",
-            "renewal_not_told_to_the_grant",
-            "request_number_used_again",
-            "revocation_without_its_words",
-            "session_end_not_told_to_grants",
-            "stop_does_not_end_belief",
-            "stop_leaves_acquires_unanswered",
-        ],
-        "//io/local:server.cc": [
-            "check_promises_too_much",
-            "closed_connection_waits_on",
-            "connection_takes_its_locks_along",
-            "unread_grant_renewed",
-            "withdrawal_answers_the_acquire_too",
-        ],
-        "//io/service:lock_cache.cc": [
-            "cache_serves_after_a_recall",
-            "cache_serves_two_at_once",
-            "recall_ends_the_use",
-        ],
-    },
-    program = "//tests/io/judge:io_judge_test_body",
-)
-
-# Bugs of judges and injectors are found by their tests.
-
-mutants(
-    name = "of_belief_checkers",
-    patches = {
-        "//sim/judge:belief_checkers.cc": [
-            "judge_lengthens_leases",
-            "judge_lets_beliefs_come_back",
-        ],
-    },
-    program = "//tests/sim/judge:belief_checkers_test_body",
-)
-
-mutants(
-    name = "of_checkers",
-    patches = {
-        "//sim/judge:checkers.cc": [
-            "judge_allows_a_thousand_times_the_rate",
-            "judge_compares_no_beliefs",
-            "judge_forgets_the_last_token",
-            "judge_ignores_whom_a_vote_was_for",
-            "judge_lets_callers_wait",
-            "judge_remembers_the_last_leader_only",
-            "judge_takes_half_for_a_majority",
-        ],
-    },
-    program = "//tests/sim/judge:checkers_test_body",
-)
-
-mutants(
-    name = "of_clock",
-    patches = {
-        "//sim/world:clock.cc": [
-            "clock_jumps_when_its_rate_changes",
-        ],
-    },
-    program = "//tests/sim/world:clock_test_body",
-)
-
-mutants(
-    name = "of_departure",
-    patches = {
-        "//sim/judge:departure.cc": [
-            "judge_lets_leavers_keep_their_votes",
-        ],
-    },
-    program = "//tests/sim/judge:departure_test_body",
-)
-
-mutants(
-    name = "of_disk",
-    patches = {
-        "//sim/world:disk.cc": [
-            "crash_keeps_every_save",
-            "full_disk_saves",
-        ],
-    },
-    program = "//tests/sim/world:disk_test_body",
-)
-
-mutants(
-    name = "of_election_checkers",
-    patches = {
-        "//sim/judge:election_checkers.cc": [
-            "judge_forgets_the_outgoing_voters",
-        ],
-    },
-    program = "//tests/sim/judge:election_checkers_test_body",
-)
-
-mutants(
-    name = "of_linearizability",
-    patches = {
-        "//sim/clients:linearizability.cc": [
-            "judge_lets_leases_end_at_once",
-        ],
-    },
-    program = "//tests/sim/clients:linearizability_test_body",
-)
-
-mutants(
-    name = "of_grant_order",
-    patches = {
-        "//sim/judge:grant_order.cc": [
-            "judge_lets_anyone_jump_the_queue",
-            "judge_skips_what_is_free",
-        ],
-    },
-    program = "//tests/sim/judge:grant_order_test_body",
-)
-
-mutants(
-    name = "of_network",
-    patches = {
-        "//sim/world:network.cc": [
-            "broken_stream_delivers_its_tail",
-            "cut_lets_through_what_is_on_its_way",
-            "loss_counted_and_not_done",
-            "stragglers_come_in_time",
-        ],
-    },
-    program = "//tests/sim/world:network_test_body",
-)
-
-mutants(
-    name = "of_links",
-    patches = {
-        "//io/net:link.cc": [
-            "link_that_never_idles_out",
-            "stuck_stream_kept",
-        ],
-        "//io/net:transport.cc": [
-            "unfinished_input_uncounted",
-        ],
-    },
-    program = "//tests/io/net:transport_test_body",
-)
-
-mutants(
-    name = "of_secure_links",
-    patches = {
-        "//io/net:transport.cc": [
-            "revoked_member_sends_datagrams",
-        ],
-        "//io/secure:secure_stream.cc": [
-            "removed_key_keeps_its_streams",
-        ],
-        "//io/net:link.cc": [
-            "datagrams_under_a_forgotten_key",
-        ],
-    },
-    program = "//tests/io/net:secure_transport_test_body",
-)
-
-mutants(
-    name = "of_handshakes",
-    patches = {
-        "//io/secure:handshakes.cc": [
-            "all_handshakes_in_one_turn",
-            "flood_takes_all_places",
-            "flood_takes_all_turns",
-            "handshake_outlives_a_revocation",
-        ],
-    },
-    program = "//tests/io/secure:handshakes_test_body",
-)
-
-mutants(
-    name = "of_strangers",
-    patches = {
-        "//engine/node:node_duties.cc": [
-            "learners_by_id",
-        ],
-        "//engine/node:node_birth.cc": [
-            "cluster_given_up_for_a_stranger",
-            "list_in_a_datagram_answered",
-            "tokens_from_a_stranger",
-        ],
-        "//engine/node:node_events.cc": [
-            "member_speaks_under_any_id",
-            "member_takes_any_name",
-        ],
-    },
-    program = "//tests/engine/node:strangers_test_body",
-)
-
-mutants(
-    name = "of_majority_reports",
-    patches = {
-        "//sim/judge:majority_reports.cc": [
-            "judge_lets_survivors_be_silent",
-        ],
-    },
-    program = "//tests/sim/judge:majority_reports_test_body",
-)
-
-mutants(
-    name = "of_majorities",
-    patches = {
-        "//engine/birth:majority_watch.cc": [
-            "silent_voters_not_asked",
-        ],
-    },
-    program = "//tests/engine/node:majority_test_body",
-)
-
-mutants(
-    name = "of_births",
-    patches = {
-        "//engine/node:node.cc": [
-            "commands_before_the_first_commit",
-            "commands_before_the_terms_first_commit",
-            "session_longer_than_is_remembered",
-        ],
-        "//engine/types:memory.cc": [
-            "birth_vote_comes_back_from_the_disk",
-            "birth_votes_forgotten",
-            "past_clusters_forgotten",
-            "persons_word_forgotten",
-            "votes_come_back_from_the_disk",
-        ],
-        "//engine/node:node_birth.cc": [
-            "birth_never_given_up",
-            "end_of_another_cluster_believed",
-            "memory_does_not_bar",
-            "missed_birth_waited_for",
-            "neighbour_taken_for_a_lost_log",
-            "only_the_last_cluster_told",
-            "recovery_below_unheard_tokens",
-            "recovery_beside_another",
-            "recovery_without_quarantine",
-            "repeated_order_begins_again",
-            "quarantine_taken_for_silence",
-            "restarts_raise_the_tokens",
-            "room_for_tokens_added_to_room",
-            "tokens_of_the_second_cluster_kept_back",
-            "uncommitted_cluster_kept_by_joiners",
-        ],
-        "//engine/node:node_memory.cc": [
-            "birth_agreed_to_before_it_is_saved",
-            "former_votes_without_their_tokens",
-            "good_end_forgets_the_quarantine",
-            "hopeless_by_old_votes",
-            "later_votes_forgotten",
-            "left_for_ever_in_the_memory",
-            "loss_known_by_its_own_memory_alone",
-            "members_deny_their_former_votes",
-            "memory_after_the_promise",
-            "vote_got_before_its_id_is_remembered",
-            "votes_remembered_too_late",
-        ],
-        "//engine/birth:birth.cc": [
-            "quarantine_by_minority",
-        ],
-        "//engine/client:client.cc": [
-            "session_without_its_token_floor",
-        ],
-        "//engine/locks:lock_table.cc": [
-            "no_quarantine",
-        ],
-    },
-    program = "//tests/engine/node:births_test_body",
-)
-
-mutants(
-    name = "of_founding_walks",
-    patches = {
-        "//engine/node:node_birth.cc": [
-            "promise_under_the_next_id",
-        ],
-    },
-    program = "//tests/sim/explore:founders_test_body",
-)
-
-mutants(
-    name = "of_leaving",
-    patches = {
-        "//engine/node:node_duties.cc": [
-            "cluster_over_while_others_vote",
-            "leader_leaves_nobody_by_hearsay",
-            "leader_pauses_without_an_heir",
-            "pause_gives_up_the_vote",
-        ],
-        "//engine/node:node_events.cc": [
-            "answering_voter_not_proven",
-            "cut_off_member_taken_for_dead",
-            "permission_outlives_an_arrival",
-        ],
-        "//engine/consensus:consensus_leaving.cc": [
-            "only_whom_the_leader_knows_is_asked",
-        ],
-    },
-    program = "//tests/engine/node:leave_test_body",
-)
-
-mutants(
-    name = "of_orders",
-    patches = {
-        "//engine/node:node_admin.cc": [
-            "kicked_member_is_kept_alive",
-            "kicked_members_locks_are_free_at_once",
-        ],
-        "//engine/node:node_duties.cc": [
-            "kicked_member_votes_again",
-        ],
-        "//engine/consensus:consensus_transfer.cc": [
-            "leader_proposes_after_handing_over",
-        ],
-    },
-    program = "//tests/engine/node:orders_test_body",
-)
-
-mutants(
-    name = "of_founders",
-    patches = {
-        "//engine/birth:birth.cc": [
-            "birth_below_remembered_tokens",
-            "birth_by_majority",
-            "birth_with_another_list",
-            "birth_without_all_founders",
-            "founded_by_a_majority_of_few",
-            "guest_accepts_two",
-            "loss_outvoted",
-            "quarantine_by_the_inviters_sessions",
-        ],
-    },
-    program = "//tests/engine/birth:birth_test_body",
-)
-
-mutants(
-    name = "of_survivors",
-    patches = {
-        "//engine/birth:survivors.cc": [
-            "founded_before_most_gave_up",
-        ],
-    },
-    program = "//tests/engine/birth:survivors_test_body",
-)
-
-mutants(
-    name = "of_loss_proofs",
-    patches = {
-        "//engine/birth:loss_proof.cc": [
-            "loss_by_a_minority",
-            "loss_by_an_old_configuration",
-            "loss_by_the_forgetful",
-        ],
-    },
-    program = "//tests/engine/birth:loss_proof_test_body",
-)
-
-mutants(
-    name = "of_merges",
-    patches = {
-        "//engine/node:node_birth.cc": [
-            "half_read_snapshot_outlives_its_cluster",
-            "leader_silence_not_awaited",
-        ],
-        "//engine/node:node_merge.cc": [
-            "end_told_by_a_stranger",
-            "leader_goes_first",
-            "leaver_waits_for_a_cluster_that_is_over",
-        ],
-    },
-    program = "//tests/engine/node:merge_test_body",
-)
-
-mutants(
-    name = "of_merging_leaders",
-    patches = {
-        "//engine/birth:merge.cc": [
-            "answer_to_no_question",
-            "larger_gives_way",
-            "welcome_before_its_commit",
-        ],
-        "//engine/locks:succession.cc": [
-            "end_without_comparing_numbers",
-        ],
-    },
-    program = "//tests/engine/birth:merge_test_body",
-)
-
-mutants(
-    name = "of_holding",
-    patches = {
-        "//engine/locks:deadlock.cc": [
-            "deadlock_through_the_queue_missed",
-            "deadlock_where_there_is_none",
-        ],
-        "//engine/locks:holders.cc": [
-            "own_lock_is_in_the_way",
-            "revoked_lock_had_in_another_way",
-        ],
-        "//engine/locks:lock.cc": [
-            "writer_to_be_waits_behind_others",
-        ],
-        "//engine/locks:lock_table_encoding.cc": [
-            "holding_not_in_the_snapshot",
-        ],
-        "//engine/locks:lock_table_claims.cc": [
-            "anothers_lock_is_not_in_the_way",
-            "wait_outlives_what_its_caller_holds",
-            "whoever_is_next_changes_unseen",
-        ],
-    },
-    program = "//tests/engine/locks:holding_test_body",
-)
-
-mutants(
-    name = "of_sharing",
-    patches = {
-        "//engine/types:demand.cc": [
-            "writer_beside_readers",
-        ],
-        "//engine/locks:holders.cc": [
-            "demand_of_a_former_holder_counts",
-            "permits_of_the_first_alone_count",
-        ],
-        "//engine/locks:lock.cc": [
-            "other_number_of_permits_taken",
-            "reader_passes_a_writer",
-            "rest_of_the_readers_is_forgotten",
-        ],
-        "//engine/locks:lock_table.cc": [
-            "ended_writer_stays_in_the_way",
-            "only_the_first_holder_is_told",
-            "withdrawn_writer_stays_in_the_way",
-        ],
-        "//engine/locks:lock_table_encoding.cc": [
-            "demands_not_in_the_snapshot",
-        ],
-        "//engine/locks:lock_table_claims.cc": [
-            "all_readers_in_one_entry",
-        ],
-    },
-    program = "//tests/engine/locks:sharing_test_body",
-)
-
-mutants(
-    name = "of_terms",
-    patches = {
-        "//engine/locks:lock_table_claims.cc": [
-            "any_owner_retakes",
-            "cached_tokens_above_the_last",
-            "empty_owner_retakes",
-            "heir_beside_other_holders",
-            "heir_of_several_keys",
-            "kept_key_is_given_to_a_newcomer",
-            "no_delay_after_the_session",
-            "other_queues_not_served",
-            "refused_keys_stay_in_the_table",
-            "waiting_keys_not_counted",
-        ],
-        "//engine/locks:lock_table.cc": [
-            "delay_ends_with_any_expiry",
-            "late_write_wins",
-            "only_the_first_key_renewed",
-            "reader_writes_the_value",
-            "same_key_twice_taken",
-            "value_written_with_anothers_token",
-        ],
-        "//engine/locks:deadlock.cc": [
-            "deadlock_through_a_kept_key_missed",
-        ],
-    },
-    program = "//tests/engine/locks:terms_test_body",
-)
-
-mutants(
-    name = "of_watches",
-    patches = {
-        "//engine/locks:lock_history.cc": [
-            "cursor_of_another_cluster_taken",
-            "rest_of_the_events_skipped",
-        ],
-        "//engine/node:watches.cc": [
-            "prefix_misses_its_own_key",
-            "waiting_watch_overrun_unseen",
-        ],
-        "//engine/node:node_callers.cc": [
-            "quiet_watch_doubts_the_leader",
-        ],
-        "//engine/node:node.cc": [
-            "values_overflow_the_frame",
-        ],
-    },
-    program = "//tests/engine/node:watch_test_body",
-)
-
-mutants(
-    name = "of_cache",
-    patches = {
-        "//io/service:lock_cache.cc": [
-            "cache_exceeds_its_tokens",
-            "cache_serves_after_its_lease",
-        ],
-    },
-    program = "//tests/io/api:terms_test_body",
-)
-
-mutants(
-    name = "of_cron",
-    patches = {
-        "//io/recipes:cron_schedule.cc": [
-            "tick_repeated_in_autumn",
-            "tick_runs_unrecorded",
-        ],
-    },
-    program = "//tests/io/recipes:cron_schedule_test_body",
-)
-
-mutants(
-    name = "of_lock_table",
-    patches = {
-        "//engine/locks:lock.cc": [
-            "new_locks_lengthen_a_slice",
-        ],
-        "//engine/locks:lock_table.cc": [
-            "effects_after_the_end",
-        ],
-        "//engine/locks:sessions.cc": [
-            "ended_session_gets_grace",
-        ],
-    },
-    program = "//tests/engine/locks:lock_table_test_body",
-)
-
-mutants(
-    name = "of_cluster_names",
-    patches = {
-        "//engine/node:node_events.cc": [
-            "other_name_admitted",
-        ],
-    },
-    program = "//tests/engine/node:cluster_name_test_body",
-)
-
-mutants(
-    name = "of_runner",
-    patches = {
-        "//sim/run:nemesis.cc": [
-            "partition_with_one_side",
-        ],
-        "//sim/world:world.cc": [
-            "pause_that_lets_the_process_run",
-        ],
-    },
-    program = "//tests/sim/run:runner_test_body",
-)
-
-mutants(
-    name = "of_judge",
-    patches = {
-        "//sim/judge:judge.cc": [
-            "judge_drops_what_checkers_say",
-        ],
-    },
-    program = "//tests/sim/judge:judge_test_body",
-)
-
-# Bugs of how voters and leaders are chosen are found by what becomes of a
-# cluster.
-
-mutants(
-    name = "of_voters",
-    patches = {
-        "//engine/node:node.cc": [
-            "expiries_wait_as_long_as_the_pause",
-        ],
-        "//engine/node:node_events.cc": [
-            "dead_leader_awaited",
-        ],
-        "//engine/node:node_duties.cc": [
-            "free_vote_waits",
-            "last_vote_left_to_a_silent_voter",
-        ],
-    },
-    program = "//tests/scenarios:scenario_test_body",
-)
-
-mutants(
-    name = "of_loopback",
-    patches = {
-        "//engine/membership:membership_beliefs.cc": [
-            "rumour_names_loopback",
-        ],
-    },
-    program = "//tests/engine/node:loopback_test_body",
-)
-
-mutants(
-    name = "of_callers",
-    patches = {
-        "//engine/node:node.cc": [
-            "all_is_asked_of_a_guess",
-            "answers_before_what_is_due",
-            "granted_before_the_loss_is_told",
-        ],
-        "//engine/node:node_callers.cc": [
-            "only_the_log_names_the_leader",
-            "turn_refuses_what_is_larger",
-        ],
-        "//engine/node:node_duties.cc": [
-            "hung_disk_is_given_a_vote",
-            "hung_disk_keeps_its_vote",
-            "lost_expiry_awaited",
-            "thousand_expiries_in_one_entry",
-        ],
-        "//engine/node:node_table.cc": [
-            "long_log_applied_at_once",
-        ],
-        "//engine/consensus:consensus.cc": [
-            "leads_on_without_its_disk",
-        ],
-        "//engine/locks:lock_table.cc": [
-            "freed_locks_are_no_work",
-        ],
-    },
-    program = "//tests/engine/node:node_test_body",
-)
-
-mutants(
-    name = "of_beliefs",
-    patches = {
-        "//engine/client:client.cc": [
-            "late_answer_revives_a_lost_session",
-            "late_renewal_not_told",
-            "refusal_gives_the_lock_back",
-            "refused_renewal_keeps_the_lock",
-            "session_closed_before_all_are_told",
-        ],
-        "//engine/client:client_belief.cc": [
-            "all_locks_lost_in_one_step",
-            "each_lost_lock_released_by_itself",
-        ],
-    },
-    program = "//tests/engine/client:belief_test_body",
-)
-
-mutants(
-    name = "of_requests",
-    patches = {
-        "//engine/client:client.cc": [
-            "all_sent_again_at_once",
-        ],
-        "//engine/client:client_requests.cc": [
-            "release_refused_for_what_is_open",
-            "withdrawal_waits_for_itself",
-        ],
-    },
-    program = "//tests/engine/client:client_requests_test_body",
-)
-
-mutants(
-    name = "of_closeness",
-    patches = {
-        "//engine/consensus:consensus_leader.cc": [
-            "late_answers_measured_by_later_rounds",
-        ],
-    },
-    program = "//tests/engine/consensus:change_test_body",
-)
-
-mutants(
-    name = "of_elections",
-    patches = {
-        "//engine/consensus:consensus.cc": [
-            "stands_again_before_its_vote_is_saved",
-        ],
-    },
-    program = "//tests/engine/consensus:election_test_body",
-)
-
-mutants(
-    name = "of_one_member",
-    patches = {
-        "//engine/membership:membership.cc": [
-            "full_list_is_not_readable",
-        ],
-    },
-    program = "//tests/engine/membership:membership_test_body",
-)
-
-mutants(
-    name = "of_followers",
-    patches = {
-        "//engine/consensus:consensus_follower.cc": [
-            "entries_accepted_in_a_term_that_is_not_saved",
-            "second_leader_of_a_term_followed",
-            "slow_disk_taken_for_silence",
-        ],
-        "//engine/consensus:consensus_leader.cc": [
-            "first_entry_comes_alone",
-            "last_heartbeat_measures_the_link",
-            "long_link_taken_for_a_slow_one",
-            "window_as_large_on_slow_links",
-            "window_follows_the_disk",
-        ],
-    },
-    program = "//tests/engine/consensus:replication_test_body",
-)
-
-# Bugs of the driver are found by its tests.
-
-mutants(
-    name = "of_memory_file",
-    patches = {
-        "//engine/storage:memory_file.cc": [
-            "memory_of_another_cluster_taken",
-        ],
-    },
-    program = "//tests/engine/storage:memory_file_test_body",
-)
-
-mutants(
-    name = "of_old_states",
-    patches = {
-        "//engine/node:node_birth.cc": [
-            "starts_over_instead_of_leaving",
-        ],
-        "//engine/node:node_memory.cc": [
-            "backup_proves_its_votes_ended",
-            "backup_speaks_for_its_id",
-            "witness_forgets_at_a_restart",
-        ],
-        "//engine/node:node_duties.cc": [
-            "disk_voter_replaced_soon",
-        ],
-        "//engine/consensus:consensus_follower.cc": [
-            "lost_writes_not_noticed",
-        ],
-        "//engine/birth:witness.cc": [
-            "copy_judged_by_its_starts_alone",
-        ],
-        "//engine/node:node_events.cc": [
-            "copy_votes_before_it_has_asked",
-        ],
-    },
-    program = "//tests/engine/node:old_state_test_body",
-)
-
-mutants(
-    name = "of_snapshots",
-    patches = {
-        "//engine/consensus:consensus.cc": [
-            "chunks_forgotten_by_restart",
-            "log_cut_while_a_snapshot_is_sent",
-            "replaced_entries_come_back_from_the_disk",
-        ],
-        "//engine/consensus:consensus_leader.cc": [
-            "copies_of_a_chunk_bring_copies",
-            "log_cut_when_the_snapshot_arrives",
-        ],
-    },
-    program = "//tests/engine/consensus:snapshot_test_body",
-)
-
-mutants(
-    name = "of_logs",
-    patches = {
-        "//engine/consensus:log.cc": [
-            "dropped_entries_kept",
-        ],
-    },
-    program = "//tests/engine/consensus:log_test_body",
-)
-
-mutants(
-    name = "of_journal",
-    patches = {
-        "//engine/storage:journal.cc": [
-            "damaged_beginning_means_nothing",
-            "damaged_promise_taken_for_a_torn_tail",
-            "half_a_copy_taken_for_a_torn_tail",
-            "next_file_without_the_chunks",
-            "received_snapshot_written_at_once",
-            "record_in_a_payload_believed",
-            "record_that_follows_no_other_believed",
-            "successor_misses_what_was_saved_meanwhile",
-        ],
-    },
-    program = "//tests/engine/storage:journal_test_body",
-)
-
-mutants(
-    name = "of_journal_dir",
-    patches = {
-        "//io/disk:journal_dir.cc": [
-            "child_loses_a_file_of_the_program",
-            "emptied_journal_means_nothing",
-            "failed_file_written_on",
-            "files_of_a_person_removed",
-            "next_file_without_a_mark",
-            "old_journal_removed_first",
-            "oldest_journal_put_aside_last",
-        ],
-    },
-    program = "//tests/io/disk:journal_dir_test_body",
-)
-
-mutants(
-    name = "of_certificates",
-    patches = {
-        "//io/secure:secure_stream.cc": [
-            "client_joins_as_a_member",
-            "stream_outlives_its_certificate",
-        ],
-        "//io/secure:certificates.cc": [
-            "certificate_for_every_purpose",
-            "revoked_authority_counts",
-        ],
-    },
-    program = "//tests/io/secure:certificates_test_body",
-)
-
-mutants(
-    name = "of_access",
-    patches = {
-        "//io/local:access_rules.cc": [
-            "only_the_first_key_needs_a_rule",
-        ],
-        "//io/local:server_access.cc": [
-            "token_is_proof_for_anybody",
-        ],
-        "//io/local:server_remote.cc": [
-            "ending_lock_promised_again",
-            "give_back_told_as_release",
-            "promise_outlasts_leaving",
-            "reset_frees_a_lock_at_once",
-        ],
-    },
-    program = "//tests/io/local:access_test_body",
-)
-
-mutants(
-    name = "of_records",
-    patches = {
-        "//io/record:ring.cc": [
-            "record_grows_for_ever",
-        ],
-        "//io/record:replay.cc": [
-            "checkpoint_of_other_steps",
-            "replay_compares_nothing",
-        ],
-        "//io/record:step_recorder.cc": [
-            "failed_check_loses_its_step",
-        ],
-    },
-    program = "//tests/io/record:replay_test_body",
-)
-
-mutants(
-    name = "of_key_rings",
-    patches = {
-        "//io/secure:key_ring.cc": [
-            "key_that_everybody_may_read",
-        ],
-    },
-    program = "//tests/io/secure:key_ring_test_body",
-)
-
-mutants(
-    name = "of_sealed_datagrams",
-    patches = {
-        "//io/secure:sealed_datagrams.cc": [
-            "datagram_taken_twice",
-            "refused_datagram_counts",
-        ],
-    },
-    program = "//tests/io/secure:sealed_datagrams_test_body",
-)
-
-mutants(
-    name = "of_secure_streams",
-    patches = {
-        "//io/secure:secure_stream.cc": [
-            "certificate_taken_for_the_key",
-            "one_key_for_a_long_stream",
-        ],
-    },
-    program = "//tests/io/secure:secure_stream_test_body",
-)
-
-mutants(
-    name = "of_failing_disk",
-    patches = {
-        "//io/disk:journal_dir.cc": [
-            "failed_sync_ignored",
-            "record_written_before_its_room",
-            "successor_named_before_it_is_synced",
-        ],
-    },
-    program = "//tests/io/disk:journal_disk_test_body",
-)
-
-mutants(
-    name = "of_kept_memory",
-    patches = {
-        "//io/disk:kept_memory.cc": [
-            "damaged_log_proves_its_votes_ended",
-            "leaver_comes_back_with_its_log",
-            "old_log_looks_new",
-            "start_counted_by_the_memory_alone",
-        ],
-    },
-    program = "//tests/io/disk:kept_memory_test_body",
-)
-
-mutants(
-    name = "of_save_writer",
-    patches = {
-        "//io/disk:save_writer.cc": [
-            "failed_write_counts_as_saved",
-        ],
-    },
-    program = "//tests/io/disk:save_writer_test_body",
-)
-
-mutants(
-    name = "of_save_queue",
-    patches = {
-        "//io/disk:save_queue.cc": [
-            "later_saves_overtake_a_memory",
-        ],
-    },
-    program = "//tests/io/disk:save_queue_test_body",
-)
-
-mutants(
-    name = "of_state_dir",
-    patches = {
-        "//io/os:directory_lock.cc": [
-            "children_inherit_the_lock",
-            "directory_locked_by_a_file_alone",
-        ],
-        "//io/disk:state_dir.cc": [
-            "memory_named_before_its_bytes",
-            "memory_written_in_place",
-            "start_not_counted",
-        ],
-    },
-    program = "//tests/io/disk:state_dir_test_body",
-)
-
-mutants(
-    name = "of_endpoints",
-    patches = {
-        "//io/discovery:endpoints.cc": [
-            "loopback_advertised",
-        ],
-    },
-    program = "//tests/io/discovery:endpoints_test_body",
-)
-
-mutants(
-    name = "of_peer_watch",
-    patches = {
-        "//io/net:peer_watch.cc": [
-            "unreachable_peer_told_once",
-        ],
-    },
-    program = "//tests/io/net:peer_watch_test_body",
-)
-
-mutants(
-    name = "of_ownership",
-    patches = {
-        "//io/service:lock_service.cc": [
-            "waiters_renewed_too_late",
-        ],
-    },
-    program = "//tests/io/api:ownership_test_body",
-)
-
+# Each mutant, under the test that must catch it and the file that it patches.
+# See README.md.
 mutants(
-    name = "of_local_network",
-    patches = {
-        "//io/discovery:local_network.cc": [
-            "every_address_taken_for_its_own",
-        ],
-    },
-    program = "//tests/io/discovery:local_network_test_body",
-)
-
-mutants(
-    name = "of_fence_guard",
-    patches = {
-        "//io/recipes:fence_guard.cc": [
-            "fence_without_its_directory",
-        ],
-    },
-    program = "//tests/io/recipes:fence_guard_test_body",
-)
-
-mutants(
-    name = "of_reachability",
-    patches = {
-        "//io/net:reachability.cc": [
-            "datagrams_excuse_blocked_streams",
-        ],
-    },
-    program = "//tests/io/net:reachability_test_body",
-)
-
-mutants(
-    name = "of_seed_resolver",
-    patches = {
-        "//io/discovery:resolver.cc": [
-            "first_address_of_a_name_only",
-        ],
-        "//io/discovery:seed_resolver.cc": [
-            "failed_lookup_forgets_the_addresses",
-            "names_resolved_once",
-        ],
-    },
-    program = "//tests/io/discovery:seed_resolver_test_body",
-)
-
-mutants(
-    name = "of_seeds",
-    patches = {
-        "//io/discovery:seeds.cc": [
-            "own_address_stands_for_its_whole_name",
-        ],
-    },
-    program = "//tests/io/discovery:seeds_test_body",
-)
-
-# All programs, and what they are.
-filegroup(
     name = "mutants",
-    testonly = True,
-    tags = ["manual"],
-    srcs = glob(["*.patch"]) + [
-        ":of_access",
-        ":of_belief_checkers",
-        ":of_beliefs",
-        ":of_births",
-        ":of_cache",
-        ":of_callers",
-        ":of_certificates",
-        ":of_checkers",
-        ":of_clock",
-        ":of_closeness",
-        ":of_cluster_names",
-        ":of_cron",
-        ":of_departure",
-        ":of_disk",
-        ":of_election_checkers",
-        ":of_endpoints",
-        ":of_engine",
-        ":of_failing_disk",
-        ":of_fence_guard",
-        ":of_followers",
-        ":of_founders",
-        ":of_founding_walks",
-        ":of_grant_order",
-        ":of_handshakes",
-        ":of_holding",
-        ":of_io",
-        ":of_journal",
-        ":of_journal_dir",
-        ":of_judge",
-        ":of_kept_memory",
-        ":of_leaving",
-        ":of_linearizability",
-        ":of_links",
-        ":of_local_network",
-        ":of_lock_table",
-        ":of_loopback",
-        ":of_loss_proofs",
-        ":of_majorities",
-        ":of_majority_reports",
-        ":of_memory_file",
-        ":of_merges",
-        ":of_merging_leaders",
-        ":of_network",
-        ":of_old_states",
-        ":of_orders",
-        ":of_ownership",
-        ":of_peer_watch",
-        ":of_reachability",
-        ":of_records",
-        ":of_requests",
-        ":of_runner",
-        ":of_save_queue",
-        ":of_save_writer",
-        ":of_secure_links",
-        ":of_seed_resolver",
-        ":of_seeds",
-        ":of_sharing",
-        ":of_snapshots",
-        ":of_state_dir",
-        ":of_strangers",
-        ":of_terms",
-        ":of_voters",
-        ":of_watches",
-    ],
-    visibility = ["//tools:__pkg__"],
-)
-
-# .ci/run says --define=planted_bugs=SHARE.
-[
-    config_setting(
-        name = "tries_share_%d" % i,
-        define_values = {"planted_bugs": str(i)},
-    )
-    for i in range(SHARES)
-]
-
-[
-    filegroup(
-        name = "share_%d" % i,
-        testonly = True,
-        srcs = share(i, glob(["*.patch"])),
-        tags = ["manual"],
-        # Without it what the programs read, such as the scenarios, is left out.
-        data = share(i, glob(["*.patch"])),
-    )
-    for i in range(SHARES)
-]
-
-sh_test(
-    name = "mutants_test",
-    size = "large",
-    srcs = ["mutants_test.sh"],
-    data = ["//tools:some_mutants"] + select(dict(
-        [
-            (":tries_share_%d" % i, [":share_%d" % i])
-            for i in range(SHARES)
-        ] + [("//conditions:default", [":share_0"])],
-    )),
+    caught_by = {
+        SIMULATOR: {
+            "//engine/birth:majority_watch.cc": [
+                "lost_majority_not_reported",
+                "majority_lost_at_once",
+            ],
+            "//engine/birth:witness.cc": [
+                "old_copy_goes_on",
+                "unsaved_promise_witnessed",
+            ],
+            "//engine/client:client.cc": [
+                "belief_from_the_arrival_of_the_answer",
+                "locks_taken_into_the_next_session",
+                "opening_counts_from_its_last_sending",
+                "renewal_counts_from_its_last_sending",
+                "waiter_is_not_answered",
+            ],
+            "//engine/client:client_belief.cc": [
+                "belief_for_the_whole_ttl",
+                "lease_earned_by_a_later_keep_alive",
+                "lease_from_the_arrival_of_the_grant",
+                "loss_sent_as_a_release",
+                "value_lost_while_the_grant_is_renewed",
+            ],
+            "//engine/client:client_reads.cc": ["watch_before_the_session_spins"],
+            "//engine/client:client_requests.cc": [
+                "abandoned_request_not_withdrawn",
+                "release_before_belief_ends",
+                "unknown_answered_once_more",
+            ],
+            "//engine/consensus:consensus.cc": [
+                "change_of_voters_while_another_is_in_flight",
+                "snapshot_with_a_later_configuration",
+                "snapshot_without_configuration",
+                "vote_forgotten_by_restart",
+            ],
+            "//engine/consensus:consensus_follower.cc": [
+                "accepts_its_whole_log",
+                "anchor_left_behind_by_appends",
+                "anchor_left_behind_by_snapshots",
+                "append_accepted_before_its_save",
+                "append_cuts_off_what_agrees",
+                "clock_merged_over_truncations",
+                "commit_beyond_what_was_proven",
+                "late_save_vouches_for_replaced_entries",
+                "snapshot_leaves_old_entries_on_the_disk",
+            ],
+            "//engine/consensus:consensus_leader.cc": [
+                "change_of_voters_before_the_term_has_committed",
+                "change_of_voters_in_one_step",
+                "commit_without_the_outgoing_voters",
+                "leader_counts_what_it_has_not_saved",
+                "leader_stamps_its_own_clock",
+                "old_term_committed_by_counting",
+                "read_before_the_term_has_committed",
+                "read_without_asking_the_others",
+            ],
+            "//engine/consensus:consensus_leaving.cc": ["permission_to_go_when_the_removal_is_appended"],
+            "//engine/consensus:consensus_votes.cc": [
+                "election_without_the_outgoing_voters",
+                "pre_vote_counts_as_a_vote",
+                "vote_cleared_by_stepping_down",
+                "vote_for_a_shorter_log",
+                "vote_sent_before_its_save",
+            ],
+            "//engine/consensus:log.cc": ["truncated_configuration_stays"],
+            "//engine/locks:lock.cc": [
+                "bytes_of_waiters_not_given_back",
+                "last_come_first_served",
+                "lock_encoded_after_it_has_changed",
+                "one_ready_key_is_enough",
+                "renewal_shortens_the_lease",
+                "value_encoded_after_it_has_changed",
+            ],
+            "//engine/locks:lock_history.cc": ["forgotten_event_not_missed"],
+            "//engine/locks:lock_table.cc": [
+                "grant_repeated_without_its_value",
+                "lock_expired_unconditionally",
+                "release_forgets_the_waiters",
+                "release_without_token",
+                "repeated_grant_looks_new",
+                "retry_queues_again",
+                "revoked_lock_is_passed_on_at_once",
+                "revoked_lock_is_renewed",
+                "session_expired_unconditionally",
+                "waiter_outlives_its_session",
+                "withdrawal_leaves_what_was_granted",
+            ],
+            "//engine/locks:lock_table_claims.cc": [
+                "token_from_a_counter_in_the_lock",
+                "waiter_does_not_recall",
+            ],
+            "//engine/locks:lock_table_decoder.cc": ["tokens_not_in_the_snapshot"],
+            "//engine/locks:lock_table_encoding.cc": [
+                "revocation_not_in_the_snapshot",
+                "terms_not_in_the_snapshot",
+                "values_not_in_the_snapshot",
+                "waiters_not_in_the_snapshot",
+            ],
+            "//engine/locks:sessions.cc": [
+                "grace_shortens_the_session",
+                "keep_alive_renews_whatever_its_number",
+                "rest_of_an_ended_session_waits",
+            ],
+            "//engine/locks:token_counter.cc": ["tokens_reach_the_floor"],
+            "//engine/membership:member_list.cc": ["stale_alive_resurrects"],
+            "//engine/membership:membership.cc": [
+                "helper_answers_by_itself",
+                "nobody_looks_for_the_failed",
+            ],
+            "//engine/membership:membership_beliefs.cc": [
+                "denial_of_the_own_incarnation_alone",
+                "denial_with_the_same_incarnation",
+            ],
+            "//engine/node:node.cc": [
+                "identity_saved_without_its_cluster",
+                "moved_voter_sought_where_it_was",
+                "session_announced_with_answers_alone",
+                "sessions_numbered_again_after_a_restart",
+            ],
+            "//engine/node:node_birth.cc": [
+                "new_id_without_its_mark",
+                "same_name_after_starting_over",
+            ],
+            "//engine/node:node_duties.cc": [
+                "dead_voter_keeps_its_vote",
+                "goodbye_before_it_is_saved",
+                "last_leavers_wait_for_somebody_to_stay",
+                "leaver_goes_before_its_locks_are_free",
+                "leaver_goes_when_its_removal_is_appended",
+                "leaver_is_made_a_voter_again",
+            ],
+            "//engine/node:node_events.cc": ["any_save_frees_every_promise"],
+            "//engine/node:node_table.cc": [
+                "history_goes_on_over_a_snapshot",
+                "snapshot_without_its_table",
+            ],
+            "//engine/wire:client_codec.cc": ["token_cut_on_the_wire"],
+            "//engine/wire:codec.cc": ["checksum_not_compared"],
+            "//engine/wire:consensus_codec.cc": ["time_cut_on_the_wire"],
+        },
+        "//tests/engine/birth:birth_test": {
+            "//engine/birth:birth.cc": [
+                "birth_below_remembered_tokens",
+                "birth_by_majority",
+                "birth_with_another_list",
+                "birth_without_all_founders",
+                "founded_by_a_majority_of_few",
+                "guest_accepts_two",
+                "loss_outvoted",
+                "quarantine_by_the_inviters_sessions",
+            ],
+        },
+        "//tests/engine/birth:loss_proof_test": {
+            "//engine/birth:loss_proof.cc": [
+                "loss_by_a_minority",
+                "loss_by_an_old_configuration",
+                "loss_by_the_forgetful",
+            ],
+        },
+        "//tests/engine/birth:merge_test": {
+            "//engine/birth:merge.cc": [
+                "answer_to_no_question",
+                "larger_gives_way",
+                "welcome_before_its_commit",
+            ],
+            "//engine/locks:succession.cc": ["end_without_comparing_numbers"],
+        },
+        "//tests/engine/birth:survivors_test": {
+            "//engine/birth:survivors.cc": ["founded_before_most_gave_up"],
+        },
+        "//tests/engine/client:belief_test": {
+            "//engine/client:client.cc": [
+                "late_answer_revives_a_lost_session",
+                "late_renewal_not_told",
+                "refusal_gives_the_lock_back",
+                "refused_renewal_keeps_the_lock",
+                "session_closed_before_all_are_told",
+            ],
+            "//engine/client:client_belief.cc": [
+                "all_locks_lost_in_one_step",
+                "each_lost_lock_released_by_itself",
+            ],
+        },
+        "//tests/engine/client:client_requests_test": {
+            "//engine/client:client.cc": ["all_sent_again_at_once"],
+            "//engine/client:client_requests.cc": [
+                "release_refused_for_what_is_open",
+                "withdrawal_waits_for_itself",
+            ],
+        },
+        "//tests/engine/consensus:change_test": {
+            "//engine/consensus:consensus_leader.cc": ["late_answers_measured_by_later_rounds"],
+        },
+        "//tests/engine/consensus:election_test": {
+            "//engine/consensus:consensus.cc": ["stands_again_before_its_vote_is_saved"],
+        },
+        "//tests/engine/consensus:log_test": {
+            "//engine/consensus:log.cc": ["dropped_entries_kept"],
+        },
+        "//tests/engine/consensus:replication_test": {
+            "//engine/consensus:consensus_follower.cc": [
+                "entries_accepted_in_a_term_that_is_not_saved",
+                "second_leader_of_a_term_followed",
+                "slow_disk_taken_for_silence",
+            ],
+            "//engine/consensus:consensus_leader.cc": [
+                "first_entry_comes_alone",
+                "last_heartbeat_measures_the_link",
+                "long_link_taken_for_a_slow_one",
+                "window_as_large_on_slow_links",
+                "window_follows_the_disk",
+            ],
+        },
+        "//tests/engine/consensus:snapshot_test": {
+            "//engine/consensus:consensus.cc": [
+                "chunks_forgotten_by_restart",
+                "log_cut_while_a_snapshot_is_sent",
+                "replaced_entries_come_back_from_the_disk",
+            ],
+            "//engine/consensus:consensus_leader.cc": [
+                "copies_of_a_chunk_bring_copies",
+                "log_cut_when_the_snapshot_arrives",
+            ],
+        },
+        "//tests/engine/locks:holding_test": {
+            "//engine/locks:deadlock.cc": [
+                "deadlock_through_the_queue_missed",
+                "deadlock_where_there_is_none",
+            ],
+            "//engine/locks:holders.cc": [
+                "own_lock_is_in_the_way",
+                "revoked_lock_had_in_another_way",
+            ],
+            "//engine/locks:lock.cc": ["writer_to_be_waits_behind_others"],
+            "//engine/locks:lock_table_claims.cc": [
+                "anothers_lock_is_not_in_the_way",
+                "wait_outlives_what_its_caller_holds",
+                "whoever_is_next_changes_unseen",
+            ],
+            "//engine/locks:lock_table_encoding.cc": ["holding_not_in_the_snapshot"],
+        },
+        "//tests/engine/locks:lock_table_test": {
+            "//engine/locks:lock.cc": ["new_locks_lengthen_a_slice"],
+            "//engine/locks:lock_table.cc": ["effects_after_the_end"],
+            "//engine/locks:sessions.cc": ["ended_session_gets_grace"],
+        },
+        "//tests/engine/locks:sharing_test": {
+            "//engine/locks:holders.cc": [
+                "demand_of_a_former_holder_counts",
+                "permits_of_the_first_alone_count",
+            ],
+            "//engine/locks:lock.cc": [
+                "other_number_of_permits_taken",
+                "reader_passes_a_writer",
+                "rest_of_the_readers_is_forgotten",
+            ],
+            "//engine/locks:lock_table.cc": [
+                "ended_writer_stays_in_the_way",
+                "only_the_first_holder_is_told",
+                "withdrawn_writer_stays_in_the_way",
+            ],
+            "//engine/locks:lock_table_claims.cc": ["all_readers_in_one_entry"],
+            "//engine/locks:lock_table_encoding.cc": ["demands_not_in_the_snapshot"],
+            "//engine/types:demand.cc": ["writer_beside_readers"],
+        },
+        "//tests/engine/locks:terms_test": {
+            "//engine/locks:deadlock.cc": ["deadlock_through_a_kept_key_missed"],
+            "//engine/locks:lock_table.cc": [
+                "delay_ends_with_any_expiry",
+                "late_write_wins",
+                "only_the_first_key_renewed",
+                "reader_writes_the_value",
+                "same_key_twice_taken",
+                "value_written_with_anothers_token",
+            ],
+            "//engine/locks:lock_table_claims.cc": [
+                "any_owner_retakes",
+                "cached_tokens_above_the_last",
+                "empty_owner_retakes",
+                "heir_beside_other_holders",
+                "heir_of_several_keys",
+                "kept_key_is_given_to_a_newcomer",
+                "no_delay_after_the_session",
+                "other_queues_not_served",
+                "refused_keys_stay_in_the_table",
+                "waiting_keys_not_counted",
+            ],
+        },
+        "//tests/engine/membership:membership_test": {
+            "//engine/membership:membership.cc": ["full_list_is_not_readable"],
+        },
+        "//tests/engine/node:births_test": {
+            "//engine/birth:birth.cc": ["quarantine_by_minority"],
+            "//engine/client:client.cc": ["session_without_its_token_floor"],
+            "//engine/locks:lock_table.cc": ["no_quarantine"],
+            "//engine/node:node.cc": [
+                "commands_before_the_first_commit",
+                "commands_before_the_terms_first_commit",
+                "session_longer_than_is_remembered",
+            ],
+            "//engine/node:node_birth.cc": [
+                "birth_never_given_up",
+                "end_of_another_cluster_believed",
+                "memory_does_not_bar",
+                "missed_birth_waited_for",
+                "neighbour_taken_for_a_lost_log",
+                "only_the_last_cluster_told",
+                "quarantine_taken_for_silence",
+                "recovery_below_unheard_tokens",
+                "recovery_beside_another",
+                "recovery_without_quarantine",
+                "repeated_order_begins_again",
+                "restarts_raise_the_tokens",
+                "room_for_tokens_added_to_room",
+                "tokens_of_the_second_cluster_kept_back",
+                "uncommitted_cluster_kept_by_joiners",
+            ],
+            "//engine/node:node_memory.cc": [
+                "birth_agreed_to_before_it_is_saved",
+                "former_votes_without_their_tokens",
+                "good_end_forgets_the_quarantine",
+                "hopeless_by_old_votes",
+                "later_votes_forgotten",
+                "left_for_ever_in_the_memory",
+                "loss_known_by_its_own_memory_alone",
+                "members_deny_their_former_votes",
+                "memory_after_the_promise",
+                "vote_got_before_its_id_is_remembered",
+                "votes_remembered_too_late",
+            ],
+            "//engine/types:memory.cc": [
+                "birth_vote_comes_back_from_the_disk",
+                "birth_votes_forgotten",
+                "past_clusters_forgotten",
+                "persons_word_forgotten",
+                "votes_come_back_from_the_disk",
+            ],
+        },
+        "//tests/engine/node:cluster_name_test": {
+            "//engine/node:node_events.cc": ["other_name_admitted"],
+        },
+        "//tests/engine/node:leave_test": {
+            "//engine/consensus:consensus_leaving.cc": ["only_whom_the_leader_knows_is_asked"],
+            "//engine/node:node_duties.cc": [
+                "cluster_over_while_others_vote",
+                "leader_leaves_nobody_by_hearsay",
+                "leader_pauses_without_an_heir",
+                "pause_gives_up_the_vote",
+            ],
+            "//engine/node:node_events.cc": [
+                "answering_voter_not_proven",
+                "cut_off_member_taken_for_dead",
+                "permission_outlives_an_arrival",
+            ],
+        },
+        "//tests/engine/node:loopback_test": {
+            "//engine/membership:membership_beliefs.cc": ["rumour_names_loopback"],
+        },
+        "//tests/engine/node:majority_test": {
+            "//engine/birth:majority_watch.cc": ["silent_voters_not_asked"],
+        },
+        "//tests/engine/node:merge_test": {
+            "//engine/node:node_birth.cc": [
+                "half_read_snapshot_outlives_its_cluster",
+                "leader_silence_not_awaited",
+            ],
+            "//engine/node:node_merge.cc": [
+                "end_told_by_a_stranger",
+                "leader_goes_first",
+                "leaver_waits_for_a_cluster_that_is_over",
+            ],
+        },
+        "//tests/engine/node:node_test": {
+            "//engine/consensus:consensus.cc": ["leads_on_without_its_disk"],
+            "//engine/locks:lock_table.cc": ["freed_locks_are_no_work"],
+            "//engine/node:node.cc": [
+                "all_is_asked_of_a_guess",
+                "answers_before_what_is_due",
+                "granted_before_the_loss_is_told",
+            ],
+            "//engine/node:node_callers.cc": [
+                "only_the_log_names_the_leader",
+                "turn_refuses_what_is_larger",
+            ],
+            "//engine/node:node_duties.cc": [
+                "hung_disk_is_given_a_vote",
+                "hung_disk_keeps_its_vote",
+                "lost_expiry_awaited",
+                "thousand_expiries_in_one_entry",
+            ],
+            "//engine/node:node_table.cc": ["long_log_applied_at_once"],
+        },
+        "//tests/engine/node:old_state_test": {
+            "//engine/birth:witness.cc": ["copy_judged_by_its_starts_alone"],
+            "//engine/consensus:consensus_follower.cc": ["lost_writes_not_noticed"],
+            "//engine/node:node_birth.cc": ["starts_over_instead_of_leaving"],
+            "//engine/node:node_duties.cc": ["disk_voter_replaced_soon"],
+            "//engine/node:node_events.cc": ["copy_votes_before_it_has_asked"],
+            "//engine/node:node_memory.cc": [
+                "backup_proves_its_votes_ended",
+                "backup_speaks_for_its_id",
+                "witness_forgets_at_a_restart",
+            ],
+        },
+        "//tests/engine/node:orders_test": {
+            "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
+            "//engine/node:node_admin.cc": [
+                "kicked_member_is_kept_alive",
+                "kicked_members_locks_are_free_at_once",
+            ],
+            "//engine/node:node_duties.cc": ["kicked_member_votes_again"],
+        },
+        "//tests/engine/node:strangers_test": {
+            "//engine/node:node_birth.cc": [
+                "cluster_given_up_for_a_stranger",
+                "list_in_a_datagram_answered",
+                "tokens_from_a_stranger",
+            ],
+            "//engine/node:node_duties.cc": ["learners_by_id"],
+            "//engine/node:node_events.cc": [
+                "member_speaks_under_any_id",
+                "member_takes_any_name",
+            ],
+        },
+        "//tests/engine/node:watch_test": {
+            "//engine/locks:lock_history.cc": [
+                "cursor_of_another_cluster_taken",
+                "rest_of_the_events_skipped",
+            ],
+            "//engine/node:node.cc": ["values_overflow_the_frame"],
+            "//engine/node:node_callers.cc": ["quiet_watch_doubts_the_leader"],
+            "//engine/node:watches.cc": [
+                "prefix_misses_its_own_key",
+                "waiting_watch_overrun_unseen",
+            ],
+        },
+        "//tests/engine/storage:journal_test": {
+            "//engine/storage:journal.cc": [
+                "damaged_beginning_means_nothing",
+                "damaged_promise_taken_for_a_torn_tail",
+                "half_a_copy_taken_for_a_torn_tail",
+                "next_file_without_the_chunks",
+                "received_snapshot_written_at_once",
+                "record_in_a_payload_believed",
+                "record_that_follows_no_other_believed",
+                "successor_misses_what_was_saved_meanwhile",
+            ],
+        },
+        "//tests/engine/storage:memory_file_test": {
+            "//engine/storage:memory_file.cc": ["memory_of_another_cluster_taken"],
+        },
+        "//tests/io/api:ownership_test": {
+            "//io/service:lock_service.cc": ["waiters_renewed_too_late"],
+        },
+        "//tests/io/api:terms_test": {
+            "//io/service:lock_cache.cc": [
+                "cache_exceeds_its_tokens",
+                "cache_serves_after_its_lease",
+            ],
+        },
+        "//tests/io/discovery:endpoints_test": {
+            "//io/discovery:endpoints.cc": ["loopback_advertised"],
+        },
+        "//tests/io/discovery:local_network_test": {
+            "//io/discovery:local_network.cc": ["every_address_taken_for_its_own"],
+        },
+        "//tests/io/discovery:seed_resolver_test": {
+            "//io/discovery:resolver.cc": ["first_address_of_a_name_only"],
+            "//io/discovery:seed_resolver.cc": [
+                "failed_lookup_forgets_the_addresses",
+                "names_resolved_once",
+            ],
+        },
+        "//tests/io/discovery:seeds_test": {
+            "//io/discovery:seeds.cc": ["own_address_stands_for_its_whole_name"],
+        },
+        "//tests/io/disk:journal_dir_test": {
+            "//io/disk:journal_dir.cc": [
+                "child_loses_a_file_of_the_program",
+                "emptied_journal_means_nothing",
+                "failed_file_written_on",
+                "files_of_a_person_removed",
+                "next_file_without_a_mark",
+                "old_journal_removed_first",
+                "oldest_journal_put_aside_last",
+            ],
+        },
+        "//tests/io/disk:journal_disk_test": {
+            "//io/disk:journal_dir.cc": [
+                "failed_sync_ignored",
+                "record_written_before_its_room",
+                "successor_named_before_it_is_synced",
+            ],
+        },
+        "//tests/io/disk:kept_memory_test": {
+            "//io/disk:kept_memory.cc": [
+                "damaged_log_proves_its_votes_ended",
+                "leaver_comes_back_with_its_log",
+                "old_log_looks_new",
+                "start_counted_by_the_memory_alone",
+            ],
+        },
+        "//tests/io/disk:save_queue_test": {
+            "//io/disk:save_queue.cc": ["later_saves_overtake_a_memory"],
+        },
+        "//tests/io/disk:save_writer_test": {
+            "//io/disk:save_writer.cc": ["failed_write_counts_as_saved"],
+        },
+        "//tests/io/disk:state_dir_test": {
+            "//io/disk:state_dir.cc": [
+                "memory_named_before_its_bytes",
+                "memory_written_in_place",
+                "start_not_counted",
+            ],
+            "//io/os:directory_lock.cc": [
+                "children_inherit_the_lock",
+                "directory_locked_by_a_file_alone",
+            ],
+        },
+        "//tests/io/judge:io_judge_test": {
+            "//engine/client:client_belief.cc": ["revoked_lock_taken_from_who_releases_it"],
+            "//io/api:async_coordinator.cc": [
+                "child_stops_its_parent",
+                "granted_after_the_stop",
+                "stopped_call_waits_on",
+            ],
+            "//io/api:held_lock.cc": [
+                "assignment_keeps_the_old_lock",
+                "child_believes",
+                "detached_holder_not_told",
+                "release_by_destructor_not_sent",
+                "release_does_not_trip",
+            ],
+            "//io/local:server.cc": [
+                "check_promises_too_much",
+                "closed_connection_waits_on",
+                "connection_takes_its_locks_along",
+                "unread_grant_renewed",
+                "withdrawal_answers_the_acquire_too",
+            ],
+            "//io/service:grant.cc": [
+                "holder_called_after_it_gave_up",
+                "suspicion_does_not_trip",
+            ],
+            "//io/service:lock_cache.cc": [
+                "cache_serves_after_a_recall",
+                "cache_serves_two_at_once",
+                "recall_ends_the_use",
+            ],
+            "//io/service:lock_service.cc": [
+                "belief_outlives_the_engines",
+                "claim_across_the_doors",
+                "claim_without_proof",
+                "released_by_another_and_not_told",
+                "renewal_not_told_to_the_grant",
+                "request_number_used_again",
+                "revocation_without_its_words",
+                "session_end_not_told_to_grants",
+                "stop_does_not_end_belief",
+                "stop_leaves_acquires_unanswered",
+            ],
+        },
+        "//tests/io/local:access_test": {
+            "//io/local:access_rules.cc": ["only_the_first_key_needs_a_rule"],
+            "//io/local:server_access.cc": ["token_is_proof_for_anybody"],
+            "//io/local:server_remote.cc": [
+                "ending_lock_promised_again",
+                "give_back_told_as_release",
+                "promise_outlasts_leaving",
+                "reset_frees_a_lock_at_once",
+            ],
+        },
+        "//tests/io/net:peer_watch_test": {
+            "//io/net:peer_watch.cc": ["unreachable_peer_told_once"],
+        },
+        "//tests/io/net:reachability_test": {
+            "//io/net:reachability.cc": ["datagrams_excuse_blocked_streams"],
+        },
+        "//tests/io/net:secure_transport_test": {
+            "//io/net:link.cc": ["datagrams_under_a_forgotten_key"],
+            "//io/net:transport.cc": ["revoked_member_sends_datagrams"],
+            "//io/secure:secure_stream.cc": ["removed_key_keeps_its_streams"],
+        },
+        "//tests/io/net:transport_test": {
+            "//io/net:link.cc": [
+                "link_that_never_idles_out",
+                "stuck_stream_kept",
+            ],
+            "//io/net:transport.cc": ["unfinished_input_uncounted"],
+        },
+        "//tests/io/recipes:cron_schedule_test": {
+            "//io/recipes:cron_schedule.cc": [
+                "tick_repeated_in_autumn",
+                "tick_runs_unrecorded",
+            ],
+        },
+        "//tests/io/recipes:fence_guard_test": {
+            "//io/recipes:fence_guard.cc": ["fence_without_its_directory"],
+        },
+        "//tests/io/record:replay_test": {
+            "//io/record:replay.cc": [
+                "checkpoint_of_other_steps",
+                "replay_compares_nothing",
+            ],
+            "//io/record:ring.cc": ["record_grows_for_ever"],
+            "//io/record:step_recorder.cc": ["failed_check_loses_its_step"],
+        },
+        "//tests/io/secure:certificates_test": {
+            "//io/secure:certificates.cc": [
+                "certificate_for_every_purpose",
+                "revoked_authority_counts",
+            ],
+            "//io/secure:secure_stream.cc": [
+                "client_joins_as_a_member",
+                "stream_outlives_its_certificate",
+            ],
+        },
+        "//tests/io/secure:handshakes_test": {
+            "//io/secure:handshakes.cc": [
+                "all_handshakes_in_one_turn",
+                "flood_takes_all_places",
+                "flood_takes_all_turns",
+                "handshake_outlives_a_revocation",
+            ],
+        },
+        "//tests/io/secure:key_ring_test": {
+            "//io/secure:key_ring.cc": ["key_that_everybody_may_read"],
+        },
+        "//tests/io/secure:sealed_datagrams_test": {
+            "//io/secure:sealed_datagrams.cc": [
+                "datagram_taken_twice",
+                "refused_datagram_counts",
+            ],
+        },
+        "//tests/io/secure:secure_stream_test": {
+            "//io/secure:secure_stream.cc": [
+                "certificate_taken_for_the_key",
+                "one_key_for_a_long_stream",
+            ],
+        },
+        "//tests/scenarios:scenario_test": {
+            "//engine/node:node.cc": ["expiries_wait_as_long_as_the_pause"],
+            "//engine/node:node_duties.cc": [
+                "free_vote_waits",
+                "last_vote_left_to_a_silent_voter",
+            ],
+            "//engine/node:node_events.cc": ["dead_leader_awaited"],
+        },
+        "//tests/sim/clients:linearizability_test": {
+            "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],
+        },
+        "//tests/sim/explore:founders_test": {
+            "//engine/node:node_birth.cc": ["promise_under_the_next_id"],
+        },
+        "//tests/sim/judge:belief_checkers_test": {
+            "//sim/judge:belief_checkers.cc": [
+                "judge_lengthens_leases",
+                "judge_lets_beliefs_come_back",
+            ],
+        },
+        "//tests/sim/judge:checkers_test": {
+            "//sim/judge:checkers.cc": [
+                "judge_allows_a_thousand_times_the_rate",
+                "judge_compares_no_beliefs",
+                "judge_forgets_the_last_token",
+                "judge_ignores_whom_a_vote_was_for",
+                "judge_lets_callers_wait",
+                "judge_remembers_the_last_leader_only",
+                "judge_takes_half_for_a_majority",
+            ],
+        },
+        "//tests/sim/judge:departure_test": {
+            "//sim/judge:departure.cc": ["judge_lets_leavers_keep_their_votes"],
+        },
+        "//tests/sim/judge:election_checkers_test": {
+            "//sim/judge:election_checkers.cc": ["judge_forgets_the_outgoing_voters"],
+        },
+        "//tests/sim/judge:grant_order_test": {
+            "//sim/judge:grant_order.cc": [
+                "judge_lets_anyone_jump_the_queue",
+                "judge_skips_what_is_free",
+            ],
+        },
+        "//tests/sim/judge:judge_test": {
+            "//sim/judge:judge.cc": ["judge_drops_what_checkers_say"],
+        },
+        "//tests/sim/judge:majority_reports_test": {
+            "//sim/judge:majority_reports.cc": ["judge_lets_survivors_be_silent"],
+        },
+        "//tests/sim/run:runner_test": {
+            "//sim/run:nemesis.cc": ["partition_with_one_side"],
+            "//sim/world:world.cc": ["pause_that_lets_the_process_run"],
+        },
+        "//tests/sim/world:clock_test": {
+            "//sim/world:clock.cc": ["clock_jumps_when_its_rate_changes"],
+        },
+        "//tests/sim/world:disk_test": {
+            "//sim/world:disk.cc": [
+                "crash_keeps_every_save",
+                "full_disk_saves",
+            ],
+        },
+        "//tests/sim/world:network_test": {
+            "//sim/world:network.cc": [
+                "broken_stream_delivers_its_tail",
+                "cut_lets_through_what_is_on_its_way",
+                "loss_counted_and_not_done",
+                "stragglers_come_in_time",
+            ],
+        },
+    },
 )

@@ -1,90 +1,132 @@
-"""Planted bugs: programs of which one file is a patched copy.
+"""Mutants: programs in which one source file is replaced by a patched copy.
 
-The copy's object stands in front of the libraries, and the linker takes from
-an archive only what nothing before it defines: the original object is never
-pulled in. Should a part of it be missing from the copy, both are, and the
-linker refuses the names that exist twice.
+The copy is linked in front of the libraries. A library still contains the
+original, because a room is compiled as one unit, and the linker keeps the first
+of two definitions. Calls within that unit reach the copy too: g++ does not
+inline a function of position-independent code that may be replaced. -c opt
+lifts that rule (//tools/build:room.bzl), so mutants are never built with it.
 """
 
-# A build of //... has one share of the programs, another with each commit: all
-# of them take a third of the whole build. That each patch applies is checked in
-# every build.
+# //... builds and runs one share of the mutants, and .ci/run picks another
+# share for each commit.
 SHARES = 48
 
-def share(share, patches):
-    """One patch of each SHARES, with its program."""
-    return [
-        file
-        for i, patch in enumerate(patches)
-        for file in [patch, patch[:-len(".patch")]]
-        if i % SHARES == share
-    ]
+SIMULATOR = "//tools:simulate"
 
-def _mutant(patch, source, program):
-    """`program` with the patched copy of `source`, under the patch's name."""
+def _without_opt_impl(settings, _attr):
+    mode = settings["//command_line_option:compilation_mode"]
+    return {"//command_line_option:compilation_mode": "fastbuild" if str(mode) == "opt" else str(mode)}
+
+_without_opt = transition(
+    implementation = _without_opt_impl,
+    inputs = ["//command_line_option:compilation_mode"],
+    outputs = ["//command_line_option:compilation_mode"],
+)
+
+def _mutant_files_impl(ctx):
+    runfiles = ctx.runfiles(files = ctx.files.srcs)
+    for source in ctx.attr.srcs:
+        runfiles = runfiles.merge(source[DefaultInfo].default_runfiles)
+    return [DefaultInfo(runfiles = runfiles)]
+
+# The sources and their runfiles, built without -c opt.
+_mutant_files = rule(
+    implementation = _mutant_files_impl,
+    attrs = {
+        "srcs": attr.label_list(cfg = _without_opt, allow_files = True),
+        "_allowlist_function_transition": attr.label(
+            default = "@bazel_tools//tools/allowlists/function_transition_allowlist",
+        ),
+    },
+)
+
+def _mutant(name, source, test):
+    """The program `name`, and NAME_test, which passes if the mutant is caught."""
+    common = dict(testonly = True, tags = ["manual"])
+    is_simulator = test == SIMULATOR
     native.genrule(
-        name = patch + "_copy",
-        srcs = [
-            patch + ".patch",
-            source,
-        ],
-        outs = [patch + ".cc"],
-        cmd = "$(location apply.sh) $(location %s.patch) $(location %s) $@" %
-              (patch, source),
+        name = name + "_copy",
+        srcs = [name + ".patch", source],
+        outs = [name + ".cc"],
+        cmd = "$(location apply.sh) $(location %s.patch) $(location %s) $@" % (name, source),
         tools = ["apply.sh"],
+        **common
+    )
+
+    # The command that runs the unmutated program. The mutant takes its arguments.
+    native.genrule(
+        name = name + "_original",
+        outs = [name + ".original"],
+        cmd = "echo %s %s > $@" % (
+            test[2:].replace(":", "/"),
+            "" if is_simulator else "--file=%s.cc" % test.partition(":")[2],
+        ),
+        **common
     )
     native.cc_binary(
-        name = patch,
-        testonly = True,
-        srcs = [patch + "_copy"],
-        # As //engine and //sim are in every build (.bazelrc).
-        copts = ["-O2"],
-        tags = ["manual"],  # see SHARES
-        # What it may include was judged with the original.
+        name = name,
+        srcs = [name + "_copy"],
+        data = [name + ".original", name + ".patch", test],
+        # The original's includes are checked.
         features = ["-layering_check"],
-        deps = [program],
+        linkopts = ["-Wl,--allow-multiple-definition", "-s"],
+        copts = ["-O1" if is_simulator else "-O0"],
+        deps = ["//tools/simulator:simulate_main" if is_simulator else test + "_body"],
+        **common
+    )
+    _mutant_files(name = name + "_files", srcs = [name], **common)
+    native.sh_test(
+        name = name + "_test",
+        size = "large",
+        srcs = ["mutants_test.sh"],
+        data = [name + "_files", "//tools:some_mutants"],
+        **common
     )
 
-def mutants(name, program, patches):
-    """Each patch as a program of its own, named after it, and one without any.
+def mutants(name, caught_by):
+    """Every mutant; `name`, the files of all of them; and NAME_test, for one share.
 
     Args:
-      name: of the filegroup of the programs.
-      program: the library that it is: the simulator, or a test that must fail.
-      patches: for each source file the names of its patches, without ".patch".
+      name: of the target with all mutants.
+      caught_by: {test or SIMULATOR: {source file: [patch name without ".patch"]}}.
     """
-    for source, names in patches.items():
-        for patch in names:
-            _mutant(patch, source, program)
-    native.cc_binary(
-        name = name + "_unmutated",
-        testonly = True,
-        tags = ["manual"],
-        deps = [program],
-    )
-    programs = [name + "_unmutated"] + \
-               [patch for names in patches.values() for patch in names]
-    native.filegroup(
+    names = []
+    for test, patches in caught_by.items():
+        for source, patch_names in patches.items():
+            for patch in patch_names:
+                _mutant(patch, source, test)
+                names.append(patch)
+    names = sorted(names)
+    for patch in native.glob(["*.patch"]):
+        if patch[:-len(".patch")] not in names:
+            fail("%s is not listed in tests/mutants/BUILD" % patch)
+    _mutant_files(
         name = name,
         testonly = True,
+        srcs = names,
         tags = ["manual"],
-        srcs = programs,
-        data = programs,  # also what they read, such as the scenarios
+        visibility = ["//tools:__pkg__"],
     )
 
-def test_of_mutants(name, deps, data = [], **kwargs):
-    """A test, of NAME.cc, with which planted bugs are linked, too."""
-    native.cc_library(
-        name = name + "_body",
-        testonly = True,
-        srcs = [name + ".cc"],
-        data = data,
-        visibility = ["//tests/mutants:__pkg__"],
-        deps = deps,
-        alwayslink = True,
+    # .ci/run passes --define=planted_bugs=SHARE.
+    shares = {"//conditions:default": names[::SHARES]}
+    for share in range(SHARES):
+        native.config_setting(
+            name = "share_%d" % share,
+            define_values = {"planted_bugs": str(share)},
+        )
+        shares[":share_%d" % share] = names[share::SHARES]
+    _mutant_files(name = "share", testonly = True, srcs = select(shares))
+    native.sh_test(
+        name = name + "_test",
+        size = "large",
+        srcs = ["mutants_test.sh"],
+        data = [":share", "//tools:some_mutants"],
     )
-    native.cc_test(
-        name = name,
-        deps = [name + "_body"],
-        **kwargs
+    native.sh_test(
+        name = "patches_test",
+        size = "small",
+        srcs = ["patches_test.sh"],
+        data = ["apply.sh"] + native.glob(["*.patch"]) +
+               {source: None for patches in caught_by.values() for source in patches}.keys(),
     )

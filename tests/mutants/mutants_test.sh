@@ -1,7 +1,8 @@
 #!/bin/bash
 #
-# The planted bugs of this share, another with each commit, must be caught.
+# The mutants among this test's files must be caught. The unmutated programs
+# have tests of their own.
 
 set -euo pipefail
 
-exec tools/some_mutants --without-shrinking
+exec tools/some_mutants --without-shrinking --without-originals

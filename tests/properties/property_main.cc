@@ -6,10 +6,9 @@
 
 #include <cstdlib>
 
-#include "gtest/gtest.h"
+#include "tests/runner/runner.h"
 
 int main(int argc, char** argv) {
   setenv("RC_PARAMS", "seed=20260101", /*replace=*/0);
-  testing::InitGoogleTest(&argc, argv);
-  return RUN_ALL_TESTS();
+  return cachalot::RunTests(argc, argv);
 }

@@ -91,8 +91,7 @@ constexpr absl::string_view kBannedInPrograms[] = {
 
 struct FolderRule {
   absl::string_view folder;
-  // Prefixes of ours that its files may include; a trailing "*" stands for
-  // files directly in that folder.
+  // Prefixes of ours that its files may include.
   std::vector<absl::string_view> may_include;
 };
 
@@ -110,6 +109,8 @@ const std::vector<FolderRule>& FolderRules() {
       {"engine/storage/",
        {"engine/base/", "engine/types/", "engine/wire/", "engine/storage/"}},
       {"engine/wire/", {"engine/base/", "engine/types/", "engine/wire/"}},
+      {"engine/base/", {"engine/base/"}},
+      {"engine/types/", {"engine/base/", "engine/types/"}},
       {"engine/", {"engine/"}},
       {"io/", {"engine/", "io/"}},
       {"sim/world/", {"engine/", "sim/world/"}},
@@ -131,7 +132,8 @@ const std::vector<FolderRule>& FolderRules() {
       {"tools/secure/", {"engine/", "io/", "tools/secure/"}},
       {"tools/replay/",
        {"engine/", "io/", "sim/", "tools/base/", "tools/replay/"}},
-      {"tools/harness/", {"engine/", "io/", "tools/base/", "tools/harness/"}},
+      {"tools/harness/",
+       {"engine/", "io/", "tools/base/", "tools/secure/", "tools/harness/"}},
       {"tools/cli/",
        {"engine/", "io/", "tools/base/", "tools/install/", "tools/monitor/",
         "tools/replay/", "tools/secure/", "tools/cli/"}},
@@ -182,20 +184,59 @@ bool IsOurs(absl::string_view include) {
       include);
 }
 
-bool Fits(absl::string_view pattern, absl::string_view include) {
-  if (!absl::ConsumeSuffix(&pattern, "*")) {
-    return absl::StartsWith(include, pattern);
+// Each of these rooms may include only itself and those before it.
+constexpr absl::string_view kRoomsInOrder[] = {
+    "engine/base/",
+    "engine/types/",
+    "engine/wire/",
+    "engine/birth/",
+    "engine/node/",
+    "engine/record/",
+    "io/os/",
+    "io/telemetry/",
+    "io/secure/",
+    "io/discovery/",
+    "io/disk/",
+    "io/net/",
+    "io/record/",
+    "io/driver/",
+    "io/service/",
+    "io/local/",
+    "io/api/",
+    "io/recipes/",
+    "tools/cli/client/",
+    "tools/cli/commands/",
+    "tools/cli/run/",
+    "tools/cli/agent/",
+};
+
+// The place of a file's room in kRoomsInOrder, if it is listed.
+std::optional<size_t> FloorOf(absl::string_view path) {
+  for (size_t i = 0; i < std::size(kRoomsInOrder); ++i) {
+    if (absl::StartsWith(path, kRoomsInOrder[i])) return i;
   }
-  return absl::ConsumePrefix(&include, pattern) &&
-         !absl::StrContains(include, '/');
+  return std::nullopt;
 }
 
+// The lock table is a function of the log: it sees no local time and no chance.
+constexpr absl::string_view kBannedInLockTable[] = {
+    "engine/base/random.h",
+    "engine/types/fingerprint.h",
+    "engine/types/instant.h",
+};
+
 bool FolderMayInclude(absl::string_view path, absl::string_view include) {
+  if (FloorOf(path).has_value() && FloorOf(include) > FloorOf(path))
+    return false;
+  if (absl::StartsWith(path, "engine/locks/") &&
+      Contains(kBannedInLockTable, include))
+    return false;
   for (const FolderRule& rule : FolderRules()) {
     if (!absl::StartsWith(path, rule.folder)) continue;
-    return std::any_of(
-        rule.may_include.begin(), rule.may_include.end(),
-        [&](absl::string_view pattern) { return Fits(pattern, include); });
+    return std::any_of(rule.may_include.begin(), rule.may_include.end(),
+                       [&](absl::string_view pattern) {
+                         return absl::StartsWith(include, pattern);
+                       });
   }
   return true;
 }

@@ -78,6 +78,23 @@ TEST(IncludeRulesTest, MachinesDoNotIncludeEachOther) {
       1);
 }
 
+TEST(IncludeRulesTest, RoomsIncludeOnlyEarlierRooms) {
+  EXPECT_THAT(Violations("io/net/a.cc", "#include \"io/os/clock.h\"\n"),
+              IsEmpty());
+  EXPECT_EQ(Violations("io/os/a.cc", "#include \"io/net/link.h\"\n").size(), 1);
+  EXPECT_EQ(Violations("engine/types/a.h", "#include \"engine/locks/lock.h\"\n")
+                .size(),
+            1);
+}
+
+TEST(IncludeRulesTest, TheLockTableSeesNoClockAndNoRandomness) {
+  EXPECT_EQ(Violations("engine/locks/a.cc",
+                       "#include \"engine/base/random.h\"\n"
+                       "#include \"engine/types/instant.h\"\n")
+                .size(),
+            2);
+}
+
 TEST(IncludeRulesTest, RoomsOfTheSimulatorSeeEachOtherOneWay) {
   const std::vector<std::string> rooms = {"world", "judge", "clients", "run",
                                           "report"};

@@ -1,3 +1,6 @@
+load("//tools/build:room.bzl", "room")
+load("//tools/build:room_tests.bzl", "room_tests")
+
 # The README's program, compiled as it stands there but for its address: the
 # test must not fight others for a port.
 genrule(
@@ -11,43 +14,12 @@ genrule(
     """,
 )
 
-cc_test(
-    name = "quick_start_test",
-    size = "small",
-    srcs = [
-        "quick_start.cc",
-        "quick_start.h",
-        "quick_start_test.cc",
-    ],
-    deps = [
-        "//:cachalot",
-        "//engine/types:address",
-        "//io/os:socket",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
 # The lines of io/README.md that set a log.
 genrule(
     name = "log_example_source",
     srcs = ["//io:README.md"],
     outs = ["log_example.inc"],
     cmd = "sed -n '/^```cpp$$/,/^```$$/p' $< | sed '1d;$$d' > $@",
-)
-
-cc_test(
-    name = "log_example_test",
-    size = "small",
-    srcs = [
-        "log_example.inc",
-        "log_example_test.cc",
-    ],
-    deps = [
-        "//io/api:coordinator",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
 )
 
 # The same of the programs in io/locks.md, which have functions and no main().
@@ -71,107 +43,6 @@ cc_test(
     ]
 ]
 
-cc_test(
-    name = "keeping_test",
-    size = "small",
-    srcs = [
-        "awaiting.cc",
-        "keeping.cc",
-        "keeping.h",
-        "keeping_test.cc",
-        "upgrade.cc",
-        "watching.cc",
-    ],
-    deps = [
-        "//:cachalot",
-        "@com_google_absl//absl/status",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/synchronization",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
-# The pages for users, against what they describe ------------------------------
-
-cc_test(
-    name = "configuration_page_test",
-    size = "small",
-    srcs = ["configuration_page_test.cc"],
-    tags = ["external"],
-    deps = [
-        "//engine/types:address",
-        "//engine/base:check",
-        "//engine/types:options",
-        "//tests/purity:source_tree",
-        "//tools/base:child_process",
-        "//tools/harness:agent_cluster",
-        "@com_google_absl//absl/status",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
-cc_test(
-    name = "page_test",
-    srcs = ["page_test.cc"],
-    data = [
-        "//tools:cookbook.md",
-        "//tools:fencing.md",
-    ],
-    deps = [
-        "//tools/base:child_process",
-        "//tools/harness:agent_cluster",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
-cc_test(
-    name = "troubleshooting_page_test",
-    size = "small",
-    srcs = ["troubleshooting_page_test.cc"],
-    tags = ["external"],
-    deps = [
-        "//io/telemetry:log_event",
-        "//tests/purity:source_tree",
-        "@com_google_absl//absl/strings",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
-cc_test(
-    name = "links_test",
-    size = "small",
-    srcs = ["links_test.cc"],
-    tags = ["external"],
-    deps = [
-        "//tests/purity:source_tree",
-        "//tools/base:child_process",
-        "//tools/harness:agent_cluster",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
-cc_test(
-    name = "sizing_page_test",
-    size = "small",
-    srcs = ["sizing_page_test.cc"],
-    tags = ["external"],
-    deps = [
-        "//engine/types:limits",
-        "//io/service:caller_limits",
-        "//tests/purity:source_tree",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
 [
     genrule(
         name = "%s_source" % program,
@@ -190,19 +61,72 @@ cc_test(
     ]
 ]
 
-cc_test(
-    name = "fencing_test",
-    size = "small",
+# These see only the public headers.
+room_tests(
+    name = "examples",
     srcs = [
+        "fencing_test.cc",
+        "keeping_test.cc",
+    ],
+    helpers = [
+        "awaiting.cc",
         "fencing.cc",
         "fencing.h",
-        "fencing_test.cc",
         "files.cc",
+        "keeping.cc",
+        "keeping.h",
+        "upgrade.cc",
+        "watching.cc",
     ],
+    deps = ["//:cachalot"],
+)
+
+room_tests(
+    name = "quick_start",
+    srcs = ["quick_start_test.cc"],
+    helpers = ["quick_start.h"],
     deps = [
-        "//:cachalot",
-        "@com_google_absl//absl/status",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
+        ":quick_start_program",
+        "//engine/types",
+        "//io/os",
+    ],
+)
+
+# Separate, because a file includes the public headers or ours, not both.
+room(
+    name = "quick_start_program",
+    srcs = ["quick_start.cc"],
+    hdrs = ["quick_start.h"],
+    deps = ["//:cachalot"],
+)
+
+# The pages for users, against what they describe.
+room_tests(
+    name = "tests",
+    exclude = [
+        "fencing_test.cc",
+        "keeping_test.cc",
+        "quick_start_test.cc",
+    ],
+    helpers = ["log_example.inc"],
+    data = [
+        "//tools:cookbook.md",
+        "//tools:fencing.md",
+    ],
+    options = {
+        "configuration_page_test": {"tags": ["external"]},
+        "links_test": {"tags": ["external"]},
+        "sizing_page_test": {"tags": ["external"]},
+        "troubleshooting_page_test": {"tags": ["external"]},
+    },
+    deps = [
+        "//engine/base",
+        "//engine/types",
+        "//io/api",
+        "//io/service",
+        "//io/telemetry",
+        "//tests/purity:source_tree",
+        "//tools/base",
+        "//tools/harness",
     ],
 )

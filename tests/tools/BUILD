@@ -1,3 +1,5 @@
+load("//tools/build:room_tests.bzl", "room_tests")
+
 sh_test(
     name = "bazel_wrapper_test",
     size = "small",
@@ -5,14 +7,8 @@ sh_test(
     data = ["//tools:bazel"],
 )
 
-cc_test(
-    name = "log_page_test",
-    size = "small",
-    srcs = ["log_page_test.cc"],
+room_tests(
+    name = "tests",
     data = ["//tools:README.md"],
-    deps = [
-        "//io/telemetry:log_event",
-        "@com_google_absl//absl/strings",
-        "@com_google_googletest//:gtest_main",
-    ],
+    deps = ["//io/telemetry"],
 )

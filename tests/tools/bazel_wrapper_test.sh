@@ -101,6 +101,8 @@ a_program_needs_nothing_that_only_tests_need() {
   run run -c opt //tools:demo -- --any //tests/flag
   expect "exit code" "${code}" 0
   expect "stdout" "${stdout}" "bazel ran: run -c opt //tools:demo*"
+  run build -c opt //tools:deb
+  expect "exit code" "${code}" 0
   run test //tools:demo
   expect "exit code" "${code}" 1
   run build //tools:demo //tests/io/os:clock_test

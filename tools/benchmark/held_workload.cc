@@ -25,7 +25,7 @@
 namespace cachalot::tools {
 namespace {
 
-constexpr absl::Duration Patience() { return absl::Minutes(2); }
+constexpr absl::Duration FillPatience() { return absl::Minutes(2); }
 // Unanswered at a time, as many as a busy program would have.
 constexpr int kInFlightMax = 256;
 
@@ -48,7 +48,7 @@ absl::StatusOr<Members> StartMembers(int count, const std::string& folder) {
         Coordinator::Create(std::move(options));
     if (!member.ok()) return member.status();
     members.push_back(*std::move(member));
-    const absl::Status connected = members.back()->Connect(Patience());
+    const absl::Status connected = members.back()->Connect(FillPatience());
     if (!connected.ok()) return connected;
   }
   return members;
@@ -160,7 +160,7 @@ absl::StatusOr<HeldFigures> MeasureHeld(const HeldPlan& plan) {
     figures.longest_stall = Largest(*members, &AgentStatus::longest_turn);
     figures.holders_stall = members->back()->GetStatus()->longest_turn;
     for (const std::unique_ptr<Holder>& holder : all) holder->DropAll();
-    const absl::Time patience = absl::Now() + Patience();
+    const absl::Time patience = absl::Now() + FillPatience();
     while (members->front()->GetStatus()->locks > 0) {
       if (absl::Now() > patience) {
         return absl::DeadlineExceededError("the locks do not come free");
@@ -221,7 +221,7 @@ absl::Status FillTable(const std::string& seed, int locks) {
         Coordinator::Create(std::move(options));
     if (!member.ok()) return member.status();
     Holder holder(member->get(), first, locks, /*renews=*/false);
-    absl::Status status = (*member)->Connect(Patience());
+    absl::Status status = (*member)->Connect(FillPatience());
     if (status.ok()) status = holder.TakeAll();
     member->reset();  // before the holder, which would release them
     if (!status.ok()) return status;

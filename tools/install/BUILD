@@ -127,6 +127,7 @@ sh_binary(
     srcs = ["install.sh"],
     data = [":files"],
     visibility = [
+        "//tests/released:__pkg__",
         "//tests/tools/install:__pkg__",
         "//tools:__pkg__",
     ],

@@ -1,27 +1,15 @@
-# `cachalot replay`: records of real members, shown as simulated runs are.
+load("//tools/build:room.bzl", "room")
 
-package(default_visibility = [
-    "//tests:__subpackages__",
-    "//tools:__subpackages__",
-])
-
-cc_library(
-    name = "replay_command",
-    srcs = ["replay_command.cc"],
-    hdrs = ["replay_command.h"],
+room(
+    name = "replay",
     deps = [
-        "//engine/types:ids",
-        "//engine/wire:codec",
-        "//io/os:escape",
-        "//io/record:replay",
+        "//engine/types",
+        "//engine/wire",
+        "//io/os",
+        "//io/record",
         "//sim/report:record",
-        "//sim/report/page:page",
+        "//sim/report/page",
         "//sim/world:describe",
-        "//tools/base:words",
-        "@com_google_absl//absl/algorithm:container",
-        "@com_google_absl//absl/status",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/time",
+        "//tools/base",
     ],
 )

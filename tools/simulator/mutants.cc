@@ -10,6 +10,7 @@
 #include <fstream>
 #include <iostream>
 #include <optional>
+#include <set>
 #include <string>
 #include <thread>
 #include <utility>
@@ -76,6 +77,8 @@ struct Mutant {
   std::string name;
   Kind kind = Kind::kEngine;
   std::string program;
+  // The unmutated program and, if it is a test, the flag that selects a file.
+  std::vector<std::string> original;
 };
 
 // What came of one.
@@ -91,6 +94,7 @@ struct Arguments {
   uint64_t seeds = 2000;
   uint64_t jobs = std::max(1u, std::thread::hardware_concurrency());
   bool without_shrinking = false;
+  bool without_originals = false;
   bool as_json = false;
 };
 
@@ -116,6 +120,8 @@ Mutant ReadMutant(const fs::path& patch) {
     absl::string_view source = line;
     if (absl::ConsumePrefix(&source, "+++ b/")) mutant.kind = KindOf(source);
   }
+  std::ifstream original(fs::path(patch).replace_extension(".original"));
+  for (std::string word; original >> word;) mutant.original.push_back(word);
   return mutant;
 }
 
@@ -199,12 +205,8 @@ Verdict ReadGate(const CommandResult& run) {
   return verdict;
 }
 
-// The program is a test; else it is the simulator, which knows no such flag.
-bool IsTest(const Mutant& mutant) {
-  const std::optional<CommandResult> run =
-      Run({mutant.program, "--gtest_list_tests"});
-  return run.has_value() && run->exit_status.ok();
-}
+// The program is a test; else it is the simulator.
+bool IsTest(const Mutant& mutant) { return mutant.original.size() > 1; }
 
 Verdict Simulate(const Mutant& mutant, const Arguments& arguments,
                  uint64_t jobs) {
@@ -236,7 +238,8 @@ Verdict Simulate(const Mutant& mutant, const Arguments& arguments,
 // A test fails; if it runs seeds, it says which.
 Verdict Test(const Mutant& mutant) {
   Verdict verdict;
-  const std::optional<CommandResult> run = Run({mutant.program, kTestFilter});
+  const std::optional<CommandResult> run = Run(
+      {mutant.program, mutant.original[1], kTestFilter, "--gtest_fail_fast"});
   if (!run.has_value() || run->exit_status.ok()) return verdict;
   verdict.is_caught = true;
   for (absl::string_view line : absl::StrSplit(run->output, '\n')) {
@@ -309,22 +312,6 @@ class Tally {
   Table table_ = Table({"MUTANT", "KIND", "CAUGHT BY", "SEEDS", "CHOICES"});
 };
 
-// What is not mutated must pass what the others fail.
-bool PassesUnmutated(const fs::path& directory, const Arguments& arguments) {
-  constexpr absl::string_view kSuffix = "_unmutated";
-  bool passes = true;
-  for (const fs::directory_entry& file : fs::directory_iterator(directory)) {
-    const std::string name = file.path().filename().string();
-    if (!absl::EndsWith(name, kSuffix)) continue;
-    const Mutant none = {.name = name, .program = file.path().string()};
-    const Verdict verdict = Try(none, arguments, arguments.jobs);
-    if (!verdict.is_caught) continue;
-    std::cerr << name << ": " << verdict.sentence << "\n";
-    passes = false;
-  }
-  return passes;
-}
-
 // As many at a time as there may be processes, each of which has one.
 std::vector<Verdict> TryAll(const std::vector<Mutant>& mutants,
                             const Arguments& arguments) {
@@ -342,6 +329,22 @@ std::vector<Verdict> TryAll(const std::vector<Mutant>& mutants,
   for (uint64_t i = 0; i < arguments.jobs; ++i) threads.emplace_back(work);
   for (std::thread& thread : threads) thread.join();
   return verdicts;
+}
+
+// What is not mutated must pass what the others fail.
+bool PassesUnmutated(const std::vector<Mutant>& mutants,
+                     const Arguments& arguments) {
+  std::set<std::vector<std::string>> commands;
+  for (const Mutant& mutant : mutants) commands.insert(mutant.original);
+  bool passes = true;
+  for (const std::vector<std::string>& command : commands) {
+    const Mutant none = {.program = command.front(), .original = command};
+    const Verdict verdict = Try(none, arguments, arguments.jobs);
+    if (!verdict.is_caught) continue;
+    std::cerr << none.program << ", unmutated: " << verdict.sentence << "\n";
+    passes = false;
+  }
+  return passes;
 }
 
 int RunMutants(const std::vector<Mutant>& mutants, const Arguments& arguments) {
@@ -370,6 +373,8 @@ int Main(int argc, char** argv) {
       ->check(CLI::Range(1, 1024));
   app.add_flag("--without-shrinking", arguments.without_shrinking,
                "Do not shrink what failed");
+  app.add_flag("--without-originals", arguments.without_originals,
+               "Do not check that the unmutated programs pass");
   app.add_flag("--json", arguments.as_json, "End with one line of JSON");
   CLI11_PARSE(app, argc, argv);
 
@@ -391,12 +396,15 @@ int Main(int argc, char** argv) {
     return kUsage;
   }
   for (const Mutant& mutant : mutants) {
-    if (access(mutant.program.c_str(), X_OK) == 0) continue;
+    if (access(mutant.program.c_str(), X_OK) == 0 && !mutant.original.empty())
+      continue;
     std::cerr << "mutants: cannot run " << mutant.program
               << "; use tools/bazel run //tools:mutants\n";
     return kUsage;
   }
-  if (arguments.only.empty() && !PassesUnmutated(*directory, arguments)) {
+  const bool checks_originals =
+      arguments.only.empty() && !arguments.without_originals;
+  if (checks_originals && !PassesUnmutated(mutants, arguments)) {
     return kSomeUncaught;
   }
   return RunMutants(mutants, arguments);

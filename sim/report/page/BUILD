@@ -1,3 +1,5 @@
+load("//tools/build:room.bzl", "room")
+
 # Writes one self-contained HTML page that shows a run.
 
 # In the order in which the page runs them.
@@ -39,30 +41,16 @@ genrule(
     """ % " ".join(["$(location %s)" % script for script in SCRIPTS]),
 )
 
-cc_library(
-    name = "assets",
-    srcs = ["assets.cc"],
-    hdrs = ["assets.h"],
-    visibility = ["//visibility:private"],
-)
-
-cc_library(
+room(
     name = "page",
     srcs = [
+        "assets.cc",
         "data.cc",
-        "data.h",
         "page.cc",
     ],
-    hdrs = ["page.h"],
-    visibility = [
-        "//tests/sim:__subpackages__",
-        "//tools:__subpackages__",
-    ],
     deps = [
-        ":assets",
         "//sim/report:record",
-        "//sim/world:instant",
-        "@com_google_absl//absl/strings",
+        "//sim/world:describe",
         "@nlohmann_json//:json",
     ],
 )

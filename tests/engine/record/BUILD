@@ -1,17 +1,12 @@
-load("//tests/mutants:mutant.bzl", "test_of_mutants")
+load("//tools/build:room_tests.bzl", "room_tests")
 
-test_of_mutants(
-    name = "checkpoint_test",
-    size = "medium",
+room_tests(
+    name = "tests",
     deps = [
         "//engine/base:random",
-        "//engine/record:checkpoint",
-        "//engine/record:steps",
-        "//sim/run:runner",
-        "//sim/world:trace",
-        "//sim/world:world",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
+        "//engine/record",
+        "//sim/run",
+        "//sim/world",
+        "//sim/world:describe",
     ],
 )

@@ -28,11 +28,11 @@ constexpr int kMutations = 20'000;
 
 // --- Damage -----------------------------------------------------------------
 
-class EveryMessage : public testing::TestWithParam<size_t> {};
-INSTANTIATE_TEST_SUITE_P(Hostile, EveryMessage,
+class EveryHostileMessage : public testing::TestWithParam<size_t> {};
+INSTANTIATE_TEST_SUITE_P(Hostile, EveryHostileMessage,
                          testing::Range(size_t{0}, kMessageKinds));
 
-TEST_P(EveryMessage, IsHarmlessWhenItIsMutated) {
+TEST_P(EveryHostileMessage, IsHarmlessWhenItIsMutated) {
   MessageGenerator generator(/*seed=*/GetParam());
   Random random(/*seed=*/GetParam(), "mutations");
   for (int i = 0; i < kMutations / static_cast<int>(kMessageKinds); ++i) {
@@ -43,7 +43,7 @@ TEST_P(EveryMessage, IsHarmlessWhenItIsMutated) {
   }
 }
 
-TEST_P(EveryMessage, IsHarmlessWhenItIsCutShort) {
+TEST_P(EveryHostileMessage, IsHarmlessWhenItIsCutShort) {
   MessageGenerator generator(/*seed=*/GetParam());
   const std::string bytes = Encode(generator.DrawEnvelope(GetParam()));
   const absl::string_view body = Unsealed(bytes);

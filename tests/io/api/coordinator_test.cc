@@ -334,7 +334,7 @@ TEST_F(CoordinatorTest, ListsLocksInPages) {
   EXPECT_EQ(locks->back().key, "key/11199");
   PollUntil([&] { return member(2).GetLocksLocal("key/"); },
             [](const auto& local) {
-              return local->size() == static_cast<size_t>(kLocks);
+              return local.ok() && local->size() == static_cast<size_t>(kLocks);
             });
 }
 

@@ -1,20 +1,13 @@
-package(default_visibility = [
-    "//tests:__subpackages__",
-])
+load("//tools/build:room_tests.bzl", "room_tests")
 
-cc_test(
-    name = "conformance_test",
-    size = "medium",
-    srcs = ["conformance_test.cc"],
+room_tests(
+    name = "tests",
     deps = [
-        "//engine/base:check",
+        "//engine/base",
         "//engine/base:random",
-        "//io/driver:driver",
-        "//io/os:wait_deadline",
-        "//sim/world:world",
-        "//tests/io/secure:test_authority",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
+        "//io/driver",
+        "//io/os",
+        "//sim/world",
+        "//tests/io/secure:testing",
     ],
 )

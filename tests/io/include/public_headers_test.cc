@@ -12,7 +12,8 @@
 #include "gtest/gtest.h"
 
 // A file of the embedder's that has the same name as one of ours would do this.
-#if defined(IO_COORDINATOR_H_) || defined(ENGINE_IDS_H_)
+#if defined(IO_API_COORDINATOR_H_) || defined(ENGINE_TYPES_IDS_H_) || \
+    defined(IO_COORDINATOR_H_) || defined(ENGINE_IDS_H_)
 #error "an include guard without a prefix"
 #endif
 

@@ -20,7 +20,7 @@ namespace {
 
 using sim::Rate;
 
-enum class Deed {
+enum class LocalDeed {
   kAcquire,
   kRelease,
   kRenew,
@@ -41,10 +41,10 @@ enum class Deed {
   kGarbage,
 };
 // By their order above.
-const std::vector<uint64_t>& Weights() {
+const std::vector<uint64_t>& LocalWeights() {
   static const auto* const weights = new std::vector<uint64_t>{
       30, 12, 8, 5, 3, 3, 8, 6, 6, 6, 2, 1, 2, 2, 10, 2, 5, 1};
-  CHECK(weights->size() == static_cast<size_t>(Deed::kGarbage) + 1);
+  CHECK(weights->size() == static_cast<size_t>(LocalDeed::kGarbage) + 1);
   return *weights;
 }
 
@@ -90,57 +90,57 @@ void LocalProgram::Connect(const std::string& path, ProcessId process,
 void LocalProgram::Act() {
   chance_.BeginItem();
   if (silent_acts_ > 0) --silent_acts_;
-  switch (static_cast<Deed>(chance_.PickWeighted(Weights()))) {
-    case Deed::kAcquire:
+  switch (static_cast<LocalDeed>(chance_.PickWeighted(LocalWeights()))) {
+    case LocalDeed::kAcquire:
       Acquire(++last_id_);
       break;
-    case Deed::kRelease:
+    case LocalDeed::kRelease:
       Claim(LocalOperation::kRelease);
       break;
-    case Deed::kRenew:
+    case LocalDeed::kRenew:
       Claim(LocalOperation::kRenew);
       break;
-    case Deed::kReleaseStrangers:
+    case LocalDeed::kReleaseStrangers:
       ClaimStrangers(LocalOperation::kRelease);
       break;
-    case Deed::kRenewStrangers:
+    case LocalDeed::kRenewStrangers:
       ClaimStrangers(LocalOperation::kRenew);
       break;
-    case Deed::kKeep:
+    case LocalDeed::kKeep:
       AskAbout(LocalOperation::kKeep);
       break;
-    case Deed::kCheck:
+    case LocalDeed::kCheck:
       AskAbout(LocalOperation::kCheck);
       break;
-    case Deed::kAwaitLoss:
+    case LocalDeed::kAwaitLoss:
       AskAbout(LocalOperation::kAwaitLoss);
       break;
-    case Deed::kAwaitRevocation:
+    case LocalDeed::kAwaitRevocation:
       AskAbout(LocalOperation::kAwaitRevocation);
       break;
-    case Deed::kWithdraw:
+    case LocalDeed::kWithdraw:
       Withdraw();
       break;
-    case Deed::kListLocks:
+    case LocalDeed::kListLocks:
       Ask(LocalOperation::kListLocks);
       break;
-    case Deed::kListMembers:
+    case LocalDeed::kListMembers:
       Ask(LocalOperation::kListMembers);
       break;
-    case Deed::kStatus:
+    case LocalDeed::kStatus:
       Ask(LocalOperation::kStatus);
       break;
-    case Deed::kNumberAgain:
+    case LocalDeed::kNumberAgain:
       AcquireAgain();
       break;
-    case Deed::kWriteOn:
+    case LocalDeed::kWriteOn:
       break;
-    case Deed::kStopReading:
+    case LocalDeed::kStopReading:
       silent_acts_ = static_cast<int>(chance_.Between(uint64_t{1}, 20));
       break;
-    case Deed::kClose:
+    case LocalDeed::kClose:
       return Close();
-    case Deed::kGarbage:
+    case LocalDeed::kGarbage:
       SendGarbage();
       break;
   }

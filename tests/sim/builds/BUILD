@@ -9,8 +9,8 @@ cc_binary(
     testonly = True,
     srcs = ["hash_seeds.cc"],
     deps = [
-        "//sim/run:runner",
-        "//sim/world:trace",
+        "//sim/run",
+        "//sim/world:describe",
         "@com_google_absl//absl/strings",
         "@com_google_absl//absl/strings:str_format",
         "@com_google_absl//absl/time",

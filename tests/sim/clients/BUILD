@@ -1,49 +1,13 @@
-load("//tests/mutants:mutant.bzl", "test_of_mutants")
+load("//tools/build:room_tests.bzl", "room_tests")
 
-cc_test(
-    name = "history_test",
-    srcs = ["history_test.cc"],
+room_tests(
+    name = "tests",
     deps = [
-        "//engine/types:demand",
-        "//engine/types:ids",
-        "//engine/types:request",
-        "//sim/clients:history",
-        "//sim/world:instant",
-        "@com_google_absl//absl/status",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
-test_of_mutants(
-    name = "linearizability_test",
-    deps = [
-        "//engine/types:demand",
-        "//engine/types:ids",
         "//engine/base:random",
-        "//engine/types:request",
-        "//sim/clients:history",
-        "//sim/clients:linearizability",
-        "//sim/judge:demands",
-        "//sim/world:instant",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
-cc_test(
-    name = "resource_test",
-    srcs = ["resource_test.cc"],
-    deps = [
-        "//engine/types:ids",
-        "//sim/clients:resource",
+        "//engine/types",
+        "//sim/clients",
+        "//sim/judge",
         "//sim/world",
-        "//sim/world:chance",
-        "//sim/world:choices",
-        "//sim/world:host",
-        "//sim/world:instant",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
+        "//sim/world:describe",
     ],
 )

@@ -1,23 +1,12 @@
-cc_test(
-    name = "histogram_test",
-    size = "small",
-    srcs = ["histogram_test.cc"],
-    deps = [
-        "//tools/benchmark:histogram",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
+load("//tools/build:room_tests.bzl", "room_tests")
 
-cc_test(
-    name = "pair_workload_test",
-    srcs = ["pair_workload_test.cc"],
-    tags = ["exclusive"],  # three threads and an agent
+room_tests(
+    name = "tests",
+    options = {
+        "pair_workload_test": {"tags": ["exclusive"]},
+    },
     deps = [
-        "//tools/benchmark:cost_workload",
-        "//tools/benchmark:pair_workload",
-        "//tools/harness:agent_cluster",
-        "@com_google_absl//absl/status:statusor",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
+        "//tools/benchmark",
+        "//tools/harness",
     ],
 )

@@ -1,3 +1,5 @@
+load("//tools/build:room_tests.bzl", "room_tests")
+
 sh_test(
     name = "install_test",
     size = "medium",
@@ -46,17 +48,6 @@ sh_test(
     ],
 )
 
-cc_test(
-    name = "command_page_test",
-    size = "small",
-    srcs = ["command_page_test.cc"],
-    deps = [
-        "//tools/install:command_page",
-        "@cli11//:cli11",
-        "@com_google_googletest//:gtest_main",
-    ],
-)
-
 sh_test(
     name = "deb_test",
     srcs = ["deb_test.sh"],
@@ -64,5 +55,13 @@ sh_test(
     tags = [
         "local",
         "uninstrumented",
+    ],
+)
+
+room_tests(
+    name = "tests",
+    deps = [
+        "//tools/install:command_page",
+        "@cli11//:cli11",
     ],
 )

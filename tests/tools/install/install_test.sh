@@ -7,7 +7,7 @@ set -euo pipefail
 
 readonly install="${PWD}/tools/install/install"
 readonly outside="${PWD}/tests/tools/install/outside.cc"
-readonly c_program="${PWD}/tests/io/c_program_test.c"
+readonly c_program="${PWD}/tests/io/api/c_program_test.c"
 readonly cmake_lists="${PWD}/tests/tools/install/outside_cmake.txt"
 readonly prefix="${TEST_TMPDIR}/prefix"
 readonly work="${TEST_TMPDIR}/elsewhere"

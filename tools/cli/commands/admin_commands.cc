@@ -22,7 +22,7 @@ MemberInfo MemberOf(const Answer& answer) {
   return answer.members.empty() ? MemberInfo() : answer.members.front();
 }
 
-Json MemberToJson(const MemberInfo& member) {
+Json OutcomeWith(const MemberInfo& member) {
   Json body;
   body["outcome"] = OutcomeName(Outcome::kOk);
   AddText(body, "member", member.name);
@@ -49,7 +49,7 @@ ExitCode TransferLeader(const ClientOptions& options,
   const Answer& answer = asked.reply->answer;
   const MemberInfo leader = MemberOf(answer);
   if (options.json) {
-    Json body = MemberToJson(leader);
+    Json body = OutcomeWith(leader);
     body["term"] = answer.term.value();
     return Finish(WriteJson(body));
   }
@@ -65,7 +65,7 @@ ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
   const Answer& answer = asked.reply->answer;
   const MemberInfo member = MemberOf(answer);
   if (options.json) {
-    Json body = MemberToJson(member);
+    Json body = OutcomeWith(member);
     body["remaining_ms"] = absl::ToInt64Milliseconds(answer.remaining);
     return Finish(WriteJson(body));
   }

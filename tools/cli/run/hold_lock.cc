@@ -29,7 +29,7 @@ namespace cachalot::tools {
 
 namespace {
 
-constexpr absl::Duration ReleaseTimeout() { return absl::Seconds(2); }
+constexpr absl::Duration HeldReleaseTimeout() { return absl::Seconds(2); }
 
 // Whether the end of standard input means anything.
 bool InputCanEnd() {
@@ -120,7 +120,7 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
-    static_cast<void>(client.Call(release, ReleaseTimeout()));
+    static_cast<void>(client.Call(release, HeldReleaseTimeout()));
     return Fail(kProgram, written);
   }
   const End end = AwaitEnd(**belief);
@@ -137,7 +137,7 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   LetNextInterruptEndTheProcess();
   const bool is_late = (*belief)->end().Until() <= absl::ZeroDuration();
   const absl::StatusOr<LocalReply> reply =
-      client.Call(release, ReleaseTimeout());
+      client.Call(release, HeldReleaseTimeout());
   if (reply.ok() && reply->answer.outcome == Outcome::kNotHeld) {
     Complain(absl::StrCat("lost ", key, ": ", Escape(reply->answer.text)));
     return ExitCode::kLost;

@@ -1,16 +1,10 @@
-package(default_visibility = [
-    "//tests:__subpackages__",
-])
+load("//tools/build:room_tests.bzl", "room_tests")
 
-cc_test(
-    name = "memory_text_test",
-    size = "small",
-    srcs = ["memory_text_test.cc"],
+room_tests(
+    name = "tests",
     deps = [
-        "//engine/types:address",
-        "//io/telemetry:agent_status",
-        "//tools/cli/client:memory_text",
-        "@com_google_absl//absl/time",
-        "@com_google_googletest//:gtest_main",
+        "//engine/types",
+        "//io/telemetry",
+        "//tools/cli/client",
     ],
 )

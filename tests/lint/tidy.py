@@ -1,0 +1,41 @@
+#!/usr/bin/python3
+"""Runs clang-tidy on the given files of one room, as one translation unit."""
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+
+def tidy(files, scratch):
+    """Returns clang-tidy's exit code and findings."""
+    headers = [file for file in files if file.endswith(".h")]
+    sources = [file for file in files if not file.endswith(".h")]
+    unit = scratch / "unit.cc"
+    subprocess.run(["tools/build/join_sources.sh", unit, *sources], check=True)
+    text = unit.read_text() + "".join(f'#include "{header}"\n' for header in headers)
+    unit.write_text(text)
+
+    command = ["clang-tidy", "--quiet", "--config-file=.clang-tidy", str(unit)]
+    command.append("--header-filter=(%s)$" % "|".join(map(re.escape, headers or ["none"])))
+    if any(source.endswith("_test.cc") for source in sources):
+        # The analyzer takes seconds for each test, on paths through GoogleTest's macros.
+        command.append("--checks=-clang-analyzer-*")
+    command += ["--", "-std=c++20", "-iquote", ".", "-isystem", "io/include"]
+    result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def original_place(match):
+        lines = text.splitlines()[: int(match[1])]
+        for distance, line in enumerate(reversed(lines)):
+            if start := re.fullmatch(r'#line 1 "(.*)"', line):
+                return f"{start[1]}:{distance}"
+        return match[0]
+
+    return result.returncode, re.sub(re.escape(str(unit)) + r":(\d+)", original_place, result.stdout)
+
+
+if __name__ == "__main__":
+    code, findings = tidy(sys.argv[1:], pathlib.Path(os.environ["TEST_TMPDIR"]))
+    print(findings)
+    sys.exit(code)

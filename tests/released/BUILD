@@ -1,0 +1,46 @@
+load("//tools/build:room.bzl", "room")
+load("//tools/build:room_tests.bzl", "room_tests")
+
+FIXTURES = glob(["*.*.*/*"])
+
+room_tests(
+    data = FIXTURES,
+    deps = [
+        "//engine/wire",
+        "//io:coordinator",
+        "//io:election",
+        "//io:status_codes",
+        "//io/local",
+        "//io/telemetry",
+    ],
+)
+
+[sh_test(
+    name = name,
+    srcs = ["released_test.sh"],
+    args = [test_class],
+    data = FIXTURES + data + [
+        "released_test.py",
+        "survey.py",
+    ],
+    tags = tags,
+) for name, test_class, data, tags in [
+    ("interface_test", "Interface", ["//tools/install"], []),
+    ("sources_test", "Sources", ["//:WORKSPACE"], ["external"]),
+    ("stored_data_test", "StoredData", ["//tools:cachalot"], []),
+]]
+
+room(
+    name = "record_wire_main",
+    srcs = ["record_wire.cc"],
+    deps = [
+        "//engine/wire",
+        "//tests/engine/wire:testing",
+    ],
+)
+
+cc_binary(
+    name = "record_wire",
+    testonly = True,
+    deps = [":record_wire_main"],
+)

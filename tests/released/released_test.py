@@ -1,0 +1,108 @@
+"""The current build against the fixtures of each release. See README.md."""
+
+import json
+import pathlib
+import tarfile
+import tempfile
+import unittest
+
+from tests.released import survey
+
+RELEASES = sorted(pathlib.Path("tests/released").glob("[0-9]*"))
+PROGRAM = pathlib.Path("tools/cachalot").absolute()
+
+
+class ReleasedTest(unittest.TestCase):
+    def setUp(self):
+        self.assertTrue(RELEASES, "no fixtures were found")
+
+    def new_folder(self):
+        # Not under TEST_TMPDIR, whose path is too long for a Unix socket.
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
+
+    def assert_still_there(self, fixture, present):
+        for release in RELEASES:
+            released = set((release / fixture).read_text().splitlines())
+            self.assertTrue(released)
+            lost = "\n".join(sorted(released - present))
+            self.assertFalse(lost, f"{release.name} had these; add, but never remove or rename")
+
+
+class Interface(ReleasedTest):
+    def test_everything_that_was_released_is_still_there(self):
+        prefix = self.new_folder()
+        survey.output_of("tools/install/install", f"--prefix={prefix}")
+        self.assert_still_there("interface.txt", survey.facts(prefix, self.new_folder()))
+
+
+class Sources(ReleasedTest):
+    tree = pathlib.Path("WORKSPACE").resolve().parent
+
+    def test_names_of_rare_states_are_still_there(self):
+        self.assert_still_there("rare_names.txt", survey.source_names(self.tree))
+
+    def test_schemas_only_grow(self):
+        for release in RELEASES:
+            schemas = list(release.glob("*.fbs"))
+            self.assertTrue(schemas)
+            for old in schemas:
+                (new,) = [*self.tree.glob(f"engine/*/{old.name}")] or self.tree.glob(
+                    f"io/*/{old.name}"
+                )
+                result = survey.run("flatc", "--conform", old, new)
+                self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+
+
+class StoredData(ReleasedTest):
+    def unpacked(self):
+        for release in RELEASES:
+            folder = self.new_folder()
+            with tarfile.open(release / "stored.tar.xz") as archive:
+                for member in archive.getmembers():
+                    archive.extract(member, folder, set_attrs=False)
+                    (folder / member.name).chmod(member.mode)
+            yield folder, json.loads((folder / "expected.json").read_text())
+
+    def start(self, folder, name, *flags):
+        agent = survey.Agent(PROGRAM, folder, name, *flags, "--session-ttl", "1s")
+        self.enterContext(agent).await_grants()
+        return agent
+
+    def assert_grants_above(self, agent, token):
+        self.assertGreater(int(agent.ask("try", "new")["token"]), int(token))
+
+    def test_every_record_of_the_journal_is_read(self):
+        for folder, expected in self.unpacked():
+            dump = survey.output_of(PROGRAM, "journal", "dump", folder / "data", "--json")
+            records = [json.loads(line) for line in dump.splitlines()]
+            for old, new in zip(expected["journal"], records, strict=True):
+                self.assertEqual({key: new.get(key) for key in old}, old)
+
+    def test_a_data_directory_continues_its_cluster(self):
+        for folder, expected in self.unpacked():
+            agent = self.start(folder, "data", "--data-dir", folder / "data")
+            self.assertEqual(agent.ask("status")["cluster"], expected["data"]["cluster"])
+            self.assertIn("stored text", agent.run("value", "kept").stdout)
+            self.assert_grants_above(agent, expected["data"]["last_token"])
+
+    def test_a_state_directory_remembers_its_cluster(self):
+        for folder, expected in self.unpacked():
+            agent = self.start(
+                folder, "state", "--state-dir", folder / "state", "--log-format", "json"
+            )
+            log = [json.loads(line) for line in (folder / "state.log").read_text().splitlines()]
+            (read,) = [record for record in log if record["event"] == "memory_read"]
+            self.assertTrue(expected["state"]["cluster"].startswith(read["cluster"]), read)
+            self.assertEqual(read["starts"], 2)
+            self.assert_grants_above(agent, expected["state"]["last_token"])
+
+    def test_a_backup_is_restored(self):
+        for folder, expected in self.unpacked():
+            restore = ["snapshot", "restore", folder / "backup", folder / "new"]
+            self.assertIn(expected["restored_above"], survey.output_of(PROGRAM, *restore))
+            agent = self.start(folder, "new", "--data-dir", folder / "new")
+            self.assert_grants_above(agent, expected["restored_above"])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,108 @@
+"""A folder as one library that is compiled in one or a few translation units."""
+
+load("//tests/lint:tidy.bzl", "tidy_test")
+
+# Every room may use these. //tests/purity limits them for engine/ and sim/.
+ABSEIL = ["@com_google_absl//absl/" + name for name in [
+    "algorithm:container",
+    "base:core_headers",
+    "container:btree",
+    "container:flat_hash_map",
+    "container:flat_hash_set",
+    "container:inlined_vector",
+    "functional:any_invocable",
+    "functional:function_ref",
+    "numeric:int128",
+    "status",
+    "status:statusor",
+    "strings",
+    "strings:cord",
+    "strings:str_format",
+    "synchronization",
+    "time",
+    "types:span",
+]]
+
+# Which top-level folders may depend on the rooms of each.
+_USERS = {
+    "engine": ["engine", "io", "sim", "tests", "tools"],
+    "io": ["io", "tests", "tools"],
+    "sim": ["sim", "tests", "tools"],
+    "tests": ["tests"],
+    "tools": ["tests", "tools"],
+}
+
+# Lets g++ grow to 512 MiB before it collects garbage. clang ignores the parameter.
+_RARE_COLLECTION = ["--param=ggc-min-heapsize=524288", "-Wno-unused-command-line-argument"]
+
+def _optimization(top):
+    # The tests simulate thousands of clusters, so the engine and the simulator
+    # are optimized by default, too. They keep their assertions.
+    # engine/record is not worth it: its templates take longest to compile.
+    is_hot = top in ["engine", "sim"] and native.package_name() != "engine/record"
+    return select({
+        # g++ is as fast with -Og as with -O0, and writes a third of the code.
+        "//tools/build:fastbuild": ["-O1" if is_hot else "-Og"] + _RARE_COLLECTION,
+        "//tools/build:separate_fastbuild": ["-O1" if is_hot else "-O0"],
+        # Inlines position-independent code as that of a program is inlined.
+        # Mutants need the default: see tests/mutants/mutant.bzl.
+        "//tools/build:opt": ["-fno-semantic-interposition"],
+        "//conditions:default": [],
+    })
+
+def _joined(name, srcs, units):
+    """Generates `units` files that contain the sources, and returns their names."""
+    if len(srcs) < 2:
+        return srcs
+    outs = []
+    for unit in range(units):
+        out = "%s_unit%d.cc" % (name, unit + 1)
+        part = srcs[unit * len(srcs) // units:(unit + 1) * len(srcs) // units]
+        native.genrule(
+            name = out[:-len(".cc")],
+            srcs = part,
+            outs = [out],
+            cmd = "$(location //tools/build:join_sources.sh) $@ $(SRCS)",
+            tags = ["manual"],
+            tools = ["//tools/build:join_sources.sh"],
+            visibility = ["//visibility:private"],
+        )
+        outs.append(out)
+    return outs
+
+def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], copts = [], **kwargs):
+    """A cc_library whose sources are compiled together, and the test that lints its new files.
+
+    Args:
+      name: of the library.
+      srcs: its .cc files; by default all in the folder that are not tests.
+      hdrs: its headers; by default all in the folder.
+      exclude: patterns of files that the defaults leave out.
+      units: the number of translation units that the sources are divided into.
+      deps: what its files include, besides Abseil.
+      copts: as for cc_library.
+      **kwargs: as for cc_library.
+    """
+    if srcs == None:
+        srcs = native.glob(["*.cc"], exclude = exclude + ["*_test.cc"])
+    if hdrs == None:
+        hdrs = native.glob(["*.h"], exclude = exclude)
+
+    # For the public headers and for mutants, which are copies of these files.
+    native.exports_files(native.glob(["*.cc", "*.h"]))
+    top = native.package_name().partition("/")[0]
+    kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
+    kwargs.setdefault("testonly", top == "tests")
+    native.cc_library(
+        name = name,
+        srcs = select({
+            "//tools/build:separate_sources": srcs,
+            "//conditions:default": _joined(name, srcs, units),
+        }),
+        hdrs = hdrs,
+        copts = _optimization(top) + copts,
+        linkstatic = True,
+        deps = ABSEIL + deps,
+        **kwargs
+    )
+    tidy_test(name, srcs + hdrs)
