@@ -32,7 +32,8 @@ def tidy(files, scratch):
                 return f"{start[1]}:{distance}"
         return match[0]
 
-    return result.returncode, re.sub(re.escape(str(unit)) + r":(\d+)", original_place, result.stdout)
+    findings = re.sub(re.escape(str(unit)) + r":(\d+)", original_place, result.stdout)
+    return result.returncode, findings
 
 
 if __name__ == "__main__":

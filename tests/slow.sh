@@ -1,0 +1,41 @@
+#!/bin/bash
+#
+# The checks that are too slow for every commit. See tests/README.md.
+#
+#   tests/slow.sh [clang] [asan] [tsan] [mutants]     by default all four
+#
+# A failed stage does not stop the others. Bazel's disk cache keeps what has
+# been built, so an interrupted run continues quickly.
+
+set -uo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/.." || exit 1
+
+(($# > 0)) || set -- clang asan tsan mutants
+for stage in "$@"; do
+  if [[ ! "${stage}" =~ ^(clang|asan|tsan|mutants)$ ]]; then
+    echo "tests/slow.sh: unknown stage \"${stage}\"; use clang, asan, tsan or mutants" >&2
+    exit 2
+  fi
+done
+
+run_stage() {
+  if [[ "$1" == mutants ]]; then
+    tools/bazel run //tools:mutants -- --without-shrinking
+  else
+    tools/bazel test //... --config="$1" --keep_going
+  fi
+}
+
+status=0
+summary=()
+for stage in "$@"; do
+  began="${SECONDS}"
+  result=passed
+  if ! run_stage "${stage}"; then
+    result=FAILED
+    status=1
+  fi
+  summary+=("${stage}: ${result} in $(((SECONDS - began + 30) / 60)) min")
+done
+printf '%s\n' "${summary[@]}"
+exit "${status}"
