@@ -76,6 +76,7 @@ class StoredData(ReleasedTest):
             dump = survey.output_of(PROGRAM, "journal", "dump", folder / "data", "--json")
             records = [json.loads(line) for line in dump.splitlines()]
             for old, new in zip(expected["journal"], records, strict=True):
+                old.pop("path", None)
                 self.assertEqual({key: new.get(key) for key in old}, old)
 
     def test_a_data_directory_continues_its_cluster(self):

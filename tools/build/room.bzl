@@ -38,8 +38,7 @@ _RARE_COLLECTION = ["--param=ggc-min-heapsize=524288", "-Wno-unused-command-line
 def _optimization(top):
     # The tests simulate thousands of clusters, so the engine and the simulator
     # are optimized by default, too. They keep their assertions.
-    # engine/record is not worth it: its templates take longest to compile.
-    is_hot = top in ["engine", "sim"] and native.package_name() != "engine/record"
+    is_hot = top in ["engine", "sim"]
     return select({
         # g++ is as fast with -Og as with -O0, and writes a third of the code.
         "//tools/build:fastbuild": ["-O1" if is_hot else "-Og"] + _RARE_COLLECTION,
