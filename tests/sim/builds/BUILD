@@ -35,7 +35,7 @@ _BUILDS = [
 ]
 
 # The build that differs most from the current one, which is by g++, optimised, with
-# assertions. A build compiles about 60 files each time the engine changes, so the
+# assertions. Each build compiles the engine and the simulator again, so the
 # others wait until somebody asks which difference it is.
 sh_test(
     name = "builds_test",
