@@ -13,6 +13,8 @@ SHARES = 48
 
 SIMULATOR = "//tools:simulate"
 
+_HEADERS = "//tools/build:common_headers"
+
 def _without_opt_impl(settings, _attr):
     mode = settings["//command_line_option:compilation_mode"]
     return {"//command_line_option:compilation_mode": "fastbuild" if str(mode) == "opt" else str(mode)}
@@ -70,8 +72,9 @@ def _mutant(name, source, test):
         # The original's includes are checked.
         features = ["-layering_check"],
         linkopts = ["-Wl,--allow-multiple-definition", "-s"],
-        copts = ["-O1" if is_simulator else "-O0"],
-        deps = ["//tools/simulator:simulate_main" if is_simulator else test + "_body"],
+        copts = ["-O1" if is_simulator else "-Og", "$(PRECOMPILED)"],
+        toolchains = [_HEADERS],
+        deps = [_HEADERS, "//tools/simulator:simulate_main" if is_simulator else test + "_body"],
         **common
     )
     _mutant_files(name = name + "_files", srcs = [name], **common)

@@ -1,3 +1,5 @@
+load(":precompiled.bzl", "precompiled_header")
+
 # The macros from which the BUILD files are made. See README.md.
 
 package(default_visibility = ["//:__subpackages__"])
@@ -24,4 +26,63 @@ config_setting(
 config_setting(
     name = "opt",
     values = {"compilation_mode": "opt"},
+)
+
+_COMMON_HEADERS = [
+    "absl/algorithm/container.h",
+    "absl/container/btree_map.h",
+    "absl/container/btree_set.h",
+    "absl/container/flat_hash_map.h",
+    "absl/container/inlined_vector.h",
+    "absl/status/statusor.h",
+    "absl/strings/str_cat.h",
+    "absl/strings/str_format.h",
+    "absl/strings/str_join.h",
+    "absl/strings/str_split.h",
+    "absl/synchronization/mutex.h",
+    "absl/time/time.h",
+    "algorithm",
+    "array",
+    "atomic",
+    "chrono",
+    "deque",
+    "filesystem",
+    "flatbuffers/flatbuffers.h",
+    "fstream",
+    "functional",
+    "iostream",
+    "map",
+    "memory",
+    "mutex",
+    "optional",
+    "set",
+    "sstream",
+    "stop_token",
+    "string",
+    "thread",
+    "variant",
+    "vector",
+]
+
+# g++ accepts a header precompiled with -Og for -O1, but not for -O0.
+_OPTIMIZATION = select({
+    ":fastbuild": ["-Og"],
+    ":opt": ["-fno-semantic-interposition"],
+    "//conditions:default": [],
+})
+
+precompiled_header(
+    name = "common_headers",
+    copts = _OPTIMIZATION,
+    headers = _COMMON_HEADERS,
+)
+
+precompiled_header(
+    name = "test_headers",
+    testonly = True,
+    copts = _OPTIMIZATION,
+    headers = _COMMON_HEADERS + [
+        "gmock/gmock.h",
+        "nlohmann/json.hpp",
+    ],
 )

@@ -92,6 +92,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
     kwargs.setdefault("testonly", top == "tests")
+    precompiled = "//tools/build:test_headers" if top == "tests" else "//tools/build:common_headers"
     native.cc_library(
         name = name,
         srcs = select({
@@ -99,9 +100,10 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
             "//conditions:default": _joined(name, srcs, units),
         }),
         hdrs = hdrs,
-        copts = _optimization(top) + copts,
+        copts = _optimization(top) + ["$(PRECOMPILED)"] + copts,
         linkstatic = True,
-        deps = ABSEIL + deps,
+        toolchains = [precompiled],
+        deps = ABSEIL + [precompiled] + deps,
         **kwargs
     )
     tidy_test(name, srcs + hdrs)
