@@ -14,6 +14,7 @@ room(
     deps = [
         "//engine/base",
         "//engine/base:random",
+        "//engine/storage",
         "//engine/types",
         "//io/local",
         "//sim/clients",

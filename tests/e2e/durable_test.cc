@@ -22,6 +22,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "nlohmann/json.hpp"
+#include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
 #include "tools/harness/agent_cluster.h"
 
@@ -48,6 +49,7 @@ class DurableTest : public testing::Test {
     for (int i = 0; i < cluster_.size(); ++i) {
       const absl::Status status = cluster_.AwaitVoters(i, Patience());
       ASSERT_TRUE(status.ok()) << status;
+      ASSERT_EQ(AwaitSavedCluster(cluster_, i, Patience()), absl::OkStatus());
     }
   }
   void KillAll() {
@@ -92,7 +94,10 @@ class DurableTest : public testing::Test {
 
   void Damage(int agent) {
     for (const fs::path& file : JournalOf(agent)) {
-      std::fstream(file, std::ios::in | std::ios::out).seekp(100).put('!');
+      // The byte is part of a random id, so any constant could match it.
+      std::fstream bytes(file, std::ios::in | std::ios::out);
+      const int byte = bytes.seekg(100).get();
+      bytes.seekp(100).put(static_cast<char>(~byte));
     }
   }
 

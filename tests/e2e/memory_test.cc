@@ -27,6 +27,7 @@
 #include "gtest/gtest.h"
 #include "io/disk/state_dir.h"
 #include "nlohmann/json.hpp"
+#include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
 #include "tools/harness/agent_cluster.h"
 
@@ -315,6 +316,9 @@ class MemoryOfThreeTest : public testing::Test {
     EXPECT_TRUE(cluster_.StartAll().ok());
     const absl::Status status = cluster_.AwaitVoters(0, Patience());
     EXPECT_TRUE(status.ok()) << status;
+    for (int i = 0; i < cluster_.size(); ++i) {
+      EXPECT_EQ(AwaitSavedCluster(cluster_, i, Patience()), absl::OkStatus());
+    }
   }
 
   json Status(int agent) const { return cluster_.Ask(agent, {"status"}).body; }
