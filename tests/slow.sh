@@ -19,10 +19,14 @@ for stage in "$@"; do
 done
 
 run_stage() {
+  local tags=-own_build
+  [[ "$1" == clang ]] || tags+=,-uninstrumented
   if [[ "$1" == mutants ]]; then
     tools/bazel run //tools:mutants -- --without-shrinking
   else
-    tools/bazel test //... --config="$1" --keep_going
+    # own_build: the comparison of builds, and the share of the mutants.
+    tools/bazel test //... --config="$1" --keep_going \
+      --build_tag_filters="${tags}" --test_tag_filters="${tags}"
   fi
 }
 

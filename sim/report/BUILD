@@ -1,8 +1,9 @@
-load("//tools/build:room.bzl", "room")
+load("//tools/build:room.bzl", "QUICK_TO_COMPILE", "room")
 
 room(
     name = "report",
     exclude = ["record.*"],
+    copts = QUICK_TO_COMPILE,
     deps = [
         ":record",
         "//engine/types",

@@ -72,7 +72,7 @@ def _mutant(name, source, test):
         # The original's includes are checked.
         features = ["-layering_check"],
         linkopts = ["-Wl,--allow-multiple-definition", "-s"],
-        copts = ["-O1" if is_simulator else "-Og", "$(PRECOMPILED)"],
+        copts = ["-Og", "$(PRECOMPILED)"],
         toolchains = [_HEADERS],
         deps = [_HEADERS, "//tools/simulator:simulate_main" if is_simulator else test + "_body"],
         **common
@@ -119,12 +119,13 @@ def mutants(name, caught_by):
             define_values = {"planted_bugs": str(share)},
         )
         shares[":share_%d" % share] = names[share::SHARES]
-    _mutant_files(name = "share", testonly = True, srcs = select(shares))
+    _mutant_files(name = "share", testonly = True, srcs = select(shares), tags = ["manual"])
     native.sh_test(
         name = name + "_test",
         size = "large",
         srcs = ["mutants_test.sh"],
         data = [":share", "//tools:some_mutants"],
+        tags = ["own_build"],
     )
     native.sh_test(
         name = "patches_test",

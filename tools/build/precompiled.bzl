@@ -31,7 +31,9 @@ def _precompiled_header_impl(ctx):
     toolchain = find_cpp_toolchain(ctx)
     files = []
     flags = ""
-    if "clang" not in toolchain.compiler_executable:
+
+    # Not in other workspaces, whose toolchains are unknown.
+    if "clang" not in toolchain.compiler_executable and not ctx.label.workspace_name:
         header = ctx.actions.declare_file(ctx.label.name + "_precompiled.h")
         ctx.actions.write(header, "".join(["#include <%s>\n" % name for name in ctx.attr.headers]))
         files = [header, _precompile(ctx, toolchain, header)]

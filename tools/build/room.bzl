@@ -35,6 +35,9 @@ _USERS = {
 # Lets g++ grow to 512 MiB before it collects garbage. clang ignores the parameter.
 _RARE_COLLECTION = ["--param=ggc-min-heapsize=524288", "-Wno-unused-command-line-argument"]
 
+# For code whose speed matters in no build.
+QUICK_TO_COMPILE = ["-Og"]
+
 def _optimization(top):
     # The tests simulate thousands of clusters, so the engine and the simulator
     # are optimized by default, too. They keep their assertions.

@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room")
+load("//tools/build:room.bzl", "QUICK_TO_COMPILE", "room")
 
 # The programs of the simulator: //tools:simulate, :explore and :mutants.
 
@@ -9,6 +9,7 @@ room(
         "mutants.cc",
         "simulate.cc",
     ],
+    copts = QUICK_TO_COMPILE,
     deps = [
         "//sim/report",
         "//sim/report:record",
@@ -23,6 +24,7 @@ room(
 room(
     name = "simulate_main",
     srcs = ["simulate.cc"],
+    copts = QUICK_TO_COMPILE,
     hdrs = [],
     alwayslink = True,
     deps = [

@@ -49,6 +49,7 @@ sh_test(
         ":clang_bare",
         ":hash_seeds",
     ],
+    tags = ["own_build"],
 )
 
 # All of them; takes long.
