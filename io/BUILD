@@ -4,10 +4,7 @@ load("//tools/build:room.bzl", "room")
 # The labels and include paths ("io/election.h") that releases up to 0.9.0 made
 # public. New programs use //:cachalot.
 
-exports_files([
-    "README.md",
-    "locks.md",
-])
+exports_files(["README.md"])
 
 forwarding_headers(
     name = "released_paths",

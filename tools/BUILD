@@ -3,13 +3,7 @@
 
 package(default_visibility = ["//tests:__subpackages__"])
 
-exports_files([
-    "README.md",
-    "bazel",
-    "cookbook.md",
-    "fencing.md",
-    "monitoring.md",
-])
+exports_files(["bazel"])
 
 # Lays the library and its programs down under a folder.
 alias(

@@ -148,9 +148,9 @@ class AsyncCoordinator {
   void GetAsync(absl::string_view key, GetOptions options, StateCallback done);
 
   // OK if `token` held `key` at the leader at some instant of the call: for a
-  // resource that cannot remember tokens (tools/fencing.md). The uses of one
-  // cached grant are not told apart.
-  // Errors: FailedPrecondition (it did not), InvalidArgument, Unavailable.
+  // resource that cannot remember tokens (tools/docs/fencing.md). The uses of
+  // one cached grant are not told apart. Errors: FailedPrecondition (it did
+  // not), InvalidArgument, Unavailable.
   void VerifyAsync(absl::string_view key, FencingToken token,
                    StatusCallback done);
 

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <cstddef>
 #include <cstring>
+#include <deque>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -17,6 +19,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/time/time.h"
@@ -30,6 +34,8 @@
 #include "io/api/version.h"
 #include "io/os/escape.h"
 #include "io/service/grant.h"
+#include "io/telemetry/log.h"
+#include "io/telemetry/log_event.h"
 
 using cachalot::Coordinator;
 using cachalot::CoordinatorOptions;
@@ -40,6 +46,16 @@ using cachalot::LockMode;
 using cachalot::LockOptions;
 
 struct cachalot_member {
+  // Written by the logger's thread.
+  struct Log {
+    static constexpr size_t kLinesMax = 1024;
+
+    std::mutex mutex;
+    std::deque<std::string> lines;  // guarded by mutex
+  };
+
+  std::shared_ptr<Log> log = std::make_shared<Log>();
+  pid_t process = getpid();  // in a child of fork() the mutex may be held
   std::unique_ptr<Coordinator> coordinator;
 };
 
@@ -83,6 +99,12 @@ static_assert(CACHALOT_UNAVAILABLE ==
 static_assert(CACHALOT_DATA_LOSS ==
               static_cast<int>(absl::StatusCode::kDataLoss));
 static_assert(CACHALOT_LOST == static_cast<int>(cachalot::Belief::kLost));
+
+// A field in the place of trailing padding would not change `size`.
+static_assert(offsetof(cachalot_member_options, log_level) + sizeof(char*) ==
+              sizeof(cachalot_member_options));
+static_assert(offsetof(cachalot_lock_options, padding) + sizeof(int32_t) ==
+              sizeof(cachalot_lock_options));
 
 // Without a destructor: exit() runs those of a thread before what was
 // registered with atexit(), which may release a lock.
@@ -154,9 +176,32 @@ CoordinatorOptions ToOptions(const cachalot_member_options& given) {
   return options;
 }
 
+absl::Status KeepLog(const char* level_name,
+                     std::shared_ptr<cachalot_member::Log> log,
+                     CoordinatorOptions& options) {
+  if (level_name == nullptr) return absl::OkStatus();
+  options.log = [log = std::move(log)](const cachalot::LogRecord& record) {
+    const std::lock_guard<std::mutex> guard(log->mutex);
+    if (log->lines.size() == log->kLinesMax) log->lines.pop_front();
+    log->lines.push_back(absl::StrCat(LogLevelName(record.level), " ",
+                                      LogEventName(record.event), ": ",
+                                      record.message));
+  };
+  using enum cachalot::LogLevel;
+  for (const cachalot::LogLevel level : {kDebug, kInfo, kWarning, kError}) {
+    options.log_level = level;
+    if (absl::EqualsIgnoreCase(LogLevelName(level), level_name)) {
+      return absl::OkStatus();
+    }
+  }
+  return absl::InvalidArgumentError(
+      "log_level must be debug, info, warning or error");
+}
+
 absl::StatusOr<LockMode> ToMode(const char* name) {
   if (Text(name).empty()) return LockMode::kExclusive;
-  const std::optional<LockMode> mode = cachalot::ParseLockMode(name);
+  const std::optional<LockMode> mode =
+      cachalot::ParseLockMode(absl::AsciiStrToLower(name));
   if (mode.has_value()) return *mode;
   return absl::InvalidArgumentError(absl::StrCat(
       "\"", cachalot::Escape(name), "\" is not a mode: say exclusive, ",
@@ -238,11 +283,27 @@ cachalot_status cachalot_member_create(const cachalot_member_options* options,
   *member = nullptr;
   const absl::StatusOr<cachalot_member_options> read = Read(options);
   if (!read.ok()) return Return(read.status());
+  auto created = std::make_unique<cachalot_member>();
+  CoordinatorOptions settings = ToOptions(*read);
+  const absl::Status logs = KeepLog(read->log_level, created->log, settings);
+  if (!logs.ok()) return Return(logs);
   absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
-      Coordinator::Create(ToOptions(*read));
+      Coordinator::Create(std::move(settings));
   if (!coordinator.ok()) return Return(coordinator.status());
-  *member = new cachalot_member{*std::move(coordinator)};
+  created->coordinator = *std::move(coordinator);
+  *member = created.release();
   return CACHALOT_OK;
+}
+
+int32_t cachalot_member_read_log(cachalot_member* member, char* line,
+                                 size_t size) {
+  if (member->process != getpid()) return 0;
+  cachalot_member::Log& log = *member->log;
+  const std::lock_guard<std::mutex> guard(log.mutex);
+  if (log.lines.empty()) return 0;
+  absl::SNPrintF(line, size, "%s", log.lines.front());
+  log.lines.pop_front();
+  return 1;
 }
 
 cachalot_status cachalot_member_connect(cachalot_member* member,
@@ -341,6 +402,16 @@ uint64_t cachalot_lock_token(const cachalot_lock* lock) {
 
 int64_t cachalot_lock_remaining_ns(const cachalot_lock* lock) {
   return absl::ToInt64Nanoseconds(lock->held.remaining());
+}
+
+const char* cachalot_lock_loss_reason(const cachalot_lock* lock) {
+  // Belief ends by the clock, perhaps before the member's thread has noticed.
+  const bool is_over = lock->held.remaining() == absl::ZeroDuration();
+  const cachalot::LossReason reason = lock->held.loss_reason();
+  return cachalot::LossReasonName(is_over &&
+                                          reason == cachalot::LossReason::kNone
+                                      ? cachalot::LossReason::kExpired
+                                      : reason);
 }
 
 const void* cachalot_lock_value(const cachalot_lock* lock, size_t number,

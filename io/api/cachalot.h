@@ -61,6 +61,8 @@ typedef enum cachalot_status {
   CACHALOT_FAILED_PRECONDITION = 9, /* not held, or lost; closed */
   /* To wait would be a deadlock: release what you hold, and begin again. */
   CACHALOT_ABORTED = 10,
+  CACHALOT_OUT_OF_RANGE = 11,
+  CACHALOT_UNIMPLEMENTED = 12, /* a later version wrote the stored data */
   CACHALOT_INTERNAL = 13,
   CACHALOT_UNAVAILABLE = 14, /* no leader was reached in time */
   CACHALOT_DATA_LOSS = 15    /* what a disk has is damaged */
@@ -103,6 +105,9 @@ typedef struct cachalot_member_options {
   const char* ca_file;
   const char* crl_file;
   const char* record_dir;
+  /* "debug", "info", "warning" or "error": the member keeps its log from this
+   * level up for cachalot_member_read_log(). NULL: it keeps none. */
+  const char* log_level;
 } cachalot_member_options;
 
 /* Binds, and begins to look for the cluster. On success `*member` is to be
@@ -117,6 +122,11 @@ cachalot_status cachalot_member_connect(cachalot_member* member,
  * it does not. The uses of one cached grant are not told apart. */
 cachalot_status cachalot_member_verify(cachalot_member* member, const char* key,
                                        uint64_t token);
+/* Removes the oldest line of the log and writes it to `line`, cut to fit `size`
+ * bytes with its zero: "LEVEL EVENT: MESSAGE". Returns 0 if there is none, and
+ * never waits. Only the latest 1024 lines are kept. */
+int32_t cachalot_member_read_log(cachalot_member* member, char* line,
+                                 size_t size);
 /* Releases all locks and leaves the cluster. Then only destroying it is of
  * use. */
 cachalot_status cachalot_member_leave(cachalot_member* member);
@@ -174,6 +184,7 @@ typedef struct cachalot_lock_options {
   /* Not 0: the lock stays with this member after its release until another
    * wants it, and is taken again without the network. Includes `renew`. */
   int32_t cache;
+  int32_t padding; /* ignored; with it, a later field changes the size */
 } cachalot_lock_options;
 
 /* Takes `key` (1 to 1024 bytes), waiting in the order of arrival. `options` may
@@ -204,6 +215,9 @@ uint64_t cachalot_lock_token(const cachalot_lock* lock);
 /* For how many nanoseconds nobody else can hold the lock, by a fresh look at
  * the clock. 0 once it is lost, and from then on. */
 int64_t cachalot_lock_remaining_ns(const cachalot_lock* lock);
+/* Why the lock is lost, in a word ("expired", "revoked", "released"), or
+ * "none". Never freed. */
+const char* cachalot_lock_loss_reason(const cachalot_lock* lock);
 /* The value that the lock had when it was granted: `*size` bytes, valid as long
  * as the lock. `number`: 0 is its key, 1 the first of `also`. */
 const void* cachalot_lock_value(const cachalot_lock* lock, size_t number,

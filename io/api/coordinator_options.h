@@ -102,12 +102,13 @@ struct CoordinatorOptions {
   // With `certificates`: "HOST:PORT" or ":PORT" at which programs on other
   // machines are served as those at the local socket are. Empty: none are.
   std::string clients;
-  // Rules that say what the programs at both may do (tools/security.md). Empty:
-  // those of this machine may do everything, others may take and read locks.
+  // Rules that say what the programs at both may do (tools/docs/security.md).
+  // Empty: those of this machine may do everything, others may take and read
+  // locks.
   std::string access_file;
   // A directory of its own, in which the latest steps of this member are kept
-  // for `cachalot replay`. The member then has one more thread, and forks a
-  // short-lived child now and then (io/record/README.md). Empty: none.
+  // for `cachalot replay`. The member then has one more thread, and pauses
+  // now and then to encode its state (io/record/README.md). Empty: none.
   std::string record_dir;
   // How much it takes on the disk. At least 1 MiB.
   uint64_t record_bytes = uint64_t{1} << 30;

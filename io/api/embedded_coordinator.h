@@ -35,10 +35,11 @@ namespace cachalot {
 class EmbeddedCoordinator : public AsyncCoordinator {
  public:
   // Binds and begins to look for the cluster. Waits for nothing, and starts no
-  // thread, if `bind`, `advertise` and `seeds` are numeric addresses and
-  // `local_socket_group` is a number or empty. For names it waits for the name
-  // service, for those of seeds up to SeedTiming::first_answer_max, and has
-  // threads that look seeds up for as long as it lives.
+  // thread, if it has no directory, `bind`, `advertise` and `seeds` are numeric
+  // addresses and `local_socket_group` is a number or empty. For names it waits
+  // for the name service, for those of seeds up to
+  // SeedTiming::first_answer_max, and has threads that look seeds up for as
+  // long as it lives.
   //
   // Errors: those of Coordinator::Create().
   static absl::StatusOr<std::unique_ptr<EmbeddedCoordinator>> Create(

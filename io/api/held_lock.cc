@@ -120,7 +120,8 @@ void HeldLock::SetValueAsync(absl::string_view value, ValueOptions options,
   PostIfHeld(*service_, state(), std::move(done),
              [service = service_.get(), claim = std::move(claim),
               value = std::string(value),
-              stays = options.stays](LockService::AnswerCallback done) {
+              stays = options.stays || grant_->keeps_values()](
+                 LockService::AnswerCallback done) {
                service->SetValue(claim, value, stays, std::move(done));
              });
 }

@@ -102,6 +102,9 @@ class [[nodiscard]] HeldLock {
   void SetValueAsync(absl::string_view value, ValueOptions options,
                      StatusCallback done);
 
+  // Every later SetValue() acts as with ValueOptions::stays.
+  void KeepValues() { grant_->KeepValues(); }
+
   // The holder gets on with its work (LockOptions::must_progress). Costs
   // nothing: call it wherever that is true.
   void MadeProgress() { grant_->NoteProgress(); }

@@ -63,7 +63,7 @@ Caller Caller::OfCertificate(absl::string_view name) {
 bool Caller::is_remote() const { return absl::StartsWith(name(), "cert:"); }
 
 std::optional<Right> ParseRight(absl::string_view word) {
-  const auto found = absl::c_find(kRightNames, word);
+  const auto found = absl::c_find(kRightNames, absl::AsciiStrToLower(word));
   if (found == kRightNames.end()) return std::nullopt;
   return static_cast<Right>(found - kRightNames.begin());
 }
@@ -135,21 +135,34 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
     absl::string_view line) {
   std::vector<absl::string_view> words =
       absl::StrSplit(line, absl::ByAnyChar(" \t"), absl::SkipEmpty());
+  // The rights may have blanks around their commas.
+  while (words.size() > 3 && (absl::EndsWith(words[1], ",") ||
+                              (words[2][0] == ',' && words[3][0] != '#'))) {
+    words[1] = {words[1].data(),
+                static_cast<size_t>(words[2].end() - words[1].begin())};
+    words.erase(words.begin() + 2);
+  }
   // Only there: a key may begin with a #.
   if (words.size() > 3 && words[3][0] == '#') words.resize(3);
   if (words.size() != 3) {
     return absl::InvalidArgumentError(
-        "a rule has three words, such as \"cert:web-1 acquire,force jobs/*\"");
+        "a rule has three words: the client, its rights, and one key or "
+        "prefix, as in \"cert:web-1 acquire,force jobs/*\"");
   }
   absl::StatusOr<KeyPattern> who = ParseWho(words[0]);
   if (!who.ok()) return who.status();
   std::optional<KeyPattern> keys = KeyPattern::Parse(words[2]);
   if (!keys.has_value()) {
-    return Wrong(words[2], "has a * that is not its end, or a wrong backslash");
+    return Wrong(words[2],
+                 "has a * that is not its end, or a wrong backslash; write one "
+                 "key or prefix in each rule, without quotes");
   }
   Rule rule = {.who = *std::move(who), .keys = *std::move(keys)};
+  rule.has_punctuation = words[0].find_first_of(",\"'") != line.npos ||
+                         words[2].find_first_of(",\"'") != line.npos;
   for (const absl::string_view word : absl::StrSplit(words[1], ',')) {
-    const std::optional<Right> right = ParseRight(word);
+    const std::optional<Right> right =
+        ParseRight(absl::StripAsciiWhitespace(word));
     if (!right.has_value()) {
       return Wrong(
           word, absl::StrCat("is none of ", absl::StrJoin(kRightNames, ", ")));
@@ -199,6 +212,19 @@ absl::StatusOr<AccessRules> AccessRules::Load(const std::string& path) {
   if (rules.ok()) return rules;
   return absl::InvalidArgumentError(
       absl::StrCat("access file ", path, ": ", rules.status().message()));
+}
+
+std::vector<std::string> AccessRules::Warnings() const {
+  std::vector<std::string> warnings;
+  for (const Rule& rule : rules_) {
+    if (!rule.has_punctuation) continue;
+    warnings.push_back(absl::StrCat(
+        "line ", rule.line,
+        ": a comma or a quote is taken as part of the name or key; write one "
+        "rule for each, without quotes (or \\x2c, \\x22, \\x27 if it is "
+        "meant)"));
+  }
+  return warnings;
 }
 
 absl::StatusOr<int> AccessRules::Check(const Caller& caller,

@@ -47,8 +47,8 @@ struct Need {
 // no right: the caller must be the one who took it.
 std::vector<Need> NeedsOf(const LocalRequest& request);
 
-// Who may do what: tools/security.md has the form of the file. What no rule
-// allows is denied. Thread-safe.
+// Who may do what: tools/docs/security.md has the form of the file. What no
+// rule allows is denied. Thread-safe.
 class AccessRules {
  public:
   // Users of this machine may do everything, others may take and read locks.
@@ -58,6 +58,9 @@ class AccessRules {
   static absl::StatusOr<AccessRules> Parse(absl::string_view text);
   // Errors: those of Parse() and ReadSmallFile(), with the path.
   static absl::StatusOr<AccessRules> Load(const std::string& path);
+
+  // About rules that are valid, but probably not what was meant.
+  std::vector<std::string> Warnings() const;
 
   // The line of the first rule that allows it.
   // Errors: PermissionDenied, with the rule that is missing.
@@ -69,6 +72,7 @@ class AccessRules {
     KeyPattern who;  // of Caller::names
     std::vector<Right> rights;
     KeyPattern keys;
+    bool has_punctuation = false;
   };
 
   static absl::StatusOr<Rule> ParseRule(absl::string_view line);

@@ -67,7 +67,7 @@ class LocalServer::Connection
   // `renew_for`: zero, if the program renews the lock itself.
   void OnAcquired(uint64_t id, Answer&& answer, std::shared_ptr<Grant> grant,
                   bool release_on_disconnect, bool releases_itself,
-                  absl::Duration renew_for);
+                  absl::Duration renew_for, uint64_t secret);
   void AwaitEvents(LocalRequest&& request);
   // Notes a request that can be withdrawn. Refuses it if its number is in use.
   bool BeginWait(uint64_t id, RequestId number);

@@ -399,6 +399,7 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
   request.stays = body->stays();
   request.with_events = body->with_events();
   request.is_prefix = body->is_prefix();
+  request.secret = body->secret();
   request.from = ToCursor(body->from());
   request.refusal = WhyRefused(request);
   return reader.status();

@@ -103,6 +103,10 @@ struct LocalRequest {
   // kStop: also if the majority is lost with it. kRecover: does it, and not
   // only says what it would do.
   bool is_forced = false;
+  // kAcquire: if it is not zero, a kRelease is refused unless it has the same.
+  // Tokens and owners cannot serve for that, because every list shows them.
+  // Agents of 0.9.0 ignore it.
+  uint64_t secret = 0;
 };
 
 // Exactly one for each request, in any order.

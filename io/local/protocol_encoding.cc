@@ -339,6 +339,7 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_with_events(request.with_events);
   body.add_is_prefix(request.is_prefix);
   if (request.from != EventCursor()) body.add_from(&from);
+  body.add_secret(request.secret);
   return std::string(
       Finish(builder, local::wire::Body::Request, body.Finish()));
 }

@@ -134,6 +134,11 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kRenew:
       return service()->Renew(claim(), request.ttl, PassOn(id));
     case LocalOperation::kRelease:
+      if (server_->LacksSecret(request)) {
+        return Reply(id, {.outcome = Outcome::kNotHeld,
+                          .text = "a running job holds it; end that job, or "
+                                  "use `release --force --reason TEXT`"});
+      }
       return service()->Release(claim(), PassOn(id),
                                 {.heir = std::move(request.member)});
     case LocalOperation::kSetValue:
@@ -214,11 +219,12 @@ void LocalServer::Connection::Acquire(LocalRequest&& request) {
        .releases_itself = request.releases_itself || is_remote()},
       [self = shared_from_this(), id = request.id,
        release_on_disconnect = request.release_on_disconnect,
-       releases_itself = request.releases_itself,
+       releases_itself = request.releases_itself, secret = request.secret,
        renew_for = request.keep_renewed ? request.ttl : absl::ZeroDuration()](
           Answer&& answer, std::shared_ptr<Grant> grant) {
         self->OnAcquired(id, std::move(answer), std::move(grant),
-                         release_on_disconnect, releases_itself, renew_for);
+                         release_on_disconnect, releases_itself, renew_for,
+                         secret);
       });
 }
 
@@ -226,12 +232,14 @@ void LocalServer::Connection::OnAcquired(uint64_t id, Answer&& answer,
                                          std::shared_ptr<Grant> grant,
                                          bool release_on_disconnect,
                                          bool releases_itself,
-                                         absl::Duration renew_for) {
+                                         absl::Duration renew_for,
+                                         uint64_t secret) {
   acquires_.erase(id);
   if (grant != nullptr) {
     server_->taken_.Put(grant->token(), Taken());
     Taken& taken = *server_->taken_.Find(grant->token());
     taken.grant = grant;
+    taken.secret = secret;
     taken.taker = caller_;
     taken.taken_from = from_;
     taken.releases_itself = releases_itself;

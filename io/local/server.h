@@ -98,6 +98,7 @@ class LocalServer : private EventLoop::Handler {
     std::shared_ptr<const Caller> taker;
     Address taken_from;            // none: this machine
     bool releases_itself = false;  // LocalRequest::releases_itself
+    uint64_t secret = 0;           // LocalRequest::secret
     // Of a taker on another machine: it may believe in the lock until then,
     // whatever happens here. Once `is_ending`, that does not move.
     SlowInstant promised_until;
@@ -129,6 +130,8 @@ class LocalServer : private EventLoop::Handler {
   // The refusal, if `caller` may not ask for this.
   std::optional<Answer> FindDenial(const Caller& caller, const Address& from,
                                    const LocalRequest& request);
+  // Whether the release lacks the secret with which its lock was taken.
+  bool LacksSecret(const LocalRequest& release);
   // Whether the lock that `token` names is the caller's own.
   bool IsTakenBy(const Caller& caller, FencingToken token);
 

@@ -90,7 +90,7 @@ struct TransportStats {
 // receiver takes for a member's, or has shown a key or a certificate.
 //
 // With certificates each stream has a key under which its opener sends
-// datagrams, and nobody else: tools/security.md.
+// datagrams, and nobody else: tools/docs/security.md.
 //
 // One thread, that of the event loop. Memory and descriptors are bounded: see
 // the options.

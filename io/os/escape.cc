@@ -1,11 +1,11 @@
 #include "io/os/escape.h"
 
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <iterator>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 
 namespace cachalot {
 namespace {
@@ -111,6 +111,22 @@ std::string Escape(absl::string_view text) {
   return escaped;
 }
 
+std::string EscapeUnprintable(
+    absl::string_view text,
+    absl::FunctionRef<std::string(absl::string_view)> escape) {
+  std::string escaped;
+  while (!text.empty()) {
+    const CodePoint point = FirstCodePoint(text);
+    const absl::string_view bytes =
+        text.substr(0, std::max<size_t>(point.bytes, 1));
+    const bool is_kept = point.bytes > 0 && (point.value == '\n' ||
+                                             !IsIn(point.value, kUnprintable));
+    escaped += is_kept ? std::string(bytes) : escape(bytes);
+    text.remove_prefix(bytes.size());
+  }
+  return escaped;
+}
+
 std::optional<std::string> Unescape(absl::string_view text) {
   std::string bytes;
   bytes.reserve(text.size());
@@ -124,7 +140,9 @@ std::optional<std::string> Unescape(absl::string_view text) {
     } else if (text.size() >= 4 && text[1] == 'x' &&
                absl::ascii_isxdigit(static_cast<unsigned char>(text[2])) &&
                absl::ascii_isxdigit(static_cast<unsigned char>(text[3]))) {
-      bytes += absl::HexStringToBytes(text.substr(2, 2));
+      uint8_t byte = 0;
+      std::from_chars(&text[2], &text[2] + 2, byte, 16);
+      bytes += static_cast<char>(byte);
       text.remove_prefix(4);
     } else {
       return std::nullopt;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 
 namespace cachalot {
@@ -17,8 +18,14 @@ namespace cachalot {
 // that what is copied from a table is the whole of it.
 std::string Escape(absl::string_view text);
 
-// The inverse. Nothing if `text` has a backslash that starts neither \\ nor
-// \xNN.
+// For a message or JSON that may quote such text: replaces each unprintable
+// character except the line feed, and leaves backslashes alone.
+std::string EscapeUnprintable(
+    absl::string_view text,
+    absl::FunctionRef<std::string(absl::string_view)> escape = Escape);
+
+// The inverse of Escape(). Nothing if `text` has a backslash that starts
+// neither \\ nor \xNN.
 std::optional<std::string> Unescape(absl::string_view text);
 
 // Whether `text` is well-formed UTF-8 (RFC 3629: no surrogates, no overlong

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "io/os/disk_error.h"
 #include "io/os/socket.h"
+#include "io/os/typed_text.h"
 
 namespace cachalot {
 namespace {
@@ -67,7 +68,13 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
         "every user of this machine may read ", what, " ", path,
         ": run `chmod o-rwx ", path, "`, and use another key if they could"));
   }
-  return ReadBytes(file.get(), static_cast<size_t>(info.st_size), doing);
+  absl::StatusOr<std::string> bytes =
+      ReadBytes(file.get(), static_cast<size_t>(info.st_size), doing);
+  if (!bytes.ok()) return bytes;
+  const absl::StatusOr<absl::string_view> text = WithoutByteOrderMark(*bytes);
+  if (text.ok()) return std::string(*text);
+  return absl::InvalidArgumentError(
+      absl::StrCat(doing, ": ", text.status().message()));
 }
 
 absl::Status WriteBytes(int fd, uint64_t offset, absl::string_view bytes,

@@ -21,10 +21,10 @@ enum class Secrecy { kPublic, kSecret };
 inline constexpr size_t kSmallFileBytesMax = size_t{4} << 20;
 
 // The whole of a small file that people write, such as "the key file": `what`
-// is for errors.
-// Errors: those of SystemError(); InvalidArgument (no regular file, or above
-// kSmallFileBytesMax); FailedPrecondition (kSecret, and every user may read
-// it).
+// is for errors. A byte order mark is removed.
+// Errors: those of SystemError(); InvalidArgument (no regular file, UTF-16, or
+// above kSmallFileBytesMax); FailedPrecondition (kSecret, and every user may
+// read it).
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
                                           absl::string_view what,
                                           Secrecy secrecy = Secrecy::kPublic);

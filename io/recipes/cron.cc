@@ -46,7 +46,9 @@ absl::Status RunCron(
       return !stop.stop_requested() && !in_danger.stop_requested();
     };
     const auto record = [&](const std::string& value) {
-      absl::Status written;
+      // See TickRunner::record.
+      absl::Status written = coordinator.Verify(lock->key(), lock->token());
+      if (!written.ok()) return written;
       do {
         written = lock->SetValue(value, {.stays = true});
       } while (absl::IsUnknown(written) && !stop.stop_requested());

@@ -21,9 +21,9 @@ namespace cachalot {
 // that comes twice is due once, unless the job runs in every hour.
 class CronSchedule {
  public:
-  // `text`: minute, hour, day, month and weekday as in crontab(5), in numbers
-  // ("30 2 * * 1-5", "*/10 * * * *"); or "@every 90s", for the multiples of a
-  // duration of at least 10 ms since 1970.
+  // `text`: minute, hour, day, month and weekday as in crontab(5)
+  // ("30 2 * * mon-fri", "*/10 * * * *", "@daily"); or "@every 90s", for the
+  // multiples of a duration of at least 10 ms since 1970.
   // Errors: InvalidArgument (also if it is never due).
   static absl::StatusOr<CronSchedule> Parse(
       absl::string_view text, absl::TimeZone zone = absl::UTCTimeZone());
@@ -31,6 +31,10 @@ class CronSchedule {
   // The first tick after `time`, and the last one that is not.
   absl::Time After(absl::Time time) const;
   absl::Time UpTo(absl::Time time) const;
+
+  // Equal for schedules with the same ticks and zone, however they are spelled,
+  // and in every release.
+  uint64_t Fingerprint() const;
 
  private:
   using Field = std::bitset<60>;
@@ -56,7 +60,9 @@ struct TickRunner {
   std::function<absl::Time()> now;
   // Waits for so long, which may be zero. False: no more ticks are to run.
   std::function<bool(absl::Duration)> pause;
-  // Writes the value of the lock, so that it stays.
+  // Writes the value of the lock, so that it stays. It should verify the lock
+  // first: a write that is sent without a quorum may commit after the lock is
+  // lost, and then its tick is recorded but never runs.
   std::function<absl::Status(const std::string& value)> record;
   std::function<void(absl::Time tick)> run;
 };
@@ -65,7 +71,8 @@ struct TickRunner {
 // or `record` fails. A tick is recorded before it runs, so none runs twice,
 // whoever has the lock next. But a record that is
 // more than three hours ahead is taken for the work of a wrong clock, and is
-// ignored; cron(8) has the same bound.
+// ignored; cron(8) has the same bound. If another schedule wrote the record,
+// the ticks count from now.
 absl::Status RunTicks(const CronSchedule& schedule, MissedTicks missed,
                       absl::string_view value, const TickRunner& runner);
 

@@ -14,7 +14,7 @@ namespace cachalot {
 
 // Stands before what a lock protects, and turns away whoever comes too late: a
 // holder that was paused, and after whose grant there was another one
-// (tools/fencing.md).
+// (tools/docs/fencing.md).
 //
 //   FenceGuard guard("/srv/accounts/fence");
 //   absl::Status saved = guard.Write(lock.token(), [&] { return Save(); });

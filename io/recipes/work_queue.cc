@@ -57,6 +57,7 @@ absl::StatusOr<HeldLock> WorkQueue::Claim(TimeSpan wait, std::stop_token stop) {
       if (absl::IsAlreadyExists(lock.status())) continue;
       if (!lock.ok()) return lock.status();
       if (lock->value().empty()) continue;  // finished since the list was read
+      lock->KeepValues();
       claimed = *std::move(lock);
       return true;
     }

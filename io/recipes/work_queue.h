@@ -32,7 +32,8 @@ class WorkQueue {
   // Coordinator::Lock() and HeldLock::SetValue().
   absl::Status Put(absl::string_view id, absl::string_view work);
   // Takes the free item with the lowest id, and waits if there is none. Its
-  // lock is kept renewed. Errors: DeadlineExceeded, Cancelled,
+  // lock is kept renewed, and SetValue() on it replaces the work that the next
+  // worker would get. Errors: DeadlineExceeded, Cancelled,
   // ResourceExhausted, FailedPrecondition or Unknown (closed).
   absl::StatusOr<HeldLock> Claim(TimeSpan wait = absl::InfiniteDuration(),
                                  std::stop_token stop = {});

@@ -133,21 +133,22 @@ bool Ring::IsSegmentFull() const {
   return file_->size() >= options_.bytes_max / kSegments;
 }
 
-void Ring::WriteStateAndExit(uint64_t segment, uint64_t next_step,
+void Ring::WriteState(uint64_t segment, const BlockHead& head,
+                      absl::string_view state) const {
+  const std::string path = StatePath(options_.directory, segment);
+  absl::StatusOr<BlockWriter> file = BlockWriter::Create(DraftOf(path));
+  bool is_ok = file.ok() && file->Append(kCheckpointMark + head.Encode()).ok();
+  for (size_t at = 0; is_ok && at < state.size(); at += kStateBlockBytes) {
+    is_ok = file->Append(state.substr(at, kStateBlockBytes)).ok();
+  }
+  if (is_ok) rename(DraftOf(path).c_str(), path.c_str());
+}
+
+void Ring::WriteStateAndExit(uint64_t segment, const BlockHead& head,
                              const Node& node) const noexcept {
   StandBack();
-  const std::string path = StatePath(options_.directory, segment);
-  const std::string state = EncodeCheckpoint(node);
-  absl::StatusOr<BlockWriter> file = BlockWriter::Create(DraftOf(path));
-  bool is_ok = file.ok() &&
-               file->Append(kCheckpointMark +
-                            BlockHead{node.options().seed, next_step}.Encode())
-                   .ok();
-  for (size_t at = 0; is_ok && at < state.size(); at += kStateBlockBytes) {
-    is_ok = file->Append(absl::string_view(state).substr(at, kStateBlockBytes))
-                .ok();
-  }
-  _exit(is_ok && rename(DraftOf(path).c_str(), path.c_str()) == 0 ? 0 : 1);
+  WriteState(segment, head, EncodeCheckpoint(node));
+  _exit(0);
 }
 
 absl::Status Ring::CheckState(uint64_t segment) const {

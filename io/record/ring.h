@@ -41,10 +41,13 @@ class Ring {
   // REQUIRES: IsWriting().
   bool IsSegmentFull() const;
 
+  // `state`: of EncodeCheckpoint().
+  void WriteState(uint64_t segment, const BlockHead& head,
+                  absl::string_view state) const;
   // In a child of fork(), whose memory stays as it was while the node goes on.
-  [[noreturn]] void WriteStateAndExit(uint64_t segment, uint64_t next_step,
+  [[noreturn]] void WriteStateAndExit(uint64_t segment, const BlockHead& head,
                                       const Node& node) const noexcept;
-  // When that child has ended.
+  // The result of either, when it has ended.
   absl::Status CheckState(uint64_t segment) const;
 
  private:

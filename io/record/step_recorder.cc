@@ -6,11 +6,13 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <cstdio>
 #include <deque>
 #include <mutex>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -18,6 +20,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/record/checkpoint.h"
 #include "engine/record/steps.h"
 #include "io/os/quiet_thread.h"
 #include "io/os/socket.h"
@@ -36,6 +39,8 @@ constexpr auto kLastWriteMax = std::chrono::seconds(2);
 // Doubles with each failure.
 constexpr absl::Duration kRetryMin = absl::Seconds(1);
 constexpr absl::Duration kRetryMax = absl::Minutes(1);
+
+std::atomic<bool> may_fork = false;
 
 }  // namespace
 
@@ -74,14 +79,22 @@ class StepRecorder::Writer {
     std::string bytes;
   };
 
+  struct Checkpoint {
+    BlockHead head;
+    std::string state;
+  };
+
   // These are called with the mutex.
   void BeginSegment(const Node& node, uint64_t step);
+  bool awaits_checkpoint() const {
+    return child_ != 0 || checkpoint_.has_value();
+  }
   void CloseBlock();
   void Fail(const absl::Status& why);
 
   // These let go of it while they wait for the disk.
   void WriteBlock(std::unique_lock<std::mutex>& lock);
-  void AwaitChild(std::unique_lock<std::mutex>& lock);
+  void CompleteCheckpoint(std::unique_lock<std::mutex>& lock);
   void Retry(std::unique_lock<std::mutex>& lock);
 
   const std::string directory_;
@@ -98,6 +111,7 @@ class StepRecorder::Writer {
   size_t queued_bytes_ = 0;
   std::string spare_;  // a block that was written, for its memory
   pid_t child_ = 0;    // writes the state of segment_; 0: nobody does
+  std::optional<Checkpoint> checkpoint_;  // that state, if no child writes it
   bool is_recording_ = false;
   bool is_in_step_ = false;
   bool is_block_due_ = false;
@@ -158,11 +172,16 @@ void StepRecorder::Writer::EndStep(const Actions& actions) {
 void StepRecorder::Writer::BeginSegment(const Node& node, uint64_t step) {
   CloseBlock();
   wants_segment_ = false;
-  const pid_t child = fork();
-  if (child < 0) return Fail(SystemError("fork", errno));
+  const BlockHead head = {node.options().seed, step};
+  if (may_fork) {
+    const pid_t child = fork();
+    if (child < 0) return Fail(SystemError("fork", errno));
+    if (child == 0) ring_.WriteStateAndExit(segment_ + 1, head, node);
+    child_ = child;
+  } else {
+    checkpoint_ = {head, EncodeCheckpoint(node)};
+  }
   ++segment_;
-  if (child == 0) ring_.WriteStateAndExit(segment_, step, node);
-  child_ = child;
   is_recording_ = true;
 }
 
@@ -208,15 +227,15 @@ void StepRecorder::Writer::Run() {
   const sched_param none = {};
   sched_setscheduler(0, SCHED_BATCH, &none);
   std::unique_lock lock(mutex_);
-  while (!is_finishing_ || !queue_.empty() || child_ != 0) {
+  while (!is_finishing_ || !queue_.empty() || awaits_checkpoint()) {
     if (queue_.empty() && has_changed_.wait_for(lock, kWriteInterval) ==
                               std::cv_status::timeout) {
       is_block_due_ = true;
       if (!is_in_step_) CloseBlock();
     }
     if (!queue_.empty()) WriteBlock(lock);
-    if (child_ != 0) AwaitChild(lock);
-    if (child_ != 0 || wants_segment_) continue;
+    if (awaits_checkpoint()) CompleteCheckpoint(lock);
+    if (awaits_checkpoint() || wants_segment_) continue;
     if (is_recording_ && ring_.IsWriting(segment_)) {
       problem_.clear();
       pause_ = kRetryMin;
@@ -240,12 +259,13 @@ void StepRecorder::Writer::WriteBlock(std::unique_lock<std::mutex>& lock) {
   spare_ = std::move(block.bytes);
 }
 
-void StepRecorder::Writer::AwaitChild(std::unique_lock<std::mutex>& lock) {
-  // The embedder may have waited for it first, so only its file tells the
-  // result.
-  if (waitpid(child_, nullptr, WNOHANG) == 0) return;
+void StepRecorder::Writer::CompleteCheckpoint(
+    std::unique_lock<std::mutex>& lock) {
+  if (child_ != 0 && waitpid(child_, nullptr, WNOHANG) == 0) return;
   const uint64_t segment = segment_;
+  const std::optional<Checkpoint> own = std::exchange(checkpoint_, {});
   lock.unlock();
+  if (own.has_value()) ring_.WriteState(segment, own->head, own->state);
   const absl::Status status = ring_.CheckState(segment);
   lock.lock();
   child_ = 0;
@@ -281,6 +301,8 @@ absl::StatusOr<std::unique_ptr<StepRecorder>> StepRecorder::Create(
   recorder->thread_ = *std::move(thread);
   return recorder;
 }
+
+void StepRecorder::AllowFork() { may_fork = true; }
 
 StepRecorder::~StepRecorder() {
   if (writer_->Finish()) {

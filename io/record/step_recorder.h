@@ -28,7 +28,12 @@ class StepRecorder {
   // Waits up to two seconds until the last steps are written.
   ~StepRecorder();
 
-  // Node::Step(), recorded. Now and then it forks.
+  // From now on a child of fork() writes each checkpoint, so the node pauses
+  // for less time. Only the owner of the process may allow that: a fork runs
+  // the pthread_atfork() handlers of every library, and ends in a SIGCHLD.
+  static void AllowFork();
+
+  // Node::Step(), recorded.
   [[nodiscard]] Actions Step(Node& node, const Now& now, const Event& event);
   // Why nothing is recorded at present; empty if all is well.
   std::string problem() const;

@@ -5,8 +5,8 @@
 
 namespace cachalot {
 
-// Paths of files in PEM; `cachalot cert` makes a set. tools/security.md says
-// what a certificate of another maker needs.
+// Paths of files in PEM; `cachalot cert` makes a set. tools/docs/security.md
+// says what a certificate of another maker needs.
 struct CertificateFiles {
   std::string cert;  // of this process, and then those between it and `ca`
   std::string key;   // its private key, without a password

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "io/os/file_bytes.h"
@@ -33,9 +34,16 @@ absl::StatusOr<std::vector<Owned<Item>>> ReadItems(
   ERR_clear_error();
   const bool is_key = secrecy == Secrecy::kSecret;
   if (!items.empty() && (is_at_end || is_key)) return items;
-  return absl::InvalidArgumentError(absl::StrCat(
-      what, " ", path, " is none in PEM, or is written only in part",
-      is_key ? ", or needs a password" : ""));
+  // An ASN.1 sequence, in a file without a PEM header.
+  if (absl::StartsWith(*text, "\x30") && !absl::StrContains(*text, "-----")) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(what, " ", path,
+                     " is in a binary format (DER or PKCS #12); convert it to "
+                     "PEM with openssl"));
+  }
+  return absl::InvalidArgumentError(
+      absl::StrCat(what, " ", path, " is not in PEM format, or is incomplete",
+                   is_key ? ", or needs a password" : ""));
 }
 
 }  // namespace

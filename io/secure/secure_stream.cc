@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <openssl/bio.h>
+#include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
@@ -20,6 +21,14 @@
 
 namespace cachalot {
 namespace {
+
+// Otherwise OpenSSL frees its state in an exit handler
+// (OPENSSL_init_crypto(3)), while a member's thread or a later handler of the
+// host may still use it. Only the first initialization decides that, so this
+// one precedes main().
+[[gnu::constructor(101)]] void KeepOpenSslUntilTheEnd() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
 constexpr char kCipherSuite[] = "TLS_AES_128_GCM_SHA256";
 constexpr std::array<unsigned char, 2> kCipherSuiteNumber = {0x13, 0x01};

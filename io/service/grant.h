@@ -103,6 +103,10 @@ class Grant {
   std::stop_token StopToken() ABSL_LOCKS_EXCLUDED(mutex_);
   void Trip() ABSL_LOCKS_EXCLUDED(mutex_);
 
+  // From now on every value that the holder writes stays.
+  void KeepValues() { keeps_values_ = true; }
+  bool keeps_values() const { return keeps_values_; }
+
   void NoteProgress() { has_progress_.store(true, std::memory_order_relaxed); }
   // Whether it may be renewed by itself now. Takes the progress for that.
   bool TakeProgress() {
@@ -158,6 +162,7 @@ class Grant {
   bool is_release_sent_ = false;
 
   std::atomic<bool> has_stop_{false};  // stop_ has state
+  std::atomic<bool> keeps_values_{false};
 
   mutable absl::Mutex mutex_;
   std::string loss_text_ ABSL_GUARDED_BY(mutex_);

@@ -14,8 +14,8 @@ enum class LogLevel : uint8_t { kDebug, kInfo, kWarning, kError };
 // "debug", "info", "warning", "error".
 absl::string_view LogLevelName(LogLevel level);
 
-// Everything that the log tells of. tools/README.md says for each what an
-// operator does about it; a test compares the two lists.
+// Everything that the log tells of. tools/docs/log-events.md says for each what
+// an operator does about it; a test compares the two lists.
 enum class LogEvent : uint8_t {
   // This process.
   kStarted,

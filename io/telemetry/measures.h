@@ -18,7 +18,8 @@ struct DurationCounts {
   int64_t sum_microseconds = 0;
 };
 
-// What a member has measured since its start. tools/monitoring.md says more.
+// What a member has measured since its start. tools/docs/monitoring.md says
+// more.
 struct Measures {
   DurationCounts grants;   // from a caller's request, with its wait
   DurationCounts commits;  // of samples of the entries that it has proposed

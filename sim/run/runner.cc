@@ -417,10 +417,10 @@ void Runner::DemandProgress() {
                    " of a healed world: ", DescribeProgress()));
 }
 
-// A person who knows what tools/operations.md says tells one of the founders,
-// if they are named; if not, the one that founded alone, and may do so again by
-// itself; and one that was in the last cluster and knows how long its sessions
-// were.
+// A person who knows what tools/docs/recovery.md says tells one of the
+// founders, if they are named; if not, the one that founded alone, and may do
+// so again by itself; and one that was in the last cluster and knows how long
+// its sessions were.
 bool Runner::MayBeTold(HostId host) const {
   const Node* const node = world_.node(host);
   if (node == nullptr || node->memory().cluster.IsNone()) return false;

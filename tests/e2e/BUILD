@@ -137,3 +137,13 @@ cc_binary(
         "//tools/base",
     ],
 )
+
+# No process of a job outlives its lock.
+sh_test(
+    name = "job_test",
+    srcs = ["job_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+    ],
+)

@@ -260,8 +260,9 @@ TEST(AgentFlagsTest, AnErrorNamesTheFlagAndItsRange) {
       {{"--forget-after", "1ms"}, "--forget-after is 1ms"},
       {{"--founders", "n1,n2,n1"}, "--founders must be different names"},
       {{"--name", std::string(300, 'n')}, "the length of --name is 300"},
-      {{"--log-level", "loud"}, "--log-level: \"loud\" is none of debug"},
-      {{"--log-format", "xml"}, "--log-format: \"xml\" is none of text, json"},
+      {{"--log-level", "loud"}, "--log-level: \"loud\" is not one of debug"},
+      {{"--log-format", "xml"},
+       "--log-format: \"xml\" is not one of text, json"},
       {{"--heartbeat", "soon"}, "\"soon\" is not a duration"},
   };
   for (const BadFlag& each : cases) {

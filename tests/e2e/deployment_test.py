@@ -184,7 +184,7 @@ class TrustTest(unittest.TestCase):
 
     def test_a_certificate_is_replaced_while_its_agent_runs(self):
         os.truncate(PKI / f"{NAMES[1]}.pem", 200)
-        PODS[1].await_log("is written only in part")
+        PODS[1].await_log("or is incomplete")
         cachalot("status", *remote("web", f"{PODS[1].ip}:7947"))
         cachalot("cert", "node", NAMES[1], "--days", 1000, "--dir", PKI)
         eventually(lambda: PODS[1].metric("certificate_end_time_seconds") > time.time() + 999 * 86400)
@@ -214,7 +214,7 @@ class ServiceTest(unittest.TestCase):
     def test_sighup_takes_what_can_change_and_names_the_rest(self):
         pod = PODS[1]
         before = pod.config.read_text()
-        for more, told in [("voter = 3", "do you mean voters"),
+        for more, told in [("voter = 3", "did you mean voters"),
                            ("voters = 4", f"must be odd (voters: {pod.config}:2)"),
                            ("log-level = 'debug'\nvoters = 3", "voters has changed, which takes a restart")]:
             pod.config.write_text(before + more)

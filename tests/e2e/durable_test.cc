@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -177,7 +178,7 @@ TEST_F(DurableTest, AProgramThatLivesOnKeepsItsLockOverAllRestarts) {
   EXPECT_GT(TokenOf(Ask(0, {"try", "printer"})), token);
 }
 
-// As tools/operations.md says.
+// As tools/docs/storage.md says.
 TEST_F(DurableTest, AClusterMovesToDisksAndBackAgentByAgent) {
   cluster_.set_keeps_log(false);
   StartAll();
@@ -200,6 +201,44 @@ TEST_F(DurableTest, AClusterMovesToDisksAndBackAgentByAgent) {
     }
     EXPECT_EQ(ClusterOf(0), cluster);
   }
+}
+
+// The leader would take the record of the tick, and commit it after the outage.
+TEST_F(DurableTest, ATickThatIsDueWithoutAQuorumRunsAfterwards) {
+  StartAll();
+  ASSERT_TRUE(Ask(0, {"status"}).body["role"] == "leader" ||
+              Ask(0, {"transfer-leader", "n1"}).exit_status.ok());
+  ChildProcess cron =
+      ChildProcess::Start({FindCachalot().value(), "cron", "job", "@every 1s",
+                           "--missed", "all", "--ttl", "2s", "--agent",
+                           cluster_.SocketOf(0), "--", "sh", "-c",
+                           "echo tick $CACHALOT_TICK"})
+          .value();
+  const auto await_line = [&cron](const std::string& part) {
+    const absl::Time deadline = absl::Now() + Patience();
+    std::optional<std::string> line;
+    do {
+      line = cron.ReadLine(deadline);
+    } while (line.has_value() && line->find(part) == std::string::npos);
+    return line.value_or("");
+  };
+  const auto tick_in = [](const std::string& line) {
+    absl::Time tick;
+    EXPECT_TRUE(
+        absl::ParseTime("tick %Y-%m-%dT%H:%M:%S%Ez", line, &tick, nullptr))
+        << line;
+    return tick;
+  };
+  const absl::Time first = tick_in(await_line("tick "));
+  // So shortly before a tick that the leader has not noticed the outage.
+  absl::SleepFor(first + absl::Milliseconds(800) - absl::Now());
+  for (const int i : {1, 2}) cluster_.Kill(i);
+  // A busy machine may have missed that moment, and then a tick may be lost.
+  const bool is_in_time = absl::Now() < first + absl::Seconds(1);
+  ASSERT_NE(await_line("lose cron/job"), "");
+  for (const int i : {1, 2}) ASSERT_TRUE(cluster_.Start(i).ok());
+  const absl::Time next = tick_in(await_line("tick "));
+  EXPECT_TRUE(next == first + absl::Seconds(1) || !is_in_time) << next - first;
 }
 
 TEST_F(DurableTest, AFailedSyncEndsTheAgent) {

@@ -146,7 +146,7 @@ TEST_F(OneAgentRunTest, PassesOnHowTheCommandEnds) {
   EXPECT_THAT(bare.output, HasSubstr("run KEY -- COMMAND"));
   const CommandResult what = Shell("$C run job $A --on-lost what -- true");
   EXPECT_EQ(what.exit_status.value, 2);
-  EXPECT_THAT(what.output, HasSubstr("none of term, kill, warn"));
+  EXPECT_THAT(what.output, HasSubstr("not one of term, kill, warn"));
   EXPECT_EQ(Shell("$C run job $A --ttl 1ms -- true").exit_status.value, 2);
   EXPECT_EQ(
       Shell("exec $C run job --agent /no/such.sock -- true").exit_status.value,
@@ -351,14 +351,10 @@ TEST_F(OneAgentRunTest, TheCommandMayGiveTheLockUpEarly) {
 }
 
 TEST_F(OneAgentRunTest, TheWatchdogIsReplacedIfItDies) {
-  // It is in the command's group, and may not have its name yet.
   ChildProcess process =
       Begin({"--ttl", "1s"},
-            "strike() { for f in /proc/[0-9]*; do read -r n <$f/comm && "
-            "test \"$n\" = cachalot-watch && "
-            "read a b c d pgrp rest <$f/stat && test $pgrp = $$ && "
-            "kill -9 ${f#/proc/} && return 0; done; return 1; } 2>/dev/null; "
-            "until strike; do sleep 0.05; done; echo killed; sleep 2");
+            "until grep -q cachalot-watch /proc/$PPID/comm; do sleep 0.05; "
+            "done; kill -9 $PPID; echo killed; sleep 2");
   EXPECT_EQ(ReadLine(process), "killed");
   EXPECT_EQ(Finish(process).exit_status.value, 0);
 }

@@ -141,7 +141,7 @@ TEST_F(TermsTest, CronThatIsToEndDoesSoAlsoIfItsLockIsLostMeanwhile) {
 
 TEST_F(TermsTest, CronMovesOnWhenAnAgentIsStoppedAndComesBack) {
   EXPECT_THAT(Output(0, {"cron", "c", "daily", "--", "true"}, 2),
-              HasSubstr("minute (0-59)"));
+              HasSubstr("must have five fields"));
   Output(0, {"cron", "c", "@every 10ms", "--", "/no/such/command"}, 127);
   const Words cron = {"cron", "c",  "@every 1s", "--ttl=2s",
                       "--",   "sh", "-c",        "echo ran $CACHALOT_TICK"};

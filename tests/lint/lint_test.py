@@ -17,8 +17,8 @@ EXEMPT = ast.literal_eval((TREE / "tests/lint/exempt.bzl").read_text().partition
 EXEMPT_SHA256 = "0a7bb1a1b62dffd32b46abae9a8d8a5269d275b71c9222389c2fcce68da0057e"
 
 FLAKE8 = ["/usr/bin/python3", "-m", "flake8", f"--config={TREE}/.flake8"]
-MYPY = ["/usr/bin/python3", "-m", "mypy", "--strict", "--follow-imports=silent"]
-MYPY += ["--explicit-package-bases", "--cache-dir=/dev/null"]
+MYPY = ["env", "MYPYPATH=tools/python", "/usr/bin/python3", "-m", "mypy", "--strict"]
+MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/dev/null"]
 SHELLCHECK = ["shellcheck"]
 
 

@@ -595,8 +595,12 @@ mutants(
             ],
             "//io/net:transport.cc": ["unfinished_input_uncounted"],
         },
+        "//tests/io/local:local_test": {
+            "//io/local:server_access.cc": ["job_released_by_another_client"],
+        },
         "//tests/io/recipes:cron_schedule_test": {
             "//io/recipes:cron_schedule.cc": [
+                "changed_schedule_catches_up",
                 "tick_repeated_in_autumn",
                 "tick_runs_unrecorded",
             ],

@@ -22,11 +22,11 @@ genrule(
     cmd = "sed -n '/^```cpp$$/,/^```$$/p' $< | sed '1d;$$d' > $@",
 )
 
-# The same of the programs in io/locks.md, which have functions and no main().
+# The same of the programs in tools/docs/cpp.md, which have functions and no main().
 [
     genrule(
         name = "%s_source" % program,
-        srcs = ["//io:locks.md"],
+        srcs = ["//tools/docs:cpp.md"],
         outs = ["%s.cc" % program],
         cmd = """
       { echo '#include "tests/readme/keeping.h"';
@@ -46,7 +46,7 @@ genrule(
 [
     genrule(
         name = "%s_source" % program,
-        srcs = ["//tools:fencing.md"],
+        srcs = ["//tools/docs:fencing.md"],
         outs = ["%s.cc" % program],
         cmd = """
       { echo '#include "tests/readme/fencing.h"';
@@ -110,8 +110,10 @@ room_tests(
     ],
     helpers = ["log_example.inc"],
     data = [
-        "//tools:cookbook.md",
-        "//tools:fencing.md",
+        "//tools/docs:jobs.md",
+        "//tools/docs:quick-start.md",
+        "//tools/docs:shell.md",
+        "//tools/docs:fencing.md",
     ],
     options = {
         "configuration_page_test": {"tags": ["external"]},

@@ -1,5 +1,5 @@
-// tools/configuration.md against what it describes: the agent's --help, the
-// fields of the options in the headers, and the ranges that are checked.
+// tools/docs/configuration.md against what it describes: the agent's --help,
+// the fields of the options in the headers, and the ranges that are checked.
 
 #include <climits>
 #include <cstdint>
@@ -36,7 +36,7 @@ namespace {
 using testing::HasSubstr;
 using testing::UnorderedElementsAreArray;
 
-constexpr char kPage[] = "tools/configuration.md";
+constexpr char kPage[] = "tools/docs/configuration.md";
 
 // One option: of the page, of --help or of a header.
 struct Option {
@@ -104,8 +104,8 @@ std::vector<Option> FlagsOfTheAgent() {
           .value()
           .output;
   // A description that does not fit beside its flag is on the next line.
-  const std::string joined =
-      std::regex_replace(help, std::regex("\n {10,}"), "  ");
+  const std::string joined = std::regex_replace(
+      help, std::regex("(\n  --\\S+( [A-Z:,.]+)?)\n {10,}|\n {10,}"), "$1 ");
   std::vector<Option> flags;
   for (const absl::string_view line : absl::StrSplit(joined, '\n')) {
     if (!absl::StartsWith(line, "  --")) continue;

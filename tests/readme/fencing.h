@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "cachalot/coordinator.h"
 
-// The store of tools/fencing.md.
+// The store of tools/docs/fencing.md.
 class Account {
  public:
   // Errors: FailedPrecondition (a higher token has been seen).

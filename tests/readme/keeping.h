@@ -10,7 +10,7 @@
 #include "cachalot/await.h"
 #include "cachalot/coordinator.h"
 
-// The functions of io/locks.md.
+// The functions of tools/docs/cpp.md.
 absl::Status BackUpOnce(cachalot::Coordinator& coordinator);
 absl::StatusOr<cachalot::HeldLock> KeepShard(cachalot::Coordinator& coordinator,
                                              std::stop_token shutdown);

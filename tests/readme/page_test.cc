@@ -76,7 +76,8 @@ std::vector<Section> SectionsOf(const std::string& page) {
 
 std::vector<Section> AllSections() {
   std::vector<Section> all;
-  for (const char* page : {"tools/cookbook.md", "tools/fencing.md"}) {
+  for (const char* page : {"tools/docs/quick-start.md", "tools/docs/shell.md",
+                           "tools/docs/jobs.md", "tools/docs/fencing.md"}) {
     for (Section& section : SectionsOf(page)) all.push_back(std::move(section));
   }
   return all;
@@ -167,7 +168,7 @@ INSTANTIATE_TEST_SUITE_P(Pages, PageTest, testing::ValuesIn(AllSections()),
                          NameOf);
 
 TEST(PagesTest, TheCookbookHasRecipes) {
-  EXPECT_GE(SectionsOf("tools/cookbook.md").size(), 10u);
+  EXPECT_GE(SectionsOf("tools/docs/shell.md").size(), 10u);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The limits that tools/sizing.md has are those of the code.
+// The limits that tools/docs/limits.md has are those of the code.
 
 #include <cstdint>
 #include <string>
@@ -39,26 +39,25 @@ TEST(SizingPageTest, HasTheLimitsOfTheCode) {
       absl::StrCat(absl::ToInt64Hours(limits::WaitMax()) / 24, " days;");
   ASSERT_EQ(limits::kOwnerBytesMax, limits::kNameBytesMax);
   const std::vector<std::pair<std::string, std::string>> rows = {
-      {"a key", keys},
-      {"an owner, a name", absl::StrCat(limits::kNameBytesMax, " bytes")},
-      {"a lease", ttls},
-      {"a wait", waits},
-      {"locks of a cluster", Grouped(limits::kLocksMax)},
-      {"locks of one session (one process)",
-       Grouped(limits::kLocksPerSessionMax)},
-      {"who waits for one lock", Grouped(limits::kWaitersPerLockMax)},
-      {"who waits, of one session", Grouped(limits::kWaitersPerSessionMax)},
-      {"requests of one process for locks, unanswered",
-       Grouped(CallerLimits().acquires_max)},
+      {"key", keys},
+      {"owner or name", absl::StrCat(limits::kNameBytesMax, " bytes")},
+      {"lease", ttls},
+      {"wait", waits},
+      {"locks in a cluster", Grouped(limits::kLocksMax)},
+      {"locks in a session", Grouped(limits::kLocksPerSessionMax)},
+      {"waiters for a lock", Grouped(limits::kWaitersPerLockMax)},
+      {"waiters in a session", Grouped(limits::kWaitersPerSessionMax)},
+      {"pending acquires in a process", Grouped(CallerLimits().acquires_max)},
       {"sessions",
        absl::StrCat(Grouped(limits::kSessionsMax), "; ",
-                    limits::kSessionsPerNodeMax, " of one process")},
+                    limits::kSessionsPerNodeMax, " for each process")},
       {"members", Grouped(limits::kMembersMax)},
       {"addresses in `--join`", absl::StrCat(limits::kSeedsMax)},
-      {"a snapshot", absl::StrCat(limits::kSnapshotBytesMax >> 30, " GiB")},
-      {"bytes appended and not committed", InMiB(limits::kUncommittedBytesMax)},
+      {"snapshot", absl::StrCat(limits::kSnapshotBytesMax >> 30, " GiB")},
+      {"uncommitted log", InMiB(limits::kUncommittedBytesMax)},
   };
-  const std::string page = purity::SourceTree::Find().Read("tools/sizing.md");
+  const std::string page =
+      purity::SourceTree::Find().Read("tools/docs/limits.md");
   for (const auto& [what, limit] : rows) {
     EXPECT_THAT(page, HasSubstr(absl::StrCat("\n| ", what, " | ", limit)));
   }

@@ -1,5 +1,5 @@
-// Each message that tools/troubleshooting.md quotes is one that the programs
-// print: its parts are in the string literals of the source.
+// Each message that tools/docs/troubleshooting.md quotes is one that the
+// programs print: its parts are in the string literals of the source.
 
 #include <string>
 #include <vector>
@@ -14,7 +14,7 @@
 namespace cachalot {
 namespace {
 
-constexpr char kPage[] = "tools/troubleshooting.md";
+constexpr char kPage[] = "tools/docs/troubleshooting.md";
 
 // Past the gap between two literals that begins at `at`, of spaces, one line
 // break or more and perhaps a comma; `at` if it is none.

@@ -44,3 +44,9 @@ cc_binary(
     testonly = True,
     deps = [":record_wire_main"],
 )
+
+# For the tests in Python that start agents.
+exports_files(
+    ["survey.py"],
+    visibility = ["//tests:__subpackages__"],
+)

@@ -94,14 +94,14 @@ class Agent:
 
 
 def command_facts(program):
-    overview = output_of(program, "--help").partition("Subcommands:")[2]
+    overview = output_of(program, "--help")
     for command in re.findall(r"^  ([a-z][a-z-]*) ", overview.partition("Example")[0], re.M):
         yield f"command {command}"
         text = output_of(program, command, "--help")
         for names in re.findall(r"^  (-\S+)", text, re.M):
             yield from (f"flag {command} {name}" for name in names.split(","))
-        for words in re.findall(r"^  what :\{(.*?)\}", text, re.M):
-            yield from (f"command {command} {word}" for word in words.split(","))
+        for words in re.findall(r"^  ACTION +(.*)", text, re.M):
+            yield from (f"command {command} {word}" for word in re.split(", | or ", words))
 
 
 def library_facts(prefix):

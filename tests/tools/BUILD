@@ -9,6 +9,6 @@ sh_test(
 
 room_tests(
     name = "tests",
-    data = ["//tools:README.md"],
+    data = ["//tools/docs:log-events.md"],
     deps = ["//io/telemetry"],
 )

@@ -17,7 +17,7 @@ namespace {
 // "event | level | fields" of each row of the page's table of events.
 std::vector<std::string> RowsOfThePage() {
   std::stringstream page;
-  page << std::ifstream("tools/README.md").rdbuf();
+  page << std::ifstream("tools/docs/log-events.md").rdbuf();
   std::vector<std::string> rows;
   for (const absl::string_view line : absl::StrSplit(page.str(), '\n')) {
     if (!absl::StartsWith(line, "| `")) continue;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "io/os/escape.h"
 
 namespace cachalot::tools {
 
@@ -42,27 +43,27 @@ ExitCode ExitCodeOfSignal(int signal) {
 
 absl::string_view ExitCodesHelp() {
   return "Exit codes:\n"
-         "  0  done\n"
-         "  1  refused: held by another, the wait ended first, or it cannot be "
-         "done\n"
-         "  2  invalid: the command line, a limit, an address\n"
+         "  0  success\n"
+         "  1  refused: held by another client, the wait timed out, or not "
+         "possible\n"
+         "  2  invalid: the command line, a limit or an address\n"
          "  3  not held by this caller\n"
-         "  4  unavailable: no agent, no cluster, no leader, too busy\n"
-         "  5  unknown: it may have happened\n"
-         "  6  the answer could not be written; a lock just taken is given "
-         "back\n"
-         "  128 + N  ended by signal N (130: Ctrl+C); nothing is held\n";
+         "  4  unavailable: no agent, no cluster, no leader, or overloaded\n"
+         "  5  unknown: the operation may or may not have taken effect\n"
+         "  6  the output could not be written; a lock just acquired is "
+         "released\n"
+         "  128 + N  interrupted by signal N (130: Ctrl+C); nothing is held\n";
 }
 
 absl::string_view RunExitCodesHelp() {
   return "Exit codes:\n"
          "  the command's own, or 128 + N if signal N ended it\n"
-         "  2    invalid: the command line, a limit, an address\n"
-         "  75   not acquired: held by another until the wait ended\n"
-         "  76   lost: the command was ended before another could have it\n"
-         "  77   unreachable: no agent, no cluster, no leader, too busy\n"
+         "  2    invalid: the command line, a limit or an address\n"
+         "  75   not acquired: the wait timed out\n"
+         "  76   lost: the command was terminated because the lock was lost\n"
+         "  77   unavailable: no agent, no cluster, no leader, or overloaded\n"
          "  126  the command cannot be executed\n"
-         "  127  there is no such command\n";
+         "  127  the command was not found\n";
 }
 
 absl::Status AboutFile(const absl::Status& status) {
@@ -74,8 +75,10 @@ absl::Status AboutFile(const absl::Status& status) {
 }
 
 ExitCode Fail(absl::string_view program, const absl::Status& status) {
-  std::fputs(absl::StrCat(program, ": ", status.message(), "\n").c_str(),
-             stderr);
+  std::fputs(
+      absl::StrCat(program, ": ", EscapeUnprintable(status.message()), "\n")
+          .c_str(),
+      stderr);
   return ExitCodeOf(status);
 }
 

@@ -19,9 +19,9 @@ CLI::Option* AddDuration(CLI::App& app, const std::string& name,
           [name, &duration](const std::string& text) {
             if (!ReadDuration(text, duration)) {
               throw CLI::ValidationError(
-                  name,
-                  absl::StrCat("\"", text,
-                               "\" is not a duration; write 30s or 1m30s"));
+                  name, absl::StrCat("\"", text,
+                                     "\" is not a duration; write a number and "
+                                     "a unit, as in 30s or 1m30s"));
             }
           },
           absl::StrCat(description, " [", Words(duration), "]"))
@@ -30,8 +30,17 @@ CLI::Option* AddDuration(CLI::App& app, const std::string& name,
 
 ExitCode EndParsing(const CLI::App& app, const CLI::ParseError& error,
                     absl::string_view program) {
+  if (error.get_exit_code() != 0) {
+    std::string command(program);
+    for (const CLI::App* chosen : app.get_subcommands()) {
+      absl::StrAppend(&command, " ", chosen->get_name());
+    }
+    return Fail(program,
+                absl::InvalidArgumentError(absl::StrCat(
+                    error.what(), "\nRun `", command, " --help` for usage.")));
+  }
   std::ostringstream asked_for;
-  if (app.exit(error, asked_for, std::cerr) != 0) return ExitCode::kInvalid;
+  app.exit(error, asked_for, std::cerr);
   const absl::Status written = WriteOutput(asked_for.str());
   return written.ok() ? ExitCode::kOk : Fail(program, written);
 }

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "CLI/CLI.hpp"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
@@ -31,7 +33,10 @@ CLI::Option& AddChoice(CLI::App& command, const std::string& flag, Value& value,
                   [&value, flag,
                    choices = std::move(choices)](const std::string& text) {
                     for (const auto& [word, meaning] : choices) {
-                      if (word != text) continue;
+                      if (!absl::EqualsIgnoreCase(
+                              word, absl::StripAsciiWhitespace(text))) {
+                        continue;
+                      }
                       value = meaning;
                       return;
                     }
@@ -39,7 +44,7 @@ CLI::Option& AddChoice(CLI::App& command, const std::string& flag, Value& value,
                       absl::StrAppend(out, choice.first);
                     };
                     throw CLI::ValidationError(
-                        flag, absl::StrCat("\"", text, "\" is none of ",
+                        flag, absl::StrCat("\"", text, "\" is not one of ",
                                            absl::StrJoin(choices, ", ", word)));
                   },
                   description)

@@ -36,7 +36,13 @@ std::string ReadText(const Json& object, const std::string& name) {
 
 std::string ToLine(const Json& body) {
   // What is not UTF-8 in spite of AddText() must not throw.
-  return body.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return EscapeUnprintable(
+      body.dump(-1, ' ', false, Json::error_handler_t::replace),
+      [](absl::string_view character) {
+        const std::string quoted =
+            Json(std::string(character)).dump(-1, ' ', /*ensure_ascii=*/true);
+        return quoted.substr(1, quoted.size() - 2);
+      });
 }
 
 }  // namespace cachalot::tools

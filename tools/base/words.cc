@@ -1,8 +1,10 @@
 #include "tools/base/words.h"
 
 #include <cstdio>
+#include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "io/os/typed_text.h"
 
 namespace cachalot::tools {
 
@@ -31,11 +33,9 @@ std::string TimesLeftInWords(const LockInfo& lock) {
 }
 
 bool ReadDuration(const std::string& text, absl::Duration& duration) {
-  absl::Duration read;
-  if (!absl::ParseDuration(text, &read)) return false;
-  if (read < absl::ZeroDuration()) return false;
-  if (read == absl::InfiniteDuration()) return false;
-  duration = read;
+  const std::optional<absl::Duration> read = ParseTypedDuration(text);
+  if (!read.has_value()) return false;
+  duration = *read;
   return true;
 }
 

@@ -22,8 +22,7 @@ std::string Words(absl::Duration duration);
 // 8.6s; both may be renewed".
 std::string TimesLeftInWords(const LockInfo& lock);
 
-// Reads "30s", "1m30s", "1.5s"; false if it is none of these, is negative or
-// has no end.
+// As ParseTypedDuration(). On failure `duration` is unchanged.
 bool ReadDuration(const std::string& text, absl::Duration& duration);
 
 }  // namespace cachalot::tools

@@ -7,9 +7,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "tools/base/flags.h"
 #include "tools/base/output.h"
 #include "tools/cli/agent/agent_flags.h"
+#include "tools/cli/arguments.h"
 #include "tools/cli/client/overview.h"
 
 namespace cachalot::tools {
@@ -17,34 +19,34 @@ namespace {
 
 void AddJournal(CLI::App& app, CommandLine& line) {
   JournalArguments& journal = line.journal;
-  CLI::App& command = AddCommand(
-      app, "journal",
-      "look at the log that an agent keeps in its --data-dir: verify says what "
-      "each file has, and fails if one is damaged; dump lists its records, too",
-      "cachalot journal verify /var/lib/cachalot/locks");
-  command.add_option("what", journal.what, "verify or dump")
+  CLI::App& command =
+      AddCommand(app, "journal",
+                 "Verify or dump the journal in an agent's data "
+                 "directory\n\n`verify` summarizes each file and fails if one "
+                 "is damaged. `dump` also lists the records.",
+                 "cachalot journal verify /var/lib/cachalot/locks");
+  command.add_option("action", journal.what, "verify or dump")
       ->required()
       ->check(CLI::IsMember({"verify", "dump"}))
       ->type_name("");
-  command.add_option("directory", journal.directory, "the --data-dir")
+  command
+      .add_option("directory", journal.directory, "the --data-dir of the agent")
       ->required()
       ->type_name("");
   command
       .add_option("--cluster", journal.cluster, "the cluster's name [cachalot]")
       ->type_name("NAME");
   command.add_flag("--json", journal.json,
-                   "a line of JSON for each file and record");
+                   "print one line of JSON for each file and record");
   command.callback([&line] { line.exit_code = ShowJournal(line.journal); });
 }
 
 void AddMonitor(CLI::App& app, CommandLine& line) {
   CLI::App& command = AddCommand(
       app, "monitor",
-      "answer monitors and orchestrators over HTTP about the agent on this "
-      "machine: /metrics for Prometheus, /healthz (200 if the agent answers), "
-      "/readyz (200 if locks can be taken), and a web page. Anybody who "
-      "reaches the address "
-      "may ask",
+      "Serve metrics, health checks and a web page for an agent\n\nThe routes "
+      "are /metrics (Prometheus), /healthz (200 if the agent answers), /readyz "
+      "(200 if locks can be acquired) and /. There is no authentication.",
       "cachalot monitor --http localhost:7980");
   AddAgentOptions(command, line.client);
   AddHttpFlags(command, line.monitor, "Options");
@@ -57,25 +59,26 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
   SnapshotArguments& snapshot = line.snapshot;
   CLI::App& command = AddCommand(
       app, "snapshot",
-      "keep what a cluster needs that has lost all its directories: save asks "
-      "the running agent how far tokens have come; restore makes a directory "
-      "for an agent that founds the next cluster, with tokens above",
+      "Back up the highest fencing token, or restore it\n\n`restore` creates a "
+      "directory from which an agent bootstraps a new cluster with higher "
+      "tokens. A backup has no locks and no values.",
       "cachalot snapshot save /backup/locks\n"
       "  cachalot snapshot restore /backup/locks /var/lib/locks");
-  command.add_option("what", snapshot.what, "save or restore")
+  command.add_option("action", snapshot.what, "save or restore")
       ->required()
       ->check(CLI::IsMember({"save", "restore"}))
       ->type_name("");
-  command.add_option("file", snapshot.file, "where it is kept")
+  command.add_option("file", snapshot.file, "the backup file")
       ->required()
       ->type_name("");
   command
       .add_option("directory", snapshot.directory,
-                  "restore: the --state-dir or --data-dir; missing or empty")
+                  "for restore: the --state-dir or --data-dir, which must be "
+                  "missing or empty")
       ->type_name("");
   command
       .add_option("--cluster", snapshot.cluster,
-                  "restore: the cluster's name [cachalot]")
+                  "for restore: the name of the cluster [cachalot]")
       ->type_name("NAME");
   AddAgentOptions(command, line.client);
   command.callback([&line] {
@@ -93,7 +96,7 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
 // The word after a command that says what it is to do.
 CLI::Option* AddWhat(CLI::App& command, std::string& what,
                      const std::vector<std::string>& words) {
-  return command.add_option("what", what, absl::StrJoin(words, ", "))
+  return command.add_option("action", what, absl::StrJoin(words, ", "))
       ->check(CLI::IsMember(words))
       ->type_name("");
 }
@@ -101,13 +104,15 @@ CLI::Option* AddWhat(CLI::App& command, std::string& what,
 void AddKeyCommand(CLI::App& app, CommandLine& line) {
   CLI::App& command = AddCommand(
       app, "key",
-      "make a secret key for the --key-file of all agents, or exchange it "
-      "while they run: add the new one at all of them (from standard input), "
-      "then use it at all, then remove the old one",
+      "Generate or rotate the shared secret of a cluster\n\nTo rotate it, "
+      "`add` the new key (from standard input) on every agent, then `use` it "
+      "on every agent, then `remove` the old one.",
       "cachalot key generate --key-file /etc/cachalot/key\n"
       "  cachalot key use 5d1c90a2e07b44f3 --key-file /etc/cachalot/key");
   AddWhat(command, line.key.what, {"generate", "add", "use", "remove", "list"});
-  command.add_option("id", line.key.id, "use, remove: as list shows it")
+  command
+      .add_option("id", line.key.id,
+                  "for use and remove: the id that list prints")
       ->type_name("");
   command
       .add_option("--key-file", line.key.file,
@@ -117,24 +122,25 @@ void AddKeyCommand(CLI::App& app, CommandLine& line) {
 }
 
 void AddCert(CLI::App& app, CommandLine& line) {
-  CLI::App& command =
-      AddCommand(app, "cert",
-                 "make an authority, and certificates for members and clients; "
-                 "or revoke them",
-                 "cachalot cert ca --dir pki\n"
-                 "  cachalot cert node lock1 lock2 lock3 --dir pki\n"
-                 "  cachalot cert client web-1 --dir pki");
+  CLI::App& command = AddCommand(
+      app, "cert",
+      "Create a certificate authority, and issue or revoke certificates",
+      "cachalot cert ca --dir pki\n"
+      "  cachalot cert node lock1 lock2 lock3 --dir pki\n"
+      "  cachalot cert client web-1 --dir pki");
   AddWhat(command, line.cert.what, {"ca", "node", "client", "revoke"})
       ->required();
-  command.add_option("names", line.cert.names, "of the members or clients")
+  command
+      .add_option("names", line.cert.names,
+                  "the names of the members or clients")
       ->type_name("");
   command
       .add_option("--dir", line.cert.directory,
-                  "where the authority is, and the files go [.]")
+                  "the directory of the authority and its certificates [.]")
       ->type_name("DIR");
   command
       .add_option("--days", line.cert.days,
-                  "how long it is valid [365; an authority 3650]")
+                  "the validity in days [365; for an authority 3650]")
       ->check(CLI::Range(1, 36500))
       ->type_name("N");
   command.callback([&line] { line.exit_code = MakeCertificates(line.cert); });
@@ -142,15 +148,16 @@ void AddCert(CLI::App& app, CommandLine& line) {
 
 void AddAccess(CLI::App& app, CommandLine& line) {
   AccessArguments& access = line.access;
-  CLI::App& command = AddCommand(app, "access",
-                                 "check an --access-file, and say which rule "
-                                 "allows a request, or which is missing",
-                                 "cachalot access check /etc/cachalot/access "
-                                 "cert:web-1 acquire jobs/mail");
-  command.add_option("what", "check")
+  CLI::App& command =
+      AddCommand(app, "access",
+                 "Check an access file, or find the rule that allows a request",
+                 "cachalot access check /etc/cachalot/access "
+                 "cert:web-1 acquire jobs/mail");
+  command.add_option("action", "check")
       ->required()
+      ->type_name("")
       ->check(CLI::IsMember({"check"}));
-  command.add_option("file", access.file, "the rules")
+  command.add_option("file", access.file, "the access file")
       ->required()
       ->type_name("");
   command.add_option("who", access.who, "user:NAME or cert:NAME")
@@ -164,12 +171,14 @@ void AddAccess(CLI::App& app, CommandLine& line) {
 }
 
 void AddTop(CLI::App& app, CommandLine& line) {
-  CLI::App& command = AddCommand(
-      app, "top",
-      "show members, locks and recent events, anew each second until Ctrl+C",
-      "cachalot top --prefix jobs/");
+  CLI::App& command = AddCommand(app, "top",
+                                 "Show members, locks and events, updated "
+                                 "every second\n\nPress q to quit.",
+                                 "cachalot top --prefix jobs/");
   AddAgentOptions(command, line.client);
-  command.add_option("--prefix", line.list.prefix, "only keys that begin so")
+  command
+      .add_option("--prefix", line.list.prefix,
+                  "show only keys that begin with TEXT")
       ->type_name("TEXT");
   command.callback(
       [&line] { line.exit_code = ShowTop(line.client, line.list.prefix); });
@@ -179,31 +188,35 @@ void AddReplay(CLI::App& app, CommandLine& line) {
   ReplayArguments& replay = line.replay;
   CLI::App& command = AddCommand(
       app, "replay",
-      "feed what agents have kept with --record to the same engine, and "
-      "compare its actions with theirs; exit code 1 if they differ, or a part "
-      "cannot be read",
+      "Replay what agents have recorded with --record\n\nThe same engine "
+      "processes the recorded events. The exit code is 1 if its actions differ "
+      "from the recorded ones, or if a part cannot be read.",
       "cachalot replay /var/lib/cachalot/record --last 1m --trace\n"
       "  cachalot replay lock1 lock2 lock3 --last 30s --html outage.html");
-  command.add_option("directories", replay.directories, "one for each agent")
+  command
+      .add_option("directories", replay.directories,
+                  "the --record directories, one for each agent")
       ->required()
       ->type_name("");
-  CLI::Option* const from =
-      AddMoment(command, "--from", replay.from, "show from then on");
-  AddMoment(command, "--until", replay.until, "end then");
+  CLI::Option* const from = AddMoment(command, "--from", replay.from,
+                                      "start the output at this time");
+  AddMoment(command, "--until", replay.until, "stop at this time");
   AddDuration(command, "--last", replay.last,
-              "show so much before the end; 0s: all")
+              "show only this period before the end; 0s shows everything")
       ->excludes(from);
   command
       .add_option("--until-token", replay.until_token,
-                  "end with the grant of this token")
+                  "stop at the grant of this token")
       ->type_name("TOKEN");
   command.add_flag("--trace", replay.trace,
                    "print each event, decision and action");
-  command.add_option("--html", replay.html, "write the simulator's page of it")
+  command
+      .add_option("--html", replay.html,
+                  "write an interactive timeline to FILE")
       ->type_name("FILE");
   command.add_flag(
       "--repeat-failure", replay.repeats_failure,
-      "also take a step in which a CHECK has failed, for a debugger");
+      "also execute the step in which a CHECK failed, for a debugger");
   command.callback([&line] {
     const absl::Status status = RunReplay(line.replay);
     line.exit_code = Finish(status);
@@ -211,13 +224,20 @@ void AddReplay(CLI::App& app, CommandLine& line) {
   });
 }
 
+// Splits the items further at any of `separators`, and drops empty ones.
+std::vector<std::string> SplitList(const std::vector<std::string>& items,
+                                   absl::string_view separators) {
+  return absl::StrSplit(absl::StrJoin(items, separators.substr(0, 1)),
+                        absl::ByAnyChar(separators), absl::SkipEmpty());
+}
+
 // `run` is called when the options are complete.
 void AddAgent(CLI::App& app, CommandLine& line,
               std::function<void(const CLI::App&)> run) {
   AgentOptions& options = line.agent;
-  CLI::App& command =
-      AddCommand(app, "agent", "run a member of the cluster until Ctrl+C",
-                 "cachalot agent --bind localhost:7947 --join localhost:7946");
+  CLI::App& command = AddCommand(
+      app, "agent", "Run a member of the cluster that serves local clients",
+      "cachalot agent --bind localhost:7947 --join localhost:7946");
   line.config.AddTo(command);
   AddMemberFlags(command, options);
   AddTrustFlags(command, options);
@@ -227,6 +247,8 @@ void AddAgent(CLI::App& app, CommandLine& line,
   command.callback([&line, &command, run = std::move(run)] {
     line.config.RequireApart(command, "key-file", "cert");
     line.config.RequireApart(command, "state-dir", "data-dir");
+    line.agent.join = SplitList(line.agent.join, " \t\n");
+    line.agent.founders = SplitList(line.agent.founders, "\n");
     line.agent.given = line.config.Given(command);
     line.agent.origins = line.config.Origins();
     run(command);
@@ -237,8 +259,9 @@ absl::StatusOr<AgentOptions> Reread(const std::vector<std::string>& words) {
   CommandLine line;
   CLI::App app;
   AddAgent(app, line, [](const CLI::App&) {});
+  NormalizeValues(app);
   try {
-    app.parse(std::vector(words.rbegin(), words.rend() - 1));
+    ParseArguments(app, {words.begin() + 1, words.end()});
   } catch (const CLI::ParseError& error) {
     return absl::InvalidArgumentError(error.what());
   }
@@ -259,35 +282,38 @@ CLI::App& AddCommand(CLI::App& app, const std::string& name,
 }
 
 void AddAgentOptions(CLI::App& command, ClientOptions& options) {
+  const std::string group = "Connection to the agent";
   CLI::Option* agent =
       command
           .add_option("--agent", options.socket,
-                      "the agent's local socket, or HOST:PORT of its --clients "
-                      "[$CACHALOT_AGENT, or where "
-                      "agents of yours and of root listen]")
-          ->type_name("PATH");
+                      "the agent's socket, or the HOST:PORT of its --clients "
+                      "[$CACHALOT_AGENT, else your own agent, else root's]")
+          ->type_name("PATH")
+          ->group(group);
   command
       .add_option("--port", options.port,
-                  "the agent's port, if its socket is where it is by default; "
-                  "instead of --agent and $CACHALOT_AGENT [7946]")
+                  "find the agent at the default socket for this port [7946]")
       ->check(CLI::Range(1, 65535))
       ->excludes(agent)
-      ->type_name("PORT");
+      ->type_name("PORT")
+      ->group(group);
   command
       .add_option("--agent-user", options.agent_user,
-                  "trust an agent of this user, too, besides root's and yours")
-      ->type_name("USER");
+                  "trust an agent of this user, besides root's and your own")
+      ->type_name("USER")
+      ->group(group);
   AddDuration(command, "--timeout", options.timeout,
-              "how long the agent may take");
-  AddCertificateFlags(
-      command, options.certificates,
-      "With --agent HOST:PORT [$CACHALOT_CLIENT_CERT and so on]");
+              "how long to wait for an answer")
+      ->group(group);
+  AddCertificateFlags(command, options.certificates,
+                      "Client certificate, for --agent HOST:PORT "
+                      "[$CACHALOT_CLIENT_CERT, _KEY, _CA, _CRL]");
 }
 
 CLI::Option* AddMoment(CLI::App& command, const std::string& flag,
                        absl::Time& time, const std::string& description) {
   static constexpr char kForms[] =
-      "'2026-12-24 03:00:05', RFC 3339, or 2h for so long ago";
+      "03:00, '2026-12-24 03:00:05', RFC 3339, or 2h for two hours ago";
   const auto read = [&time, flag](const std::string& text) {
     const std::optional<absl::Time> moment = ReadMoment(text);
     if (!moment.has_value()) {
@@ -306,6 +332,7 @@ void AddAgent(CLI::App& app, CommandLine& line) {
     if (line.config.is_to_be_printed()) {
       absl::Status status = WriteOutput(line.config.Print(command));
       status.Update(CheckValues(line.agent));
+      status.Update(CheckAddresses(line.agent));
       line.exit_code = Finish(status);
       return;
     }

@@ -38,8 +38,8 @@ struct CommandLine {
   bool hold = false;                        // of `lock` alone
   RunArguments run;
   RunArguments lead = {
-      .lock = {.ttl = absl::Seconds(15),
-               .wait = limits::WaitMax()}};  // of `elect` and `cron`
+      .lock = {.ttl = absl::Seconds(15), .wait = limits::WaitMax()},
+      .leftovers = Leftovers::kEnd};  // of `elect` and `cron`
   CronArguments cron;
   InspectArguments inspect;
   std::string value;  // of `value` and `elect`

@@ -409,4 +409,14 @@ int Main() {
 }  // namespace
 }  // namespace cachalot::tools
 
-int main() { return cachalot::tools::Main(); }
+int main(int argc, char** argv) {
+  if (argc == 1) return cachalot::tools::Main();
+  const std::string word = argv[1];
+  const bool wants_help = word == "--help" || word == "-h";
+  std::fputs(
+      "Usage: demo\n\nStarts a cluster of agents on this machine, takes a "
+      "lock, "
+      "and shows what\nhappens to it when agents fail. It has no options.\n",
+      wants_help ? stdout : stderr);
+  return wants_help ? 0 : 2;
+}

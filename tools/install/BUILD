@@ -16,12 +16,26 @@ cc_import(
     static_library = ":archive",
 )
 
+genrule(
+    name = "exports",
+    srcs = [
+        "//engine/base:version.h",
+        "//io/include:headers",
+    ],
+    outs = ["exports.lds"],
+    cmd = "$(location exports.sh) $(SRCS) > $@",
+    tools = ["exports.sh"],
+)
+
 # Linked with the shared libraries of Abseil, like the program that uses it:
 # there must be one Abseil in a process.
 cc_binary(
     name = "libcachalot.so",
     linkopts = [
         "-Wl,-soname,libcachalot.so.0",
+        # gold would also export the instances of templates that libstdc++ has.
+        "-fuse-ld=bfd",
+        "-Wl,--version-script=$(location :exports.lds)",
         "-Wl,--as-needed",
         "-labsl_hash",
         "-labsl_int128",
@@ -46,7 +60,10 @@ cc_binary(
     ],
     linkshared = True,
     visibility = ["//tests/tools/python:__pkg__"],
-    deps = [":whole_archive"],
+    deps = [
+        ":exports.lds",
+        ":whole_archive",
+    ],
 )
 
 cc_library(
@@ -77,6 +94,7 @@ cc_library(
               "sed \"s/@VERSION@/$$version/g\" $(location %s.in) > $@" % name,
     )
     for name in [
+        "cachalot-shared.pc",
         "cachalot.pc",
         "cachalotConfig.cmake",
         "cachalotConfigVersion.cmake",
@@ -112,6 +130,7 @@ filegroup(
     srcs = [
         "install.sh",
         ":archive",
+        ":cachalot-shared.pc",
         ":cachalot.pc",
         ":cachalotConfig.cmake",
         ":cachalotConfigVersion.cmake",

@@ -64,7 +64,7 @@ mv -f "${to}/lib/libcachalot.so" "${to}/lib/libcachalot.so.${version}"
 ln -sf "libcachalot.so.${version}" "${to}/lib/libcachalot.so.0"
 ln -sf libcachalot.so.0 "${to}/lib/libcachalot.so"
 put 644 lib/python3/dist-packages/cachalot tools/python/cachalot/*
-put 644 lib/pkgconfig "${here}/cachalot.pc"
+put 644 lib/pkgconfig "${here}"/cachalot{,-shared}.pc
 put 644 lib/cmake/cachalot "${here}"/cachalotConfig*.cmake
 for program in cachalot simulate; do
   put 755 bin "${here}/bin/${program}"

@@ -1,4 +1,4 @@
-# Three agents with stable names: see tools/kubernetes.md.
+# Three agents with stable names: see tools/docs/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:

@@ -9,8 +9,8 @@
 namespace cachalot::tools {
 
 // Where a member stands, as metrics in Prometheus's text format, version 0.0.4.
-// What each means is in tools/monitoring.md; names and labels do not change
-// their meaning from one version to the next.
+// What each means is in tools/docs/monitoring.md; names and labels do not
+// change their meaning from one version to the next.
 std::string FormatMetrics(const AgentStatus& status, const ProcessUse& process);
 
 }  // namespace cachalot::tools

@@ -10,6 +10,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/civil_time.h"
 #include "absl/time/clock.h"
 #include "engine/wire/codec.h"
 #include "io/os/escape.h"
@@ -294,10 +295,26 @@ std::optional<absl::Time> ReadMoment(const std::string& text) {
   absl::Duration ago;
   if (ReadDuration(text, ago)) return absl::Now() - ago;
   for (const char* const form :
-       {absl::RFC3339_full, "%Y-%m-%d %H:%M:%E*S", "%Y-%m-%d %H:%M"}) {
+       {absl::RFC3339_full, "%Y-%m-%d %H:%M:%E*S%Ez", "%Y-%m-%d %H:%M:%E*S",
+        "%Y-%m-%d%ET%H:%M:%E*S", "%Y-%m-%d %H:%M", "%Y-%m-%d%ET%H:%M",
+        "%Y-%m-%d"}) {
     absl::Time time;
     if (absl::ParseTime(form, text, absl::LocalTimeZone(), &time, nullptr)) {
       return time;
+    }
+  }
+  // A time of day means its latest occurrence.
+  const absl::Time now = absl::Now();
+  const absl::CivilDay today = absl::ToCivilDay(now, absl::LocalTimeZone());
+  for (const absl::CivilDay day : {today, today - 1}) {
+    const std::string dated =
+        absl::StrCat(absl::FormatCivilTime(day), " ", text);
+    for (const char* const form : {"%Y-%m-%d %H:%M:%E*S", "%Y-%m-%d %H:%M"}) {
+      absl::Time time;
+      if (absl::ParseTime(form, dated, absl::LocalTimeZone(), &time, nullptr) &&
+          time <= now) {
+        return time;
+      }
     }
   }
   return std::nullopt;

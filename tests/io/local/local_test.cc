@@ -136,6 +136,24 @@ TEST_F(LocalTest, TakesRenewsListsAndReleases) {
   EXPECT_EQ(Call(*client, release).answer.outcome, Outcome::kNotHeld);
 }
 
+TEST_F(LocalTest, ALockWithASecretIsReleasedOnlyWithIt) {
+  const auto client = Connect();
+  LocalRequest acquire = AcquireOf("key");
+  acquire.owner = "db1";
+  acquire.secret = 7;
+  LocalRequest by_token = ReleaseOf("key");
+  by_token.token = Call(*client, acquire).answer.token;
+  LocalRequest by_owner = ReleaseOf("key");
+  by_owner.owner = "db1";
+  for (LocalRequest release : {by_token, by_owner}) {
+    EXPECT_EQ(Call(*client, release).answer.outcome, Outcome::kNotHeld);
+    release.secret = 8;
+    EXPECT_EQ(Call(*client, release).answer.outcome, Outcome::kNotHeld);
+  }
+  by_owner.secret = 7;
+  EXPECT_EQ(Call(*client, by_owner).answer.outcome, Outcome::kOk);
+}
+
 TEST_F(LocalTest, AnotherOwnerIsRefusedAndToldWhy) {
   const auto client = Connect();
   LocalRequest acquire = AcquireOf("key");

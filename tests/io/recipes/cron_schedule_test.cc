@@ -1,6 +1,7 @@
 #include "io/recipes/cron_schedule.h"
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -49,10 +50,35 @@ TEST(CronScheduleTest, ReadsWhatACrontabSays) {
       ElementsAre("2096-02-29 00:05", "2096-02-29 00:06", "2104-02-29 00:01"));
   for (const char* wrong :
        {"", "* * * *", "60 * * * *", "*/0 * * * *", "5-1 * * * *", "1, * * * *",
-        "* * 0 * *", "0 0 30 2 *", "* * * * mon", "@every 0s", "@every inf"}) {
+        "* * 0 * *", "0 0 30 2 *", "* * * * mo", "@reboot", "* * * * * *",
+        "@every 0s", "@every inf"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(CronSchedule::Parse(wrong).status()))
         << wrong;
   }
+}
+
+TEST(CronScheduleTest, NamesAndNicknamesMeanWhatTheirNumbersDo) {
+  for (const auto& [typed, meant] :
+       {std::pair("0 9 * * MON-FRI", "0 9 * * 1-5"),
+        {"0 0 1 jan,July *", "0 0 1 1,7 *"},
+        {"0 0 * * fri-sun", "0 0 * * 0,5,6"},
+        {"*/60 * * * *", "0 * * * *"},
+        {"0 */24 * * *", "0 0 * * *"},
+        {" @Daily\r\n", "0 0 * * *"},
+        {"@hourly", "0 * * * *"},
+        {"@weekly", "0 0 * * 7"},
+        {"@every 1d", "@every 24h"}}) {
+    EXPECT_EQ(Ticks(typed, "2026-12-25 10:00"),
+              Ticks(meant, "2026-12-25 10:00"));
+    EXPECT_EQ(CronSchedule::Parse(typed)->Fingerprint(),
+              CronSchedule::Parse(meant)->Fingerprint())
+        << typed;
+  }
+}
+
+TEST(CronScheduleTest, AnErrorNamesTheField) {
+  EXPECT_THAT(std::string(CronSchedule::Parse("0 24 * * *").status().message()),
+              testing::HasSubstr("invalid hour, \"24\"; use 0 to 23"));
 }
 
 TEST(CronScheduleTest, DaylightSavingNeitherSkipsNorDoublesAJob) {
@@ -91,12 +117,14 @@ class RunTicksTest : public testing::Test {
               hours.push_back(
                   absl::ToCivilHour(tick, absl::UTCTimeZone()).hour());
             }};
-    EXPECT_EQ(RunTicks(*CronSchedule::Parse("0 * * * *"), missed,
+    EXPECT_EQ(RunTicks(*CronSchedule::Parse(schedule_, zone_), missed,
                        std::string(value_), runner),
               recording_);
     return hours;
   }
 
+  std::string schedule_ = "0 * * * *";
+  absl::TimeZone zone_;
   std::string value_;
   absl::Status recording_;
 };
@@ -117,6 +145,31 @@ TEST_F(RunTicksTest, MissedTicksRunAsThePolicySays) {
   EXPECT_THAT(RunAt({"04:30"}, MissedTicks::kRunAll), ElementsAre(2, 3, 4));
   EXPECT_THAT(RunAt({"07:30"}, MissedTicks::kRunOnce), ElementsAre(7));
   EXPECT_THAT(RunAt({"10:30", "11:00"}, MissedTicks::kSkip), ElementsAre(11));
+}
+
+TEST_F(RunTicksTest, AScheduleCountsFromItsChange) {
+  schedule_ = "0 3 * * *";
+  EXPECT_THAT(RunAt({"02:59", "03:00"}), ElementsAre(3));
+  schedule_ = "0 3,4,12 * * *";
+  EXPECT_THAT(RunAt({"10:00"}), ElementsAre());
+  EXPECT_THAT(RunAt({"13:00"}), ElementsAre(12));
+  zone_ = absl::FixedTimeZone(-2 * 3600);
+  EXPECT_THAT(RunAt({"15:00"}), ElementsAre());
+}
+
+TEST_F(RunTicksTest, AChangeOfScheduleRepeatsNoTickOfAClockThatIsAhead) {
+  EXPECT_THAT(RunAt({"09:30", "10:00"}), ElementsAre(10));
+  schedule_ = "0 10,11 * * *";
+  EXPECT_THAT(RunAt({"09:59", "10:00", "11:00"}), ElementsAre(11));
+}
+
+// 0.9.0 writes the tick alone, and reads any time in RFC 3339.
+TEST_F(RunTicksTest, RecordsAreCompatibleWithTheRelease) {
+  value_ = "2026-12-25T08:00:00+00:00";
+  EXPECT_THAT(RunAt({"09:30"}), ElementsAre(9));
+  EXPECT_THAT(value_, testing::StartsWith("2026-12-25T09:00:00.000"));
+  absl::Time time;
+  EXPECT_TRUE(absl::ParseTime(absl::RFC3339_full, value_, &time, nullptr));
 }
 
 TEST_F(RunTicksTest, ATickThatIsNotRecordedDoesNotRun) {

@@ -146,6 +146,15 @@ TEST_F(RecipesTest, PartiesBeginTogetherAndDoNotWaitForOneThatIsCutOff) {
   EXPECT_TRUE(bob.Leave(LongWait()).ok());
 }
 
+TEST_F(RecipesTest, AnItemStaysWhenItsWorkerWritesToItAndLetsGo) {
+  WorkQueue queue(ann_.get(), "q");
+  ASSERT_TRUE(queue.Put("1", "all").ok());
+  HeldLock item = queue.Claim().value();
+  ASSERT_TRUE(item.SetValue("the rest").ok());
+  ASSERT_TRUE(item.Release().ok());
+  EXPECT_EQ(ann_->Get("queue/q/1").value().value, "the rest");
+}
+
 TEST_F(RecipesTest, EachItemIsFinishedOnceAlsoThatOfAWorkerThatIsCutOff) {
   WorkQueue queue(ann_.get(), "q");
   ASSERT_TRUE(WorkQueue(ann_.get(), "q/other").Put("1", "not ours").ok());

@@ -140,7 +140,7 @@ TEST_F(CertificatesTest, BadFilesAreNamed) {
     const std::string& path = bad.*file = other.files().FilesOf("a").*file;
     EXPECT_NE(ErrorOf(bad), "") << path;
     fs::resize_file(path, fs::file_size(path) / 2);
-    EXPECT_THAT(ErrorOf(bad), HasSubstr(path + " is none in PEM"));
+    EXPECT_THAT(ErrorOf(bad), HasSubstr(path + " is not in PEM format"));
     fs::remove(path);
     EXPECT_THAT(ErrorOf(bad), HasSubstr(path + ": No such file"));
     ASSERT_EQ(mkfifo(path.c_str(), 0600), 0);

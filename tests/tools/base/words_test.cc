@@ -34,7 +34,7 @@ TEST(WordsTest, ReadsDurationsWithUnits) {
 
 TEST(WordsTest, RefusesDurationsWithoutUnitSignOrEnd) {
   absl::Duration duration = absl::Seconds(7);
-  for (const char* text : {"", "30", "-1s", "inf", "1 hour", "s"}) {
+  for (const char* text : {"", "30", "-1s", "inf", "1 month", "s"}) {
     EXPECT_FALSE(ReadDuration(text, duration)) << text;
   }
   EXPECT_EQ(duration, absl::Seconds(7));

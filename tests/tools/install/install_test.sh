@@ -77,8 +77,8 @@ builds_with_pkg_config() {
   g++ outside.o -o shared ${libs} || fail "does not link"
   libs="$(pkg-config --static --libs cachalot)"
   # shellcheck disable=SC2086
-  g++ outside.o -o static ${libs/-lcachalot/-l:libcachalot.a} ||
-    fail "does not link with the archive"
+  g++ outside.o -o static ${libs} || fail "does not link with the archive"
+  [[ "$(readelf -d static)" != *libcachalot* ]] || fail "--static links the shared library"
   expect_output "locked with cachalot *, wire version *" \
     env LD_LIBRARY_PATH="${prefix}/lib" ./shared
   expect_output "locked with cachalot *, wire version *" ./static
@@ -99,9 +99,32 @@ exports_what_the_c_header_declares() {
   local header="${prefix}/include/cachalot/cachalot.h" declared exported
   declared="$(grep -oE 'cachalot_[a-z_]+\(' "${header}" | tr -d '(' | sort -u)"
   exported="$(nm -D --defined-only "${prefix}/lib/libcachalot.so" |
-    sed -n 's/.* T \(cachalot_[a-z_]*\)$/\1/p' | sort)"
+    sed -n 's/.* T \(cachalot_[a-z_]*\)@@CACHALOT_C$/\1/p' | sort)"
   [[ "${declared}" == "${exported}" ]] ||
     fail "declared: ${declared}"$'\n'"exported: ${exported}"
+}
+
+# A host's own copy of a template must not replace the library's.
+exports_nothing_but_the_api() {
+  local others
+  others="$(nm -DC --defined-only "${prefix}/lib/libcachalot.so" | cut -d' ' -f3- |
+    grep -vE '^(cachalot_|CACHALOT_|((typeinfo|typeinfo name|vtable) for )?cachalot::)' || true)"
+  [[ -z "${others}" ]] || fail "exported: $(head -5 <<< "${others}")"
+  [[ "$(nm -DC "${prefix}/lib/libcachalot.so")" != *@(cachalot::Node::|cachalot::LockService::)* ]] ||
+    fail "internal classes are exported"
+}
+
+# Whatever the archive defines for the public headers, the shared library has.
+exports_the_whole_api() {
+  local name missing
+  for name in Coordinator AsyncCoordinator EmbeddedCoordinator HeldLock Grant Election \
+      WorkQueue CronSchedule RunCron FenceGuard Address LibraryVersion 'operator<<'; do
+    missing="$(comm -23 \
+      <(nm -C "${prefix}/lib/libcachalot.a" 2> /dev/null | sed -n 's/.* T //p' |
+        grep -E "^cachalot::${name}(::|\(|\[)" | sort -u) \
+      <(nm -DC --without-symbol-versions "${prefix}/lib/libcachalot.so" | sed -n 's/.* T //p' | sort -u))"
+    [[ -z "${missing}" ]] || fail "not exported: ${missing}"
+  done
 }
 
 builds_a_program_in_c() {
@@ -112,6 +135,23 @@ builds_a_program_in_c() {
     fail "does not compile"
   expect_output "* holds key under token *" \
     env LD_LIBRARY_PATH="${prefix}/lib" ./outside
+}
+
+# The handler is registered before OpenSSL is first used, so it runs after any
+# handler of OpenSSL.
+openssl_outlives_exit_handlers() {
+  cd "${work}/c"
+  cat > exits.c <<'TEXT'
+#include <cachalot/cachalot.h>
+#include <openssl/rand.h>
+#include <stdio.h>
+#include <stdlib.h>
+static unsigned char byte;
+static void Last(void) { printf("%s %d", cachalot_version(), RAND_bytes(&byte, 1)); }
+int main(void) { return atexit(Last) || !RAND_bytes(&byte, 1); }
+TEXT
+  gcc exits.c -o exits -I"${prefix}/include" -L"${prefix}/lib" -lcachalot -lcrypto
+  expect_output "* 1" env LD_LIBRARY_PATH="${prefix}/lib" ./exits
 }
 
 has_the_python_package() {
@@ -172,6 +212,9 @@ builds_with_pkg_config
 builds_with_cmake
 cmake_refuses_another_minor_version
 exports_what_the_c_header_declares
+exports_nothing_but_the_api
+exports_the_whole_api
 builds_a_program_in_c
+openssl_outlives_exit_handlers
 has_the_python_package
 echo "PASSED"

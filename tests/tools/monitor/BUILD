@@ -2,7 +2,7 @@ load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
     name = "tests",
-    data = ["//tools:monitoring.md"],
+    data = ["//tools/docs:monitoring.md"],
     deps = [
         "//engine/types",
         "//io/os",

@@ -119,7 +119,7 @@ TEST(MetricsTest, KnowWhatAProcessUses) {
 }
 
 TEST(MetricsTest, ThePageHasEachOfThem) {
-  std::ifstream file("tools/monitoring.md");
+  std::ifstream file("tools/docs/monitoring.md");
   std::stringstream page;
   page << file.rdbuf();
   std::set<std::string> names = {"cachalot_up"};

@@ -10,6 +10,7 @@ room(
         "//io/disk",
         "//io/local",
         "//io/os",
+        "//io/record",
         "//io/telemetry",
         "//tools/base",
         "//tools/cli/commands",

@@ -25,11 +25,15 @@
 #include "absl/time/time.h"
 #include "io/api/coordinator.h"
 #include "io/discovery/endpoints.h"
+#include "io/discovery/host_port.h"
+#include "io/discovery/seeds.h"
 #include "io/disk/state_dir.h"
+#include "io/local/access_rules.h"
 #include "io/local/path.h"
 #include "io/os/escape.h"
 #include "io/os/socket.h"
 #include "io/os/wait_deadline.h"
+#include "io/record/step_recorder.h"
 #include "io/telemetry/log.h"
 #include "io/telemetry/log_event.h"
 #include "tools/base/interrupt.h"
@@ -37,6 +41,7 @@
 #include "tools/cli/agent/flag_names.h"
 #include "tools/cli/agent/monitor_child.h"
 #include "tools/cli/agent/state_place.h"
+#include "tools/cli/commands/security_commands.h"
 
 namespace cachalot::tools {
 
@@ -361,6 +366,21 @@ absl::Status CheckValues(const AgentOptions& options) {
   return Explain(status, options);
 }
 
+absl::Status CheckAddresses(const AgentOptions& options) {
+  absl::Status status = ParseSeeds(options.join).status();
+  for (const auto& [flag, address] :
+       {std::pair("--bind ", options.bind),
+        std::pair("--advertise ", options.advertise),
+        std::pair("--clients ", options.clients),
+        std::pair("--http ", options.monitor.http)}) {
+    const absl::Status parsed = ParseHostPort(address).status();
+    if (address.empty() || parsed.ok()) continue;
+    status.Update(
+        absl::InvalidArgumentError(absl::StrCat(flag, parsed.message())));
+  }
+  return Explain(status, options);
+}
+
 ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
   for (const absl::Status& status :
        {Explain(RequireSeeds(options), options),
@@ -369,6 +389,11 @@ ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
   }
   const absl::StatusOr<std::string> socket = SocketPath(options);
   if (!socket.ok()) return Fail(kCommand, socket.status());
+  if (!options.access_file.empty()) {
+    const auto rules = AccessRules::Load(options.access_file);
+    if (rules.ok()) WarnAboutRules(options.access_file, *rules);
+  }
+  StepRecorder::AllowFork();
   // A reader of the log that goes away must not end us.
   signal(SIGPIPE, SIG_IGN);
   // Nor a limit of what it may write: that is an error like a full disk.

@@ -63,6 +63,8 @@ struct AgentOptions {
 // no file and no address, and does not ask whether enough is given for a start.
 // Errors: InvalidArgument, which names the flags and where they were given.
 absl::Status CheckValues(const AgentOptions& options);
+// Whether the addresses are well-formed. No name is looked up.
+absl::Status CheckAddresses(const AgentOptions& options);
 
 // The options, with what the configuration file has now.
 using RereadOptions = std::function<absl::StatusOr<AgentOptions>()>;
@@ -73,7 +75,8 @@ using RereadOptions = std::function<absl::StatusOr<AgentOptions>()>;
 // ends. SIGHUP ends it only at a terminal; else it reads its files again, and
 // calls `reread`. Signals that were ignored when it was started stay ignored.
 // Writes a line to standard output for whatever an operator asks about
-// (tools/README.md); whoever reads it, or does not, cannot stop the agent.
+// (tools/docs/log-events.md); whoever reads it, or does not, cannot stop the
+// agent.
 ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread);
 
 }  // namespace cachalot::tools

@@ -1,22 +1,28 @@
 #include "tools/cli/agent/config_file.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <numeric>
 #include <optional>
+#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "io/os/escape.h"
+#include "io/os/typed_text.h"
+#include "tools/base/spelling.h"
 
 // toml++ 3.3 asserts things of its input, which it then checks after all. With
 // NDEBUG it would tell the compiler to assume them.
@@ -36,21 +42,6 @@ constexpr char kVersionName[] = "config-version";
 constexpr const char* kNotInFiles[] = {"config", "print-config", "help",
                                        "bootstrap", "force-bootstrap"};
 
-// How many characters have to be added, removed or replaced (Levenshtein 1966).
-size_t Distance(absl::string_view a, absl::string_view b) {
-  std::vector<size_t> row(b.size() + 1);
-  std::iota(row.begin(), row.end(), 0);
-  for (size_t i = 1; i <= a.size(); ++i) {
-    size_t diagonal = row[0]++;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      const size_t replaced = diagonal + (a[i - 1] == b[j - 1] ? 0 : 1);
-      diagonal = row[j];
-      row[j] = std::min({row[j] + 1, row[j - 1] + 1, replaced});
-    }
-  }
-  return row[b.size()];
-}
-
 std::string NameOf(const CLI::Option& option) {
   return option.get_lnames().empty() ? "" : option.get_lnames().front();
 }
@@ -61,16 +52,24 @@ bool MayBeInFiles(absl::string_view name) {
              std::end(kNotInFiles);
 }
 
-std::string NearestName(const CLI::App& command, absl::string_view name) {
-  std::string nearest;
-  size_t distance = SIZE_MAX;
+// "; did you mean NAME?", or nothing.
+std::string Suggestion(const CLI::App& command, absl::string_view typed,
+                       std::string (*spell)(absl::string_view)) {
+  std::vector<std::string> names = {"config"};
   for (const CLI::Option* option : command.get_options()) {
-    const std::string other = NameOf(*option);
-    if (!MayBeInFiles(other) || Distance(name, other) >= distance) continue;
-    distance = Distance(name, other);
-    nearest = other;
+    if (MayBeInFiles(NameOf(*option))) names.push_back(NameOf(*option));
   }
-  return nearest;
+  const std::string intended = FindIntended(typed, names);
+  return intended.empty()
+             ? ""
+             : absl::StrCat("; did you mean ", spell(intended), "?");
+}
+
+// The option that "session-ttl", "session_ttl" and "SESSION_TTL" all name.
+std::string OptionNamed(absl::string_view typed) {
+  const std::string name =
+      absl::AsciiStrToLower(absl::StrReplaceAll(typed, {{"_", "-"}}));
+  return name == "seeds" ? "join" : name;  // as the library calls it
 }
 
 // A value as a person would write it on the command line; nothing if it is
@@ -120,6 +119,25 @@ bool IsSetToNothing(absl::string_view option) {
          std::getenv(VariableOf(option).c_str()) != nullptr;
 }
 
+// Other variables with this prefix belong to clients, or to Kubernetes.
+void WarnAboutMisspeltVariables(const CLI::App& command) {
+  for (char** entry = environ; *entry != nullptr; ++entry) {
+    const absl::string_view whole = *entry;
+    const absl::string_view variable = whole.substr(0, whole.find('='));
+    if (!absl::StartsWith(variable, "CACHALOT_")) continue;
+    const std::string name =
+        OptionNamed(variable.substr(variable.find('_') + 1));
+    const std::string suggestion = Suggestion(command, name, VariableOf);
+    const bool is_known = variable == VariableOf(name) &&
+                          command.get_option_no_throw("--" + name) != nullptr;
+    if (is_known || suggestion.empty()) continue;
+    std::fputs(absl::StrCat("cachalot agent: warning: ", Escape(variable),
+                            " is ignored", suggestion, "\n")
+                   .c_str(),
+               stderr);
+  }
+}
+
 std::string ForOneStart(absl::string_view option) {
   return absl::StrCat(option, " is for one start: give it as --", option,
                       " on the command line");
@@ -134,6 +152,10 @@ toml::table ReadToml(const std::string& path) {
   if (!file) return toml::parse_file(path);  // which says why
   std::string text;
   for (char byte; text.size() < kBytesMax && file.get(byte);) text += byte;
+  if (const auto plain = WithoutByteOrderMark(text); !plain.ok()) {
+    throw CLI::ValidationError(
+        absl::StrCat(Escape(path), ": ", plain.status().message()));
+  }
   if (!file.eof() || std::count(text.begin(), text.end(), '.') > kDotsMax) {
     throw CLI::ValidationError(absl::StrCat(
         Escape(path),
@@ -172,13 +194,13 @@ void ConfigFile::AddTo(CLI::App& command) {
             if (path.empty()) path = Read("config");
             if (!path.empty()) ApplyFile(command, path);
           },
-          "take what is not given here from this TOML file, where "
-          "--session-ttl "
-          "30s is session-ttl = \"30s\"")
+          "read options from this TOML file, in which --session-ttl 30s is "
+          "session-ttl = \"30s\"")
       ->force_callback()  // also without it
       ->type_name("FILE");
-  command.add_flag("--print-config", is_to_be_printed_,
-                   "print what holds, and where that was said, and end");
+  command.add_flag(
+      "--print-config", is_to_be_printed_,
+      "check the configuration, print each value with its source, and exit");
 }
 
 void ConfigFile::Take(CLI::Option& option,
@@ -191,6 +213,7 @@ void ConfigFile::Take(CLI::Option& option,
 }
 
 void ConfigFile::ApplyEnvironment(CLI::App& command) {
+  WarnAboutMisspeltVariables(command);
   for (CLI::Option* const option : command.get_options()) {
     const std::string name = NameOf(*option);
     const std::string value = Read(name);
@@ -237,13 +260,19 @@ void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
     }
     table.erase(kVersionName);
   }
+  std::set<std::string> names;
   for (const auto& [key, node] : table) {
-    const std::string name(key.str());
+    const std::string name = OptionNamed(std::string(key.str()));
+    if (!names.insert(name).second) {
+      fail(key.source(), absl::StrCat(Escape(name), " is given twice"));
+    }
     CLI::Option* const option = command.get_option_no_throw("--" + name);
     if (option == nullptr) {
       fail(key.source(),
-           absl::StrCat("there is no option ", Escape(name), "; do you mean ",
-                        NearestName(command, name), "?"));
+           absl::StrCat("there is no option ", Escape(name),
+                        Suggestion(command, name, [](absl::string_view known) {
+                          return std::string(known);
+                        })));
     }
     if (!MayBeInFiles(name)) {
       fail(key.source(), ForOneStart(name));

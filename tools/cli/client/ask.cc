@@ -169,7 +169,9 @@ absl::Status WriteJson(const Json& body, const WaitDeadline& deadline) {
 }
 
 void Complain(absl::string_view text) {
-  std::fputs(absl::StrCat(kProgram, ": ", text, "\n").c_str(), stderr);
+  std::fputs(
+      absl::StrCat(kProgram, ": ", EscapeUnprintable(text), "\n").c_str(),
+      stderr);
 }
 
 ExitCode Finish(const absl::Status& written) {

@@ -1,6 +1,7 @@
 #include "tools/cli/client/overview.h"
 
 #include <sys/ioctl.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,6 +21,37 @@
 
 namespace cachalot::tools {
 namespace {
+
+// While it exists, keys that are typed at the terminal arrive one by one,
+// without an echo.
+class Keyboard {
+ public:
+  Keyboard() {
+    if (tcgetpgrp(STDIN_FILENO) != getpgrp()) return;
+    if (tcgetattr(STDIN_FILENO, &before_) != 0) return;
+    termios keys = before_;
+    keys.c_lflag &= ~tcflag_t{ICANON | ECHO};
+    keys.c_cc[VMIN] = keys.c_cc[VTIME] = 0;
+    is_open_ = tcsetattr(STDIN_FILENO, TCSANOW, &keys) == 0;
+  }
+  ~Keyboard() {
+    if (is_open_) tcsetattr(STDIN_FILENO, TCSANOW, &before_);
+  }
+
+  // Waits for up to `duration`. False if q or an interrupt came.
+  bool Pause(absl::Duration duration) const {
+    if (!is_open_) return tools::Pause(duration);
+    if (!WaitUntilReadable(STDIN_FILENO, WaitDeadline::After(duration))) {
+      return !Interrupted();
+    }
+    char key = 0;
+    return read(STDIN_FILENO, &key, 1) == 1 && key != 'q' && key != 'Q';
+  }
+
+ private:
+  termios before_ = {};
+  bool is_open_ = false;
+};
 
 void HideValues(std::vector<LockEvent>& events) {
   for (LockEvent& event : events) {
@@ -174,6 +206,7 @@ ExitCode ShowTop(const ClientOptions& options, const std::string& prefix) {
     return Finish(WriteOutput(Draw(view, SIZE_MAX)));
   }
   CatchInterrupts();
+  const Keyboard keyboard;
   while (true) {
     constexpr int kRowsOfFrame = 11;
     winsize size = {};
@@ -183,7 +216,8 @@ ExitCode ShowTop(const ClientOptions& options, const std::string& prefix) {
     // From the top, on a cleared screen; long lines are cut off, not wrapped.
     const absl::Status written = WriteOutput(
         absl::StrCat("\033[H\033[J\033[?7l", Draw(view, rows), "\033[?7h"));
-    if (!written.ok() || !Pause(absl::Seconds(1))) return Finish(written);
+    if (!written.ok() || !keyboard.Pause(absl::Seconds(1)))
+      return Finish(written);
     view = reader.Read(prefix, "", WaitDeadline::After(absl::Seconds(1)));
   }
 }

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "engine/types/ids.h"
@@ -372,13 +373,16 @@ ExitCode Renew(const ClientOptions& options, const LockArguments& arguments) {
 ExitCode Release(const ClientOptions& options, const LockArguments& arguments) {
   const absl::StatusOr<Proof> proof = FindProof(arguments, "release");
   if (!proof.ok()) return Fail(kProgram, proof.status());
+  uint64_t secret = 0;
+  if (!absl::SimpleAtoi(Environment(kJobSecretVariable), &secret)) secret = 0;
   const Asked asked =
       AskOrRefuse(options,
                   {.operation = LocalOperation::kRelease,
                    .key = arguments.key,
                    .owner = proof->owner,
                    .token = proof->token,
-                   .member = arguments.heir},
+                   .member = arguments.heir,
+                   .secret = secret},
                   absl::StrCat("not released ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const FencingToken heirs = asked.reply->answer.token;

@@ -21,6 +21,9 @@ namespace cachalot::tools {
 // The commands that take, renew and release one lock. Each prints its answer on
 // stdout, in words or as one line of JSON, and what went wrong on stderr.
 
+// Has the LocalRequest::secret of its lock in the environment of a job.
+inline constexpr char kJobSecretVariable[] = "CACHALOT_JOB_SECRET";
+
 struct LockArguments {
   std::string key;
   absl::Duration ttl = absl::Seconds(30);

@@ -114,9 +114,16 @@ ExitCode MakeCertificates(const CertArguments& arguments) {
   return Print(Make(arguments));
 }
 
+void WarnAboutRules(const std::string& file, const AccessRules& rules) {
+  for (const std::string& warning : rules.Warnings()) {
+    Complain(absl::StrCat("warning: access file ", file, ": ", warning));
+  }
+}
+
 ExitCode CheckAccess(const AccessArguments& arguments) {
   const absl::StatusOr<AccessRules> rules = AccessRules::Load(arguments.file);
   if (!rules.ok()) return Print(rules.status());
+  WarnAboutRules(arguments.file, *rules);
   if (arguments.who.empty()) return Print("an agent would take these rules\n");
   const absl::StatusOr<Caller> caller = FindCaller(arguments.who);
   if (!caller.ok()) return Print(caller.status());

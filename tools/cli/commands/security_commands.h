@@ -4,11 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "io/local/access_rules.h"
 #include "tools/base/exit_codes.h"
 
 namespace cachalot::tools {
 
-// The commands that work on the files of tools/security.md, without an agent.
+// The commands that work on the files of tools/docs/security.md, without an
+// agent.
 
 struct KeyArguments {
   std::string what = "generate";  // or add, use, remove, list
@@ -33,6 +35,8 @@ struct AccessArguments {
 };
 // kRefused if the rules deny it.
 ExitCode CheckAccess(const AccessArguments& arguments);
+// Prints AccessRules::Warnings() on standard error.
+void WarnAboutRules(const std::string& file, const AccessRules& rules);
 
 }  // namespace cachalot::tools
 

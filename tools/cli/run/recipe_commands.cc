@@ -8,10 +8,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <optional>
+#include <system_error>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/check.h"
@@ -44,13 +47,22 @@ ExitCode Write(const ClientOptions& options, const std::string& key,
       .exit_code;
 }
 
-// Returns the exit code of a command that cannot be run.
-int Become(const std::vector<std::string>& command) {
-  const int error = Execute(command);
-  Complain(SystemError(absl::StrCat("cannot run ", Escape(command[0])), error)
-               .message());
-  return static_cast<int>(error == ENOENT ? ExitCode::kNoSuchCommand
-                                          : ExitCode::kNotExecutable);
+// Returns the wait status of the child `pid`. `signals` are blocked, and have
+// SIGCHLD. The others stay pending, and are passed on if the child has left
+// this process group, as timeout(1) does.
+int AwaitTick(pid_t pid, const sigset_t& signals) {
+  int status = 0;
+  int ending = 0;
+  while (waitpid(pid, &status, WNOHANG) == 0) {
+    const int signal = sigwaitinfo(&signals, nullptr);
+    if (signal <= 0 || signal == SIGCHLD) continue;
+    ending = signal;
+    if (const pid_t group = getpgid(pid); group > 0 && group != getpgrp()) {
+      kill(-group, signal);
+    }
+  }
+  if (ending != 0) raise(ending);
+  return status;
 }
 
 // A signal for the group ends the command first, in its own time, and then this
@@ -62,6 +74,7 @@ void RunTick(const std::vector<std::string>& command, absl::Time tick) {
   sigset_t before;
   sigemptyset(&ending);
   for (const int signal : kEndingSignals) sigaddset(&ending, signal);
+  sigaddset(&ending, SIGCHLD);
   CHECK(sigprocmask(SIG_BLOCK, &ending, &before) == 0);
   int failed[2];  // has a byte if the command could not be run
   const pid_t pid = pipe2(failed, O_CLOEXEC | O_NONBLOCK) == 0 ? fork() : -1;
@@ -74,19 +87,35 @@ void RunTick(const std::vector<std::string>& command, absl::Time tick) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     sigprocmask(SIG_SETMASK, &before, nullptr);
     setenv("CACHALOT_TICK", when.c_str(), 1);
-    const int code = Become(command);
+    const int code = Execute(command);
     static_cast<void>(write(write_end.get(), "", 1) < 0);
     _exit(code);
   }
-  int status = 0;
-  waitpid(pid, &status, 0);
-  const int code = ExitStatus::FromWaitStatus(status).value;
+  const int code = ExitStatus::FromWaitStatus(AwaitTick(pid, ending)).value;
   if (char byte; read(read_end.get(), &byte, 1) == 1) _exit(code);
   if (code != 0) {
     Complain(
         absl::StrCat("tick ", when, ": the command ended with code ", code));
   }
   CHECK(sigprocmask(SIG_SETMASK, &before, nullptr) == 0);
+}
+
+// In any letter case.
+std::optional<absl::TimeZone> FindTimeZone(const std::string& name) {
+  absl::TimeZone zone;
+  if (absl::LoadTimeZone(name, &zone)) return zone;
+  if (absl::EqualsIgnoreCase(name, "UTC")) return absl::UTCTimeZone();
+  const std::filesystem::path root = "/usr/share/zoneinfo";
+  std::error_code error;
+  for (std::filesystem::recursive_directory_iterator file(root, error), end;
+       !error && file != end; file.increment(error)) {
+    const std::string known = file->path().lexically_relative(root);
+    if (absl::EqualsIgnoreCase(name, known) &&
+        absl::LoadTimeZone(known, &zone)) {
+      return zone;
+    }
+  }
+  return std::nullopt;
 }
 
 absl::Status Print(const ClientOptions& options, const Leadership& leader) {
@@ -115,7 +144,7 @@ int Elect(const ClientOptions& options, RunArguments run,
                       : Write(options, run.lock.key, grant.token,
                               Leadership::ToLockValue(grant.token, value),
                               /*stays=*/false);
-    if (code == ExitCode::kOk) return Become(run.command);
+    if (code == ExitCode::kOk) return Execute(run.command);
     return static_cast<int>(
         code == ExitCode::kInvalid ? code : ExitCode::kUnreachable);
   };
@@ -141,10 +170,10 @@ ExitCode ObserveElection(const ClientOptions& options,
 
 int Cron(const ClientOptions& options, RunArguments run,
          const CronArguments& cron) {
-  absl::TimeZone zone;
+  const std::optional<absl::TimeZone> zone = FindTimeZone(cron.zone);
   const absl::StatusOr<CronSchedule> schedule =
-      absl::LoadTimeZone(cron.zone, &zone)
-          ? CronSchedule::Parse(cron.schedule, zone)
+      zone.has_value()
+          ? CronSchedule::Parse(cron.schedule, *zone)
           : absl::InvalidArgumentError(absl::StrCat(
                 "this machine knows no time zone ", Escape(cron.zone),
                 ": say UTC, or a name such as Europe/Berlin"));
@@ -160,12 +189,21 @@ int Cron(const ClientOptions& options, RunArguments run,
       absl::SleepFor(duration);
       return true;  // the watchdog of `run` ends this process
     };
-    // Does not give up while the lock is held: what a tick has left running
-    // would keep it from all others.
+    // Does not give up while the lock is held.
     const auto record = [&](const std::string& value) {
       while (true) {
-        const ExitCode code =
-            Write(options, run.lock.key, grant.token, value, /*stays=*/true);
+        // See TickRunner::record.
+        ExitCode code =
+            AskOrRefuse(options,
+                        {.operation = LocalOperation::kVerify,
+                         .key = run.lock.key,
+                         .token = grant.token},
+                        absl::StrCat("not verified ", Escape(run.lock.key)))
+                .exit_code;
+        if (code == ExitCode::kOk) {
+          code =
+              Write(options, run.lock.key, grant.token, value, /*stays=*/true);
+        }
         if (code == ExitCode::kOk) return absl::OkStatus();
         if (code == ExitCode::kNotHeld) return absl::AbortedError("lost");
         absl::SleepFor(RetryPause());
@@ -195,7 +233,7 @@ int Cron(const ClientOptions& options, RunArguments run,
   // Run() has taken over this process's signals for good.
   CHECK(sigprocmask(SIG_SETMASK, &mask, nullptr) == 0);
   absl::SleepFor(RetryPause());
-  return Become(cron.program);
+  return Execute(cron.program);
 }
 
 }  // namespace cachalot::tools

@@ -5,13 +5,17 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <cstdint>
+#include <filesystem>
+#include <iterator>
 #include <memory>
+#include <new>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -20,6 +24,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/types/ids.h"
@@ -29,17 +34,16 @@
 #include "io/os/escape.h"
 #include "io/os/socket.h"
 #include "io/os/wait_deadline.h"
+#include "tools/base/child_process.h"
 #include "tools/base/exit_codes.h"
 #include "tools/base/interrupt.h"
 #include "tools/cli/run/belief_watch.h"
+#include "tools/cli/run/dead_man_switch.h"
+#include "tools/cli/run/process_tree.h"
 
 namespace cachalot::tools {
 
 namespace {
-
-constexpr absl::Duration ReleaseTimeout() { return absl::Seconds(2); }
-// A watchdog that dies again and again cannot do its work here.
-constexpr int kWatchdogDeathsMax = 16;
 
 // What is passed on to the command if it is sent to us, and not ignored.
 constexpr int kForwarded[] = {SIGINT,  SIGTERM, SIGHUP,  SIGQUIT, SIGUSR1,
@@ -64,20 +68,6 @@ struct SignalState {
     sigprocmask(SIG_SETMASK, &mask, nullptr);
   }
 };
-
-struct Pipe {
-  FileDescriptor read_end;
-  FileDescriptor write_end;
-};
-
-absl::StatusOr<Pipe> OpenPipe() {
-  int ends[2];
-  if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("pipe", errno);
-  Pipe pipe;
-  pipe.read_end = FileDescriptor(ends[0]);
-  pipe.write_end = FileDescriptor(ends[1]);
-  return pipe;
-}
 
 // The terminal that controls this process, and whose turn at it is.
 class Terminal {
@@ -130,131 +120,201 @@ void EndAsInterrupted(int signal) {
   sigprocmask(SIG_UNBLOCK, &ended_by, nullptr);
 }
 
-// The command and its watchdog, from start to end.
+// Closes what this process has inherited besides the standard streams, so that
+// no reader of an inherited pipe waits for it.
+void CloseInherited() {
+  std::error_code error;
+  for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
+       !error && entry != end; entry.increment(error)) {
+    int fd = 0;
+    if (absl::SimpleAtoi(entry->path().filename().string(), &fd) &&
+        fd > STDERR_FILENO && fcntl(fd, F_GETFD) == 0) {
+      close(fd);
+    }
+  }
+}
+
+void RedirectToNull(int fd) {
+  const FileDescriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
+  dup2(null.get(), fd);
+}
+
+// Reads all that a descriptor without blocking has. False at its end.
+bool Drain(int fd) {
+  char buffer[sizeof(signalfd_siginfo)];
+  ssize_t count;
+  while ((count = read(fd, buffer, sizeof buffer)) > 0) {
+  }
+  return count != 0;
+}
+
+pollfd ForInput(int fd) { return {.fd = fd, .events = POLLIN, .revents = 0}; }
+
+// The three processes of `run`. This one has the signals and the terminal. Its
+// child runs the Watchdog, and that one's child becomes the command. If the
+// watchdog's process dies, this one adopts the job and runs the Watchdog
+// itself.
 class Command {
  public:
   Command(const ClientOptions& options, const RunArguments& arguments,
-          LocalClient& client, const Answer& grant, const SignalState& signals)
+          LocalClient& client, const Answer& grant, uint64_t secret,
+          const SignalState& signals)
       : options_(options),
         arguments_(arguments),
         client_(client),
         grant_(grant),
-        token_(grant.token),
+        secret_(secret),
         signals_(signals) {}
+  ~Command() {
+    if (state_ != nullptr) munmap(state_, sizeof(JobState));
+  }
 
-  // Errors: NotFound, PermissionDenied (the command cannot be run; errno's text
-  // is all that is said), Internal.
+  // Errors: those of SystemError(), Internal. Then the command has not run.
   absl::Status Start(std::unique_ptr<BeliefWatch> belief);
   // The exit code.
   int AwaitEnd();
 
  private:
-  // In the child, which becomes the command.
-  [[noreturn]] void Become(pid_t parent, int go, int exec_error) const;
+  [[noreturn]] void BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,
+                                   FileDescriptor doorbell);
+  [[noreturn]] void BecomeCommand();
+  Watchdog::Options WatchdogOptions() const;
   void OpenSignals();
   void Forward(int signal);
   void OnSignal(int signal);
   bool WasInterruptedAtTerminal() const;
   void OnStopped(int signal);
   void StopWithIt(int signal);
-  void Reap();
+  void CheckWatchdog();
   void GiveTerminal();
 
   const ClientOptions& options_;
   const RunArguments& arguments_;
   LocalClient& client_;
   const Answer& grant_;
-  const FencingToken token_;
+  const uint64_t secret_;
   const SignalState& signals_;
   const Terminal terminal_;
+  const bool starts_in_foreground_ = terminal_.IsForCommand();
+  const ProcessTree descendants_;
+  DeadManSwitch dead_man_switch_;
+  JobState* state_ = nullptr;  // in shared memory
   FileDescriptor signal_fd_;
-  Pipe lifeline_;
-  pid_t pid_ = -1;
-  std::unique_ptr<Watchdog> watchdog_;
-  int watchdog_deaths_ = 0;
-  std::optional<int> wait_status_;
+  // Readable when the watchdog has news in `state_`.
+  FileDescriptor doorbell_;
+  pid_t pid_ = 0;           // of the command
+  pid_t watchdog_pid_ = 0;  // 0: it has ended
+  std::optional<Watchdog> own_watchdog_;
 };
 
-void Command::Become(pid_t parent, int go, int exec_error) const {
+absl::Status Command::Start(std::unique_ptr<BeliefWatch> belief) {
+  int ends[2];
+  if (!dead_man_switch_.is_open() || pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) {
+    return SystemError("pipe", errno);
+  }
+  doorbell_ = FileDescriptor(ends[0]);
+  FileDescriptor write_end(ends[1]);
+  void* const memory = mmap(nullptr, sizeof(JobState), PROT_READ | PROT_WRITE,
+                            MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) return SystemError("mmap", errno);
+  state_ = new (memory) JobState;
+  state_->end_boottime = belief->end().boottime;
+  state_->end_raw = belief->end().raw;
+  state_->span_ns = absl::ToInt64Nanoseconds(belief->span());
+  OpenSignals();
+
+  watchdog_pid_ = fork();
+  if (watchdog_pid_ < 0) return SystemError("fork", errno);
+  if (watchdog_pid_ == 0)
+    BecomeWatchdog(std::move(belief), std::move(write_end));
+  write_end.Close();
+  pollfd started = ForInput(doorbell_.get());
+  while (poll(&started, 1, -1) < 1) {
+  }
+  pid_ = state_->command;
+  if (pid_ > 0) return absl::OkStatus();
+  waitpid(watchdog_pid_, nullptr, 0);
+  return absl::InternalError("no process could be created for it");
+}
+
+void Command::BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,
+                             FileDescriptor doorbell) {
+  // No signal for the job's group, or for that of `run`, reaches this process.
   setpgid(0, 0);
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
-  if (getppid() != parent) _exit(137);  // it died before the line above
-  char byte;
-  if (read(go, &byte, 1) != 1) _exit(137);
-  // With these it holds the lock, and all that it starts does.
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, nullptr);
+  doorbell_.Close();
+  ProcessTree job;
+  const pid_t command = fork();
+  if (command < 0) _exit(1);
+  if (command == 0) {
+    state_->command = getpid();
+    setpgid(0, 0);
+    doorbell.Close();
+    close(belief->fd());
+    BecomeCommand();
+  }
+  setpgid(command, command);  // whichever of the two is first
+  state_->command = command;
+  prctl(PR_SET_NAME, "cachalot-watch");
+  RedirectToNull(STDIN_FILENO);
+  RedirectToNull(STDOUT_FILENO);
+  CloseInherited();
+  const auto ring = [&doorbell] {
+    static_cast<void>(write(doorbell.get(), "", 1) < 0);
+  };
+  ring();
+
+  Watchdog watchdog(WatchdogOptions(), state_, std::move(job),
+                    std::move(belief));
+  while (true) {
+    Drain(signal_fd_.get());
+    // A pipe without a reader has POLLERR.
+    pollfd run = {.fd = doorbell.get(), .events = 0, .revents = 0};
+    if (poll(&run, 1, 0) > 0) {
+      doorbell.Close();
+      RedirectToNull(STDERR_FILENO);
+      watchdog.KillCommand();
+    }
+    watchdog.Turn();
+    if (state_->is_finished) break;
+    if (state_->is_over || state_->stop_signal != 0) ring();
+    watchdog.Wait({ForInput(signal_fd_.get()),
+                   {.fd = doorbell.get(), .events = 0, .revents = 0}});
+  }
+  dead_man_switch_.Disarm();
+  _exit(0);
+}
+
+void Command::BecomeCommand() {
+  dead_man_switch_.Arm(getpid());
+  dead_man_switch_.Close();
+  if (starts_in_foreground_) terminal_.GiveTo(getpid());
+  // With this the job keeps the lock even if `run` and the watchdog die.
   Inherit(client_.fd());
-  Inherit(lifeline_.write_end.get());
   const std::string& key = arguments_.lock.key;
   // A variable cannot hold a zero byte.
   const bool has_zero = key.find('\0') != std::string::npos;
   setenv("CACHALOT_KEY", (has_zero ? Escape(key) : key).c_str(), 1);
-  setenv("CACHALOT_TOKEN", token_.ToString().c_str(), 1);
+  setenv("CACHALOT_TOKEN", grant_.token.ToString().c_str(), 1);
+  setenv(kJobSecretVariable, absl::StrCat(secret_).c_str(), 1);
   ExportAgent(options_, client_);
   signals_.Restore();
-  if (arguments_.body != nullptr) {
-    close(exec_error);
-    _exit(arguments_.body(grant_));
-  }
-  const int error = Execute(arguments_.command);
-  static_cast<void>(write(exec_error, &error, sizeof error) < 0);
-  _exit(127);
+  _exit(arguments_.body != nullptr ? arguments_.body(grant_)
+                                   : Execute(arguments_.command));
 }
 
-absl::Status Command::Start(std::unique_ptr<BeliefWatch> belief) {
-  absl::StatusOr<Pipe> lifeline = OpenPipe();
-  absl::StatusOr<Pipe> go = OpenPipe();
-  absl::StatusOr<Pipe> exec_error = OpenPipe();
-  for (const auto* pipe : {&lifeline, &go, &exec_error}) {
-    if (!pipe->ok()) return pipe->status();
-  }
-  lifeline_ = *std::move(lifeline);
-  OpenSignals();
-
-  const pid_t parent = getpid();
-  pid_ = fork();
-  if (pid_ < 0) return SystemError("fork", errno);
-  if (pid_ == 0) {
-    go->write_end.Close();
-    Become(parent, go->read_end.get(), exec_error->write_end.get());
-  }
-  setpgid(pid_, pid_);  // whoever of the two is first
-  lifeline_.write_end.Close();
-  exec_error->write_end.Close();
-  absl::StatusOr<std::unique_ptr<Watchdog>> watchdog =
-      Watchdog::Create({.client = options_,
-                        .key = arguments_.lock.key,
-                        .token = token_,
-                        .on_lost = arguments_.on_lost,
-                        .grace = arguments_.grace,
-                        .group = pid_,
-                        .lifeline = lifeline_.read_end.get(),
-                        .connection = client_.fd()},
-                       std::move(belief));
-  absl::Status guarded = watchdog.status();
-  if (guarded.ok()) {
-    watchdog_ = *std::move(watchdog);
-    guarded = watchdog_->Start();
-  }
-  if (guarded.ok()) {
-    if (terminal_.IsForCommand()) GiveTerminal();
-    static_cast<void>(write(go->write_end.get(), "", 1) < 0);
-  }
-  go->write_end.Close();  // without the byte it ends
-
-  int error = 0;
-  ssize_t count;
-  do {
-    count = read(exec_error->read_end.get(), &error, sizeof error);
-  } while (count < 0 && errno == EINTR);
-  if (guarded.ok() && count != sizeof error) return absl::OkStatus();
-  terminal_.TakeFrom(pid_);
-  if (watchdog_ != nullptr) watchdog_->Stop();
-  waitpid(pid_, nullptr, 0);
-  if (!guarded.ok()) return guarded;
-  char buffer[128];
-  const std::string why = strerror_r(error, buffer, sizeof buffer);
-  return error == ENOENT ? absl::NotFoundError(why)
-                         : absl::PermissionDeniedError(why);
+Watchdog::Options Command::WatchdogOptions() const {
+  return {.on_lost = arguments_.on_lost,
+          .leftovers = arguments_.leftovers,
+          .grace = arguments_.grace,
+          .client = &client_,
+          .release = {.operation = LocalOperation::kRelease,
+                      .key = arguments_.lock.key,
+                      .token = grant_.token,
+                      .secret = secret_},
+          .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration()};
 }
 
 void Command::OpenSignals() {
@@ -276,64 +336,36 @@ void Command::OpenSignals() {
 }
 
 int Command::AwaitEnd() {
-  while (!wait_status_.has_value()) {
-    pollfd fd = {.fd = signal_fd_.get(), .events = POLLIN, .revents = 0};
-    poll(&fd, 1, -1);
+  while (true) {
+    if (!Drain(doorbell_.get())) doorbell_.Close();
     signalfd_siginfo signal;
-    while (!wait_status_.has_value() &&
-           read(signal_fd_.get(), &signal, sizeof signal) == sizeof signal) {
+    while (read(signal_fd_.get(), &signal, sizeof signal) == sizeof signal) {
       OnSignal(static_cast<int>(signal.ssi_signo));
     }
+    if (own_watchdog_.has_value()) own_watchdog_->Turn();
+    if (state_->is_over) break;
+    if (const int stop = state_->stop_signal.exchange(0)) OnStopped(stop);
+    if (own_watchdog_.has_value()) {
+      own_watchdog_->Wait({ForInput(signal_fd_.get())});
+    } else {
+      pollfd fds[] = {ForInput(signal_fd_.get()), ForInput(doorbell_.get())};
+      poll(fds, std::size(fds), -1);
+    }
+  }
+  if (state_->is_finished) {
+    dead_man_switch_.Disarm();
+    if (watchdog_pid_ > 0) waitpid(watchdog_pid_, nullptr, 0);
   }
   const bool was_interrupted = WasInterruptedAtTerminal();
   terminal_.TakeFrom(pid_);
-  const WatchdogState& state = watchdog_->state();
-  bool was_lost = state.has_acted;
-  // After a pause of the machine the command may end before it is signalled.
-  const BeliefInstant end = {.boottime = state.end_boottime,
-                             .raw = state.end_raw};
-  const bool is_late = !state.is_done && end.Until() <= absl::ZeroDuration();
-
-  pollfd lifeline = {
-      .fd = lifeline_.read_end.get(), .events = POLLIN, .revents = 0};
-  if (poll(&lifeline, 1, 0) > 0) {
-    // Nobody is left. Waited for, so that the next who tries finds it free.
-    watchdog_->Stop();
-    const LocalRequest release = {.operation = LocalOperation::kRelease,
-                                  .key = arguments_.lock.key,
-                                  .token = token_};
-    // Of a command that was killed the lock is lost, when the connection ends.
-    const bool delays = WIFSIGNALED(*wait_status_) &&
-                        arguments_.lock.delay > absl::ZeroDuration();
-    if (!was_lost && !delays) {
-      const absl::StatusOr<LocalReply> released =
-          client_.Call(release, ReleaseTimeout());
-      // The agent may be gone, and with it the lock.
-      was_lost = is_late && (!released.ok() ||
-                             released->answer.outcome == Outcome::kNotHeld);
-      if (was_lost) {
-        Complain(absl::StrCat(Escape(arguments_.lock.key),
-                              " was lost before the command ended"));
-      }
-    }
-  } else if (!was_lost && is_late) {
-    was_lost = true;
-    Complain(absl::StrCat(Escape(arguments_.lock.key),
-                          " was lost before all that the command has started "
-                          "had ended"));
-  } else if (!was_lost && !state.is_done) {
-    Complain(absl::StrCat("the command has ended; ",
-                          Escape(arguments_.lock.key),
-                          " is held until what it started has, too"));
-  }
-  if (was_lost) return static_cast<int>(ExitCode::kLost);
-  if (was_interrupted) EndAsInterrupted(WTERMSIG(*wait_status_));
-  return WIFSIGNALED(*wait_status_) ? 128 + WTERMSIG(*wait_status_)
-                                    : WEXITSTATUS(*wait_status_);
+  if (state_->is_lost) return static_cast<int>(ExitCode::kLost);
+  const int status = state_->wait_status;
+  if (was_interrupted) EndAsInterrupted(WTERMSIG(status));
+  return ExitStatus::FromWaitStatus(status).value;
 }
 
 void Command::OnSignal(int signal) {
-  if (signal == SIGCHLD) return Reap();
+  if (signal == SIGCHLD) return CheckWatchdog();
   if (arguments_.on_signal != nullptr) arguments_.on_signal(signal);
   if (signal == SIGCONT && terminal_.IsForCommand()) GiveTerminal();
   Forward(signal);
@@ -345,35 +377,36 @@ void Command::OnSignal(int signal) {
 // leads the session has nobody to hand that on to.
 bool Command::WasInterruptedAtTerminal() const {
   if (!terminal_.IsOf(pid_) || getsid(0) == getpid()) return false;
-  if (!WIFSIGNALED(*wait_status_)) return false;
-  const int signal = WTERMSIG(*wait_status_);
+  const int status = state_->wait_status;
+  if (!WIFSIGNALED(status)) return false;
+  const int signal = WTERMSIG(status);
   return signal == SIGINT || signal == SIGQUIT;
 }
 
-void Command::Forward(int signal) { kill(-pid_, signal); }
+void Command::Forward(int signal) {
+  if (!state_->has_command_ended) kill(-pid_, signal);
+}
 
-void Command::Reap() {
-  for (;;) {
-    int status = 0;
-    const pid_t pid = waitpid(-1, &status, WNOHANG | WUNTRACED);
-    if (pid <= 0) return;
-    if (pid == pid_) {
-      if (WIFSTOPPED(status)) {
-        OnStopped(WSTOPSIG(status));
-      } else {
-        wait_status_ = status;
-        return;
-      }
-    } else if (pid == watchdog_->pid() && WIFSTOPPED(status)) {
-      // With the whole group. It has to end the command in time all the same.
-      kill(pid, SIGCONT);
-    } else if (pid == watchdog_->pid() && watchdog_->HasFailed() &&
-               (++watchdog_deaths_ > kWatchdogDeathsMax ||
-                !watchdog_->Start().ok())) {
-      Complain("the lock cannot be watched any more; the command is ended");
-      Forward(SIGKILL);
-    }
+void Command::CheckWatchdog() {
+  int status = 0;
+  if (watchdog_pid_ == 0 ||
+      waitpid(watchdog_pid_, &status, WNOHANG | WUNTRACED) <= 0) {
+    return;
   }
+  // It has to end the job in time, whoever has stopped it.
+  if (WIFSTOPPED(status))
+    return static_cast<void>(kill(watchdog_pid_, SIGCONT));
+  watchdog_pid_ = 0;
+  if (state_->is_finished) return;
+  // No process would be left to watch the leftovers when this one has ended.
+  Watchdog::Options options = WatchdogOptions();
+  options.leftovers = Leftovers::kEnd;
+  own_watchdog_.emplace(std::move(options), state_, descendants_,
+                        std::make_unique<BeliefWatch>(
+                            options_, arguments_.lock.key, grant_.token,
+                            BeliefInstant{.boottime = state_->end_boottime,
+                                          .raw = state_->end_raw},
+                            absl::Nanoseconds(state_->span_ns.load())));
 }
 
 void Command::OnStopped(int signal) {
@@ -415,7 +448,11 @@ int Execute(const std::vector<std::string>& command) {
   }
   words.push_back(nullptr);
   execvp(words[0], words.data());
-  return errno;
+  const int error = errno;
+  Complain(SystemError(absl::StrCat("cannot run ", Escape(command[0])), error)
+               .message());
+  return static_cast<int>(error == ENOENT ? ExitCode::kNoSuchCommand
+                                          : ExitCode::kNotExecutable);
 }
 
 int Run(const ClientOptions& options, const RunArguments& arguments) {
@@ -434,6 +471,9 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   LocalRequest request = HoldRequest(lock);
   // Given back when the command has ended, unless nothing ends it.
   request.releases_itself = arguments.on_lost != OnLost::kWarn;
+  uint64_t secret = 0;
+  CHECK(getentropy(&secret, sizeof secret) == 0) << errno;
+  request.secret = secret;
   const Answer answer = TakeLock(options, client, std::move(request), deadline);
   if (answer.outcome != Outcome::kOk) {
     return static_cast<int>(RefuseHold(options, lock, answer));
@@ -443,21 +483,13 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   if (!belief.ok()) {
     return static_cast<int>(RefuseUnwatched(options, lock, belief.status()));
   }
-  Command command(options, arguments, client, answer, signals);
+  Command command(options, arguments, client, answer, secret, signals);
   const absl::Status started = command.Start(*std::move(belief));
   if (started.ok()) return command.AwaitEnd();
-  static_cast<void>(client.Call({.operation = LocalOperation::kRelease,
-                                 .key = lock.key,
-                                 .token = answer.token},
-                                ReleaseTimeout()));
+  // The agent releases the lock when the connection closes.
   Complain(absl::StrCat("cannot run ", Escape(arguments.command[0]), ": ",
                         started.message()));
-  if (absl::IsNotFound(started)) {
-    return static_cast<int>(ExitCode::kNoSuchCommand);
-  }
-  return static_cast<int>(absl::IsPermissionDenied(started)
-                              ? ExitCode::kNotExecutable
-                              : ExitCode::kUnreachable);
+  return static_cast<int>(ExitCode::kUnreachable);
 }
 
 }  // namespace cachalot::tools

@@ -16,6 +16,7 @@ namespace cachalot::tools {
 struct RunArguments {
   LockArguments lock = {.ttl = absl::Seconds(15), .wait = absl::Seconds(30)};
   OnLost on_lost = OnLost::kTerminate;
+  Leftovers leftovers = Leftovers::kWait;
   absl::Duration grace = absl::Seconds(5);
   std::vector<std::string> command;
   // Runs in the command's process and place, with the grant, and returns its
@@ -30,13 +31,13 @@ struct RunArguments {
 //
 // The command runs in a process group of its own, and gets the terminal if we
 // have it, the signals that we get, and the signal dispositions that we were
-// started with. It dies with this process. It and all that it starts inherit
-// the connection on which the lock hangs, so that the lock is free as soon as
-// the last of them is gone, and not before; the agent renews it until then. A
-// Watchdog ends the command before belief ends.
+// started with. It dies with this process. A Watchdog holds the lock until the
+// last descendant of the command has ended, and ends them all before belief in
+// the lock ends.
 int Run(const ClientOptions& options, const RunArguments& arguments);
 
-// This process becomes `command`. Returns errno if it cannot.
+// This process becomes `command`. If it cannot, it says why and returns the
+// exit code 126 or 127.
 int Execute(const std::vector<std::string>& command);
 
 }  // namespace cachalot::tools

@@ -1,21 +1,22 @@
 #ifndef TOOLS_CLI_RUN_WATCHDOG_H_
 #define TOOLS_CLI_RUN_WATCHDOG_H_
 
+#include <poll.h>
 #include <sys/types.h>
 
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <string>
-#include <utility>
+#include <optional>
+#include <vector>
 
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/types/ids.h"
+#include "io/local/client.h"
+#include "io/local/protocol.h"
 #include "io/os/socket.h"
-#include "tools/cli/client/ask.h"
 #include "tools/cli/run/belief_watch.h"
+#include "tools/cli/run/process_tree.h"
 
 namespace cachalot::tools {
 
@@ -26,71 +27,92 @@ enum class OnLost {
   kWarn,       // said on standard error
 };
 
-// What the watchdog and the process that started it share: memory of both.
-struct WatchdogState {
-  // BeliefWatch::end() and span().
-  std::atomic<int64_t> end_boottime;
-  std::atomic<int64_t> end_raw;
-  std::atomic<int64_t> span_ns;
-  // The command was signalled because of the lock.
-  std::atomic<bool> has_acted{false};
-  // What was done, so that a watchdog that replaces another does not do or say
-  // it twice.
-  std::atomic<bool> has_terminated{false};
-  std::atomic<bool> has_said_kill{false};
-  // Nothing is left to watch: the lock was released, or its loss is told.
-  std::atomic<bool> is_done{false};
+// What becomes of the processes that a command leaves behind when it ends.
+enum class Leftovers {
+  kWait,  // they keep the lock until they end
+  kEnd,   // SIGTERM, and SIGKILL when the grace is over
 };
 
-// Sees to it that a command ends before belief in its lock does: a process of
-// its own, in the command's process group, that signals this group by the local
-// clock. It works on when the process that started it is stopped or killed, as
-// long as a process of the command lives, and shields the group's number from
-// being used again.
+// The state of a job, in memory that `run` shares with its watchdog process. It
+// has all that `run` needs to take over if that process dies.
+struct JobState {
+  // BeliefWatch::end() and span().
+  std::atomic<int64_t> end_boottime = 0;
+  std::atomic<int64_t> end_raw = 0;
+  std::atomic<int64_t> span_ns = 0;
+
+  std::atomic<pid_t> command = 0;  // also the id of its process group
+  // The signal that stopped the command, until `run` has reacted to it.
+  std::atomic<int> stop_signal = 0;
+  std::atomic<bool> has_command_ended = false;
+  std::atomic<int> wait_status = 0;
+
+  // The lock was lost, or the job was signalled because it was about to be.
+  std::atomic<bool> is_lost = false;
+  // The job has released the lock, or has been warned of its loss.
+  std::atomic<bool> is_disarmed = false;
+  std::atomic<bool> has_terminated = false;
+  std::atomic<bool> has_killed = false;
+
+  // `run` can exit. Unless `is_finished`, some processes of the job remain.
+  std::atomic<bool> is_over = false;
+  // The watchdog has nothing more to do.
+  std::atomic<bool> is_finished = false;
+};
+
+// Ends a job before its lock can pass to another client, and releases the lock
+// when the job has ended. The job is a command and all its descendants.
+//
+// It must be used in an ancestor of the command. It goes by the local clock, so
+// it works while the agent is stopped, dead or cut off.
 class Watchdog {
  public:
   struct Options {
-    ClientOptions client;
-    std::string key;
-    FencingToken token;
     OnLost on_lost = OnLost::kTerminate;
+    Leftovers leftovers = Leftovers::kWait;
     absl::Duration grace;
-    pid_t group = 0;
-    // Closed when no process of the command holds its other end.
-    int lifeline = -1;
-    // To be closed in the watchdog: what the command's processes hold.
-    int connection = -1;
+    // The connection that holds the lock, and the request that releases it.
+    LocalClient* client = nullptr;
+    LocalRequest release;
+    // If a signal kills the command, the lock counts as lost, not as released.
+    bool is_lost_if_killed = false;
   };
 
-  // `belief` goes over to the process that Start() starts.
-  // Errors: Internal (no memory to share).
-  static absl::StatusOr<std::unique_ptr<Watchdog>> Create(
-      Options options, std::unique_ptr<BeliefWatch> belief);
-  ~Watchdog();
-  Watchdog(const Watchdog&) = delete;
-  Watchdog& operator=(const Watchdog&) = delete;
+  // `state` is not owned.
+  Watchdog(Options options, JobState* state, ProcessTree job,
+           std::unique_ptr<BeliefWatch> belief);
 
-  // Starts the process, or starts it again. Errors: Internal.
-  absl::Status Start();
-  // SIGKILL.
-  void Stop();
-  // It was waited for, though nobody stopped it. True if it is still needed.
-  bool HasFailed();
-
-  pid_t pid() const { return pid_; }
-  const WatchdogState& state() const { return *state_; }
+  // Reaps children, asks the agent and signals the job, as far as that is due.
+  void Turn();
+  // Blocks until the next turn is due, or one of `others` has an event. One of
+  // them must tell of SIGCHLD.
+  void Wait(std::vector<pollfd> others);
+  // Kills the command, because `run` has died.
+  void KillCommand();
 
  private:
-  Watchdog(Options options, WatchdogState* state,
-           std::unique_ptr<BeliefWatch> belief)
-      : options_(std::move(options)),
-        state_(state),
-        belief_(std::move(belief)) {}
+  void Reap();
+  void Guard();
+  void HandleLeftovers();
+  void Terminate();
+  void KillAfter(absl::Duration grace);
+  void Kill();
+  void Finish();
 
-  const Options options_;
-  WatchdogState* const state_;           // of a mapping
-  std::unique_ptr<BeliefWatch> belief_;  // of the first process; then null
-  pid_t pid_ = -1;
+  pid_t Group() const;
+  // Until SIGKILL is due, if the lock is not confirmed again.
+  absl::Duration TimeLeft() const;
+  absl::Duration Grace() const;
+  void SayLost(absl::string_view action) const;
+
+  Options options_;
+  JobState* const state_;
+  const ProcessTree job_;
+  const std::unique_ptr<BeliefWatch> belief_;
+  const FileDescriptor timer_;
+  std::optional<BeliefInstant> kill_at_;
+  // When `run` stops waiting for the remaining processes.
+  std::optional<BeliefInstant> over_at_;
 };
 
 }  // namespace cachalot::tools

@@ -11,20 +11,22 @@ where it refuses lower tokens than it has seen: a process may be paused between 
 look at `remaining` and what it does next.
 
 All objects may be used by several threads. Waiting releases the interpreter's
-lock, and Ctrl+C ends it. Times are seconds. A child of os.fork() inherits no
-member and no lock.
+lock, and Ctrl+C ends it. Times are seconds or timedeltas. A child of os.fork()
+inherits no member and no lock. The log goes to the logger "cachalot".
 """
 
 from __future__ import annotations
 
 import ctypes
+import logging
+import sys
 import threading
 import time
-import weakref
 from types import TracebackType
-from typing import Mapping, Optional, Sequence, Type
+from typing import Any, Generator, Iterable, Mapping, Optional, Sequence, Type, Union
 
-from cachalot import _library
+from cachalot import _arguments, _library, _process, _watch
+from cachalot._arguments import Address, Duration, Path, Text
 from cachalot._library import (
     AlreadyHeld,
     Cancelled,
@@ -53,55 +55,63 @@ __all__ = [
 
 # Python looks at signals only between two calls into C.
 _SIGNALS_EVERY_MS = 100
+# An event loop must not block in C. It polls, with pauses between these, in seconds.
+_PAUSE_MIN = 0.0005
+_PAUSE_MAX = 0.02
 
 
 class Member:
-    """A member of a cluster. Shuts down at the end of a `with`."""
+    """A member of a cluster. Shuts down at the end of a `with`, when it is
+    dropped, or at the program's exit, after the handlers of atexit."""
 
     def __init__(
         self,
-        bind: str,
-        seeds: Sequence[str] = (),
+        bind: Address,
+        seeds: Union[Address, Iterable[Address]] = (),
         *,
         name: Optional[str] = None,
         cluster: Optional[str] = None,
-        advertise: Optional[str] = None,
-        founders: Sequence[str] = (),
-        state_dir: Optional[str] = None,
-        data_dir: Optional[str] = None,
-        key_file: Optional[str] = None,
-        cert_file: Optional[str] = None,
-        private_key_file: Optional[str] = None,
-        ca_file: Optional[str] = None,
-        crl_file: Optional[str] = None,
-        record_dir: Optional[str] = None,
+        advertise: Optional[Address] = None,
+        founders: Union[str, Iterable[str]] = (),
+        state_dir: Optional[Path] = None,
+        data_dir: Optional[Path] = None,
+        key_file: Optional[Path] = None,
+        cert_file: Optional[Path] = None,
+        private_key_file: Optional[Path] = None,
+        ca_file: Optional[Path] = None,
+        crl_file: Optional[Path] = None,
+        record_dir: Optional[Path] = None,
         bootstrap: bool = False,
-        session_ttl: Optional[float] = None,
+        session_ttl: Optional[Duration] = None,
     ) -> None:
         """Binds to `bind`, "HOST:PORT", and begins to look for the cluster.
 
-        The arguments are those of `cachalot agent`; tools/configuration.md
+        The arguments are those of `cachalot agent`; tools/docs/configuration.md
         explains them.
         """
+        seeds = _arguments.to_seeds(seeds)
+        founders = _arguments.to_list(founders)
+        is_debugged = _library.logger.isEnabledFor(logging.DEBUG)
         options = _library.MemberOptions(
-            bind=_library.to_bytes(bind),
-            seeds=_library.to_texts(seeds),
+            bind=_arguments.to_bytes(_arguments.to_address(bind)),
+            seeds=_arguments.to_texts(seeds),
             seed_count=len(seeds),
-            name=_library.to_bytes(name),
-            cluster=_library.to_bytes(cluster),
-            advertise=_library.to_bytes(advertise),
-            founders=_library.to_texts(founders),
+            name=_arguments.to_bytes(name),
+            cluster=_arguments.to_bytes(cluster),
+            advertise=_arguments.to_bytes(_arguments.to_address(advertise or "")),
+            founders=_arguments.to_texts(founders),
             founder_count=len(founders),
-            state_dir=_library.to_bytes(state_dir),
-            data_dir=_library.to_bytes(data_dir),
-            key_file=_library.to_bytes(key_file),
-            cert_file=_library.to_bytes(cert_file),
-            private_key_file=_library.to_bytes(private_key_file),
-            ca_file=_library.to_bytes(ca_file),
-            crl_file=_library.to_bytes(crl_file),
-            record_dir=_library.to_bytes(record_dir),
+            state_dir=_arguments.to_path(state_dir),
+            data_dir=_arguments.to_path(data_dir),
+            key_file=_arguments.to_path(key_file),
+            cert_file=_arguments.to_path(cert_file),
+            private_key_file=_arguments.to_path(private_key_file),
+            ca_file=_arguments.to_path(ca_file),
+            crl_file=_arguments.to_path(crl_file),
+            record_dir=_arguments.to_path(record_dir),
             bootstrap=bootstrap,
-            session_ttl_ms=_library.to_ms(session_ttl, default=0),
+            session_ttl_ms=_arguments.to_ms(session_ttl),
+            log_level=b"debug" if is_debugged else b"info",
         )
         handle = _library.MemberHandle()
         _library.check(
@@ -109,10 +119,7 @@ class Member:
                 ctypes.byref(options), ctypes.byref(handle)
             )
         )
-        # Empty once it is closed. Calls under way in other threads have their
-        # own reference; at the end of the program this one is dropped in time.
-        self._handles = [handle]
-        self._close = weakref.finalize(self, self._handles.clear)
+        self._life = _process.Life(handle)
 
     def __enter__(self) -> Member:
         return self
@@ -123,39 +130,39 @@ class Member:
         finally:
             self.close()
 
-    def connect(self, timeout: Optional[float] = None) -> None:
+    def connect(self, timeout: Optional[Duration] = None) -> None:
         """Waits until locks can be taken. Not needed: lock() waits by itself."""
-        end = None if timeout is None else time.monotonic() + timeout
+        seconds = float("inf") if timeout is None else _arguments.to_seconds(timeout)
+        end = time.monotonic() + seconds
+        yields = _watch.uses_gevent()
         while True:
-            left = _SIGNALS_EVERY_MS
-            if end is not None:
-                left = min(left, max(0, round((end - time.monotonic()) * 1000)))
+            left = round(min(_SIGNALS_EVERY_MS, max(0, (end - time.monotonic()) * 1000)))
+            status = _library.C.cachalot_member_connect(self._open(), 1 if yields else left)
             try:
-                _library.check(
-                    _library.C.cachalot_member_connect(self._open(), left)
-                )
-                return
-            except NotGrantedInTime:
-                if left < _SIGNALS_EVERY_MS:
-                    raise
+                return _library.check(status)
+            except NotGrantedInTime as error:
+                if time.monotonic() >= end:
+                    raise self._with_last_warning(error) from None
+            if yields:
+                sys.modules["gevent"].sleep(_PAUSE_MAX)
 
     def lock(
         self,
-        key: str,
-        ttl: float = 30,
+        key: Text,
+        ttl: Duration = 30,
         *,
-        wait: Optional[float] = None,
-        owner: Optional[str] = None,
+        wait: Optional[Duration] = None,
+        owner: Optional[Text] = None,
         renew: bool = True,
         raise_on_loss: bool = False,
         cancel: Optional[threading.Event] = None,
         mode: str = "exclusive",
         permits: int = 0,
         takes: int = 1,
-        holding: Sequence[Lock] = (),
+        holding: Union[Lock, Iterable[Lock]] = (),
         must_progress: bool = False,
-        also: Optional[Mapping[str, str]] = None,
-        delay: float = 0,
+        also: Union[None, Text, Iterable[Text], Mapping[str, str]] = None,
+        delay: Duration = 0,
         cache: bool = False,
     ) -> Lock:
         """Takes `key`, waiting for it in the order of arrival.
@@ -169,7 +176,9 @@ class Member:
             block when the lock is lost: at the next step of Python code, not
             while C code runs or waits. To tell it, the member waits for the
             interpreter's lock: not for programs in which one call keeps that
-            for seconds.
+            for seconds. A task of asyncio is cancelled at its next `await`,
+            and the `with` turns that into LockLost. Without this option, the
+            loss is logged as a warning.
         cancel: ends the wait when it is set.
         mode: "shared" lets others hold the lock who also say so: for those that
             only read what it protects.
@@ -180,8 +189,8 @@ class Member:
             Deadlock is raised if it waited for somebody who waits for them.
         must_progress: keeps the lock only while made_progress() is called now
             and then, so that a process that hangs loses it.
-        also: more keys, each with its mode, which are granted together with
-            `key` or not at all.
+        also: more keys, which are granted together with `key` or not at all.
+            A mapping gives the mode of each.
         delay: if the lock is lost and not released, nobody else gets it for so
             long after its end.
         cache: the lock stays with this member after its release until another
@@ -190,69 +199,41 @@ class Member:
         Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
         OutcomeUnknown, or another Error.
         """
-        also = also or {}
-        watch = _Watch(raise_on_loss)
-        # The member's thread would wait for the interpreter's lock to tell it,
-        # and renew nothing meanwhile.
-        on_change = _library.ON_CHANGE(
-            *([watch.on_change] if raise_on_loss else [])
+        call = _Call(
+            self, key, ttl, wait=wait, owner=owner, renew=renew,
+            raise_on_loss=raise_on_loss, cancel=cancel, mode=mode, permits=permits,
+            takes=takes, holding=holding, must_progress=must_progress, also=also,
+            delay=delay, cache=cache,
         )
-        options = _library.LockOptions(
-            ttl_ms=_library.to_ms(ttl),
-            wait_ms=_library.to_wait_ms(wait),
-            owner=_library.to_bytes(owner),
-            renew=renew,
-            on_change=on_change,
-            mode=_library.to_bytes(mode),
-            permits=_library.to_count(permits),
-            takes=_library.to_count(takes),
-            holding=_library.to_tokens([held.token for held in holding]),
-            holding_count=len(holding),
-            must_progress=must_progress,
-            also=_library.to_texts(list(also)),
-            also_modes=_library.to_texts(list(also.values())),
-            also_count=len(also),
-            delay_ms=_library.to_ms(delay or None),
-            cache=cache,
-        )
-        # It owns what is granted from the first moment on: Ctrl+C may come with
-        # the grant.
-        handle = _library.LockHandle()
-        handle.on_change = on_change
-        call = None
+        yields = _watch.uses_gevent()
         try:
-            call = _library.C.cachalot_lock_begin(
-                self._open(), _library.to_bytes(key), ctypes.byref(options)
-            )
-            is_done = ctypes.c_int32()
-            while not is_done.value:
-                if cancel is not None and cancel.is_set():
-                    raise Cancelled("cancelled by the caller")
-                self._open()
-                _library.check(
-                    _library.C.cachalot_call_wait(
-                        call,
-                        _SIGNALS_EVERY_MS,
-                        ctypes.byref(is_done),
-                        ctypes.byref(handle),
-                    )
-                )
-            return Lock(self, [key, *also], handle, watch)
+            while True:
+                held = call.poll(0 if yields else _SIGNALS_EVERY_MS)
+                if held is not None:
+                    return held
+                if yields:
+                    sys.modules["gevent"].sleep(call.next_pause())
         except BaseException:
-            # The traceback may keep this frame for long.
-            handle.end()
+            call.abandon()
             raise
-        finally:
-            if call is not None:
-                call.end()
 
-    def verify(self, key: str, token: int) -> None:
+    def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> _Acquisition:
+        """lock() for asyncio, which does not block the event loop:
+
+            async with cluster.lock_async("report") as held: ...
+
+        The result can also be awaited. Cancelling the task ends the wait.
+        """
+        return _Acquisition(self, key, ttl, options)
+
+    def verify(self, key: Text, token: Union[int, str]) -> None:
         """Asks the leader whether `token` holds `key`. Raises LockLost if not.
         The uses of one cached grant are not told apart."""
+        token = int(token)
         if not 0 < token < 2**63:
             raise ValueError(f"{token} is not a token")
         status = _library.C.cachalot_member_verify(
-            self._open(), _library.to_bytes(key), token
+            self._open(), _arguments.to_bytes(key), token
         )
         _library.check(status, lost=True)
 
@@ -271,15 +252,150 @@ class Member:
         ends."""
         _library.this_thread.closes = True
         try:
-            self._close()
+            self._life.close()
         finally:
             _library.this_thread.closes = False
 
     def _open(self) -> _library.MemberHandle:
+        handle = self._life.handle
+        if handle is None:
+            raise Error("this member is closed")
+        return handle
+
+    def _with_last_warning(self, error: Error) -> Error:
+        """Adds to `error` what the log knows about a cluster that was not reached."""
+        self._life.pass_log_on()
+        if self._life.last_warning:
+            error.args = (f"{error} (last warning: {self._life.last_warning})",)
+        return error
+
+
+class _Call:
+    """A request for a lock. It is sent by the first poll()."""
+
+    def __init__(
+        self,
+        member: Member,
+        key: Text,
+        ttl: Duration,
+        *,
+        wait: Optional[Duration] = None,
+        owner: Optional[Text] = None,
+        renew: bool = True,
+        raise_on_loss: bool = False,
+        cancel: Optional[threading.Event] = None,
+        mode: str = "exclusive",
+        permits: int = 0,
+        takes: int = 1,
+        holding: Union[Lock, Iterable[Lock]] = (),
+        must_progress: bool = False,
+        also: Union[None, Text, Iterable[Text], Mapping[str, str]] = None,
+        delay: Duration = 0,
+        cache: bool = False,
+    ) -> None:
+        modes = _arguments.to_modes(also)
+        tokens = [held.token for held in ([holding] if isinstance(holding, Lock) else holding)]
+        self._member = member
+        self._keys = [key, *modes]
+        self._cancel = cancel
+        self._pause = _PAUSE_MIN
+        self._watch = _watch.Watch() if raise_on_loss else None
+        # The member's thread waits for the interpreter's lock to make this
+        # call, and renews nothing meanwhile. An event loop polls instead.
+        on_change = _library.ON_CHANGE()
+        if self._watch and not _watch.uses_gevent():
+            on_change = _library.ON_CHANGE(self._watch.on_change)
+        self._options = _library.LockOptions(
+            ttl_ms=_arguments.to_ms(ttl),
+            wait_ms=_arguments.to_wait_ms(wait),
+            owner=_arguments.to_bytes(owner),
+            renew=renew,
+            on_change=on_change,
+            mode=_arguments.to_bytes(mode),
+            permits=_arguments.to_count(permits),
+            takes=_arguments.to_count(takes),
+            holding=_arguments.to_tokens(tokens),
+            holding_count=len(tokens),
+            must_progress=must_progress,
+            also=_arguments.to_texts(list(modes)),
+            also_modes=_arguments.to_texts(list(modes.values())),
+            also_count=len(modes),
+            delay_ms=_arguments.to_ms(delay or None),
+            cache=cache,
+        )
+        self._call: Optional[_library.Call] = None
+        # It owns what is granted from the first moment on: Ctrl+C may come with
+        # the grant.
+        self._handle = _library.LockHandle()
+        self._handle.on_change = on_change
+
+    def poll(self, timeout_ms: int) -> Optional[Lock]:
+        if self._cancel is not None and self._cancel.is_set():
+            raise Cancelled("cancelled by the caller")
+        self._member._open()
+        if self._call is None:
+            self._call = _library.C.cachalot_lock_begin(
+                self._member._open(),
+                _arguments.to_bytes(self._keys[0]),
+                ctypes.byref(self._options),
+            )
+        is_done = ctypes.c_int32()
+        status = _library.C.cachalot_call_wait(
+            self._call, timeout_ms, ctypes.byref(is_done), ctypes.byref(self._handle)
+        )
         try:
-            return self._handles[0]
-        except IndexError:
-            raise Error("this member is closed") from None
+            _library.check(status)
+        except Unavailable as error:
+            raise self._member._with_last_warning(error) from None
+        if not is_done.value:
+            return None
+        self._call.end()  # Not in __del__(), which would swallow an interrupt.
+        return Lock(self._member, self._keys, self._handle, self._watch)
+
+    def next_pause(self) -> float:
+        pause, self._pause = self._pause, min(2 * self._pause, _PAUSE_MAX)
+        return pause
+
+    def abandon(self) -> None:
+        """At once, because a traceback may keep this object for long."""
+        self._handle.end()
+        if self._call is not None:
+            self._call.end()
+
+
+class _Acquisition:
+    """The result of Member.lock_async()."""
+
+    def __init__(
+        self, member: Member, key: Text, ttl: Duration, options: Mapping[str, Any]
+    ) -> None:
+        self._call: Optional[_Call] = _Call(member, key, ttl, **options)
+
+    def __await__(self) -> Generator[Any, None, Lock]:
+        return self._acquire().__await__()
+
+    async def __aenter__(self) -> Lock:
+        self._held = await self._acquire()
+        return await self._held.__aenter__()
+
+    async def __aexit__(self, *error: Any) -> None:
+        await self._held.__aexit__(*error)
+
+    async def _acquire(self) -> Lock:
+        import asyncio
+
+        call, self._call = self._call, None
+        if call is None:
+            raise RuntimeError("the result of lock_async() can be used only once")
+        try:
+            while True:
+                held = call.poll(0)
+                if held is not None:
+                    return held
+                await asyncio.sleep(call.next_pause())
+        except BaseException:
+            call.abandon()
+            raise
 
 
 class Lock:
@@ -288,9 +404,9 @@ class Lock:
     def __init__(
         self,
         member: Member,
-        keys: Sequence[str],
+        keys: Sequence[Text],
         handle: _library.LockHandle,
-        watch: _Watch,
+        watch: Optional[_watch.Watch],
     ) -> None:
         self.key = keys[0]
         self._keys = keys
@@ -302,8 +418,28 @@ class Lock:
         self._watch = watch
         self._is_released = False
 
+    def __del__(self) -> None:
+        # An interrupt may have ended __init__(), and then the call.
+        if getattr(self, "_is_released", True) or not self._handle:
+            return
+        if self._member._life.handle is not None and self.remaining > 0:
+            _library.logger.warning(
+                "the lock %r is released because its Lock object was dropped; "
+                "keep the result of lock(), or use it in a `with`",
+                self.key,
+            )
+
     def __enter__(self) -> Lock:
-        self._watch.begin()
+        self._member._life.blocks[id(self)] = threading.get_ident()
+        if self._watch is None:
+            return self
+        try:
+            self._watch.begin(lambda: 1 if self._is_released else self.remaining)
+            if self._is_lost():
+                raise LockLost()
+        except LockLost:
+            self._end_block(None)
+            raise LockLost(self._loss_reason()) from None
         return self
 
     def __exit__(
@@ -312,28 +448,78 @@ class Lock:
         error: Optional[BaseException],
         trace: Optional[TracebackType],
     ) -> None:
-        was_lost = self._watch.end()
-        if was_lost and isinstance(error, LockLost) and not error.args:
-            error.args = (self._watch.reason,)
         try:
-            if not self._is_released and not was_lost:
+            loss = self._end_block(error)
+            if _watch.uses_gevent():
+                sys.modules["gevent"].get_hub().threadpool.apply(self._release_after_block)
+            else:
+                self._release_after_block()
+        finally:
+            _watch.remind_of_loss()
+        if loss is not None:
+            raise loss
+
+    async def __aenter__(self) -> Lock:
+        return self.__enter__()
+
+    async def __aexit__(
+        self,
+        kind: Optional[Type[BaseException]],
+        error: Optional[BaseException],
+        trace: Optional[TracebackType],
+    ) -> None:
+        import asyncio
+
+        loss = self._end_block(error)
+        if loss is not None:
+            self._is_released = True
+            raise loss
+        loop = asyncio.get_running_loop()
+        await asyncio.shield(loop.run_in_executor(None, self._release_after_block))
+
+    def _is_lost(self) -> bool:
+        return not self._is_released and self.remaining == 0
+
+    def _loss_reason(self) -> str:
+        return str(_library.C.cachalot_lock_loss_reason(self._handle).decode())
+
+    def _end_block(self, error: Optional[BaseException]) -> Optional[LockLost]:
+        """Reports a loss. Returns what is to be raised in place of `error`."""
+        if self._watch is not None:
+            self._watch.end()
+        self._member._life.blocks.pop(id(self), None)
+        if not self._is_lost():
+            return None
+        reason = self._loss_reason()
+        if self._watch is None:
+            _library.logger.warning(
+                "the lock %r was lost before its block ended (%s); another client "
+                "may have held it meanwhile",
+                self.key,
+                reason,
+            )
+            return None
+        if isinstance(error, LockLost) and not error.args:
+            error.args = (reason,)
+        is_ours = self._watch.take_back_cancellation() and not isinstance(error, Exception)
+        return LockLost(reason) if error is None or is_ours else None
+
+    def _release_after_block(self) -> None:
+        try:
+            if not self._is_released:
                 self.release()
         except (LockLost, OutcomeUnknown, Unavailable) as problem:
             # The block has ended, and the lock with its lease, if not before.
             if not problem.args:
                 # The loss of an outer lock: this one may not be released yet.
                 _library.C.cachalot_lock_release(self._handle)
-        finally:
-            _remind_of_loss()
-        if was_lost and kind is None:
-            raise LockLost(self._watch.reason)
 
     @property
     def remaining(self) -> float:
         """For how much longer nobody else can hold the lock. 0: it is lost."""
         return _library.C.cachalot_lock_remaining_ns(self._handle) / 1e9
 
-    def value(self, key: Optional[str] = None) -> bytes:
+    def value(self, key: Optional[Text] = None) -> bytes:
         """The value that the lock, or one of `also`, had when it was granted."""
         size = ctypes.c_size_t()
         data = _library.C.cachalot_lock_value(
@@ -342,12 +528,13 @@ class Lock:
         return ctypes.string_at(data, size.value)
 
     def set_value(
-        self, value: bytes, *, key: Optional[str] = None, stays: bool = False
+        self, value: Text, *, key: Optional[Text] = None, stays: bool = False
     ) -> None:
         """Writes up to 4096 bytes for the next holders. stays: also when nobody
         holds the lock or waits any more. Raises LockLost."""
+        value = _arguments.to_value(value)
         status = _library.C.cachalot_lock_set_value(
-            self._open(), _library.to_bytes(key), value, len(value), stays
+            self._open(), _arguments.to_bytes(key), value, len(value), stays
         )
         _library.check(status, lost=True)
 
@@ -355,10 +542,10 @@ class Lock:
         """Says that the work under the lock gets on: see `must_progress`."""
         _library.C.cachalot_lock_made_progress(self._open())
 
-    def renew(self, ttl: float = 30) -> None:
+    def renew(self, ttl: Duration = 30) -> None:
         """Extends the lease to `ttl` from now. Raises LockLost."""
         _library.check(
-            _library.C.cachalot_lock_renew(self._open(), _library.to_ms(ttl)),
+            _library.C.cachalot_lock_renew(self._open(), _arguments.to_ms(ttl)),
             lost=True,
         )
 
@@ -373,7 +560,7 @@ class Lock:
         name. False: there was none, and the queue is served as usual."""
         has_heir = ctypes.c_int32()
         status = _library.C.cachalot_lock_hand_over(
-            self._open(), _library.to_bytes(heir), ctypes.byref(has_heir)
+            self._open(), _arguments.to_bytes(heir), ctypes.byref(has_heir)
         )
         self._is_released = self.remaining == 0
         _library.check(status, lost=True)
@@ -383,66 +570,3 @@ class Lock:
         if self._is_released:
             raise LockLost("released")
         return self._handle
-
-
-# `open`: the watches of the blocks in which the thread is, if they raise.
-_blocks = threading.local()
-
-
-def _remind_of_loss() -> None:
-    """To be called where a block ends, which may have swallowed the loss of a
-    lock around it."""
-    if any(watch.is_lost for watch in getattr(_blocks, "open", ())):
-        _raise_in(threading.get_ident(), LockLost)
-
-
-class _Watch:
-    """Raises LockLost in the thread that is in the block of a lock."""
-
-    def __init__(self, raises: bool) -> None:
-        self.reason = ""
-        self._raises = raises
-        self._mutex = threading.Lock()
-        self._thread: Optional[int] = None
-        self.is_lost = False
-        self._has_raised = False
-
-    # On the member's thread.
-    def on_change(self, context: object, belief: int, reason: bytes) -> None:
-        if belief != _library.LOST:
-            return
-        with self._mutex:
-            self.reason = reason.decode()
-            self.is_lost = True
-            if self._raises and self._thread is not None:
-                self._has_raised = True
-                _raise_in(self._thread, LockLost)
-
-    def begin(self) -> None:
-        with self._mutex:
-            if self._raises and self.is_lost:
-                raise LockLost(self.reason)
-            self._thread = threading.get_ident()
-        if self._raises:
-            _blocks.open = [*getattr(_blocks, "open", ()), self]
-
-    def end(self) -> bool:
-        """Whether the lock was lost, and that was to be raised."""
-        while True:
-            try:
-                with self._mutex:
-                    if self._has_raised and self._thread is not None:
-                        # It may not have arrived, and must not come later.
-                        _raise_in(self._thread, None)
-                    self._thread = None
-                if self._raises:
-                    _blocks.open = [w for w in _blocks.open if w is not self]
-                return self._raises and self.is_lost
-            except LockLost:
-                pass  # it came in the last moment
-
-
-def _raise_in(thread: int, error: Optional[Type[BaseException]]) -> None:
-    ctypes.pythonapi.PyThreadState_SetAsyncExc(
-        ctypes.c_ulong(thread), ctypes.py_object(error) if error else None
-    )

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import ctypes
+import logging
 import os
 import threading
 from ctypes import POINTER, c_char_p, c_int, c_int32, c_int64, c_size_t
 from ctypes import c_uint32, c_uint64, c_void_p
-from typing import Dict, Optional, Sequence, Type
+from typing import Dict, Optional, Type
 
 SONAME = "libcachalot.so.0"
 LOST = 2  # CACHALOT_LOST
+
+logger = logging.getLogger("cachalot")
 
 ON_CHANGE = ctypes.CFUNCTYPE(None, c_void_p, c_int, c_char_p)
 
@@ -87,15 +90,22 @@ class LockHandle(_Handle):
 
 class MemberHandle(_Handle):
     _destroy = "cachalot_member_destroy"
+    # A member that a program just drops must not count as failed.
+    leaves = True
+
+    def _end_here(self) -> None:
+        if self.leaves and self.value is not None:
+            C.cachalot_member_shutdown(self)
+        super().end()
 
     # Its own thread cannot end it, and may be the one that collects garbage:
     # during a callback, of which Python knows no more than that it did not
     # start this thread.
     def end(self) -> None:
         if getattr(this_thread, "closes", False) or _is_of_python():
-            super().end()
+            self._end_here()
         else:
-            threading.Thread(target=super().end).start()
+            threading.Thread(target=self._end_here).start()
 
     __del__ = end
 
@@ -139,6 +149,7 @@ class MemberOptions(_Options):
         ("ca_file", c_char_p),
         ("crl_file", c_char_p),
         ("record_dir", c_char_p),
+        ("log_level", c_char_p),
     ]
 
 
@@ -162,6 +173,7 @@ class LockOptions(_Options):
         ("also_count", c_size_t),
         ("delay_ms", c_int64),
         ("cache", c_int32),
+        ("padding", c_int32),
     ]
 
 
@@ -174,6 +186,7 @@ _FUNCTIONS = {
     ),
     "cachalot_member_connect": (c_int, [c_void_p, c_int64]),
     "cachalot_member_verify": (c_int, [c_void_p, c_char_p, c_uint64]),
+    "cachalot_member_read_log": (c_int32, [c_void_p, c_char_p, c_size_t]),
     "cachalot_member_leave": (c_int, [c_void_p]),
     "cachalot_member_shutdown": (c_int, [c_void_p]),
     "cachalot_member_destroy": (None, [c_void_p]),
@@ -188,6 +201,7 @@ _FUNCTIONS = {
     "cachalot_call_destroy": (None, [c_void_p]),
     "cachalot_lock_token": (c_uint64, [c_void_p]),
     "cachalot_lock_remaining_ns": (c_int64, [c_void_p]),
+    "cachalot_lock_loss_reason": (c_char_p, [c_void_p]),
     "cachalot_lock_made_progress": (None, [c_void_p]),
     "cachalot_lock_value": (c_void_p, [c_void_p, c_size_t, POINTER(c_size_t)]),
     "cachalot_lock_set_value": (
@@ -229,41 +243,3 @@ def check(status: int, lost: bool = False) -> None:
     if lost and status == _FAILED_PRECONDITION:
         kind = LockLost
     raise kind(C.cachalot_error().decode(errors="replace"))
-
-
-def to_bytes(text: Optional[str]) -> Optional[bytes]:
-    if text is None:
-        return None
-    if "\0" in text:
-        raise ValueError("a text must not contain a zero byte")
-    return text.encode()
-
-
-def to_texts(texts: Sequence[str]) -> ctypes.Array:
-    if any(text is None for text in texts):
-        raise TypeError("a text is missing: None is none")
-    return (c_char_p * len(texts))(*[to_bytes(text) for text in texts])
-
-
-def to_tokens(tokens: Sequence[int]) -> ctypes.Array:
-    return (c_uint64 * len(tokens))(*tokens)
-
-
-def to_ms(seconds: Optional[float], default: int = 0) -> int:
-    if seconds is None:
-        return default
-    if not 0 <= seconds < 1e9:
-        raise ValueError(f"{seconds} is not a time in seconds")
-    return max(1, round(seconds * 1000))
-
-
-def to_wait_ms(seconds: Optional[float]) -> int:
-    if seconds is None or seconds == float("inf"):
-        return 0  # for as long as it takes
-    return -1 if seconds == 0 else to_ms(seconds)
-
-
-def to_count(count: int) -> int:
-    if not 0 <= count < 2**16:
-        raise ValueError(f"{count} permits: a lock has at most 65535")
-    return count

@@ -53,7 +53,7 @@ std::string Block(const std::string& page, const std::string& begin) {
 
 TEST_F(ConfigFileTest, DoesWhatThePageSays) {
   const std::string page =
-      purity::SourceTree::Find().Read("tools/configuration.md");
+      purity::SourceTree::Find().Read("tools/docs/configuration.md");
   const std::string console = Block(page, "```console\n");
   const CommandResult result =
       Print(Block(page, "```toml\n"), {"--name", "lock1"});
@@ -162,7 +162,7 @@ TEST_F(ConfigFileTest, RefusesWithTheLine) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"bind = ':1'\nsesion-ttl = '9s'",
        ":2: there is no option sesion-ttl; "
-       "do you mean session-ttl?"},
+       "did you mean session-ttl?"},
       {"bind = ':1'\n\nsession-ttl = 'soon'", ":3: "},
       {"bind = ':1'\nsession-ttl = {}", ":2: session-ttl must be a string"},
       {"bind = ':1'\nbootstrap = true", ":2: bootstrap is for one start"},

@@ -1,0 +1,8 @@
+sh_test(
+    name = "arguments_test",
+    srcs = ["arguments_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+    ],
+)

@@ -1,0 +1,245 @@
+#!/usr/bin/python3
+"""What people type means the same in flags, the environment and TOML."""
+
+import json
+import os
+import pathlib
+import pty
+import re
+import select
+import subprocess
+import sys
+import tempfile
+import tomllib
+import unittest
+
+sys.path.insert(0, os.getcwd())
+
+from tests.released.survey import PATIENCE_S, Agent  # noqa: E402
+
+PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
+
+
+class CommandLineTest(unittest.TestCase):
+    def setUp(self):
+        # The path of a socket must be short.
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
+        self.environment = {
+            "PATH": "/usr/bin:/bin",
+            "HOME": "/home/ann",
+            "CACHALOT_AGENT": str(self.folder / "a.sock"),
+        }
+
+    def cachalot(self, *words, **variables):
+        return subprocess.run(
+            [PROGRAM, *words],
+            capture_output=True,
+            text=True,
+            timeout=PATIENCE_S,
+            cwd=self.folder,
+            env=self.environment | variables,
+        )
+
+    def output(self, *words, **variables):
+        result = self.cachalot(*words, **variables)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        return result.stdout
+
+    def assert_refused(self, cause, *words, **variables):
+        result = self.cachalot(*words, **variables)
+        self.assertEqual(result.returncode, 2, result.stdout + result.stderr)
+        self.assertIn(cause, result.stderr)
+
+    def write(self, name, content):
+        (self.folder / name).write_bytes(content.encode() if isinstance(content, str) else content)
+        (self.folder / name).chmod(0o600)
+        return name
+
+
+class HelpTest(CommandLineTest):
+    def test_help_fits_and_has_none_of_the_parsers_words(self):
+        overview = self.output("--help")
+        commands = re.findall(r"^  ([a-z][a-z-]*)  +[A-Z]", overview, re.M)
+        self.assertGreaterEqual(len(commands), 28)
+        for text in [overview] + [self.output("help", command) for command in commands]:
+            self.assertLessEqual(max(map(len, text.splitlines())), 100, text)
+            self.assertNotRegex(text, r"Excludes|Needs:|REQUIRED|INT in|POSITIVE|Positionals")
+
+    def test_help_and_version_are_commands_too(self):
+        self.assertEqual(self.output("help"), self.output("--help"))
+        self.assertEqual(self.output("help", "run"), self.output("run", "--help"))
+        self.assertEqual(self.output("version"), self.output("--version"))
+
+    def test_a_typing_error_gets_a_suggestion(self):
+        self.assert_refused("did you mean lock?", "lok")
+        self.assert_refused("did you mean status?", "stauts")
+        self.assert_refused("did you mean --wait?", "lock", "k", "--wiat", "1s")
+
+    def test_errors_do_not_pass_control_characters_on(self):
+        self.assert_refused(r"\x1b[2J", "try", "k", "--ttl", "\x1b[2J")
+        self.assert_refused(r"\x1b[2J", "cron", "k", "\x1b[2J", "--", "true")
+        self.assert_refused(r"\x1b[2J", "access", "check", "\x1b[2J")
+
+
+class ConfigurationTest(CommandLineTest):
+    AGENT = ["agent", "--bind", "127.0.0.1:1", "--print-config"]
+
+    def test_each_source_reads_a_value_in_the_same_way(self):
+        for name, typed, meant in [
+            ("join", "a:1,b:2", ["a:1", "b:2"]),
+            ("join", " a:1, [::1]:2 ", ["a:1", "[::1]:2"]),
+            ("founders", "a, b, c", ["a", "b", "c"]),
+            ("clock-error", "010", "10"),
+            ("voters", " 09", "9"),
+            ("record-size", "1.5GiB", str(3 << 29)),
+            ("record-size", "20 mb", "20000000"),
+            ("data-dir", "~/data", "/home/ann/data"),
+            ("socket-mode", "600", "0600"),
+            ("log-level", "WARN", "WARN"),
+            ("session-ttl", "30 S", "30 S"),
+        ]:
+            variable = "CACHALOT_" + name.upper().replace("-", "_")
+            file = self.write("a.toml", f"{name.replace('-', '_')} = '{typed}'\n")
+            for words, variables in [
+                ([f"--{name}", typed], {}),
+                ([f"--{name}={typed}"], {}),
+                ([], {variable: typed}),
+                (["--config", file], {}),
+            ]:
+                with self.subTest(words=words, variables=variables):
+                    printed = self.output(*self.AGENT, *words, **variables)
+                    self.assertEqual(tomllib.loads(printed)[name], meant)
+
+    def test_toml_has_forms_of_its_own(self):
+        file = self.write("a.toml", "\ufeffseeds = ['a:1']\r\nsocket-mode = 0o600\r\n")
+        printed = tomllib.loads(self.output(*self.AGENT, "--config", file))
+        self.assertEqual((printed["join"], printed["socket-mode"]), ("a:1", "0600"))
+        file = self.write("a.toml", "seeds = ['a:1']\njoin = ['b:1']\n")
+        self.assert_refused("join is given twice", *self.AGENT, "--config", file)
+
+    def test_a_directory_that_is_called_tilde_stays_in_use(self):
+        (self.folder / "~/data").mkdir(parents=True)
+        self.assertIn("'~/data'", self.output(*self.AGENT, "--data-dir=~/data"))
+
+    def test_addresses_are_checked(self):
+        self.assert_refused("URL", *self.AGENT, "--join", "http://a:1")
+        self.assert_refused("65535", *self.AGENT, "--join", "a:99999")
+        self.assert_refused("--http", *self.AGENT, "--http", "7980")
+
+    def test_a_misspelt_variable_gets_a_warning(self):
+        for typed, meant in [("SESION_TTL", "SESSION_TTL"), ("SEEDS", "JOIN")]:
+            result = self.cachalot(*self.AGENT, **{f"CACHALOT_{typed}": "1"})
+            self.assertIn(f"did you mean CACHALOT_{meant}?", result.stderr)
+        others = "KEY TOKEN OWNER TICK PORT SERVICE_HOST CLIENT_CA CLIENT_KEY LIBRARY JOB_SECRET"
+        result = self.cachalot(*self.AGENT, **{f"CACHALOT_{name}": "1" for name in others.split()})
+        self.assertEqual((result.returncode, result.stderr), (0, ""))
+
+
+class FilesTest(CommandLineTest):
+    RULES = "user:root administer *\n"
+
+    def test_a_byte_order_mark_is_ignored(self):
+        file = self.write("key", "\ufeff" + self.output("key", "generate").replace("\n", "\r\n"))
+        self.assertTrue(self.output("key", "list", "--key-file", file))
+
+    def test_utf16_is_named(self):
+        for encoding in ["utf-16", "utf-16-le", "utf-16-be"]:
+            file = self.write("file", self.RULES.encode(encoding))
+            self.assert_refused("UTF-16", "access", "check", file)
+            self.assert_refused("UTF-16", "key", "list", "--key-file", file)
+            self.assert_refused("UTF-16", "agent", "--config", file)
+
+    def test_der_is_named(self):
+        file = self.write("der", b"\x30\x82\x01\x0a\x02\x82\x01\x01")
+        files = ["--cert", file, "--key", file, "--ca", file]
+        self.assert_refused("DER", "status", "--agent", "127.0.0.1:1", *files)
+
+    def test_rights_are_a_list_like_any_other(self):
+        for rights in ["read, force", "read , force", "READ,Force"]:
+            file = self.write("rules", f"{self.RULES}cert:a {rights} jobs/* # why\n")
+            verdict = self.output("access", "check", file, "cert:a", "force", "jobs/x")
+            self.assertIn("allowed", verdict)
+
+    def test_keys_that_look_like_a_list_or_are_quoted_get_a_warning(self):
+        for keys in ["jobs/a,jobs/b", '"jobs/a"']:
+            file = self.write("rules", f"{self.RULES}cert:a acquire {keys}\n")
+            warning = self.cachalot("access", "check", file).stderr
+            self.assertIn("line 2: a comma or a quote", warning)
+
+
+class AgentTest(CommandLineTest):
+    def setUp(self):
+        super().setUp()
+        flags = ["--state-dir", self.folder / "state"]
+        self.enterContext(Agent(PROGRAM, self.folder, "a", *flags)).await_grants()
+
+    def lock_of(self, *flags):
+        locks = self.output("run", "k", *flags, "--", PROGRAM, "locks", "--json")
+        return json.loads(locks)["locks"][0]
+
+    def test_an_empty_value_does_not_take_the_next_word(self):
+        words = ["--owner=", "nightly", "--", "env", "printenv", "CACHALOT_KEY"]
+        self.assertEqual(self.output("run", *words), "nightly\n")
+        self.output("run", "k", "--", PROGRAM, "value", "k", "--set=", "--stay")
+        self.assertEqual(self.output("value", "k"), "")
+
+    def test_a_variable_that_vanishes_does_not_change_the_lock(self):
+        missing = "the name of the lock is missing"
+        self.assert_refused(missing, "run", "--", "env", "true")
+        self.assert_refused(missing, "run", "--owner", "nightly", "--", "env", "true")
+        self.assert_refused(missing, "elect", "--", "/bin/true")
+        self.assert_refused("--also needs a value", "try", "k", "--also", "--json")
+        self.assert_refused("--owner needs a value", "run", "k", "--owner", "--", "true")
+        self.assert_refused("key", "try", "k", "--also=")
+        self.assert_refused("key", "run", "", "--", "true")
+
+    def test_a_key_may_still_follow_the_dashes(self):
+        for key in ["-k", "nightly", "[a,b]"]:
+            self.assertEqual(self.output("run", "--", key, "printenv", "CACHALOT_KEY"), key + "\n")
+
+    def test_numbers_are_decimal(self):
+        self.assertEqual(self.lock_of("--permits", "010")["permits"], 10)
+        self.assertEqual(self.lock_of("--permits", "08")["permits"], 8)
+
+    def test_choices_ignore_letter_case(self):
+        self.assertEqual(self.lock_of("--mode", "SHARED")["mode"], "shared")
+
+    def test_durations(self):
+        for typed, seconds in [("1d", 86400), ("90 s", 90), ("90S", 90), ("5min", 300),
+                               ("1.5 hours", 5400), ("1h 30m", 5400)]:
+            left = self.lock_of("--ttl", typed)["lease_remaining_ms"] / 1000
+            self.assertTrue(seconds - PATIENCE_S <= left <= seconds * 1.01, (typed, left))
+        for wrong in ["30", "", "-1s", "1x", "s", "inf", "1e9999s"]:
+            self.assert_refused("30s", "try", "k", f"--ttl={wrong}")
+
+    def test_zones_ignore_letter_case(self):
+        for zone in ["utc", "europe/berlin"]:
+            # A command that does not exist ends `cron` at its first tick.
+            result = self.cachalot("cron", zone, "@every 10ms", "--zone", zone, "--", "/no/such")
+            self.assertEqual(result.returncode, 127, result.stderr)
+
+    def test_a_time_of_day_is_a_moment(self):
+        result = self.cachalot("why", "k", "--record", "none", "--at", "21:47")
+        self.assertNotIn("--at", result.stderr)
+        self.assert_refused("--at", "why", "k", "--record", "none", "--at", "25:47")
+
+    def test_json_escapes_what_a_terminal_would_obey(self):
+        key = "é\u009b\u202e\x7f\U000e0041"
+        line = self.output("try", key, "--json")
+        self.assertIn(r"é\u009b\u202e\u007f\udb40\udc41", line)
+        self.assertEqual(json.loads(line)["key"], key)
+
+    def test_q_ends_top(self):
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        self.addCleanup(os.close, theirs)
+        command = ["setsid", "--ctty", "--wait", PROGRAM, "top"]
+        top = subprocess.Popen(command, stdin=theirs, stdout=theirs, env=self.environment)
+        self.addCleanup(top.kill)
+        self.assertTrue(select.select([ours], [], [], PATIENCE_S)[0])
+        os.write(ours, b"q")
+        self.assertEqual(top.wait(PATIENCE_S), 0)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,277 @@
+"""The Python package in programs that exit, fork, or run other schedulers."""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import textwrap
+import unittest
+
+from tests.released.survey import PATIENCE_S, Agent, await_true
+
+PRELUDE = """
+import os, subprocess, sys, time
+
+def join(**options):
+    import cachalot
+    return cachalot.Member("127.0.0.1:0", os.environ["SEED"], session_ttl=600, **options)
+
+def revoke(key):
+    words = [os.environ["CACHALOT_PROGRAM"], "release", key, "--force", "--reason", "test"]
+    subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
+"""
+
+
+class GuestTest(unittest.TestCase):
+    def setUp(self):
+        # The path of a socket must be short.
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
+        flags = ["--state-dir", self.folder / "state", "--voters", "1"]
+        program = os.path.abspath(os.environ["CACHALOT_PROGRAM"])
+        self.agent = self.enterContext(Agent(program, self.folder, "agent", *flags))
+        self.agent.await_grants()
+
+    def run_program(self, text, expected=""):
+        result = subprocess.run(
+            [sys.executable, "-c", PRELUDE + textwrap.dedent(text), self.folder],
+            capture_output=True,
+            text=True,
+            timeout=PATIENCE_S,
+            env=os.environ | {"SEED": self.agent.address, "CACHALOT_AGENT": self.agent.socket},
+        )
+        self.assertEqual((result.returncode, result.stdout), (0, expected), result.stderr)
+        self.assertNotIn("Traceback", result.stderr)
+        return result.stderr
+
+    def assert_has_left(self):
+        self.assertEqual(self.agent.run("try", "k").returncode, 0)
+        await_true("its departure", lambda: len(self.agent.ask("members")["members"]) == 1)
+
+    def test_a_member_leaves_at_exit(self):
+        said = self.run_program('member = join(); held = member.lock("k", raise_on_loss=True)')
+        self.assertEqual(said, "")
+        self.assert_has_left()
+
+    def test_a_member_outlives_exit_handlers_that_precede_the_import(self):
+        self.run_program(
+            """
+            import atexit
+            atexit.register(lambda: print(held.remaining > 0, held.release()))
+            held = join().lock("k")
+            """,
+            "True None\n",
+        )
+        self.assert_has_left()
+
+    def test_a_member_that_is_dropped_leaves(self):
+        self.run_program('join().lock("k"); os._exit(0)')
+        self.assert_has_left()
+
+    def test_a_member_leaves_at_the_end_of_a_worker_process(self):
+        self.run_program(
+            """
+            import multiprocessing
+            def work():
+                global held
+                held = join().lock("k")
+            worker = multiprocessing.Process(target=work)
+            worker.start()
+            worker.join()
+            """
+        )
+        self.assert_has_left()
+
+    def test_the_lock_of_a_daemon_thread_does_not_pass_on_at_exit(self):
+        self.run_program(
+            """
+            import threading
+            member, is_held = join(), threading.Event()
+            def work():
+                with member.lock("k", 600):
+                    is_held.set()
+                    time.sleep(600)
+            threading.Thread(target=work, daemon=True).start()
+            is_held.wait()
+            """
+        )
+        self.assertEqual(self.agent.run("try", "k").returncode, 1)
+
+    def test_the_exit_of_a_forked_child_leaves_the_parent_alone(self):
+        said = self.run_program(
+            """
+            member = join()
+            held = member.lock("k")
+            if os.fork() == 0:
+                join().lock("other").release()
+                sys.exit(0)
+            print(os.wait()[1], member.verify("k", held.token))
+            """,
+            "0 None\n",
+        )
+        self.assertEqual(said, "")
+
+    def test_recording_does_not_fork(self):
+        self.run_program(
+            """
+            import ctypes, glob
+            forks = []
+            handler = ctypes.CFUNCTYPE(None)(lambda: forks.append(1))
+            getattr(ctypes.CDLL(None), "__register_atfork")(handler, None, None, None)
+            with join(record_dir=sys.argv[1] + "/record") as member:
+                member.lock("k").release()
+            print(forks)
+            """,
+            "[]\n",
+        )
+        replay = [self.agent.program, "replay", self.folder / "record"]
+        self.assertEqual(subprocess.run(replay, timeout=PATIENCE_S).returncode, 0)
+
+    def test_a_loss_is_never_silent(self):
+        said = self.run_program(
+            """
+            member = join()
+            member.lock("dropped")
+            with member.lock("revoked") as held:
+                revoke("revoked")
+                while held.remaining:
+                    pass
+            """
+        )
+        self.assertIn("'dropped' is released because its Lock object was dropped", said)
+        self.assertIn("'revoked' was lost before its block ended (revoked)", said)
+
+    def test_the_log_goes_to_logging(self):
+        self.run_program(
+            """
+            import logging, logging.handlers, queue
+            records = queue.Queue()
+            logging.basicConfig(level="INFO", handlers=[logging.handlers.QueueHandler(records)])
+            member = join()
+            while (record := records.get()).cachalot_event != "cluster_joined":
+                pass
+            print(record.name, record.levelname)
+            """,
+            "cachalot INFO\n",
+        )
+
+    def test_a_loss_interrupts_the_task_that_holds_the_lock(self):
+        self.run_program(
+            """
+            import asyncio, cachalot
+            member = join()
+            async def plain():
+                with member.lock("a", raise_on_loss=True):
+                    revoke("a")
+                    await asyncio.sleep(600)
+            async def awaited():
+                async with member.lock_async("b", raise_on_loss=True):
+                    revoke("b")
+                    await asyncio.sleep(600)
+            async def main():
+                holders = asyncio.gather(plain(), awaited(), return_exceptions=True)
+                while not holders.done():
+                    time.sleep(0.01)  # The bystander is what runs when the loss comes.
+                    await asyncio.sleep(0)
+                print(holders.result())
+            asyncio.run(main())
+            """,
+            "[LockLost('revoked'), LockLost('revoked')]\n",
+        )
+
+    def test_tasks_wait_for_each_other_and_can_be_cancelled(self):
+        self.run_program(
+            """
+            import asyncio
+            member, steps = join(), []
+            async def work():
+                async with member.lock_async("k"):
+                    steps.append("in")
+                    await asyncio.sleep(0.01)
+                    steps.append("out")
+            async def main():
+                await asyncio.gather(work(), work())
+                held = await member.lock_async("k")
+                try:
+                    await asyncio.wait_for(work(), 0.05)
+                except TimeoutError:
+                    held.release()
+                await work()
+            asyncio.run(main())
+            print(*steps)
+            """,
+            "in out in out in out\n",
+        )
+
+    def test_greenlets_wait_for_each_other_and_get_their_own_loss(self):
+        self.run_program(
+            """
+            from gevent import monkey
+            monkey.patch_all()
+            import cachalot, gevent
+            member = join()
+            def hold():
+                try:
+                    with member.lock("k", raise_on_loss=True):
+                        waiters.append(gevent.spawn(lambda: member.lock("k").release()))
+                        revoke("k")
+                        time.sleep(600)
+                except cachalot.LockLost as error:
+                    print(error)
+            waiters = []
+            gevent.spawn(hold).get()
+            waiters[0].get()
+            """,
+            "revoked\n",
+        )
+
+    def test_an_unknown_scheduler_gets_the_loss_at_the_end_of_the_block(self):
+        said = self.run_program(
+            """
+            import cachalot, types
+            pause = types.coroutine(lambda: (yield))
+            async def hold():
+                with join().lock("k", raise_on_loss=True) as held:
+                    revoke("k")
+                    while held.remaining:
+                        await pause()
+            try:
+                for _ in hold().__await__():
+                    time.sleep(0.01)
+            except cachalot.LockLost as error:
+                print(error)
+            """,
+            "revoked\n",
+        )
+        self.assertIn("raised at the end of the block", said)
+
+    def test_the_usual_types_are_accepted(self):
+        self.run_program(
+            """
+            import cachalot, datetime, pathlib
+            host, port = os.environ["SEED"].split(":")
+            minute = datetime.timedelta(minutes=1)
+            for seeds in (f" {host}:{port}, ", (host, int(port)), {(host, int(port))}):
+                state = pathlib.Path(sys.argv[1]) / type(seeds).__name__
+                with cachalot.Member((host, 0), seeds, state_dir=state) as member:
+                    member.connect(minute)
+            member = join()
+            with member.lock("k", minute, wait=minute, also=["b"], delay=minute) as held:
+                held.set_value("é", key="b", stays=True)
+                member.verify("b", str(held.token))
+            with member.lock(b"k", also="b", mode="SHARED") as held:
+                member.lock("k", holding=held).release()
+                print(held.value("b").decode())
+            for wrong in ({"key": 7}, {"key": "k", "ttl": "30s"}):
+                try:
+                    member.lock(**wrong)
+                except TypeError as error:
+                    print(error)
+            """,
+            "é\nexpected str or bytes, not int: 7\n"
+            "a duration is a number of seconds or a timedelta, not '30s'\n",
+        )
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

@@ -1,0 +1,5 @@
+# Tests compile, run or check these pages.
+exports_files(
+    glob(["*.md"]),
+    visibility = ["//tests:__subpackages__"],
+)

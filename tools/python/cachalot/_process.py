@@ -1,0 +1,125 @@
+"""What the members of a process share: the thread that passes their logs on, and the exit."""
+
+from __future__ import annotations
+
+import atexit
+import ctypes
+import logging
+import os
+import sys
+import threading
+import time
+import weakref
+from typing import Dict, List, Optional, Tuple
+
+from cachalot._library import C, MemberHandle, logger
+
+_LOG_INTERVAL = 0.1  # seconds
+
+
+class Life:
+    """A member from its creation to its end."""
+
+    def __init__(self, handle: MemberHandle) -> None:
+        # None once it is closed. Calls in other threads have their own reference.
+        self.handle: Optional[MemberHandle] = handle
+        # The threads that are in the blocks of its locks, by the id() of the lock.
+        self.blocks: Dict[int, int] = {}
+        self.last_warning = ""
+        _process.add(self)
+
+    def __del__(self) -> None:
+        self.pass_log_on()
+
+    def pass_log_on(self) -> None:
+        records: List[Tuple[int, str, str]] = []
+        line = ctypes.create_string_buffer(4096)
+        with _process.mutex:
+            while self.handle and C.cachalot_member_read_log(self.handle, line, len(line)):
+                level, _, text = line.value.decode(errors="replace").partition(" ")
+                records.append((getattr(logging, level.upper()), text.partition(":")[0], text))
+        for number, event, text in records:
+            if number >= logging.WARNING:
+                self.last_warning = text
+            logger.log(number, "%s", text, extra={"cachalot_event": event})
+
+    def close(self) -> None:
+        """Ends the member without leaving."""
+        self.pass_log_on()
+        with _process.mutex:
+            handle, self.handle = self.handle, None
+        if handle is not None:
+            handle.leaves = False
+
+    def end_at_exit(self) -> None:
+        # A daemon thread works on until the process ends, so its lock must not pass on yet.
+        is_in_use = bool(set(self.blocks.values()) - {threading.get_ident()})
+        handle = self.handle
+        if handle is not None and not is_in_use:
+            C.cachalot_member_shutdown(handle)
+        del handle
+        self.close()
+
+
+class _Process:
+    def __init__(self) -> None:
+        self.forget()
+
+    def forget(self) -> None:
+        """A child of fork() has none of its parent's members and threads."""
+        self.mutex = threading.RLock()
+        self._lives: weakref.WeakSet[Life] = weakref.WeakSet()
+        self._has_thread = False
+
+    def add(self, life: Life) -> None:
+        with self.mutex:
+            self._lives.add(life)
+            if self._has_thread:
+                return
+            self._has_thread = True
+        threading.Thread(target=self._pass_logs_on, name="cachalot-log", daemon=True).start()
+        multiprocessing = sys.modules.get("multiprocessing")
+        if multiprocessing is not None and multiprocessing.parent_process() is not None:
+            # Such a process ends by os._exit(), without the handlers of atexit.
+            sys.modules["multiprocessing.util"].Finalize(None, self.end, exitpriority=-1000)
+
+    def end(self) -> None:
+        for life in self._list():
+            life.end_at_exit()
+
+    def _list(self) -> List[Life]:
+        with self.mutex:
+            return list(self._lives)
+
+    def _pass_logs_on(self) -> None:
+        while self._pass_logs_on_once():
+            time.sleep(_LOG_INTERVAL)
+
+    def _pass_logs_on_once(self) -> bool:
+        with self.mutex:
+            lives = [life for life in self._lives if life.handle is not None]
+            self._has_thread = bool(lives)
+        for life in lives:
+            life.pass_log_on()
+        return bool(lives)
+
+
+class _LastExitHandler:
+    """Ends the members after all handlers of atexit, whenever those were registered.
+
+    The interpreter drops the handlers when it has called the last of them.
+    """
+
+    is_exiting = False
+
+    def __call__(self) -> None:
+        self.is_exiting = True
+
+    def __del__(self) -> None:
+        if self.is_exiting:
+            _process.end()
+
+
+_process = _Process()
+os.register_at_fork(after_in_child=_process.forget)
+atexit.register(_LastExitHandler())

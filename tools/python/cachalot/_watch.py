@@ -1,0 +1,149 @@
+"""Interrupts the block of a lock that is lost: in its own thread, task or greenlet."""
+
+from __future__ import annotations
+
+import ctypes
+import inspect
+import sys
+import threading
+from types import FrameType
+from typing import Any, Callable, Optional, Type
+
+from cachalot._library import LOST, LockLost, logger
+
+# An event loop looks at a lock at least this often, in seconds.
+_POLL_INTERVAL = 0.01
+
+# `open`: the watches of the blocks that the thread is in, if they interrupt it.
+_blocks = threading.local()
+
+
+def current_task() -> Any:
+    """The task of asyncio that runs, or None."""
+    try:
+        return sys.modules["asyncio"].current_task()
+    except (KeyError, RuntimeError):
+        return None
+
+
+def uses_gevent() -> bool:
+    """Whether the caller shares its thread with other greenlets of gevent."""
+    gevent = sys.modules.get("gevent")
+    if gevent is None:
+        return False
+    monkey = sys.modules.get("gevent.monkey")
+    is_patched = monkey is not None and monkey.is_anything_patched()
+    return is_patched or isinstance(gevent.getcurrent(), gevent.Greenlet)
+
+
+def _shares_its_thread(frame: Optional[FrameType]) -> bool:
+    greenlet = sys.modules.get("greenlet")
+    if greenlet is not None and greenlet.getcurrent().parent is not None:
+        return True
+    asynchronous = inspect.CO_COROUTINE | inspect.CO_ASYNC_GENERATOR
+    while frame is not None:
+        if frame.f_code.co_flags & asynchronous:
+            return True
+        frame = frame.f_back
+    return False
+
+
+def _raise_in(thread: int, error: Optional[Type[BaseException]]) -> None:
+    ctypes.pythonapi.PyThreadState_SetAsyncExc(
+        ctypes.c_ulong(thread), ctypes.py_object(error) if error else None
+    )
+
+
+def remind_of_loss() -> None:
+    """Raises again the loss of an outer lock, which the end of a block may have swallowed."""
+    if any(watch.is_lost for watch in getattr(_blocks, "open", ())):
+        _raise_in(threading.get_ident(), LockLost)
+
+
+class Watch:
+    """Interrupts the block of one lock.
+
+    A thread is interrupted by the member's thread. A task or greenlet is interrupted by
+    its own event loop, so that the exception cannot reach another one.
+    """
+
+    def __init__(self) -> None:
+        self.is_lost = False
+        self._mutex = threading.Lock()
+        self._thread: Optional[int] = None
+        self._has_raised = False
+        self._stop_polling: Optional[Callable[[], object]] = None
+        self._cancelled_task: Any = None
+
+    def on_change(self, context: object, belief: int, reason: bytes) -> None:
+        """Called on the member's thread."""
+        if belief != LOST:
+            return
+        with self._mutex:
+            self.is_lost = True
+            if self._thread is not None:
+                self._has_raised = True
+                _raise_in(self._thread, LockLost)
+
+    def begin(self, remaining: Callable[[], float]) -> None:
+        task = current_task()
+        if task is not None:
+            self._poll_task(task, remaining)
+        elif uses_gevent():
+            self._poll_greenlet(remaining)
+        elif _shares_its_thread(inspect.currentframe()):
+            logger.warning(
+                "raise_on_loss can interrupt threads, asyncio and gevent only; here LockLost "
+                "is raised at the end of the block, so check `remaining` within it"
+            )
+        else:
+            _blocks.open = [*getattr(_blocks, "open", ()), self]
+            with self._mutex:
+                self._thread = threading.get_ident()
+
+    def end(self) -> None:
+        if self._stop_polling is not None:
+            self._stop_polling()
+            self._stop_polling = None
+        while True:
+            try:
+                with self._mutex:
+                    if self._has_raised and self._thread is not None:
+                        # It may not have arrived yet, and must not arrive later.
+                        _raise_in(self._thread, None)
+                    self._thread = None
+                _blocks.open = [w for w in getattr(_blocks, "open", ()) if w is not self]
+                return
+            except LockLost:
+                pass  # It arrived at the last moment.
+
+    def take_back_cancellation(self) -> bool:
+        """Whether this watch has cancelled the task, and nobody else has."""
+        task, self._cancelled_task = self._cancelled_task, None
+        if task is None:
+            return False
+        return not hasattr(task, "uncancel") or task.uncancel() == 0
+
+    def _poll_task(self, task: Any, remaining: Callable[[], float]) -> None:
+        def poll() -> None:
+            left = remaining()
+            if left > 0:
+                timer = task.get_loop().call_later(min(left, _POLL_INTERVAL), poll)
+                self._stop_polling = timer.cancel
+            elif task.cancel():
+                self._cancelled_task = task
+
+        self._stop_polling = task.get_loop().call_soon(poll).cancel
+
+    def _poll_greenlet(self, remaining: Callable[[], float]) -> None:
+        gevent = sys.modules["gevent"]
+        holder = gevent.getcurrent()
+        timer = gevent.get_hub().loop.timer(_POLL_INTERVAL, _POLL_INTERVAL)
+
+        def poll() -> None:
+            if remaining() == 0:
+                timer.stop()
+                holder.throw(LockLost)
+
+        timer.start(poll)
+        self._stop_polling = timer.close
