@@ -34,7 +34,8 @@ bool Memos::HasRoomFor(Sequence sequence) const {
 }
 
 const Memo& Memos::Find(Sequence sequence) const {
-  static const Memo unseen;
+  // Never destroyed, because a member may run while its process exits.
+  static const Memo& unseen = *new Memo();
   if (IsForgotten(sequence)) {
     const auto waiting = waiting_below_.find(sequence);
     return waiting == waiting_below_.end() ? unseen : waiting->second;

@@ -115,8 +115,9 @@ class KernelNetwork : public LocalNetwork {
 }  // namespace
 
 const LocalNetwork& SystemNetwork() {
-  static const KernelNetwork network;
-  return network;
+  // Never destroyed, because a member may run while its process exits.
+  static const auto* const network = new KernelNetwork();
+  return *network;
 }
 
 }  // namespace cachalot

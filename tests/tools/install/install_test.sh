@@ -110,21 +110,21 @@ exports_nothing_but_the_api() {
   others="$(nm -DC --defined-only "${prefix}/lib/libcachalot.so" | cut -d' ' -f3- |
     grep -vE '^(cachalot_|CACHALOT_|((typeinfo|typeinfo name|vtable) for )?cachalot::)' || true)"
   [[ -z "${others}" ]] || fail "exported: $(head -5 <<< "${others}")"
-  [[ "$(nm -DC "${prefix}/lib/libcachalot.so")" != *@(cachalot::Node::|cachalot::LockService::)* ]] ||
-    fail "internal classes are exported"
+  others="$(nm -DC "${prefix}/lib/libcachalot.so" | grep -E ' cachalot::(Node|LockService)::' || true)"
+  [[ -z "${others}" ]] || fail "exported: $(head -5 <<< "${others}")"
 }
 
-# Whatever the archive defines for the public headers, the shared library has.
+# Whatever the archive defines for the public classes, the shared library has.
 exports_the_whole_api() {
-  local name missing
-  for name in Coordinator AsyncCoordinator EmbeddedCoordinator HeldLock Grant Election \
-      WorkQueue CronSchedule RunCron FenceGuard Address LibraryVersion 'operator<<'; do
-    missing="$(comm -23 \
-      <(nm -C "${prefix}/lib/libcachalot.a" 2> /dev/null | sed -n 's/.* T //p' |
-        grep -E "^cachalot::${name}(::|\(|\[)" | sort -u) \
-      <(nm -DC --without-symbol-versions "${prefix}/lib/libcachalot.so" | sed -n 's/.* T //p' | sort -u))"
-    [[ -z "${missing}" ]] || fail "not exported: ${missing}"
-  done
+  local names='(Async|Embedded)?Coordinator|HeldLock|Grant|Election|WorkQueue|CronSchedule'
+  names+='|RunCron|FenceGuard|Address|LibraryVersion|operator<<'
+  local missing
+  missing="$(comm -23 \
+    <(nm -C "${prefix}/lib/libcachalot.a" 2> /dev/null | sed -n 's/.* T //p' |
+      grep -E "^cachalot::(${names})(::|\(|\[)" | sort -u) \
+    <(nm -DC --without-symbol-versions "${prefix}/lib/libcachalot.so" |
+      sed -n 's/.* T //p' | sort -u))"
+  [[ -z "${missing}" ]] || fail "not exported: ${missing}"
 }
 
 builds_a_program_in_c() {
@@ -135,6 +135,17 @@ builds_a_program_in_c() {
     fail "does not compile"
   expect_output "* holds key under token *" \
     env LD_LIBRARY_PATH="${prefix}/lib" ./outside
+}
+
+# A member's thread, or an exit handler of the host, could use a static object
+# after its destructor. Those of <iostream> do no harm.
+nothing_is_destroyed_at_exit() {
+  local relocations registered harmless
+  relocations="$(readelf -rW "${prefix}/lib/libcachalot.a")"
+  registered="$(grep -cE ' __cxa_(thread_)?atexit' <<< "${relocations}" || true)"
+  harmless="$(grep -c ' _ZNSt8ios_base4InitD' <<< "${relocations}" || true)"
+  ((registered == harmless)) ||
+    fail "$((registered - harmless)) static objects of the library have destructors"
 }
 
 # The handler is registered before OpenSSL is first used, so it runs after any
@@ -215,6 +226,7 @@ exports_what_the_c_header_declares
 exports_nothing_but_the_api
 exports_the_whole_api
 builds_a_program_in_c
+nothing_is_destroyed_at_exit
 openssl_outlives_exit_handlers
 has_the_python_package
 echo "PASSED"

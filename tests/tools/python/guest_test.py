@@ -155,6 +155,24 @@ class GuestTest(unittest.TestCase):
             "cachalot INFO\n",
         )
 
+    def test_an_error_names_a_seed_that_refuses_the_member(self):
+        key = self.folder / "key"
+        subprocess.run([self.agent.program, "key", "generate", "--key-file", key], check=True)
+        self.run_program(
+            """
+            import cachalot
+            member = join(key_file=sys.argv[1] + "/key")
+            error = ""
+            while "key_refused" not in error:
+                try:
+                    member.connect(0.1)
+                except cachalot.Error as problem:
+                    error = str(problem)
+            print(os.environ["SEED"] in error.partition("key_refused")[2])
+            """,
+            "True\n",
+        )
+
     def test_a_loss_interrupts_the_task_that_holds_the_lock(self):
         self.run_program(
             """

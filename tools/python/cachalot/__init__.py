@@ -142,7 +142,7 @@ class Member:
                 return _library.check(status)
             except NotGrantedInTime as error:
                 if time.monotonic() >= end:
-                    raise self._with_last_warning(error) from None
+                    raise self._with_warnings(error) from None
             if yields:
                 sys.modules["gevent"].sleep(_PAUSE_MAX)
 
@@ -262,11 +262,10 @@ class Member:
             raise Error("this member is closed")
         return handle
 
-    def _with_last_warning(self, error: Error) -> Error:
+    def _with_warnings(self, error: Error) -> Error:
         """Adds to `error` what the log knows about a cluster that was not reached."""
         self._life.pass_log_on()
-        if self._life.last_warning:
-            error.args = (f"{error} (last warning: {self._life.last_warning})",)
+        error.args = ("; ".join([str(error), *list(self._life.warnings.values())]),)
         return error
 
 
@@ -346,7 +345,7 @@ class _Call:
         try:
             _library.check(status)
         except Unavailable as error:
-            raise self._member._with_last_warning(error) from None
+            raise self._member._with_warnings(error) from None
         if not is_done.value:
             return None
         self._call.end()  # Not in __del__(), which would swallow an interrupt.

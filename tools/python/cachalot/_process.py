@@ -25,7 +25,8 @@ class Life:
         self.handle: Optional[MemberHandle] = handle
         # The threads that are in the blocks of its locks, by the id() of the lock.
         self.blocks: Dict[int, int] = {}
-        self.last_warning = ""
+        # The latest warning of each kind since the member was last ready.
+        self.warnings: Dict[str, str] = {}
         _process.add(self)
 
     def __del__(self) -> None:
@@ -40,7 +41,9 @@ class Life:
                 records.append((getattr(logging, level.upper()), text.partition(":")[0], text))
         for number, event, text in records:
             if number >= logging.WARNING:
-                self.last_warning = text
+                self.warnings[event] = text
+            elif event == "session_opened":
+                self.warnings = {}
             logger.log(number, "%s", text, extra={"cachalot_event": event})
 
     def close(self) -> None:
