@@ -26,7 +26,8 @@ exec < /dev/null > /dev/null 2>&1
 trap '' TERM HUP
 mkfifo "$1.fifo"
 echo $$ > "$1.pid"
-while echo old >> "$1"; do read -r -t 0.05 <> "$1.fifo"; done
+exec 3<> "$1.fifo"
+while [[ -p "$1.fifo" ]] && echo old >> "$1"; do read -r -t 0.05 -u 3; done
 """
 
 # Each starts the worker "$0" with the argument "$1".
