@@ -17,7 +17,7 @@ from tests.released.survey import PATIENCE_S, Agent, await_true  # noqa: E402
 
 PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
 
-# Closes what it has inherited, ignores SIGTERM, and writes until its folder is removed.
+# Closes what it has inherited, ignores SIGTERM, and writes its pid until its folder is removed.
 WORKER = """#!/bin/bash
 for fd in /proc/$$/fd/*; do
   fd=${fd##*/}; ((fd > 2 && fd != 255)) && eval "exec $fd>&-"
@@ -27,7 +27,7 @@ trap '' TERM HUP
 mkfifo "$1.fifo"
 echo $$ > "$1.pid"
 exec 3<> "$1.fifo"
-while [[ -p "$1.fifo" ]] && echo old >> "$1"; do read -r -t 0.05 -u 3; done
+while [[ -p "$1.fifo" ]] && echo $$ >> "$1"; do read -r -t 0.05 -u 3; done
 """
 
 # Each starts the worker "$0" with the argument "$1".
@@ -123,7 +123,7 @@ class MatrixTest(JobTest):
             job.await_start()
         for job in jobs:
             # It writes, and notes whether the worker could still write after it.
-            script = 'echo next >> "$0"; grep -qs "^State:.[^ZX]" /proc/$1/status && echo old >> $0'
+            script = 'echo next >> "$0"; grep -qs "^State:.[^ZX]" /proc/$1/status && echo $1 >> $0'
             words = ["run", job.key, "--agent", self.hub.socket, "--wait", f"{PATIENCE_S}s"]
             words += ["--", "sh", "-c", script, job.file, str(job.worker)]
             successors.append(self.start(words))
@@ -138,7 +138,9 @@ class MatrixTest(JobTest):
         for job, successor in zip(jobs, successors):
             with self.subTest(job.name):
                 successor.wait(2 * PATIENCE_S)
-                self.assertEqual(job.file.read_text().split()[-1], "next")
+                # `cron` may have the lock again by now, and a new worker.
+                writes = job.file.read_text().split()
+                self.assertNotIn(str(job.worker), writes[writes.index("next"):])
 
     def test_the_lock_is_revoked(self):
         self.check(self.revoke)
