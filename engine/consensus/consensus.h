@@ -124,6 +124,8 @@ class Consensus {
   // stands behind the entry that says so. REQUIRES: CanChangeVoters(); it is
   // lower now.
   void AllowSessions(SlowInstant now, absl::Duration ttl_max);
+  // Adds to Configuration::features. REQUIRES: CanChangeVoters().
+  void EnableFeatures(SlowInstant now, uint32_t features);
   // Voters listen elsewhere from now on. REQUIRES: CanChangeVoters(); they are
   // the present ones.
   void MoveVoters(SlowInstant now, std::vector<Voter> voters);

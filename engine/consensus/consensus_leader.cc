@@ -193,7 +193,8 @@ void Consensus::ChangeVoters(SlowInstant now, std::vector<Voter> voters,
   Configuration joint{.voters = std::move(voters),
                       .outgoing = configuration().voters,
                       .kicked = configuration().kicked,
-                      .session_ttl_max = configuration().session_ttl_max};
+                      .session_ttl_max = configuration().session_ttl_max,
+                      .features = configuration().features};
   if (!kicked.IsNone()) {
     if (joint.kicked.size() >= limits::kKickedMax) {
       joint.kicked.erase(joint.kicked.begin());
@@ -219,6 +220,17 @@ void Consensus::AllowSessions(SlowInstant now, absl::Duration ttl_max) {
     return absl::StrCat("sessions of up to ", absl::FormatDuration(ttl_max),
                         " from here on");
   });
+  AppendOwn(now, EntryKind::kConfiguration,
+            SharedBytes(EncodeConfiguration(next)), &next);
+}
+
+// As above.
+void Consensus::EnableFeatures(SlowInstant now, uint32_t features) {
+  CHECK(CanChangeVoters());
+  Configuration next = configuration();
+  next.features |= features;
+  Note(
+      [&] { return absl::StrCat("features ", next.features, " are enabled"); });
   AppendOwn(now, EntryKind::kConfiguration,
             SharedBytes(EncodeConfiguration(next)), &next);
 }

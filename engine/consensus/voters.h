@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/types/saved_state.h"
+#include "engine/wire/profile.h"
 
 namespace cachalot {
 
@@ -22,7 +23,16 @@ struct VoterHealth {
   Voter voter;
   State state = State::kPresent;
   bool is_leader = false;
+  Profile profile;
+  // A learner that has kept up for long enough to displace a healthy voter.
+  bool is_steady = false;
+  // A learner that may join voters on disks without one, because an
+  // administrator is converting the cluster.
+  bool may_lack_log = false;
 };
+
+// Higher for a better candidate; 0 for one that declines.
+int RankOf(const Profile& profile);
 
 // Who should vote next; nothing if the present voters are to stay. The number
 // of voters is odd, at most `voters_max`, and as large as the members allow.
@@ -34,6 +44,10 @@ struct VoterHealth {
 // gain nothing. One that is silent may be dead: if some must go, it is kept
 // only after all others that can vote. The configuration decides, never the
 // member list alone (engine/membership/README.md, R10).
+//
+// The profiles decide who is eligible, and who goes first (R12). A healthy
+// voter loses its vote if it is not eligible or a steady learner outranks it,
+// but not while another voter is silent.
 //
 // REQUIRES: the present configuration is not joint.
 std::optional<std::vector<Voter>> ChooseVoters(

@@ -213,6 +213,12 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
   node.table_ = std::move(table);
   node.RestartHistory();
   node.consensus_.Restore(now.slow, *saved);
+  if ((node.consensus_.configuration().features & ~node.options_.features) !=
+      0) {
+    return absl::InvalidArgumentError(
+        "the saved log uses a feature that this release lacks: start the newer "
+        "release again");
+  }
   node.RestoreWitness(*saved);
   node.ComeBackToCluster();
   node.identity_saved_ = true;
@@ -238,6 +244,7 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
     : options_(std::move(options)),
       random_(options_.seed, "node"),
       identity_(identity),
+      profile_(ProfileOf(options_)),
       now_(now),
       created_(now.slow),
       membership_(MakeMembership(options_, identity_.node, options_.seeds,
@@ -448,6 +455,7 @@ void Node::Settle(Outbox& out) {
   FireOrders(out);
   // The last lock may have been given back just now.
   if (phase_ == Phase::kLeaving) FireLeave(out);
+  roster_.NoteVoters(consensus_.configuration());
   ReviewVoters();
   ProposeExpiry();
   UpdateLeader();
@@ -678,7 +686,14 @@ void Node::Emit(Outgoing outgoing) {
                     .from = identity_.node,
                     .to = outgoing.to,
                     .from_address = options_.address,
+                    .profile = profile_,
                     .message = std::move(outgoing.message)};
+  // No member is sent a log that it cannot apply (engine/membership/README.md,
+  // R13).
+  if (std::holds_alternative<Append>(envelope.message) ||
+      std::holds_alternative<SnapshotChunk>(envelope.message)) {
+    envelope.needs = consensus_.configuration().features;
+  }
   if (outgoing.channel != Outgoing::Channel::kDatagram) {
     witness_.Stamp(envelope);
   }

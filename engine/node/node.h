@@ -26,6 +26,7 @@
 #include "engine/locks/lock_table.h"
 #include "engine/locks/lock_table_decoder.h"
 #include "engine/membership/membership.h"
+#include "engine/node/roster.h"
 #include "engine/node/watches.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -397,8 +398,11 @@ class Node {
   void ProposeExpiry();
   void ReviewVoters();
   void NoteMovedVoters();
+  void EnableFeatures(const std::vector<Voter>& learners);
+  Profile FindProfile(NodeId id) const;
   std::vector<Voter> ChooseLearners();
   bool IsOnOneMachine() const;
+  bool ReplacesVoter(const MemberFact& fact) const;
   // `kicked`, if any, is judged as one that leaves.
   std::vector<VoterHealth> JudgeVoters(NodeId kicked = NodeId()) const;
   bool AnsweredLately(NodeId id) const;
@@ -451,6 +455,8 @@ class Node {
   bool identity_saved_ = false;
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;
+  Profile profile_;  // this node's own; follows from options_
+  Roster roster_;
   // Moves from kSeeking to kMember to kLeaving to kLeft, or leaves some out;
   // StartOver() alone goes back, to kSeeking.
   Phase phase_ = Phase::kSeeking;

@@ -532,9 +532,11 @@ void Node::FoundAfterAll() {
                               membership_.others().empty();
   const bool is_settled = FoundsAlone() || !options_.founders.empty();
   if (is_settled || !has_met_nobody) return;
+  if (profile_.declines) return;
   Note([&] { return "the seeds lead to this node alone -> a founder"; });
   options_.is_own_seed = true;
   birth_ = MakeBirth(ListeningTime());
+  profile_ = ProfileOf(options_);
 }
 
 // Founds a cluster if this node was told to (engine/README.md, D4).

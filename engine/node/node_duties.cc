@@ -31,6 +31,10 @@ constexpr absl::Duration ReturnPatience() { return absl::Seconds(10); }
 // How long a member that may go waits until it is saved that it has left.
 constexpr absl::Duration SavingPatience() { return absl::Seconds(2); }
 
+// A learner displaces a healthy voter after so many times promote_after, so
+// that a member in a crash loop does not take a vote at each start.
+constexpr int kSteadyFactor = 3;
+
 // What an expiry of a session, or of a lock besides its key, takes in an entry.
 constexpr size_t kExpiryBytes = 40;
 
@@ -113,7 +117,9 @@ void Node::ReviewVoters() {
   next_voter_review_ =
       now_.slow + (consensus_.HasLeavers() ? HurriedReviewInterval()
                                            : VoterReviewInterval());
-  consensus_.SetLearners(now_.slow, ChooseLearners());
+  const std::vector<Voter> learners = ChooseLearners();
+  consensus_.SetLearners(now_.slow, learners);
+  EnableFeatures(learners);
   if (!consensus_.CanChangeVoters()) return;
   const std::optional<std::vector<Voter>> voters =
       ChooseVoters(consensus_.configuration().voters, JudgeVoters(),
@@ -123,6 +129,31 @@ void Node::ReviewVoters() {
   const bool can_commit =
       HasMajority(*voters, [this](NodeId id) { return Answers(id); });
   if (can_commit) consensus_.ChangeVoters(now_.slow, *voters);
+}
+
+// Enables the features that every member with a copy of the log has announced
+// (engine/membership/README.md, R13).
+void Node::EnableFeatures(const std::vector<Voter>& learners) {
+  const Configuration& configuration = consensus_.configuration();
+  uint32_t features = options_.features & ~configuration.features;
+  if (features == 0 || !consensus_.CanChangeVoters()) return;
+  for (const auto* members : {&configuration.voters, &learners}) {
+    for (const Voter& member : *members) {
+      if (member.id != identity_.node)
+        features &= roster_.FeaturesOf(member.id);
+    }
+  }
+  if (features != 0) consensus_.EnableFeatures(now_.slow, features);
+}
+
+// A member that has not been heard yet is assumed to be of this node's kind.
+Profile Node::FindProfile(NodeId id) const {
+  if (id == identity_.node) return profile_;
+  if (const Profile* const profile = roster_.Find(id)) return *profile;
+  return {.is_announced = true,
+          .keeps_log = profile_.keeps_log,
+          .is_agent = profile_.is_agent || profile_.is_founder,
+          .features = profile_.features};
 }
 
 // Voters that keep their logs may come back elsewhere. The configuration is
@@ -139,11 +170,12 @@ void Node::NoteMovedVoters() {
 
 // The members to which the log is sent although they do not vote. Members that
 // are leaving may be among them, but are not made voters. Only members that
-// have proven that they exist; present learners first, then those that were
-// proven earliest. Not by id: a node could choose its id so that it comes
-// first.
+// have proven that they exist; the better candidates for a vote first, then
+// present learners, then those that were proven earliest. Not by id: a node
+// could choose its id so that it comes first.
 std::vector<Voter> Node::ChooseLearners() {
   struct Candidate {
+    int demerit;       // the opposite of its rank
     bool is_newcomer;  // not a learner now
     SlowInstant since;
     Voter voter;
@@ -163,11 +195,17 @@ std::vector<Voter> Node::ChooseLearners() {
     if (!may_learn) continue;
     // As a voter it could not be reached from other machines.
     if (fact.address.IsLoopback() && !is_on_one_machine) continue;
+    const Profile profile = FindProfile(id);
+    if ((consensus_.configuration().features & ~profile.features) != 0)
+      continue;
     const SlowInstant answered = consensus_.LastAnswer(id);
     const bool learns = answered != SlowInstant::Never();
     const bool is_mute = learns && now_.slow - answered >= patience;
     if (is_mute) membership_.Demote(now_.slow, id);
-    candidates.push_back({.is_newcomer = !learns || is_mute,
+    candidates.push_back({.demerit = is_mute || roster_.Find(id) == nullptr
+                                         ? 0
+                                         : -RankOf(profile),
+                          .is_newcomer = !learns || is_mute,
                           .since = membership_.ProvenSince(id),
                           .voter = {.id = id, .address = fact.address}});
   }
@@ -202,6 +240,19 @@ bool Node::Answers(NodeId voter) const {
          (consensus_.HasAnswered(voter) && AnsweredLately(voter));
 }
 
+// Whether the member is the next process of a voter: it has that voter's
+// address or, as a founder, its name.
+bool Node::ReplacesVoter(const MemberFact& fact) const {
+  const auto& members = membership_.others();
+  return absl::c_any_of(
+      consensus_.configuration().voters, [&](const Voter& voter) {
+        if (AddressOf(voter.id) == fact.address) return true;
+        const auto known = members.find(voter.id);
+        return FindProfile(fact.id).is_founder && known != members.end() &&
+               known->second.name == fact.name && !Answers(voter.id);
+      });
+}
+
 // What this leader knows of each voter, and the learners that may be promoted:
 // ChooseVoters() decides by it.
 std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
@@ -217,14 +268,15 @@ std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
   };
   const ConsensusOptions& options = options_.consensus;
   // An answer takes its time, whatever the options say.
-  const absl::Duration patience =
-      std::max(4 * options.election_timeout,
-               options_.keeps_log ? options.replace_disk_voter_after
-                                  : options.replace_voter_after);
+  const auto patience = [&](NodeId id) {
+    return std::max(4 * options.election_timeout,
+                    FindProfile(id).keeps_log ? options.replace_disk_voter_after
+                                              : options.replace_voter_after);
+  };
   // Stricter than what a voter loses its vote for, or it could win it back.
   const auto saves = [&](NodeId id) {
     return now_.slow - consensus_.LastKept(id) <
-           std::min(patience, consensus_.SavePatience());
+           std::min(patience(id), consensus_.SavePatience());
   };
   std::vector<VoterHealth> health;
   bool vote_is_free = false;  // one of these will not come back
@@ -232,6 +284,7 @@ std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
     VoterHealth& judged = health.emplace_back();
     judged.voter = voter;
     judged.is_leader = voter.id == identity_.node;
+    judged.profile = FindProfile(voter.id);
     if (consensus_.IsLeaving(voter.id) || voter.id == kicked) {
       judged.state = State::kLeaving;
       vote_is_free = true;
@@ -253,7 +306,7 @@ std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
     vote_is_free = vote_is_free || has_left || is_replaced;
     if (has_left) {
       judged.state = State::kLeaving;
-    } else if (is_replaced || useless >= patience) {
+    } else if (is_replaced || useless >= patience(voter.id)) {
       judged.state = State::kCrashed;
     } else if (!Answers(voter.id)) {
       judged.state = State::kSilent;
@@ -273,7 +326,12 @@ std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
         !consensus_.IsLeaving(id) && !consensus_.configuration().HasKicked(id);
     if (!is_ready) continue;
     health.push_back(
-        {.voter = {.id = id, .address = fact.address}, .state = State::kReady});
+        {.voter = {.id = id, .address = fact.address},
+         .state = State::kReady,
+         .profile = FindProfile(id),
+         .is_steady =
+             now_.slow - since >= kSteadyFactor * options.promote_after,
+         .may_lack_log = roster_.HasVoted(id) || ReplacesVoter(fact)});
   }
   return health;
 }
@@ -312,6 +370,16 @@ Survival Node::FindSurvival() const {
   for (const Voter& voter : configuration.outgoing) add(voter);
   std::sort(survival.voters.begin(), survival.voters.end(),
             [](const auto& a, const auto& b) { return a.id < b.id; });
+  const auto keeps_log = [this](const Survival::Voter& voter) {
+    return FindProfile(voter.id).keeps_log;
+  };
+  if (options_.keeps_log || absl::c_any_of(survival.voters, keeps_log)) {
+    for (Survival::Voter& voter : survival.voters) {
+      const bool is_known =
+          voter.id == identity_.node || roster_.Find(voter.id) != nullptr;
+      voter.lacks_log = is_known && !keeps_log(voter);
+    }
+  }
   const auto is_alive = [&survival](NodeId id) {
     return std::any_of(
         survival.voters.begin(), survival.voters.end(),

@@ -149,7 +149,15 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
     return RefuseAddress(*envelope, origin);
   }
   if (!Admit(*envelope, origin, out)) return;
+  if ((envelope->needs & ~options_.features) != 0) {
+    ++stats_.other_version;
+    return;
+  }
   ++stats_.admitted;
+  roster_.Hear(*envelope, origin.on_stream, [this](NodeId id) {
+    return consensus_.IsVoter(id) ||
+           membership_.ProvenSince(id) != SlowInstant::Never();
+  });
   if (majority_.is_watching()) NoteHeard(envelope->from);
   Observe([&] {
     return MemberHeard{.id = envelope->from,

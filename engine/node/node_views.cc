@@ -73,6 +73,8 @@ uint64_t Node::Fingerprint() const {
   hash.Add(next_peers_).Add(next_founder_ask_);
   hash.Add(next_join_ask_).Add(unbind_at_).Add(tokens_seen_);
   witness_.AddTo(hash);
+  hash.Add(uint64_t{FlagsOf(profile_)});
+  roster_.AddTo(hash);
   hash.Add(last_led_.value_or(SlowInstant::Never()));
   hash.Add(told_of_leader_.value_or(SlowInstant::Never()));
   hash.Add(uint64_t{introduced_as_led_}).Add(leader_guess_).Add(next_guess_);

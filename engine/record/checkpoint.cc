@@ -49,11 +49,13 @@ inline constexpr size_t kPrivateFields<Memos> = 5;
 template <>
 inline constexpr size_t kPrivateFields<Merge> = 3;
 template <>
-inline constexpr size_t kPrivateFields<Node> = 86;
+inline constexpr size_t kPrivateFields<Node> = 88;
 template <>
 inline constexpr size_t kPrivateFields<Probe> = 9;
 template <>
 inline constexpr size_t kPrivateFields<Relays> = 1;
+template <>
+inline constexpr size_t kPrivateFields<Roster> = 2;
 template <>
 inline constexpr size_t kPrivateFields<Rota> = 2;
 template <>

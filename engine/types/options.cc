@@ -67,6 +67,13 @@ bool Remembers(const std::optional<Memory>& memory) {
   return memory.has_value() && memory->remembers_cluster();
 }
 
+bool MayFound(const NodeOptions& options) {
+  return options.founders.empty()
+             ? options.bootstrap || options.force_bootstrap ||
+                   options.is_own_seed
+             : absl::c_linear_search(options.founders, options.name);
+}
+
 absl::Status Validate(const MembershipOptions& options) {
   constexpr absl::Duration kTick = absl::Milliseconds(1);
   return Rules("membership")
@@ -188,6 +195,8 @@ absl::Status ValidateStanding(const NodeOptions& options) {
       .Require(!options.bootstrap || !Remembers(options.memory), "bootstrap",
                "not be set beside a memory of a cluster: this node has been in "
                "one, and would found a second")
+      .Require(options.vote != VotePolicy::kNever || !MayFound(options), "vote",
+               "not be \"never\" for a member that may bootstrap a cluster")
       .Range("birth_delay", options.birth_delay, absl::ZeroDuration(),
              absl::Hours(1))
       .Range("token_base", options.token_base, uint64_t{1},

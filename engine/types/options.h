@@ -105,8 +105,8 @@ struct ConsensusOptions {
   // learner. A voter at whose address another process answers loses it after
   // election_timeout. [0, 24 h]
   absl::Duration replace_voter_after = absl::Seconds(5);
-  // The same in a cluster on disks (NodeOptions::keeps_log). There a voter that
-  // failed most often comes back with its log, when its machine has restarted.
+  // The same for a voter that keeps its log (NodeOptions::keeps_log). It most
+  // often comes back, when its machine has restarted.
   // [0, 24 h]
   absl::Duration replace_disk_voter_after = absl::Minutes(1);
   // A learner must have kept up with the log for as long before it becomes a
@@ -115,7 +115,8 @@ struct ConsensusOptions {
   // back (`vote_is_free` in engine/node/node_duties.cc). Then a learner that
   // has caught up and answers is promoted at once. A voter that is merely
   // silent frees no vote: replacing it takes replace_voter_after, and a learner
-  // that has waited. [0, 24 h]
+  // that has waited. To displace a healthy voter of a lower rank, a learner
+  // must have kept up three times as long. [0, 24 h]
   absl::Duration promote_after = absl::Seconds(1);
   // For tests.
   Portions portions;
@@ -166,6 +167,13 @@ enum class OnMajorityLoss : uint8_t {
   kRecover,
 };
 
+// Whether a member wants a vote (engine/membership/README.md, R12).
+enum class VotePolicy : uint8_t {
+  kAuto,
+  kNever,
+  kPrefer,  // it ranks above others with the same kind of storage
+};
+
 // One node: who it is, whom it asks, and whether it may found a cluster.
 struct NodeOptions {
   // Seeds every random number that the node draws. Two processes must never
@@ -207,8 +215,15 @@ struct NodeOptions {
   // node that remembers a cluster founds none, unless it is forced.
   std::optional<Memory> memory;
   // What SaveState says is on a disk, so that after a restart this node is the
-  // voter that it was. It takes the same to be true of the others.
+  // voter that it was.
   bool keeps_log = false;
+  // The process is an agent, which outlives deployments of applications.
+  bool is_agent = false;
+  // A node that may found a cluster must not have kNever.
+  VotePolicy vote = VotePolicy::kAuto;
+  // One bit for each extension of the log that this node can apply
+  // (engine/membership/README.md, R13). This release has none; tests set some.
+  uint32_t features = 0;
   // How long a founder that could have forgotten a cluster listens for its
   // members first; it joins that one instead. [0, 1 h]
   absl::Duration birth_delay = absl::Seconds(2);

@@ -57,6 +57,9 @@ struct Configuration {
   // holders may believe in their locks should the cluster be lost
   // (engine/birth/README.md, B5). [0, limits::TtlMax()]
   absl::Duration session_ttl_max;
+  // The NodeOptions::features that entries may use once this configuration is
+  // committed. No bit is ever cleared.
+  uint32_t features = 0;
 
   bool IsJoint() const { return !outgoing.empty(); }
   bool Contains(NodeId id) const;

@@ -20,6 +20,9 @@ struct Survival {
     Address address;
     // The leader goes by recent answers, everybody else by the member list.
     bool is_alive = false;
+    // It keeps its log only in memory, although this node or another voter
+    // keeps it on disk.
+    bool lacks_log = false;
 
     friend bool operator==(const Voter&, const Voter&) = default;
   };
@@ -34,6 +37,7 @@ struct Survival {
   uint64_t deaths = 0;
 
   uint64_t alive_count() const;
+  uint64_t lacking_log_count() const;
 
   friend bool operator==(const Survival&, const Survival&) = default;
 };

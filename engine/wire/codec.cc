@@ -212,6 +212,10 @@ Message FromUnion(Reader& reader, const wire::Envelope& envelope) {
   return {};
 }
 
+uint16_t VersionFor(uint32_t needs) {
+  return needs == 0 ? kProtocolVersion : kGatedProtocolVersion;
+}
+
 wire::Promised ToStruct(const Promised& promised) {
   return {promised.term.value(),
           2 * promised.index.value() + (promised.has_voted ? 1 : 0)};
@@ -235,7 +239,9 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
       .to_process = envelope.to_process(),
       .from_found = FromStruct(reader, envelope.from_found()),
       .from_promised = FromStruct(reader, envelope.from_promised()),
-      .to_promised = FromStruct(reader, envelope.to_promised())};
+      .to_promised = FromStruct(reader, envelope.to_promised()),
+      .profile = ToProfile(envelope.profile(), envelope.features()),
+      .needs = envelope.needs()};
   // The verifier accepts a kind without its table.
   if (reader.Require(envelope.message() != nullptr, "message")) {
     result.message = FromUnion(reader, envelope);
@@ -268,7 +274,7 @@ std::string Encode(const Envelope& envelope) {
   Writer writer(SizeHint(envelope.message));
   const UnionOfMessage message = ToUnion(writer, envelope.message);
   const auto root = wire::CreateEnvelope(
-      writer.builder(), kProtocolVersion,
+      writer.builder(), VersionFor(envelope.needs),
       codec::UnlessNone(envelope.cluster, codec::ToWire(envelope.cluster)),
       codec::UnlessNone(envelope.from, codec::ToWire(envelope.from)),
       codec::UnlessNone(envelope.to, codec::ToWire(envelope.to)),
@@ -279,7 +285,8 @@ std::string Encode(const Envelope& envelope) {
       codec::UnlessNone(envelope.from_found, ToStruct(envelope.from_found)),
       codec::UnlessNone(envelope.from_promised,
                         ToStruct(envelope.from_promised)),
-      codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)));
+      codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)),
+      FlagsOf(envelope.profile), envelope.profile.features, envelope.needs);
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 
@@ -292,7 +299,7 @@ absl::StatusOr<Envelope> Decode(absl::string_view bytes) {
   const auto* root =
       Verified<wire::Envelope>(aligned, wire::EnvelopeIdentifier());
   if (root == nullptr) return NotOurs("not a message");
-  if (root->protocol_version() != kProtocolVersion) {
+  if (root->protocol_version() != VersionFor(root->needs())) {
     return absl::UnimplementedError("another protocol version");
   }
   Reader reader(aligned.size());

@@ -28,6 +28,9 @@ namespace cachalot {
 // The protocol version of this build. Messages of other versions are refused as
 // such (Unimplemented), not as malformed.
 inline constexpr uint16_t kProtocolVersion = 8;
+// Sent in its place if Envelope::needs is set. Release 0.9.0 does not read that
+// field, but refuses this version.
+inline constexpr uint16_t kGatedProtocolVersion = 0x8000 | kProtocolVersion;
 
 std::string Encode(const Envelope& envelope);
 

@@ -42,7 +42,8 @@ Offset<wire::Configuration> ToTable(Writer& writer,
       configuration.kicked, [](const NodeId& id) { return ToWire(id); });
   return wire::CreateConfiguration(
       writer.builder(), voters, outgoing, kicked,
-      absl::ToInt64Nanoseconds(configuration.session_ttl_max));
+      absl::ToInt64Nanoseconds(configuration.session_ttl_max),
+      configuration.features);
 }
 
 Configuration FromTable(Reader& reader,
@@ -54,7 +55,8 @@ Configuration FromTable(Reader& reader,
               [](const wire::WideId& id) { return ToId<NodeId>(&id); }),
           .session_ttl_max = reader.Nanoseconds(
               configuration.session_ttl_max_ns(), absl::ZeroDuration(),
-              limits::TtlMax(), "session_ttl_max")};
+              limits::TtlMax(), "session_ttl_max"),
+          .features = configuration.features()};
 }
 
 Offset<wire::Entry> ToTable(Writer& writer, const Entry& entry) {

@@ -18,6 +18,7 @@
 #include "engine/types/memory.h"
 #include "engine/types/request.h"
 #include "engine/types/saved_state.h"
+#include "engine/wire/profile.h"
 
 namespace cachalot {
 
@@ -380,6 +381,9 @@ struct Envelope {
   Promised from_found;
   Promised from_promised;
   Promised to_promised;
+  Profile profile;  // the sender's
+  // A receiver that lacks one of these features drops the message.
+  uint32_t needs = 0;
   Message message;
 
   friend bool operator==(const Envelope&, const Envelope&) = default;

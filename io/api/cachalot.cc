@@ -101,7 +101,7 @@ static_assert(CACHALOT_DATA_LOSS ==
 static_assert(CACHALOT_LOST == static_cast<int>(cachalot::Belief::kLost));
 
 // A field in the place of trailing padding would not change `size`.
-static_assert(offsetof(cachalot_member_options, log_level) + sizeof(char*) ==
+static_assert(offsetof(cachalot_member_options, vote) + sizeof(char*) ==
               sizeof(cachalot_member_options));
 static_assert(offsetof(cachalot_lock_options, padding) + sizeof(int32_t) ==
               sizeof(cachalot_lock_options));
@@ -198,6 +198,14 @@ absl::Status KeepLog(const char* level_name,
       "log_level must be debug, info, warning or error");
 }
 
+absl::StatusOr<cachalot::VotePolicy> ToVotePolicy(const char* name) {
+  const std::string word = absl::AsciiStrToLower(Text(name));
+  if (word.empty() || word == "auto") return cachalot::VotePolicy::kAuto;
+  if (word == "never") return cachalot::VotePolicy::kNever;
+  if (word == "prefer") return cachalot::VotePolicy::kPrefer;
+  return absl::InvalidArgumentError("vote must be auto, never or prefer");
+}
+
 absl::StatusOr<LockMode> ToMode(const char* name) {
   if (Text(name).empty()) return LockMode::kExclusive;
   const std::optional<LockMode> mode =
@@ -287,6 +295,9 @@ cachalot_status cachalot_member_create(const cachalot_member_options* options,
   CoordinatorOptions settings = ToOptions(*read);
   const absl::Status logs = KeepLog(read->log_level, created->log, settings);
   if (!logs.ok()) return Return(logs);
+  const absl::StatusOr<cachalot::VotePolicy> vote = ToVotePolicy(read->vote);
+  if (!vote.ok()) return Return(vote.status());
+  settings.vote = *vote;
   absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
       Coordinator::Create(std::move(settings));
   if (!coordinator.ok()) return Return(coordinator.status());

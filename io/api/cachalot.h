@@ -108,6 +108,8 @@ typedef struct cachalot_member_options {
   /* "debug", "info", "warning" or "error": the member keeps its log from this
    * level up for cachalot_member_read_log(). NULL: it keeps none. */
   const char* log_level;
+  /* "auto", "never" or "prefer": --vote of the agent. NULL: "auto". */
+  const char* vote;
 } cachalot_member_options;
 
 /* Binds, and begins to look for the cluster. On success `*member` is to be

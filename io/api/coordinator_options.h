@@ -147,6 +147,13 @@ struct CoordinatorOptions {
   // Not owned; may be null; outlives the coordinator. Called on the driver's
   // thread.
   Observer* observer = nullptr;
+
+  // kNever: this member is never made a voter, and cannot be a founder.
+  // kPrefer: it ranks above others with the same kind of storage.
+  VotePolicy vote = VotePolicy::kAuto;
+  // Ranks this member like `cachalot agent`: where such members vote, other
+  // embedded members without a data directory do not.
+  bool is_agent = false;
 };
 
 struct LockOptions {

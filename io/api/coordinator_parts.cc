@@ -73,6 +73,8 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
       .is_own_seed = seeds.is_self_only,
       .memory = std::move(kept.memory),
       .keeps_log = kept.keeps_log,
+      .is_agent = options.is_agent,
+      .vote = options.vote,
       .birth_delay = options.birth_delay,
       // Tokens of a cluster that is born later are higher; wall time enters
       // nowhere else.

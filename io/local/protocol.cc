@@ -233,7 +233,8 @@ Survival ToSurvival(FieldReader& reader,
                     .id = ToId<NodeId>(voter.id()),
                     .name = reader.Text(voter.name(), kTextBytesMax, "name"),
                     .address = ToAddress(voter.address()),
-                    .is_alive = voter.is_alive()};
+                    .is_alive = voter.is_alive(),
+                    .lacks_log = voter.lacks_log()};
               }),
           .has_majority = survival->has_majority(),
           .deaths = survival->deaths()};

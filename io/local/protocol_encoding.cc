@@ -174,8 +174,8 @@ Offset<local::wire::Survival> ToWire(FlatBufferBuilder& builder,
     const auto name = TextToWire(builder, voter.name);
     const local::wire::WideId id = ToWire(voter.id);
     const local::wire::Address address = ToWire(voter.address);
-    voters.push_back(
-        local::wire::CreateVoter(builder, &id, name, &address, voter.is_alive));
+    voters.push_back(local::wire::CreateVoter(builder, &id, name, &address,
+                                              voter.is_alive, voter.lacks_log));
   }
   return local::wire::CreateSurvival(builder, builder.CreateVector(voters),
                                      survival.has_majority, survival.deaths);

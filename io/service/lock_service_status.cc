@@ -6,6 +6,7 @@
 
 #include "io/service/lock_service.h"
 #include "io/telemetry/split_text.h"
+#include "io/telemetry/survival_text.h"
 
 namespace cachalot {
 namespace {
@@ -92,6 +93,9 @@ AgentStatus LockService::Status() const {
                        .other = cluster,
                        .address = contact.address,
                        .merges = node.options().on_split == OnSplit::kMerge}));
+  }
+  if (status.survival.lacking_log_count() > 0) {
+    status.problems.push_back(DescribeDurability(status.survival));
   }
   status.problems.insert(status.problems.end(), seed_problems_.always.begin(),
                          seed_problems_.always.end());

@@ -100,6 +100,8 @@ constexpr LogEventInfo kEvents[] = {
     {kLocalClientRefused, kWarning, "local_client_refused", "reason"},
     {kAccessDenied, kWarning, "access_denied",
      "reason, address, repeats, others"},
+    {kDurabilityReduced, kWarning, "durability_reduced",
+     "voters, voters_without_log"},
 };
 
 }  // namespace

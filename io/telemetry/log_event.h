@@ -91,6 +91,8 @@ enum class LogEvent : uint8_t {
   kDescriptorsShort,
   kLocalClientRefused,
   kAccessDenied,
+  // Since 0.9.0. New events go to the end, so that no value changes.
+  kDurabilityReduced,
 };
 
 struct LogEventInfo {

@@ -216,12 +216,21 @@ void LogObserver::LookForCluster(FastInstant now) {
 }
 
 void LogObserver::LookAtSurvival() {
-  if (!Logs(log_, LogEvent::kSurvivalChanged)) return;
+  if (!Logs(log_, LogEvent::kDurabilityReduced)) return;
   Survival survival = node_->FindSurvival();
   const bool is_steady = survival_seen_ == survival;
   survival_seen_ = survival;
   if (!is_steady || survival.voters.empty()) return;
   if (survival_told_ == survival) return;
+  const uint64_t lacking = survival.lacking_log_count();
+  if (lacking > 0 &&
+      lacking != survival_told_.value_or(Survival()).lacking_log_count()) {
+    LogTo(log_, LogEvent::kDurabilityReduced, [&] {
+      return LogText{DescribeDurability(survival),
+                     {{"voters", uint64_t{survival.voters.size()}},
+                      {"voters_without_log", lacking}}};
+    });
+  }
   survival_told_ = std::move(survival);
   LogTo(log_, LogEvent::kSurvivalChanged, [&] {
     return LogText{DescribeSurvival(*survival_told_),

@@ -100,6 +100,19 @@ std::string DescribeOutage(const Outage& outage) {
       "gone, then type `cachalot recover` at one that is left");
 }
 
+std::string DescribeDurability(const Survival& survival) {
+  Survival lacking;
+  for (Survival::Voter voter : survival.voters) {
+    voter.is_alive = true;
+    if (voter.lacks_log) lacking.voters.push_back(voter);
+  }
+  if (lacking.voters.empty()) return "";
+  return absl::StrCat(
+      "locks and values may not survive a power failure, because these voters "
+      "have no data directory: ",
+      NamesOf(lacking, /*alive=*/true), ". Run three agents with --data-dir");
+}
+
 std::string DescribeSurvival(const Survival& survival) {
   if (survival.voters.empty()) return "no voters are known yet";
   const size_t count = survival.voters.size();

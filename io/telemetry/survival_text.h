@@ -13,6 +13,10 @@ namespace cachalot {
 // "survives 0 more deaths: its only voter is n1".
 std::string DescribeSurvival(const Survival& survival);
 
+// Which voters keep no log although others do, with escaped names; empty if
+// there are none.
+std::string DescribeDurability(const Survival& survival);
+
 // Why no leader is known, and what to do about it, with escaped names. Empty
 // for Outage::Kind::kNone; at most kOutageTextBytesMax.
 std::string DescribeOutage(const Outage& outage);

@@ -54,9 +54,13 @@ Complaint ConfigurationChain::ObserveCommit(
   same_voters.outgoing.clear();
   if (!before.IsJoint()) {
     same_voters.session_ttl_max = configuration.session_ttl_max;
+    same_voters.features |= configuration.features;
     if (IdsOf(configuration.voters) == IdsOf(before.voters)) {
       same_voters.voters = configuration.voters;
     }
+  }
+  if ((before.features & ~configuration.features) != 0) {
+    return Say("entry ", index, " disables a feature");
   }
   const bool follows =
       configuration == same_voters ||

@@ -64,6 +64,7 @@ void Judge::Started(const World& world, HostId host) {
   const Node& node = *world.node(host);
   Process process;
   process.node = process.saves_as = node.id();
+  vote_rules_.ObserveNode(node.id(), node.options());
   const std::optional<SavedState> kept = world.disk(host).Kept();
   const bool goes_on = kept.has_value() && kept->identity.node == node.id();
   process.is_outdated = world.IsOutdated(host);
@@ -205,6 +206,7 @@ void Judge::NoteNewName(Step& step) {
   endings_[named.node] = {Fate::kStartedOver, step.host};
   named = Named();
   named.node = step.node.id();
+  vote_rules_.ObserveNode(named.node, step.node.options());
 }
 
 void Judge::CheckGivenUp(const Step& step) {

@@ -31,6 +31,7 @@
 #include "sim/judge/lock_stories.h"
 #include "sim/judge/majority_reports.h"
 #include "sim/judge/session_lengths.h"
+#include "sim/judge/vote_rules.h"
 #include "sim/world/host.h"
 #include "sim/world/instant.h"
 #include "sim/world/world.h"
@@ -308,6 +309,8 @@ class Judge : public Watcher {
   void NoteLog(const Step& step, Cluster& cluster);
   void NoteLeadership(const Step& step, Cluster& cluster);
   void NoteConfiguration(const Step& step);
+  void CheckMembersOf(const Step& step, const Configuration& configuration,
+                      LogIndex index);
   void NoteStamps(const Step& step, Cluster& cluster);
   void CheckTime(const Step& step, const Cluster& cluster);
   void NoteCommits(const Step& step, Cluster& cluster);
@@ -337,6 +340,7 @@ class Judge : public Watcher {
   std::map<NodeId, Ending> endings_;
   Endings cluster_endings_;
   Votes votes_;
+  VoteRules vote_rules_;
   TokensRise observed_tokens_;
 };
 

@@ -71,7 +71,10 @@ void Judge::NoteConfiguration(const Step& step) {
   const LogIndex index = consensus.log().configuration_index();
   const LogIndex before =
       std::exchange(step.process.configuration_index, index);
-  if (index != before) step.process.known_voters = consensus.configuration();
+  if (index != before) {
+    step.process.known_voters = consensus.configuration();
+    CheckMembersOf(step, consensus.configuration(), index);
+  }
   if (!consensus.leads() || index <= before) return;
   const LogIndex commit = consensus.commit();
   // One step may append several.
@@ -89,6 +92,22 @@ void Judge::NoteConfiguration(const Step& step) {
                      .commit = commit,
                      .commit_term = consensus.TermAt(commit)}));
   }
+}
+
+// The node's log has a new configuration.
+void Judge::CheckMembersOf(const Step& step, const Configuration& configuration,
+                           LogIndex index) {
+  const Node& node = step.node;
+  if ((configuration.features & ~node.options().features) != 0) {
+    Fail(step, "it has received a log with a feature that it lacks");
+  }
+  const Consensus& consensus = node.consensus();
+  if (consensus.leads() && configuration.IsJoint() &&
+      consensus.TermAt(index) == consensus.term()) {
+    const bool leaves = node.is_leaving() || configuration.HasKicked(node.id());
+    Check(step, vote_rules_.CheckChange(configuration, leaves));
+  }
+  vote_rules_.ObserveVoters(configuration);
 }
 
 void Judge::NoteStamps(const Step& step, Cluster& cluster) {

@@ -63,6 +63,7 @@ bool MaySwap(World& world, HostId a, HostId b) {
     return !world.node_options(host).is_own_seed ||
            (memory.has_value() && !memory->cluster.IsNone());
   };
+  if (world.IsWorker(a) || world.IsWorker(b)) return false;
   // No process starts with the disk of another certificate.
   return world.node_options(a).id_mark == world.node_options(b).id_mark &&
          may_have(a, b) && may_have(b, a);
@@ -112,6 +113,7 @@ void Nemesis::UndoAll(World& world) {
 void Nemesis::Handle(World& world, const NextSlot&) {
   GiveOrders(world);
   HarmDisks(world);
+  DeployWorkers(world);
   chance_ = Chance(choices_, "fault", slots_++);
   const std::optional<Fault> fault = DrawFault();
   if (fault.has_value()) {
@@ -222,7 +224,7 @@ bool Nemesis::MayTakeDown(const World& world, bool loses_memory) const {
   size_t down = 0;
   for (const HostId host : world.hosts()) {
     const bool runs = world.node(host) != nullptr;
-    if (!runs && world.WasStarted(host)) ++down;
+    if (!runs && world.WasStarted(host) && !world.IsWorker(host)) ++down;
   }
   if (down >= options_.down_max) return false;
   return !loses_memory || world.now() >= next_state_loss_;
@@ -464,6 +466,21 @@ bool Nemesis::RestartAll(World& world) {
     after += gap;
   }
   return true;
+}
+
+// Without regard for the quorum: workers must have no part in it.
+void Nemesis::DeployWorkers(World& world) {
+  if (options_.deployments == Rate::Never()) return;
+  Chance chance(choices_, "deployment", slots_);
+  if (!chance.Happens(options_.deployments)) return;
+  for (const HostId host : Running(world)) {
+    if (!world.IsWorker(host)) continue;
+    world.fault_counts().AddAttempted(Fault::kDeployment);
+    world.fault_counts().AddApplied(Fault::kDeployment);
+    world.Crash(host);
+    agenda_.Add(world.now() + chance.Draw(options_.downtime),
+                Restart{host, Fault::kDeployment});
+  }
 }
 
 // Of the machines that nothing else has taken down. Each starts again after a

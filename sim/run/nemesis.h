@@ -55,6 +55,7 @@ struct NemesisOptions {
   // in one time slot.
   Rate full_disks;
   Rate backups;
+  Rate deployments;  // in each slot
   // Nobody dies, so leaving never loses the majority: `down_max` and
   // `state_loss_interval` do not limit it, and all machines but one may be
   // gone.
@@ -157,6 +158,7 @@ class Nemesis {
   void Handle(World& world, const SpeedUp& due);
   void Handle(World& world, const EndOtherVersion& due);
 
+  void DeployWorkers(World& world);
   // Full disks and old copies, from a stream of their own (nemesis_disks.cc).
   void HarmDisks(World& world);
   void Handle(World& world, const PutBack& due);

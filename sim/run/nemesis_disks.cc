@@ -21,7 +21,8 @@ constexpr absl::Duration OperatorDelay() { return absl::Seconds(4); }
 bool MayBeCopied(const World& world, HostId host) {
   const Node& node = *world.node(host);
   const Consensus& consensus = node.consensus();
-  return !world.IsOutdated(host) && !node.is_leaving() &&
+  return !world.IsWorker(host) && !world.IsOutdated(host) &&
+         !node.is_leaving() &&
          node.memory().cluster == node.identity().cluster &&
          consensus.configuration().voters.size() >= 3 &&
          consensus.PendingSave() == consensus.saved();
@@ -69,7 +70,7 @@ void Nemesis::Handle(World& world, const PutBack& due) {
   const Node* const node = world.node(victim);
   const bool fits_certificate = world.node_options(victim).id_mark ==
                                 world.node_options(due.from).id_mark;
-  if (node == nullptr || !fits_certificate ||
+  if (node == nullptr || !fits_certificate || world.IsWorker(victim) ||
       node->identity().cluster != due.copy->identity.cluster ||
       world.FindWitnesses(*due.copy).empty() ||
       !MayTakeDown(world, /*loses_memory=*/true)) {

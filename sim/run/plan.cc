@@ -444,6 +444,56 @@ void DrawDiskFaults(Plan& plan, ChoiceSource* choices) {
   }
 }
 
+// The machines so far become agents, beside applications that come and go.
+void DrawWorkers(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-workers");
+  const uint64_t agents = plan.hosts.size();
+  if (!chance.Happens(Rate::Percent(20)) || agents + 2 > kHostsMax ||
+      agents - plan.latecomers.size() < 3 || plan.only_leaves ||
+      plan.founds_again || plan.recovers_by_itself ||
+      plan.nemesis.disaster.has_value()) {
+    return;
+  }
+  HostOptions worker = plan.hosts.back();
+  for (HostOptions& host : plan.hosts) host.node.is_agent = true;
+  worker.is_worker = true;
+  worker.keeps_disk = worker.node.keeps_log = worker.writes_bytes = false;
+  worker.rot = Rate::Never();
+  worker.node.name.clear();
+  worker.node.founders.clear();
+  worker.node.bootstrap = false;
+  const uint64_t last = std::min(agents + 2 + chance.Below(3), kHostsMax);
+  for (uint64_t i = agents + 1; i <= last; ++i) {
+    worker.clock =
+        DrawClock(Chance(choices, "plan-clock", i),
+                  worker.node.lease.rate_bound_ppm, plan.judge.clocks_in_bound);
+    if (worker.node.id_mark != 0) worker.node.id_mark = i;
+    const bool declines = chance.Happens(Rate::Percent(30));
+    worker.node.vote = declines ? VotePolicy::kNever : VotePolicy::kAuto;
+    // Nobody would be left to take the last vote.
+    if (declines) plan.ends_by_leaving = false;
+    plan.hosts.push_back(worker);
+  }
+  plan.nemesis.deployments = Rate{
+      static_cast<uint32_t>(chance.Between(uint64_t{2000}, uint64_t{20000}))};
+}
+
+// Some agents run release 0.9.0, and the others have a feature that it lacks.
+void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-upgrade");
+  if (!chance.Happens(Rate::Percent(10)) || plan.only_leaves ||
+      plan.hosts.back().is_worker) {
+    return;
+  }
+  for (HostOptions& host : plan.hosts) {
+    host.node.is_agent = true;
+    host.node.features = 1;
+    host.is_old = chance.Happens(Rate::Percent(50));
+  }
+  // Once the feature is enabled, an old member cannot take the last vote.
+  plan.ends_by_leaving = false;
+}
+
 std::optional<HostId> DrawVictim(const Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-mortal");
   if (!chance.Happens(Rate::Percent(15))) return std::nullopt;
@@ -505,6 +555,8 @@ Plan Plan::Draw(ChoiceSource* choices) {
   plan.ends_by_leaving =
       plan.only_leaves ||
       Chance(choices, "plan-last-leave").Happens(Rate::Percent(40));
+  DrawWorkers(plan, choices);
+  DrawUpgrade(plan, choices);
   return plan;
 }
 
@@ -515,6 +567,8 @@ std::string Plan::Describe() const {
       hosts[0].keeps_disk ? " with disks" : " without disks",
       node.id_mark != 0 ? ", with certificates" : "",
       latecomers.empty() ? "" : ", some of which join later",
+      hosts.back().is_worker ? ", some of which are workers" : "",
+      node.features != 0 ? ", during an upgrade" : "",
       founds_again ? ", founding again and again" : "",
       nemesis.power_failure.has_value() ? ", whose power fails once" : "",
       nemesis.disaster.has_value() ? ", most of which die for good" : "",

@@ -80,8 +80,10 @@ class Runner {
     std::string text;  // empty: it must
     // All missing voters have left in time. This is a violation, not an excuse.
     bool by_leaving = false;
+    bool has_lost_quorum = false;  // of a cluster that had one
   };
   bool CanFoundAgain() const;
+  bool MustKeepItsLog() const;
   Excuse FindExcuse() const;
   Excuse FindExcuse(ClusterId cluster) const;
   Excuse DescribeMissing(const std::vector<Voter>& voters, ClusterId cluster,
@@ -146,6 +148,9 @@ RunResult Runner::Run() {
     if (excuse.by_leaving) {
       judge_.Complain(world_, HostId(1),
                       absl::StrCat("lost by leaving alone: ", excuse.text));
+    } else if (excuse.has_lost_quorum && MustKeepItsLog()) {
+      judge_.Complain(world_, HostId(1),
+                      absl::StrCat("lost with intact disks: ", excuse.text));
     } else if (!comes_back) {
       result.excuse = excuse.text;
     }
@@ -313,6 +318,17 @@ bool Runner::CanFoundAgain() const {
   return plan_.survives_power_failures;
 }
 
+// Whether the first cluster must go on, however many processes have ended: it
+// is on disks, none was lost or damaged, and no administrator took a vote away.
+bool Runner::MustKeepItsLog() const {
+  for (const Fault loss :
+       {Fault::kWipe, Fault::kRot, Fault::kDisaster, Fault::kRollback,
+        Fault::kClone, Fault::kLeave, Fault::kKick}) {
+    if (world_.fault_counts().At(loss).applied > 0) return false;
+  }
+  return plan_.hosts[0].keeps_disk && !plan_.recovers_by_itself;
+}
+
 // A cluster that keeps its state in memory is lost with the majority of its
 // voters. If there is no other cluster, and none must be founded, the run is
 // excused, and counted as such.
@@ -356,7 +372,7 @@ Runner::Excuse Runner::FindExcuse(ClusterId cluster) const {
 Runner::Excuse Runner::DescribeMissing(const std::vector<Voter>& voters,
                                        ClusterId cluster,
                                        const char* when) const {
-  Excuse excuse{.by_leaving = true};
+  Excuse excuse{.by_leaving = true, .has_lost_quorum = true};
   for (const Voter& voter : voters) {
     if (IsAliveSomewhere(voter.id, cluster)) continue;
     const Judge::Ending ending = judge_.EndingOf(voter.id);
@@ -642,19 +658,34 @@ bool Runner::HasConverged() {
          judge_.Unsettled(world_).empty();
 }
 
-// Whether the cluster survives as many deaths as its members allow: no vote is
-// with the dead that somebody alive could use.
+// Whether the votes are with the best members, and the cluster survives as many
+// deaths as these allow: no vote is with the dead that one of them could use.
 bool Runner::VotesAreWellGiven(const Configuration& configuration) const {
   if (configuration.IsJoint()) return false;
   const size_t voters = configuration.voters.size();
   size_t members = 0;
+  size_t best = 0;
   size_t alive = 0;
+  bool worker_votes = false;
+  bool has_old = false;
   for (const HostId host : world_.hosts()) {
     const Node* const node = world_.node(host);
     if (node == nullptr) continue;
-    ++members;
-    if (configuration.Contains(node->id())) ++alive;
+    const NodeOptions& options = node->options();
+    if (options.vote != VotePolicy::kNever) ++members;
+    const bool is_long_lived =
+        options.keeps_log || options.is_agent || !options.founders.empty();
+    if (is_long_lived && !world_.IsOld(host)) ++best;
+    has_old |= world_.IsOld(host);
+    if (!configuration.Contains(node->id())) continue;
+    ++alive;
+    worker_votes |= world_.IsWorker(host);
   }
+  if (best >= 3 && worker_votes) return false;
+  if (!has_old && configuration.features != plan_.hosts[0].node.features) {
+    return false;
+  }
+  if (best > 0) members = best;
   const int voters_max = plan_.hosts[0].node.consensus.voters_max;
   const size_t wanted = std::min(members, static_cast<size_t>(voters_max));
   // Of an even number one more survives no more.

@@ -45,7 +45,9 @@ const char* FaultName(Fault fault) {
       "move",
       "full disk",
       "rollback",
-      "clone"};
+      "clone",
+      "deployment",
+      "upgrade"};
   return kNames[static_cast<size_t>(fault)];
 }
 

@@ -54,9 +54,11 @@ enum class Fault : uint8_t {
   kFullDisk,      // nothing is saved for a while, on one machine or on all
   kRollback,      // a machine starts with an old copy of its disk
   kClone,         // or with one of another machine, which runs on
+  kDeployment,    // all workers are killed at once, and start again
+  kUpgrade,       // a machine that ran release 0.9.0 starts this one
 };
 inline constexpr size_t kNemesisFaultCount = 21;
-inline constexpr size_t kFaultCount = 42;
+inline constexpr size_t kFaultCount = 44;
 
 const char* FaultName(Fault fault);
 

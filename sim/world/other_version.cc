@@ -29,4 +29,11 @@ std::string AsOtherVersion(std::string bytes) {
   return bytes;
 }
 
+std::string AsOldRelease(const std::string& bytes) {
+  Envelope envelope = Decode(bytes).value();
+  if (envelope.needs != 0) return AsOtherVersion(bytes);
+  envelope.profile = Profile();
+  return Encode(envelope);
+}
+
 }  // namespace cachalot::sim

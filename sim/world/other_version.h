@@ -12,6 +12,10 @@ namespace cachalot::sim {
 // REQUIRES: `bytes` were encoded by engine/wire/codec.h.
 std::string AsOtherVersion(std::string bytes);
 
+// The same message without the fields that release 0.9.0 neither writes nor
+// reads. REQUIRES: as above.
+std::string AsOldRelease(const std::string& bytes);
+
 }  // namespace cachalot::sim
 
 #endif  // SIM_WORLD_OTHER_VERSION_H_

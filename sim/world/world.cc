@@ -98,6 +98,17 @@ void World::Start(HostId id) {
   } else {
     host.disk.Wipe();
   }
+  // A log may come from an upgraded machine, so 0.9.0 never opens one.
+  if (host.options.is_old && host.process > 1 &&
+      (saved.has_value() ||
+       Chance(choices_, "upgrade", id.value() * 1000 + host.process)
+           .Happens(Rate::Percent(70)))) {
+    host.options.is_old = false;
+    fault_counts_.AddApplied(Fault::kUpgrade);
+    fault_counts_.AddAttempted(Fault::kUpgrade);
+    fault_counts_.AddObserved(Fault::kUpgrade);
+    NoteIntervention(id, "is upgraded");
+  }
   NoteIntervention(id, saved.has_value() ? "starts with its disk" : "starts");
   absl::StatusOr<Node> node =
       Node::Create(OptionsOfNextProcess(id), Read(id), std::move(saved));
@@ -132,6 +143,7 @@ NodeOptions World::OptionsOfNextProcess(HostId id) {
   NodeOptions options = host.options.node;
   // A person bootstraps a cluster once.
   if (host.process > 1) options.bootstrap = false;
+  if (host.options.is_old) options.features = 0;
   if (host.options.keeps_memory) {
     options.memory = host.disk.contents().memory.value_or(Memory{.starts = 0});
     ++options.memory->starts;
@@ -570,44 +582,49 @@ void World::Perform(HostId id, const Action& action) {
   }
   Host& host = At(id);
   const Address self = HostAddress(id);
-  std::visit(Overloaded{
-                 [&](const SendDatagram& send) {
-                   network_.SendDatagram(now_, self, send.to,
-                                         InVersionOf(host, send.bytes));
-                 },
-                 // The simulated network has one stream in each direction.
-                 [&](const AnswerFrame& answer) {
-                   if (!MayTalk(id, answer.to)) return;
-                   network_.SendFrame(now_, self, answer.to,
-                                      InVersionOf(host, answer.bytes));
-                 },
-                 [&](const SendFrame& send) {
-                   if (!MayTalk(id, send.to)) return;
-                   network_.SendFrame(now_, self, send.to,
-                                      InVersionOf(host, send.bytes));
-                 },
-                 [&](const SaveState& order) { Save(id, order); },
-                 [&](const AnswerRequest& answer) {
-                   notices_.push_back({id, answer});
-                 },
-                 [&](const NotifyHolder& notice) {
-                   notices_.push_back({id, notice});
-                 },
-                 [&](const AnnounceStanding& standing) {
-                   notices_.push_back({id, standing});
-                   host.was_kicked |= standing.was_kicked;
-                 },
-                 [&](const LeaveCompleted& completed) {
-                   notices_.push_back({id, completed});
-                   host.has_exited = true;
-                 },
-                 [](const AnnounceSession&) {},
-             },
-             action);
+  std::visit(
+      Overloaded{
+          [&](const SendDatagram& send) {
+            network_.SendDatagram(now_, self, send.to,
+                                  InVersionOf(host, send.to, send.bytes));
+          },
+          // The simulated network has one stream in each direction.
+          [&](const AnswerFrame& answer) {
+            if (!MayTalk(id, answer.to)) return;
+            network_.SendFrame(now_, self, answer.to,
+                               InVersionOf(host, answer.to, answer.bytes));
+          },
+          [&](const SendFrame& send) {
+            if (!MayTalk(id, send.to)) return;
+            network_.SendFrame(now_, self, send.to,
+                               InVersionOf(host, send.to, send.bytes));
+          },
+          [&](const SaveState& order) { Save(id, order); },
+          [&](const AnswerRequest& answer) {
+            notices_.push_back({id, answer});
+          },
+          [&](const NotifyHolder& notice) {
+            notices_.push_back({id, notice});
+          },
+          [&](const AnnounceStanding& standing) {
+            notices_.push_back({id, standing});
+            host.was_kicked |= standing.was_kicked;
+          },
+          [&](const LeaveCompleted& completed) {
+            notices_.push_back({id, completed});
+            host.has_exited = true;
+          },
+          [](const AnnounceSession&) {},
+      },
+      action);
 }
 
-std::string World::InVersionOf(const Host& host, const std::string& bytes) {
-  return host.speaks_other_version ? AsOtherVersion(bytes) : bytes;
+std::string World::InVersionOf(const Host& host, const Address& to,
+                               const std::string& bytes) const {
+  if (host.speaks_other_version) return AsOtherVersion(bytes);
+  const std::optional<HostId> receiver = HostAt(to);
+  const bool is_old = host.options.is_old || (receiver && IsOld(*receiver));
+  return is_old ? AsOldRelease(bytes) : bytes;
 }
 
 void World::Save(HostId id, const SaveState& order) {

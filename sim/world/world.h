@@ -47,6 +47,11 @@ struct HostOptions {
   // Such a machine needs no wall clock, which is drawn anew at each start,
   // until one of them loses its memory.
   bool keeps_memory = false;
+  // An application beside agents: the cluster must not depend on it.
+  bool is_worker = false;
+  // It runs release 0.9.0 until a restart upgrades it: it has no features, and
+  // neither sends nor receives profiles.
+  bool is_old = false;
 };
 
 struct WorldOptions {
@@ -202,6 +207,8 @@ class World {
   const ClockPair& clock(HostId host) const { return At(host).options.clock; }
   const Disk& disk(HostId host) const { return At(host).disk; }
   bool KeepsDisk(HostId host) const { return At(host).options.keeps_disk; }
+  bool IsWorker(HostId host) const { return At(host).options.is_worker; }
+  bool IsOld(HostId host) const { return At(host).options.is_old; }
   // When the clocks were read for the last step.
   RealInstant read_at() const { return read_at_; }
   // And what they showed.
@@ -290,7 +297,8 @@ class World {
   void ArmWake(HostId host);
   void Step(HostId host, const Now& now, const Event& event);
   void Save(HostId host, const SaveState& order);
-  static std::string InVersionOf(const Host& host, const std::string& bytes);
+  std::string InVersionOf(const Host& host, const Address& to,
+                          const std::string& bytes) const;
   void Perform(HostId host, const Action& action);
   void Stop(HostId host);
   // The process is gone, and with it what it was saving.

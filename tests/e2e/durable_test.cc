@@ -194,6 +194,12 @@ TEST_F(DurableTest, AClusterMovesToDisksAndBackAgentByAgent) {
       ASSERT_TRUE(cluster_.Start(i).ok());
       ASSERT_EQ(cluster_.AwaitVoters(i, Patience()), absl::OkStatus());
       AwaitRefusal(i, key);
+      const absl::Status warned = Eventually("the warning", Patience(), [&] {
+        const bool warns = Ask(i, {"status"}).text.find("no data directory") !=
+                           std::string::npos;
+        return warns == (i < 2);
+      });
+      EXPECT_EQ(warned, absl::OkStatus());
     }
     if (keeps_log) {
       KillAll();

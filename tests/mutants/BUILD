@@ -128,6 +128,10 @@ mutants(
                 "new_id_without_its_mark",
                 "same_name_after_starting_over",
             ],
+            "//engine/consensus:voters.cc": [
+                "application_votes_beside_agents",
+                "diskless_member_votes_among_disks",
+            ],
             "//engine/node:node_duties.cc": [
                 "dead_voter_keeps_its_vote",
                 "goodbye_before_it_is_saved",
@@ -416,6 +420,13 @@ mutants(
                 "kicked_members_locks_are_free_at_once",
             ],
             "//engine/node:node_duties.cc": ["kicked_member_votes_again"],
+        },
+        "//tests/engine/node:ranking_test": {
+            "//engine/node:node.cc": ["entries_sent_without_their_features"],
+            "//engine/node:node_duties.cc": [
+                "feature_enabled_by_the_leader_alone",
+                "vote_won_back_at_once",
+            ],
         },
         "//tests/engine/node:strangers_test": {
             "//engine/node:node_birth.cc": [

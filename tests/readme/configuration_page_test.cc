@@ -141,7 +141,8 @@ std::string InWords(const std::string& value) {
   if (absl::StartsWith(value, "LogLevel::k")) {
     return absl::AsciiStrToLower(value.substr(11));
   }
-  for (const char* type : {"OnMajorityLoss::k", "OnSplit::k"}) {
+  for (const char* type :
+       {"OnMajorityLoss::k", "OnSplit::k", "VotePolicy::k"}) {
     if (absl::StartsWith(value, type)) {
       return absl::AsciiStrToLower(value.substr(std::string(type).size()));
     }

@@ -205,6 +205,9 @@ std::string FormatMetrics(const AgentStatus& status,
                 static_cast<double>(status.survival.voters.size()));
   metrics.Gauge("cachalot_voters_alive", "Voters that seem alive.",
                 static_cast<double>(status.survival.alive_count()));
+  metrics.Gauge("cachalot_voters_without_log",
+                "Voters without a data directory beside members that have one.",
+                static_cast<double>(status.survival.lacking_log_count()));
   metrics.Gauge("cachalot_deaths_survived",
                 "Any so many voters may die at once, and the cluster goes on.",
                 static_cast<double>(status.survival.deaths));

@@ -19,6 +19,9 @@ Envelope MessageGenerator::DrawEnvelope(size_t kind) {
           .from_found = DrawPromised(),
           .from_promised = DrawPromised(),
           .to_promised = DrawPromised(),
+          .profile = ToProfile(static_cast<uint8_t>(random_.Next()),
+                               static_cast<uint32_t>(random_.Next())),
+          .needs = DrawBool() ? static_cast<uint32_t>(random_.Next()) : 0,
           .message = DrawMessage(kind)};
 }
 
@@ -134,7 +137,8 @@ Configuration MessageGenerator::DrawConfiguration() {
       .voters = DrawVoters(),
       .outgoing = DrawVoters(),
       .kicked = DrawList(4, [this] { return DrawId<NodeId>(); }),
-      .session_ttl_max = DrawDuration(absl::ZeroDuration(), limits::TtlMax())};
+      .session_ttl_max = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
+      .features = static_cast<uint32_t>(random_.Next())};
 }
 
 MemberFact MessageGenerator::DrawFact() {

@@ -263,6 +263,27 @@ class GuestTest(unittest.TestCase):
         )
         self.assertIn("raised at the end of the block", said)
 
+    def test_a_member_can_ask_for_a_vote_or_decline_it(self):
+        self.run_program(
+            """
+            import cachalot
+            try:
+                join(vote="always")
+            except cachalot.Error as error:
+                print(error)
+            with join(vote="never") as member:
+                member.lock("k").release()
+            with join(vote="Prefer", name="favourite"):
+                members = [os.environ["CACHALOT_PROGRAM"], "members"]
+                while not any(
+                    "favourite" in line and "leader" in line
+                    for line in subprocess.check_output(members, text=True).splitlines()
+                ):
+                    time.sleep(0.1)
+            """,
+            "vote must be auto, never or prefer\n",
+        )
+
     def test_the_usual_types_are_accepted(self):
         self.run_program(
             """

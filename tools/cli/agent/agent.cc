@@ -228,6 +228,8 @@ CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options,
   result.record_bytes = options.record_bytes;
   result.fsync = options.fsync;
   result.force_bootstrap = options.force_bootstrap;
+  result.is_agent = true;
+  result.vote = options.vote;
   result.on_split = options.on_split;
   result.on_majority_loss = options.on_majority_loss;
   result.local_socket = socket;

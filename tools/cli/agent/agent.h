@@ -42,6 +42,7 @@ struct AgentOptions {
   bool insecure = false;
   bool fsync = true;
   bool force_bootstrap = false;
+  VotePolicy vote = VotePolicy::kAuto;
   OnSplit on_split = OnSplit::kMerge;
   OnMajorityLoss on_majority_loss = OnMajorityLoss::kWait;
   absl::Duration birth_delay = CoordinatorOptions().birth_delay;

@@ -71,6 +71,13 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
   command.add_flag("--force-bootstrap", options.force_bootstrap,
                    "bootstrap a new cluster although the directory names "
                    "another, which must be permanently gone; for one start");
+  AddChoice<VotePolicy>(
+      command, "--vote", options.vote,
+      {{"auto", VotePolicy::kAuto},
+       {"never", VotePolicy::kNever},
+       {"prefer", VotePolicy::kPrefer}},
+      "whether this agent wants to be a voter: auto, never, or prefer (before "
+      "others with the same kind of storage) [auto]");
   AddChoice<OnSplit>(
       command, "--on-split", options.on_split,
       {{"merge", OnSplit::kMerge}, {"alarm", OnSplit::kAlarm}},

@@ -50,6 +50,7 @@ Json SurvivalToJson(const Survival& survival) {
     each["id"] = voter.id.ToString();
     each["address"] = voter.address.ToString();
     each["alive"] = voter.is_alive;
+    each["lacks_log"] = voter.lacks_log;
   }
   return body;
 }

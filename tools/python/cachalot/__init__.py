@@ -83,6 +83,7 @@ class Member:
         record_dir: Optional[Path] = None,
         bootstrap: bool = False,
         session_ttl: Optional[Duration] = None,
+        vote: str = "auto",
     ) -> None:
         """Binds to `bind`, "HOST:PORT", and begins to look for the cluster.
 
@@ -112,6 +113,7 @@ class Member:
             bootstrap=bootstrap,
             session_ttl_ms=_arguments.to_ms(session_ttl),
             log_level=b"debug" if is_debugged else b"info",
+            vote=_arguments.to_bytes(vote),
         )
         handle = _library.MemberHandle()
         _library.check(

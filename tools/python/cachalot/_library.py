@@ -150,6 +150,7 @@ class MemberOptions(_Options):
         ("crl_file", c_char_p),
         ("record_dir", c_char_p),
         ("log_level", c_char_p),
+        ("vote", c_char_p),
     ]
 
 

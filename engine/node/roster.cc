@@ -1,0 +1,64 @@
+#include "engine/node/roster.h"
+
+#include "absl/algorithm/container.h"
+#include "engine/types/limits.h"
+
+namespace cachalot {
+
+Profile ProfileOf(const NodeOptions& options) {
+  const bool founds_alone =
+      options.founders.empty() &&
+      (options.bootstrap || options.force_bootstrap || options.is_own_seed);
+  return {.is_announced = true,
+          .keeps_log = options.keeps_log,
+          .is_agent = options.is_agent,
+          .is_founder = absl::c_linear_search(options.founders, options.name) ||
+                        (options.is_agent && founds_alone),
+          .is_preferred = options.vote == VotePolicy::kPrefer,
+          .declines = options.vote == VotePolicy::kNever,
+          .features = options.features};
+}
+
+void Roster::Hear(const Envelope& envelope, bool on_stream,
+                  absl::FunctionRef<bool(NodeId)> is_needed) {
+  Profile profile = envelope.profile;
+  if (!profile.is_announced) {
+    // A member of 0.9.0 reports its promises only if it keeps its log, and only
+    // on streams.
+    if (!on_stream) return;
+    profile = {.keeps_log = envelope.from_promised != Promised()};
+  }
+  if (profiles_.size() >= 2 * limits::kMembersMax) {
+    absl::erase_if(profiles_,
+                   [&](const auto& known) { return !is_needed(known.first); });
+  }
+  profiles_[envelope.from] = profile;
+}
+
+const Profile* Roster::Find(NodeId id) const {
+  const auto found = profiles_.find(id);
+  return found == profiles_.end() ? nullptr : &found->second;
+}
+
+uint32_t Roster::FeaturesOf(NodeId id) const {
+  const Profile* const profile = Find(id);
+  return profile == nullptr ? 0 : profile->features;
+}
+
+void Roster::NoteVoters(const Configuration& configuration) {
+  if (configuration.voters.size() > 1) last_voters_ = configuration.voters;
+}
+
+bool Roster::HasVoted(NodeId id) const {
+  return absl::c_any_of(last_voters_,
+                        [id](const Voter& voter) { return voter.id == id; });
+}
+
+void Roster::AddTo(Fingerprint& hash) const {
+  for (const auto& [id, profile] : profiles_) {
+    hash.Add(id).Add(uint64_t{profile.features} << 8 | FlagsOf(profile));
+  }
+  for (const Voter& voter : last_voters_) hash.Add(voter.id);
+}
+
+}  // namespace cachalot

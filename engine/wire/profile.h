@@ -1,0 +1,30 @@
+#ifndef ENGINE_WIRE_PROFILE_H_
+#define ENGINE_WIRE_PROFILE_H_
+
+#include <cstdint>
+
+namespace cachalot {
+
+// What a member says about itself in every message. The leader chooses voters
+// and enables features by it (engine/membership/README.md, R12 and R13).
+struct Profile {
+  // False for release 0.9.0, which sends no profile.
+  bool is_announced = false;
+  bool keeps_log = false;
+  bool is_agent = false;
+  // It is a named founder, or an agent that may bootstrap a cluster alone.
+  bool is_founder = false;
+  bool is_preferred = false;  // VotePolicy::kPrefer
+  bool declines = false;      // VotePolicy::kNever
+  uint32_t features = 0;      // NodeOptions::features
+
+  friend bool operator==(const Profile&, const Profile&) = default;
+};
+
+// The flags of a profile as one byte, and back. Unknown bits are ignored.
+uint8_t FlagsOf(const Profile& profile);
+Profile ToProfile(uint8_t flags, uint32_t features);
+
+}  // namespace cachalot
+
+#endif  // ENGINE_WIRE_PROFILE_H_
