@@ -694,6 +694,10 @@ void Node::Emit(Outgoing outgoing) {
       std::holds_alternative<SnapshotChunk>(envelope.message)) {
     envelope.needs = consensus_.configuration().features;
   }
+  if (std::holds_alternative<Append>(envelope.message)) {
+    const absl::Span<const NodeId> failing = roster_.FailingBy(identity_.node);
+    envelope.failing.assign(failing.begin(), failing.end());
+  }
   if (outgoing.channel != Outgoing::Channel::kDatagram) {
     witness_.Stamp(envelope);
   }

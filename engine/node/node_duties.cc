@@ -117,6 +117,11 @@ void Node::ReviewVoters() {
   next_voter_review_ =
       now_.slow + (consensus_.HasLeavers() ? HurriedReviewInterval()
                                            : VoterReviewInterval());
+  std::vector<NodeId> failing;
+  for (const Survival::Voter& voter : FindSurvival().voters) {
+    if (!voter.is_alive) failing.push_back(voter.id);
+  }
+  roster_.Report(identity_.node, failing);
   const std::vector<Voter> learners = ChooseLearners();
   consensus_.SetLearners(now_.slow, learners);
   EnableFeatures(learners);
@@ -368,6 +373,12 @@ Survival Node::FindSurvival() const {
   };
   for (const Voter& voter : configuration.voters) add(voter);
   for (const Voter& voter : configuration.outgoing) add(voter);
+  // Only the leader sees that a voter saves nothing.
+  for (Survival::Voter& voter : survival.voters) {
+    voter.is_alive &= consensus_.leads() ||
+                      !absl::c_linear_search(
+                          roster_.FailingBy(consensus_.leader()), voter.id);
+  }
   std::sort(survival.voters.begin(), survival.voters.end(),
             [](const auto& a, const auto& b) { return a.id < b.id; });
   const auto keeps_log = [this](const Survival::Voter& voter) {

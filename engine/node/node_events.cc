@@ -227,7 +227,11 @@ void Node::Dispatch(Envelope envelope, const Origin& origin, Outbox& out) {
           },
           [&](VoteRequest&& m) { to_consensus(std::move(m)); },
           [&](VoteReply&& m) { to_consensus(std::move(m)); },
-          [&](Append&& m) { to_consensus(std::move(m)); },
+          [&](Append&& m) {
+            to_consensus(std::move(m));
+            if (from == consensus_.leader())
+              roster_.Report(from, envelope.failing);
+          },
           [&](AppendReply&& m) { to_consensus(std::move(m)); },
           [&](SnapshotChunk&& m) { to_consensus(std::move(m)); },
           [&](SnapshotReply&& m) { to_consensus(std::move(m)); },

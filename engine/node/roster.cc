@@ -54,7 +54,19 @@ bool Roster::HasVoted(NodeId id) const {
                         [id](const Voter& voter) { return voter.id == id; });
 }
 
+void Roster::Report(NodeId leader, const std::vector<NodeId>& failing) {
+  reporter_ = failing.empty() ? NodeId() : leader;
+  failing_ = failing;
+}
+
+absl::Span<const NodeId> Roster::FailingBy(NodeId leader) const {
+  if (leader != reporter_) return {};
+  return failing_;
+}
+
 void Roster::AddTo(Fingerprint& hash) const {
+  hash.Add(reporter_);
+  for (const NodeId& id : failing_) hash.Add(id);
   for (const auto& [id, profile] : profiles_) {
     hash.Add(id).Add(uint64_t{profile.features} << 8 | FlagsOf(profile));
   }

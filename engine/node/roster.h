@@ -6,6 +6,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
+#include "absl/types/span.h"
 #include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/options.h"
@@ -17,7 +18,8 @@ namespace cachalot {
 
 Profile ProfileOf(const NodeOptions& options);
 
-// The profiles of other members, and who has voted recently.
+// What this node knows of other members beyond the member list: their profiles,
+// who has voted recently, and which voters the leader finds failing.
 //
 // A profile is taken only from the member's own messages. It is not gossiped,
 // because members of 0.9.0 would drop it from the facts that they relay.
@@ -37,6 +39,11 @@ class Roster {
   // Whether `id` was in the last configuration with more than one voter.
   bool HasVoted(NodeId id) const;
 
+  // Replaces the last report. `leader` may be this node.
+  void Report(NodeId leader, const std::vector<NodeId>& failing);
+  // Empty unless the last report is by `leader`.
+  absl::Span<const NodeId> FailingBy(NodeId leader) const;
+
   void AddTo(Fingerprint& hash) const;
 
  private:
@@ -44,6 +51,8 @@ class Roster {
 
   absl::btree_map<NodeId, Profile> profiles_;
   std::vector<Voter> last_voters_;
+  NodeId reporter_;
+  std::vector<NodeId> failing_;
 };
 
 }  // namespace cachalot

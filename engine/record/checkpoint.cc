@@ -55,7 +55,7 @@ inline constexpr size_t kPrivateFields<Probe> = 9;
 template <>
 inline constexpr size_t kPrivateFields<Relays> = 1;
 template <>
-inline constexpr size_t kPrivateFields<Roster> = 2;
+inline constexpr size_t kPrivateFields<Roster> = 4;
 template <>
 inline constexpr size_t kPrivateFields<Rota> = 2;
 template <>

@@ -18,7 +18,8 @@ struct Survival {
     NodeId id;
     std::string name;  // as its owner chose it, any bytes; empty: not known
     Address address;
-    // The leader goes by recent answers, everybody else by the member list.
+    // The leader goes by recent answers and saves, everybody else by the
+    // leader's report and the member list.
     bool is_alive = false;
     // It keeps its log only in memory, although this node or another voter
     // keeps it on disk.

@@ -241,7 +241,10 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
       .from_promised = FromStruct(reader, envelope.from_promised()),
       .to_promised = FromStruct(reader, envelope.to_promised()),
       .profile = ToProfile(envelope.profile(), envelope.features()),
-      .needs = envelope.needs()};
+      .needs = envelope.needs(),
+      .failing = reader.Structs(
+          envelope.failing(), 2 * limits::kVotersMax, "failing",
+          [](const wire::WideId& id) { return codec::ToId<NodeId>(&id); })};
   // The verifier accepts a kind without its table.
   if (reader.Require(envelope.message() != nullptr, "message")) {
     result.message = FromUnion(reader, envelope);
@@ -273,6 +276,8 @@ bool TakeChecksum(absl::string_view& bytes) {
 std::string Encode(const Envelope& envelope) {
   Writer writer(SizeHint(envelope.message));
   const UnionOfMessage message = ToUnion(writer, envelope.message);
+  const auto failing = writer.Structs(
+      envelope.failing, [](const NodeId& id) { return codec::ToWire(id); });
   const auto root = wire::CreateEnvelope(
       writer.builder(), VersionFor(envelope.needs),
       codec::UnlessNone(envelope.cluster, codec::ToWire(envelope.cluster)),
@@ -286,7 +291,8 @@ std::string Encode(const Envelope& envelope) {
       codec::UnlessNone(envelope.from_promised,
                         ToStruct(envelope.from_promised)),
       codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)),
-      FlagsOf(envelope.profile), envelope.profile.features, envelope.needs);
+      FlagsOf(envelope.profile), envelope.profile.features, envelope.needs,
+      failing);
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 

@@ -384,6 +384,9 @@ struct Envelope {
   Profile profile;  // the sender's
   // A receiver that lacks one of these features drops the message.
   uint32_t needs = 0;
+  // With an Append: the voters that do not answer the leader or save nothing.
+  // At most twice limits::kVotersMax.
+  std::vector<NodeId> failing;
   Message message;
 
   friend bool operator==(const Envelope&, const Envelope&) = default;

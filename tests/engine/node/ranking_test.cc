@@ -178,6 +178,23 @@ TEST_F(RankingTest, AClusterIsConvertedOneAgentAtATime) {
   EXPECT_EQ(leader().FindSurvival().lacking_log_count(), 0);
 }
 
+TEST_F(RankingTest, EveryVoterKnowsThatADiskHangs) {
+  Start({1, 2, 3}, Durable);
+  ASSERT_EQ(SettledVoters(), (Numbers{1, 2, 3}));
+  const auto all_say = [this](uint64_t deaths) {
+    return cluster_.RunUntil([&] {
+      return cluster_.node(1).FindSurvival().deaths == deaths &&
+             cluster_.node(2).FindSurvival().deaths == deaths &&
+             cluster_.node(3).FindSurvival().deaths == deaths;
+    });
+  };
+  const int follower = cluster_.Leader() % 3 + 1;
+  cluster_.HangDisk(follower);
+  EXPECT_TRUE(all_say(0));
+  cluster_.FreeDisk(follower);
+  EXPECT_TRUE(all_say(1));
+}
+
 TEST_F(RankingTest, AMemberThatDeclinesNeverVotes) {
   Start({1, 2}, Application);
   Start({3, 4}, Declining);

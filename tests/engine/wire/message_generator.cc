@@ -22,6 +22,7 @@ Envelope MessageGenerator::DrawEnvelope(size_t kind) {
           .profile = ToProfile(static_cast<uint8_t>(random_.Next()),
                                static_cast<uint32_t>(random_.Next())),
           .needs = DrawBool() ? static_cast<uint32_t>(random_.Next()) : 0,
+          .failing = std::vector<NodeId>(random_.Below(3), DrawId<NodeId>()),
           .message = DrawMessage(kind)};
 }
 
