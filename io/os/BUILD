@@ -5,5 +5,6 @@ room(
     deps = [
         "//engine/base",
         "//engine/types",
+        "@utf8proc",
     ],
 )

@@ -1,9 +1,10 @@
 #include "io/os/escape.h"
 
+#include <utf8proc.h>
+
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
-#include <iterator>
 
 #include "absl/strings/ascii.h"
 
@@ -11,77 +12,46 @@ namespace cachalot {
 namespace {
 
 struct CodePoint {
-  uint32_t value = 0;
+  utf8proc_int32_t value = 0;
   size_t bytes = 0;  // 0: not UTF-8
 };
 
 // The code point that `text` begins with.
 CodePoint FirstCodePoint(absl::string_view text) {
-  if (text.empty()) return {};
-  const auto byte = [&](size_t i) { return static_cast<uint8_t>(text[i]); };
-  const uint8_t first = byte(0);
-  if (first < 0x80) return {first, 1};
-  size_t bytes = 0;
-  uint32_t value = 0;
-  uint32_t smallest = 0;  // below it the form is overlong
-  if ((first & 0xe0) == 0xc0) {
-    bytes = 2, value = first & 0x1f, smallest = 0x80;
-  } else if ((first & 0xf0) == 0xe0) {
-    bytes = 3, value = first & 0x0f, smallest = 0x800;
-  } else if ((first & 0xf8) == 0xf0) {
-    bytes = 4, value = first & 0x07, smallest = 0x10000;
-  } else {
-    return {};
-  }
-  if (text.size() < bytes) return {};
-  for (size_t i = 1; i < bytes; ++i) {
-    if ((byte(i) & 0xc0) != 0x80) return {};
-    value = value << 6 | (byte(i) & 0x3f);
-  }
-  const bool is_surrogate = value >= 0xd800 && value <= 0xdfff;
-  if (value < smallest || is_surrogate || value > 0x10ffff) return {};
-  return {value, bytes};
+  utf8proc_int32_t value = 0;
+  const utf8proc_ssize_t bytes =
+      utf8proc_iterate(reinterpret_cast<const utf8proc_uint8_t*>(text.data()),
+                       static_cast<utf8proc_ssize_t>(text.size()), &value);
+  if (bytes <= 0) return {};
+  return {value, static_cast<size_t>(bytes)};
 }
 
-struct Range {
-  uint32_t first;
-  uint32_t last;
-};
-
-template <size_t kSize>
-bool IsIn(uint32_t value, const Range (&ranges)[kSize]) {
-  return std::any_of(std::begin(ranges), std::end(ranges), [&](Range range) {
-    return value >= range.first && value <= range.last;
-  });
+// Whether the character moves the cursor, reorders its neighbours, is
+// invisible, or is an accent that changes the character before it. The vowel
+// signs of scripts such as Devanagari and Thai have lower combining classes,
+// and stay.
+bool IsUnprintable(utf8proc_int32_t value) {
+  constexpr utf8proc_int32_t kBrailleBlank = 0x2800;
+  constexpr int kOverlayClass = 1;
+  constexpr int kFirstAccentClass = 200;
+  const utf8proc_property_t& property = *utf8proc_get_property(value);
+  switch (property.category) {
+    case UTF8PROC_CATEGORY_CC:
+    case UTF8PROC_CATEGORY_CF:
+    case UTF8PROC_CATEGORY_CN:
+    case UTF8PROC_CATEGORY_CO:
+    case UTF8PROC_CATEGORY_ME:
+    case UTF8PROC_CATEGORY_ZL:
+    case UTF8PROC_CATEGORY_ZP:
+      return true;
+    case UTF8PROC_CATEGORY_ZS:
+      return value != ' ';
+    default:
+      return property.ignorable || value == kBrailleBlank ||
+             property.combining_class == kOverlayClass ||
+             property.combining_class >= kFirstAccentClass;
+  }
 }
-
-// Characters that move the cursor, reorder what is around them or cannot be
-// seen: general categories Cc, Cf, Zl, Zp, spaces other than U+0020, variation
-// selectors, combining marks (which would change the character before them),
-// private use and non-characters.
-constexpr Range kUnprintable[] = {
-    {0x0000, 0x001f},   {0x007f, 0x00a0},   {0x00ad, 0x00ad},
-    {0x0300, 0x036f},   {0x0483, 0x0489},   {0x0591, 0x05bd},
-    {0x0600, 0x0605},   {0x061c, 0x061c},   {0x06dd, 0x06dd},
-    {0x070f, 0x070f},   {0x08e2, 0x08e2},   {0x115f, 0x1160},
-    {0x1680, 0x1680},   {0x17b4, 0x17b5},   {0x180b, 0x180f},
-    {0x1ab0, 0x1aff},   {0x1dc0, 0x1dff},   {0x2000, 0x200f},
-    {0x2028, 0x202f},   {0x205f, 0x206f},   {0x20d0, 0x20ff},
-    {0x2800, 0x2800},   {0x3000, 0x3000},   {0x3164, 0x3164},
-    {0xe000, 0xf8ff},   {0xfe00, 0xfe0f},   {0xfe20, 0xfe2f},
-    {0xfeff, 0xfeff},   {0xffa0, 0xffa0},   {0xfff0, 0xfffb},
-    {0xfffe, 0xffff},   {0x110bd, 0x110bd}, {0x13430, 0x1343f},
-    {0x1bca0, 0x1bca3}, {0x1d173, 0x1d17a}, {0xe0000, 0x10ffff},
-};
-
-// Characters of two columns (Unicode's East Asian Width W and F, in blocks).
-constexpr Range kWide[] = {
-    {0x1100, 0x115e},   {0x2e80, 0x303e},   {0x3041, 0xa4cf},
-    {0xa960, 0xa97f},   {0xac00, 0xd7a3},   {0xf900, 0xfaff},
-    {0xfe30, 0xfe6f},   {0xff00, 0xff60},   {0xffe0, 0xffe6},
-    {0x1f300, 0x1f64f}, {0x1f680, 0x1f6ff}, {0x1f900, 0x1f9ff},
-    {0x20000, 0x3fffd},
-};
 
 void AppendByte(std::string& text, char byte) {
   constexpr char kDigits[] = "0123456789abcdef";
@@ -100,7 +70,7 @@ std::string Escape(absl::string_view text) {
     const bool is_at_an_end = at == 0 || at + 1 == text.size();
     if (point.value == '\\') {
       escaped += "\\\\";
-    } else if (point.bytes == 0 || IsIn(point.value, kUnprintable) ||
+    } else if (point.bytes == 0 || IsUnprintable(point.value) ||
                (point.value == ' ' && is_at_an_end)) {
       for (size_t i = 0; i < bytes; ++i) AppendByte(escaped, text[at + i]);
     } else {
@@ -119,8 +89,8 @@ std::string EscapeUnprintable(
     const CodePoint point = FirstCodePoint(text);
     const absl::string_view bytes =
         text.substr(0, std::max<size_t>(point.bytes, 1));
-    const bool is_kept = point.bytes > 0 && (point.value == '\n' ||
-                                             !IsIn(point.value, kUnprintable));
+    const bool is_kept =
+        point.bytes > 0 && (point.value == '\n' || !IsUnprintable(point.value));
     escaped += is_kept ? std::string(bytes) : escape(bytes);
     text.remove_prefix(bytes.size());
   }
@@ -164,7 +134,9 @@ size_t DisplayWidth(absl::string_view text) {
   size_t width = 0;
   while (!text.empty()) {
     const CodePoint point = FirstCodePoint(text);
-    width += IsIn(point.value, kWide) ? 2 : 1;
+    width += point.value < 0x80
+                 ? 1
+                 : static_cast<size_t>(utf8proc_charwidth(point.value));
     text.remove_prefix(std::max<size_t>(point.bytes, 1));
   }
   return width;

@@ -45,6 +45,7 @@ constexpr Exception kExceptions[] = {
     {"engine/base/check.cc", "cstdio"},
     {"engine/base/check.cc", "cstdlib"},
     {"engine/base/check.cc", "iostream"},
+    {"engine/base/checksum.cc", "xxhash.h"},  // a pure function
 };
 
 // Time, threads, chance and hash order, for which the simulator has its own.

@@ -54,6 +54,8 @@ def cachalot_deps():
         "openssl",
         "remote_coverage_tools",
         "rules_cc",
+        "utf8proc",
+        "xxhash",
         "zstd",
     ])
     for name, path in _BAZEL_RULES.items():

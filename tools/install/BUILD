@@ -55,6 +55,8 @@ cc_binary(
         "-labsl_time_zone",
         "-lcrypto",
         "-lssl",
+        "-lutf8proc",
+        "-lxxhash",
         "-lzstd",
         "-pthread",
     ],

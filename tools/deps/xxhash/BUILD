@@ -1,0 +1,7 @@
+# Of libxxhash-dev.
+
+cc_library(
+    name = "xxhash",
+    linkopts = ["-lxxhash"],
+    visibility = ["//visibility:public"],
+)
