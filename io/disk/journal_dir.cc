@@ -357,6 +357,25 @@ absl::Status JournalDir::Save(absl::Span<const StateChange> changes) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> JournalDir::NoticeRemoval() {
+  if (fork_guard_.IsForked()) return false;
+  const bool is_gone =
+      IsRemoved(directory_.get()) ||
+      (file_ != 0 &&
+       faccessat(directory_.get(), NameOf(file_).c_str(), F_OK, 0) != 0 &&
+       errno == ENOENT);
+  if (!is_gone) return false;
+  GiveUpSuccessor();
+  journal_.NoteFailed();
+  if (IsRemoved(directory_.get())) {
+    absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path_);
+    if (!directory.ok()) return directory.status();
+    directory_ = *std::move(directory);
+  }
+  file_ = 0;
+  return true;
+}
+
 // The size is on the disk before a record is written: see kJournalRoomBytes.
 absl::Status JournalDir::MakeRoom(const JournalWrite& write) {
   const uint64_t before = output_.size;

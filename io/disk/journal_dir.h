@@ -86,6 +86,10 @@ class JournalDir {
   // error it writes the whole state to a new one, since nobody knows what
   // became of the last one.
   absl::Status Save(absl::Span<const StateChange> changes);
+  // If the current file was removed, the next Save() writes the whole state to
+  // a new one, in the directory that is at its path now. True if so. REQUIRES:
+  // this process has locked that directory. Errors: those of Open().
+  absl::StatusOr<bool> NoticeRemoval();
   // Waits until the next file is written, if one is on its way: the next Save()
   // goes over to it. For tests.
   void AwaitSuccessor();
@@ -147,7 +151,7 @@ class JournalDir {
 
   const std::string path_;
   const bool syncs_;
-  const FileDescriptor directory_;
+  FileDescriptor directory_;
   const ForkGuard fork_guard_;
   Journal journal_;
   // The number of the file that has the state; 0: there is none.

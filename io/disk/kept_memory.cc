@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <optional>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -167,12 +168,35 @@ absl::StatusOr<std::shared_ptr<JournalDir>> OpenJournal(
   return journal;
 }
 
+// Writes again what somebody has removed under this process. `journal` may be
+// null; it is written by its next save.
+absl::Status RestoreFiles(StateDir& state, JournalDir* journal, Logger* log) {
+  const absl::StatusOr<bool> memory = state.Restore();
+  if (!memory.ok()) return memory.status();
+  absl::StatusOr<bool> entries = false;
+  if (journal != nullptr) entries = journal->NoticeRemoval();
+  if (!entries.ok()) return entries.status();
+  if (!*memory && !*entries) return absl::OkStatus();
+  LogTo(log, LogEvent::kFilesRestored, [&] {
+    return LogText{absl::StrCat("files in ", Escape(state.path()),
+                                " were removed, and this member writes them "
+                                "again; find out what removes them"),
+                   {{"path", state.path()}}};
+  });
+  return absl::OkStatus();
+}
+
 // What saves the changes of a process that keeps its log.
 std::function<absl::Status(absl::Span<const StateChange>)> SaveAll(
-    std::shared_ptr<StateDir> state, std::shared_ptr<JournalDir> journal) {
-  return [state = std::move(state),
-          journal = std::move(journal)](absl::Span<const StateChange> changes) {
+    std::shared_ptr<StateDir> state, std::shared_ptr<JournalDir> journal,
+    std::shared_ptr<Logger> log) {
+  return [state = std::move(state), journal = std::move(journal),
+          log = std::move(log)](absl::Span<const StateChange> changes) {
+    // The journal takes the changes even if they cannot be written now.
+    const absl::Status restored =
+        RestoreFiles(*state, journal.get(), log.get());
     absl::Status saved = journal->Save(changes);
+    if (!restored.ok()) return restored;
     if (!saved.ok() || journal->state().memory == state->memory()) {
       return saved;
     }
@@ -183,11 +207,15 @@ std::function<absl::Status(absl::Span<const StateChange>)> SaveAll(
 
 // What saves the memories of one that does not.
 std::function<absl::Status(absl::Span<const StateChange>)> SaveMemories(
-    std::shared_ptr<StateDir> state) {
-  return [state = std::move(state),
-          memory = Memory()](absl::Span<const StateChange> changes) mutable {
-    if (!changes.empty()) memory = *changes.back().memory;
-    return state->Save(memory);
+    std::shared_ptr<StateDir> state, std::shared_ptr<Logger> log) {
+  return [state = std::move(state), log = std::move(log),
+          unsaved = std::optional<Memory>()](
+             absl::Span<const StateChange> changes) mutable {
+    if (!changes.empty()) unsaved = *changes.back().memory;
+    absl::Status status = RestoreFiles(*state, nullptr, log.get());
+    if (status.ok() && unsaved.has_value()) status = state->Save(*unsaved);
+    if (status.ok()) unsaved.reset();
+    return status;
   };
 }
 
@@ -246,11 +274,12 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
     kept.saved = journal->state();
     TellLog(log.get(), *kept.saved, state->path());
   }
-  absl::StatusOr<std::unique_ptr<SaveWriter>> writer =
-      SaveWriter::Create({.write = journal != nullptr ? SaveAll(state, journal)
-                                                      : SaveMemories(state),
-                          .log = std::move(log),
-                          .on_failed_sync = choice.on_failed_sync});
+  absl::StatusOr<std::unique_ptr<SaveWriter>> writer = SaveWriter::Create(
+      {.write = journal != nullptr ? SaveAll(state, journal, log)
+                                   : SaveMemories(state, log),
+       .log = log,
+       .on_failed_sync = choice.on_failed_sync,
+       .idle_write = absl::Seconds(2)});
   if (!writer.ok()) return writer.status();
   kept.writer = *std::move(writer);
   return kept;

@@ -82,9 +82,12 @@ void SaveWriter::State::Run() {
     if (trouble.has_value()) {
       has_changed.wait_for(lock, absl::ToChronoNanoseconds(trouble->wait),
                            [this] { return is_stopping; });
-    } else {
-      has_changed.wait(lock,
-                       [this] { return pending.has_value() || is_stopping; });
+    } else if (!has_changed.wait_for(
+                   lock, absl::ToChronoNanoseconds(options.idle_write),
+                   [this] { return pending.has_value() || is_stopping; })) {
+      lock.unlock();
+      options.write({}).IgnoreError();
+      continue;
     }
     const bool is_last_try = is_stopping;
     if (!pending.has_value()) break;

@@ -45,6 +45,9 @@ class SaveWriter {
     absl::Duration retry_max = absl::Seconds(10);
     // How often the log repeats that nothing can be saved.
     absl::Duration repeat = absl::Minutes(1);
+    // After so long without a save, `write` is called without changes, so that
+    // it can look after its files. Its result is ignored: nothing waits for it.
+    absl::Duration idle_write = absl::Hours(24);
   };
 
   // Errors: ResourceExhausted (no thread).

@@ -210,6 +210,31 @@ absl::Status StateDir::Save(const Memory& memory) {
                                  Escape(path_), ": ", saved.message()));
 }
 
+absl::StatusOr<bool> StateDir::Restore() {
+  const auto has_memory = [](const FileDescriptor& directory) {
+    return faccessat(directory.get(), kFile, F_OK, 0) == 0 || errno != ENOENT;
+  };
+  if (fork_guard_.IsForked() || has_memory(directory_)) return false;
+  if (IsRemoved(directory_.get())) {
+    absl::StatusOr<FileDescriptor> directory = OpenOrMake(path_);
+    if (!directory.ok()) return directory.status();
+    absl::StatusOr<std::unique_ptr<DirectoryLock>> lock =
+        DirectoryLock::Take(directory->get(), Escape(path_));
+    if (!lock.ok()) return lock.status();
+    if (has_memory(*directory)) {
+      return absl::AlreadyExistsError(
+          absl::StrCat(Escape(path_),
+                       " was replaced by another state directory while this "
+                       "member ran; remove it, or restart the member"));
+    }
+    directory_ = *std::move(directory);
+    lock_ = *std::move(lock);
+  }
+  const absl::Status saved = Save(memory_);
+  if (!saved.ok()) return saved;
+  return true;
+}
+
 // The usual way to replace a file (Pillai and others, "All File Systems Are Not
 // Created Equal", OSDI 2014): the new bytes are on the disk before the name
 // leads to them, and the name is before anybody is told. After an fsync that

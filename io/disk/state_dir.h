@@ -56,6 +56,10 @@ class StateDir {
   // DiskError(). It may be tried again.
   absl::Status Save(const Memory& memory);
 
+  // Writes the memory again if its file was removed, in a new directory if that
+  // was removed too. True if it did. Errors: those of Open() and Save().
+  absl::StatusOr<bool> Restore();
+
  private:
   StateDir(std::string path, std::string cluster_name, FileDescriptor directory,
            std::unique_ptr<DirectoryLock> lock)
@@ -69,8 +73,8 @@ class StateDir {
 
   const std::string path_;
   const std::string cluster_name_;
-  const FileDescriptor directory_;
-  const std::unique_ptr<DirectoryLock> lock_;
+  FileDescriptor directory_;
+  std::unique_ptr<DirectoryLock> lock_;
   const ForkGuard fork_guard_;
   Memory memory_;
 };

@@ -1,6 +1,7 @@
 #include "io/local/server.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,6 +23,7 @@
 #include "io/local/listener.h"
 #include "io/local/protocol.h"
 #include "io/os/descriptors.h"
+#include "io/os/escape.h"
 #include "io/os/frame_reader.h"
 #include "io/os/frame_writer.h"
 #include "io/os/unshared.h"
@@ -523,6 +525,7 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
       buffer_(kReadBytesMax) {
   service_->set_on_turn_ended([this] {
     if (remote_ != nullptr) LookAtRemote();
+    if (listener_.is_open()) RestoreFile();
     Flush();
   });
 }
@@ -577,6 +580,28 @@ void LocalServer::Watch(uint32_t events) {
   if (watched_ == events) return;
   watched_ = events;
   service_->loop()->Modify(listener_.get(), events);
+}
+
+void LocalServer::RestoreFile() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < look_for_file_at_) return;
+  look_for_file_at_ = now + std::chrono::seconds(2);
+  if (FileAt(options_.path) != 0) return;
+  const absl::StatusOr<FileDescriptor> socket =
+      ListenAt(options_.path, options_.group);
+  if (!socket.ok()) return;  // its folder may come back later
+  // The acceptor keeps the number of the descriptor.
+  service_->loop()->Remove(listener_.get());
+  dup3(socket->get(), listener_.get(), O_CLOEXEC);
+  CloseInChildren(listener_.get());
+  service_->loop()->Add(listener_.get(), watched_, this).IgnoreError();
+  file_ = FileAt(options_.path);
+  LogTo(options_.log, LogEvent::kFilesRestored, [&] {
+    return LogText{absl::StrCat("the socket ", Escape(options_.path),
+                                " was removed, and this member has created it "
+                                "again; find out what removes it"),
+                   {{"path", options_.path}}};
+  });
 }
 
 // Programs that connect and say nothing cannot shut others out.

@@ -111,6 +111,8 @@ class LocalServer : private EventLoop::Handler {
 
   void OnReady(uint32_t events) override;  // of the listener
   void Watch(uint32_t events);
+  // Listens again if the socket's file was removed.
+  void RestoreFile();
   bool IsWelcome(const Peer& peer) const;
   // Closes the one of that kind that has been idle for longest; false if none
   // is.
@@ -146,7 +148,8 @@ class LocalServer : private EventLoop::Handler {
 
   LocalServerOptions options_;
   const FileDescriptor listener_;
-  const ino_t file_;  // the socket's file, which another agent may replace
+  ino_t file_;  // the socket's file, which another agent may replace
+  std::chrono::steady_clock::time_point look_for_file_at_;
   LockService* const service_;
   Acceptor acceptor_;
   const size_t connections_max_;

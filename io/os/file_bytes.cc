@@ -100,4 +100,9 @@ void SyncParent(const std::string& path) {
   if (directory.is_open()) fsync(directory.get());
 }
 
+bool IsRemoved(int fd) {
+  struct stat status;
+  return fstat(fd, &status) == 0 && status.st_nlink == 0;
+}
+
 }  // namespace cachalot

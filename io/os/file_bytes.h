@@ -40,6 +40,9 @@ absl::Status WriteBytes(int fd, uint64_t offset, absl::string_view bytes,
 // nothing that could be done.
 void SyncParent(const std::string& path);
 
+// Whether the open file or directory has no name any more.
+bool IsRemoved(int fd);
+
 }  // namespace cachalot
 
 #endif  // IO_OS_FILE_BYTES_H_

@@ -102,6 +102,7 @@ constexpr LogEventInfo kEvents[] = {
      "reason, address, repeats, others"},
     {kDurabilityReduced, kWarning, "durability_reduced",
      "voters, voters_without_log"},
+    {kFilesRestored, kError, "files_restored", "path"},
 };
 
 }  // namespace

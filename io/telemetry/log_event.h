@@ -93,6 +93,7 @@ enum class LogEvent : uint8_t {
   kAccessDenied,
   // Since 0.9.0. New events go to the end, so that no value changes.
   kDurabilityReduced,
+  kFilesRestored,
 };
 
 struct LogEventInfo {

@@ -147,3 +147,12 @@ sh_test(
         "//tools:cachalot",
     ],
 )
+
+sh_test(
+    name = "operations_test",
+    srcs = ["operations_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+    ],
+)
