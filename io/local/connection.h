@@ -39,6 +39,8 @@ class LocalServer::Connection
     return in_flight_ == 0 && acquires_.empty() && grants_.empty() &&
            awaited_.empty() && writer_.empty();
   }
+  // It is beyond the server's limit, and may only read.
+  void MarkSpare() { is_spare_ = true; }
   // Rises with what any connection says.
   uint64_t spoke_at() const { return spoke_at_; }
   bool is_remote() const { return secure_ != nullptr; }
@@ -102,6 +104,7 @@ class LocalServer::Connection
   const std::unique_ptr<SecureStream> secure_;
   const Address from_;
   bool is_closed_ = false;
+  bool is_spare_ = false;
   bool is_flush_due_ = false;
   uint32_t watched_ = EPOLLIN;
   FrameReader reader_;

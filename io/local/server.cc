@@ -33,8 +33,9 @@
 namespace cachalot {
 namespace {
 
-// Or less: a share of the descriptors.
-constexpr size_t kConnectionsMax = 1024;
+// Connections beyond the limit, which may only read: a full agent still answers
+// probes, and says that it is full.
+constexpr size_t kSpareConnections = 4;
 // For so long the listener is left alone when nobody can be taken or refused.
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 constexpr size_t kRequestsInFlightMax = limits::kRequestsPerSessionMax;
@@ -53,6 +54,13 @@ std::string InWords(const LockLoss& loss) {
   std::string words = LossReasonName(loss.reason);
   if (!loss.text.empty()) absl::StrAppend(&words, " (", loss.text, ")");
   return words;
+}
+
+bool IsBriefRead(LocalOperation operation) {
+  using enum LocalOperation;
+  return operation == kStatus || operation == kListMembers ||
+         operation == kListLocks || operation == kListWaiters ||
+         operation == kGet;
 }
 
 // A holder may see its lease end a moment before the cluster extends it.
@@ -123,6 +131,13 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
   }
   if (auto denial = server_->FindDenial(*caller_, from_, request)) {
     return Reply(id, *std::move(denial));
+  }
+  if (is_spare_ && !IsBriefRead(request.operation)) {
+    server_->NoteFull();
+    // Other requests are about locks, and their senders connect again.
+    if (request.operation != LocalOperation::kAcquire) return Close();
+    return Reply(id,
+                 {.outcome = Outcome::kBusy, .text = server_->DescribeFull()});
   }
   const auto claim = [&request]() -> HeldClaim {
     return {.key = std::move(request.key),
@@ -405,9 +420,11 @@ void LocalServer::Connection::TellStatus(uint64_t id) {
   Measures& measures = reply.status->measures;
   measures.denied = server_->denied_;
   measures.clients = static_cast<int64_t>(server_->connections_.size());
+  measures.clients_refused = server_->refused_;
   if (server_->remote_ != nullptr) {
-    measures.clients_refused = server_->remote_->refused();
+    measures.clients_refused += server_->remote_->refused();
   }
+  if (is_spare_) reply.status->problems.push_back(server_->DescribeFull());
   Reply(std::move(reply));
 }
 
@@ -520,8 +537,7 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
       file_(FileAt(options_.path)),
       service_(service),
       acceptor_(listener_.get()),
-      connections_max_(
-          std::min(kConnectionsMax, ShareDescriptors(DescriptorsMax()).local)),
+      connections_max_(ShareDescriptors(DescriptorsMax()).local),
       buffer_(kReadBytesMax) {
   service_->set_on_turn_ended([this] {
     if (remote_ != nullptr) LookAtRemote();
@@ -549,11 +565,33 @@ void LocalServer::OnReady(uint32_t) {
     accept_at_ = std::chrono::steady_clock::now() + kAcceptPause;
   }
   if (!socket.is_open()) return;
-  const bool is_full = connections_.size() - remote_count_ >= connections_max_;
-  if (is_full && !PushOutIdle(/*is_remote=*/false)) return;
+  if (IsFull()) PushOutIdle(/*is_remote=*/false);
+  if (connections_.size() - remote_count_ >=
+      connections_max_ + kSpareConnections) {
+    return NoteFull();
+  }
   const absl::StatusOr<Peer> peer = GetPeer(socket.get());
   if (!peer.ok() || !IsWelcome(*peer)) return;
-  Add(std::make_shared<Connection>(this, std::move(socket), Caller::Of(*peer)));
+  const auto connection =
+      std::make_shared<Connection>(this, std::move(socket), Caller::Of(*peer));
+  if (IsFull()) connection->MarkSpare();
+  Add(connection);
+}
+
+bool LocalServer::IsFull() const {
+  return connections_.size() - remote_count_ >= connections_max_;
+}
+
+std::string LocalServer::DescribeFull() const {
+  return absl::StrCat("the agent is full: all of its ", connections_max_,
+                      " local connections are in use; raise its limit of open "
+                      "files (LimitNOFILE, ulimit -n) and restart it");
+}
+
+void LocalServer::NoteFull() {
+  ++refused_;
+  denials_.Write(service_->ReadClock().fast, LogEvent::kDescriptorsShort,
+                 Address(), [&] { return WithReason("", DescribeFull()); });
 }
 
 bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {

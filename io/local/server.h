@@ -117,6 +117,10 @@ class LocalServer : private EventLoop::Handler {
   // Closes the one of that kind that has been idle for longest; false if none
   // is.
   bool PushOutIdle(bool is_remote);
+  bool IsFull() const;  // of local connections
+  std::string DescribeFull() const;
+  // A program was refused because the agent is full.
+  void NoteFull();
   bool Add(const std::shared_ptr<Connection>& connection);
   void Flush();
   void Forget(Connection* connection);
@@ -169,6 +173,7 @@ class LocalServer : private EventLoop::Handler {
   const AccessRules default_rules_ = AccessRules::Default();
   RateLimitedLog denials_{options_.log};
   int64_t denied_ = 0;
+  int64_t refused_ = 0;                     // by NoteFull()
   std::unique_ptr<RemoteListener> remote_;  // may be null
   size_t remote_count_ = 0;                 // of connections_
   size_t remote_max_ = 0;

@@ -30,7 +30,7 @@ struct Measures {
   int64_t stalls = 0;
   int64_t locks_lost = 0;
   int64_t denied = 0;           // requests, by the access rules
-  int64_t clients_refused = 0;  // of other machines, before any request
+  int64_t clients_refused = 0;  // for their certificates, or when full
   // These are of the present moment.
   int64_t waiting = 0;  // requests for locks
   int64_t clients = 0;  // connections, of this machine and of others

@@ -4,6 +4,7 @@
 import os
 import pathlib
 import shutil
+import subprocess
 import tempfile
 import unittest
 
@@ -51,6 +52,30 @@ class OperationsTest(unittest.TestCase):
         os.unlink(agent.socket)
         await_true("the state", (self.data / "memory").exists)
         agent.await_grants()
+
+    def test_a_full_agent_says_so_and_stays_healthy(self):
+        limited = self.folder / "limited"
+        limited.write_text(f'#!/bin/sh\nulimit -n 64\nexec {PROGRAM} "$@"\n')
+        limited.chmod(0o700)
+        agent = self.start("--state-dir", self.data, program=limited)
+        agent.program = PROGRAM
+        agent.run("try", "k", "--ttl", "1h")
+        waiters = [
+            subprocess.Popen(agent.command("lock", "k"), stdout=subprocess.PIPE, text=True)
+            for _ in range(16)
+        ]
+
+        def is_full():
+            # A connection that has not spoken yet may be closed for another one.
+            for place, waiter in enumerate(waiters):
+                if waiter.poll() is not None:
+                    waiters[place] = subprocess.Popen(waiter.args, stdout=subprocess.DEVNULL)
+            return "is full" in agent.run("try", "other").stdout
+
+        self.addCleanup(lambda: [(waiter.kill(), waiter.communicate()) for waiter in waiters])
+        await_true("a refusal", is_full)
+        await_true("the problem", lambda: "is full" in agent.run("status").stdout)
+        await_true("the log", lambda: "descriptors_short" in self.log())
 
 
 if __name__ == "__main__":

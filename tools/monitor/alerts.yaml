@@ -86,6 +86,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} runs out of descriptors"
           action: "Raise LimitNOFILE."
+      - alert: CachalotRefusesClients
+        expr: increase(cachalot_clients_refused_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses clients"
+          action: "Read its log. If it is full, raise LimitNOFILE."
       - alert: CachalotCertificateEnds
         expr: cachalot_certificate_end_time_seconds - time() < 14 * 86400
         for: 10m
