@@ -399,23 +399,26 @@ void Driver::TellRefusals(const Address& from, const NodeStats& before) {
   struct Reason {
     uint64_t NodeStats::*counter;
     const char* text;
+    // Correct members cause it, too, while they start or restart.
+    bool may_be_race = false;
   };
   static constexpr Reason kReasons[] = {
       {&NodeStats::undecodable, "not a message, or beyond a limit"},
       {&NodeStats::other_version, "of another protocol version"},
       {&NodeStats::other_cluster, "of another cluster"},
       {&NodeStats::other_name, "of a cluster of another name"},
-      {&NodeStats::misaddressed, "for another node"},
+      {&NodeStats::misaddressed, "for another node", true},
       {&NodeStats::impersonations, "in the name of another node"},
-      {&NodeStats::unasked, "an answer to nothing that was asked"},
+      {&NodeStats::unasked, "an answer to nothing that was asked", true},
       {&NodeStats::lists_in_datagrams, "a member list in a datagram"},
-      {&NodeStats::strangers, "of a node without a cluster"},
+      {&NodeStats::strangers, "of a node without a cluster", true},
       {&NodeStats::implausible, "numbers that no node has"},
   };
   if (!Logs(log_.get(), LogEvent::kStrangerRefused)) return;
   const NodeStats& now = node_->stats();
   for (const Reason& reason : kReasons) {
     if (now.*reason.counter == before.*reason.counter) continue;
+    if (reason.may_be_race && transport_->is_secure()) continue;
     refusals_->WriteOncePerHost(
         now_.fast, LogEvent::kStrangerRefused, from, [&] {
           return LogText{absl::StrCat("refused a message from ",

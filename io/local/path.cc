@@ -68,7 +68,11 @@ absl::Status CheckFolder(const std::string& folder,
   if (!S_ISDIR(status.st_mode)) return Unsafe(folder, "it is not a folder");
   const uid_t owner = status.st_uid;
   if (owner != 0 && owner != geteuid() && owner != trusted_user) {
-    return Unsafe(folder, absl::StrCat("it belongs to user ", owner));
+    return Unsafe(
+        folder,
+        absl::StrCat("it belongs to user ", owner,
+                     "; if that user runs your agent, pass --agent-user ",
+                     owner, " to its clients"));
   }
   const bool others_write = (status.st_mode & (S_IWGRP | S_IWOTH)) != 0;
   const bool is_sticky = !is_ours && (status.st_mode & S_ISVTX) != 0;

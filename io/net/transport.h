@@ -137,6 +137,8 @@ class Transport : private EventLoop::Handler, private Link::Watcher {
   // kind.
   void UseSecurity(std::shared_ptr<const StreamSecurity> security);
 
+  // Whether only holders of a key or a certificate are heard.
+  bool is_secure() const { return options_.security != nullptr; }
   // Null unless it speaks with certificates.
   const Certificates* certificates() const {
     return options_.security == nullptr ? nullptr

@@ -83,21 +83,15 @@ std::string DescribeOutage(const Outage& outage) {
       break;
   }
   return absl::StrCat(
-      "the majority of the voters is lost: ", outage.missing.size(), " of ",
-      outage.voters, outage.missing.size() == 1 ? " does" : " do",
+      kQuorumLost, ": ", outage.missing.size(), " of ", outage.voters,
+      outage.missing.size() == 1 ? " does" : " do",
       " not answer, and there has been no leader for ",
       Roughly(outage.leaderless), "; missing: ", DescribeMissing(outage), ". ",
       outage.hears_nobody
-          ? "This member hears no other: they are all gone, or it is cut off "
-            "from them; look at its network first. "
+          ? "This member hears no other: look at its network first. "
           : "",
-      "No lock is granted until a majority answers. Voters that are paused or "
-      "cut off come back by themselves when they run and are reached again. "
-      "Start again those that were killed: with their data directories the "
-      "cluster goes on. If too many had none, the founders found another one, "
-      "without the locks of this one. If some will never come back, see that "
-      "they are "
-      "gone, then type `cachalot recover` at one that is left");
+      "Start the missing voters again; if they are gone for good, see "
+      "`cachalot recover --help`");
 }
 
 std::string DescribeDurability(const Survival& survival) {

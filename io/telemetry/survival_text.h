@@ -20,6 +20,9 @@ std::string DescribeDurability(const Survival& survival);
 // Why no leader is known, and what to do about it, with escaped names. Empty
 // for Outage::Kind::kNone; at most kOutageTextBytesMax.
 std::string DescribeOutage(const Outage& outage);
+// How it begins for Outage::Kind::kMajorityLost.
+inline constexpr absl::string_view kQuorumLost =
+    "the majority of the voters is lost";
 inline constexpr size_t kOutageTextBytesMax = 3500;
 
 // "majority_lost". Stable: scripts may match it.

@@ -163,7 +163,14 @@ absl::StatusOr<std::optional<LocalReply>> AwaitGrant(
   bool is_told = false;
   while (true) {
     absl::StatusOr<LocalReply> reply = client.Receive(absl::ZeroDuration());
-    if (reply.ok() && reply->id == id) return *std::move(reply);
+    if (reply.ok() && reply->id == id) {
+      // The details were printed already.
+      std::string& text = reply->answer.text;
+      const size_t told = is_told ? absl::string_view(text).find(kQuorumLost)
+                                  : std::string::npos;
+      if (told != std::string::npos) text.resize(told + kQuorumLost.size());
+      return *std::move(reply);
+    }
     if (reply.ok()) {
       if (!awaits_status || reply->id != status_id) continue;
       awaits_status = false;
