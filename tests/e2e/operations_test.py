@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.released.survey import Agent, await_true
+from tests.released.survey import Agent, await_true, output_of
 
 PROGRAM = os.path.abspath("tools/cachalot")
 
@@ -76,6 +76,20 @@ class OperationsTest(unittest.TestCase):
         await_true("a refusal", is_full)
         await_true("the problem", lambda: "is full" in agent.run("status").stdout)
         await_true("the log", lambda: "descriptors_short" in self.log())
+
+    def test_top_counts_a_queue_once_and_folds_writes(self):
+        agent = self.start("--state-dir", self.data)
+        for value in "abc":
+            self.store(agent, value)
+        for owner in "ab":
+            agent.run("try", "shared", "--mode", "shared", "--owner", owner, "--ttl", "1h")
+        waiter = self.enterContext(subprocess.Popen(agent.command("lock", "shared")))
+        self.addCleanup(waiter.kill)
+        await_true("the waiter", lambda: agent.ask("why", "shared")["waiters"])
+        lines = output_of(PROGRAM, "top", "--agent", agent.socket).splitlines()
+        counts = [line.split()[1] for line in lines if line.startswith("shared ")]
+        self.assertEqual((len(counts), counts.count("1")), (2, 1), lines)
+        self.assertEqual(sum("value-set" in line for line in lines), 1, lines)
 
 
 if __name__ == "__main__":

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <tuple>
 
 #include "absl/algorithm/container.h"
@@ -90,10 +91,13 @@ std::string Draw(Overview view, size_t rows) {
                  MemberStateName(member.state), member.address.ToString()});
   }
   Table locks({"KEY", "WAITERS", "LEASE", "HOLDER", "OWNER"});
+  std::set<std::string> counted;  // a shared lock has a row for each holder
   for (const LockInfo& lock : view.locks) {
-    locks.Add({Escape(lock.key), absl::StrCat(lock.waiters),
-               Words(lock.lease_remaining), Escape(lock.holder_name),
-               Escape(lock.owner)});
+    locks.Add(
+        {Escape(lock.key),
+         counted.insert(lock.key).second ? absl::StrCat(lock.waiters) : "",
+         Words(lock.lease_remaining), Escape(lock.holder_name),
+         Escape(lock.owner)});
   }
   Table events({"AGO", "EVENT", "KEY", "MEMBER", "REASON"});
   for (const LockEvent& event : view.events) {
@@ -189,6 +193,12 @@ void OverviewReader::ReadEvents(const std::string& prefix, Overview& view) {
     const bool is_cut_off = news.next.place.index.value() < end;
     if (news.missed || (is_cut_off && !view.events.empty())) break;
     view.events.assign(news.events.rbegin(), news.events.rend());
+    // A cron job writes at every tick: only the latest write of a key is shown.
+    std::set<std::string> written;
+    std::erase_if(view.events, [&written](const LockEvent& event) {
+      return event.kind == LockEvent::Kind::kValueSet &&
+             !written.insert(event.key).second;
+    });
     if (back >= end || view.events.size() >= Overview::kEventsMax) break;
   }
   view.events.resize(std::min(view.events.size(), Overview::kEventsMax));

@@ -124,7 +124,9 @@ function show(view) {
   setText(element("voters"), `${view.voters_alive} of ${view.voters}`);
   setText(element("survives"), view.deaths === 1 ? "1 death" : `${view.deaths} deaths`);
   setText(element("term"), view.term);
-  fill("locks", view.locks, {"Key": link, ...HOLDER, "Waiters": (lock) => lock.waiters, "Note": remark},
+  // A shared lock has a row for each holder, and one queue.
+  const waiters = (lock, place) => (view.locks[place - 1]?.key === lock.key ? "" : lock.waiters);
+  fill("locks", view.locks, {"Key": link, ...HOLDER, "Waiters": waiters, "Note": remark},
        (lock) => lock.revoked);
   element("more").hidden = !view.more;
   fill("members", view.members, {
