@@ -359,6 +359,9 @@ class BrowserTest(unittest.TestCase):
         trace = cachalot("replay", pod.record, "--until-token", token, "--trace")
         self.assertIn("try past", trace)
         self.assertNotIn("release past", trace)
+        trace = cachalot("replay", pod.record, "--until-token", token, "--last", "1ms", "--trace")
+        self.assertNotIn("release past", trace)
+        self.assertIn("is older", cachalot("replay", pod.record, "--until-token", "5", code=2))
         page = FOLDER / "replay.html"
         said = cachalot("replay", *(each.record for each in PODS), "--last", "20s", "--html", page)
         self.assertIn("all actions are as they were recorded", said)

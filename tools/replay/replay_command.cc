@@ -38,6 +38,8 @@ class Replays : private sim::Scene, private Observer {
   absl::Status Run();
   // `result`: of Run().
   absl::Status Report(absl::Status result);
+  // Of the last step that was replayed.
+  absl::Time time() const { return now_; }
 
  private:
   struct Member {
@@ -145,7 +147,10 @@ absl::Status Replays::Run() {
     const absl::Status status = Step(*member);
     if (!status.ok()) return status;
     if (has_token_) {
-      if (is_shown_ && member->steps > 1) return status;
+      const FencingToken base = member->replay->node()->identity().token_base;
+      if (is_shown_ && member->steps > 1 &&
+          arguments_.until_token > base.number())
+        return status;
       return absl::OutOfRangeError("that token is older than what is replayed");
     }
     if (draws() && shown_steps_ > kPageStepsMax) {
@@ -265,7 +270,20 @@ absl::Status Replays::WritePage(const absl::Status& result) {
 
 }  // namespace
 
-absl::Status RunReplay(const ReplayArguments& arguments) {
+absl::Status RunReplay(const ReplayArguments& given) {
+  ReplayArguments arguments = given;
+  if (given.until_token != 0 && given.last > absl::ZeroDuration()) {
+    // Only a replay finds the time of that grant.
+    Replays search({.directories = given.directories,
+                    .from = given.from,
+                    .until = given.until,
+                    .until_token = given.until_token});
+    absl::Status found = search.Open();
+    if (found.ok()) found = search.Run();
+    if (!found.ok()) return found;
+    arguments.from = std::max(given.from, search.time() - given.last);
+    arguments.last = absl::ZeroDuration();
+  }
   Replays replays(arguments);
   const absl::Status opened = replays.Open();
   return opened.ok() ? replays.Report(replays.Run()) : opened;
