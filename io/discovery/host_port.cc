@@ -78,7 +78,7 @@ absl::StatusOr<Address> ParseV6(absl::string_view text,
   in6_addr bytes;
   if (inet_pton(AF_INET6, std::string(host).c_str(), &bytes) != 1) {
     return BadForm(text, "what is between the brackets is no IPv6 address",
-                   "brackets are for IPv6 addresses only, as in [::1]:7946");
+                   "brackets are for addresses only, as in [::1]:7946");
   }
   Address address;
   std::copy(std::begin(bytes.s6_addr), std::end(bytes.s6_addr),
@@ -147,10 +147,11 @@ absl::Status CheckName(absl::string_view text, absl::string_view host) {
 absl::Status ReadHost(absl::string_view text, bool is_bracketed,
                       HostPort* result) {
   absl::StatusOr<Address> address = Address();
-  if (is_bracketed) {
-    address = ParseV6(text, result->host);
-  } else if (LooksLikeV4(result->host)) {
+  // Brackets may have either family, so that a template serves both.
+  if (LooksLikeV4(result->host)) {
     address = ParseV4(text, result->host);
+  } else if (is_bracketed) {
+    address = ParseV6(text, result->host);
   } else {
     return result->host.empty() ? absl::OkStatus()
                                 : CheckName(text, result->host);

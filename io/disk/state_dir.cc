@@ -62,6 +62,14 @@ absl::Status CheckOwner(const std::string& path, int directory) {
                                      ", and this process is of user ",
                                      geteuid(), "; \"chown\" it"));
   }
+  // Kubernetes opens a volume to the pod's fsGroup at each mount, and sets the
+  // set-group-ID bit. The directory is made private again.
+  const bool is_of_volume =
+      (status.st_mode & (S_ISGID | S_IWGRP | S_IWOTH)) == (S_ISGID | S_IWGRP);
+  if (is_of_volume && status.st_uid == geteuid() &&
+      fchmod(directory, S_ISGID | S_IRWXU) == 0) {
+    return absl::OkStatus();
+  }
   if ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
     return Unsafe(path,
                   absl::StrFormat("others may write to it (its mode is %04o); "

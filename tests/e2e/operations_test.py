@@ -91,6 +91,12 @@ class OperationsTest(unittest.TestCase):
         self.assertEqual((len(counts), counts.count("1")), (2, 1), lines)
         self.assertEqual(sum("value-set" in line for line in lines), 1, lines)
 
+    def test_a_directory_is_private_again_after_fsgroup_has_opened_it(self):
+        self.start("--data-dir", self.data).__exit__()
+        self.data.chmod(0o2770)
+        self.start("--data-dir", self.data)
+        self.assertEqual(self.data.stat().st_mode & 0o777, 0o700)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -57,7 +57,6 @@ spec:
         runAsUser: 7946
         runAsGroup: 7946
         fsGroup: 7946
-        # The agent refuses a directory that its group may write to.
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       affinity:
@@ -72,7 +71,7 @@ spec:
           command: [cachalot, agent]
           args:
             - --name=$(POD)
-            - --bind=$(POD_IP):7946
+            - --bind=[$(POD_IP)]:7946
             - --join=cachalot-members:7946
             - --founders=cachalot-0,cachalot-1,cachalot-2
             - --data-dir=/var/lib/cachalot/data
@@ -82,8 +81,8 @@ spec:
             - --key=/etc/cachalot/$(POD).key
             - --ca=/etc/cachalot/ca.pem
             - --crl=/etc/cachalot/crl.pem
-            - --clients=$(POD_IP):7947
-            - --http=$(POD_IP):7980
+            - --clients=[$(POD_IP)]:7947
+            - --http=[$(POD_IP)]:7980
             - --no-page
             - --log-format=json
           env:

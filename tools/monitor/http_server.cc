@@ -178,10 +178,16 @@ absl::Status HttpServer::Listen(const std::string& address) {
     errno = 0;
     return evhttp_bind_socket_with_handle(http_, host, place->port);
   };
-  // [::] takes IPv4, too, where there is IPv6 at all.
-  evhttp_bound_socket* bound =
-      bind(place->host.empty() ? "::" : place->host.c_str());
-  if (bound == nullptr && place->host.empty()) bound = bind("0.0.0.0");
+  // libevent leaves it to net.ipv6.bindv6only whether [::] takes IPv4, too.
+  evhttp_bound_socket* bound = nullptr;
+  if (place->host.empty()) {
+    absl::StatusOr<FileDescriptor> both = BindListener({.port = place->port});
+    if (both.ok())
+      bound = evhttp_accept_socket_with_handle(http_, both->Release());
+  }
+  if (bound == nullptr) {
+    bound = bind(place->host.empty() ? "0.0.0.0" : place->host.c_str());
+  }
   if (bound == nullptr) {
     const bool is_found =
         errno == EADDRINUSE || errno == EADDRNOTAVAIL || errno == EACCES;
