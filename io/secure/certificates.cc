@@ -68,13 +68,27 @@ std::string DescribeFailure(X509_STORE_CTX* check, absl::Time now) {
   }
 }
 
+std::string FirstDnsNameOf(const X509* certificate) {
+  auto* const names = static_cast<GENERAL_NAMES*>(
+      X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
+  std::string first;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names) && first.empty(); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names, i);
+    if (name->type != GEN_DNS) continue;
+    const unsigned char* const bytes = ASN1_STRING_get0_data(name->d.dNSName);
+    first.assign(bytes, bytes + ASN1_STRING_length(name->d.dNSName));
+  }
+  GENERAL_NAMES_free(names);
+  return first.size() <= limits::kNameBytesMax ? first : "";
+}
+
 }  // namespace
 
 std::string CommonNameOf(const X509* certificate) {
   const X509_NAME* const subject = X509_get_subject_name(certificate);
   const int place = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  if (place < 0 ||
-      X509_NAME_get_index_by_NID(subject, NID_commonName, place) >= 0) {
+  if (place < 0) return FirstDnsNameOf(certificate);
+  if (X509_NAME_get_index_by_NID(subject, NID_commonName, place) >= 0) {
     return "";
   }
   unsigned char* bytes = nullptr;
@@ -208,7 +222,8 @@ Certified Certificates::Verify(X509* certificate, STACK_OF(X509) * others,
     result.problem = DescribeFailure(check, now);
   } else if (result.name.empty()) {
     result.error = X509_V_ERR_CERT_REJECTED;
-    result.problem = "needs one common name (CN) of up to 64 bytes";
+    result.problem =
+        "needs one common name (CN) of up to 64 bytes, or a DNS name";
   } else {
     for (int i = 0; i < sk_X509_num(chain); ++i) {
       result.end = std::min(

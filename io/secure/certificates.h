@@ -28,7 +28,8 @@ struct Certified {
   std::string problem;  // with `error`: "has expired ..."
 };
 
-// Empty unless it has exactly one, which a member may have.
+// Without a common name, its first DNS name. Empty if it has several common
+// names, or one that no member may have.
 std::string CommonNameOf(const X509* certificate);
 // NodeOptions::id_mark of the member of this name. Not 0.
 uint64_t IdMarkOf(absl::string_view name);

@@ -97,6 +97,24 @@ class OperationsTest(unittest.TestCase):
         self.start("--data-dir", self.data)
         self.assertEqual(self.data.stat().st_mode & 0o777, 0o700)
 
+    def test_a_certificate_may_have_its_name_as_a_dns_name(self):
+        output_of(PROGRAM, "cert", "ca", "--dir", self.folder)
+        ca, key, cert = (self.folder / name for name in ("ca.pem", "n1.key", "n1.pem"))
+        output_of(
+            *"openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes".split(),
+            *"-subj /O=example -addext subjectAltName=IP:10.0.0.1,DNS:n1,DNS:locks".split(),
+            *"-addext extendedKeyUsage=serverAuth,clientAuth".split(),
+            *("-CA", ca, "-CAkey", self.folder / "ca.key", "-keyout", key, "-out", cert),
+        )
+        self.start("--state-dir", self.data, "--cert", cert, "--key", key, "--ca", ca)
+
+    def test_a_revocation_list_has_its_number_and_its_authority(self):
+        for words in (["ca"], ["client", "web"], ["revoke", "web"]):
+            output_of(PROGRAM, "cert", *words, "--dir", self.folder)
+        text = output_of("openssl", "crl", "-noout", "-text", "-in", self.folder / "crl.pem")
+        self.assertRegex(text, r"CRL Number: *\n *2\n")
+        self.assertIn("Authority Key Identifier", text)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -114,8 +114,29 @@ absl::StatusOr<Signer> LoadAuthority(const CertificateFiles& files) {
                    status.ok() ? "ca.key does not fit" : status.message()));
 }
 
+// The extensions that RFC 5280, 5.2 requires: the next number, and the
+// authority's key.
+void Extend(X509_CRL* list, X509* authority) {
+  auto* const last = static_cast<ASN1_INTEGER*>(
+      X509_CRL_get_ext_d2i(list, NID_crl_number, nullptr, nullptr));
+  ASN1_INTEGER* const number = ASN1_INTEGER_new();
+  ASN1_INTEGER_set(number, last == nullptr ? 1 : ASN1_INTEGER_get(last) + 1);
+  AUTHORITY_KEYID* const key = AUTHORITY_KEYID_new();
+  key->keyid = ASN1_OCTET_STRING_dup(X509_get0_subject_key_id(authority));
+  const bool is_extended =
+      X509_CRL_add1_ext_i2d(list, NID_crl_number, number, 0,
+                            X509V3_ADD_REPLACE) == 1 &&
+      X509_CRL_add1_ext_i2d(list, NID_authority_key_identifier, key, 0,
+                            X509V3_ADD_REPLACE) == 1;
+  AUTHORITY_KEYID_free(key);
+  ASN1_INTEGER_free(number);
+  ASN1_INTEGER_free(last);
+  CHECK(is_extended);
+}
+
 absl::Status SignAndSave(X509_CRL* list, const Signer& authority,
                          const std::string& path) {
+  Extend(list, authority.certificate.get());
   ASN1_TIME* const now = ASN1_TIME_set(nullptr, time(nullptr));
   const bool is_signed =
       X509_CRL_set_version(list, X509_CRL_VERSION_2) == 1 &&
