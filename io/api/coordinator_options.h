@@ -154,6 +154,11 @@ struct CoordinatorOptions {
   // Ranks this member like `cachalot agent`: where such members vote, other
   // embedded members without a data directory do not.
   bool is_agent = false;
+  // The older form of `founders`. 1: found a cluster alone if no seed answers;
+  // 0: never found one. More: the seeds and this member are exactly so many,
+  // and found it together. Each member's name must then be empty, or its host
+  // in `seeds`.
+  std::optional<int> bootstrap_expect;
 };
 
 struct LockOptions {

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -14,6 +16,7 @@
 #include "absl/time/clock.h"
 #include "engine/locks/token_counter.h"
 #include "io/discovery/endpoints.h"
+#include "io/discovery/host_port.h"
 #include "io/discovery/local_network.h"
 #include "io/discovery/resolver.h"
 #include "io/discovery/seeds.h"
@@ -45,7 +48,8 @@ absl::Status CheckFounding(const CoordinatorOptions& options) {
         "majority, and nobody else: name them (--founders), or let people "
         "decide (--on-majority-loss wait)");
   }
-  if (!options.seeds.empty() || options.bootstrap || options.force_bootstrap ||
+  if (!options.seeds.empty() || options.bootstrap_expect > 0 ||
+      options.bootstrap || options.force_bootstrap ||
       !options.founders.empty()) {
     return absl::OkStatus();
   }
@@ -70,7 +74,9 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
       // Beside a memory of a cluster it says less.
       .bootstrap = options.bootstrap && !options.force_bootstrap,
       .force_bootstrap = options.force_bootstrap,
-      .is_own_seed = seeds.is_self_only,
+      .is_own_seed = options.bootstrap_expect.has_value()
+                         ? options.bootstrap_expect == 1
+                         : seeds.is_self_only,
       .memory = std::move(kept.memory),
       .keeps_log = kept.keeps_log,
       .is_agent = options.is_agent,
@@ -169,6 +175,35 @@ absl::Status TakeName(const std::string& certified,
       Escape(certified), ", but --name says ", Escape(options.name)));
 }
 
+// Turns `bootstrap_expect` into `founders`. Counting whoever turns up would let
+// two groups found two clusters, so the seeds must say who the founders are.
+absl::Status NameExpectedFounders(const Address& own,
+                                  const SeedAddresses& seeds,
+                                  CoordinatorOptions& options) {
+  const int expected = options.bootstrap_expect.value_or(0);
+  if (expected == 0 || (expected == 1 && options.founders.empty()))
+    return absl::OkStatus();
+  std::set<std::string> names;
+  if (options.name.empty()) {
+    names.insert(own.ToString());
+    for (const Address& seed : seeds.others) names.insert(seed.ToString());
+  } else {
+    for (const std::string& seed : options.seeds) {
+      names.insert(ParseHostPort(seed).value_or(HostPort()).host);
+    }
+    if (!names.contains(options.name)) names.clear();
+  }
+  if (std::ssize(names) != expected || !options.founders.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--bootstrap-expect ", expected,
+        " does not say which members are the "
+        "founders; in its place, give each of them a --name and the same list, "
+        "as in --founders n1,n2,n3"));
+  }
+  options.founders.assign(names.begin(), names.end());
+  return absl::OkStatus();
+}
+
 // Hands what was read again to the driver's thread.
 CredentialFiles::Use UseIn(const CoordinatorParts& parts) {
   return [driver = parts.driver, server = parts.local_server.get()](
@@ -208,6 +243,9 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
   if (!endpoints.ok()) return endpoints.status();
   const SeedAddresses sorted =
       SortSeeds((*seeds)->first(), endpoints->own(), SystemNetwork());
+  const absl::Status expected =
+      NameExpectedFounders(endpoints->advertise, sorted, options);
+  if (!expected.ok()) return expected;
   absl::StatusOr<std::shared_ptr<Logger>> log =
       CreateLogger(std::move(options.log), options.log_level, threading);
   if (!log.ok()) return log.status();
@@ -247,8 +285,8 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
   Driver* const driver = created->get();
   const bool is_founder =
       IsFounder(driver->node().options(), remembers_cluster);
-  const bool may_found =
-      options.founders.empty() && !is_founder && !remembers_cluster;
+  const bool may_found = options.founders.empty() && !is_founder &&
+                         !remembers_cluster && options.bootstrap_expect != 0;
   absl::StatusOr<std::unique_ptr<CoordinatorParts>> parts = CreatePartsOver(
       *std::move(created), *log, std::move(options), *credentials);
   if (!parts.ok()) return parts.status();

@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from tests.released.survey import Agent, await_true, output_of
+from tests.released.survey import Agent, await_true, free_address, output_of, run
 
 PROGRAM = os.path.abspath("tools/cachalot")
 
@@ -114,6 +114,24 @@ class OperationsTest(unittest.TestCase):
         text = output_of("openssl", "crl", "-noout", "-text", "-in", self.folder / "crl.pem")
         self.assertRegex(text, r"CRL Number: *\n *2\n")
         self.assertIn("Authority Key Identifier", text)
+
+    def test_bootstrap_expect_works_if_the_seeds_name_the_founders(self):
+        addresses = [free_address() for _ in range(3)]
+
+        def command(place, seeds):
+            return [
+                *(PROGRAM, "agent", "--bind", addresses[place], "--join", ",".join(seeds)),
+                *("--bootstrap-expect", "3", "--state-dir", self.folder / str(place)),
+                *("--socket", self.folder / f"{place}.sock"),
+            ]
+
+        self.assertIn("--founders", run(*command(0, addresses[:2])).stderr)
+        for place in range(3):
+            agent = subprocess.Popen(command(place, addresses), stdout=subprocess.DEVNULL)
+            self.enterContext(agent)
+            self.addCleanup(agent.kill)
+        status = [PROGRAM, "status", "--agent", self.folder / "0.sock"]
+        await_true("three voters", lambda: "survives 1 more" in run(*status).stdout)
 
 
 if __name__ == "__main__":

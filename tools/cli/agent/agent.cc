@@ -198,7 +198,8 @@ absl::Status RequireSeeds(const AgentOptions& options) {
         "--founders does not have this agent's --name, and --join names nobody "
         "but this agent: name another member");
   }
-  if (!options.join.empty() || options.bootstrap || options.force_bootstrap ||
+  if (!options.join.empty() || options.bootstrap_expect > 0 ||
+      options.bootstrap || options.force_bootstrap ||
       !options.founders.empty()) {
     return absl::OkStatus();
   }
@@ -228,6 +229,7 @@ CoordinatorOptions ToCoordinatorOptions(const AgentOptions& options,
   result.record_bytes = options.record_bytes;
   result.fsync = options.fsync;
   result.force_bootstrap = options.force_bootstrap;
+  result.bootstrap_expect = options.bootstrap_expect;
   result.is_agent = true;
   result.vote = options.vote;
   result.on_split = options.on_split;

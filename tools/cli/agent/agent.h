@@ -29,6 +29,7 @@ struct AgentOptions {
   std::string cluster = kDefaultCluster;
   std::vector<std::string> founders;
   bool bootstrap = false;
+  std::optional<int> bootstrap_expect;
   // Unset: StatePlaces::DirectoryOf(), if it can be made. Empty: none.
   std::optional<std::string> state_dir;
   std::string data_dir;  // empty: none

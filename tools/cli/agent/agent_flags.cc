@@ -41,6 +41,13 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
                   "together; give each the same list")
       ->type_name("NAME,...");
   command
+      .add_option(
+          "--bootstrap-expect", options.bootstrap_expect,
+          "the older form of --founders: the number of founders, all of "
+          "which are in --join")
+      ->check(CLI::Range(0, 9))
+      ->type_name("N");
+  command
       .add_option("--key-file", options.key_file,
                   "the shared secret that authenticates and encrypts traffic "
                   "between members; reloaded when it changes")
