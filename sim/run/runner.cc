@@ -142,6 +142,8 @@ RunResult Runner::Run() {
   if (judge_.violations().empty()) {
     Heal();
     RunUntil(world_.now() + absl::Seconds(2), /*with_nemesis=*/false);
+    // A process that was stopping has ended only now, and has its disk.
+    if (MustKeepItsLog()) StartAll();
     const Excuse excuse = FindExcuse();
     const bool comes_back =
         CanFoundAgain() || CanRecover() || plan_.recovers_by_itself;
