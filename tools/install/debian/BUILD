@@ -5,9 +5,11 @@ genrule(
     srcs = [
         "cachalot.service",
         "cachalot.toml",
+        "control",
         "postinst",
         "postrm",
         "prerm",
+        "rules",
         "//tools/install:files",
         "//tools/monitor:alerts.yaml",
         "//tools/monitor:dashboard.json",

@@ -1,7 +1,7 @@
 #!/bin/bash
 #
-# build.sh PACKAGE FILE...: makes the Debian package of the files that
-# install.sh needs and those of this folder. The same files give the same bytes.
+# build.sh PACKAGE FILE...: runs debhelper on the files that install.sh needs and
+# those of this folder. The same files give the same bytes.
 
 set -euo pipefail
 umask 022
@@ -11,39 +11,22 @@ shift
 work="$(mktemp -d)"
 trap 'rm -rf "${work}"' EXIT
 for file in "$@"; do
-  install -D "${file}" "${work}/${file#bazel-out/*/bin/}"
+  install -D "${file}" "${work}/source/${file#bazel-out/*/bin/}"
 done
-cd "${work}"
+cd "${work}/source"
 
-readonly here=tools/install/debian root=debian/cachalot
-tools/install/install.sh --prefix=/usr --destdir="${work}/${root}" >/dev/null
-# That name is too general for /usr/bin.
-find "${root}" -name 'simulate*' -delete
-gzip -9n "${root}"/usr/share/man/man1/*
-binaries=("${root}/usr/bin/cachalot" "${root}"/usr/lib/libcachalot.so.*.*)
-strip --strip-unneeded "${binaries[@]}"
-install -D -m 644 -t "${root}/etc/cachalot" "${here}/cachalot.toml"
-install -D -m 644 -t "${root}/lib/systemd/system" "${here}/cachalot.service"
-install -D -m 644 -t "${root}/usr/share/cachalot" tools/monitor/{alerts.yaml,dashboard.json}
-install -D -m 755 -t "${root}/DEBIAN" "${here}"/{postinst,prerm,postrm}
-echo /etc/cachalot/cachalot.toml >"${root}/DEBIAN/conffiles"
-echo 'activate-noawait ldconfig' >"${root}/DEBIAN/triggers"
+mv tools/install/debian debian
+# debhelper would run an executable configuration file.
+chmod a-x debian/control debian/cachalot.*
+cat >debian/changelog <<TEXT
+cachalot ($(sed -n 's/^Version: //p' tools/install/cachalot.pc)) unstable; urgency=medium
 
-touch debian/control  # dpkg-shlibdeps looks for it
-depends="$(dpkg-shlibdeps --warnings=0 -O "${binaries[@]}")"
-cat >"${root}/DEBIAN/control" <<TEXT
-Package: cachalot
-Version: $(sed -n 's/^Version: //p' tools/install/cachalot.pc)
-Architecture: $(dpkg --print-architecture)
-Maintainer: The Cachalot authors
-Section: net
-Priority: optional
-Installed-Size: $(du -sk --apparent-size "${root}" | cut -f 1)
-Depends: ${depends#*=}, passwd
-Suggests: libabsl-dev, libssl-dev, libzstd-dev, python3
-Description: distributed locks without a central server
- The agent and its command line, the library with its headers for C++ and C,
- and the package for Python.
+  * See tools/docs/changelog.md in the source.
+
+ -- $(sed -n 's/^Maintainer: //p' debian/control)  Tue, 14 Nov 2023 22:13:20 +0000
 TEXT
-SOURCE_DATE_EPOCH=1700000000 \
-  dpkg-deb --root-owner-group -Zgzip -z6 --build "${root}" "${package}" >/dev/null
+if ! DEB_RULES_REQUIRES_ROOT=no debian/rules binary >log 2>&1; then
+  cat log >&2
+  exit 1
+fi
+mv ../cachalot_*.deb "${package}"
