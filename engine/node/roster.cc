@@ -6,14 +6,16 @@
 namespace cachalot {
 
 Profile ProfileOf(const NodeOptions& options) {
+  const bool is_named = absl::c_linear_search(options.founders, options.name);
+  // Embedded members that one of them bootstraps are equals.
   const bool founds_alone =
-      options.founders.empty() &&
-      (options.bootstrap || options.force_bootstrap || options.is_own_seed);
+      options.founders.empty()
+          ? options.bootstrap || options.force_bootstrap || options.is_own_seed
+          : is_named && options.founders.size() == 1;
   return {.is_announced = true,
           .keeps_log = options.keeps_log,
           .is_agent = options.is_agent,
-          .is_founder = absl::c_linear_search(options.founders, options.name) ||
-                        (options.is_agent && founds_alone),
+          .is_founder = founds_alone ? options.is_agent : is_named,
           .is_preferred = options.vote == VotePolicy::kPrefer,
           .declines = options.vote == VotePolicy::kNever,
           .features = options.features};

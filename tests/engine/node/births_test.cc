@@ -1099,14 +1099,16 @@ TEST_F(BirthsTest, VotesAreRememberedBeforeTheyCount) {
     if (!is_remembered) wrong.insert({from, reply->index});
     return true;
   };
-  for (const int i : {1, 2, 3, 4, 5}) StartWithMemory(i, {"n1", "n2", "n3"});
+  const Edit agent = [](NodeOptions& options) { options.is_agent = true; };
+  for (const int i : {1, 2, 3, 4, 5})
+    StartWithMemory(i, {"n1", "n2", "n3"}, agent);
   const auto all_vote = [&] { return AllVote(cluster_, {1, 2, 3, 4, 5}); };
   ASSERT_TRUE(cluster_.RunUntil(all_vote));
   for (int round = 0; round < 3; ++round) {
     const int leader = cluster_.Leader();
     cluster_.Kill(leader);
     cluster_.Run(absl::Seconds(1));
-    StartWithMemory(leader, {"n1", "n2", "n3"});
+    StartWithMemory(leader, {"n1", "n2", "n3"}, agent);
     ASSERT_TRUE(cluster_.RunUntil(all_vote));
   }
   EXPECT_GT(acknowledged, 20u);
