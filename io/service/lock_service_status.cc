@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "io/os/escape.h"
 #include "io/service/lock_service.h"
 #include "io/telemetry/split_text.h"
 #include "io/telemetry/survival_text.h"
@@ -14,6 +18,19 @@ namespace {
 // Because it remembers one.
 bool FoundsNoOther(const Node& node) {
   return node.memory().remembers_cluster();
+}
+
+// Of a node that may bootstrap a cluster with others; empty if none is missing.
+std::string DescribeMissingFounders(const Node& node) {
+  if (!node.identity().cluster.IsNone() || FoundsNoOther(node)) return "";
+  std::vector<std::string> missing = node.options().founders;
+  for (const MemberInfo& member : node.Members()) {
+    if (member.state == MemberState::kAlive) std::erase(missing, member.name);
+  }
+  if (missing.empty()) return "";
+  return absl::StrCat(
+      "no cluster is bootstrapped until all founders have met; missing: ",
+      Escape(absl::StrJoin(missing, ", ")));
 }
 
 }  // namespace
@@ -93,6 +110,9 @@ AgentStatus LockService::Status() const {
                        .other = cluster,
                        .address = contact.address,
                        .merges = node.options().on_split == OnSplit::kMerge}));
+  }
+  if (std::string missing = DescribeMissingFounders(node); !missing.empty()) {
+    status.problems.push_back(std::move(missing));
   }
   if (status.survival.lacking_log_count() > 0) {
     status.problems.push_back(DescribeDurability(status.survival));

@@ -133,6 +133,13 @@ class OperationsTest(unittest.TestCase):
         status = [PROGRAM, "status", "--agent", self.folder / "0.sock"]
         await_true("three voters", lambda: "survives 1 more" in run(*status).stdout)
 
+    def test_status_names_the_missing_founders(self):
+        seed = self.start("--state-dir", self.data)
+        seed.__exit__()
+        flags = ["--founders", "a,b,c", "--state-dir", self.folder / "b"]
+        agent = self.enterContext(Agent(PROGRAM, self.folder, "b", *flags, join=seed))
+        await_true("the problem", lambda: "missing: a, c" in agent.run("status").stdout)
+
 
 if __name__ == "__main__":
     unittest.main()
