@@ -214,7 +214,7 @@ class ServiceTest(unittest.TestCase):
     def test_sighup_takes_what_can_change_and_names_the_rest(self):
         pod = PODS[1]
         before = pod.config.read_text()
-        for more, told in [("voter = 3", "did you mean voters"),
+        for more, told in [("votrs = 3", "did you mean voters"),
                            ("voters = 4", f"must be odd (voters: {pod.config}:2)"),
                            ("log-level = 'debug'\nvoters = 3", "voters has changed, which takes a restart")]:
             pod.config.write_text(before + more)
