@@ -89,7 +89,7 @@ int Rewrite() {
 
 int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
-  if (argc > 1 && std::string(argv[1]) == "--rewrite") {
+  if (argc > 1 && std::string(argv[argc - 1]) == "--rewrite") {
     return cachalot::sim::Rewrite();
   }
   return RUN_ALL_TESTS();
