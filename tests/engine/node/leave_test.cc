@@ -206,10 +206,10 @@ bool IsOfMembership(const std::string& bytes) {
 }
 
 // A fourth has joined, and only one of those that leave has heard of it.
-TEST(LeaveTest, NobodyIsLeftBehindWhomTheLeaderDoesNotKnow) {
-  TestCluster cluster;
+void LeaveBesideANewcomer(uint64_t seed, int offset) {
+  TestCluster cluster(seed);
   StartThree(cluster);
-  const int informed = cluster.Leader() == 2 ? 3 : 2;
+  const int informed = (cluster.Leader() - 1 + offset) % 3 + 1;
   cluster.filter = [informed](int from, const Address& to,
                               const std::string& bytes) {
     const bool is_with_fourth = from == 4 || to == TestCluster::AddressOf(4);
@@ -231,6 +231,17 @@ TEST(LeaveTest, NobodyIsLeftBehindWhomTheLeaderDoesNotKnow) {
     cluster.Kill(leaver);
   }
   EXPECT_TRUE(CanLock(cluster, 4, "a"));
+}
+
+// The ids decide whether the informed member gets the last vote, which hides
+// the case.
+TEST(LeaveTest, NobodyIsLeftBehindWhomTheLeaderDoesNotKnow) {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    for (const int offset : {1, 2}) {
+      SCOPED_TRACE(testing::Message() << seed << " " << offset);
+      LeaveBesideANewcomer(seed, offset);
+    }
+  }
 }
 
 // It may mean that nobody stays. A fourth joins while it is on its way.
