@@ -5,10 +5,13 @@ import os
 import pathlib
 import shutil
 import subprocess
+import sys
 import tempfile
 import unittest
 
-from tests.released.survey import Agent, await_true, free_address, output_of, run
+sys.path.insert(0, os.getcwd())
+
+from tests.released.survey import Agent, await_true, free_address, output_of, run  # noqa: E402
 
 PROGRAM = os.path.abspath("tools/cachalot")
 
@@ -61,20 +64,20 @@ class OperationsTest(unittest.TestCase):
         agent.program = PROGRAM
         agent.run("try", "k", "--ttl", "1h")
         waiters = [
-            subprocess.Popen(agent.command("lock", "k"), stdout=subprocess.PIPE, text=True)
+            subprocess.Popen(agent.command("lock", "k"), stdout=subprocess.DEVNULL)
             for _ in range(16)
         ]
 
-        def is_full():
+        def says_full(*command):
             # A connection that has not spoken yet may be closed for another one.
             for place, waiter in enumerate(waiters):
                 if waiter.poll() is not None:
                     waiters[place] = subprocess.Popen(waiter.args, stdout=subprocess.DEVNULL)
-            return "is full" in agent.run("try", "other").stdout
+            return "is full" in agent.run(*command).stdout
 
-        self.addCleanup(lambda: [(waiter.kill(), waiter.communicate()) for waiter in waiters])
-        await_true("a refusal", is_full)
-        await_true("the problem", lambda: "is full" in agent.run("status").stdout)
+        self.addCleanup(lambda: [(waiter.kill(), waiter.wait()) for waiter in waiters])
+        await_true("a refusal", lambda: says_full("try", "other"))
+        await_true("the problem", lambda: says_full("status"))
         await_true("the log", lambda: "descriptors_short" in self.log())
 
     def test_top_counts_a_queue_once_and_folds_writes(self):
@@ -85,7 +88,7 @@ class OperationsTest(unittest.TestCase):
             agent.run("try", "shared", "--mode", "shared", "--owner", owner, "--ttl", "1h")
         waiter = self.enterContext(subprocess.Popen(agent.command("lock", "shared")))
         self.addCleanup(waiter.kill)
-        await_true("the waiter", lambda: agent.ask("why", "shared")["waiters"])
+        await_true("the waiter", lambda: agent.ask("why", "shared")["locks"][0]["waiters"])
         lines = output_of(PROGRAM, "top", "--agent", agent.socket).splitlines()
         counts = [line.split()[1] for line in lines if line.startswith("shared ")]
         self.assertEqual((len(counts), counts.count("1")), (2, 1), lines)

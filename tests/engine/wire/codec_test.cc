@@ -122,6 +122,8 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
       Envelope envelope = generator.DrawEnvelope(kind);
       // No datagram has them.
       envelope.from_found = envelope.from_promised = envelope.to_promised = {};
+      envelope.needs = 0;
+      envelope.failing.clear();
       size_t size_max = kEnvelopeBytesMax;
       std::visit(
           [&](const auto& body) {

@@ -66,7 +66,7 @@ TEST(OutageTextTest, SaysWhatIsMissingAndWhatToDo) {
                               "not answer, and there has been no leader for "
                               "4.5s; missing: b\\x0a (10.0.0.2:7946, silent "
                               "for 5s), 00000000 (10.0.0.3:7946, silent for "
-                              "1m1s). No lock"),
+                              "1m1s). Start"),
                     HasSubstr("Start the missing voters again")));
   lost.hears_nobody = true;
   EXPECT_THAT(DescribeOutage(lost), HasSubstr("look at its network first"));
