@@ -189,7 +189,7 @@ class WriteFormat : public KeptFormatTest {
 
 int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
-  if (argc > 1 && std::string(argv[1]) == "--write") {
+  if (argc > 1 && std::string(argv[argc - 1]) == "--write") {
     const char* const workspace = std::getenv("BUILD_WORKSPACE_DIRECTORY");
     if (workspace == nullptr) {
       std::cerr << "run it with tools/bazel run\n";

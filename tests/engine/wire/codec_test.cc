@@ -122,7 +122,7 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
       Envelope envelope = generator.DrawEnvelope(kind);
       // No datagram has them.
       envelope.from_found = envelope.from_promised = envelope.to_promised = {};
-      envelope.needs = 0;
+      envelope.from_process = envelope.to_process = envelope.needs = 0;
       envelope.failing.clear();
       size_t size_max = kEnvelopeBytesMax;
       std::visit(
