@@ -684,7 +684,9 @@ bool Runner::VotesAreWellGiven(const Configuration& configuration) const {
     worker_votes |= world_.IsWorker(host);
   }
   if (best >= 3 && worker_votes) return false;
-  if (!has_old && configuration.features != plan_.hosts[0].node.features) {
+  // A voter that is down may come back as the old release.
+  if (!has_old && alive == voters &&
+      configuration.features != plan_.hosts[0].node.features) {
     return false;
   }
   if (best > 0) members = best;
