@@ -328,7 +328,10 @@ bool Runner::MustKeepItsLog() const {
         Fault::kClone, Fault::kLeave, Fault::kKick}) {
     if (world_.fault_counts().At(loss).applied > 0) return false;
   }
-  return plan_.hosts[0].keeps_disk && !plan_.recovers_by_itself;
+  // Founders may give up a cluster that has served nobody yet
+  // (engine/birth/README.md, B4).
+  return plan_.hosts[0].keeps_disk && !plan_.recovers_by_itself &&
+         judge_.counters().sessions_opened > 0;
 }
 
 // A cluster that keeps its state in memory is lost with the majority of its
