@@ -389,7 +389,8 @@ std::vector<std::string> LostReferences(const Files& files,
           !HasJudge(files, NameIn(quote))) {
         complain(absl::StrCat("there is no judge ", quote));
       }
-      if (absl::StartsWith(item, "- Planted bugs: ") &&
+      if ((absl::StartsWith(item, "- Planted bugs: ") ||
+           absl::StartsWith(item, "- Mutants: ")) &&
           !files.contains(absl::StrCat("tests/mutants/", quote, ".patch"))) {
         complain(absl::StrCat("there is no planted bug ", quote));
       }
