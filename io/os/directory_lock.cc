@@ -50,6 +50,8 @@ class OpenLocks {
     const auto found = std::find(fds_.begin(), fds_.end(), fd);
     if (found == fds_.end()) return;
     fds_.erase(found);
+    // A child that has not run yet still has the descriptor.
+    flock(fd, LOCK_UN);
     close(fd);
   }
 
