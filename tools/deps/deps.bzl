@@ -16,6 +16,21 @@ carry upstream's own repository names and labels; what a workspace has defined
 before under such a name, Abseil from source, say, is used instead.
 """
 
+# The archives that Cachalot needs of Abseil 20220623 (Debian 12) or 20240722.
+_ABSEIL_ARCHIVES = ["libabsl_%s.a" % name for name in """
+    bad_optional_access bad_variant_access base city civil_time cord cord_internal
+    cordz_functions cordz_handle cordz_info crc32c crc_cord_state crc_cpu_detect crc_internal
+    debugging_internal decode_rust_punycode demangle_internal demangle_rust exponential_biased
+    graphcycles_internal hash hashtablez_sampler int128 kernel_timeout_internal log_severity
+    low_level_hash malloc_internal raw_hash_set raw_logging_internal spinlock_wait stacktrace
+    status statusor str_format_internal strerror string_view strings strings_internal symbolize
+    synchronization throw_delegate time time_zone utf8_for_code_point
+""".replace("\n", " ").split(" ") if name]
+
+def _is_installed(ctx, archive):
+    # g++ repeats the bare name of a file that it does not find.
+    return "/" in ctx.execute(["g++", "-print-file-name=" + archive]).stdout
+
 def _stand_in_impl(ctx):
     # Wherever this file's repository is.
     folder = ctx.path(Label("//:WORKSPACE")).dirname
@@ -23,6 +38,9 @@ def _stand_in_impl(ctx):
         folder = folder.get_child(step)
     for entry in folder.readdir():
         ctx.symlink(entry, entry.basename)
+    if ctx.attr.folder == "com_google_absl":
+        installed = [name for name in _ABSEIL_ARCHIVES if _is_installed(ctx, name)]
+        ctx.file("installed.bzl", "INSTALLED = %r\n" % installed)
 
 _stand_in = repository_rule(
     implementation = _stand_in_impl,

@@ -1,45 +1,11 @@
+load(":installed.bzl", "INSTALLED")
+
 # What every target under //absl links. Headers come from libabsl-dev in
 # /usr/include. Debian's archives depend on each other in circles, hence the
 # group; the linker takes only the members that are needed.
 cc_library(
     name = "archives",
-    linkopts = [
-        "-Wl,--start-group",
-        "-l:libabsl_bad_optional_access.a",
-        "-l:libabsl_bad_variant_access.a",
-        "-l:libabsl_base.a",
-        "-l:libabsl_city.a",
-        "-l:libabsl_civil_time.a",
-        "-l:libabsl_cord.a",
-        "-l:libabsl_cord_internal.a",
-        "-l:libabsl_cordz_functions.a",
-        "-l:libabsl_cordz_handle.a",
-        "-l:libabsl_cordz_info.a",
-        "-l:libabsl_debugging_internal.a",
-        "-l:libabsl_demangle_internal.a",
-        "-l:libabsl_exponential_biased.a",
-        "-l:libabsl_graphcycles_internal.a",
-        "-l:libabsl_hash.a",
-        "-l:libabsl_hashtablez_sampler.a",
-        "-l:libabsl_int128.a",
-        "-l:libabsl_log_severity.a",
-        "-l:libabsl_low_level_hash.a",
-        "-l:libabsl_malloc_internal.a",
-        "-l:libabsl_raw_hash_set.a",
-        "-l:libabsl_raw_logging_internal.a",
-        "-l:libabsl_spinlock_wait.a",
-        "-l:libabsl_stacktrace.a",
-        "-l:libabsl_status.a",
-        "-l:libabsl_statusor.a",
-        "-l:libabsl_str_format_internal.a",
-        "-l:libabsl_strerror.a",
-        "-l:libabsl_strings.a",
-        "-l:libabsl_strings_internal.a",
-        "-l:libabsl_symbolize.a",
-        "-l:libabsl_synchronization.a",
-        "-l:libabsl_throw_delegate.a",
-        "-l:libabsl_time.a",
-        "-l:libabsl_time_zone.a",
+    linkopts = ["-Wl,--start-group"] + ["-l:" + name for name in INSTALLED] + [
         "-Wl,--end-group",
         "-pthread",
     ],
