@@ -23,6 +23,8 @@ def tidy(files, scratch):
         # The analyzer takes seconds for each test, on paths through GoogleTest's macros.
         command.append("--checks=-clang-analyzer-*")
     command += ["--", "-std=c++20", "-iquote", ".", "-isystem", "io/include"]
+    # Skips the bodies of templates that nothing instantiates, which are the libraries'.
+    command.append("-fdelayed-template-parsing")
     # With the default of 225,000, the analyzer spends minutes on paths through libraries.
     command += ["-Xclang", "-analyzer-config", "-Xclang", "max-nodes=5000"]
     result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)

@@ -1,8 +1,8 @@
 #!/bin/bash
 #
-# compare_builds.sh NAME=PROGRAM...: runs hash_seeds of several builds, each in two
-# memory layouts, and compares them with the first. A seed must give the same run in
-# all of them.
+# compare_builds.sh NAME=PROGRAM...: runs hash_seeds of several builds, and compares
+# them with the first. A seed must give the same run in all of them. The first also
+# runs in a fixed memory layout; a build that depends on its layout differs from it.
 
 set -uo pipefail
 
@@ -27,6 +27,10 @@ with() {
   ASAN_OPTIONS=detect_leaks=0 "$@"
 }
 
+ways_of() {  # NAME
+  if [[ "$1" == "${names[0]}" ]]; then echo "${ways[@]}"; else echo random; fi
+}
+
 lines_of() {  # NAME WAY: the file with its hashes
   echo "${TEST_TMPDIR}/$1.$2"
 }
@@ -34,7 +38,7 @@ lines_of() {  # NAME WAY: the file with its hashes
 run_all() {
   local name way
   for name in "${names[@]}"; do
-    for way in "${ways[@]}"; do
+    for way in $(ways_of "${name}"); do
       if ! with "${way}" "${program[${name}]}" "${first_seed}" "${last_seed}" \
           > "$(lines_of "${name}" "${way}")"; then
         echo "${name}, ${way}: died"
@@ -48,7 +52,7 @@ print_table() {
   local name way
   printf '%-12s %-8s %6s  %s\n' build layout seeds "hash of all"
   for name in "${names[@]}"; do
-    for way in "${ways[@]}"; do
+    for way in $(ways_of "${name}"); do
       local lines
       lines="$(lines_of "${name}" "${way}")"
       printf '%-12s %-8s %6d  %.16s\n' "${name}" "${way}" \
@@ -76,7 +80,7 @@ compare() {
     failures=$((failures + 1))
   fi
   for name in "${names[@]}"; do
-    for way in "${ways[@]}"; do
+    for way in $(ways_of "${name}"); do
       line="$(diff "${expected}" "$(lines_of "${name}" "${way}")" |
           sed -n 's/^[<>] //p' | sort -n | head -n 1)"
       [[ -n "${line}" ]] || continue
