@@ -40,6 +40,7 @@ void AddTo(Fingerprint& hash, const LockCommand& command) {
           for (const FencingToken& token : c.holding) hash.Add(token);
           for (const KeyDemand& other : c.also) hash.Add(other.key);
           hash.Add(uint64_t{c.delay_ms} << 1 | c.is_cached);
+          if (!c.client.empty()) hash.Add(c.client);
         }
         if constexpr (requires { c.heir; }) {
           hash.Add(c.heir).Add(uint64_t{c.is_lost});

@@ -76,6 +76,7 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
   acquire.delay_ms = static_cast<uint16_t>(
       absl::ToInt64Milliseconds(body.delay + absl::Nanoseconds(999'999)));
   acquire.is_cached = body.is_cached;
+  acquire.client = body.client.substr(0, limits::kClientBytesMax);
   if (body.releases_itself) self_releasing_.insert(request);
   TryAgain(now, request, std::move(acquire), now + patience);
 }

@@ -97,7 +97,7 @@ const Holder* Holders::After(FencingToken token) const {
 
 bool Holders::Admits(const Demand& demand) const {
   if (empty()) return true;
-  if (others_ == nullptr) {
+  if (others_ == nullptr || first_.claim.demand.permits != demand.permits) {
     return AreCompatible(first_.claim.demand, demand);
   }
   if (demand.permits > 0) {
@@ -108,7 +108,9 @@ bool Holders::Admits(const Demand& demand) const {
 
 bool Holders::Admits(const Demand& demand,
                      absl::Span<const FencingToken> own) const {
-  if (own.empty()) return Admits(demand);
+  if (own.empty() || first_.claim.demand.permits != demand.permits) {
+    return Admits(demand);
+  }
   std::array<uint32_t, kLockModes> modes = {};
   if (others_ != nullptr) {
     modes = others_->modes;

@@ -30,6 +30,9 @@ struct Claim {
   Demand demand;
   bool is_cached = false;  // Acquire::is_cached
   Label owner;             // given with the request; may be empty
+  Label client;            // Acquire::client
+  // When it was granted, or began to wait. Zero without a client.
+  ClusterTime since;
 
   // Whether it asks for more than one lock under its demand.
   bool HasTerms() const { return parts > 1 || delay_ms > 0 || is_cached; }
@@ -70,7 +73,6 @@ class Holders {
   const Holder* After(FencingToken token) const;
 
   // Whether `demand` can be granted beside all who hold the lock.
-  // REQUIRES: they and `demand` say the same number of permits.
   bool Admits(const Demand& demand) const;
   // The same for a claim whose caller holds `own`. In which way it has the lock
   // itself is not in its way, but its permits are, as everybody's. If one of

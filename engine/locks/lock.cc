@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "engine/base/check.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {
@@ -31,11 +32,13 @@ void Prefetch(const std::vector<const Lock*>& locks, size_t visited) {
 
 uint64_t BytesOf(const Claim& claim) {
   return (claim.demand.IsPlain() ? 24 : 36) + (claim.HasTerms() ? 12 : 0) +
-         claim.owner.size();
+         claim.owner.size() +
+         (claim.client.empty() ? 0 : 16 + claim.client.size());
 }
 
 uint64_t BytesOf(const Waiter& waiter) {
-  return BytesOf(waiter.claim) + 16 * waiter.holding.size();
+  return BytesOf(waiter.claim) + 16 * waiter.holding.size() +
+         (waiter.keeps_turn ? 4 : 0);
 }
 
 // Without its holders and waiters.
@@ -60,8 +63,12 @@ bool Lock::AdmitsAtOnce(const Waiter& waiter) const {
   if (!Admits(waiter)) return false;
   if (queue.empty()) return true;
   if (!IsHeldBy(waiter)) return false;
-  if (queue.begin()->first >= kFirstOfOthers) return true;
+  if (queue.begin()->first >= kFirstOfOthers && !waiter.keeps_turn) return true;
   // Nobody waits longer because its caller has the lock in one more way.
+  return IsCoveredFor(waiter);
+}
+
+bool Lock::IsCoveredFor(const Waiter& waiter) const {
   return std::any_of(
       waiter.holding.begin(), waiter.holding.end(), [&](FencingToken token) {
         const Holder* const own = holders.Find(token);
@@ -76,8 +83,40 @@ bool Lock::IsHeldBy(const Waiter& waiter) const {
       [this](FencingToken token) { return holders.Find(token) != nullptr; });
 }
 
+bool Lock::CanKeepTurn(const Waiter& waiter) const {
+  // Permits of several holders may be in the way together.
+  if (!IsHeldBy(waiter) || waiter.claim.demand.permits > 0) return false;
+  // It would pass nobody.
+  if (queue.empty() || queue.rbegin()->first < kFirstOfOthers) return false;
+  for (const FencingToken& token : waiter.holding) {
+    const Holder* const own = holders.Find(token);
+    if (own == nullptr) continue;
+    size_t compared = 0;
+    for (const auto& [ticket, other] : queue) {
+      if (++compared > limits::kComparedMax ||
+          !AreCompatible(own->claim.demand, other.claim.demand)) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
 const Holder& Lock::FirstBeside(const Waiter& waiter) const {
+  const auto is_in_the_way = [&waiter](const Holder* holder) {
+    return holder != nullptr &&
+           !AreCompatible(holder->claim.demand, waiter.claim.demand) &&
+           !std::binary_search(waiter.holding.begin(), waiter.holding.end(),
+                               holder->token);
+  };
+  // A try waits for the recall only if it is shown the cached grant.
+  if (is_in_the_way(holders.FindCached())) return *holders.FindCached();
   const Holder* holder = &holders.first();
+  for (size_t i = 0; holder != nullptr && i < limits::kComparedMax; ++i) {
+    if (is_in_the_way(holder)) return *holder;
+    holder = holders.After(holder->token);
+  }
+  holder = &holders.first();
   while (holder != nullptr &&
          std::binary_search(waiter.holding.begin(), waiter.holding.end(),
                             holder->token)) {
@@ -211,7 +250,7 @@ Ticket Locks::Enqueue(LockSlot slot, Waiter waiter) {
   Lock& lock = locks_[slot];
   last_ticket_ = last_ticket_.Next();
   const Ticket ticket =
-      lock.IsHeldBy(waiter)
+      lock.IsHeldBy(waiter) && !waiter.keeps_turn
           ? last_ticket_
           : Ticket(kFirstOfOthers.value() + last_ticket_.value());
   // Who was the first until now may wait for other locks, too.

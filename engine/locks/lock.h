@@ -35,6 +35,8 @@ struct Waiter {
   // What its caller holds meanwhile: grants of the same session, by token
   // (Acquire::holding).
   std::vector<FencingToken> holding;
+  // It does not pass the queue although its caller has the lock already.
+  bool keeps_turn = false;
 };
 
 // What the holders of a lock pass on to each other.
@@ -99,8 +101,13 @@ struct Lock {
   bool AdmitsAtOnce(const Waiter& waiter) const;
   // Whether its caller has the lock already, in another way.
   bool IsHeldBy(const Waiter& waiter) const;
-  // Who has held the lock longest, but the caller itself only if nobody else
-  // does. REQUIRES: somebody holds it.
+  // Whether its caller has the lock in a mode that includes the one it wants.
+  bool IsCoveredFor(const Waiter& waiter) const;
+  // Whether its caller has the lock, but need not pass the queue because it is
+  // in the way of no waiter.
+  bool CanKeepTurn(const Waiter& waiter) const;
+  // The holder to show to a waiter: one that is in its way, or else the oldest,
+  // but its own caller only if there is no other. REQUIRES: somebody holds it.
   const Holder& FirstBeside(const Waiter& waiter) const;
 };
 
@@ -137,8 +144,9 @@ class Locks {
   // What they take in a snapshot: 40 for each lock and the bytes of its key, 24
   // for each holder and waiter and the bytes of its owner; 12 more if it wants
   // anything but the lock for itself, and 12 if it HasTerms(); 32 for each
-  // holder but the first; 16 for each grant that a waiter holds; and the bytes
-  // of each reason.
+  // holder but the first; 16 for each grant that a waiter holds; 4 if it
+  // keeps its turn; 16 and its bytes for each client; and the bytes of each
+  // reason.
   uint64_t bytes() const { return bytes_; }
   size_t values() const { return values_; }
   size_t value_bytes() const { return value_bytes_; }
@@ -182,7 +190,7 @@ class Locks {
   void Revoke(LockSlot slot, FencingToken token, absl::string_view reason);
 
   // To the end of the queue; but whoever has the lock already comes before
-  // those who do not.
+  // those who do not, unless it keeps its turn.
   Ticket Enqueue(LockSlot slot, Waiter waiter);
   // REQUIRES: `ticket` is in the queue.
   Waiter Dequeue(LockSlot slot, Ticket ticket);

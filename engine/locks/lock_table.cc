@@ -59,6 +59,7 @@ bool MayWrite(const Demand& demand) {
 bool IsValid(const Acquire& command) {
   return IsKey(command.key) && HasValidTerms(command) &&
          command.owner.size() <= limits::kOwnerBytesMax && IsTtl(command.ttl) &&
+         command.client.size() <= limits::kClientBytesMax &&
          command.demand.IsValid() &&
          command.holding.size() <= limits::kHoldingMax &&
          std::adjacent_find(command.holding.begin(), command.holding.end(),

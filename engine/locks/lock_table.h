@@ -47,9 +47,9 @@ namespace cachalot {
 //    came first, also if the lock would admit him.
 //  - A claim may say what its caller holds. In which way the caller has the
 //    same lock already is not in its way, and it comes before those who do not
-//    have it: it would be in their way for ever. If to wait for the lock is a
-//    deadlock, it is refused (engine/locks/deadlock.h); and it ends with what
-//    its caller holds.
+//    have it if it may be in their way, which would be for ever. If to wait for
+//    the lock is a deadlock, it is refused (engine/locks/deadlock.h); and it
+//    ends with what its caller holds.
 //  - A claim for several keys waits in all their queues, and is granted when
 //    each of them would grant it: under one token, with one lease and one end.
 //  - Two are served out of turn: the heir that a release names, and, while a
@@ -127,7 +127,12 @@ class LockTable {
   // One page of those who wait for a lock, the first to be served first; sets
   // `*more`.
   std::vector<WaiterInfo> ListWaiters(const ListWaitersRequest& request,
-                                      bool* more) const;
+                                      bool* more) const {
+    return ListWaiters(request, time_, more);
+  }
+  // The same with WaiterInfo::waited as of `time`.
+  std::vector<WaiterInfo> ListWaiters(const ListWaitersRequest& request,
+                                      ClusterTime time, bool* more) const;
   // The `locks`, `waiters`, `more` and `values` of the answer.
   Answer Get(const GetRequest& request, ClusterTime time) const;
   // Of the whole table, and of `session`'s share.
@@ -289,12 +294,14 @@ class LockTable {
                 const std::vector<FencingToken>& tokens) const;
   Limit FindLockLimit(SessionSlot session, const Acquire& command) const;
   // Adds the locks that are not in the table.
-  Parts MakeParts(SessionSlot session, const Acquire& command);
-  bool CanGrantAtOnce(const Part& part) const;
+  Parts MakeParts(SessionSlot session, const Acquire& command,
+                  ClusterTime time);
+  bool CanGrantAtOnce(const Part& part, bool is_fair) const;
   // Why a claim that `blocked` keeps from its grant does not wait; nothing if
   // it does.
   std::optional<Decided> FindRefusal(const Parts& parts, const Part& blocked,
-                                     bool waits, ClusterTime time) const;
+                                     const Acquire& command,
+                                     ClusterTime time) const;
   void Enqueue(Parts& parts, Turn& turn);
   // Takes who waits at `place` out of all queues, and adds them to `left`.
   Parts Dequeue(Place place, Places& left);

@@ -41,13 +41,14 @@ void LockTable::TakeClaim(SessionSlot session, const Acquire& command,
   }
   const Limit limit = FindLockLimit(session, command);
   if (limit != Limit::kNone) return decide(Busy(limit));
-  Parts parts = MakeParts(session, command);
+  Parts parts = MakeParts(session, command, turn.time);
   turn.other_work += command.also.size();
-  const auto blocked = absl::c_find_if_not(
-      parts, [this](const Part& part) { return CanGrantAtOnce(part); });
+  const auto blocked = absl::c_find_if_not(parts, [&](const Part& part) {
+    return CanGrantAtOnce(part, command.is_fair);
+  });
   if (blocked == parts.end()) return Grant(std::move(parts), turn);
   std::optional<Decided> refusal =
-      FindRefusal(parts, *blocked, command.waits, turn.time);
+      FindRefusal(parts, *blocked, command, turn.time);
   if (!refusal.has_value()) return Enqueue(parts, turn);
   decide(*std::move(refusal));
   for (const Part& part : parts) {
@@ -80,7 +81,8 @@ Limit LockTable::FindLockLimit(SessionSlot session,
 }
 
 LockTable::Parts LockTable::MakeParts(SessionSlot session,
-                                      const Acquire& command) {
+                                      const Acquire& command,
+                                      ClusterTime time) {
   Parts parts(1 + command.also.size());
   for (size_t i = 0; i < parts.size(); ++i) {
     Part& part = parts[i];
@@ -95,19 +97,27 @@ LockTable::Parts LockTable::MakeParts(SessionSlot session,
         .acquire = command.sequence,
         .demand = i == 0 ? command.demand : command.also[i - 1].demand,
         .is_cached = command.is_cached,
-        .owner = Label(command.owner)};
+        .owner = Label(command.owner),
+        .client = Label(command.client),
+        .since = command.client.empty() ? ClusterTime() : time};
     part.waiter.holding = command.holding;
+    part.waiter.keeps_turn =
+        command.is_fair && locks_[part.lock].CanKeepTurn(part.waiter);
   }
   return parts;
 }
 
-bool LockTable::CanGrantAtOnce(const Part& part) const {
+bool LockTable::CanGrantAtOnce(const Part& part, bool is_fair) const {
   const Lock& lock = locks_[part.lock];
   if (!lock.IsInUse()) return true;
   const Claim& claim = part.waiter.claim;
   if (!lock.AgreesWith(claim.demand)) return false;
   const LockDelay* const delay = lock.delay();
   if (delay == nullptr) return lock.AdmitsAtOnce(part.waiter);
+  // The delay protects nothing from a caller that has the lock anyway.
+  if (is_fair && lock.IsCoveredFor(part.waiter)) {
+    return lock.holders.Admits(claim.demand, part.waiter.holding);
+  }
   // Who lost the lock knows what he has left under way.
   return delay->node == sessions_[claim.session].id.node &&
          delay->owner == claim.owner.view() &&
@@ -115,17 +125,20 @@ bool LockTable::CanGrantAtOnce(const Part& part) const {
 }
 
 std::optional<Decided> LockTable::FindRefusal(const Parts& parts,
-                                              const Part& blocked, bool waits,
+                                              const Part& blocked,
+                                              const Acquire& command,
                                               ClusterTime time) const {
   bool is_full = false;
   for (const auto& [slot, waiter] : parts) {
     const Lock& lock = locks_[slot];
-    if (!lock.AgreesWith(waiter.claim.demand)) {
+    const bool outwaits =
+        command.is_fair && command.waits && !lock.IsHeldBy(waiter);
+    if (!lock.AgreesWith(waiter.claim.demand) && !outwaits) {
       return Refusal(Outcome::kInvalid, SeeObstacle(lock, waiter, time));
     }
     is_full |= lock.queue.size() >= limits::kWaitersPerLockMax;
   }
-  if (!waits) {
+  if (!command.waits) {
     return Refusal(Outcome::kHeld,
                    SeeObstacle(locks_[blocked.lock], blocked.waiter, time));
   }
@@ -252,6 +265,7 @@ void LockTable::Grant(Parts&& parts, Turn& turn) {
   sessions_.more_keys(session) += parts.size() - 1;
   for (auto& [lock, waiter] : parts) {
     Record(LockEvent::Kind::kGranted, lock, waiter.claim, token, turn);
+    if (!waiter.claim.client.empty()) waiter.claim.since = turn.time;
     locks_.Add(lock, {.token = token,
                       .granted_at = turn.index,
                       .deadline = deadline,

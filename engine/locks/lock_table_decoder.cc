@@ -217,6 +217,8 @@ struct LockTableDecoder::PageRest {
   Sparse<saved::Kept> kept;
   Sparse<saved::Terms> terms;
   Sparse<saved::Extras> extras;
+  Sparse<saved::ClaimClient> clients;
+  Sparse<saved::InTurn> in_turn;
   size_t claims_read = 0;
   absl::string_view texts;
 
@@ -240,6 +242,15 @@ struct LockTableDecoder::PageRest {
                 .acquire = Sequence(saved.acquire()),
                 .owner = Label(*owner)};
     const size_t place = claims_read++;
+    if (const auto* named = clients.Take(&saved::ClaimClient::claim, place)) {
+      const std::optional<std::string> client =
+          TakeText(named->client_bytes(), limits::kClientBytesMax);
+      if (!client.has_value() || client->empty() ||
+          named->since_ns() > INT64_MAX)
+        return std::nullopt;
+      claim.client = Label(*client);
+      claim.since = ClusterTime(named->since_ns());
+    }
     if (const auto* demand = demands.Take(&saved::Demand::claim, place)) {
       claim.demand = LoadDemand(*demand);
     }
@@ -411,7 +422,8 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
   if (!IsAligned(saved.locks()) || !IsAligned(saved.waiters()) ||
       !IsAligned(saved.other_holders()) || !IsAligned(saved.demands()) ||
       !IsAligned(saved.kept()) || !IsAligned(saved.terms()) ||
-      !IsAligned(saved.extras())) {
+      !IsAligned(saved.extras()) || !IsAligned(saved.clients()) ||
+      !IsAligned(saved.in_turn())) {
     return Bad("locks are not aligned");
   }
   PageRest page{.places = places_,
@@ -420,7 +432,9 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
                 .demands = {saved.demands()},
                 .kept = {saved.kept()},
                 .terms = {saved.terms()},
-                .extras = {saved.extras()}};
+                .extras = {saved.extras()},
+                .clients = {saved.clients()},
+                .in_turn = {saved.in_turn()}};
   if (saved.texts() != nullptr) {
     page.texts =
         absl::string_view(reinterpret_cast<const char*>(saved.texts()->data()),
@@ -438,11 +452,11 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
   if (!page.others.empty()) {
     return Bad("more holders than its locks have");
   }
-  if (!page.demands.empty() || !page.terms.empty()) {
+  if (!page.demands.empty() || !page.terms.empty() || !page.clients.empty()) {
     return Bad("more demands than its claims have");
   }
   if (!page.extras.empty()) return Bad("more values than its locks have");
-  if (!page.kept.empty()) {
+  if (!page.kept.empty() || !page.in_turn.empty()) {
     return Bad("more grants than its waiters hold");
   }
   return absl::OkStatus();
@@ -614,12 +628,11 @@ absl::Status LockTableDecoder::LoadQueue(LockSlot slot, size_t count,
   }
   for (; count > 0; --count) {
     std::vector<FencingToken> holding = rest.TakeHolding(rest.waiters_read);
+    const bool keeps_turn =
+        rest.in_turn.Take(&saved::InTurn::waiter, rest.waiters_read) != nullptr;
     std::optional<Claim> claim = rest.TakeClaim(*rest.waiters->Get(
         static_cast<flatbuffers::uoffset_t>(rest.waiters_read++)));
     if (!claim.has_value()) return Bad("a waiter beyond the limits");
-    if (!table_.locks_[slot].AgreesWith(claim->demand)) {
-      return Bad("a waiter with other permits");
-    }
     if (table_.sessions_[claim->session].is_over) {
       return Bad("a waiter whose session is over");
     }
@@ -636,8 +649,10 @@ absl::Status LockTableDecoder::LoadQueue(LockSlot slot, size_t count,
       return Bad("a waiter that holds what another does");
     }
     if (!NotePart(slot, *claim)) return Bad("a claim twice");
-    const Ticket ticket = table_.locks_.Enqueue(
-        slot, {.claim = *std::move(claim), .holding = std::move(holding)});
+    const Ticket ticket =
+        table_.locks_.Enqueue(slot, {.claim = *std::move(claim),
+                                     .holding = std::move(holding),
+                                     .keeps_turn = keeps_turn});
     if (has_memo) {
       memos.Put(acquire, Waiting{slot, ticket});
     } else {

@@ -124,6 +124,7 @@ class LocksEncoder {
         kept_.emplace_back(token.number(),
                            static_cast<uint32_t>(waiters_.size()));
       }
+      if (waiter.keeps_turn) in_turn_.emplace_back(SizeOf(waiters_));
       waiters_.push_back(Add(waiter.claim));
     }
     if (lock.extras != nullptr) Add(*lock.extras);
@@ -137,7 +138,8 @@ class LocksEncoder {
         waiters_.size() * sizeof(saved::Claim) +
         other_holders_.size() * sizeof(saved::OtherHolder) +
         demands_.size() * sizeof(saved::Demand) +
-        kept_.size() * sizeof(saved::Kept) + texts_.size());
+        kept_.size() * sizeof(saved::Kept) +
+        clients_.size() * sizeof(saved::ClaimClient) + texts_.size());
     const auto locks = builder.CreateVectorOfStructs(locks_);
     const auto waiters = builder.CreateVectorOfStructs(waiters_);
     const auto texts = builder.CreateVector(
@@ -151,14 +153,22 @@ class LocksEncoder {
     const auto kept = if_any(kept_);
     const auto terms = if_any(terms_);
     const auto extras = if_any(extras_);
-    builder.FinishSizePrefixed(saved::CreateLocks(
-        builder, locks, waiters, texts, others, demands, kept, terms, extras));
+    const auto clients = if_any(clients_);
+    const auto in_turn = if_any(in_turn_);
+    builder.FinishSizePrefixed(
+        saved::CreateLocks(builder, locks, waiters, texts, others, demands,
+                           kept, terms, extras, clients, in_turn));
     AppendPage(builder, bytes);
   }
 
  private:
   saved::Claim Add(const Claim& claim) {
     Add(claim.owner);
+    if (!claim.client.empty()) {
+      Add(claim.client);
+      clients_.emplace_back(claim.since.nanoseconds(), claims_,
+                            SizeOf(claim.client));
+    }
     if (!claim.demand.IsPlain()) {
       demands_.emplace_back(claims_, claim.demand.permits, claim.demand.takes,
                             static_cast<uint8_t>(claim.demand.mode));
@@ -201,6 +211,8 @@ class LocksEncoder {
   std::vector<saved::Kept> kept_;
   std::vector<saved::Terms> terms_;
   std::vector<saved::Extras> extras_;
+  std::vector<saved::ClaimClient> clients_;
+  std::vector<saved::InTurn> in_turn_;
   uint32_t claims_ = 0;  // so far
   std::string texts_;
 };

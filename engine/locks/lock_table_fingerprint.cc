@@ -131,7 +131,7 @@ class LockTable::Hasher {
     Add(lock.queue.size());
     for (const auto& [ticket, waiter] : lock.queue) {
       Add(waiter.claim);
-      Add(waiter.holding.size());
+      Add(waiter.holding.size() | uint64_t{waiter.keeps_turn} << 32);
       for (const FencingToken& token : waiter.holding) Add(token);
     }
     if (lock.extras != nullptr) Add(*lock.extras);
@@ -155,6 +155,10 @@ class LockTable::Hasher {
     Add(claim.ttl);
     Add(claim.owner.view());
     Add(claim.demand);
+    if (!claim.client.empty()) {
+      Add(claim.client.view());
+      Add(claim.since);
+    }
     if (!claim.HasTerms()) return;
     Add(uint64_t{claim.delay_ms} << 24 | uint64_t{claim.parts} << 16 |
         uint64_t{claim.part} << 8 | claim.is_cached);

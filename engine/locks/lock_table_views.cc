@@ -19,6 +19,11 @@ absl::Duration DelayLeft(const Lock& lock, ClusterTime time) {
   return std::max(lock.delay()->end - time, absl::Milliseconds(1));
 }
 
+absl::Duration AgeOf(const Claim& claim, ClusterTime time) {
+  if (claim.client.empty()) return absl::ZeroDuration();
+  return std::max(time - claim.since, absl::ZeroDuration());
+}
+
 }  // namespace
 
 std::vector<LockInfo> LockTable::List(const ListLocksRequest& request,
@@ -63,7 +68,7 @@ std::optional<LockInfo> LockTable::Find(absl::string_view key,
 }
 
 std::vector<WaiterInfo> LockTable::ListWaiters(
-    const ListWaitersRequest& request, bool* more) const {
+    const ListWaitersRequest& request, ClusterTime time, bool* more) const {
   const size_t limit =
       request.limit == 0
           ? limits::kListWaitersMax
@@ -81,8 +86,12 @@ std::vector<WaiterInfo> LockTable::ListWaiters(
     }
     const Claim& claim = waiter.claim;
     const Session& session = sessions_[claim.session];
-    page.push_back(
-        {session.id, session.name, claim.owner.ToString(), claim.demand});
+    page.push_back({.session = session.id,
+                    .name = session.name,
+                    .owner = claim.owner.ToString(),
+                    .demand = claim.demand,
+                    .client = claim.client.ToString(),
+                    .waited = AgeOf(claim, time)});
   }
   return page;
 }
@@ -115,7 +124,7 @@ Answer LockTable::Get(const GetRequest& request, ClusterTime time) const {
       holder.waits_for = key_at(FindObstacle(keeper->second));
     }
   }
-  answer.waiters = ListWaiters({.key = lock.key}, &answer.more);
+  answer.waiters = ListWaiters({.key = lock.key}, time, &answer.more);
   auto queued = lock.queue.begin();
   for (WaiterInfo& waiter : answer.waiters) {
     waiter.waits_for = key_at(FindObstacle({*slot, queued->first}, slot));
@@ -183,6 +192,8 @@ LockInfo LockTable::Describe(const Lock& lock, const Holder* holder,
   info.revoke_reason = holder->revoke_reason.ToString();
   info.demand = holder->claim.demand;
   info.is_cached = holder->claim.is_cached;
+  info.client = holder->claim.client.ToString();
+  info.held_for = AgeOf(holder->claim, time);
   return info;
 }
 

@@ -636,6 +636,15 @@ void Node::AdmitLongSessions() {
 }
 
 void Node::FlushProposals() {
+  // R13 of engine/membership/README.md.
+  const bool is_fair =
+      (consensus_.configuration().features & kFeatureFairClaims) != 0;
+  for (LockCommand& command : proposals_) {
+    if (auto* const acquire = std::get_if<Acquire>(&command)) {
+      acquire->is_fair = is_fair;
+      if (!is_fair) acquire->client.clear();
+    }
+  }
   const size_t entry_bytes =
       std::min<size_t>(options_.consensus.portions.entry_bytes,
                        limits::kEntryBytesMax - kEnvelopeBytesMax);

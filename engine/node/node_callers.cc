@@ -228,7 +228,8 @@ void Node::LookUp(const ListMembersRequest&, ReadResult& result) const {
 
 void Node::LookUp(const ListWaitersRequest& what, ReadResult& result) const {
   result.holder = table_.Find(what.key, consensus_.TimeAt(now_.slow));
-  result.waiters = table_.ListWaiters(what, &result.more);
+  result.waiters =
+      table_.ListWaiters(what, consensus_.TimeAt(now_.slow), &result.more);
 }
 
 void Node::LookUp(const GetRequest& what, ReadResult& result) {

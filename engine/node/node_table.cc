@@ -1,6 +1,7 @@
 #include <cstddef>
 #include <optional>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -84,6 +85,12 @@ void Node::ApplyCommitted() {
         table_.ApplyWithoutReplies(index, entry->time, *commands, &history_);
       }
       applied_in_turn_ += table_.last_work();
+      // A new cluster enables its features before its first grant.
+      if (!commands->empty() &&
+          std::holds_alternative<BeginTerm>(commands->front()) &&
+          options_.features != consensus_.configuration().features) {
+        next_voter_review_ = now_.slow;
+      }
       consensus_.AdvanceApplied();
       Deliver(std::move(replies));
     } else {

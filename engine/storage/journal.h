@@ -28,7 +28,7 @@ namespace cachalot {
 // driver writes beside the saves. A snapshot that another node sends is saved
 // part by part, and then a small record says that the log begins behind it.
 
-inline constexpr uint32_t kJournalFormat = 3;
+inline constexpr uint32_t kJournalFormat = 4;
 
 // Before a write, the driver makes the file so much longer than the write will,
 // on stable storage. That is room for the mark, and for as many zeros behind

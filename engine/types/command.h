@@ -49,6 +49,12 @@ struct CloseSession {
   friend bool operator==(const CloseSession&, const CloseSession&) = default;
 };
 
+// The bits of NodeOptions::features (engine/membership/README.md, R13).
+// An Acquire may name its client, and follows the rules of "Fair claims" in
+// engine/locks/README.md.
+inline constexpr uint32_t kFeatureFairClaims = 1;
+inline constexpr uint32_t kAllFeatures = kFeatureFairClaims;
+
 // Takes the lock, or queues for it if `waits`.
 struct Acquire {
   SessionId session;
@@ -71,6 +77,10 @@ struct Acquire {
   std::vector<KeyDemand> also;
   uint16_t delay_ms = 0;
   bool is_cached = false;
+  // The leader sets this once kFeatureFairClaims is enabled. Until then it
+  // clears `client`.
+  bool is_fair = false;
+  std::string client;
 
   friend bool operator==(const Acquire&, const Acquire&) = default;
 };

@@ -69,6 +69,7 @@ bool Demand::IsValid() const {
 }
 
 bool AreCompatible(const Demand& a, const Demand& b) {
+  if (a.permits != b.permits) return false;
   return a.permits == 0 ? AreCompatible(a.mode, b.mode)
                         : a.takes + b.takes <= a.permits;
 }

@@ -63,7 +63,6 @@ struct KeyDemand {
 };
 
 // Whether one lock has room for both, if nobody else holds it.
-// REQUIRES: they say the same number of permits.
 bool AreCompatible(const Demand& a, const Demand& b);
 
 // "shared", "2 of 5 permits".

@@ -13,6 +13,7 @@ namespace cachalot::limits {
 inline constexpr size_t kKeyBytesMax = 1024;
 inline constexpr size_t kNameBytesMax = 64;     // a member's name
 inline constexpr size_t kOwnerBytesMax = 64;    // a caller's label
+inline constexpr size_t kClientBytesMax = 128;  // who asks for a lock
 inline constexpr size_t kReasonBytesMax = 256;  // why a lock is revoked
 inline constexpr size_t kValueBytesMax = 4096;  // a lock's value
 inline constexpr size_t kKeysPerClaimMax = 16;  // locked in one request
@@ -87,6 +88,8 @@ inline constexpr size_t kWaitersPerSessionMax = kWaitersPerLockMax / 4;
 inline constexpr size_t kHoldingMax = 16;
 inline constexpr size_t kDeadlockStepsMax = 2048;
 inline constexpr size_t kDeadlockBytesMax = 1024;
+// How many holders or waiters of a lock one request is compared with.
+inline constexpr size_t kComparedMax = 256;
 // How many locks one entry frees because sessions have ended, and grants to
 // more than one of those who wait for the same. The rest is done in later
 // entries: no step of a node takes long.

@@ -222,7 +222,7 @@ struct NodeOptions {
   // A node that may found a cluster must not have kNever.
   VotePolicy vote = VotePolicy::kAuto;
   // One bit for each extension of the log that this node can apply
-  // (engine/membership/README.md, R13). This release has none; tests set some.
+  // (engine/membership/README.md, R13): kAllFeatures, or fewer in tests.
   uint32_t features = 0;
   // How long a founder that could have forgotten a cluster listens for its
   // members first; it joins that one instead. [0, 1 h]

@@ -52,6 +52,8 @@ struct AcquireRequest {
   // limits::kCachedTokensMax tokens after the grant's. Only for one exclusive
   // lock, without `holding` and `delay`.
   bool is_cached = false;
+  // Who asks, for LockInfo::client. Cut to limits::kClientBytesMax bytes.
+  std::string client;
 };
 
 // Extends the lease that `token` names to `ttl` from now. Never shortens it.
@@ -238,6 +240,11 @@ struct LockInfo {
   absl::Duration delay_remaining;  // AcquireRequest::delay; zero: none
   // Of GetRequest: a key for which the holder waits while it keeps this one.
   std::string waits_for;
+  // The user, host and process that acquired the lock, or the certificate, and
+  // how long ago it was granted. For display only. Empty and zero in refusals,
+  // and for locks from before the cluster was upgraded from 0.9.0.
+  std::string client;
+  absl::Duration held_for;
 
   friend bool operator==(const LockInfo&, const LockInfo&) = default;
 };
@@ -250,6 +257,9 @@ struct WaiterInfo {
   Demand demand;
   // Of GetRequest: another key of the same request that cannot be granted yet.
   std::string waits_for;
+  // As LockInfo::client and LockInfo::held_for.
+  std::string client;
+  absl::Duration waited;
 
   friend bool operator==(const WaiterInfo&, const WaiterInfo&) = default;
 };

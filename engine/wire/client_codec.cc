@@ -125,6 +125,7 @@ Offset<wire::LockInfo> ToTable(Writer& writer, const LockInfo& lock) {
   const auto owner = writer.Text(lock.owner);
   const auto reason = writer.Text(lock.revoke_reason);
   const auto waits_for = writer.Bytes(lock.waits_for);
+  const auto client = writer.Text(lock.client);
   return wire::CreateLockInfo(
       writer.builder(), key, lock.token.number(),
       UnlessNone(lock.holder, ToWire(lock.holder)), holder_name, owner,
@@ -132,50 +133,59 @@ Offset<wire::LockInfo> ToTable(Writer& writer, const LockInfo& lock) {
       absl::ToInt64Nanoseconds(lock.session_remaining), lock.waiters, reason,
       UnlessNone(lock.demand, ToWire(lock.demand)), lock.is_cached,
       lock.has_value, lock.value_stays,
-      absl::ToInt64Nanoseconds(lock.delay_remaining), waits_for);
+      absl::ToInt64Nanoseconds(lock.delay_remaining), waits_for, client,
+      absl::ToInt64Nanoseconds(lock.held_for));
 }
 
 LockInfo FromTable(Reader& reader, const wire::LockInfo& lock) {
   const absl::Duration lease = ReadRemaining(reader, lock.lease_remaining_ns());
   const absl::Duration session =
       ReadRemaining(reader, lock.session_remaining_ns());
-  return {.key = reader.Key(lock.key()),
-          .token = reader.Token(lock.token()),
-          .holder = ToSession(reader, lock.holder()),
-          .holder_name = reader.Text(lock.holder_name(), limits::kNameBytesMax,
-                                     "holder_name"),
-          .owner = reader.Text(lock.owner(), limits::kOwnerBytesMax, "owner"),
-          .remaining = std::min(lease, session),
-          .lease_remaining = lease,
-          .session_remaining = session,
-          .waiters = lock.waiters(),
-          .revoke_reason = reader.Text(
-              lock.revoke_reason(), limits::kReasonBytesMax, "revoke_reason"),
-          .demand = ToDemand(reader, lock.demand()),
-          .is_cached = lock.is_cached(),
-          .has_value = lock.has_value(),
-          .value_stays = lock.value_stays(),
-          .delay_remaining = ReadRemaining(reader, lock.delay_remaining_ns()),
-          .waits_for = reader.Bytes(lock.waits_for(), limits::kKeyBytesMax,
-                                    "waits_for")};
+  return {
+      .key = reader.Key(lock.key()),
+      .token = reader.Token(lock.token()),
+      .holder = ToSession(reader, lock.holder()),
+      .holder_name =
+          reader.Text(lock.holder_name(), limits::kNameBytesMax, "holder_name"),
+      .owner = reader.Text(lock.owner(), limits::kOwnerBytesMax, "owner"),
+      .remaining = std::min(lease, session),
+      .lease_remaining = lease,
+      .session_remaining = session,
+      .waiters = lock.waiters(),
+      .revoke_reason = reader.Text(lock.revoke_reason(),
+                                   limits::kReasonBytesMax, "revoke_reason"),
+      .demand = ToDemand(reader, lock.demand()),
+      .is_cached = lock.is_cached(),
+      .has_value = lock.has_value(),
+      .value_stays = lock.value_stays(),
+      .delay_remaining = ReadRemaining(reader, lock.delay_remaining_ns()),
+      .waits_for =
+          reader.Bytes(lock.waits_for(), limits::kKeyBytesMax, "waits_for"),
+      .client = reader.Text(lock.client(), limits::kClientBytesMax, "client"),
+      .held_for = absl::Nanoseconds(lock.held_for_ns())};
 }
 
 Offset<wire::WaiterInfo> ToTable(Writer& writer, const WaiterInfo& waiter) {
   const auto name = writer.Text(waiter.name);
   const auto owner = writer.Text(waiter.owner);
   const auto waits_for = writer.Bytes(waiter.waits_for);
+  const auto client = writer.Text(waiter.client);
   return wire::CreateWaiterInfo(
       writer.builder(), UnlessNone(waiter.session, ToWire(waiter.session)),
-      name, owner, UnlessNone(waiter.demand, ToWire(waiter.demand)), waits_for);
+      name, owner, UnlessNone(waiter.demand, ToWire(waiter.demand)), waits_for,
+      client, absl::ToInt64Nanoseconds(waiter.waited));
 }
 
 WaiterInfo FromTable(Reader& reader, const wire::WaiterInfo& waiter) {
-  return {.session = ToSession(reader, waiter.session()),
-          .name = reader.Text(waiter.name(), limits::kNameBytesMax, "name"),
-          .owner = reader.Text(waiter.owner(), limits::kOwnerBytesMax, "owner"),
-          .demand = ToDemand(reader, waiter.demand()),
-          .waits_for = reader.Bytes(waiter.waits_for(), limits::kKeyBytesMax,
-                                    "waits_for")};
+  return {
+      .session = ToSession(reader, waiter.session()),
+      .name = reader.Text(waiter.name(), limits::kNameBytesMax, "name"),
+      .owner = reader.Text(waiter.owner(), limits::kOwnerBytesMax, "owner"),
+      .demand = ToDemand(reader, waiter.demand()),
+      .waits_for =
+          reader.Bytes(waiter.waits_for(), limits::kKeyBytesMax, "waits_for"),
+      .client = reader.Text(waiter.client(), limits::kClientBytesMax, "client"),
+      .waited = absl::Nanoseconds(waiter.waited_ns())};
 }
 
 Offset<wire::LockEvent> ToTable(Writer& writer, const LockEvent& event) {

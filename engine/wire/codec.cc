@@ -376,7 +376,9 @@ size_t EncodedSizeMax(const LockCommand& command) {
             size_t also = 0;
             for (const KeyDemand& other : acquire.also) also += with_key(other);
             return with_key(acquire) + also + acquire.owner.size() +
-                   (acquire.holding.size() + 2) * sizeof(wire::Token);
+                   acquire.client.size() +
+                   (acquire.holding.size() + (acquire.client.empty() ? 2 : 4)) *
+                       sizeof(wire::Token);
           },
           [&](const Renew& renew) { return with_key(renew); },
           [&](const Release& release) {

@@ -73,12 +73,13 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
       acquire.holding,
       [](const FencingToken& token) { return wire::Token(token.number()); });
   const auto also = writer.Tables(acquire.also);
+  const auto client = writer.Text(acquire.client);
   return wire::CreateAcquire(
       writer.builder(), UnlessNone(acquire.session, ToWire(acquire.session)),
       acquire.sequence.value(), acquire.first_outstanding.value(),
       absl::ToInt64Nanoseconds(acquire.ttl), key, owner, acquire.waits,
       UnlessNone(acquire.demand, ToWire(acquire.demand)), holding, also,
-      acquire.delay_ms, acquire.is_cached);
+      acquire.delay_ms, acquire.is_cached, acquire.is_fair, client);
 }
 
 Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
@@ -100,7 +101,10 @@ Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
       .also =
           reader.Tables(acquire.also(), limits::kKeysPerClaimMax - 1, "also"),
       .delay_ms = acquire.delay_ms(),
-      .is_cached = acquire.is_cached()};
+      .is_cached = acquire.is_cached(),
+      .is_fair = acquire.is_fair(),
+      .client =
+          reader.Text(acquire.client(), limits::kClientBytesMax, "client")};
 }
 
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {

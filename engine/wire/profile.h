@@ -12,7 +12,8 @@ struct Profile {
   bool is_announced = false;
   bool keeps_log = false;
   bool is_agent = false;
-  // It is a named founder, or an agent that may bootstrap a cluster alone.
+  // It is one of several named founders, or an agent that may bootstrap a
+  // cluster alone.
   bool is_founder = false;
   bool is_preferred = false;  // VotePolicy::kPrefer
   bool declines = false;      // VotePolicy::kNever

@@ -232,6 +232,7 @@ void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
   const absl::Duration wait = request.wait;
   request.demand = DrawDemand(client, client.key);
   request.holding = client.Tokens();
+  if (options_.has_features) request.client = client.name;
   DrawExtras(client, request);
   client.also = request.also;
   Operation asked = {.kind = wait > absl::ZeroDuration() ? OperationKind::kLock
@@ -303,7 +304,10 @@ Demand Workload::DrawDemand(Client& client, const std::string& key) {
   const bool has_permits = key == absl::StrCat("key-", options_.keys - 1);
   if (has_permits) {
     constexpr uint16_t kPermits = 3;
-    return {.permits = kPermits,
+    // As during a deployment that changes the number.
+    const bool has_more =
+        options_.has_features && client.chance.Happens(Rate::Percent(10));
+    return {.permits = has_more ? uint16_t{kPermits + 1} : kPermits,
             .takes = static_cast<uint16_t>(
                 client.chance.Between(uint64_t{1}, uint64_t{kPermits}))};
   }

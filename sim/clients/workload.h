@@ -52,6 +52,8 @@ struct WorkloadOptions {
   // How often clients use each of these: several keys, a delay, the cache, a
   // value, a hand-over, a watch.
   Rate extras = Rate::Never();
+  // Clients name themselves, and sometimes disagree on the number of permits.
+  bool has_features = false;
   ResourceOptions resources;
   HistoryRules rules;
 };

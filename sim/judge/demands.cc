@@ -77,10 +77,17 @@ bool Part::Has(const FencingToken& other) const {
   return std::find(holding.begin(), holding.end(), other) != holding.end();
 }
 
+// A demand that takes no permit stands for a grant that a history has only seen
+// (LeastDemand()). Its number of permits is not known either.
 bool CanHaveBeside(const std::vector<Part>& others, const Part& part) {
   if (part.demand.permits > 0) {
+    if (part.demand.takes == 0) return true;
     std::vector<Demand> all = {part.demand};
-    for (const Part& other : others) all.push_back(other.demand);
+    for (const Part& other : others) {
+      const bool is_unknown =
+          other.demand.permits > 0 && other.demand.takes == 0;
+      if (!is_unknown) all.push_back(other.demand);
+    }
     return CanMeet(all);
   }
   return std::all_of(others.begin(), others.end(), [&part](const Part& other) {

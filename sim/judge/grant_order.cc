@@ -45,7 +45,8 @@ void GrantOrder::ObserveCommand(const LockCommand& command) {
                    .has_delay = acquire->delay_ms > 0,
                    .is_cached = acquire->is_cached};
     for (const auto& [key, demand] : acquire->also) asked.demands[key] = demand;
-    asked_.try_emplace({acquire->session, acquire->sequence}, std::move(asked));
+    asked_.try_emplace({acquire->session, acquire->sequence}, std::move(asked))
+        .first->second.is_fair = acquire->is_fair;
   }
   if (const auto* release = std::get_if<Release>(&command)) {
     asked_.try_emplace({release->session, release->sequence},
@@ -147,10 +148,12 @@ void GrantOrder::ObserveQueued(const Reply& reply) {
     std::deque<RequestKey>& queue = lock.queue;
     if (std::find(queue.begin(), queue.end(), request) != queue.end()) continue;
     auto place = queue.end();
-    if (HasAlready(lock, request)) {
-      place = std::find_if(queue.begin(), queue.end(), [&](const auto& other) {
-        return !HasAlready(lock, other);
-      });
+    if (KeepsTurn(key, request)) found->second.in_turn.insert(key);
+    if (HasPassed(key, request)) {
+      place = std::find_if(queue.begin(), queue.end(),
+                           [&, &key = key](const auto& other) {
+                             return !HasPassed(key, other);
+                           });
     }
     queue.insert(place, request);
     lock.was_kept |= found->second.demands.size() > 1;
@@ -234,6 +237,33 @@ bool GrantOrder::HasAlready(const Lock& lock, const RequestKey& request) const {
       [&lock](const auto& token) { return lock.holders.contains(token); });
 }
 
+bool GrantOrder::KeepsTurn(const std::string& key,
+                           const RequestKey& request) const {
+  const Lock& lock = locks_.at(key);
+  const Asked& asked = asked_.at(request);
+  if (!asked.is_fair || asked.demands.at(key).permits > 0 ||
+      lock.queue.size() > limits::kComparedMax)
+    return false;
+  bool would_pass = false;
+  for (const RequestKey& other : lock.queue) {
+    would_pass |= !HasPassed(key, other);
+    for (const FencingToken& token : asked.holding) {
+      const auto own = lock.holders.find(token);
+      if (own != lock.holders.end() &&
+          !CanMeet({own->second.demand, asked_.at(other).demands.at(key)})) {
+        return false;
+      }
+    }
+  }
+  return would_pass;
+}
+
+bool GrantOrder::HasPassed(const std::string& key,
+                           const RequestKey& request) const {
+  return HasAlready(locks_.at(key), request) &&
+         !asked_.at(request).in_turn.contains(key);
+}
+
 bool GrantOrder::KeepsRevoked(const Lock& lock, const Asked& asked) const {
   return std::any_of(asked.holding.begin(), asked.holding.end(),
                      [&](const FencingToken& token) {
@@ -248,7 +278,8 @@ bool GrantOrder::MayPass(const std::string& key,
   if (lock.queue.empty()) return true;
   if (lock.delayers.contains(request.first.node)) return true;
   if (!HasAlready(lock, request)) return false;
-  if (!HasAlready(lock, lock.queue.front())) return true;
+  if (!HasPassed(key, lock.queue.front()) && !KeepsTurn(key, request))
+    return true;
   // Or if it keeps nobody out whom what it has does not keep out already.
   const Asked& asked = asked_.at(request);
   return std::any_of(

@@ -24,8 +24,9 @@ namespace cachalot::sim {
 //  - nobody is granted a lock that another holds, unless their demands can be
 //    met together;
 //  - the session that asked first, by the order of the log, is granted first;
-//    but whoever has the lock already comes before those who do not, and so
-//    may the heir of a release and whoever has asked for a delay;
+//    but whoever has the lock already comes before those who do not, unless
+//    its claim is fair and it is in the way of none of them, and so may the
+//    heir of a release and whoever has asked for a delay;
 //  - a request for several locks is granted all of them or none;
 //  - who caches a lock is told in the entry in which another is made to wait;
 //  - no wake-up is lost: no entry leaves a lock with somebody waiting who could
@@ -53,10 +54,12 @@ class GrantOrder {
     std::vector<FencingToken> holding;      // of an acquire
     FencingToken token;                     // of a release
     Sequence acquire;                       // of a withdrawal
-    FencingToken grant;      // of an acquire, once it was granted
-    bool has_delay = false;  // of an acquire
-    bool is_cached = false;  // of an acquire
-    bool has_heir = false;   // of a release
+    FencingToken grant;                    // of an acquire, once it was granted
+    bool has_delay = false;                // of an acquire
+    bool is_cached = false;                // of an acquire
+    bool has_heir = false;                 // of a release
+    bool is_fair = false;                  // of an acquire: its latest copy
+    absl::btree_set<std::string> in_turn;  // the queues that it has not passed
   };
 
   struct Holder {
@@ -101,6 +104,10 @@ class GrantOrder {
   void LeaveQueues(const RequestKey& request);
   // Whether the request's session has the lock already, in another way.
   bool HasAlready(const Lock& lock, const RequestKey& request) const;
+  // Whether a new request must wait behind the others all the same.
+  bool KeepsTurn(const std::string& key, const RequestKey& request) const;
+  // Whether a waiter stands before those that do not have the lock.
+  bool HasPassed(const std::string& key, const RequestKey& request) const;
   // Whether it keeps a grant of the lock that it must give up.
   bool KeepsRevoked(const Lock& lock, const Asked& asked) const;
   // Whether the request may be served before all who wait.

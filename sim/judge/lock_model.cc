@@ -224,13 +224,17 @@ void LockModel::Do(const Acquire& command) {
                  .holding = command.holding,
                  .keys = {{command.key, command.demand}},
                  .delay = absl::Milliseconds(command.delay_ms),
-                 .is_cached = command.is_cached};
+                 .is_cached = command.is_cached,
+                 .is_fair = command.is_fair,
+                 .client = command.client,
+                 .since = time_};
   claim.keys.insert(claim.keys.end(), command.also.begin(), command.also.end());
   const bool may_be_cached = claim.keys.size() == 1 &&
                              claim.demand == Demand() &&
                              claim.holding.empty() && command.delay_ms == 0;
   if (!AreKeys(claim.keys) || !IsTtl(command.ttl) ||
       command.owner.size() > limits::kOwnerBytesMax ||
+      command.client.size() > limits::kClientBytesMax ||
       !IsHolding(command.holding) || claim.delay > limits::DelayMax() ||
       (claim.is_cached && !may_be_cached)) {
     return Decide(id, command.sequence, Outcome::kInvalid);
@@ -582,7 +586,7 @@ void LockModel::ShowObstacle(const Claim& claim, size_t part,
   reply.part = static_cast<uint8_t>(part);
   reply.lease_remaining = DelayLeft(lock, time_);
   if (lock.holders.empty()) return;
-  const FencingToken token = ShownTo(lock, claim);
+  const FencingToken token = ShownTo(lock, claim.For(claim.keys[part]));
   ShowHolder(token, lock.holders.at(token), reply);
 }
 

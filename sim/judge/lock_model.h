@@ -123,6 +123,10 @@ class LockModel {
     std::vector<KeyDemand> keys;        // all; the first names the grant
     absl::Duration delay;
     bool is_cached = false;
+    bool is_fair = false;
+    std::string client;
+    ClusterTime since;        // when it was granted, or began to wait
+    bool keeps_turn = false;  // in the queue that has this copy
 
     // The copy for one of `keys`.
     Claim For(const KeyDemand& wanted) const {
@@ -215,11 +219,19 @@ class LockModel {
   static bool Admits(const Lock& lock, const Claim& claim);
   // Whether a new claim need not wait behind those who do.
   static bool PassesQueue(const Lock& lock, const Claim& claim);
+  // Whether it must wait behind the others although its caller has the lock.
+  static bool KeepsTurn(const Lock& lock, const Claim& claim);
+  // Whether it keeps nobody out whom its caller does not keep out already.
+  static bool IsCovered(const Lock& lock, const Claim& claim);
+  // Whether a waiter stands before those that do not have the lock.
+  static bool HasPassed(const Lock& lock, const Claim& claim) {
+    return HasAlready(lock, claim) && !claim.keeps_turn;
+  }
   // Whether its caller has the lock already, in another way.
   static bool HasAlready(const Lock& lock, const Claim& claim);
   static bool Keeps(const Claim& claim, const FencingToken& token);
-  // Who is shown to the claim's caller: the first who has the lock, but not
-  // himself if others do.
+  // Who is shown to the claim's caller: a holder that is in its way, or else
+  // the first, but not the caller if others have the lock.
   static FencingToken ShownTo(const Lock& lock, const Claim& claim);
   // Those who wait and would do so for ever, if nobody gave up what he keeps
   // while he waits.
@@ -283,6 +295,7 @@ class LockModel {
   void Refuse(const SessionId& session, Sequence sequence, Limit limit);
   void Repeat(Reply answer);
 
+  static absl::Duration AgeOf(const Claim& claim, ClusterTime time);
   static absl::Duration DelayLeft(const Lock& lock, ClusterTime time);
   bool HasQueue(const LockTable& table, const std::string& key) const;
   std::vector<LockInfo> InfoOf(const std::string& key, const Lock& lock,

@@ -50,6 +50,7 @@ bool LockModel::IsFull() const {
     const bool is_alone = claim.demand == Demand();
     bytes += (is_alone ? 24 : 36) + claim.owner.size();
     bytes += 16 * claim.holding.size();
+    if (!claim.client.empty()) bytes += 16 + claim.client.size();
     if (claim.keys.size() > 1 || claim.is_cached ||
         claim.delay > absl::ZeroDuration()) {
       bytes += 12;
@@ -62,7 +63,10 @@ bool LockModel::IsFull() const {
       add(holder.claim);
       bytes += holder.revoke_reason.size();
     }
-    for (const Claim& claim : lock.queue) add(claim);
+    for (const Claim& claim : lock.queue) {
+      add(claim);
+      if (claim.keeps_turn) bytes += 4;
+    }
   }
   return bytes >= lock_bytes_max_;
 }
@@ -100,7 +104,8 @@ bool LockModel::RefuseWait(const Claim& claim, size_t blocked, bool waits) {
   }
   for (size_t i = 0; i < claim.keys.size(); ++i) {
     const Lock& lock = locks_.at(claim.keys[i].key);
-    if (!Agrees(lock, claim.keys[i].demand)) {
+    const bool may_differ = claim.is_fair && waits && !HasAlready(lock, claim);
+    if (!may_differ && !Agrees(lock, claim.keys[i].demand)) {
       return refuse(Outcome::kInvalid, i);
     }
     if (lock.queue.size() >= limits::kWaitersPerLockMax) {
@@ -116,13 +121,15 @@ void LockModel::Enqueue(const Claim& claim) {
   for (const KeyDemand& wanted : claim.keys) {
     Lock& lock = locks_.at(wanted.key);
     // Whoever has the lock would be waited for by those before him.
+    Claim waiter = claim.For(wanted);
+    waiter.keeps_turn = KeepsTurn(lock, waiter);
     auto place = lock.queue.end();
-    if (HasAlready(lock, claim)) {
+    if (HasPassed(lock, waiter)) {
       place = std::find_if(
           lock.queue.begin(), lock.queue.end(),
-          [&lock](const Claim& other) { return !HasAlready(lock, other); });
+          [&lock](const Claim& other) { return !HasPassed(lock, other); });
     }
-    lock.queue.insert(place, claim.For(wanted));
+    lock.queue.insert(place, waiter);
   }
   const std::string& key = claim.keys.front().key;
   if (RefuseDeadlock(key, claim)) return;
@@ -152,6 +159,7 @@ void LockModel::Grant(const Claim& claim) {
     Holder& holder = locks_.at(wanted.key).holders[token];
     holder = {claim.For(wanted), index_, time_ + claim.ttl};
     holder.claim.holding.clear();  // that was for the wait
+    holder.claim.since = time_;
     Record(LockEvent::Kind::kGranted, wanted, claim, token);
   }
   Reply answer = MakeReply(Reply::Kind::kAnswered, id);
@@ -231,13 +239,14 @@ bool LockModel::Agrees(const Lock& lock, const Demand& demand) {
   for (const auto& [token, holder] : lock.holders) {
     if (holder.claim.demand.permits != demand.permits) return false;
   }
-  return lock.queue.empty() ||
-         lock.queue.back().demand.permits == demand.permits;
+  return !lock.holders.empty() || lock.queue.empty() ||
+         lock.queue.front().demand.permits == demand.permits;
 }
 
 bool LockModel::AdmitsAtOnce(const Lock& lock, const Claim& claim) {
   if (!Agrees(lock, claim.demand) || !Admits(lock, claim)) return false;
   if (!lock.delayed_until.has_value()) return PassesQueue(lock, claim);
+  if (claim.is_fair && IsCovered(lock, claim)) return true;
   return lock.losers.size() == 1 && !claim.owner.empty() &&
          lock.losers.contains({claim.session.node, claim.owner});
 }
@@ -256,8 +265,27 @@ bool LockModel::Admits(const Lock& lock, const Claim& claim) {
 bool LockModel::PassesQueue(const Lock& lock, const Claim& claim) {
   if (lock.queue.empty()) return true;
   if (!HasAlready(lock, claim)) return false;
-  if (!HasAlready(lock, lock.queue.front())) return true;
-  // Or if it keeps nobody out whom its caller does not keep out already.
+  return IsCovered(lock, claim) ||
+         (!HasPassed(lock, lock.queue.front()) && !KeepsTurn(lock, claim));
+}
+
+bool LockModel::KeepsTurn(const Lock& lock, const Claim& claim) {
+  if (!claim.is_fair || claim.demand.permits > 0 || !HasAlready(lock, claim) ||
+      lock.queue.size() > limits::kComparedMax) {
+    return false;
+  }
+  bool would_pass = false;
+  for (const Claim& other : lock.queue) {
+    would_pass |= !HasPassed(lock, other);
+    for (const auto& [token, holder] : lock.holders) {
+      if (Keeps(claim, token) && !CanMeet({holder.claim.demand, other.demand}))
+        return false;
+    }
+  }
+  return would_pass;
+}
+
+bool LockModel::IsCovered(const Lock& lock, const Claim& claim) {
   const auto adds_nothing = [&claim](const auto& grant) {
     return Keeps(claim, grant.first) &&
            AddsNothing(grant.second.claim.demand, claim.demand);
@@ -277,6 +305,16 @@ bool LockModel::Keeps(const Claim& claim, const FencingToken& token) {
 }
 
 FencingToken LockModel::ShownTo(const Lock& lock, const Claim& claim) {
+  FencingToken obstacle;
+  size_t place = 0;
+  for (const auto& [token, holder] : lock.holders) {
+    ++place;
+    if (Keeps(claim, token) || CanMeet({holder.claim.demand, claim.demand}))
+      continue;
+    if (holder.claim.is_cached) return token;
+    if (obstacle.IsNone() && place <= limits::kComparedMax) obstacle = token;
+  }
+  if (!obstacle.IsNone()) return obstacle;
   for (const auto& [token, holder] : lock.holders) {
     if (!Keeps(claim, token)) return token;
   }

@@ -136,8 +136,12 @@ std::vector<WaiterInfo> LockModel::ListWaiters(
     *more = page.size() == limit;
     if (*more) break;
     const Claim& claim = queue[place];
-    page.push_back({claim.session, sessions_.at(claim.session).name,
-                    claim.owner, claim.demand});
+    page.push_back({.session = claim.session,
+                    .name = sessions_.at(claim.session).name,
+                    .owner = claim.owner,
+                    .demand = claim.demand,
+                    .client = claim.client,
+                    .waited = AgeOf(claim, time_)});
   }
   return page;
 }
@@ -159,7 +163,9 @@ std::vector<LockInfo> LockModel::InfoOf(const std::string& key,
          .session_remaining = session.deadline - time,
          .revoke_reason = holder.revoke_reason,
          .demand = holder.claim.demand,
-         .is_cached = holder.claim.is_cached});
+         .is_cached = holder.claim.is_cached,
+         .client = holder.claim.client,
+         .held_for = AgeOf(holder.claim, time)});
   }
   if (all.empty()) all.push_back({.key = key});
   for (LockInfo& info : all) {
@@ -169,6 +175,11 @@ std::vector<LockInfo> LockModel::InfoOf(const std::string& key,
     info.delay_remaining = DelayLeft(lock, time);
   }
   return all;
+}
+
+absl::Duration LockModel::AgeOf(const Claim& claim, ClusterTime time) {
+  const bool is_known = !claim.client.empty() && claim.since < time;
+  return is_known ? time - claim.since : absl::ZeroDuration();
 }
 
 absl::Duration LockModel::DelayLeft(const Lock& lock, ClusterTime time) {

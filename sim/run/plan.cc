@@ -5,8 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/types/command.h"
 #include "engine/types/options.h"
 #include "sim/clients/resource.h"
 #include "sim/world/chance.h"
@@ -478,6 +480,14 @@ void DrawWorkers(Plan& plan, ChoiceSource* choices) {
       static_cast<uint32_t>(chance.Between(uint64_t{2000}, uint64_t{20000}))};
 }
 
+// Without the features, a cluster follows the rules of release 0.9.0.
+void DrawFeatures(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-features");
+  if (!chance.Happens(Rate::Percent(40))) return;
+  for (HostOptions& host : plan.hosts) host.node.features = kAllFeatures;
+  plan.workload.has_features = true;
+}
+
 // Some agents run release 0.9.0, and the others have a feature that it lacks.
 void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-upgrade");
@@ -487,7 +497,7 @@ void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
   }
   for (HostOptions& host : plan.hosts) {
     host.node.is_agent = true;
-    host.node.features = 1;
+    host.node.features = kAllFeatures;
     host.is_old = chance.Happens(Rate::Percent(50));
   }
   // Once the feature is enabled, an old member cannot take the last vote.
@@ -556,6 +566,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
       plan.only_leaves ||
       Chance(choices, "plan-last-leave").Happens(Rate::Percent(40));
   DrawWorkers(plan, choices);
+  DrawFeatures(plan, choices);
   DrawUpgrade(plan, choices);
   return plan;
 }
@@ -568,7 +579,9 @@ std::string Plan::Describe() const {
       node.id_mark != 0 ? ", with certificates" : "",
       latecomers.empty() ? "" : ", some of which join later",
       hosts.back().is_worker ? ", some of which are workers" : "",
-      node.features != 0 ? ", during an upgrade" : "",
+      absl::c_any_of(hosts, [](const auto& host) { return host.is_old; })
+          ? ", during an upgrade"
+          : "",
       founds_again ? ", founding again and again" : "",
       nemesis.power_failure.has_value() ? ", whose power fails once" : "",
       nemesis.disaster.has_value() ? ", most of which die for good" : "",

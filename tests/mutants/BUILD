@@ -233,6 +233,15 @@ mutants(
                 "log_cut_when_the_snapshot_arrives",
             ],
         },
+        "//tests/engine/locks:fair_claims_test": {
+            "//engine/locks:lock.cc": [
+                "null_holder_hides_the_cache",
+                "null_holder_passes_the_queue",
+            ],
+            "//engine/locks:lock_table_claims.cc": ["retake_waits_for_a_delay"],
+            "//engine/locks:lock_table_encoding.cc": ["turn_not_in_the_snapshot"],
+            "//engine/types:demand.cc": ["other_permits_beside_the_holders"],
+        },
         "//tests/engine/locks:holding_test": {
             "//engine/locks:deadlock.cc": [
                 "deadlock_through_the_queue_missed",
@@ -422,7 +431,10 @@ mutants(
             "//engine/node:node_duties.cc": ["kicked_member_votes_again"],
         },
         "//tests/engine/node:ranking_test": {
-            "//engine/node:node.cc": ["entries_sent_without_their_features"],
+            "//engine/node:node.cc": [
+                "entries_sent_without_their_features",
+                "feature_used_before_it_is_enabled",
+            ],
             "//engine/node:node_duties.cc": [
                 "feature_enabled_by_the_leader_alone",
                 "vote_won_back_at_once",

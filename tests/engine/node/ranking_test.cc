@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "engine/node/node.h"
+#include "engine/types/command.h"
 #include "engine/types/options.h"
 #include "engine/wire/codec.h"
 #include "gtest/gtest.h"
@@ -25,7 +26,7 @@ void Durable(NodeOptions& options) {
   options.is_agent = options.keeps_log = true;
 }
 void Declining(NodeOptions& options) { options.vote = VotePolicy::kNever; }
-void WithFeature(NodeOptions& options) { options.features = 1; }
+void WithFeature(NodeOptions& options) { options.features = kAllFeatures; }
 
 class RankingTest : public testing::Test {
  protected:
@@ -250,6 +251,36 @@ TEST_F(RankingTest, AFeatureWaitsForEveryCopyOfTheLog) {
   for (const int node : {2, 3, 4}) {
     EXPECT_EQ(cluster_.node(node).consensus().configuration().features, 1);
   }
+}
+
+// An old replica would count other bytes, and so reach the limit later.
+TEST_F(RankingTest, ClientsAreRecordedOnlyOnceTheFeatureIsEnabled) {
+  const auto recorded = [this](const std::string& key) {
+    const AcquireRequest acquire = {
+        .key = key, .ttl = absl::Minutes(1), .client = "ann"};
+    EXPECT_EQ(cluster_.Ask(2, acquire).outcome, Outcome::kOk);
+    return cluster_.Ask(2, GetRequest{.key = key}).locks.at(0).client;
+  };
+  Start({1}, Application);
+  Start({2, 3, 4}, WithFeature);
+  ASSERT_EQ(SettledVoters().size(), 3);
+  const TransferLeaderRequest transfer = {
+      .to = cluster_.node(*Voters().rbegin()).id()};
+  ASSERT_EQ(cluster_.Ask(1, transfer).outcome, Outcome::kOk);
+  EXPECT_EQ(recorded("before"), "");
+  Leave(1);
+  ASSERT_EQ(SettledVoters(), (Numbers{2, 3, 4}));
+  EXPECT_EQ(recorded("after"), "ann");
+}
+
+TEST_F(RankingTest, TheFirstGrantOfAClusterHasItsClient) {
+  Start({1}, WithFeature);
+  const AcquireRequest acquire = {.key = "k",
+                                  .ttl = absl::Minutes(1),
+                                  .wait = absl::Minutes(1),
+                                  .client = "ann"};
+  ASSERT_EQ(cluster_.Ask(1, acquire).outcome, Outcome::kOk);
+  EXPECT_EQ(cluster_.Ask(1, GetRequest{.key = "k"}).locks.at(0).client, "ann");
 }
 
 TEST_F(RankingTest, AMemberWithoutAnEnabledFeatureIsServedWithoutTheLog) {

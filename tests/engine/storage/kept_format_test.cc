@@ -65,6 +65,23 @@ std::vector<LockCommand> CommandsOfFormat3() {
           cached};
 }
 
+// They leave a holder with a client, a waiter with other permits, and one that
+// keeps its turn.
+std::vector<LockCommand> CommandsOfFormat4() {
+  Acquire null = Try(kAlice, 6, "d");
+  null.demand = {.mode = LockMode::kNull};
+  null.client = "ann@db1 pid 7";
+  Acquire other = Wait(kBob, 6, "d");
+  other.is_fair = true;
+  Acquire converts = Wait(kAlice, 7, "d");
+  converts.holding = {FencingToken(6 << 16)};
+  converts.is_fair = true;
+  Acquire permits = Wait(kCarol, 7, "d");
+  permits.demand = {.permits = 4, .takes = 1};
+  permits.is_fair = true;
+  return {null, Try(kCarol, 6, "d"), other, converts, permits};
+}
+
 std::vector<LockCommand> EveryCommand(uint32_t format) {
   std::vector<LockCommand> commands = {
       BeginTerm{.grace = absl::Seconds(3), .token_base = FencingToken(99)},
@@ -86,6 +103,9 @@ std::vector<LockCommand> EveryCommand(uint32_t format) {
       CloseSession{kAlice}};
   if (format >= 3) {
     for (LockCommand& more : CommandsOfFormat3()) commands.push_back(more);
+  }
+  if (format >= 4) {
+    for (LockCommand& more : CommandsOfFormat4()) commands.push_back(more);
   }
   return commands;
 }
@@ -168,8 +188,10 @@ TEST_F(KeptFormatTest, EveryFormatIsRead) {
   for (uint32_t format = 1; format <= kJournalFormat; ++format) {
     SCOPED_TRACE(PathOf(format));
     if (format == 3) Apply(CommandsOfFormat3());
+    if (format == 4) Apply(CommandsOfFormat4());
     ExpectRead(format);
   }
+  EXPECT_EQ(table_.Get({"d"}, time_).waiters.size(), 3u);
   EXPECT_EQ(table_.Get({"a"}, time_).values.size(), 1u);
 }
 
@@ -178,6 +200,7 @@ class WriteFormat : public KeptFormatTest {
  public:
   void TestBody() override {
     Apply(CommandsOfFormat3());
+    Apply(CommandsOfFormat4());
     Journal journal(kCluster, State(), /*last_file=*/0, /*salt=*/7);
     std::ofstream(PathOf(kJournalFormat), std::ios::binary)
         << journal.Add({}).bytes << std::string(kJournalRoomBytes, '\0');

@@ -64,7 +64,9 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                              return KeyDemand{DrawKey(), DrawDemand()};
                            }),
           .delay_ms = static_cast<uint16_t>(DrawNumber()),
-          .is_cached = DrawBool()};
+          .is_cached = DrawBool(),
+          .is_fair = DrawBool(),
+          .client = DrawBytes(0, limits::kClientBytesMax)};
     case 4:
       return Renew{.session = session,
                    .sequence = sequence,
@@ -465,7 +467,9 @@ LockInfo MessageGenerator::DrawLockInfo() {
           .has_value = DrawBool(),
           .value_stays = DrawBool(),
           .delay_remaining = DrawRemaining(),
-          .waits_for = DrawBytes(0, limits::kKeyBytesMax)};
+          .waits_for = DrawBytes(0, limits::kKeyBytesMax),
+          .client = DrawBytes(0, limits::kClientBytesMax),
+          .held_for = DrawRemaining()};
 }
 
 WaiterInfo MessageGenerator::DrawWaiterInfo() {
@@ -473,7 +477,9 @@ WaiterInfo MessageGenerator::DrawWaiterInfo() {
           .name = DrawBytes(0, limits::kNameBytesMax),
           .owner = DrawBytes(0, limits::kOwnerBytesMax),
           .demand = DrawDemand(),
-          .waits_for = DrawBytes(0, limits::kKeyBytesMax)};
+          .waits_for = DrawBytes(0, limits::kKeyBytesMax),
+          .client = DrawBytes(0, limits::kClientBytesMax),
+          .waited = DrawRemaining()};
 }
 
 SharedBytes MessageGenerator::DrawValue() {
