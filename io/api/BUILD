@@ -6,6 +6,7 @@ room(
     deps = [
         ":version",
         "//engine/locks",
+        "//engine/storage",
         "//engine/types",
         "//io/discovery",
         "//io/disk",

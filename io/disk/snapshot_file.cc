@@ -11,10 +11,10 @@
 #include <filesystem>
 #include <memory>
 #include <system_error>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/locks/token_counter.h"
-#include "engine/storage/memory_file.h"
 #include "engine/types/limits.h"
 #include "engine/types/memory.h"
 #include "io/disk/state_dir.h"
@@ -29,7 +29,11 @@ namespace {
 // Room for grants since the snapshot: 2^28.
 constexpr uint64_t kLaterTokens = TokenCounter::kStep << 28;
 
-absl::StatusOr<Memory> Read(const std::string& path,
+std::string PendingValuesIn(const std::string& directory) {
+  return absl::StrCat(directory, "/values");
+}
+
+absl::StatusOr<Backup> Read(const std::string& path,
                             absl::string_view cluster_name) {
   const std::string name = Escape(path);
   const FileDescriptor file(
@@ -38,12 +42,12 @@ absl::StatusOr<Memory> Read(const std::string& path,
     return DiskError(absl::StrCat("cannot open ", name), errno);
   }
   const absl::StatusOr<std::string> bytes = ReadBytes(
-      file.get(), kMemoryFileBytesMax + 1, absl::StrCat("cannot read ", name));
+      file.get(), kBackupBytesMax + 1, absl::StrCat("cannot read ", name));
   if (!bytes.ok()) return bytes.status();
-  absl::StatusOr<Memory> memory = DecodeMemory(cluster_name, *bytes);
-  if (memory.ok()) return memory;
-  return absl::Status(memory.status().code(),
-                      absl::StrCat(name, " ", memory.status().message()));
+  absl::StatusOr<Backup> backup = DecodeBackup(cluster_name, *bytes);
+  if (backup.ok()) return backup;
+  return absl::Status(backup.status().code(),
+                      absl::StrCat(name, " ", backup.status().message()));
 }
 
 absl::Status RequireEmpty(const std::string& directory) {
@@ -71,20 +75,7 @@ absl::Status RequireFile(const std::string& path) {
       Escape(path), " is no ordinary file, and is not replaced: name a file"));
 }
 
-}  // namespace
-
-absl::Status SaveSnapshotFile(const std::string& path,
-                              absl::string_view cluster_name, ClusterId cluster,
-                              FencingToken last_token,
-                              absl::Duration session_ttl_max) {
-  if (absl::Status file = RequireFile(path); !file.ok()) return file;
-  const std::string bytes = EncodeMemory(
-      cluster_name,
-      {.starts = 1,
-       .cluster = cluster,
-       .session_ttl_max = std::min(session_ttl_max, limits::TtlMax()),
-       .tokens_seen = last_token,
-       .is_lost = true});
+absl::Status ReplaceFile(const std::string& path, absl::string_view bytes) {
   const std::string begun = absl::StrCat(path, ".new");
   const std::string doing = absl::StrCat("cannot write ", Escape(path));
   const FileDescriptor file(
@@ -104,22 +95,57 @@ absl::Status SaveSnapshotFile(const std::string& path,
   return written;
 }
 
+}  // namespace
+
+absl::Status SaveSnapshotFile(const std::string& path,
+                              absl::string_view cluster_name, ClusterId cluster,
+                              FencingToken last_token,
+                              absl::Duration session_ttl_max,
+                              KeptValues values) {
+  if (absl::Status file = RequireFile(path); !file.ok()) return file;
+  const Memory memory = {
+      .starts = 1,
+      .cluster = cluster,
+      .session_ttl_max = std::min(session_ttl_max, limits::TtlMax()),
+      .tokens_seen = last_token,
+      .is_lost = true};
+  return ReplaceFile(path,
+                     EncodeBackup(cluster_name, {memory, std::move(values)}));
+}
+
 absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                                  absl::string_view cluster_name,
                                                  const std::string& directory) {
-  absl::StatusOr<Memory> memory = Read(path, cluster_name);
-  if (!memory.ok()) return memory.status();
+  absl::StatusOr<Backup> backup = Read(path, cluster_name);
+  if (!backup.ok()) return backup.status();
   const absl::Status is_free = RequireEmpty(directory);
   if (!is_free.ok()) return is_free;
   const absl::StatusOr<std::unique_ptr<StateDir>> state =
       StateDir::Open(directory, cluster_name);
   if (!state.ok()) return state.status();
-  memory->starts = (*state)->memory().starts;
-  memory->tokens_seen = FencingToken(std::min(
-      memory->tokens_seen.number() + kLaterTokens, limits::kTokenFloorMax));
-  const absl::Status saved = (*state)->Save(*memory);
+  if (!backup->values.empty()) {
+    const absl::Status written = ReplaceFile(
+        PendingValuesIn(directory), EncodeBackup(cluster_name, *backup));
+    if (!written.ok()) return written;
+  }
+  Memory& memory = backup->memory;
+  memory.starts = (*state)->memory().starts;
+  memory.tokens_seen = FencingToken(std::min(
+      memory.tokens_seen.number() + kLaterTokens, limits::kTokenFloorMax));
+  const absl::Status saved = (*state)->Save(memory);
   if (!saved.ok()) return saved;
-  return memory->tokens_seen;
+  return memory.tokens_seen;
+}
+
+absl::StatusOr<Backup> ReadPendingValues(const std::string& directory,
+                                         absl::string_view cluster_name) {
+  const std::string path = PendingValuesIn(directory);
+  if (directory.empty() || access(path.c_str(), F_OK) != 0) return Backup();
+  return Read(path, cluster_name);
+}
+
+void RemovePendingValues(const std::string& directory) {
+  unlink(PendingValuesIn(directory).c_str());
 }
 
 }  // namespace cachalot

@@ -17,6 +17,7 @@ namespace cachalot {
 struct Caller {
   // "user:1000" and then each "group:100"; or "cert:NAME" alone.
   std::vector<std::string> names;
+  std::string description;  // AcquireRequest::client
 
   static Caller Of(const Peer& peer);
   static Caller OfCertificate(absl::string_view name);

@@ -17,6 +17,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
+#include "io/secure/certificates.h"
 
 namespace cachalot {
 namespace {
@@ -183,6 +184,7 @@ absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::BeginRemote(
   }
   std::unique_ptr<LocalClient> client(
       new LocalClient(std::move(fd), address.ToString(), Peer()));
+  client->certificate_end_ = security->certificates()->own().end;
   client->secure_ = std::make_unique<SecureStream>(std::move(security),
                                                    SecureStream::Side::kOpened);
   return client;
@@ -213,6 +215,10 @@ absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options,
     if (!read.ok()) return read == Gone() ? closed : read;
   }
   return absl::OkStatus();
+}
+
+bool LocalClient::IsClosed() const {
+  return WaitFor(fd(), POLLRDHUP, WaitDeadline::After(absl::ZeroDuration()));
 }
 
 FrameWriter::Progress LocalClient::WriteSome() {

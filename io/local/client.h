@@ -85,6 +85,10 @@ class LocalClient {
   const std::string& path() const { return path_; }
   const Peer& agent() const { return agent_; }  // empty if is_remote()
   bool is_remote() const { return secure_ != nullptr; }
+  // Whether the agent has closed the connection.
+  bool IsClosed() const;
+  // When the certificate of a remote connection expires.
+  absl::Time certificate_end() const { return certificate_end_; }
 
  private:
   LocalClient(FileDescriptor socket, std::string path, Peer agent);
@@ -102,6 +106,7 @@ class LocalClient {
   const std::string path_;
   const Peer agent_;
   std::unique_ptr<SecureStream> secure_;  // null: a Unix socket
+  absl::Time certificate_end_ = absl::InfiniteFuture();
   uint64_t last_id_ = 0;
   FrameReader reader_;
   FrameWriter writer_;

@@ -76,6 +76,7 @@ class LocalServer::Connection
   void Withdraw(const LocalRequest& request);
   void Keep(const LocalRequest& request);
   void Check(const LocalRequest& request);
+  void OrphanGrants();
   void AwaitLoss(const LocalRequest& request);
   void AwaitRevocation(const LocalRequest& request);
   void Await(Taken& taken, Watcher watcher);

@@ -176,7 +176,9 @@ LockInfo ToLock(FieldReader& reader, const local::wire::Lock& lock) {
           .has_value = lock.has_value(),
           .value_stays = lock.value_stays(),
           .delay_remaining = absl::Nanoseconds(lock.delay_remaining_ns()),
-          .waits_for = reader.Bytes(lock.waits_for(), kKeyBytesMax, "key")};
+          .waits_for = reader.Bytes(lock.waits_for(), kKeyBytesMax, "key"),
+          .client = reader.Text(lock.client(), kTextBytesMax, "client"),
+          .held_for = absl::Nanoseconds(lock.held_for_ns())};
 }
 
 WaiterInfo ToWaiter(FieldReader& reader, const local::wire::Waiter& waiter) {
@@ -185,7 +187,9 @@ WaiterInfo ToWaiter(FieldReader& reader, const local::wire::Waiter& waiter) {
           .name = reader.Text(waiter.name(), kTextBytesMax, "name"),
           .owner = reader.Text(waiter.owner(), kOwnerBytesMax, "owner"),
           .demand = ToDemand(reader, waiter.demand()),
-          .waits_for = reader.Bytes(waiter.waits_for(), kKeyBytesMax, "key")};
+          .waits_for = reader.Bytes(waiter.waits_for(), kKeyBytesMax, "key"),
+          .client = reader.Text(waiter.client(), kTextBytesMax, "client"),
+          .waited = absl::Nanoseconds(waiter.waited_ns())};
 }
 
 LockEvent ToEvent(FieldReader& reader, const local::wire::Event& event) {

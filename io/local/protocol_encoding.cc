@@ -87,13 +87,14 @@ Offset<local::wire::Lock> ToWire(FlatBufferBuilder& builder,
   const local::wire::WideId node = ToWire(lock.holder.node);
   const local::wire::Demand demand = ToWire(lock.demand);
   const auto waits_for = ToWire(builder, lock.waits_for);
+  const auto client = TextToWire(builder, lock.client);
   return local::wire::CreateLock(
       builder, key, lock.token.number(), &node, lock.holder.number, holder_name,
       owner, absl::ToInt64Nanoseconds(lock.lease_remaining),
       absl::ToInt64Nanoseconds(lock.session_remaining), lock.waiters, reason,
       lock.demand.IsPlain() ? nullptr : &demand, lock.is_cached, lock.has_value,
       lock.value_stays, absl::ToInt64Nanoseconds(lock.delay_remaining),
-      waits_for);
+      waits_for, client, absl::ToInt64Nanoseconds(lock.held_for));
 }
 
 Offset<local::wire::Waiter> ToWire(FlatBufferBuilder& builder,
@@ -103,9 +104,11 @@ Offset<local::wire::Waiter> ToWire(FlatBufferBuilder& builder,
   const local::wire::WideId node = ToWire(waiter.session.node);
   const local::wire::Demand demand = ToWire(waiter.demand);
   const auto waits_for = ToWire(builder, waiter.waits_for);
+  const auto client = TextToWire(builder, waiter.client);
   return local::wire::CreateWaiter(
       builder, &node, waiter.session.number, name, owner,
-      waiter.demand.IsPlain() ? nullptr : &demand, waits_for);
+      waiter.demand.IsPlain() ? nullptr : &demand, waits_for, client,
+      absl::ToInt64Nanoseconds(waiter.waited));
 }
 
 Offset<local::wire::Member> ToWire(FlatBufferBuilder& builder,

@@ -229,7 +229,8 @@ void LocalServer::Connection::Acquire(LocalRequest&& request) {
        .demand = request.demand,
        .holding = std::move(request.holding),
        .also = std::move(request.also),
-       .delay = request.delay},
+       .delay = request.delay,
+       .client = caller_->description},
       {.scope = LockScope::kLocalSocket,
        .on_change = [server = server_](
                         const LockChange& change) { server->OnChange(change); },
@@ -331,6 +332,7 @@ void LocalServer::Connection::Check(const LocalRequest& request) {
   Taken* taken = server_->FindTaken(request.key, request.token);
   if (taken == nullptr) return ReplyNotHeld(request.id);
   Grant& grant = *taken->grant;
+  if (std::exchange(taken->is_orphan, false)) KeepUntilClosed(taken->grant);
   const absl::Duration left = server_->Promise(*taken);
   if (left == absl::ZeroDuration()) {
     return ReplyNotHeld(request.id, grant.loss());
@@ -572,8 +574,11 @@ void LocalServer::OnReady(uint32_t) {
   }
   const absl::StatusOr<Peer> peer = GetPeer(socket.get());
   if (!peer.ok() || !IsWelcome(*peer)) return;
+  Caller caller = Caller::Of(*peer);
+  caller.description =
+      service_->process_names().Describe(peer->user, peer->process);
   const auto connection =
-      std::make_shared<Connection>(this, std::move(socket), Caller::Of(*peer));
+      std::make_shared<Connection>(this, std::move(socket), std::move(caller));
   if (IsFull()) connection->MarkSpare();
   Add(connection);
 }

@@ -103,6 +103,9 @@ class LocalServer : private EventLoop::Handler {
     // whatever happens here. Once `is_ending`, that does not move.
     SlowInstant promised_until;
     bool is_ending = false;
+    // Its connection was closed for its certificate. It ends with the promise,
+    // unless its taker checks it first with a valid certificate.
+    bool is_orphan = false;
     bool is_given_back = false;
   };
 

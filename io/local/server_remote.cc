@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -63,6 +64,8 @@ void LocalServer::Welcome(ProvedStream client) {
                      " clients are connected, which is the limit"));
   }
   Caller caller = Caller::OfCertificate(client.secure->peer().name);
+  caller.description = absl::StrCat("certificate ", client.secure->peer().name,
+                                    " at ", client.from.ToString());
   const auto connection = std::make_shared<Connection>(
       this, std::move(client.socket), std::move(caller),
       std::move(client.secure), client.from);
@@ -76,9 +79,22 @@ bool LocalServer::Connection::CheckTrust() {
   if (!is_remote() || secure_->StillTrusts(server_->options_.security)) {
     return true;
   }
-  server_->remote_->NoteRefused(from_, secure_->problem());
+  // A client whose certificate was not renewed is reported when it reconnects.
+  if (!secure_->IsPeerExpired())
+    server_->remote_->NoteRefused(from_, secure_->problem());
+  OrphanGrants();
   Close();
   return false;
+}
+
+void LocalServer::Connection::OrphanGrants() {
+  std::erase_if(grants_, [this](const std::shared_ptr<Grant>& grant) {
+    Taken* const taken = server_->taken_.Find(grant->token());
+    if (taken == nullptr) return false;
+    taken->is_orphan = true;
+    server_->ending_.emplace(taken->promised_until, grant->token());
+    return true;
+  });
 }
 
 absl::Duration LocalServer::Promise(Taken& taken) {
@@ -139,11 +155,16 @@ void LocalServer::LookAtRemote() {
     const auto [end, token] = *ending_.begin();
     if (end > now.slow) break;
     ending_.erase(ending_.begin());
-    if (Taken* const taken = taken_.Find(token)) {
-      taken->is_given_back = true;
-      service_->Release({.key = taken->grant->key(), .token = token},
-                        [](const Answer&) {}, {.is_lost = true});
+    Taken* const taken = taken_.Find(token);
+    if (taken == nullptr || !(taken->is_ending || taken->is_orphan)) continue;
+    if (taken->promised_until > now.slow) {
+      ending_.emplace(taken->promised_until, token);
+      continue;
     }
+    taken->is_ending = true;
+    if (std::exchange(taken->is_given_back, true)) continue;
+    service_->Release({.key = taken->grant->key(), .token = token},
+                      [](const Answer&) {}, {.is_lost = true});
   }
 }
 

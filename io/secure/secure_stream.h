@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "engine/types/event.h"
 #include "io/os/frame_writer.h"
@@ -86,6 +87,7 @@ class SecureStream {
   // why.
   [[nodiscard]] bool StillTrusts(
       const std::shared_ptr<const StreamSecurity>& present);
+  bool IsPeerExpired() const { return absl::Now() > peer_end_; }
   // Whether a new stream would be opened with another key of the ring.
   bool HasOldKey(const StreamSecurity& present) const;
   // Takes in what has arrived, and appends what it says to `plain`, which is

@@ -6,6 +6,7 @@ room(
         "//engine/base",
         "//engine/client",
         "//engine/node",
+        "//engine/storage",
         "//engine/types",
         "//io/discovery",
         "//io/driver",

@@ -1,5 +1,7 @@
 #include "io/service/lock_service.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <optional>
 #include <stop_token>
@@ -93,6 +95,7 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
       limits_(limits),
       address_(driver_->node().options().address),
       name_(driver_->node().options().name),
+      own_client_(process_names_.Describe(geteuid(), getpid())),
       questions_({.in_engine_max = kQuestionsInEngineMax,
                   .questions_max = limits.calls_max,
                   .patience = driver_->node().options().lease.request_timeout},
@@ -244,6 +247,7 @@ void LockService::Acquire(RequestId request, AcquireRequest body,
   LogWaiting(driver_->log(), body);
   CountOwner(terms.scope, body.owner);
   body.releases_itself = terms.releases_itself;
+  if (body.client.empty()) body.client = own_client_;
   for (FencingToken& token : body.holding) token = cache_.Resolve(token);
   Acquisition acquisition;
   acquisition.is_cached = body.is_cached;
@@ -257,6 +261,7 @@ void LockService::Acquire(RequestId request, AcquireRequest body,
 }
 
 void LockService::Withdraw(RequestId request) {
+  if (restore_ != nullptr) restore_->LetThrough(ReadClock().fast, request);
   driver_->Learn(RequestWithdrawn{request});
 }
 
@@ -506,7 +511,30 @@ std::vector<MemberInfo> LockService::LocalMembers() const {
 }
 
 void LockService::Submit(RequestId request, Request body) {
+  if (restore_ != nullptr &&
+      restore_->HoldBack(ReadClock().fast, request, body))
+    return;
   driver_->Learn(RequestSubmitted{request, std::move(body)});
+}
+
+void LockService::RestoreValues(ValueRestore::Options options) {
+  restore_ = std::make_unique<ValueRestore>(
+      std::move(options),
+      ValueRestore::Engine{
+          .new_request = [this] { return NewRequest(); },
+          .submit =
+              [this](RequestId request, Request body) {
+                driver_->Learn(RequestSubmitted{request, std::move(body)});
+              },
+          .answer =
+              [this](RequestId request, Answer answer) {
+                OnAnswer(request, std::move(answer));
+              },
+          .request_timeout = node().options().lease.request_timeout});
+}
+
+void LockService::EndRestore(FastInstant now) {
+  std::exchange(restore_, nullptr)->LetAllThrough(now);
 }
 
 void LockService::Ask(Request body, AnswerCallback done,
@@ -661,6 +689,7 @@ void LockService::AddOutage(Answer& answer) const {
 
 void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (renewals_.OnAnswer(request, answer)) return;
+  if (restore_ != nullptr && restore_->OnAnswer(request, answer)) return;
   AddOutage(answer);
   if (questions_.OnAnswer(request, answer)) return;
   if (auto watch = watches_.extract(request); !watch.empty()) {
@@ -745,11 +774,17 @@ void LockService::OnTurnEnded(const Now& now) {
   questions_.OnTime(now.fast);
   RenewDue(now.fast);
   LeaveIfDue(now.fast);
+  if (restore_ != nullptr) {
+    restore_->OnTime(now.fast);
+    if (restore_->is_done() || !leavers_.empty() || has_left_)
+      EndRestore(now.fast);
+  }
   if (on_turn_ended_ != nullptr) on_turn_ended_();
 }
 
 FastInstant LockService::NextDeadline() const {
-  const FastInstant next = std::min(questions_.NextDeadline(), leave_by_);
+  FastInstant next = std::min(questions_.NextDeadline(), leave_by_);
+  if (restore_ != nullptr) next = std::min(next, restore_->NextDeadline());
   if (renewals_.size() >= kRenewalsInEngineMax) return next;
   return std::min(next, schedule_.NextDeadline());
 }

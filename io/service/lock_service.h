@@ -34,12 +34,14 @@
 #include "io/driver/engine_driver.h"
 #include "io/os/event_loop.h"
 #include "io/os/fork_guard.h"
+#include "io/os/process_names.h"
 #include "io/service/caller_limits.h"
 #include "io/service/grant.h"
 #include "io/service/lock_cache.h"
 #include "io/service/lock_scope.h"
 #include "io/service/question_queue.h"
 #include "io/service/renewal_schedule.h"
+#include "io/service/value_restore.h"
 #include "io/telemetry/agent_status.h"
 
 namespace cachalot {
@@ -133,6 +135,7 @@ class LockService : private EngineDriver::Delegate {
   LockCache& cache() { return cache_; }
   const Address& address() const { return address_; }
   const std::string& name() const { return name_; }
+  const ProcessNames& process_names() const { return process_names_; }
 
   // --- The driver's thread --------------------------------------------------
 
@@ -199,6 +202,9 @@ class LockService : private EngineDriver::Delegate {
   // Start().
   void SetStateDir(std::string state_dir) { state_dir_ = std::move(state_dir); }
 
+  // Before Start().
+  void RestoreValues(ValueRestore::Options options);
+
   EventLoop* loop() { return driver_->loop(); }
   // Called when each turn has ended, until the service stops; null: nobody.
   void set_on_turn_ended(absl::AnyInvocable<void()> callback) {
@@ -222,6 +228,8 @@ class LockService : private EngineDriver::Delegate {
               CallerLimits limits);
 
   void Submit(RequestId request, Request body);
+  // Submits what has waited for the values of a backup.
+  void EndRestore(FastInstant now);
   void Ask(Request body, AnswerCallback done,
            QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies);
   // Why an acquire is refused before it is asked; kOk if it is not.
@@ -269,6 +277,8 @@ class LockService : private EngineDriver::Delegate {
   absl::AnyInvocable<void()> on_turn_ended_;
   const Address address_;
   const std::string name_;
+  const ProcessNames process_names_;
+  const std::string own_client_;  // AcquireRequest::client of this process
   std::atomic<uint64_t> last_request_{0};
   std::atomic<size_t> posted_calls_{0};
   LockCache cache_;
@@ -301,6 +311,7 @@ class LockService : private EngineDriver::Delegate {
   bool has_left_ = false;
   SeedProblems seed_problems_;
   std::string state_dir_;
+  std::unique_ptr<ValueRestore> restore_;  // mostly null
 
   // Of all threads, guarded by mutex_. The standard library's mutex, because a
   // timed wait of Abseil's goes by the wall clock.

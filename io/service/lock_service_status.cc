@@ -114,6 +114,7 @@ AgentStatus LockService::Status() const {
   if (std::string missing = DescribeMissingFounders(node); !missing.empty()) {
     status.problems.push_back(std::move(missing));
   }
+  if (restore_ != nullptr) status.problems.push_back(ValueRestore::Describe());
   if (status.survival.lacking_log_count() > 0) {
     status.problems.push_back(DescribeDurability(status.survival));
   }

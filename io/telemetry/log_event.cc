@@ -103,6 +103,7 @@ constexpr LogEventInfo kEvents[] = {
     {kDurabilityReduced, kWarning, "durability_reduced",
      "voters, voters_without_log"},
     {kFilesRestored, kError, "files_restored", "path"},
+    {kValuesRestored, kInfo, "values_restored", "written, skipped"},
 };
 
 }  // namespace

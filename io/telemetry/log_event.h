@@ -94,6 +94,7 @@ enum class LogEvent : uint8_t {
   // Since 0.9.0. New events go to the end, so that no value changes.
   kDurabilityReduced,
   kFilesRestored,
+  kValuesRestored,
 };
 
 struct LogEventInfo {

@@ -283,7 +283,7 @@ class ServiceTest(unittest.TestCase):
 
     def test_top_shows_members_locks_and_events(self):
         cachalot("try", "top/\x1b[2J", "--owner", "me", PODS[1].local)
-        shown = r"(?s)leader.*\ntop/\\x1b\[2J .*cachalot-1 +me\n.*granted +top/"
+        shown = r"(?s)leader.*\ntop/\\x1b\[2J .*cachalot-1 +me .*granted +top/"
         eventually(lambda: re.search(shown, cachalot("top", "--prefix", "top/", PODS[1].local)))
 
 

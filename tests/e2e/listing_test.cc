@@ -183,7 +183,7 @@ TEST_F(ListingTest, LocksShowsTheQueueOfAKey) {
   }
   EXPECT_THAT(
       Ask(0, {"locks", "--waiters", "queued"}).output,
-      ContainsRegex("1 +n2 +exclusive +second\n2 +n2 +exclusive +third\n"));
+      ContainsRegex("1 +n2 +exclusive +second .*\n2 +n2 +exclusive +third "));
   EXPECT_THAT(Ask(0, {"locks", "--waiters", "queued", "--prefix", "q"}).output,
               HasSubstr("--prefix excludes --waiters"));
   waiting.clear();

@@ -3,17 +3,44 @@
 
 import os
 import pathlib
+import pwd
 import shutil
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 
 sys.path.insert(0, os.getcwd())
 
-from tests.released.survey import Agent, await_true, free_address, output_of, run  # noqa: E402
+from tests.released.survey import (  # noqa: E402
+    PATIENCE_S,
+    Agent,
+    await_true,
+    free_address,
+    output_of,
+    run,
+)
 
 PROGRAM = os.path.abspath("tools/cachalot")
+# For `openssl ca`, which can issue a certificate that lasts seconds.
+SHORT_LIVED = """
+[ca]
+default_ca = own
+[own]
+certificate = {folder}/ca.pem
+private_key = {folder}/ca.key
+database = {folder}/index
+serial = {folder}/serial
+new_certs_dir = {folder}
+default_md = default
+policy = names
+x509_extensions = client
+[names]
+commonName = supplied
+[client]
+extendedKeyUsage = clientAuth
+"""
 
 
 class OperationsTest(unittest.TestCase):
@@ -110,6 +137,123 @@ class OperationsTest(unittest.TestCase):
             *("-CA", ca, "-CAkey", self.folder / "ca.key", "-keyout", key, "-out", cert),
         )
         self.start("--state-dir", self.data, "--cert", cert, "--key", key, "--ca", ca)
+
+    def spawn(self, *command, **options):
+        process = self.enterContext(subprocess.Popen(command, text=True, **options))
+        self.addCleanup(process.kill)
+        return process
+
+    def test_every_list_names_the_client_and_its_age(self):
+        agent = self.start("--state-dir", self.data)
+        holder = self.spawn(*agent.command("run", "k", "--", "cat"), stdin=subprocess.PIPE)
+        await_true("the holder", lambda: agent.ask("locks")["locks"])
+        waiter = self.spawn(*agent.command("lock", "k"))
+        await_true("the waiter", lambda: agent.ask("why", "k")["locks"][0]["waiters"])
+        here = f"{pwd.getpwuid(os.geteuid()).pw_name}@{os.uname().nodename}"
+        holds, waits = (f"{here} pid {each.pid} (cachalot)" for each in (holder, waiter))
+        queue = agent.ask("locks", "--waiters", "k")
+        self.assertEqual((queue["lock"]["client"], queue["waiters"][0]["client"]), (holds, waits))
+        self.assertGreater(queue["lock"]["held_ms"], queue["waiters"][0]["waited_ms"])
+        for words, client in (
+            (["locks"], holds),
+            (["top"], holds),
+            (["why", "k"], holds),
+            (["why", "k"], waits),
+            (["locks", "--waiters", "k"], waits),
+        ):
+            self.assertIn(f"{client} for ", output_of(PROGRAM, *words, "--agent", agent.socket))
+
+    def test_another_number_of_permits_waits(self):
+        agent = self.start("--state-dir", self.data)
+        token = agent.ask("try", "pool", "--permits", "3")["token"]
+        new = self.spawn(*agent.command("run", "pool", "--permits=4", "--wait=1m", "--", "true"))
+        await_true("the waiter", lambda: agent.ask("why", "pool")["locks"][0]["waiters"])
+        agent.run("release", "pool", "--token", token)
+        self.assertEqual(new.wait(PATIENCE_S), 0)
+
+    def test_a_backup_restores_values_once_and_before_any_client(self):
+        agent = self.start("--state-dir", self.data)
+        self.store(agent, "kept")
+        script = '"$0" value "$CACHALOT_KEY" --set "$1" --stay'
+        agent.run("run", "item", "--", "sh", "-c", script, PROGRAM, "work")
+        agent.run("value", "passing", "--set=x", "--token", agent.ask("try", "passing")["token"])
+        backup = self.folder / "backup"
+        self.assertIn("values saved: 2\n", agent.run("snapshot", "save", backup).stdout)
+        agent.__exit__()
+        first, late = self.folder / "first", self.folder / "late"
+        for directory in (first, late):
+            output_of(PROGRAM, "snapshot", "restore", backup, directory)
+
+        agent = self.enterContext(Agent(PROGRAM, self.folder, "n1", "--data-dir", first))
+        await_true("the quarantine", lambda: "restoring" in agent.run("status").stdout)
+        read = agent.run("run", "item", "--wait", "1m", "--", PROGRAM, "value", "item")
+        self.assertEqual(read.stdout, "work", read.stderr)
+        self.assertEqual(agent.ask("value", "k")["value"], "kept")
+        self.assertEqual(agent.ask("value", "passing")["value"], "")
+        self.assertFalse((first / "values").exists())
+
+        agent.run("run", "item", "--", "sh", "-c", script, PROGRAM, "")
+        other = self.enterContext(Agent(PROGRAM, self.folder, "n2", "--data-dir", late, join=agent))
+        other.await_grants()
+        self.assertEqual(other.ask("value", "item")["value"], "")
+        self.assertFalse((late / "values").exists())
+
+    def test_jobs_and_waiters_outlive_a_certificate_that_was_renewed(self):
+        for words in (["ca"], ["node", "n1"]):
+            output_of(PROGRAM, "cert", *words, "--dir", self.folder)
+
+        def files(name):
+            cert, key = self.folder / f"{name}.pem", self.folder / f"{name}.key"
+            return ["--cert", cert, "--key", key, "--ca", self.folder / "ca.pem"]
+
+        def issue(name, seconds):
+            config = self.folder / "ca.cnf"
+            config.write_text(SHORT_LIVED.format(folder=self.folder))
+            (self.folder / "index").write_text("")
+            end = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + seconds))
+            output_of(
+                *"openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes".split(),
+                *("-subj", f"/CN={name}", "-keyout", files(name)[3], "-out", self.folder / "csr"),
+            )
+            output_of(
+                *("openssl", "ca", "-batch", "-rand_serial", "-config", config, "-enddate", end),
+                *("-in", self.folder / "csr", "-out", files(name)[1]),
+            )
+
+        clients = free_address()
+        flags = ["--state-dir", self.data, "--clients", clients, *files("n1")]
+        agent = self.enterContext(Agent(PROGRAM, self.folder, "n1", *flags))
+        agent.await_grants()
+
+        def job(key, name):
+            command = [PROGRAM, "run", key, "--wait=1m", "--agent", clients, *files(name)]
+            return self.spawn(*command, "--", "cat", stdin=subprocess.PIPE)
+
+        def lock(key):
+            return agent.ask("why", key)["locks"][0]
+
+        issue("web", 5)
+        issue("stale", 5)
+        holder, stale = job("k", "web"), job("other", "stale")
+        await_true("the holders", lambda: lock("k")["holders"] and lock("other")["holders"])
+        self.assertIn("certificate web at 127.0.0.1", lock("k")["holders"][0]["client"])
+        token = lock("k")["holders"][0]["token"]
+        waiter = job("k", "web")
+        await_true("the waiter", lambda: lock("k")["waiters"])
+        issue("web", 3600)
+
+        self.assertNotEqual(stale.wait(PATIENCE_S), 0)
+        await_true("the end of the stale lock", lambda: not lock("other")["holders"])
+        self.assertEqual(lock("k")["holders"][0]["token"], token)
+        for each in (holder, waiter):
+            each.stdin.close()
+            self.assertEqual(each.wait(PATIENCE_S), 0)
+        self.assertNotIn("lost", [event["event"] for event in lock("k")["events"]])
+
+    def test_a_founder_that_declines_to_vote_is_refused_by_print_config(self):
+        flags = ["--name", "a", "--founders", "a,b,c", "--vote", "never", "--print-config"]
+        refusal = run(PROGRAM, "agent", "--bind", free_address(), *flags).stderr
+        self.assertIn('vote must not be "never"', refusal)
 
     def test_a_revocation_list_has_its_number_and_its_authority(self):
         for words in (["ca"], ["client", "web"], ["revoke", "web"]):

@@ -174,7 +174,7 @@ TEST_F(OneAgentRunTest, KeysAndOwnersStayAsTheyAreToo) {
                              cluster_->SocketOf(0)});
     return RunCommand(std::move(line), absl::Now() + absl::Seconds(30))->output;
   };
-  EXPECT_THAT(run({"k", "--owner", "[ci]"}), HasSubstr(" [ci]\n"));
+  EXPECT_THAT(run({"k", "--owner", "[ci]"}), HasSubstr(" [ci] "));
   EXPECT_THAT(run({"[k]"}), HasSubstr("\n[k] "));
   EXPECT_THAT(run({"--escaped", "k\\x00"}), HasSubstr("\nk\\x00 "));
 }

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "io/os/escape.h"
 #include "io/os/typed_text.h"
 
 namespace cachalot::tools {
@@ -30,6 +31,11 @@ std::string TimesLeftInWords(const LockInfo& lock) {
   return absl::StrCat("its lease has ", Words(lock.lease_remaining),
                       " left, its agent's session ",
                       Words(lock.session_remaining), "; both may be renewed");
+}
+
+std::string ClientInWords(absl::string_view client, absl::Duration age) {
+  return client.empty() ? ""
+                        : absl::StrCat(Escape(client), " for ", Words(age));
 }
 
 bool ReadDuration(const std::string& text, absl::Duration& duration) {

@@ -59,9 +59,10 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
   SnapshotArguments& snapshot = line.snapshot;
   CLI::App& command = AddCommand(
       app, "snapshot",
-      "Back up the highest fencing token, or restore it\n\n`restore` creates a "
+      "Back up values and the highest token, or restore them\n\n`restore` "
+      "creates a "
       "directory from which an agent bootstraps a new cluster with higher "
-      "tokens. A backup has no locks and no values.",
+      "tokens. A backup has the values that stay, and no locks.",
       "cachalot snapshot save /backup/locks\n"
       "  cachalot snapshot restore /backup/locks /var/lib/locks");
   command.add_option("action", snapshot.what, "save or restore")

@@ -126,7 +126,7 @@ TEST(SharingTest, WhatOthersDoNotAgreeWithIsRefusedInWords) {
   ASSERT_TRUE(held.ok()) << held.status();
   const auto refusal_of = [&](LockOptions options) {
     const absl::Status status =
-        member->Lock("pool", LongTtl(), std::move(options)).status();
+        member->TryLock("pool", LongTtl(), std::move(options)).status();
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
     return std::string(status.message());
   };

@@ -143,6 +143,7 @@ absl::Status CheckRanges(const AgentOptions& options) {
                   .cluster = options.cluster,
                   .address = Address::V4(127, 0, 0, 1, 1),  // any will do
                   .founders = options.founders,
+                  .vote = options.vote,
                   .birth_delay = options.birth_delay,
                   .membership = options.membership,
                   .consensus = options.consensus,

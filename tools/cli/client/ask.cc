@@ -5,9 +5,12 @@
 #include <sys/types.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <future>
 #include <map>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -18,6 +21,7 @@
 #include "io/discovery/resolver.h"
 #include "io/local/path.h"
 #include "io/os/escape.h"
+#include "io/os/quiet_thread.h"
 #include "io/secure/certificates.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
@@ -118,6 +122,30 @@ CertificateFiles FindFiles(const ClientOptions& options) {
   return files;
 }
 
+using LoadedCertificates = absl::StatusOr<std::shared_ptr<const Certificates>>;
+
+// Reads them in another thread, and gives up after a moment: a watchdog must
+// not wait for a disk. `loading` keeps an unfinished read for the next call.
+LoadedCertificates LoadWithoutWaiting(
+    const CertificateFiles& files, std::future<LoadedCertificates>& loading) {
+  const absl::Status late =
+      absl::UnavailableError("the certificate was not read in time");
+  if (!loading.valid()) {
+    const auto loaded = std::make_shared<std::promise<LoadedCertificates>>();
+    std::future<LoadedCertificates> result = loaded->get_future();
+    absl::StatusOr<std::thread> thread = StartQuietThread([files, loaded] {
+      loaded->set_value(Certificates::Load(files, CertificateRole::kClient));
+    });
+    if (!thread.ok()) return late;
+    thread->detach();
+    loading = std::move(result);
+  }
+  if (loading.wait_for(std::chrono::milliseconds(20)) !=
+      std::future_status::ready)
+    return late;
+  return loading.get();
+}
+
 // A name keeps the address at which an agent has answered, for as long as the
 // process lives: a lock is known only at the agent that took it, and a watchdog
 // must not wait for a name server.
@@ -127,18 +155,20 @@ absl::StatusOr<std::unique_ptr<LocalClient>> ConnectOverTls(
   struct Reached {
     std::vector<Address> addresses;
     std::shared_ptr<const StreamSecurity> security;
+    std::future<LoadedCertificates> loading;
   };
   thread_local std::map<std::pair<std::string, std::string>, Reached> known;
   Reached& reached = known[{agent, files.cert}];
-  // Nor for a disk.
-  if (reached.security == nullptr || how.timeout > absl::ZeroDuration()) {
-    auto loaded = Certificates::Load(files, CertificateRole::kClient);
-    if (loaded.ok()) {
-      reached.security = std::make_shared<StreamSecurity>(*std::move(loaded),
-                                                          StreamUse::kClients);
-    } else if (reached.security == nullptr) {
-      return absl::InvalidArgumentError(loaded.status().message());
-    }
+  const bool may_wait =
+      reached.security == nullptr || how.timeout > absl::ZeroDuration();
+  LoadedCertificates loaded =
+      may_wait ? Certificates::Load(files, CertificateRole::kClient)
+               : LoadWithoutWaiting(files, reached.loading);
+  if (loaded.ok()) {
+    reached.security = std::make_shared<StreamSecurity>(*std::move(loaded),
+                                                        StreamUse::kClients);
+  } else if (reached.security == nullptr) {
+    return absl::InvalidArgumentError(loaded.status().message());
   }
   const auto addresses = reached.addresses.empty()
                              ? Resolve(agent, EmptyHost::kThisMachine)
@@ -254,6 +284,18 @@ absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
   return LocalClient::ConnectToAny(LocalSocketPlaces::OfThisUser().Candidates(
                                        options.port.value_or(kDefaultPort)),
                                    how);
+}
+
+bool ReconnectIfRenewed(const ClientOptions& options,
+                        std::unique_ptr<LocalClient>& client) {
+  if (!client->is_remote() || !client->IsClosed()) return false;
+  const LoadedCertificates present =
+      Certificates::Load(FindFiles(options), CertificateRole::kClient);
+  if (!present.ok() || (*present)->own().end <= client->certificate_end())
+    return false;
+  auto again = ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  if (again.ok()) client = *std::move(again);
+  return again.ok();
 }
 
 void ExportAgent(const ClientOptions& options, const LocalClient& client) {

@@ -60,6 +60,11 @@ ExitCode ExitCodeOf(Outcome outcome);
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
     const ClientOptions& options, const WaitDeadline& deadline);
 
+// Replaces a TLS connection that the agent has closed, if the certificate has
+// been renewed since it was opened. True if it did.
+bool ReconnectIfRenewed(const ClientOptions& options,
+                        std::unique_ptr<LocalClient>& client);
+
 // Sets the environment so that the commands of a child reach the same agent,
 // wherever it goes.
 void ExportAgent(const ClientOptions& options, const LocalClient& client);

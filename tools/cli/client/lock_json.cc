@@ -32,6 +32,10 @@ Json LockToJson(const LockInfo& lock) {
   AddText(body, "holder", lock.holder_name);
   body["holder_id"] = lock.holder.node.ToString();
   AddText(body, "owner", lock.owner);
+  if (!lock.client.empty()) {
+    AddText(body, "client", lock.client);
+    body["held_ms"] = absl::ToInt64Milliseconds(lock.held_for);
+  }
   AddTimesLeft(body, lock);
   AddDemand(body, lock.demand);
   if (lock.is_cached) body["cached"] = true;
@@ -45,6 +49,10 @@ Json WaiterToJson(const WaiterInfo& waiter) {
   AddText(body, "waiter", waiter.name);
   body["node"] = waiter.session.node.ToString();
   AddText(body, "owner", waiter.owner);
+  if (!waiter.client.empty()) {
+    AddText(body, "client", waiter.client);
+    body["waited_ms"] = absl::ToInt64Milliseconds(waiter.waited);
+  }
   AddDemand(body, waiter.demand);
   if (!waiter.waits_for.empty()) AddText(body, "waits_for", waiter.waits_for);
   return body;

@@ -90,14 +90,14 @@ std::string Draw(Overview view, size_t rows) {
     members.Add({Escape(member.name), MemberRoleName(member.role),
                  MemberStateName(member.state), member.address.ToString()});
   }
-  Table locks({"KEY", "WAITERS", "LEASE", "HOLDER", "OWNER"});
+  Table locks({"KEY", "WAITERS", "LEASE", "HOLDER", "OWNER", "CLIENT"});
   std::set<std::string> counted;  // a shared lock has a row for each holder
   for (const LockInfo& lock : view.locks) {
     locks.Add(
         {Escape(lock.key),
          counted.insert(lock.key).second ? absl::StrCat(lock.waiters) : "",
          Words(lock.lease_remaining), Escape(lock.holder_name),
-         Escape(lock.owner)});
+         Escape(lock.owner), ClientInWords(lock.client, lock.held_for)});
   }
   Table events({"AGO", "EVENT", "KEY", "MEMBER", "REASON"});
   for (const LockEvent& event : view.events) {

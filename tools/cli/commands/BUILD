@@ -10,6 +10,7 @@ room(
         "//io/local",
         "//io/os",
         "//io/secure",
+        "//io/service",
         "//io/telemetry",
         "//tools/base",
         "//tools/cli/client",

@@ -241,11 +241,12 @@ ExitCode ListQueue(const ClientOptions& options, const std::string& key) {
     body["waiters"] = std::move(list);
     return Finish(WriteJson(body));
   }
-  Table table({"PLACE", "WAITER", "MODE", "OWNER"});
+  Table table({"PLACE", "WAITER", "MODE", "OWNER", "CLIENT"});
   for (size_t i = 0; i < answer.waiters.size(); ++i) {
     const WaiterInfo& waiter = answer.waiters[i];
     table.Add({absl::StrCat(i + 1), Escape(waiter.name),
-               Describe(waiter.demand), Escape(waiter.owner)});
+               Describe(waiter.demand), Escape(waiter.owner),
+               ClientInWords(waiter.client, waiter.waited)});
   }
   return Finish(WriteOutput(table.ToString()));
 }
@@ -265,12 +266,13 @@ ExitCode ListLocks(const ClientOptions& options,
   }
   if (arguments.unheld) return Finish(WriteOutput(UnheldInWords(locks)));
   Table table({"KEY", "HOLDER", "MODE", "LEASE LEFT", "SESSION LEFT", "WAITERS",
-               "TOKEN", "OWNER"});
+               "TOKEN", "OWNER", "CLIENT"});
   for (const LockInfo& lock : locks) {
     table.Add({Escape(lock.key), Escape(lock.holder_name),
                Describe(lock.demand), Words(lock.lease_remaining),
                Words(lock.session_remaining), absl::StrCat(lock.waiters),
-               lock.token.ToString(), Escape(lock.owner)});
+               lock.token.ToString(), Escape(lock.owner),
+               ClientInWords(lock.client, lock.held_for)});
   }
   return Finish(WriteOutput(table.ToString()));
 }

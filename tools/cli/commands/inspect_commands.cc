@@ -58,6 +58,11 @@ std::string InWords(const std::string& key, const LockState& lock) {
                                    const std::string& text) {
     if (!text.empty()) absl::StrAppend(&words, before, Escape(text), "\n");
   };
+  const auto add_client = [&words](const std::string& client,
+                                   absl::Duration age) {
+    if (!client.empty())
+      absl::StrAppend(&words, "    client ", ClientInWords(client, age), "\n");
+  };
   if (lock.holders.empty()) absl::StrAppend(&words, "  held by nobody\n");
   for (const LockInfo& holder : lock.holders) {
     absl::StrAppend(&words, holder.is_cached ? "  cached by " : "  held by ",
@@ -67,6 +72,7 @@ std::string InWords(const std::string& key, const LockState& lock) {
                     Words(holder.session_remaining), "\n");
     add_if_any("    who must release it: ", holder.revoke_reason);
     add_if_any("    who waits for ", holder.waits_for);
+    add_client(holder.client, holder.held_for);
   }
   if (lock.delay_remaining > absl::ZeroDuration()) {
     absl::StrAppend(&words, "  delayed after a loss, for another ",
@@ -77,6 +83,7 @@ std::string InWords(const std::string& key, const LockState& lock) {
     absl::StrAppend(&words, "  waiter ", ++place, ": ",
                     Who(waiter.name, waiter.owner, waiter.demand), "\n");
     add_if_any("    who also waits for ", waiter.waits_for);
+    add_client(waiter.client, waiter.waited);
   }
   if (lock.more) absl::StrAppend(&words, "  and more: see `cachalot locks`\n");
   add_if_any(lock.value_stays ? "  value, which stays: " : "  value: ",
@@ -184,8 +191,7 @@ ExitCode Follow(
     absl::FunctionRef<std::optional<ExitCode>(const LockEvents&)> take) {
   const std::string doing =
       absl::StrCat("not watching ", Escape(arguments.key));
-  const auto client =
-      ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  auto client = ConnectToAgent(options, WaitDeadline::After(options.timeout));
   if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
   LocalRequest request = {.operation = LocalOperation::kWatch,
                           .key = arguments.key,
@@ -196,6 +202,7 @@ ExitCode Follow(
     const absl::StatusOr<LocalReply> reply =
         (*client)->Call(request, request.wait + options.timeout);
     if (!reply.ok()) {
+      if (ReconnectIfRenewed(options, *client)) continue;
       return Refuse(options, doing,
                     NoAnswer(absl::UnavailableError(reply.status().message())));
     }

@@ -258,8 +258,8 @@ absl::Status WriteDone(const ClientOptions& options, absl::string_view done,
   return WriteOutput(absl::StrCat(words, "\n"), deadline);
 }
 
-Answer TakeLock(const ClientOptions& options, LocalClient& client,
-                LocalRequest request, const WaitDeadline& deadline) {
+static Answer AskForLock(const ClientOptions& options, LocalClient& client,
+                         LocalRequest request, const WaitDeadline& deadline) {
   const absl::Duration wait = request.wait;
   const uint64_t id = client.Send(std::move(request));
   const absl::Status flushed = client.Flush(deadline.left());
@@ -279,6 +279,19 @@ Answer TakeLock(const ClientOptions& options, LocalClient& client,
       client, id,
       absl::UnavailableError(absl::StrCat("no answer from the agent within ",
                                           Words(wait + options.timeout))));
+}
+
+Answer TakeLock(const ClientOptions& options,
+                std::unique_ptr<LocalClient>& client, LocalRequest request,
+                const WaitDeadline& deadline) {
+  while (true) {
+    Answer answer = AskForLock(options, *client, request, deadline);
+    if (answer.outcome != Outcome::kUnavailable ||
+        !ReconnectIfRenewed(options, client))
+      return answer;
+    request.wait = std::clamp(deadline.left() - options.timeout,
+                              absl::ZeroDuration(), request.wait);
+  }
 }
 
 LocalRequest HoldRequest(const LockArguments& arguments) {
@@ -331,13 +344,13 @@ ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
   const std::string doing = absl::StrCat("not locked ", Escape(arguments.key));
   const WaitDeadline deadline =
       WaitDeadline::After(options.timeout + arguments.wait);
-  const absl::StatusOr<std::unique_ptr<LocalClient>> client =
+  absl::StatusOr<std::unique_ptr<LocalClient>> client =
       ConnectToAgent(options, deadline);
   if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
   LocalRequest request = HoldRequest(arguments);
   request.keep_renewed = false;
   const Answer answer =
-      TakeLock(options, **client, std::move(request), deadline);
+      TakeLock(options, *client, std::move(request), deadline);
   if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);

@@ -2,6 +2,7 @@
 #define TOOLS_CLI_COMMANDS_LOCK_COMMANDS_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
@@ -70,9 +71,10 @@ ExitCode Revoke(const ClientOptions& options, const RevokeArguments& arguments);
 // --- Parts that `run` and `lock --hold` share --------------------------------
 
 // Asks for the lock, which hangs on `client`'s connection. The answer; without
-// one, or interrupted, why nothing was taken.
-Answer TakeLock(const ClientOptions& options, LocalClient& client,
-                LocalRequest request, const WaitDeadline& deadline);
+// one, or interrupted, why nothing was taken. May call ReconnectIfRenewed().
+Answer TakeLock(const ClientOptions& options,
+                std::unique_ptr<LocalClient>& client, LocalRequest request,
+                const WaitDeadline& deadline);
 // For a lock that lasts as long as its connection and is kept renewed.
 LocalRequest HoldRequest(const LockArguments& arguments);
 // Prints that the lock was not taken, and says how `run` ends then.

@@ -2,18 +2,93 @@
 
 #include <unistd.h>
 
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/storage/backup_file.h"
 #include "engine/types/ids.h"
+#include "io/api/lock_query.h"
 #include "io/disk/snapshot_file.h"
+#include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
+#include "io/os/wait_deadline.h"
+#include "io/service/value_restore.h"
 #include "io/telemetry/agent_status.h"
 #include "tools/base/output.h"
 
 namespace cachalot::tools {
+namespace {
+
+// Fewer than a member takes at a time.
+constexpr size_t kValuesAtATime = 256;
+
+// A refusal of the agent as a status. InvalidArgument: an access rule.
+absl::StatusOr<LocalReply> RequireOk(absl::StatusOr<LocalReply> reply) {
+  if (!reply.ok()) return absl::UnavailableError(reply.status().message());
+  const Answer& answer = reply->answer;
+  if (answer.outcome == Outcome::kOk) return reply;
+  return answer.outcome == Outcome::kInvalid
+             ? absl::InvalidArgumentError(answer.text)
+             : absl::UnavailableError(answer.text);
+}
+
+absl::StatusOr<std::vector<std::string>> ListStayingKeys(
+    LocalClient& client, absl::Duration timeout) {
+  std::vector<std::string> keys;
+  LocalRequest request = {.operation = LocalOperation::kListLocks};
+  while (true) {
+    const absl::StatusOr<LocalReply> page =
+        RequireOk(client.Call(request, timeout));
+    if (!page.ok()) return page.status();
+    for (const LockInfo& lock : page->answer.locks) {
+      // A shared lock is listed once for each holder.
+      if (lock.value_stays && lock.key != kRestoreKey &&
+          lock.key != request.list.after)
+        keys.push_back(lock.key);
+      request.list.after = lock.key;
+    }
+    if (!page->answer.more) return keys;
+  }
+}
+
+absl::StatusOr<KeptValues> ReadStayingValues(const ClientOptions& options) {
+  const auto connected =
+      ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  if (!connected.ok())
+    return absl::UnavailableError(connected.status().message());
+  LocalClient& client = **connected;
+  const auto keys = ListStayingKeys(client, options.timeout);
+  if (!keys.ok()) return keys.status();
+  KeptValues values;
+  std::map<uint64_t, std::string> asked;
+  for (auto next = keys->begin(); next != keys->end() || !asked.empty();) {
+    for (; next != keys->end() && asked.size() < kValuesAtATime; ++next) {
+      asked[client.Send({.operation = LocalOperation::kGet, .key = *next})] =
+          *next;
+    }
+    if (absl::Status sent = client.Flush(options.timeout); !sent.ok())
+      return sent;
+    const absl::StatusOr<LocalReply> reply =
+        RequireOk(client.Receive(options.timeout));
+    if (!reply.ok()) return reply.status();
+    auto key = asked.extract(reply->id);
+    LockState lock = LockState::From(reply->answer);
+    if (!key.empty() && lock.value_stays)
+      values.emplace_back(std::move(key.mapped()), std::move(lock.value));
+  }
+  return values;
+}
+
+}  // namespace
 
 ExitCode SaveSnapshot(const ClientOptions& options,
                       const SnapshotArguments& arguments) {
@@ -23,6 +98,16 @@ ExitCode SaveSnapshot(const ClientOptions& options,
   };
   Asked status = ask_status();
   if (!status.reply.has_value()) return status.exit_code;
+  // Before the token, so that it is above those that have written the values.
+  absl::StatusOr<KeptValues> values = ReadStayingValues(options);
+  if (absl::IsInvalidArgument(values.status())) {
+    Complain(
+        absl::StrCat("the backup has no values: ", values.status().message()));
+    values = KeptValues();
+  }
+  if (!values.ok())
+    return Refuse(options, "no snapshot", NoAnswer(values.status()));
+  const size_t count = values->size();
   // The next token is above all that were granted. The lock is given back when
   // the connection ends.
   const Asked lock = AskOrRefuse(
@@ -47,12 +132,13 @@ ExitCode SaveSnapshot(const ClientOptions& options,
   }
   const absl::Status saved =
       SaveSnapshotFile(arguments.file, agent.cluster_name, agent.cluster, token,
-                       agent.session_ttl_max);
+                       agent.session_ttl_max, *std::move(values));
   if (!saved.ok()) {
     const ExitCode code = Fail(kProgram, saved);
     return code == ExitCode::kInvalid ? code : ExitCode::kOutput;
   }
   return Finish(WriteOutput(absl::StrCat(
+      count == 0 ? "" : absl::StrCat("values saved: ", count, "\n"),
       Escape(arguments.file), " has the tokens of cluster ",
       agent.cluster.ToShortString(), " up to ", token.ToString(), "\n")));
 }

@@ -62,6 +62,13 @@ class BeliefWatch {
   // To poll for input; -1: not connected.
   int fd() const { return line_.client == nullptr ? -1 : line_.client->fd(); }
   absl::Duration UntilTurn() const;
+  // For the release: `taker`, or this watch's connection if the agent has
+  // closed that one, as it does when a certificate expires.
+  LocalClient& OpenConnection(LocalClient& taker) {
+    const bool is_replaced =
+        taker.is_remote() && taker.IsClosed() && line_.client != nullptr;
+    return is_replaced ? *line_.client : taker;
+  }
 
   // Until when nobody else can hold the lock. Counted from before the agent was
   // asked, and less what clocks may differ by, so that a slow answer only

@@ -98,14 +98,13 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   const std::string key = Escape(arguments.key);
   const WaitDeadline deadline =
       WaitDeadline::After(options.timeout + arguments.wait);
-  const absl::StatusOr<std::unique_ptr<LocalClient>> connected =
+  absl::StatusOr<std::unique_ptr<LocalClient>> connected =
       ConnectToAgent(options, deadline);
   if (!connected.ok()) {
     return RefuseHold(options, arguments, NoAnswer(connected.status()));
   }
-  LocalClient& client = **connected;
   const Answer answer =
-      TakeLock(options, client, HoldRequest(arguments), deadline);
+      TakeLock(options, *connected, HoldRequest(arguments), deadline);
   if (answer.outcome != Outcome::kOk) {
     return RefuseHold(options, arguments, answer);
   }
@@ -120,7 +119,9 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
-    static_cast<void>(client.Call(release, HeldReleaseTimeout()));
+    static_cast<void>((*belief)
+                          ->OpenConnection(**connected)
+                          .Call(release, HeldReleaseTimeout()));
     return Fail(kProgram, written);
   }
   const End end = AwaitEnd(**belief);
@@ -137,7 +138,9 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   LetNextInterruptEndTheProcess();
   const bool is_late = (*belief)->end().Until() <= absl::ZeroDuration();
   const absl::StatusOr<LocalReply> reply =
-      client.Call(release, HeldReleaseTimeout());
+      (*belief)
+          ->OpenConnection(**connected)
+          .Call(release, HeldReleaseTimeout());
   if (reply.ok() && reply->answer.outcome == Outcome::kNotHeld) {
     Complain(absl::StrCat("lost ", key, ": ", Escape(reply->answer.text)));
     return ExitCode::kLost;

@@ -461,20 +461,20 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   const LockArguments& lock = arguments.lock;
   const WaitDeadline deadline =
       WaitDeadline::After(options.timeout + lock.wait);
-  const absl::StatusOr<std::unique_ptr<LocalClient>> connected =
+  absl::StatusOr<std::unique_ptr<LocalClient>> connected =
       ConnectToAgent(options, deadline);
   if (!connected.ok()) {
     return static_cast<int>(
         RefuseHold(options, lock, NoAnswer(connected.status())));
   }
-  LocalClient& client = **connected;
   LocalRequest request = HoldRequest(lock);
   // Given back when the command has ended, unless nothing ends it.
   request.releases_itself = arguments.on_lost != OnLost::kWarn;
   uint64_t secret = 0;
   CHECK(getentropy(&secret, sizeof secret) == 0) << errno;
   request.secret = secret;
-  const Answer answer = TakeLock(options, client, std::move(request), deadline);
+  const Answer answer =
+      TakeLock(options, *connected, std::move(request), deadline);
   if (answer.outcome != Outcome::kOk) {
     return static_cast<int>(RefuseHold(options, lock, answer));
   }
@@ -483,7 +483,7 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   if (!belief.ok()) {
     return static_cast<int>(RefuseUnwatched(options, lock, belief.status()));
   }
-  Command command(options, arguments, client, answer, secret, signals);
+  Command command(options, arguments, **connected, answer, secret, signals);
   const absl::Status started = command.Start(*std::move(belief));
   if (started.ok()) return command.AwaitEnd();
   // The agent releases the lock when the connection closes.

@@ -216,7 +216,8 @@ void Watchdog::Finish() {
   if (!state_->is_lost &&
       !(WIFSIGNALED(status) && options_.is_lost_if_killed)) {
     const absl::StatusOr<LocalReply> released =
-        options_.client->Call(options_.release, ReleaseTimeout());
+        belief_->OpenConnection(*options_.client)
+            .Call(options_.release, ReleaseTimeout());
     // The agent may be gone, and with it the lock.
     if (is_late &&
         (!released.ok() || released->answer.outcome == Outcome::kNotHeld)) {

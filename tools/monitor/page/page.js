@@ -35,10 +35,13 @@ const LOSSES = {
 };
 const reason = (event) => event.reason ?? LOSSES[event.event];
 
+const client = (name, age) => name && `${name} for ${lasting(age)}`;
+
 const HOLDER = {
   "Holder": (lock) => who(lock.holder ?? "nobody", lock.owner),
   "Mode": mode,
   "Lease": (lock) => lock.token && lasting(lock.lease_remaining_ms),
+  "Client": (lock) => client(lock.client, lock.held_ms),
 };
 const EVENT = {
   "Event": (event) => event.event,
@@ -107,6 +110,7 @@ function showStory(story) {
   fill("queue", story.waiters, {
     "Waiter": (waiter, place) => `${place + 1}. ${who(waiter.waiter, waiter.owner)}`,
     "Mode": mode,
+    "Client": (waiter) => client(waiter.client, waiter.waited_ms),
     "Note": remark,
   });
   fill("history", story.events.reverse(), {...EVENT, "Token": (event) => event.token}, reason);
