@@ -52,25 +52,57 @@ def _optimization(top):
         "//conditions:default": [],
     })
 
+def _join(name, srcs):
+    """Generates one file that contains the sources, and returns its name."""
+    native.genrule(
+        name = name,
+        srcs = srcs,
+        outs = [name + ".cc"],
+        cmd = "$(location //tools/build:join_sources.sh) $@ $(SRCS)",
+        tags = ["manual"],
+        tools = ["//tools/build:join_sources.sh"],
+        visibility = ["//visibility:private"],
+    )
+    return name + ".cc"
+
 def _joined(name, srcs, units):
-    """Generates `units` files that contain the sources, and returns their names."""
+    """Divides the sources among `units` generated files, and returns their names."""
     if len(srcs) < 2:
         return srcs
-    outs = []
-    for unit in range(units):
-        out = "%s_unit%d.cc" % (name, unit + 1)
-        part = srcs[unit * len(srcs) // units:(unit + 1) * len(srcs) // units]
-        native.genrule(
-            name = out[:-len(".cc")],
-            srcs = part,
-            outs = [out],
-            cmd = "$(location //tools/build:join_sources.sh) $@ $(SRCS)",
-            tags = ["manual"],
-            tools = ["//tools/build:join_sources.sh"],
-            visibility = ["//visibility:private"],
+    return [
+        _join(
+            "%s_unit%d" % (name, unit + 1),
+            srcs[unit * len(srcs) // units:(unit + 1) * len(srcs) // units],
         )
-        outs.append(out)
-    return outs
+        for unit in range(units)
+    ]
+
+def joined_program(name, units, deps):
+    """A program that compiles several rooms again, together and with little optimization.
+
+    Args:
+      name: of the program.
+      units: for each translation unit, a list of rooms.
+      deps: what their files include, besides each other and Abseil.
+    """
+    native.filegroup(
+        name = name + "_hdrs",
+        srcs = [room + "_hdrs" for rooms in units for room in rooms],
+        tags = ["manual"],
+    )
+    srcs = [name + "_hdrs"]
+    for number, rooms in enumerate(units):
+        srcs.append(_join("%s_unit%d" % (name, number + 1), [room + "_srcs" for room in rooms]))
+    native.cc_binary(
+        name = name,
+        srcs = srcs,
+        copts = QUICK_TO_COMPILE + _RARE_COLLECTION + ["$(PRECOMPILED)"],
+        # The includes are checked in the rooms.
+        features = ["-layering_check"],
+        tags = ["manual"],
+        toolchains = ["//tools/build:common_headers"],
+        deps = ABSEIL + ["//tools/build:common_headers"] + deps,
+    )
 
 def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], copts = [], **kwargs):
     """A cc_library whose sources are compiled together, and the test that lints its new files.
@@ -92,6 +124,13 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
 
     # For the public headers and for mutants, which are copies of these files.
     native.exports_files(native.glob(["*.cc", "*.h"]))
+    for suffix, files in [("_srcs", srcs), ("_hdrs", hdrs)]:
+        native.filegroup(
+            name = name + suffix,
+            srcs = files,
+            tags = ["manual"],
+            visibility = ["//tools/install:__pkg__"],
+        )
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
     kwargs.setdefault("testonly", top == "tests")

@@ -1,3 +1,4 @@
+load("//tools/build:room.bzl", "joined_program")
 load(":archive.bzl", "archive")
 
 # What is installed, and the program that does it:
@@ -103,16 +104,51 @@ cc_library(
     ]
 ]
 
-PROGRAMS = [
-    "cachalot",
-    "simulate",
-]
+# The simulator is all that an installation compiles beyond //tools:cachalot.
+# This copy takes half as long to compile, and runs more slowly.
+joined_program(
+    name = "quick_simulate",
+    units = [
+        [
+            "//sim/clients:clients",
+            "//sim/judge:judge",
+        ],
+        [
+            "//sim/report:report",
+            "//sim/run:run",
+            "//sim/world:world",
+            "//tools/simulator:simulate_main",
+            "//tools/simulator:simulator",
+        ],
+    ],
+    deps = [
+        ":command_page",
+        "//engine/node",
+        "//engine/storage",
+        "//sim/report:record",
+        "//sim/report/page",
+        "//sim/world:describe",
+        "//tools/base",
+        "@cli11//:cli11",
+        "@nlohmann_json//:json",
+    ],
+)
+
+PROGRAMS = {
+    "cachalot": ["//tools:cachalot"],
+    # The default build has compiled //tools:simulate for the tests anyway.
+    "simulate": select({
+        "//tools/build:opt": [":quick_simulate"],
+        "//tools/build:separate_fastbuild": [":quick_simulate"],
+        "//conditions:default": ["//tools:simulate"],
+    }),
+}
 
 # The programs, and what their own definitions of their command lines say.
 [
     genrule(
         name = program + "_files",
-        srcs = ["//tools:" + program],
+        srcs = PROGRAMS[program],
         outs = [
             "bin/" + program,
             program + ".1",
