@@ -23,8 +23,13 @@ run_stage() {
   [[ "$1" == clang ]] || tags+=,-uninstrumented
   if [[ "$1" == mutants ]]; then
     tools/bazel run //tools:mutants -- --without-shrinking
+  elif [[ "$1" == tsan ]]; then
+    # The other tests start no thread, and take hours under TSan.
+    tools/bazel test --config=tsan --keep_going --build_tests_only \
+      --test_tag_filters="${tags}" -- //tests/{e2e,io,readme,released,tools}/... \
+      //tests/fuzz:http_fuzz_test -//tests/io/judge/...
   else
-    # own_build: the comparison of builds, and the share of the mutants.
+    # own_build: the comparison of builds, clang-tidy, and the share of the mutants.
     tools/bazel test //... --config="$1" --keep_going \
       --build_tag_filters="${tags}" --test_tag_filters="${tags}"
   fi

@@ -31,5 +31,6 @@ def tidy_test(library, files):
             "//:.clang-tidy",
             "//tools/build:join_sources.sh",
         ],
-        tags = ["uninstrumented"],
+        # No configuration changes the result, so tests/slow.sh leaves it out.
+        tags = ["own_build", "uninstrumented"],
     )
