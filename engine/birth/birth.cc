@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/locks/token_counter.h"
-#include "engine/types/fingerprint.h"
 
 namespace cachalot {
 namespace {
@@ -262,44 +261,6 @@ SlowInstant Birth::NextDeadline() const {
     deadline = std::min(deadline, not_before_);
   }
   return deadline;
-}
-
-uint64_t Birth::Fingerprint() const {
-  class Fingerprint hash;
-  const auto add = [&hash](const Founding& founding) {
-    hash.Add(founding.cluster).Add(founding.token_base);
-    hash.Add(founding.quarantine).Add(founding.session_ttl_max);
-    for (const Voter& voter : founding.voters) {
-      hash.Add(voter.id).Add(voter.address.ToString());
-    }
-  };
-  hash.Add(uint64_t{takes_part_} * 2 + uint64_t{begins_with_most_});
-  hash.Add(uint64_t{self_.may_begin_with_most}).Add(self_.id);
-  hash.Add(uint64_t{self_.is_first} * 2 + uint64_t{self_.knows_loss});
-  hash.Add(self_.session_ttl_max);
-  hash.Add(self_.tokens_seen).Add(self_.token_base);
-  hash.Add(not_before_).Add(attempt_);
-  for (const std::string& name : founders_) hash.Add(name);
-  for (const auto& [name, candidate] : candidates_) {
-    hash.Add(name).Add(candidate.id).Add(candidate.address.ToString());
-    hash.Add(uint64_t{candidate.is_first} * 2 + uint64_t{candidate.knows_loss});
-    hash.Add(candidate.tokens_seen);
-    hash.Add(candidate.session_ttl_max);
-  }
-  for (const Address& address : other_lists_) hash.Add(address.ToString());
-  hash.Add(uint64_t{invitation_.has_value()});
-  if (invitation_.has_value()) {
-    add(invitation_->founding);
-    for (const NodeId& id : invitation_->accepted) hash.Add(id);
-    hash.Add(invitation_->next_send);
-  }
-  hash.Add(uint64_t{binding_.has_value()});
-  if (binding_.has_value()) {
-    add(binding_->founding);
-    hash.Add(binding_->inviter).Add(binding_->attempt).Add(binding_->until);
-  }
-  hash.Add(Random(random_).Next());  // of a copy: looking changes nothing
-  return hash.value();
 }
 
 }  // namespace cachalot

@@ -116,8 +116,6 @@ class Birth {
   // The birth to which this node is bound as a guest, if it has this id.
   const Founding* FindBinding(ClusterId cluster) const;
 
-  uint64_t Fingerprint() const;
-
  private:
   friend struct FieldAccess;  // engine/record/README.md
 

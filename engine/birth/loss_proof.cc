@@ -151,17 +151,4 @@ bool LossProof::IsHopeless(const Configuration& configuration) const {
   return is_broken(configuration.voters) || is_broken(configuration.outgoing);
 }
 
-uint64_t LossProof::Fingerprint() const {
-  class Fingerprint hash;
-  hash.Add(cluster_);
-  for (const NodeId& id : ended_) hash.Add(id);
-  for (const auto& [id, votes] : others_) {
-    hash.Add(id);
-    votes.AddTo(hash);
-  }
-  for (const std::string& name : founders_ended_) hash.Add(name);
-  hash.Add(tokens_seen_);
-  return hash.value();
-}
-
 }  // namespace cachalot

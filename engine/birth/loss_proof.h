@@ -59,8 +59,6 @@ class LossProof {
   FencingToken tokens_seen() const { return tokens_seen_; }
   Standing Find(const VotingRecord& own) const;
 
-  uint64_t Fingerprint() const;
-
  private:
   friend struct FieldAccess;  // engine/record/README.md
 

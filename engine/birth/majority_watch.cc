@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "engine/consensus/quorum.h"
-#include "engine/types/fingerprint.h"
 
 namespace cachalot {
 namespace {
@@ -99,16 +98,6 @@ MajorityWatch::News MajorityWatch::Update(SlowInstant now, const Facts& facts,
   if (!is_lost || lost_since_.has_value()) return News::kNone;
   lost_since_ = now;
   return News::kLost;
-}
-
-uint64_t MajorityWatch::Fingerprint() const {
-  class Fingerprint hash;
-  const SlowInstant never = SlowInstant::Never();
-  hash.Add(uint64_t{is_part_}).Add(last_followed_.value_or(never));
-  hash.Add(leaderless_since_.value_or(never)).Add(evidence_from_);
-  hash.Add(lost_since_.value_or(never)).Add(next_look_);
-  for (const auto& [id, heard] : heard_) hash.Add(id).Add(heard);
-  return hash.value();
 }
 
 }  // namespace cachalot

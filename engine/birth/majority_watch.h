@@ -65,8 +65,6 @@ class MajorityWatch {
   // When `id` was last heard; if it was not since the leader was lost: then.
   // REQUIRES: leaderless_since().
   SlowInstant LastHeard(NodeId id) const;
-  // A hash of the whole state, the same in every build.
-  uint64_t Fingerprint() const;
 
   friend bool operator==(const MajorityWatch&, const MajorityWatch&) = default;
 

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "engine/locks/token_counter.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -141,22 +140,6 @@ std::optional<EndCluster> Merge::Receive(const Standing& ours,
 void Merge::StopLeading() {
   guests_.clear();
   questions_.clear();
-}
-
-uint64_t Merge::Fingerprint() const {
-  class Fingerprint hash;
-  for (const auto& [cluster, contact] : contacts_) {
-    hash.Add(cluster).Add(contact.id).Add(uint64_t{contact.is_of_ours});
-    hash.Add(contact.address.ToString()).Add(contact.met);
-    hash.Add(contact.told);
-  }
-  for (const auto& [cluster, question] : questions_) {
-    hash.Add(cluster).Add(question.number).Add(question.asked);
-  }
-  for (const auto& [cluster, guest] : guests_) {
-    hash.Add(cluster).Add(guest.question.number).Add(guest.welcome);
-  }
-  return hash.value();
 }
 
 }  // namespace cachalot

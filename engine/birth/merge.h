@@ -110,8 +110,6 @@ class Merge {
   // Another node leads now.
   void StopLeading();
 
-  uint64_t Fingerprint() const;
-
  private:
   friend struct FieldAccess;  // engine/record/README.md
 

@@ -51,13 +51,4 @@ bool Survivors::Update(SlowInstant now, State state) {
   return AreMost(now);
 }
 
-uint64_t Survivors::Fingerprint() const {
-  class Fingerprint hash;
-  for (const auto& [name, heard] : heard_) {
-    hash.Add(name).Add(static_cast<uint64_t>(heard.state)).Add(heard.at);
-  }
-  hash.Add(static_cast<uint64_t>(state_)).Add(since_).Add(next_look_);
-  return hash.value();
-}
-
 }  // namespace cachalot

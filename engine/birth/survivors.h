@@ -8,7 +8,6 @@
 #include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/instant.h"
 
 namespace cachalot {
@@ -43,8 +42,6 @@ class Survivors {
   bool Update(SlowInstant now, State state);
   // When Update() is to be called again at the latest.
   SlowInstant NextDeadline() const { return next_look_; }
-
-  uint64_t Fingerprint() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

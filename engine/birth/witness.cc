@@ -14,14 +14,6 @@ bool IsOutdated(uint64_t process, Promised found, const Witnessed& latest) {
   return process >> 16 <= latest.process >> 16 || found < latest.promised;
 }
 
-void Add(Fingerprint& hash, const Promised& promised) {
-  hash.Add(promised.term).Add(promised.index).Add(uint64_t{promised.has_voted});
-}
-
-void Add(Fingerprint& hash, const Witnessed& other) {
-  Add(hash.Add(other.id).Add(other.process), other.promised);
-}
-
 }  // namespace
 
 Witness::Witness(uint64_t process, Promised found,
@@ -118,16 +110,6 @@ std::vector<Voter> Witness::TakeUnasked(SlowInstant now,
 void Witness::NoteAbsent(const Address& address) {
   std::erase_if(awaited_,
                 [&](const Voter& voter) { return voter.address == address; });
-}
-
-void Witness::AddTo(Fingerprint& hash) const {
-  hash.Add(process_).Add(awaited_until_);
-  Add(hash, found_);
-  Add(hash, saved_);
-  for (const auto& [save, promised] : ordered_) Add(hash.Add(save), promised);
-  for (const auto& [id, other] : others_) Add(hash, other);
-  for (const Witnessed& other : others_saved_) Add(hash, other);
-  for (const Voter& voter : awaited_) hash.Add(voter.id);
 }
 
 }  // namespace cachalot

@@ -10,7 +10,6 @@
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "engine/types/address.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/types/saved_state.h"
@@ -84,8 +83,6 @@ class Witness {
   bool IsInDoubt(SlowInstant now) const {
     return !awaited_.empty() && now < awaited_until_;
   }
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -9,7 +9,6 @@
 #include "engine/base/overloaded.h"
 #include "engine/client/refusals.h"
 #include "engine/types/demand.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/limits.h"
 
 // The session, and what is sent to and heard from the leader. Callers' requests

@@ -159,7 +159,6 @@ class Client {
   size_t requests_in_flight() const { return operations_.size(); }
 
   void CheckInvariants() const;
-  uint64_t Fingerprint() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

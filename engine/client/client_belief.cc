@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/client/client.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/limits.h"
 
 // What this node believes of the locks it was granted (README.md of this
@@ -19,38 +18,6 @@ namespace {
 constexpr size_t kHoldersToldPerStep = 2048;
 // While holders are told of a loss, some at a time.
 constexpr absl::Duration PauseBetweenLosses() { return absl::Milliseconds(1); }
-
-// Adds the commands that have a number; the client keeps no others.
-void AddTo(Fingerprint& hash, const LockCommand& command) {
-  hash.Add(uint64_t{command.index()});
-  std::visit(
-      [&hash](const auto& c) {
-        if constexpr (requires { c.first_outstanding, c.key; }) {
-          hash.Add(c.session).Add(c.sequence).Add(c.first_outstanding);
-          hash.Add(c.key);
-        }
-        if constexpr (requires { c.token; }) hash.Add(c.token);
-        if constexpr (requires { c.ttl; }) hash.Add(c.ttl);
-        if constexpr (requires { c.waits; }) hash.Add(uint64_t{c.waits});
-        if constexpr (requires { c.acquire; }) hash.Add(c.acquire);
-        if constexpr (requires { c.reason; }) hash.Add(c.reason);
-        if constexpr (requires { c.demand; }) {
-          hash.Add(static_cast<uint64_t>(c.demand.mode));
-          hash.Add(uint64_t{c.demand.permits}).Add(uint64_t{c.demand.takes});
-          for (const FencingToken& token : c.holding) hash.Add(token);
-          for (const KeyDemand& other : c.also) hash.Add(other.key);
-          hash.Add(uint64_t{c.delay_ms} << 1 | c.is_cached);
-          if (!c.client.empty()) hash.Add(c.client);
-        }
-        if constexpr (requires { c.heir; }) {
-          hash.Add(c.heir).Add(uint64_t{c.is_lost});
-        }
-        if constexpr (requires { c.stays; }) {
-          hash.Add(c.value.view()).Add(uint64_t{c.stays});
-        }
-      },
-      command);
-}
 
 }  // namespace
 
@@ -435,45 +402,6 @@ void Client::CheckInvariants() const {
     CHECK(grants_.empty());
   }
   if (ending_.has_value()) CHECK(tell_at_ != FastInstant::Never());
-}
-
-uint64_t Client::Fingerprint() const {
-  class Fingerprint hash;
-  hash.Add(static_cast<uint64_t>(state_)).Add(session_).Add(leader_);
-  hash.Add(asked_again_).Add(tokens_seen_).Add(session_first_sent_);
-  hash.Add(session_belief_end_).Add(session_next_send_).Add(session_backoff_);
-  hash.Add(static_cast<uint64_t>(numbers_taken_)).Add(answer_time_);
-  hash.Add(close_by_).Add(renewal_).Add(last_sequence_).Add(last_read_);
-  for (const auto& [renewal, sent] : keep_alives_) hash.Add(renewal).Add(sent);
-  for (const auto& [index, sent] : kept_) hash.Add(index).Add(sent);
-  for (const auto& [sequence, operation] : operations_) {
-    hash.Add(sequence).Add(operation.request);
-    AddTo(hash, operation.command);
-    hash.Add(operation.first_sent).Add(operation.last_sent);
-    hash.Add(operation.next_send);
-    hash.Add(operation.backoff).Add(operation.answer_by);
-    hash.Add(uint64_t{operation.queued} * 2 + uint64_t{operation.abandoned});
-    hash.Add(uint64_t{operation.confirms.has_value()});
-  }
-  for (const auto& [number, read] : reads_) {
-    hash.Add(number).Add(read.next_send).Add(read.backoff).Add(read.answer_by);
-    hash.Add(uint64_t{read.was_sent});
-  }
-  hash.Add(next_send_).Add(next_answer_by_);
-  hash.Add(uint64_t{again_left_}).Add(next_again_).Add(again_backoff_);
-  hash.Add(uint64_t{room_wanted_});
-  for (const auto& [sequence, grant] : grants_) {
-    hash.Add(sequence).Add(grant.request).Add(grant.key).Add(grant.token);
-    hash.Add(grant.ttl).Add(grant.lease_end).Add(grant.next_check);
-    hash.Add(static_cast<uint64_t>(grant.belief)).Add(grant.revoke_reason);
-  }
-  for (const RequestId request : self_releasing_) hash.Add(request);
-  for (const RequestId request : recalling_) hash.Add(request);
-  hash.Add(uint64_t{session_is_suspect_}).Add(tell_at_);
-  hash.Add(untold_from_.value_or(Sequence(UINT64_MAX)));
-  hash.Add(static_cast<uint64_t>(ending_.value_or(LossReason::kNone)));
-  hash.Add(uint64_t{has_output()});
-  return hash.value();
 }
 
 }  // namespace cachalot

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/overloaded.h"
-#include "engine/types/fingerprint.h"
 #include "engine/wire/codec.h"
 
 // The start, timers, what is saved, and views. Votes are in consensus_votes.cc,
@@ -457,82 +456,6 @@ void Consensus::CheckInvariants() const {
       CHECK(progress.match < progress.next);
       CHECK(progress.match <= log_.last_index());
     }
-  }
-}
-
-uint64_t Consensus::Fingerprint() const {
-  class Fingerprint hash;
-  hash.Add(static_cast<uint64_t>(role())).Add(term_).Add(vote_).Add(leader_);
-  hash.Add(commit_).Add(applied_).Add(applied_time_).Add(random_);
-  hash.Add(anchor_).Add(election_deadline_).Add(last_heard_leader_);
-  hash.Add(uint64_t{has_heard_leader_} * 4 + uint64_t{wants_snapshot_} * 2 +
-           uint64_t{flush_requested_});
-  hash.Add(log_.base_index()).Add(log_.configuration_index());
-  for (LogIndex i = log_.first_index(); i <= log_.last_index(); i = i.Next()) {
-    const Entry& entry = *log_.Find(i);
-    hash.Add(entry.term).Add(entry.time).Add(entry.payload.view());
-  }
-  for (const auto& [id, leaver] : leaving_) {
-    hash.Add(id).Add(leaver.heard).Add(leaver.asked_at);
-  }
-  hash.Add(let_go_in_.value_or(Term())).Add(uint64_t{let_go_in_.has_value()});
-  AddSaves(hash);
-  AddRole(hash);
-  hash.Add(arrived_from_).Add(uint64_t{arrived_.has_value()});
-  if (incoming_.has_value()) {
-    hash.Add(incoming_->from).Add(incoming_->snapshot.index);
-    hash.Add(incoming_->end());
-  }
-  for (const uint64_t read : lost_reads_) hash.Add(read);
-  for (const auto& [index, read] : waiting_reads_) hash.Add(index).Add(read);
-  return hash.value();
-}
-
-// The pending entries are in the log, which is added elsewhere.
-void Consensus::AddSaves(class Fingerprint& hash) const {
-  hash.Add(stable_).Add(last_save_).Add(saved_).Add(term_save_);
-  hash.Add(heard_round_);
-  hash.Add(uint64_t{has_pending_}).Add(pending_.first);
-  hash.Add(uint64_t{pending_.term.has_value()}).Add(pending_.vote);
-  hash.Add(uint64_t{saves_in_flight_.size()});
-  for (const auto& [save, last] : saves_in_flight_) hash.Add(save).Add(last);
-  if (snapshot_.has_value()) hash.Add(snapshot_->index).Add(snapshot_->term);
-}
-
-void Consensus::AddRole(class Fingerprint& hash) const {
-  if (const Candidacy* candidacy = std::get_if<Candidacy>(&role_)) {
-    hash.Add(uint64_t{candidacy->is_transfer}).Add(candidacy->own_vote);
-    for (const NodeId& id : candidacy->granted) hash.Add(id);
-  }
-  const Leader* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr) return;
-  hash.Add(leader->read_round).Add(leader->next_heartbeat);
-  hash.Add(leader->next_quorum_check).Add(leader->opened_at);
-  hash.Add(leader->saved_before).Add(leader->save_since);
-  if (leader->transfer.has_value()) {
-    hash.Add(leader->transfer->heir).Add(leader->transfer->give_up_at);
-    hash.Add(uint64_t{leader->transfer->is_asked});
-  }
-  for (const auto& [round, began, last_index] : leader->rounds) {
-    hash.Add(round).Add(began).Add(last_index);
-  }
-  for (const uint64_t read : leader->new_reads) hash.Add(read);
-  for (const auto& [round, read] : leader->reads) hash.Add(round).Add(read);
-  for (const Voter& learner : leader->learners) hash.Add(learner.id);
-  for (const auto& [peer, progress] : leader->followers) {
-    hash.Add(peer).Add(static_cast<uint64_t>(progress.mode));
-    hash.Add(progress.match).Add(progress.next).Add(progress.last_answer);
-    hash.Add(uint64_t{progress.has_answered});
-    hash.Add(progress.last_sent).Add(progress.close_since);
-    hash.Add(progress.last_kept).Add(progress.last_saved);
-    hash.Add(progress.read_round).Add(progress.snapshot_received);
-    hash.Add(uint64_t{progress.awaits_answer});
-    hash.Add(uint64_t{progress.in_flight.size()});
-    for (const Progress::Flight& flight : progress.in_flight) {
-      hash.Add(flight.last).Add(flight.bytes).Add(flight.sent);
-      hash.Add(flight.link);
-    }
-    hash.Add(uint64_t{progress.window_bytes});
   }
 }
 

@@ -252,7 +252,6 @@ class Consensus {
   bool has_lost_entries() const { return has_lost_entries_; }
 
   void CheckInvariants() const;
-  uint64_t Fingerprint() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
@@ -407,9 +406,6 @@ class Consensus {
   void ReplyToAppend(NodeId to, AppendReply reply, bool is_promise,
                      Outbox& out);
   void ShowThatItHears(NodeId leader, AppendReply reply, Outbox& out);
-
-  void AddSaves(class Fingerprint& hash) const;
-  void AddRole(class Fingerprint& hash) const;
 
   void NoteAppended(LogIndex index);
   void KeepSnapshot(const Snapshot& snapshot);

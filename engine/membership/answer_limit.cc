@@ -38,10 +38,4 @@ bool AnswerLimit::AllowStranger(SlowInstant now) {
   return true;
 }
 
-void AnswerLimit::AddTo(Fingerprint& hash) const {
-  for (const auto& [peer, again_at] : again_at_) hash.Add(peer).Add(again_at);
-  hash.Add(uint64_t{forget_at_});
-  hash.Add(strangers_since_).Add(static_cast<uint64_t>(strangers_));
-}
-
 }  // namespace cachalot

@@ -4,7 +4,6 @@
 #include <cstddef>
 
 #include "absl/container/btree_map.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 
@@ -23,8 +22,6 @@ class AnswerLimit {
   // True if a stream may be opened to answer one more unknown peer: at most
   // kStrangersMax in each kStrangersPeriod. Counts as an answer.
   bool AllowStranger(SlowInstant now);
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

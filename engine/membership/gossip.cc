@@ -63,13 +63,4 @@ int GossipQueue::Urgency(const MemberFact& fact) const {
   return fact.state == MemberState::kAlive ? 2 : 1;
 }
 
-void GossipQueue::AddTo(Fingerprint& hash) const {
-  for (const auto& [place, fact] : queue_) {
-    hash.Add(static_cast<uint64_t>(place.urgency));
-    hash.Add(static_cast<uint64_t>(place.sends)).Add(place.age);
-    hash.Add(fact.id).Add(fact.incarnation);
-    hash.Add(static_cast<uint64_t>(fact.state));
-  }
-}
-
 }  // namespace cachalot

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/wire/message.h"
 
@@ -39,8 +38,6 @@ class GossipQueue {
   size_t size() const { return queue_.size(); }
   // Null if there is no news of `member`.
   const MemberFact* Find(NodeId member) const;
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -107,12 +107,4 @@ void MemberList::CheckInvariants() const {
   }
 }
 
-void MemberList::AddTo(Fingerprint& hash) const {
-  for (const auto& [id, member] : members_) {
-    hash.Add(id).Add(member.address.ToString()).Add(member.name);
-    hash.Add(member.incarnation).Add(static_cast<uint64_t>(member.state));
-  }
-  for (const auto& [id, gone] : gone_since_) hash.Add(id).Add(gone);
-}
-
 }  // namespace cachalot

@@ -9,7 +9,6 @@
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
 #include "engine/types/address.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/wire/message.h"
@@ -77,7 +76,6 @@ class MemberList {
 
   // CHECKs what must hold between calls.
   void CheckInvariants() const;
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -57,13 +57,4 @@ void MemberProofs::StopCounting(const Record& record) {
   if (--found->second == 0) unproven_.erase(found);
 }
 
-void MemberProofs::AddTo(Fingerprint& hash) const {
-  for (const auto& [id, record] : members_) {
-    hash.Add(id).Add(record.proven_since).Add(uint64_t{record.is_newcomer});
-    hash.Add(absl::string_view(
-        reinterpret_cast<const char*>(record.introduced_by.data()),
-        record.introduced_by.size()));
-  }
-}
-
 }  // namespace cachalot

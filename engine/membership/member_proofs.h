@@ -7,7 +7,6 @@
 
 #include "absl/container/btree_map.h"
 #include "engine/types/address.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 
@@ -39,8 +38,6 @@ class MemberProofs {
   // Present and not proven.
   size_t unproven() const;
   size_t size() const { return members_.size(); }
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -465,9 +465,7 @@ PushPull Membership::IntroduceSelf() const {
 }
 
 uint64_t Membership::HashOfPresent() const {
-  const auto hash_of = [](NodeId id) {
-    return cachalot::Fingerprint().Add(id).value();
-  };
+  const auto hash_of = [](NodeId id) { return Fingerprint().Add(id).value(); };
   uint64_t present = hash_of(self_.id);
   for (const auto& [id, fact] : others()) {
     if (fact.state <= MemberState::kSuspect) present += hash_of(id);
@@ -567,39 +565,6 @@ void Membership::CheckInvariants() const {
   CHECK(own_news == nullptr || *own_news == self_);
   CHECK(!isolated() || present.size() >= 2);
   CHECK(!probe_.has_value() || list_.IsKnownPresent(probe_->target()));
-}
-
-uint64_t Membership::Fingerprint() const {
-  class Fingerprint hash;
-  hash.Add(self_.id).Add(self_.incarnation);
-  hash.Add(static_cast<uint64_t>(self_.state));
-  hash.Add(introduction_.token_base).Add(uint64_t{introduction_.is_led});
-  for (const std::string& founder : introduction_.founders) hash.Add(founder);
-  hash.Add(uint64_t{introduction_.is_first}).Add(introduction_.ended);
-  hash.Add(uint64_t{introduction_.is_lost}).Add(introduction_.sought);
-  hash.Add(introduction_.session_ttl_max);
-  hash.Add(uint64_t{introduction_.founds_by_order});
-  introduction_.votes.AddTo(hash);
-  hash.Add(last_number_).Add(static_cast<uint64_t>(health_));
-  hash.Add(last_heard_).Add(isolated_since_.value_or(SlowInstant::Never()));
-  hash.Add(probe_at_).Add(gossip_at_).Add(join_at_).Add(join_retry_);
-  hash.Add(push_pull_at_).Add(reconnect_at_).Add(uint64_t{changes_.size()});
-  hash.Add(Random(random_).Next());  // of a copy: looking changes nothing
-  for (const Address& seed : seeds_) hash.Add(seed.ToString());
-  for (const auto& [id, suspicion] : suspicions_) {
-    hash.Add(id);
-    suspicion.AddTo(hash);
-  }
-  list_.AddTo(hash);
-  gossip_.AddTo(hash);
-  probe_rota_.AddTo(hash);
-  gossip_rota_.AddTo(hash);
-  if (probe_.has_value()) probe_->AddTo(hash);
-  relays_.AddTo(hash);
-  answers_.AddTo(hash);
-  proofs_.AddTo(hash);
-  for (const auto& [id, since] : ghosts_) hash.Add(id).Add(since);
-  return hash.value();
 }
 
 }  // namespace cachalot

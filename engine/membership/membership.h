@@ -148,8 +148,6 @@ class Membership {
 
   // CHECKs what must hold between steps; too slow for production.
   void CheckInvariants() const;
-  // A hash of the whole state, the same in every build.
-  uint64_t Fingerprint() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

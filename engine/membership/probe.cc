@@ -62,13 +62,4 @@ bool Probe::IsHelper(NodeId id) const {
   return absl::c_linear_search(helpers_, id);
 }
 
-void Probe::AddTo(Fingerprint& hash) const {
-  hash.Add(target_).Add(number_).Add(schedule_.ask_at).Add(schedule_.end);
-  for (const NodeId& id : helpers_) hash.Add(id);
-  hash.Add(uint64_t{helpers_possible_});
-  for (const bool flag : {asked_, heard_another_, nacked_, answered_}) {
-    hash.Add(uint64_t{flag});
-  }
-}
-
 }  // namespace cachalot

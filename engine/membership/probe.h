@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <vector>
 
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 
@@ -60,8 +59,6 @@ class Probe {
   bool NoteNack(NodeId from, uint64_t number);
 
   Verdict Judge() const;
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

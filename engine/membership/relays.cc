@@ -51,12 +51,4 @@ void Relays::Forget(SlowInstant now) {
   }
 }
 
-void Relays::AddTo(Fingerprint& hash) const {
-  for (const auto& [number, relay] : relays_) {
-    hash.Add(number).Add(relay.asker).Add(relay.asker_address.ToString());
-    hash.Add(relay.asker_number).Add(relay.target);
-    hash.Add(relay.nack_at).Add(relay.end).Add(uint64_t{relay.nacked});
-  }
-}
-
 }  // namespace cachalot

@@ -8,7 +8,6 @@
 
 #include "absl/container/btree_map.h"
 #include "engine/types/address.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 
@@ -41,8 +40,6 @@ class Relays {
 
   // When the next is overdue.
   SlowInstant NextDeadline() const;
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

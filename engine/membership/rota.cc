@@ -35,9 +35,4 @@ std::vector<NodeId> Rota::Sorted() const {
   return sorted;
 }
 
-void Rota::AddTo(Fingerprint& hash) const {
-  for (const NodeId& id : order_) hash.Add(id);
-  hash.Add(uint64_t{next_});
-}
-
 }  // namespace cachalot

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "engine/base/random.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 
 namespace cachalot {
@@ -28,8 +27,6 @@ class Rota {
   size_t size() const { return order_.size(); }
   // Everybody in it, by id.
   std::vector<NodeId> Sorted() const;
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -63,11 +63,4 @@ void Suspicion::FindDeadline() {
   deadline_ = std::max(start_ + lasts, held_until_);
 }
 
-void Suspicion::AddTo(Fingerprint& hash) const {
-  hash.Add(start_).Add(terms_.min).Add(terms_.max);
-  hash.Add(static_cast<uint64_t>(terms_.confirmations_wanted));
-  hash.Add(static_cast<uint64_t>(confirmations_)).Add(held_until_);
-  for (const NodeId& id : heard_from_) hash.Add(id);
-}
-
 }  // namespace cachalot

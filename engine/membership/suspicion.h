@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 
@@ -39,8 +38,6 @@ class Suspicion {
 
   SlowInstant deadline() const { return deadline_; }
   SlowInstant start() const { return start_; }
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

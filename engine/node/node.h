@@ -186,8 +186,6 @@ class Node {
 
   // CHECKs what must hold between steps; too slow for production.
   void CheckInvariants() const;
-  // A hash of the whole state, the same in every build.
-  uint64_t Fingerprint() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
@@ -345,7 +343,6 @@ class Node {
   void FireTimers(const Now& now, Outbox& out);
   void NoteStall(absl::Duration lateness);
   Deadline FindDeadline() const;
-  void AddGathered(class Fingerprint& hash) const;
   void GoOnNextTurn();
   void EndTurn();
   void Settle(Outbox& out);

@@ -66,13 +66,4 @@ absl::Span<const NodeId> Roster::FailingBy(NodeId leader) const {
   return failing_;
 }
 
-void Roster::AddTo(Fingerprint& hash) const {
-  hash.Add(reporter_);
-  for (const NodeId& id : failing_) hash.Add(id);
-  for (const auto& [id, profile] : profiles_) {
-    hash.Add(id).Add(uint64_t{profile.features} << 8 | FlagsOf(profile));
-  }
-  for (const Voter& voter : last_voters_) hash.Add(voter.id);
-}
-
 }  // namespace cachalot

@@ -7,7 +7,6 @@
 #include "absl/container/btree_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/types/span.h"
-#include "engine/types/fingerprint.h"
 #include "engine/types/ids.h"
 #include "engine/types/options.h"
 #include "engine/types/saved_state.h"
@@ -43,8 +42,6 @@ class Roster {
   void Report(NodeId leader, const std::vector<NodeId>& failing);
   // Empty unless the last report is by `leader`.
   absl::Span<const NodeId> FailingBy(NodeId leader) const;
-
-  void AddTo(Fingerprint& hash) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -9,12 +9,28 @@ genrule(
 
 room(
     name = "record",
-    hdrs = glob(["*.h"]) + ["field_access.h"],
+    hdrs = glob(
+        ["*.h"],
+        exclude = ["fingerprint.h"],
+    ) + ["field_access.h"],
+    exclude = ["fingerprint.cc"],
     deps = [
         "//engine/base",
         "//engine/node",
         "//engine/storage",
         "//engine/types",
         "//engine/wire",
+    ],
+)
+
+# Only the explorer and tests need it.
+room(
+    name = "fingerprint",
+    srcs = ["fingerprint.cc"],
+    hdrs = ["fingerprint.h"],
+    deps = [
+        ":record",
+        "//engine/base",
+        "//engine/node",
     ],
 )

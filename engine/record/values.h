@@ -65,6 +65,7 @@ Type Blank() {
 }
 
 // `Sink` has Plain(const void*, size_t), and Sized() for text and for a Cord.
+// A type for which it has Summarize() is passed to that instead.
 template <typename Sink>
 class ValueWriter {
  public:
@@ -87,7 +88,11 @@ class ValueWriter {
   }
   template <typename Type>
   void operator()(const Type& value) {
-    Write(value);
+    if constexpr (requires { sink_.Summarize(value); }) {
+      sink_.Summarize(value);
+    } else {
+      Write(value);
+    }
   }
 
  private:

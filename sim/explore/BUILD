@@ -9,6 +9,7 @@ room(
         "//engine/consensus",
         "//engine/locks",
         "//engine/node",
+        "//engine/record:fingerprint",
         "//engine/types",
         "//engine/wire",
         "//sim/judge",

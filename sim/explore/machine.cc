@@ -8,6 +8,7 @@
 #include "engine/base/overloaded.h"
 #include "engine/consensus/consensus.h"
 #include "engine/locks/lock_table.h"
+#include "engine/record/fingerprint.h"
 #include "engine/types/address.h"
 #include "engine/types/fingerprint.h"
 #include "engine/types/memory.h"
@@ -338,7 +339,7 @@ void Machine::NoteChanges(const Machine& before, Turn& turn) const {
 uint64_t Machine::ComputeFingerprint() const {
   Hash hash;
   hash.Add(id_).Add(processes_).Add(uint64_t{is_up()});
-  if (is_up()) hash.Add(node_->Fingerprint());
+  if (is_up()) hash.Add(FingerprintOf(*node_));
   AddTo(hash, disk_);
   hash.Add(uint64_t{saves_.size()});
   for (const SaveState& order : saves_) AddTo(hash, order);

@@ -12,6 +12,7 @@ room(
         "//engine/client",
         "//engine/locks",
         "//engine/node",
+        "//engine/record:fingerprint",
         "//engine/types",
         "//engine/wire",
         "//io/api",

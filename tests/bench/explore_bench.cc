@@ -3,6 +3,7 @@
 #include "benchmark/benchmark.h"
 #include "engine/base/check.h"
 #include "engine/node/node.h"
+#include "engine/record/fingerprint.h"
 #include "sim/explore/beginning.h"
 #include "sim/explore/choice.h"
 #include "sim/explore/explorer.h"
@@ -31,7 +32,7 @@ BENCHMARK(BM_CopyNode);
 void BM_FingerprintOfNode(benchmark::State& state) {
   const SmallWorld world = Led();
   const Node& node = world.machine(HostId(3)).node();
-  for (auto _ : state) benchmark::DoNotOptimize(node.Fingerprint());
+  for (auto _ : state) benchmark::DoNotOptimize(FingerprintOf(node));
 }
 BENCHMARK(BM_FingerprintOfNode);
 

@@ -19,6 +19,7 @@ room(
         "//engine/consensus",
         "//engine/locks",
         "//engine/node",
+        "//engine/record:fingerprint",
         "//engine/types",
         "//engine/wire",
         "//io/os",

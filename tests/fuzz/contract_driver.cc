@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/base/check.h"
+#include "engine/record/fingerprint.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
@@ -59,7 +60,7 @@ void ContractDriver::StepTwin(const Event& event, const Actions& actions) {
   if (!twin_.has_value()) return;
   const Actions same = twin_->Step(now_, event);
   CHECK(same.size() == actions.size());
-  CHECK(twin_->Fingerprint() == node_->Fingerprint());
+  CHECK(FingerprintOf(*twin_) == FingerprintOf(*node_));
 }
 
 void ContractDriver::Submit(Request request) {

@@ -9,6 +9,7 @@ room_tests(
     deps = [
         "//engine/base:random",
         "//engine/membership",
+        "//engine/record:fingerprint",
         "//engine/types",
         "//engine/wire",
         "//sim/world",

@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/membership/member_list.h"
+#include "engine/record/fingerprint.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 #include "gtest/gtest.h"
@@ -301,7 +302,7 @@ size_t MembershipNetwork::CountOf(MemberState state) const {
 uint64_t MembershipNetwork::Fingerprint() const {
   std::string text;
   for (const Process& process : members_) {
-    absl::StrAppend(&text, process.machine->Fingerprint(), " ");
+    absl::StrAppend(&text, FingerprintOf(*process.machine), " ");
   }
   return StableHash(text);
 }

@@ -12,6 +12,7 @@
 #include "absl/time/time.h"
 #include "engine/base/random.h"
 #include "engine/membership/probe.h"
+#include "engine/record/fingerprint.h"
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
@@ -512,15 +513,15 @@ TEST_F(OneMember, AStallVoidsTheProbeAndDelaysVerdicts) {
 TEST_F(OneMember, ACopyGoesOnByItself) {
   HearFacts(2, {Fact(2, kAlive), Fact(3, kAlive)});
   Membership copy = member_;
-  EXPECT_EQ(copy.Fingerprint(), member_.Fingerprint());
+  EXPECT_EQ(FingerprintOf(copy), FingerprintOf(member_));
   const SlowInstant start = now_;
   Wait(absl::Seconds(5));
-  EXPECT_NE(copy.Fingerprint(), member_.Fingerprint());
+  EXPECT_NE(FingerprintOf(copy), FingerprintOf(member_));
 
   std::swap(copy, member_);
   now_ = start;
   Wait(absl::Seconds(5));
-  EXPECT_EQ(copy.Fingerprint(), member_.Fingerprint());
+  EXPECT_EQ(FingerprintOf(copy), FingerprintOf(member_));
 }
 
 TEST_F(OneMember, ExplainsItsDecisions) {

@@ -9,6 +9,7 @@ room_tests(
         "//engine/locks",
         "//engine/membership",
         "//engine/node",
+        "//engine/record:fingerprint",
         "//engine/types",
         "//engine/wire",
         "//tests/engine/testing",

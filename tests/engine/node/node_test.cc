@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 #include "engine/locks/token_counter.h"
+#include "engine/record/fingerprint.h"
 #include "engine/types/action.h"
 #include "engine/types/command.h"
 #include "engine/types/event.h"
@@ -1175,9 +1176,9 @@ TEST(NodeTest, ACopyGoesOnByItself) {
   TestCluster cluster;
   StartThree(cluster);
   const Node copy = cluster.node(1);
-  EXPECT_EQ(copy.Fingerprint(), cluster.node(1).Fingerprint());
+  EXPECT_EQ(FingerprintOf(copy), FingerprintOf(cluster.node(1)));
   cluster.Ask(1, Try("a"));
-  EXPECT_NE(copy.Fingerprint(), cluster.node(1).Fingerprint());
+  EXPECT_NE(FingerprintOf(copy), FingerprintOf(cluster.node(1)));
 }
 
 }  // namespace

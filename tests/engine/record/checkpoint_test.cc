@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "engine/base/random.h"
+#include "engine/record/fingerprint.h"
 #include "engine/record/steps.h"
 #include "gtest/gtest.h"
 #include "sim/run/runner.h"
@@ -38,7 +39,7 @@ class Twins : public Watcher {
       Follow(twins_.at(host), node.now(), event, actions);
     if (random_.Below(200) != 0) return;
     if (twins_.contains(host)) {
-      EXPECT_EQ(twins_.at(host).Fingerprint(), node.Fingerprint());
+      EXPECT_EQ(FingerprintOf(twins_.at(host)), FingerprintOf(node));
     }
     absl::StatusOr<Node> twin =
         DecodeCheckpoint(EncodeCheckpoint(node), nullptr);

@@ -5,6 +5,7 @@ room_tests(
     deps = [
         "//engine/base:random",
         "//engine/record",
+        "//engine/record:fingerprint",
         "//io/os",
         "//io/record",
     ],

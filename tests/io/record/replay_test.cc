@@ -18,6 +18,7 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "engine/base/random.h"
+#include "engine/record/fingerprint.h"
 #include "engine/record/steps.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -91,7 +92,7 @@ class ReplayTest : public testing::Test {
       EXPECT_EQ(replay_->Step().status(), absl::OkStatus());
     }
     EXPECT_TRUE(replay_->node() != nullptr &&
-                replay_->node()->Fingerprint() == node_->Fingerprint());
+                FingerprintOf(*replay_->node()) == FingerprintOf(*node_));
     return beginnings;
   }
   void ExpectToGoOn(const std::function<void()>& harm,
