@@ -1,15 +1,13 @@
 #include "engine/node/node.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <iterator>
-#include <utility>
+#include <variant>
 
 #include "absl/container/inlined_vector.h"
-#include "absl/strings/cord.h"
-#include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "engine/base/check.h"
-#include "engine/base/overloaded.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
@@ -33,14 +31,6 @@ constexpr absl::Duration StallMin() { return absl::Milliseconds(100); }
 // default options this is longer than consensus and membership put off their
 // timers after a stall.
 constexpr absl::Duration StallMemory() { return absl::Seconds(2); }
-
-Membership MakeMembership(const NodeOptions& options, NodeId self,
-                          const std::vector<Address>& seeds, uint64_t seed,
-                          const Now& now) {
-  return Membership(options.membership, self, options.address, options.name,
-                    seeds, Random(seed, "membership"), now.slow,
-                    options.observer);
-}
 
 // So many replies fit a frame: each has at most a key, a name, a label and a
 // reason.
@@ -184,7 +174,7 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     Identity identity{.node = DrawId(options, random)};
     Node node(std::move(options), now, identity);
     // A person says so.
-    if (node.options_.force_bootstrap) {
+    if (node.core_.options.force_bootstrap) {
       node.memory_.is_lost = true;
       node.tokens_seen_ = AboveUnheard(node.tokens_seen_);
     }
@@ -212,9 +202,9 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
   Node node(std::move(options), now, saved->identity);
   node.table_ = std::move(table);
   node.RestartHistory();
-  node.consensus_.Restore(now.slow, *saved);
-  if ((node.consensus_.configuration().features & ~node.options_.features) !=
-      0) {
+  node.core_.consensus.Restore(now.slow, *saved);
+  if ((node.core_.consensus.configuration().features &
+       ~node.core_.options.features) != 0) {
     return absl::InvalidArgumentError(
         "the saved log uses a feature that this release lacks: start the newer "
         "release again");
@@ -224,39 +214,29 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
   node.identity_saved_ = true;
   node.tokens_seen_ = std::max(node.tokens_seen_, saved->identity.token_base);
   // The other voters may still listen where they did.
-  for (const Voter& voter : node.consensus_.configuration().voters) {
-    if (voter.id != node.identity_.node && !voter.address.IsNone()) {
-      node.options_.seeds.push_back(voter.address);
+  for (const Voter& voter : node.core_.consensus.configuration().voters) {
+    if (voter.id != node.core_.id() && !voter.address.IsNone()) {
+      node.core_.options.seeds.push_back(voter.address);
     }
   }
-  node.membership_.SetSeeds(now.slow, node.options_.seeds);
+  node.core_.membership.SetSeeds(now.slow, node.core_.options.seeds);
   // A number that no earlier process of this node has used. Without a memory
   // only the wall clock can tell.
-  node.client_.NumberFrom(node.options_.memory.has_value()
-                              ? node.memory_.starts << 20
-                              : node.options_.token_base >> 10);
+  node.core_.client.NumberFrom(node.core_.options.memory.has_value()
+                                   ? node.memory_.starts << 20
+                                   : node.core_.options.token_base >> 10);
   node.JoinSession();
   node.deadline_ = node.FindDeadline();
   return node;
 }
 
 Node::Node(NodeOptions options, const Now& now, Identity identity)
-    : options_(std::move(options)),
-      random_(options_.seed, "node"),
-      identity_(identity),
-      profile_(ProfileOf(options_)),
-      now_(now),
+    : core_(std::move(options), now, identity),
       created_(now.slow),
-      membership_(MakeMembership(options_, identity_.node, options_.seeds,
-                                 options_.seed, now)),
-      consensus_(options_.consensus, identity_.node,
-                 Random(options_.seed, "consensus"), now.slow,
-                 options_.observer),
-      client_(options_.lease, identity_.node, options_.name, options_.observer),
       next_votes_asked_(now.slow),
       next_join_ask_(now.slow),
       next_founder_ask_(now.slow),
-      majority_(options_.consensus),
+      majority_(core_.options.consensus),
       next_guess_(now.slow),
       expiry_not_before_(now.slow),
       next_voter_review_(now.slow),
@@ -264,28 +244,25 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
       next_leave_intent_(now.slow),
       stall_remembered_until_(now.slow),
       introductions_since_(now.slow),
-      cluster_name_(HashClusterName(options_.cluster)) {
-  for (Address& address : options_.local_addresses) address.port = 0;
-  std::sort(options_.local_addresses.begin(), options_.local_addresses.end());
-  std::sort(options_.founders.begin(), options_.founders.end());
-  if (MayRecover()) {
-    survivors_ =
-        Survivors(options_.name, options_.founders, options_.recovery_delay);
+      cluster_name_(HashClusterName(core_.options.cluster)) {
+  if (core_.MayRecover()) {
+    survivors_ = Survivors(core_.options.name, core_.options.founders,
+                           core_.options.recovery_delay);
   }
-  if (!options_.memory.has_value()) return;
-  memory_ = *options_.memory;
+  if (!core_.options.memory.has_value()) return;
+  memory_ = *core_.options.memory;
   tokens_seen_ = memory_.tokens_seen;
   AddRememberedSeeds();
-  membership_.SetSeeds(now.slow, options_.seeds);
+  core_.membership.SetSeeds(now.slow, core_.options.seeds);
 }
 
 // The members of the cluster that it remembers may still listen where they did.
 void Node::AddRememberedSeeds() {
-  std::vector<Address>& seeds = options_.seeds;
+  std::vector<Address>& seeds = core_.options.seeds;
   for (const Address& peer : memory_.peers) {
     if (seeds.size() == limits::kSeedsMax) return;
     const bool is_known =
-        peer == options_.address ||
+        peer == core_.options.address ||
         std::find(seeds.begin(), seeds.end(), peer) != seeds.end();
     if (!is_known) seeds.push_back(peer);
   }
@@ -294,17 +271,16 @@ void Node::AddRememberedSeeds() {
 // --- The step ---------------------------------------------------------------
 
 Actions Node::Step(const Now& now, const Event& event) {
-  CHECK(now_.slow <= now.slow) << "the slow clock went backwards";
-  CHECK(now_.fast <= now.fast) << "the fast clock went backwards";
-  if (phase_ == Phase::kLeft) return StepAfterLeaving(now, event);
-  Outbox& out = outbox_;
-  FireTimers(now, out);                                       // 1. time
-  std::visit([&](const auto& e) { Handle(e, out); }, event);  // 2. news
-  Settle(out);                                                // 3. effects
-  Emit(out);                                                  // 4. orders
+  CHECK(core_.now.slow <= now.slow) << "the slow clock went backwards";
+  CHECK(core_.now.fast <= now.fast) << "the fast clock went backwards";
+  if (core_.phase == Phase::kLeft) return StepAfterLeaving(now, event);
+  FireTimers(now);                                       // 1. time
+  std::visit([&](const auto& e) { Handle(e); }, event);  // 2. news
+  Settle();                                              // 3. effects
+  Emit();                                                // 4. orders
   if (std::holds_alternative<TurnEnded>(event)) EndTurn();
   deadline_ = FindDeadline();
-  CHECK(!deadline_.IsDue(now_)) << "the driver would spin";
+  CHECK(!deadline_.IsDue(core_.now)) << "the driver would spin";
   if (actions_.empty()) return {};
   Actions actions = std::move(actions_);
   actions_.clear();
@@ -313,7 +289,7 @@ Actions Node::Step(const Now& now, const Event& event) {
 
 // After leaving, events have no effect, but callers are answered.
 Actions Node::StepAfterLeaving(const Now& now, const Event& event) {
-  now_ = now;
+  core_.now = now;
   FinishLeaving(event);
   deadline_ = FindDeadline();
   Actions actions = std::move(actions_);
@@ -328,11 +304,11 @@ Actions Node::StepAfterLeaving(const Now& now, const Event& event) {
   return actions;
 }
 
-void Node::FireTimers(const Now& now, Outbox& out) {
-  now_ = now;
+void Node::FireTimers(const Now& now) {
+  core_.now = now;
   const SlowInstant due = deadline_.slow;
   if (due <= now.slow && now.slow - due >= StallMin()) {
-    ++stats_.stalls;
+    ++core_.stats.stalls;
     majority_.NoteStall(now.slow - due);
     // Sleep does not count as time without a leader.
     if (last_led_.has_value()) last_led_ = *last_led_ + (now.slow - due);
@@ -340,26 +316,22 @@ void Node::FireTimers(const Now& now, Outbox& out) {
     if (due > stall_remembered_until_) NoteStall(now.slow - due);
   }
   if (deadline_.IsDue(now)) {
-    client_.FireTimers(now.fast);  // belief ends before anything else happens
-    membership_.FireTimers(now.slow, out);
-    consensus_.FireTimers(now.slow, out);
+    // Belief ends before anything else happens.
+    core_.client.FireTimers(now.fast);
+    core_.membership.FireTimers(now.slow, core_.out);
+    core_.consensus.FireTimers(now.slow, core_.out);
   }
-  if (next_turn_ <= now.slow) {
-    next_turn_ = SlowInstant::Never();
-    applied_in_turn_ = listed_in_turn_ = 0;
+  if (core_.turn.next <= now.slow) {
+    core_.turn.next = SlowInstant::Never();
+    core_.turn.applied = core_.turn.listed = 0;
   }
-  if (flush_by_ <= now.slow) Flush(out);
-}
-
-// What is too much for one turn would keep all others waiting.
-void Node::GoOnNextTurn() {
-  if (next_turn_ == SlowInstant::Never()) next_turn_ = now_.slow + TurnMax();
+  if (flush_by_ <= now.slow) Flush();
 }
 
 void Node::EndTurn() {
-  applied_in_turn_ = listed_in_turn_ = 0;
-  if (next_turn_ != SlowInstant::Never()) {
-    next_turn_ = now_.slow + absl::Nanoseconds(1);
+  core_.turn.applied = core_.turn.listed = 0;
+  if (core_.turn.next != SlowInstant::Never()) {
+    core_.turn.next = core_.now.slow + absl::Nanoseconds(1);
   }
 }
 
@@ -367,58 +339,59 @@ void Node::EndTurn() {
 // be waiting in our sockets. They are to be read before timers fire
 // (engine/consensus/README.md, rule 20).
 void Node::NoteStall(absl::Duration lateness) {
-  stall_remembered_until_ = now_.slow + std::max(lateness, StallMemory());
-  Observe([&] { return Stalled{.late = lateness}; });
-  consensus_.NoteStall(now_.slow, lateness);
-  membership_.NoteStall(now_.slow, lateness);
+  stall_remembered_until_ = core_.now.slow + std::max(lateness, StallMemory());
+  core_.Observe([&] { return Stalled{.late = lateness}; });
+  core_.consensus.NoteStall(core_.now.slow, lateness);
+  core_.membership.NoteStall(core_.now.slow, lateness);
   // A keep-alive that is still to be read came within its session's time.
-  expiry_not_before_ =
-      std::max(expiry_not_before_,
-               now_.slow + std::min(lateness, options_.lease.session_ttl));
+  expiry_not_before_ = std::max(
+      expiry_not_before_,
+      core_.now.slow + std::min(lateness, core_.options.lease.session_ttl));
   review_not_before_ =
-      now_.slow + std::min(lateness, options_.consensus.election_timeout);
+      core_.now.slow +
+      std::min(lateness, core_.options.consensus.election_timeout);
 }
 
 Deadline Node::FindDeadline() const {
   Deadline deadline;
-  if (phase_ == Phase::kLeft) {
+  if (core_.phase == Phase::kLeft) {
     if (parting_.has_value()) deadline.slow = parting_->until;
     return deadline;
   }
-  deadline.fast = client_.NextDeadline();
+  deadline.fast = core_.client.NextDeadline();
   deadline.slow =
-      std::min({membership_.NextDeadline(), consensus_.NextDeadline(),
+      std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
                 majority_.NextDeadline(), survivors_.NextDeadline(), unbind_at_,
-                leave_by_, flush_by_, next_expiry_, next_turn_,
+                leave_by_, flush_by_, next_expiry_, core_.turn.next,
                 watches_.NextDeadline()});
-  if (phase_ == Phase::kSeeking) {
+  if (core_.phase == Phase::kSeeking) {
     deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
-    if (birth_.takes_part() && !membership_.others().empty()) {
+    if (birth_.takes_part() && !core_.membership.others().empty()) {
       deadline.slow = std::min(deadline.slow, next_founder_ask_);
     }
   }
   // Without a cluster they are remembered as soon as there is one.
-  if (peers_have_changed_ && next_peers_ > now_.slow) {
+  if (peers_have_changed_ && next_peers_ > core_.now.slow) {
     deadline.slow = std::min(deadline.slow, next_peers_);
   }
-  if (consensus_.leads()) {
+  if (core_.consensus.leads()) {
     deadline.slow = std::min(deadline.slow, next_voter_review_);
   }
   if (!orders_.empty()) {
     deadline.slow = std::min(deadline.slow, next_order_look_);
   }
-  if (phase_ == Phase::kLeaving && client_.closed() && !comes_back_) {
+  if (core_.phase == Phase::kLeaving && core_.client.closed() && !comes_back_) {
     deadline.slow = std::min(deadline.slow, next_leave_intent_);
   }
   if (merge_.has_met_any()) {
     deadline.slow = std::min(deadline.slow, merge_.NextDeadline());
   }
-  if (farewell_.has_value()) {
+  if (core_.ended.has_value()) {
     deadline.slow =
-        std::min({deadline.slow, farewell_->until, farewell_->next_telling});
+        std::min({deadline.slow, farewell_.until, farewell_.next_telling});
   }
   const bool guesses =
-      !identity_.cluster.IsNone() && consensus_.leader().IsNone();
+      !core_.identity.cluster.IsNone() && core_.consensus.leader().IsNone();
   if (guesses) deadline.slow = std::min(deadline.slow, next_guess_);
   if (table_.is_encoding() || decoder_.has_value() || !old_tables_.empty()) {
     deadline.slow = std::min(deadline.slow, next_slice_);
@@ -427,64 +400,67 @@ Deadline Node::FindDeadline() const {
 }
 
 // Passes the results of each machine to the next, in one fixed order.
-void Node::Settle(Outbox& out) {
-  for (const Membership::Change& change : membership_.TakeChanges()) {
+void Node::Settle() {
+  for (const Membership::Change& change : core_.membership.TakeChanges()) {
     if (change.fact.state != MemberState::kAlive) birth_.Forget(change.fact.id);
     const bool was_there =
         !change.is_new && change.was <= MemberState::kSuspect;
     if (!was_there && change.fact.state <= MemberState::kSuspect) {
-      last_arrival_ = now_.slow;
+      last_arrival_ = core_.now.slow;
     }
     peers_have_changed_ = true;
     const bool is_gone = change.fact.state >= MemberState::kFailed;
-    if (is_gone && change.fact.id == leader_guess_) next_guess_ = now_.slow;
+    if (is_gone && change.fact.id == leader_guess_) {
+      next_guess_ = core_.now.slow;
+    }
     // Who has said goodbye has ended (engine/consensus/README.md, rule 24).
     if (change.fact.state == MemberState::kLeft) {
-      consensus_.NoteEnded(now_.slow, change.fact.id);
+      core_.consensus.NoteEnded(core_.now.slow, change.fact.id);
     }
-    next_voter_review_ = now_.slow;
+    next_voter_review_ = core_.now.slow;
   }
   RecoverWithoutOrder();
-  FireBirth(out);
-  TakeSnapshot(out);
+  FireBirth();
+  TakeSnapshot();
   ApplyCommitted();
   FireSnapshot();
   DestroyOldTables();
-  SettleMerge(out);
-  AnswerReads(out);
-  FireOrders(out);
+  SettleMerge();
+  AnswerReads();
+  FireOrders();
   // The last lock may have been given back just now.
-  if (phase_ == Phase::kLeaving) FireLeave(out);
-  roster_.NoteVoters(consensus_.configuration());
+  if (core_.phase == Phase::kLeaving) FireLeave();
+  core_.roster.NoteVoters(core_.consensus.configuration());
   ReviewVoters();
   ProposeExpiry();
   UpdateLeader();
   AnnounceSessionEnd();
   DrainClient();
   NoteLeadership();
-  WatchMajority(out);
-  AskForFormerVotes(out);
-  AskWitnesses(out);
+  WatchMajority();
+  AskForFormerVotes();
+  AskWitnesses();
   NoteMemory();
   Announce();
   const bool has_proposals =
-      !proposals_.empty() && (!consensus_.leads() || MayPropose());
+      !proposals_.empty() && (!core_.consensus.leads() || MayPropose());
   const bool has_work = has_proposals || !forward_.commands.empty() ||
                         !forward_.reads.empty() || !replies_.empty() ||
-                        consensus_.NeedsFlush();
+                        core_.consensus.NeedsFlush();
   if (!has_work) {
     flush_by_ = SlowInstant::Never();
   } else if (flush_by_ == SlowInstant::Never()) {
-    flush_by_ = now_.slow + TurnMax();
+    flush_by_ = core_.now.slow + Turn::Max();
   }
 }
 
 // Runs before DrainClient(): a driver learns the session's end before it hands
 // out what was granted in the session.
 void Node::AnnounceSessionEnd() {
-  if (!client_.has_session()) return;
-  const AnnounceSession session = {.session = client_.session(),
-                                   .belief_end = client_.session_belief_end()};
+  if (!core_.client.has_session()) return;
+  const AnnounceSession session = {
+      .session = core_.client.session(),
+      .belief_end = core_.client.session_belief_end()};
   if (session.session == session_announced_.session &&
       session.belief_end == session_announced_.belief_end) {
     return;
@@ -494,19 +470,19 @@ void Node::AnnounceSessionEnd() {
 }
 
 void Node::DrainClient() {
-  client_.SendMore(now_.fast);
-  if (!client_.has_output()) return;
-  Client::Output& output = client_.output();
+  core_.client.SendMore(core_.now.fast);
+  if (!core_.client.has_output()) return;
+  Client::Output& output = core_.client.output();
   TellCallers(absl::MakeSpan(output.answers), absl::MakeSpan(output.notices),
               actions_);
   std::vector<LockCommand>& commands =
-      consensus_.leads() ? proposals_ : forward_.commands;
+      core_.consensus.leads() ? proposals_ : forward_.commands;
   for (LockCommand& command : output.commands) {
     commands.push_back(std::move(command));
   }
   for (Read& read : output.reads) {
-    if (consensus_.leads()) {
-      TakeRead(identity_.node, std::move(read));
+    if (core_.consensus.leads()) {
+      TakeRead(core_.id(), std::move(read));
     } else {
       forward_.reads.push_back(std::move(read));
     }
@@ -516,9 +492,9 @@ void Node::DrainClient() {
 
 void Node::Announce() {
   AnnounceStanding standing;
-  standing.joined = !identity_.cluster.IsNone();
-  standing.has_leader = !leader().IsNone();
-  standing.has_session = client_.has_session();
+  standing.joined = !core_.identity.cluster.IsNone();
+  standing.has_leader = !core_.leader().IsNone();
+  standing.has_session = core_.client.has_session();
   standing.was_kicked = was_kicked_;
   if (standing.joined == standing_.joined &&
       standing.has_leader == standing_.has_leader &&
@@ -537,13 +513,14 @@ void Node::Announce() {
 // sent again by each one after it, over links that may be slow. And one that
 // hands over appends nothing (engine/consensus/README.md, rule 9).
 bool Node::MayPropose() const {
-  return consensus_.HasCommittedInTerm() && !consensus_.is_handing_over();
+  return core_.consensus.HasCommittedInTerm() &&
+         !core_.consensus.is_handing_over();
 }
 
-void Node::Flush(Outbox& out) {
+void Node::Flush() {
   flush_by_ = SlowInstant::Never();
-  if (!consensus_.leads()) {
-    FlushForward(out);
+  if (!core_.consensus.leads()) {
+    FlushForward();
     proposals_.clear();
   } else if (MayPropose()) {
     DropCommandsOfKicked();
@@ -553,15 +530,18 @@ void Node::Flush(Outbox& out) {
   }  // else they wait
   forward_.commands.clear();
   forward_.reads.clear();
-  std::optional<SaveState> save = consensus_.Flush(now_.slow, out);
+  std::optional<SaveState> save =
+      core_.consensus.Flush(core_.now.slow, core_.out);
   if (save.has_value()) {
-    if (!identity_.cluster.IsNone() && !std::exchange(identity_saved_, true)) {
-      save->change.identity = identity_;
+    if (!core_.identity.cluster.IsNone() &&
+        !std::exchange(identity_saved_, true)) {
+      save->change.identity = core_.identity;
     }
     if (!std::exchange(memory_is_saved_, true)) save->change.memory = memory_;
-    if (options_.keeps_log) {
-      save->change.witnessed = witness_.NoteOrdered(
-          save->save, consensus_.promised(), consensus_.configuration());
+    if (core_.options.keeps_log) {
+      save->change.witnessed =
+          witness_.NoteOrdered(save->save, core_.consensus.promised(),
+                               core_.consensus.configuration());
     }
     actions_.push_back(*std::move(save));
   }
@@ -570,27 +550,29 @@ void Node::Flush(Outbox& out) {
     size_t weight = 0;
     for (const Reply& reply : gathered.replies) weight += WeightOf(reply);
     if (weight <= kRepliesPerFrame) {
-      out.Send({.to = node, .message = std::move(gathered)});
+      core_.out.Send({.to = node, .message = std::move(gathered)});
       continue;
     }
     ForEachPart(
         absl::MakeSpan(gathered.replies), WeightOf, kRepliesPerFrame,
         [&](absl::Span<Reply> part) {
-          out.Send({.to = node, .message = Replies{.replies = MoveOut(part)}});
+          core_.out.Send(
+              {.to = node, .message = Replies{.replies = MoveOut(part)}});
         });
   }
   replies_.clear();
 }
 
-void Node::FlushForward(Outbox& out) {
-  const NodeId leader =
-      consensus_.leader().IsNone() ? leader_guess_ : consensus_.leader();
+void Node::FlushForward() {
+  const NodeId leader = core_.consensus.leader().IsNone()
+                            ? leader_guess_
+                            : core_.consensus.leader();
   // Without one the requests are dropped here; the client sends them again when
   // their retries are due.
   if (leader.IsNone()) return;
   if (forward_.commands.empty() && forward_.reads.empty()) return;
   // A guess is asked for little: whoever it is has to carry elections, too.
-  if (consensus_.leader().IsNone() && !guess_answers_) {
+  if (core_.consensus.leader().IsNone() && !core_.is_served()) {
     Shorten(forward_.commands, kAskedOfAGuess);
     Shorten(forward_.reads, kAskedOfAGuess);
   }
@@ -598,15 +580,17 @@ void Node::FlushForward(Outbox& out) {
   ForEachPart(
       absl::MakeSpan(forward_.commands),
       [](const LockCommand& command) { return EncodedSizeMax(command); },
-      options_.consensus.portions.entry_bytes,
+      core_.options.consensus.portions.entry_bytes,
       [&](absl::Span<LockCommand> part) {
-        out.Send({.to = leader, .message = Forward{.commands = MoveOut(part)}});
+        core_.out.Send(
+            {.to = leader, .message = Forward{.commands = MoveOut(part)}});
       });
   ForEachPart(
       absl::MakeSpan(forward_.reads), [](const Read&) { return 1; },
       kReadsPerFrame,
       [&](absl::Span<Read> part) {
-        out.Send({.to = leader, .message = Forward{.reads = MoveOut(part)}});
+        core_.out.Send(
+            {.to = leader, .message = Forward{.reads = MoveOut(part)}});
       });
 }
 
@@ -615,7 +599,8 @@ void Node::FlushForward(Outbox& out) {
 // that is founded after this one is quarantined for as long
 // (engine/birth/README.md, B5).
 void Node::AdmitLongSessions() {
-  const absl::Duration allowed = consensus_.configuration().session_ttl_max;
+  const absl::Duration allowed =
+      core_.consensus.configuration().session_ttl_max;
   const auto is_too_long = [allowed](const LockCommand& command) {
     const auto* open = std::get_if<OpenSession>(&command);
     // The table refuses what is beyond the limit.
@@ -623,7 +608,7 @@ void Node::AdmitLongSessions() {
            open->ttl <= limits::TtlMax();
   };
   if (std::none_of(proposals_.begin(), proposals_.end(), is_too_long)) return;
-  if (!consensus_.CanChangeVoters()) {
+  if (!core_.consensus.CanChangeVoters()) {
     std::erase_if(proposals_, is_too_long);  // they are sent again
     return;
   }
@@ -632,13 +617,13 @@ void Node::AdmitLongSessions() {
     if (!is_too_long(command)) continue;
     longest = std::max(longest, std::get<OpenSession>(command).ttl);
   }
-  consensus_.AllowSessions(now_.slow, longest);
+  core_.consensus.AllowSessions(core_.now.slow, longest);
 }
 
 void Node::FlushProposals() {
   // R13 of engine/membership/README.md.
   const bool is_fair =
-      (consensus_.configuration().features & kFeatureFairClaims) != 0;
+      (core_.consensus.configuration().features & kFeatureFairClaims) != 0;
   for (LockCommand& command : proposals_) {
     if (auto* const acquire = std::get_if<Acquire>(&command)) {
       acquire->is_fair = is_fair;
@@ -646,7 +631,7 @@ void Node::FlushProposals() {
     }
   }
   const size_t entry_bytes =
-      std::min<size_t>(options_.consensus.portions.entry_bytes,
+      std::min<size_t>(core_.options.consensus.portions.entry_bytes,
                        limits::kEntryBytesMax - kEnvelopeBytesMax);
   // All of a turn in one entry, unless it would grow too large.
   ForEachPart(
@@ -654,7 +639,7 @@ void Node::FlushProposals() {
       [](const LockCommand& command) { return EncodedSizeMax(command); },
       entry_bytes,
       [&](absl::Span<LockCommand> batch) {
-        consensus_.Propose(now_.slow, EncodeCommands(batch));
+        core_.consensus.Propose(core_.now.slow, EncodeCommands(batch));
       });
 }
 
@@ -662,9 +647,9 @@ void Node::FlushProposals() {
 
 // Withholds each promise until its save is done (engine/consensus/README.md,
 // rule 11).
-void Node::Emit(Outbox& out) {
-  for (Outgoing& outgoing : out.sends) {
-    if (outgoing.after > consensus_.saved()) {
+void Node::Emit() {
+  for (Outgoing& outgoing : core_.out.sends) {
+    if (outgoing.after > core_.consensus.saved()) {
       // A disk that hangs withholds the first answer and the last, not one for
       // each heartbeat.
       if (withheld_.size() > 1 && SaysAllOf(outgoing, withheld_.back()) &&
@@ -676,35 +661,35 @@ void Node::Emit(Outbox& out) {
       Emit(std::move(outgoing));
     }
   }
-  out.sends.clear();
+  core_.out.sends.clear();
 }
 
 void Node::Emit(Outgoing outgoing) {
   const Address address = outgoing.address.IsNone()
-                              ? AddressOf(outgoing.to).value_or(Address())
+                              ? core_.AddressOf(outgoing.to).value_or(Address())
                               : outgoing.address;
   if (address.IsNone()) {
-    ++stats_.unroutable;
+    ++core_.stats.unroutable;
     return;
   }
   if (auto* list = std::get_if<PushPull>(&outgoing.message)) {
-    list->cluster_name = options_.cluster;
+    list->cluster_name = core_.options.cluster;
   }
   Envelope envelope{.cluster_name = cluster_name_,
-                    .cluster = identity_.cluster,
-                    .from = identity_.node,
+                    .cluster = core_.identity.cluster,
+                    .from = core_.id(),
                     .to = outgoing.to,
-                    .from_address = options_.address,
-                    .profile = profile_,
+                    .from_address = core_.options.address,
+                    .profile = core_.profile,
                     .message = std::move(outgoing.message)};
   // No member is sent a log that it cannot apply (engine/membership/README.md,
   // R13).
   if (std::holds_alternative<Append>(envelope.message) ||
       std::holds_alternative<SnapshotChunk>(envelope.message)) {
-    envelope.needs = consensus_.configuration().features;
+    envelope.needs = core_.consensus.configuration().features;
   }
   if (std::holds_alternative<Append>(envelope.message)) {
-    const absl::Span<const NodeId> failing = roster_.FailingBy(identity_.node);
+    const absl::Span<const NodeId> failing = core_.roster.FailingBy(core_.id());
     envelope.failing.assign(failing.begin(), failing.end());
   }
   if (outgoing.channel != Outgoing::Channel::kDatagram) {
@@ -723,21 +708,6 @@ void Node::Emit(Outgoing outgoing) {
       actions_.push_back(AnswerFrame{.to = address, .bytes = std::move(bytes)});
       return;
   }
-}
-
-// A voter that keeps its log may come back elsewhere, and until there is a
-// leader the configuration does not say so: where a member has shown itself
-// counts first.
-std::optional<Address> Node::AddressOf(NodeId id) const {
-  if (id == identity_.node) return options_.address;
-  const auto member = membership_.others().find(id);
-  const bool is_known = member != membership_.others().end();
-  if (is_known && membership_.ProvenSince(id) != SlowInstant::Never()) {
-    return member->second.address;
-  }
-  if (std::optional<Address> voter = consensus_.AddressOf(id)) return voter;
-  if (is_known) return member->second.address;
-  return std::nullopt;
 }
 
 }  // namespace cachalot

@@ -1,17 +1,18 @@
 #ifndef ENGINE_NODE_NODE_H_
 #define ENGINE_NODE_NODE_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "engine/base/random.h"
 #include "engine/birth/birth.h"
 #include "engine/birth/loss_proof.h"
@@ -26,53 +27,18 @@
 #include "engine/locks/lock_table.h"
 #include "engine/locks/lock_table_decoder.h"
 #include "engine/membership/membership.h"
-#include "engine/node/roster.h"
+#include "engine/node/node_core.h"
 #include "engine/node/watches.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
-#include "engine/types/ids.h"
-#include "engine/types/instant.h"
 #include "engine/types/limits.h"
-#include "engine/types/member.h"
 #include "engine/types/memory.h"
-#include "engine/types/observer.h"
 #include "engine/types/options.h"
 #include "engine/types/origin.h"
-#include "engine/types/request.h"
-#include "engine/types/saved_state.h"
 #include "engine/types/survival.h"
-#include "engine/wire/message.h"
 #include "engine/wire/outbox.h"
 
 namespace cachalot {
-
-// How many messages a node has dropped, and why; how many it has taken in; and
-// how often it was stepped late. Never falls.
-struct NodeStats {
-  uint64_t undecodable = 0;    // not a message, or beyond a limit
-  uint64_t other_version = 0;  // of another protocol version
-  uint64_t other_cluster = 0;  // of another cluster
-  uint64_t other_name = 0;     // of a cluster of another name
-  // For another node, from ourselves, or from an earlier process of an id.
-  uint64_t misaddressed = 0;
-  uint64_t unroutable = 0;      // to a node whose address is not known
-  uint64_t impersonations = 0;  // under the id, name or session of another
-  uint64_t unasked = 0;         // answers from a node that was asked nothing
-  // Member lists in datagrams: they could come from anybody.
-  uint64_t lists_in_datagrams = 0;
-  // From nodes without a cluster: anything but an introduction on a stream, and
-  // introductions beyond the number that is answered.
-  uint64_t strangers = 0;
-  // Numbers that no correct node has: a token in the far future.
-  uint64_t implausible = 0;
-  uint64_t stalls = 0;  // stepped long after the deadline
-  // From nodes that say they listen where this machine cannot reach them.
-  uint64_t misadvertised = 0;
-  // Messages that were not dropped: of our cluster and for this node.
-  uint64_t admitted = 0;
-
-  friend bool operator==(const NodeStats&, const NodeStats&) = default;
-};
 
 // Whether a node can give up a cluster because an administrator says that it is
 // lost.
@@ -125,35 +91,37 @@ class Node {
 
   // --- For watching only ----------------------------------------------------
 
-  NodeId id() const { return identity_.node; }
+  NodeId id() const { return core_.id(); }
   // Of the last step.
-  const Now& now() const { return now_; }
+  const Now& now() const { return core_.now; }
   // What it remembers of clusters, whether a driver keeps it or not.
   const Memory& memory() const { return memory_; }
   // The cluster is none until the node has founded or joined one.
-  const Identity& identity() const { return identity_; }
-  const NodeOptions& options() const { return options_; }
-  const NodeStats& stats() const { return stats_; }
+  const Identity& identity() const { return core_.identity; }
+  const NodeOptions& options() const { return core_.options; }
+  const NodeStats& stats() const { return core_.stats; }
   // Asked to leave, and not gone yet.
-  bool is_leaving() const { return phase_ == Phase::kLeaving; }
-  bool has_left() const { return phase_ == Phase::kLeft; }
+  bool is_leaving() const { return core_.phase == Phase::kLeaving; }
+  bool has_left() const { return core_.phase == Phase::kLeft; }
 
-  const Membership& membership() const { return membership_; }
-  const Consensus& consensus() const { return consensus_; }
+  const Membership& membership() const { return core_.membership; }
+  const Consensus& consensus() const { return core_.consensus; }
   // As of consensus().applied().
   const LockTable& table() const { return table_; }
-  const Client& client() const { return client_; }
+  const Client& client() const { return core_.client; }
 
   // Members with their roles as this node knows them, ordered by id. Local: it
   // may lag behind the cluster.
-  std::vector<MemberInfo> Members() const;
+  std::vector<MemberInfo> Members() const { return core_.Members(); }
   // Whether `address` is of this machine, as far as the options say. Its port
   // is ignored.
-  bool IsOfThisMachine(const Address& address) const;
+  bool IsOfThisMachine(const Address& address) const {
+    return core_.IsOfThisMachine(address);
+  }
   // Who leads, as far as this node knows: the leader that it follows or, if it
   // does not receive the log, the node that answers its requests. None:
   // unknown.
-  NodeId leader() const;
+  NodeId leader() const { return core_.leader(); }
   // Whether this node keeps a copy of the table: voters and learners do. Other
   // members ask the leader for everything.
   bool has_table_copy() const;
@@ -190,163 +158,193 @@ class Node {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
-  enum class Phase : uint8_t {
-    kSeeking,  // no cluster yet
-    kMember,
-    kLeaving,
-    kLeft,
-  };
-
-  // If the driver does not end the turn, it ends after this time.
-  static constexpr absl::Duration TurnMax() { return absl::Milliseconds(1); }
+  struct Order;
 
   Node(NodeOptions options, const Now& now, Identity identity);
 
-  Actions StepAfterLeaving(const Now& now, const Event& event);
-
-  // Events.
-  void Handle(const TimeAdvanced&, Outbox&) {}
-  void Handle(const TurnEnded& event, Outbox& out);
-  void Handle(const DatagramReceived& event, Outbox& out);
-  void Handle(const FrameReceived& event, Outbox& out);
-  void Handle(const LinkChanged& event, Outbox& out);
-  void Handle(const SeedsResolved& event, Outbox& out);
-  void Handle(const StateSaved& event, Outbox& out);
-  void Handle(const RequestSubmitted& event, Outbox& out);
-  void Handle(const RequestWithdrawn& event, Outbox& out);
-  void Handle(const LeaveRequested& event, Outbox& out);
-  void Handle(const RecoveryOrdered& event, Outbox& out);
-
+  // In node.cc.
   static NodeId DrawId(const NodeOptions& options, Random& random);
+  void AddRememberedSeeds();
+  Actions StepAfterLeaving(const Now& now, const Event& event);
+  void FireTimers(const Now& now);
+  void EndTurn();
+  void NoteStall(absl::Duration lateness);
+  Deadline FindDeadline() const;
+  void Settle();
+  void AnnounceSessionEnd();
+  void DrainClient();
+  void Announce();
+  bool MayPropose() const;
+  void Flush();
+  void FlushForward();
+  void AdmitLongSessions();
+  void FlushProposals();
+  void Emit();
+  void Emit(Outgoing outgoing);
 
-  // Messages.
-  void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin,
-               Outbox& out);
-  void RefuseAddress(const Envelope& envelope, const Origin& origin);
-  void RefuseOtherName(const Envelope& envelope, const Origin& origin,
-                       Outbox& out);
-  bool Admit(const Envelope& envelope, const Origin& origin, Outbox& out);
-  bool AdmitWithoutCluster(const Envelope& envelope, const Origin& origin,
-                           Outbox& out);
-  bool AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin,
-                             Outbox& out);
-  void Dispatch(Envelope envelope, const Origin& origin, Outbox& out);
-  void OnForward(NodeId from, Forward forward, Outbox& out);
-  void SendRedirect(NodeId to, bool busy, Outbox& out);
-  void OnLeaveIntent(NodeId from, const LeaveIntent& intent, Outbox& out);
-  void OnReplies(NodeId from, const Replies& replies);
-  void OnRedirect(NodeId from, const Redirect& redirect);
-  // Whether `from` may answer what we asked: it leads, or did when we asked it.
-  bool MayAnswer(NodeId from) const;
+  // In node_admin.cc.
+  void TakeRead(NodeId from, Read&& read);
+  void FireOrders();
+  std::optional<ReadResult> CarryOut(Order& order);
+  bool IsMember(NodeId id) const;
+  std::string NameOf(NodeId id) const;
+  std::vector<MemberInfo> InfoOf(NodeId id) const;
+  std::optional<ReadResult> TransferLeader(const TransferLeaderRequest& what,
+                                           Order& order);
+  std::optional<ReadResult> Kick(NodeId id, Order& order);
+  std::optional<ReadResult> AwaitDeparture(NodeId kicked, Order& order);
+  void DropCommandsOfKicked();
+  void NoteKicked();
 
-  // Cluster: birth, joining, giving one up for another.
-  Birth MakeBirth(absl::Duration listening);
-  absl::Duration ListeningTime() const;
+  // In node_birth.cc.
+  bool Admit(const Envelope& envelope, const Origin& origin);
+  bool AdmitWithoutCluster(const Envelope& envelope, const Origin& origin);
+  void MeetFounder(const Envelope& envelope, const PushPull& list);
+  bool AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin);
+  void RefuseOtherName(const Envelope& envelope, const Origin& origin);
+  void AnswerStranger(NodeId stranger, const Origin& origin, PushPull answer);
+  void AskToJoin(const Origin& origin);
+  void AdoptBirth(const Birth::Founding& founding);
+  void JoinSession();
+  void Adopt(ClusterId cluster, FencingToken token_base);
+  void EnterCluster(absl::Duration patience);
+  void ComeBackToCluster();
+  bool IsLed() const;
+  bool MayBeLed() const;
+  absl::Duration Patience() const;
+  void NoteLeadership();
   bool FoundsAlone() const;
   bool IsFirst() const;
   std::vector<std::string> FounderNames() const;
+  absl::Duration ListeningTime() const;
+  Birth MakeBirth(absl::Duration listening);
   void GiveUpVotes(absl::Duration listening);
   void BeginToSeek(absl::Duration listening);
   void IntroduceSeeker();
   void NoteEnd(ClusterId ended, bool is_lost);
-  void SayOnceRemembered(Outbox birth, Outbox& out);
-  LossProof MakeLossProof(ClusterId cluster) const;
-  void CheckLoss();
-  void TellVotes(const Envelope& envelope, const Origin& origin, Outbox& out);
-  const VotingRecord* FindPastVotes(ClusterId cluster) const;
-  bool TellPast(ClusterId cluster, PushPull& introduction) const;
-  void AnswerSeeker(const Envelope& envelope, const PushPull& list,
-                    const Origin& origin, Outbox& out);
-  PushPull FormerVotes() const;
-  std::optional<PushPull> AnswerVotes(const PushPull& told) const;
-  void AskForFormerVotes(Outbox& out);
-  bool MayRecover() const {
-    return options_.on_majority_loss == OnMajorityLoss::kRecover;
-  }
-  void HearSurvivor(NodeId from, const PushPull& list);
-  void RecoverWithoutOrder();
-  void NoteFormerVoter(NodeId from, const PushPull& list);
-  void MeetFounder(const Envelope& envelope, const PushPull& list);
-  void GiveWayToFounder(NodeId from, const PushPull& list);
   void FoundAfterAll();
-  void FireBirth(Outbox& out);
-  absl::Duration Patience() const;
+  void FireBirth();
+  void AskMissingFounders();
   void GiveUpDeadBirth();
-  void AskMissingFounders(Outbox& out);
-  void FoundCluster(Birth::Founding founding, Outbox& out);
-  void AdoptBirth(const Birth::Founding& founding);
-  void Adopt(ClusterId cluster, FencingToken token_base);
-  void EnterCluster(absl::Duration patience);
-  void AddRememberedSeeds();
-  void NoteMemory();
-  bool NoteTokens();
-  bool NoteVotes();
-  void RememberLeaving();
-  std::vector<Address> PeersToRemember() const;
-  void ComeBackToCluster();
-  bool IsLed() const;
-  bool MayBeLed() const;
-  void NoteLeadership();
-  // `other` and `hint`: the cluster that is joined instead and where it is, if
-  // they are known.
-  void StartOver(ClusterDissolved::Reason reason, ClusterId other,
-                 const Address& hint);
+  void FoundCluster(Birth::Founding founding);
+  void Handle(const RecoveryOrdered&);
+  void GiveWayToFounder(NodeId from, const PushPull& list);
   void MeetOtherCluster(const Envelope& envelope, const PushPull& message,
-                        const Origin& origin, Outbox& out);
+                        const Origin& origin);
   bool MayGiveUp() const;
   FencingToken FindTokensSeen() const;
   static FencingToken AboveUnheard(FencingToken heard);
   FencingToken AboveSilence(FencingToken heard) const;
-  void AskToJoin(const Origin& origin, Outbox& out);
-  void RestoreWitness(const SavedState& saved);
-  void AskWitnesses(Outbox& out);
-  bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin,
-                         Outbox& out);
-  void GiveUpOldId(const Origin& origin);
-  void AnswerStranger(NodeId stranger, const Origin& origin, PushPull answer,
-                      Outbox& out);
+  void StartOver(ClusterDissolved::Reason reason, ClusterId other,
+                 const Address& hint);
 
-  // Two clusters with leaders: node_merge.cc.
-  void MeetLedCluster(const Envelope& envelope, const Origin& origin,
-                      Outbox& out);
+  // In node_callers.cc.
+  void UpdateLeader();
+  void OnForward(NodeId from, Forward forward);
+  bool MayAnswer(NodeId from) const;
+  void OnReplies(NodeId from, const Replies& replies);
+  void OnRedirect(NodeId from, const Redirect& redirect);
+  void AnswerReads();
+  void CarryOutRead(NodeId from, const Read& read);
+  std::pair<NodeId, Read> TakeOpenRead(uint64_t number);
+  void LookUp(const ListLocksRequest& what, ReadResult& result) const;
+  void LookUp(const ListMembersRequest&, ReadResult& result) const;
+  void LookUp(const ListWaitersRequest& what, ReadResult& result) const;
+  void LookUp(const GetRequest& what, ReadResult& result);
+  void LookUp(const WatchRequest& what, ReadResult& result);
+  Answer GetLock(const GetRequest& request, ClusterTime time) const;
+  void NoteAsked(NodeId leader);
+  Answer RefuseLocalRead() const;
+
+  // In node_duties.cc.
+  SlowInstant FindExpiry() const;
+  void ProposeExpiry();
+  void ReviewVoters();
+  void EnableFeatures(const std::vector<Voter>& learners);
+  void NoteMovedVoters();
+  std::vector<Voter> ChooseLearners();
+  bool IsOnOneMachine() const;
+  bool ReplacesVoter(const MemberFact& fact) const;
+  std::vector<VoterHealth> JudgeVoters(NodeId kicked = NodeId()) const;
+  void NoteHeard(NodeId id);
+  void WatchMajority();
+  void FireLeave();
+  void FinishLeaving(const Event& event);
+  void SayGoodbye();
+  bool MayPause();
+  bool MayLeave();
+  bool EndWithLastVote();
+  bool MayComeBack(const MemberFact& fact) const;
+  void AskToLeave();
+  void OnLeaveIntent(NodeId from, const LeaveIntent& intent);
+
+  // In node_events.cc.
+  void Handle(const TurnEnded&);
+  void Handle(const TimeAdvanced&);
+  void Handle(const DatagramReceived& event);
+  void Handle(const FrameReceived& event);
+  void Handle(const LinkChanged& event);
+  void Handle(const SeedsResolved& event);
+  void Handle(const StateSaved& event);
+  void Handle(const RequestSubmitted& event);
+  void Handle(const RequestWithdrawn& event);
+  void Handle(const LeaveRequested& event);
+  void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
+  void RefuseAddress(const Envelope& envelope, const Origin& origin);
+  void Dispatch(Envelope envelope, const Origin& origin);
+
+  // In node_memory.cc.
+  void NoteMemory();
+  bool NoteTokens();
+  bool NoteVotes();
+  std::vector<Address> PeersToRemember() const;
+  void RememberLeaving();
+  void RestoreWitness(const SavedState& saved);
+  void AskWitnesses();
+  bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin);
+  void GiveUpOldId(const Origin& origin);
+  void SayOnceRemembered(Outbox birth);
+  LossProof MakeLossProof(ClusterId cluster) const;
+  void CheckLoss();
+  void TellVotes(const Envelope& envelope, const Origin& origin);
+  const VotingRecord* FindPastVotes(ClusterId cluster) const;
+  bool TellPast(ClusterId cluster, PushPull& introduction) const;
+  void AnswerSeeker(const Envelope& envelope, const PushPull& list,
+                    const Origin& origin);
+  PushPull FormerVotes() const;
+  std::optional<PushPull> AnswerVotes(const PushPull& told) const;
+  void AskForFormerVotes();
+  void NoteFormerVoter(NodeId from, const PushPull& list);
+  void HearSurvivor(NodeId from, const PushPull& list);
+  void RecoverWithoutOrder();
+
+  // In node_merge.cc.
+  void MeetLedCluster(const Envelope& envelope, const Origin& origin);
   void NoteContact(ClusterId cluster, const Merge::Contact& contact);
+  void OnClusterMet(NodeId from, const ClusterMet& met);
   void OnMergeMessage(NodeId from, const Origin& origin,
-                      const MergeMessage& message, Outbox& out);
-  void OnClusterMet(NodeId from, const ClusterMet& met, Outbox& out);
-  bool TakeFromOtherLeader(const Envelope& envelope, const Origin& origin,
-                           Outbox& out);
+                      const MergeMessage& message);
   template <typename Words>
-  void Carry(NodeId from, const Words& words, Outbox& out);
-  void SendAcross(ClusterId cluster, Message message, Outbox& out);
+  void Carry(NodeId from, const Words& words);
+  bool TakeFromOtherLeader(const Envelope& envelope, const Origin& origin);
+  void SendAcross(ClusterId cluster, Message message);
   bool MayMerge() const;
   Merge::Standing FindStanding() const;
-  void AskToMerge(ClusterId host, Outbox& out);
+  void AskToMerge(ClusterId host);
   void Decide(const MergeQuestion& question);
   void Decide(const MergeAnswer& answer);
-  void SettleMerge(Outbox& out);
+  void SettleMerge();
+  void BeginFarewell(const EndCluster& end);
+  void TellMembers();
+  void FireFarewell();
   void OnClusterEnded(NodeId from, const Origin& origin,
-                      const ClusterEnded& ended, Outbox& out);
-  void BeginFarewell(const EndCluster& end, Outbox& out);
-  void FireFarewell(Outbox& out);
-  void TellMembers(Outbox& out);
+                      const ClusterEnded& ended);
   void GoOver();
   void RememberSuccessor(const ClusterEnded& ended);
   bool HasSeenEnd(ClusterId cluster) const;
 
-  // No token that this node has heard of, or may have, is above it.
-  FencingToken TokenFloor() const {
-    return std::min(tokens_seen_, FencingToken(limits::kTokenFloorMax));
-  }
-  void JoinSession();
-
-  // What the machines tell each other.
-  void FireTimers(const Now& now, Outbox& out);
-  void NoteStall(absl::Duration lateness);
-  Deadline FindDeadline() const;
-  void GoOnNextTurn();
-  void EndTurn();
-  void Settle(Outbox& out);
-  void TakeSnapshot(Outbox& out);
+  // In node_table.cc.
+  void TakeSnapshot();
   void ApplyCommitted();
   void FireSnapshot();
   void ReplaceTable(LockTable table);
@@ -356,121 +354,27 @@ class Node {
   void DestroyOldTables();
   void Deliver(std::vector<Reply> replies);
 
-  // Orders of administrators (node_admin.cc).
-  struct Order;
-  void TakeRead(NodeId from, Read&& read);
-  void AnswerRead(NodeId to, ReadResult&& result, Outbox& out);
-  void FireOrders(Outbox& out);
-  std::optional<ReadResult> CarryOut(Order& order, Outbox& out);
-  std::optional<ReadResult> TransferLeader(const TransferLeaderRequest& what,
-                                           Order& order, Outbox& out);
-  std::optional<ReadResult> Kick(NodeId id, Order& order, Outbox& out);
-  std::optional<ReadResult> AwaitDeparture(NodeId kicked, Order& order,
-                                           Outbox& out);
-  bool IsMember(NodeId id) const;
-  std::string NameOf(NodeId id) const;
-  std::vector<MemberInfo> InfoOf(NodeId id) const;
-  void TellKicked(NodeId id, Outbox& out);
-  void DropCommandsOfKicked();
-  void NoteKicked();
-
-  void AnswerReads(Outbox& out);
-  Answer RefuseLocalRead() const;
-  Answer GetLock(const GetRequest& request, ClusterTime time) const;
-  std::pair<NodeId, Read> TakeOpenRead(uint64_t number);
-  // Orders are carried out and not looked up.
-  void LookUp(const TransferLeaderRequest&, ReadResult&) const {}
-  void LookUp(const KickRequest&, ReadResult&) const {}
-  void LookUp(const ListLocksRequest& what, ReadResult& result) const;
-  void LookUp(const ListMembersRequest& what, ReadResult& result) const;
-  void LookUp(const ListWaitersRequest& what, ReadResult& result) const;
-  void LookUp(const GetRequest& what, ReadResult& result);
-  void LookUp(const WatchRequest& what, ReadResult& result);
-  // Answers it; or lets it wait, if it is a watch for which nothing has
-  // happened.
-  void CarryOutRead(NodeId from, const Read& read, Outbox& out);
-  void UpdateLeader();
-  void AnnounceSessionEnd();
-  void DrainClient();
-  void ProposeExpiry();
-  void ReviewVoters();
-  void NoteMovedVoters();
-  void EnableFeatures(const std::vector<Voter>& learners);
-  Profile FindProfile(NodeId id) const;
-  std::vector<Voter> ChooseLearners();
-  bool IsOnOneMachine() const;
-  bool ReplacesVoter(const MemberFact& fact) const;
-  // `kicked`, if any, is judged as one that leaves.
-  std::vector<VoterHealth> JudgeVoters(NodeId kicked = NodeId()) const;
-  bool AnsweredLately(NodeId id) const;
-  bool Answers(NodeId voter) const;
-  void NoteHeard(NodeId id);
-  void WatchMajority(Outbox& out);
-  void FireLeave(Outbox& out);
-  bool MayPause(Outbox& out);
-  void FinishLeaving(const Event& event);
-  void SayGoodbye(Outbox& out);
-  bool MayLeave(Outbox& out);
-  bool EndWithLastVote(Outbox& out);
-  bool HasOnlyVote() const;
-  bool MayComeBack(const MemberFact& fact) const;
-  void AskToLeave(Outbox& out);
-  bool MayPropose() const;
-  void Flush(Outbox& out);
-  void AdmitLongSessions();
-  void FlushProposals();
-  void FlushForward(Outbox& out);
-  void NoteAsked(NodeId leader);
-  void Announce();
-
-  // Actions.
-  void Emit(Outbox& out);
-  void Emit(Outgoing outgoing);
-  std::optional<Address> AddressOf(NodeId id) const;
-  SlowInstant FindExpiry() const;
-  template <typename Make>
-  void Note(const Make& text) const {
-    NoteTo(options_.observer, text);
-  }
-  template <typename Make>
-  void Observe(const Make& observation) const {
-    ObserveTo(options_.observer, observation);
+  // No token that this node has heard of, or may have, is above it.
+  FencingToken TokenFloor() const {
+    return std::min(tokens_seen_, FencingToken(limits::kTokenFloorMax));
   }
 
-  // Fixed, but for the seeds, which SeedsResolved and Create() replace, and
-  // is_own_seed, which FoundAfterAll() sets.
-  NodeOptions options_;
-  // For ids, guesses and pauses. Each machine has a generator of its own.
-  Random random_;
-  // The node's id, and the cluster to which it is bound with its token base;
-  // no cluster while it seeks one. Within one id the cluster is set once, by
-  // Adopt(), FoundCluster() or a saved state; StartOver() takes another id
-  // (D1).
-  Identity identity_;
+  NodeCore core_;
+
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
   bool identity_saved_ = false;
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;
-  Profile profile_;  // this node's own; follows from options_
-  Roster roster_;
-  // Moves from kSeeking to kMember to kLeaving to kLeft, or leaves some out;
-  // StartOver() alone goes back, to kSeeking.
-  Phase phase_ = Phase::kSeeking;
-  // The times of the current step, or of the last one. Neither part falls.
-  Now now_;
   SlowInstant created_;  // fixed
   // What NextDeadline() returns. Step() computes it once for each step, since
   // drivers ask for it more often.
   Deadline deadline_;
-  NodeStats stats_;
 
-  Membership membership_;
-  Consensus consensus_;
   // As of consensus_.applied(): ApplyCommitted() and TakeSnapshot() change it.
   LockTable table_;
   // The latest events of table_, and who waits for the next ones.
-  LockHistory history_{options_.consensus.portions.events_kept};
+  LockHistory history_{core_.options.consensus.portions.events_kept};
   Watches watches_;
   // Those that nobody uses any more, until they are destroyed.
   std::vector<LockTable> old_tables_;
@@ -479,16 +383,8 @@ class Node {
   LogIndex encoded_at_;
   // The table of a snapshot that has arrived, while it is being decoded.
   std::optional<LockTableDecoder> decoder_;
-  // What was applied (LockTable::last_work()) and listed since the last turn
-  // ended.
-  size_t applied_in_turn_ = 0;
-  size_t listed_in_turn_ = 0;
-  // When the rest is due of what was too much for a turn; never if there is
-  // none.
-  SlowInstant next_turn_ = SlowInstant::Never();
   // Of any of these: when the next slice is due.
   SlowInstant next_slice_;
-  Client client_;
 
   // --- Seeking a cluster ----------------------------------------------------
 
@@ -551,7 +447,6 @@ class Node {
   Merge merge_;
   // This node's cluster has ended for another one (B12).
   struct Farewell {
-    ClusterEnded ended;
     // When this node starts over. A leader waits until all members know, so
     // that no minority is left behind.
     SlowInstant until;
@@ -560,8 +455,8 @@ class Node {
     absl::btree_set<NodeId> untold;
     SlowInstant next_telling = SlowInstant::Never();
   };
-  // Set once it knows; StartOver() clears it.
-  std::optional<Farewell> farewell_;
+  // Used while NodeCore::ended is set.
+  Farewell farewell_;
   // The clusters that this process has seen end, the last one last. At most
   // kEndsSeenMax. It joins none of them: there may be members that do not know
   // yet.
@@ -574,10 +469,9 @@ class Node {
 
   // --- Requests on their way to the leader ----------------------------------
 
-  // Whom to ask while consensus knows no leader, and whether that node has
-  // answered. One that answers is kept until it is silent for too long.
+  // Whom to ask while consensus knows no leader. One that answers is kept
+  // until it is silent for too long.
   NodeId leader_guess_;
-  bool guess_answers_ = false;
   // When another one is drawn.
   SlowInstant next_guess_;
   // Nodes to which requests were sent, the latest first; at most kAskedMax.
@@ -687,8 +581,7 @@ class Node {
   // The last of each that was ordered: ordered again only if it changes.
   AnnounceStanding standing_;
   AnnounceSession session_announced_;
-  // The messages and actions of the current step; empty between steps.
-  Outbox outbox_;
+  // Of the current step; empty between steps.
   Actions actions_;
 };
 

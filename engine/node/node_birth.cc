@@ -1,13 +1,14 @@
 #include <algorithm>
-#include <functional>
-#include <utility>
+#include <cstddef>
+#include <type_traits>
+#include <variant>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
-#include "engine/consensus/quorum.h"
 #include "engine/locks/token_counter.h"
 #include "engine/node/node.h"
+#include "engine/node/roster.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
@@ -102,50 +103,49 @@ std::string OpeningPayload(const NodeOptions& options,
 // of members, on a stream, addressed to no id. It is a question: it changes
 // nothing here, and is answered on its stream. What the stranger then says to
 // this node's id, which it knows from our answer, is believed.
-bool Node::Admit(const Envelope& envelope, const Origin& origin, Outbox& out) {
-  if (envelope.from == identity_.node || envelope.from.IsNone()) {
-    ++stats_.misaddressed;
+bool Node::Admit(const Envelope& envelope, const Origin& origin) {
+  if (envelope.from == core_.id() || envelope.from.IsNone()) {
+    ++core_.stats.misaddressed;
     return false;
   }
   const bool is_list = std::holds_alternative<PushPull>(envelope.message);
   // The source of a datagram may be forged, and the answer would be many times
   // as long as the question.
   if (is_list && !origin.on_stream) {
-    ++stats_.lists_in_datagrams;
+    ++core_.stats.lists_in_datagrams;
     return false;
   }
   if (envelope.cluster.IsNone()) {
-    return AdmitWithoutCluster(envelope, origin, out);
+    return AdmitWithoutCluster(envelope, origin);
   }
-  if (envelope.cluster != identity_.cluster) {
-    return AdmitFromOtherCluster(envelope, origin, out);
+  if (envelope.cluster != core_.identity.cluster) {
+    return AdmitFromOtherCluster(envelope, origin);
   }
-  if (envelope.to == identity_.node || (envelope.to.IsNone() && is_list)) {
-    return !origin.on_stream || IsOfLatestProcess(envelope, origin, out);
+  if (envelope.to == core_.id() || (envelope.to.IsNone() && is_list)) {
+    return !origin.on_stream || IsOfLatestProcess(envelope, origin);
   }
-  ++stats_.misaddressed;
+  ++core_.stats.misaddressed;
   return false;
 }
 
-bool Node::AdmitWithoutCluster(const Envelope& envelope, const Origin& origin,
-                               Outbox& out) {
+bool Node::AdmitWithoutCluster(const Envelope& envelope, const Origin& origin) {
   const auto* list = std::get_if<PushPull>(&envelope.message);
-  const bool names_us = envelope.to == identity_.node;
+  const bool names_us = envelope.to == core_.id();
   const bool introduces = list != nullptr && (envelope.to.IsNone() || names_us);
-  if (!identity_.cluster.IsNone() || !names_us) {
+  if (!core_.identity.cluster.IsNone() || !names_us) {
     if (introduces) {
       if (names_us && list->is_reply) {
         HearSurvivor(envelope.from, *list);
         NoteFormerVoter(envelope.from, *list);
         std::optional<PushPull> answer = AnswerVotes(*list);
         if (answer.has_value()) {
-          AnswerStranger(envelope.from, origin, *std::move(answer), out);
+          AnswerStranger(envelope.from, origin, *std::move(answer));
         }
       } else {
-        AnswerStranger(envelope.from, origin, membership_.WholeList(), out);
+        AnswerStranger(envelope.from, origin, core_.membership.WholeList());
       }
     } else {
-      ++stats_.strangers;
+      ++core_.stats.strangers;
     }
     return false;
   }
@@ -153,12 +153,12 @@ bool Node::AdmitWithoutCluster(const Envelope& envelope, const Origin& origin,
   // of births.
   if (!IsOneOf<MembershipMessage>(envelope.message) &&
       !IsOneOf<BirthMessage>(envelope.message)) {
-    ++stats_.strangers;
+    ++core_.stats.strangers;
     return false;
   }
   if (list != nullptr) {
     MeetFounder(envelope, *list);
-    AnswerSeeker(envelope, *list, origin, out);
+    AnswerSeeker(envelope, *list, origin);
   }
   return true;
 }
@@ -172,8 +172,8 @@ void Node::MeetFounder(const Envelope& envelope, const PushPull& list) {
   loss_proof_.Observe(fact->id, fact->name, list);
   HearSurvivor(fact->id, list);
   // The network may have kept what it said when it lived.
-  const auto member = membership_.others().find(fact->id);
-  const bool has_failed = member != membership_.others().end() &&
+  const auto member = core_.membership.others().find(fact->id);
+  const bool has_failed = member != core_.membership.others().end() &&
                           member->second.state >= MemberState::kFailed;
   // One that founds by order does so without the others.
   if (!has_failed && lost_by_order_.IsNone()) {
@@ -182,30 +182,32 @@ void Node::MeetFounder(const Envelope& envelope, const PushPull& list) {
   GiveWayToFounder(fact->id, list);
 }
 
-bool Node::AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin,
-                                 Outbox& out) {
+bool Node::AdmitFromOtherCluster(const Envelope& envelope,
+                                 const Origin& origin) {
   const auto* list = std::get_if<PushPull>(&envelope.message);
-  if (!identity_.cluster.IsNone()) {
-    if (TakeFromOtherLeader(envelope, origin, out)) return false;
-    ++stats_.other_cluster;
-    if (list != nullptr) MeetOtherCluster(envelope, *list, origin, out);
+  if (!core_.identity.cluster.IsNone()) {
+    if (TakeFromOtherLeader(envelope, origin)) return false;
+    ++core_.stats.other_cluster;
+    if (list != nullptr) MeetOtherCluster(envelope, *list, origin);
     return false;
   }
-  if (phase_ != Phase::kSeeking || HasSeenEnd(envelope.cluster)) return false;
+  if (core_.phase != Phase::kSeeking || HasSeenEnd(envelope.cluster)) {
+    return false;
+  }
   const Birth::Founding* const birth = birth_.FindBinding(envelope.cluster);
-  if (birth != nullptr && envelope.to == identity_.node) {
+  if (birth != nullptr && envelope.to == core_.id()) {
     AdoptBirth(*birth);
     return true;
   }
-  if (list == nullptr || envelope.to != identity_.node) {
+  if (list == nullptr || envelope.to != core_.id()) {
     // From a member that does not know us: it looks for other members, or for a
     // process that listened here before. Its cluster may let us join: ask
     // before founding another one.
-    AskToJoin(origin, out);
+    AskToJoin(origin);
     return false;
   }
   if (list->token_base.number() > limits::kTokenFloorMax) {
-    ++stats_.implausible;
+    ++core_.stats.implausible;
     return false;
   }
   // It has been told ours, and answers with its own.
@@ -218,7 +220,7 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin,
   const VotingRecord* const votes = memory_.FindVotes(envelope.cluster);
   const ClusterId agreed_to = birth_.agreed_to();
   const bool has_vote = votes != nullptr &&
-                        absl::c_linear_search(votes->ids, identity_.node) &&
+                        absl::c_linear_search(votes->ids, core_.id()) &&
                         (agreed_to.IsNone() || agreed_to == envelope.cluster);
   if (has_vote && !list->is_led && envelope.cluster != lost_by_order_) {
     AdoptBirth({.cluster = envelope.cluster,
@@ -229,11 +231,11 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin,
   // A cluster that never had a leader, or lost it for good, would keep us from
   // one that has.
   if (!list->is_led || envelope.cluster == lost_by_order_) {
-    TellVotes(envelope, origin, out);
+    TellVotes(envelope, origin);
     return false;
   }
   Adopt(envelope.cluster, list->token_base);
-  told_of_leader_ = now_.slow;
+  told_of_leader_ = core_.now.slow;
   EnterCluster(JoinerPatience());
   JoinSession();
   return true;
@@ -242,61 +244,60 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin,
 // This process is a seed of one whose cluster has another name, or the other
 // way round. Nothing of what it says is taken in. It is answered with our name
 // and nothing else, so that its operator, too, reads why they do not meet.
-void Node::RefuseOtherName(const Envelope& envelope, const Origin& origin,
-                           Outbox& out) {
-  ++stats_.other_name;
+void Node::RefuseOtherName(const Envelope& envelope, const Origin& origin) {
+  ++core_.stats.other_name;
   const auto* list = std::get_if<PushPull>(&envelope.message);
   if (list == nullptr || !origin.on_stream) return;
   const Address source = origin.SourceListener();
   const bool is_told = other_names_.contains(source);
   if (!is_told && other_names_.size() < kOtherNamesMax) {
     other_names_.insert(source);
-    Observe([&] {
-      return OtherNameMet{source, list->cluster_name, options_.cluster};
+    core_.Observe([&] {
+      return OtherNameMet{source, list->cluster_name, core_.options.cluster};
     });
   }
   if (list->is_reply) return;
-  AnswerStranger(envelope.from, origin, PushPull{.is_reply = true}, out);
+  AnswerStranger(envelope.from, origin, PushPull{.is_reply = true});
 }
 
 // Answers a stranger on the stream on which it asked, mostly with the list of
 // members. A sender that then replies to our id has received it, so its address
 // is proven.
 void Node::AnswerStranger(NodeId stranger, const Origin& origin,
-                          PushPull answer, Outbox& out) {
-  if (now_.slow - introductions_since_ >= IntroductionsPeriod()) {
-    introductions_since_ = now_.slow;
+                          PushPull answer) {
+  if (core_.now.slow - introductions_since_ >= IntroductionsPeriod()) {
+    introductions_since_ = core_.now.slow;
     introductions_ = 0;
   }
   if (introductions_ >= kIntroductionsMax) {
-    ++stats_.strangers;
+    ++core_.stats.strangers;
     return;
   }
   ++introductions_;
-  out.Send({.to = stranger,
-            .address = origin.source,
-            .channel = Outgoing::Channel::kSameStream,
-            .message = std::move(answer)});
+  core_.out.Send({.to = stranger,
+                  .address = origin.source,
+                  .channel = Outgoing::Channel::kSameStream,
+                  .message = std::move(answer)});
 }
 
-void Node::AskToJoin(const Origin& origin, Outbox& out) {
-  if (next_join_ask_ > now_.slow || origin.claimed.IsNone()) return;
-  next_join_ask_ = now_.slow + JoinAskInterval();
+void Node::AskToJoin(const Origin& origin) {
+  if (next_join_ask_ > core_.now.slow || origin.claimed.IsNone()) return;
+  next_join_ask_ = core_.now.slow + JoinAskInterval();
   PushPull introduction{.is_join = true};
-  introduction.members.push_back(membership_.self());
+  introduction.members.push_back(core_.membership.self());
   if (origin.on_stream) {
-    out.Send({.address = origin.source,
-              .channel = Outgoing::Channel::kSameStream,
-              .message = std::move(introduction)});
+    core_.out.Send({.address = origin.source,
+                    .channel = Outgoing::Channel::kSameStream,
+                    .message = std::move(introduction)});
   } else {
-    out.Send({.address = origin.SourceListener(),
-              .message = std::move(introduction)});
+    core_.out.Send({.address = origin.SourceListener(),
+                    .message = std::move(introduction)});
   }
 }
 
 // The inviter has founded the cluster to which this node is bound.
 void Node::AdoptBirth(const Birth::Founding& founding) {
-  identity_.quarantine = founding.quarantine;
+  core_.identity.quarantine = founding.quarantine;
   is_founder_ = true;
   Adopt(founding.cluster, founding.token_base);
   EnterCluster(FounderPatience());
@@ -306,57 +307,59 @@ void Node::AdoptBirth(const Birth::Founding& founding) {
 // The tokens that its session is granted must be above all that it has heard
 // of. Its cluster grants none below them if it has been told before.
 void Node::JoinSession() {
-  const bool is_told = memory_.tokens_told_to == identity_.cluster;
-  client_.Join(now_.fast, is_told ? FencingToken() : TokenFloor());
+  const bool is_told = memory_.tokens_told_to == core_.identity.cluster;
+  core_.client.Join(core_.now.fast, is_told ? FencingToken() : TokenFloor());
   if (is_told || memory_.tokens_told_to.IsNone()) return;
   // Should it go back to the last one, that has to hear of this one's tokens.
   memory_.tokens_told_to = ClusterId();
-  if (!options_.memory.has_value()) return;
+  if (!core_.options.memory.has_value()) return;
   memory_is_saved_ = false;
-  consensus_.RequestSave();
+  core_.consensus.RequestSave();
 }
 
 void Node::Adopt(ClusterId cluster, FencingToken token_base) {
-  CHECK(identity_.cluster.IsNone());
-  Note([&] { return absl::StrCat("join cluster ", cluster.ToShortString()); });
-  identity_.cluster = cluster;
-  identity_.token_base = token_base;
+  CHECK(core_.identity.cluster.IsNone());
+  core_.Note(
+      [&] { return absl::StrCat("join cluster ", cluster.ToShortString()); });
+  core_.identity.cluster = cluster;
+  core_.identity.token_base = token_base;
   tokens_seen_ = std::max(tokens_seen_, token_base);
-  Observe([&] { return ClusterJoined{cluster, token_base}; });
+  core_.Observe([&] { return ClusterJoined{cluster, token_base}; });
 }
 
 void Node::EnterCluster(absl::Duration patience) {
-  phase_ = Phase::kMember;
+  core_.phase = Phase::kMember;
   lost_by_order_ = ClusterId();
   birth_ = Birth();
-  loss_proof_ = MakeLossProof(identity_.cluster);
+  loss_proof_ = MakeLossProof(core_.identity.cluster);
   // If nothing is heard of this cluster by then, the node may look for another.
   // This is safe: to the others it is a crash.
-  unbind_at_ = now_.slow + patience;
-  membership_.Introduce({.token_base = identity_.token_base});
-  consensus_.SetOpening(OpeningPayload(options_, identity_));
+  unbind_at_ = core_.now.slow + patience;
+  core_.membership.Introduce({.token_base = core_.identity.token_base});
+  core_.consensus.SetOpening(OpeningPayload(core_.options, core_.identity));
 }
 
 // For a node that restarts from its disk. The founding of its cluster may have
 // failed, so it waits for a sign of it as one that joins does. Until it had
 // time to hear a leader it takes it that there is one.
 void Node::ComeBackToCluster() {
-  told_of_leader_ = now_.slow;
+  told_of_leader_ = core_.now.slow;
   EnterCluster(JoinerPatience());
 }
 
 // A member that does not receive the log sees from its session that there is a
 // leader.
 bool Node::IsLed() const {
-  return client_.session_belief_end() > now_.fast ||
-         (last_led_.has_value() && now_.slow - *last_led_ < LeaderlessMax());
+  return core_.client.session_belief_end() > core_.now.fast ||
+         (last_led_.has_value() &&
+          core_.now.slow - *last_led_ < LeaderlessMax());
 }
 
 // A node that has just joined was told that there is a leader, but may not have
 // heard it yet.
 bool Node::MayBeLed() const {
   return IsLed() || (told_of_leader_.has_value() &&
-                     now_.slow - *told_of_leader_ < LeaderlessMax());
+                     core_.now.slow - *told_of_leader_ < LeaderlessMax());
 }
 
 absl::Duration Node::Patience() const {
@@ -366,76 +369,77 @@ absl::Duration Node::Patience() const {
 // Keeps the introductions that are sent to strangers up to date.
 void Node::NoteLeadership() {
   // One without the log knows it by its answers.
-  const bool knows_leader = !leader().IsNone();
-  if (knows_leader) last_led_ = now_.slow;
-  const bool takes_part = consensus_.commit() > LogIndex() ||
-                          (!is_founder_ && client_.has_session());
+  const bool knows_leader = !core_.leader().IsNone();
+  if (knows_leader) last_led_ = core_.now.slow;
+  const bool takes_part = core_.consensus.commit() > LogIndex() ||
+                          (!is_founder_ && core_.client.has_session());
   if (takes_part) {
     unbind_at_ = SlowInstant::Never();
   } else if (knows_leader) {
-    unbind_at_ = now_.slow + Patience();
+    unbind_at_ = core_.now.slow + Patience();
   }
   // Nobody is to join a cluster that has ended, or lost its majority.
-  const bool is_led =
-      IsLed() && !farewell_.has_value() && !majority_.lost_since().has_value();
+  const bool is_led = IsLed() && !core_.ended.has_value() &&
+                      !majority_.lost_since().has_value();
   if (introduced_as_led_ == is_led) return;
   introduced_as_led_ = is_led;
-  membership_.Introduce(
-      {.token_base = identity_.token_base, .is_led = introduced_as_led_});
+  core_.membership.Introduce(
+      {.token_base = core_.identity.token_base, .is_led = introduced_as_led_});
 }
 
 // --- Births ------------------------------------------------------------------
 
 bool Node::FoundsAlone() const {
   if (!lost_by_order_.IsNone()) return true;
-  if (options_.founders.empty()) {
-    return options_.bootstrap || options_.force_bootstrap ||
-           options_.is_own_seed;
+  if (core_.options.founders.empty()) {
+    return core_.options.bootstrap || core_.options.force_bootstrap ||
+           core_.options.is_own_seed;
   }
-  return options_.founders.size() == 1 && options_.founders[0] == options_.name;
+  return core_.options.founders.size() == 1 &&
+         core_.options.founders[0] == core_.options.name;
 }
 
 // This node knows that nobody holds a lock in a cluster of this name that it
 // has been in.
 bool Node::IsFirst() const {
-  return (options_.bootstrap || options_.memory.has_value()) &&
+  return (core_.options.bootstrap || core_.options.memory.has_value()) &&
          (memory_.cluster.IsNone() || memory_.is_over);
 }
 
 absl::Duration Node::FindSessionTtlMax() const {
-  return std::max(options_.lease.session_ttl, memory_.session_ttl_max);
+  return std::max(core_.options.lease.session_ttl, memory_.session_ttl_max);
 }
 
 // With whom this node founds a cluster; none if it founds nothing. Sorted.
 std::vector<std::string> Node::FounderNames() const {
-  if (FoundsAlone()) return {options_.name};
-  return options_.founders;
+  if (FoundsAlone()) return {core_.options.name};
+  return core_.options.founders;
 }
 
 // A founder that may have forgotten a cluster listens for it first. So does one
 // that founds alone: with nobody else to agree, it may have been told wrong.
 absl::Duration Node::ListeningTime() const {
   return !FoundsAlone() && IsFirst() ? absl::ZeroDuration()
-                                     : options_.birth_delay;
+                                     : core_.options.birth_delay;
 }
 
 // REQUIRES: no cluster.
 Birth Node::MakeBirth(absl::Duration listening) {
-  if (options_.memory.has_value() && memory_.remembers_cluster()) {
+  if (core_.options.memory.has_value() && memory_.remembers_cluster()) {
     return Birth();
   }
   return Birth(FounderNames(),
-               {.id = identity_.node,
-                .name = options_.name,
-                .address = options_.address,
+               {.id = core_.id(),
+                .name = core_.options.name,
+                .address = core_.options.address,
                 .is_first = IsFirst(),
                 .knows_loss = memory_.is_lost,
                 .session_ttl_max = FindSessionTtlMax(),
                 .tokens_seen = TokenFloor(),
-                .token_base = FencingToken(options_.token_base),
-                .may_begin_with_most = MayRecover()},
-               std::max(now_.slow + listening, founds_not_before_),
-               Random(random_.Next(), "birth"), options_.observer);
+                .token_base = FencingToken(core_.options.token_base),
+                .may_begin_with_most = core_.MayRecover()},
+               std::max(core_.now.slow + listening, founds_not_before_),
+               Random(core_.random.Next(), "birth"), core_.options.observer);
 }
 
 // This node has started over. If it has voted, and a disk may have its log,
@@ -445,7 +449,7 @@ void Node::GiveUpVotes(absl::Duration listening) {
   const bool may_be_relied_on =
       (memory_.remembers_cluster() || !lost_by_order_.IsNone()) &&
       !memory_.votes.ids.empty();
-  if (!options_.memory.has_value() ||
+  if (!core_.options.memory.has_value() ||
       (!may_be_relied_on && memory_.given_up_id.IsNone())) {
     BeginToSeek(listening);
     return;
@@ -453,10 +457,10 @@ void Node::GiveUpVotes(absl::Duration listening) {
   to_seek_ = listening;
   birth_ = Birth();
   loss_proof_ = LossProof();
-  membership_.Introduce({.token_base = TokenFloor()});
+  core_.membership.Introduce({.token_base = TokenFloor()});
   if (may_be_relied_on) memory_.has_given_up = true;
   memory_is_saved_ = false;
-  consensus_.RequestSave();
+  core_.consensus.RequestSave();
 }
 
 // REQUIRES: no cluster.
@@ -472,7 +476,7 @@ void Node::BeginToSeek(absl::Duration listening) {
 void Node::IntroduceSeeker() {
   Membership::Introduction introduction = {
       .token_base = TokenFloor(),
-      .founders = lost_by_order_.IsNone() ? options_.founders
+      .founders = lost_by_order_.IsNone() ? core_.options.founders
                                           : std::vector<std::string>(),
       .is_first = IsFirst(),
       .session_ttl_max = FindSessionTtlMax(),
@@ -492,28 +496,29 @@ void Node::IntroduceSeeker() {
       introduction.votes = *past;
     }
   }
-  membership_.Introduce(introduction);
+  core_.membership.Introduce(introduction);
 }
 
 // `ended` is over, or lost. If that is the cluster that this node remembers, it
 // has nothing to look for any more: all that were in one cluster may found
 // another, whoever left last, and whoever has proven the loss.
 void Node::NoteEnd(ClusterId ended, bool is_lost) {
-  if (phase_ != Phase::kSeeking || !memory_.remembers_cluster() ||
+  if (core_.phase != Phase::kSeeking || !memory_.remembers_cluster() ||
       ended != memory_.cluster) {
     return;
   }
-  Note([&] {
+  core_.Note([&] {
     return absl::StrCat("cluster ", ended.ToShortString(),
                         is_lost ? " is lost" : " is over",
                         " -> another may be founded");
   });
-  Observe([&] { return SearchEnded{.cluster = ended, .is_lost = is_lost}; });
+  core_.Observe(
+      [&] { return SearchEnded{.cluster = ended, .is_lost = is_lost}; });
   memory_.is_over = !is_lost;
   memory_.is_lost = is_lost;
-  if (options_.memory.has_value()) {
+  if (core_.options.memory.has_value()) {
     memory_is_saved_ = false;
-    consensus_.RequestSave();
+    core_.consensus.RequestSave();
   }
   if (to_seek_.has_value()) {
     // Not before it has saved that it gave its votes up.
@@ -527,110 +532,111 @@ void Node::NoteEnd(ClusterId ended, bool is_lost) {
 // has met another, or has ever been in a cluster, may merely be cut off from
 // the others, so it does not found one but goes on looking.
 void Node::FoundAfterAll() {
-  const bool has_met_nobody = phase_ == Phase::kSeeking &&
+  const bool has_met_nobody = core_.phase == Phase::kSeeking &&
                               !memory_.remembers_cluster() &&
-                              membership_.others().empty();
-  const bool is_settled = FoundsAlone() || !options_.founders.empty();
+                              core_.membership.others().empty();
+  const bool is_settled = FoundsAlone() || !core_.options.founders.empty();
   if (is_settled || !has_met_nobody) return;
-  if (profile_.declines) return;
-  Note([&] { return "the seeds lead to this node alone -> a founder"; });
-  options_.is_own_seed = true;
+  if (core_.profile.declines) return;
+  core_.Note([&] { return "the seeds lead to this node alone -> a founder"; });
+  core_.options.is_own_seed = true;
   birth_ = MakeBirth(ListeningTime());
-  profile_ = ProfileOf(options_);
+  core_.profile = ProfileOf(core_.options);
 }
 
 // Founds a cluster if this node was told to (engine/README.md, D4).
-void Node::FireBirth(Outbox& out) {
+void Node::FireBirth() {
   GiveUpDeadBirth();
-  if (phase_ != Phase::kSeeking) return;
+  if (core_.phase != Phase::kSeeking) return;
   if (to_seek_.has_value()) {
-    const bool is_saved =
-        memory_is_saved_ && consensus_.saved() == consensus_.last_save();
+    const bool is_saved = memory_is_saved_ && core_.consensus.saved() ==
+                                                  core_.consensus.last_save();
     if (!is_saved) return;
     BeginToSeek(*to_seek_);
   }
   CheckLoss();
-  AskMissingFounders(out);
+  AskMissingFounders();
   Outbox birth;
-  birth_.FireTimers(now_.slow, birth);
-  SayOnceRemembered(std::move(birth), out);
+  birth_.FireTimers(core_.now.slow, birth);
+  SayOnceRemembered(std::move(birth));
   std::optional<Birth::Founding> founding = birth_.TakeFounding();
-  if (founding.has_value()) FoundCluster(*std::move(founding), out);
+  if (founding.has_value()) FoundCluster(*std::move(founding));
 }
 
 // Gossip tells of founders that have not introduced themselves, or whose
 // introduction was lost.
-void Node::AskMissingFounders(Outbox& out) {
-  if (next_founder_ask_ > now_.slow || !birth_.takes_part()) return;
-  next_founder_ask_ = now_.slow + FounderAskInterval();
-  for (const auto& [id, fact] : membership_.others()) {
+void Node::AskMissingFounders() {
+  if (next_founder_ask_ > core_.now.slow || !birth_.takes_part()) return;
+  next_founder_ask_ = core_.now.slow + FounderAskInterval();
+  for (const auto& [id, fact] : core_.membership.others()) {
     if (fact.state != MemberState::kAlive) continue;
     if (!birth_.MissesFounder(id, fact.name)) continue;
-    out.Send({.to = id,
-              .address = fact.address,
-              .message = membership_.WholeList()});
+    core_.out.Send({.to = id,
+                    .address = fact.address,
+                    .message = core_.membership.WholeList()});
   }
 }
 
 // Gives up a cluster that has no leader, if this node knows of no commit and
 // has helped to make use of none (B4).
 void Node::GiveUpDeadBirth() {
-  if (unbind_at_ > now_.slow) return;
+  if (unbind_at_ > core_.now.slow) return;
   unbind_at_ = SlowInstant::Never();
-  if (phase_ != Phase::kMember) return;
-  if (!leader().IsNone()) {
-    unbind_at_ = now_.slow + Patience();
+  if (core_.phase != Phase::kMember) return;
+  if (!core_.leader().IsNone()) {
+    unbind_at_ = core_.now.slow + Patience();
     return;
   }
   // A voter that restarted from its disk has forgotten what was committed, but
   // remembers that something was.
   const bool has_forgotten =
-      !is_founder_ && memory_.cluster == identity_.cluster &&
-      consensus_.configuration().Contains(identity_.node);
-  const bool has_nothing = consensus_.commit() == LogIndex() &&
-                           !consensus_.log().HasMoreThanOpenings();
+      !is_founder_ && memory_.cluster == core_.identity.cluster &&
+      core_.consensus.configuration().Contains(core_.id());
+  const bool has_nothing = core_.consensus.commit() == LogIndex() &&
+                           !core_.consensus.log().HasMoreThanOpenings();
   if (has_forgotten || !has_nothing) return;
   StartOver(ClusterDissolved::Reason::kNobodyLeads, ClusterId(), Address());
 }
 
 // All founders are bound to this birth.
-void Node::FoundCluster(Birth::Founding founding, Outbox& out) {
-  identity_.cluster = founding.cluster;
-  identity_.token_base = founding.token_base;
-  identity_.quarantine = founding.quarantine;
+void Node::FoundCluster(Birth::Founding founding) {
+  core_.identity.cluster = founding.cluster;
+  core_.identity.token_base = founding.token_base;
+  core_.identity.quarantine = founding.quarantine;
   is_founder_ = true;
-  tokens_seen_ = std::max(tokens_seen_, identity_.token_base);
-  Note([&] {
-    return absl::StrCat("found cluster ", identity_.cluster.ToShortString(),
-                        " with ", founding.voters.size(), " voters");
+  tokens_seen_ = std::max(tokens_seen_, core_.identity.token_base);
+  core_.Note([&] {
+    return absl::StrCat("found cluster ",
+                        core_.identity.cluster.ToShortString(), " with ",
+                        founding.voters.size(), " voters");
   });
-  Observe([&] {
-    ClusterFounded founded{.cluster = identity_.cluster,
-                           .token_base = identity_.token_base,
-                           .quarantine = identity_.quarantine};
+  core_.Observe([&] {
+    ClusterFounded founded{.cluster = core_.identity.cluster,
+                           .token_base = core_.identity.token_base,
+                           .quarantine = core_.identity.quarantine};
     for (const Voter& voter : founding.voters) {
       founded.voters.push_back(voter.id);
     }
     return founded;
   });
   EnterCluster(FounderPatience());
-  consensus_.Found(now_.slow,
-                   {.voters = std::move(founding.voters),
-                    .session_ttl_max = founding.session_ttl_max},
-                   out);
+  core_.consensus.Found(core_.now.slow,
+                        {.voters = std::move(founding.voters),
+                         .session_ttl_max = founding.session_ttl_max},
+                        core_.out);
   JoinSession();
 }
 
 // --- By order ----------------------------------------------------------------
 
 Recovery Node::FindRecovery() const {
-  if (phase_ == Phase::kSeeking) {
+  if (core_.phase == Phase::kSeeking) {
     if (memory_.cluster.IsNone()) return Recovery::kNothingLost;
     // They would have a second cluster beside this node's own.
     return birth_.is_bound() ? Recovery::kFounding : Recovery::kPossible;
   }
-  if (phase_ != Phase::kMember) return Recovery::kLeaving;
-  if (!leader().IsNone()) return Recovery::kHasLeader;
+  if (core_.phase != Phase::kMember) return Recovery::kLeaving;
+  if (!core_.leader().IsNone()) return Recovery::kHasLeader;
   if (majority_.lost_since().has_value()) return Recovery::kPossible;
   // A member without the log does not know who votes, but that nobody leads it.
   const bool knows_voters = majority_.is_watching();
@@ -639,22 +645,24 @@ Recovery Node::FindRecovery() const {
 
 // What this node remembers, with or without its log, may come back no more: its
 // votes are given up before others rely on it.
-void Node::Handle(const RecoveryOrdered&, Outbox& /*out*/) {
+void Node::Handle(const RecoveryOrdered&) {
   if (FindRecovery() != Recovery::kPossible) return;
-  if (phase_ == Phase::kSeeking && !lost_by_order_.IsNone()) return;  // again
-  Note([] { return "told that its cluster is lost -> found another alone"; });
+  if (core_.phase == Phase::kSeeking && !lost_by_order_.IsNone())
+    return;  // again
+  core_.Note(
+      [] { return "told that its cluster is lost -> found another alone"; });
   lost_by_order_ =
-      phase_ == Phase::kMember ? identity_.cluster : memory_.cluster;
+      core_.phase == Phase::kMember ? core_.identity.cluster : memory_.cluster;
   // A member that never took part remembers it from now on, so that it does not
   // take its own cluster for the first.
   memory_.GoTo(lost_by_order_);
   memory_.is_lost = true;
   // It may have been down while others went on, and nobody is asked.
   tokens_seen_ = AboveUnheard(FindTokensSeen());
-  if (phase_ == Phase::kMember) {
+  if (core_.phase == Phase::kMember) {
     StartOver(ClusterDissolved::Reason::kOrdered, ClusterId(), Address());
   } else {
-    Observe([&] {
+    core_.Observe([&] {
       return SearchEnded{.cluster = memory_.cluster, .is_lost = true};
     });
     GiveUpVotes(ListeningTime());
@@ -664,9 +672,9 @@ void Node::Handle(const RecoveryOrdered&, Outbox& /*out*/) {
 // An administrator has told that node to found a cluster. If this one would
 // also found one alone, it waits for it; of two that were told, one waits.
 void Node::GiveWayToFounder(NodeId from, const PushPull& list) {
-  if (!list.founds_by_order || phase_ != Phase::kSeeking) return;
-  if (!lost_by_order_.IsNone() && identity_.node < from) return;
-  founds_not_before_ = now_.slow + JoinerPatience();
+  if (!list.founds_by_order || core_.phase != Phase::kSeeking) return;
+  if (!lost_by_order_.IsNone() && core_.id() < from) return;
+  founds_not_before_ = core_.now.slow + JoinerPatience();
   birth_.Defer(founds_not_before_);
 }
 
@@ -681,55 +689,56 @@ void Node::GiveWayToFounder(NodeId from, const PushPull& list) {
 // A stranger's word alone does not suffice: it is asked first, on its own
 // stream, and has to answer to this node's id.
 void Node::MeetOtherCluster(const Envelope& envelope, const PushPull& message,
-                            const Origin& origin, Outbox& out) {
-  if (phase_ != Phase::kMember) return;
+                            const Origin& origin) {
+  if (core_.phase != Phase::kMember) return;
   if (message.token_base.number() > limits::kTokenFloorMax) return;
-  const bool names_us = envelope.to == identity_.node;
+  const bool names_us = envelope.to == core_.id();
   if (!names_us && !envelope.to.IsNone()) return;
   const bool is_led = message.is_led && !HasSeenEnd(envelope.cluster);
   const bool is_better = is_led && !MayBeLed() && MayGiveUp();
   if (is_better && names_us) {
     StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
               origin.SourceListener());
-    AskToJoin(origin, out);
+    AskToJoin(origin);
     return;
   }
-  if (is_led && names_us) MeetLedCluster(envelope, origin, out);
+  if (is_led && names_us) MeetLedCluster(envelope, origin);
   const bool is_worth_asking = is_led && !names_us;
   const bool is_worth_telling = IsLed() && !message.is_reply;
   if (!is_worth_asking && !is_worth_telling) return;
-  if (next_join_ask_ > now_.slow) return;
-  next_join_ask_ = now_.slow + JoinAskInterval();
+  if (next_join_ask_ > core_.now.slow) return;
+  next_join_ask_ = core_.now.slow + JoinAskInterval();
   PushPull answer{.is_reply = names_us,
-                  .token_base = identity_.token_base,
+                  .token_base = core_.identity.token_base,
                   .is_led = introduced_as_led_};
-  answer.members.push_back(membership_.self());
-  out.Send({.to = envelope.from,
-            .address = origin.source,
-            .channel = Outgoing::Channel::kSameStream,
-            .message = std::move(answer)});
+  answer.members.push_back(core_.membership.self());
+  core_.out.Send({.to = envelope.from,
+                  .address = origin.source,
+                  .channel = Outgoing::Channel::kSameStream,
+                  .message = std::move(answer)});
 }
 
 // If told to leave splits to people, a node gives up nothing but a cluster that
 // never was: one in which it knows of no commit.
 bool Node::MayGiveUp() const {
-  return options_.on_split == OnSplit::kMerge ||
-         (consensus_.commit() == LogIndex() && !told_of_leader_.has_value());
+  return core_.options.on_split == OnSplit::kMerge ||
+         (core_.consensus.commit() == LogIndex() &&
+          !told_of_leader_.has_value());
 }
 
 // No token of the cluster that is given up is above it: this node has heard of
 // them with the entries of the log or, without it, with each keep-alive.
 FencingToken Node::FindTokensSeen() const {
   const FencingToken heard =
-      std::max({tokens_seen_, table_.last_token(), client_.tokens_seen()});
+      std::max({tokens_seen_, table_.last_token(), core_.client.tokens_seen()});
   // A cluster that has ended grants nothing more.
-  if (farewell_.has_value()) {
-    return std::max(heard, farewell_->ended.last_token);
+  if (core_.ended.has_value()) {
+    return std::max(heard, core_.ended->last_token);
   }
   const bool may_have_granted =
       last_led_.has_value() || told_of_leader_.has_value();
   // Who was the only voter has granted all of them itself.
-  const bool was_alone = HasOnlyVote() && consensus_.HasAppliedAll();
+  const bool was_alone = core_.HasOnlyVote() && core_.consensus.HasAppliedAll();
   return !may_have_granted || was_alone ? heard : AboveSilence(heard);
 }
 
@@ -739,9 +748,9 @@ FencingToken Node::AboveUnheard(FencingToken heard) {
 }
 
 FencingToken Node::AboveSilence(FencingToken heard) const {
-  const auto age =
-      static_cast<uint64_t>(absl::ToInt64Nanoseconds(now_.slow - created_));
-  const uint64_t highest = options_.token_base + age + kUnheardTokens;
+  const auto age = static_cast<uint64_t>(
+      absl::ToInt64Nanoseconds(core_.now.slow - created_));
+  const uint64_t highest = core_.options.token_base + age + kUnheardTokens;
   return Above(heard, std::clamp(highest - std::min(heard.number(), highest),
                                  kUnheardTokensMin, kUnheardTokens));
 }
@@ -750,17 +759,19 @@ FencingToken Node::AboveSilence(FencingToken heard) const {
 // promises it has forgotten (engine/README.md, D1).
 void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
                      const Address& hint) {
-  Observe([&] { return ClusterDissolved{identity_.cluster, reason, other}; });
-  Note([&] {
+  core_.Observe([&] {
+    return ClusterDissolved{core_.identity.cluster, reason, other};
+  });
+  core_.Note([&] {
     return absl::StrCat(DissolutionInWords(reason, other),
                         " -> start over under another name");
   });
   // What it has said in this step it said under its old id. What promises
   // something that is not saved yet is never said.
-  Emit(outbox_);
-  std::vector<Address> seeds = options_.seeds;
+  Emit();
+  std::vector<Address> seeds = core_.options.seeds;
   if (!hint.IsNone()) seeds.push_back(hint);
-  for (const auto& [id, fact] : membership_.others()) {
+  for (const auto& [id, fact] : core_.membership.others()) {
     if (fact.state <= MemberState::kSuspect &&
         seeds.size() < limits::kSeedsMax) {
       seeds.push_back(fact.address);
@@ -769,27 +780,28 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   std::sort(seeds.begin(), seeds.end());
   seeds.erase(std::unique(seeds.begin(), seeds.end()), seeds.end());
   tokens_seen_ = FindTokensSeen();
-  if (identity_saved_) memory_.given_up_id = identity_.node;
-  identity_ = Identity{.node = DrawId(options_, random_)};
+  if (identity_saved_) memory_.given_up_id = core_.id();
+  core_.identity = Identity{.node = DrawId(core_.options, core_.random)};
   is_founder_ = false;
-  const bool leaves = phase_ == Phase::kLeaving;
-  phase_ = leaves ? Phase::kLeaving : Phase::kSeeking;
-  membership_ = Membership(options_.membership, identity_.node,
-                           options_.address, options_.name, std::move(seeds),
-                           Random(random_.Next(), "membership"), now_.slow,
-                           options_.observer);
-  const SaveId last_save = consensus_.last_save();
-  consensus_ = Consensus(options_.consensus, identity_.node,
-                         Random(random_.Next(), "consensus"), now_.slow,
-                         options_.observer);
-  consensus_.NumberSavesFrom(last_save);
+  const bool leaves = core_.phase == Phase::kLeaving;
+  core_.phase = leaves ? Phase::kLeaving : Phase::kSeeking;
+  core_.membership =
+      Membership(core_.options.membership, core_.id(), core_.options.address,
+                 core_.options.name, std::move(seeds),
+                 Random(core_.random.Next(), "membership"), core_.now.slow,
+                 core_.options.observer);
+  const SaveId last_save = core_.consensus.last_save();
+  core_.consensus = Consensus(core_.options.consensus, core_.id(),
+                              Random(core_.random.Next(), "consensus"),
+                              core_.now.slow, core_.options.observer);
+  core_.consensus.NumberSavesFrom(last_save);
   identity_saved_ = false;
   witness_.StartOver();
   DropDecoder();
   ReplaceTable(LockTable());
-  client_.Dissolve(now_.fast, identity_.node);
+  core_.client.Dissolve(core_.now.fast, core_.id());
   last_led_.reset();
-  majority_ = MajorityWatch(options_.consensus);
+  majority_ = MajorityWatch(core_.options.consensus);
   told_of_leader_.reset();
   introduced_as_led_ = false;
   withheld_.clear();
@@ -804,23 +816,24 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   expiry_proposed_ = LogIndex();
   expiry_term_ = Term();
   leader_guess_ = NodeId();
-  guess_answers_ = false;
-  next_guess_ = now_.slow;
+  core_.served_by = NodeId();
+  next_guess_ = core_.now.slow;
   asked_.clear();
   unbind_at_ = SlowInstant::Never();
   merge_ = Merge();
-  farewell_.reset();
+  farewell_ = Farewell();
+  core_.ended.reset();
   has_handed_over_ = false;
   // The cluster that this one is given up for is there to be joined, though its
   // answer may take longer than `birth_delay`. Otherwise a founder would found
   // again and again, whatever else it learns of its old cluster.
   if (!other.IsNone()) {
     founds_not_before_ =
-        std::max(founds_not_before_, now_.slow + JoinerPatience());
+        std::max(founds_not_before_, core_.now.slow + JoinerPatience());
   }
   GiveUpVotes(ListeningTime());
   if (leaves) birth_ = Birth();
-  next_join_ask_ = now_.slow;
+  next_join_ask_ = core_.now.slow;
 }
 
 }  // namespace cachalot

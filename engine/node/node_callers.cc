@@ -1,8 +1,6 @@
 #include <algorithm>
-#include <optional>
-#include <utility>
+#include <cstddef>
 #include <variant>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
@@ -42,41 +40,42 @@ std::optional<SessionId> SessionOf(const LockCommand& command) {
 }  // namespace
 
 void Node::UpdateLeader() {
-  NodeId leader = consensus_.leader();
-  const bool was_guessed = leader == leader_guess_ && !guess_answers_;
+  NodeId leader = core_.consensus.leader();
+  const bool was_guessed = leader == leader_guess_ && !core_.is_served();
   if (!leader.IsNone()) {
     leader_guess_ = NodeId();
-    guess_answers_ = false;
-    next_guess_ = now_.slow;
+    core_.served_by = NodeId();
+    next_guess_ = core_.now.slow;
     // It was asked for little until now.
-    if (was_guessed) client_.AskAgain(now_.fast);
-  } else if (!identity_.cluster.IsNone()) {
-    if (next_guess_ <= now_.slow) {
-      next_guess_ = now_.slow + GuessInterval();
-      guess_answers_ = false;
+    if (was_guessed) core_.client.AskAgain(core_.now.fast);
+  } else if (!core_.identity.cluster.IsNone()) {
+    if (next_guess_ <= core_.now.slow) {
+      next_guess_ = core_.now.slow + GuessInterval();
+      core_.served_by = NodeId();
       std::vector<NodeId> alive;
-      for (const auto& [id, fact] : membership_.others()) {
+      for (const auto& [id, fact] : core_.membership.others()) {
         if (fact.state == MemberState::kAlive) alive.push_back(id);
       }
       leader_guess_ =
-          alive.empty() ? NodeId() : alive[random_.Below(alive.size())];
+          alive.empty() ? NodeId() : alive[core_.random.Below(alive.size())];
     }
     leader = leader_guess_;
   }
-  client_.NoteLeader(now_.fast, leader);
+  core_.client.NoteLeader(core_.now.fast, leader);
 }
 
-void Node::OnForward(NodeId from, Forward forward, Outbox& out) {
+void Node::OnForward(NodeId from, Forward forward) {
   // One that is larger than all that a turn takes has its turn, too.
-  const size_t proposals_max = options_.consensus.portions.proposals_per_turn;
+  const size_t proposals_max =
+      core_.options.consensus.portions.proposals_per_turn;
   const bool busy = !proposals_.empty() &&
                     proposals_.size() + forward.commands.size() > proposals_max;
-  if (!consensus_.leads() || busy) {
-    SendRedirect(from, busy, out);
+  if (!core_.consensus.leads() || busy) {
+    core_.SendRedirect(from, busy);
     return;
   }
-  if (consensus_.WasKicked(from)) {
-    TellKicked(from, out);
+  if (core_.consensus.WasKicked(from)) {
+    core_.TellKicked(from);
     forward.reads.clear();
   }
   for (LockCommand& command : forward.commands) {
@@ -84,12 +83,12 @@ void Node::OnForward(NodeId from, Forward forward, Outbox& out) {
     // (engine/consensus/README.md, rule 15).
     const std::optional<SessionId> session = SessionOf(command);
     if (!session.has_value()) {
-      ++stats_.undecodable;
+      ++core_.stats.undecodable;
     } else if (session->node != from) {
       // A node may send commands for its own sessions only. If it could close
       // another node's session, that session's locks would be granted to others
       // while their holders believe in them.
-      ++stats_.impersonations;
+      ++core_.stats.impersonations;
     } else {
       proposals_.push_back(std::move(command));
     }
@@ -100,43 +99,33 @@ void Node::OnForward(NodeId from, Forward forward, Outbox& out) {
   }
 }
 
-void Node::SendRedirect(NodeId to, bool busy, Outbox& out) {
-  Redirect redirect{.term = consensus_.term(), .busy = busy};
-  // Most members of a large cluster have no log: they know by their own
-  // session.
-  const NodeId leader = this->leader();
-  if (!leader.IsNone() && leader != to) {
-    redirect.leader = leader;
-    redirect.address = AddressOf(leader).value_or(Address());
-  }
-  out.Send({.to = to, .message = std::move(redirect)});
-}
-
 bool Node::MayAnswer(NodeId from) const {
-  return from == consensus_.leader() || from == leader_guess_ ||
+  return from == core_.consensus.leader() || from == leader_guess_ ||
          std::find(asked_.begin(), asked_.end(), from) != asked_.end();
 }
 
 void Node::OnReplies(NodeId from, const Replies& replies) {
   if (!MayAnswer(from)) {
-    ++stats_.unasked;
+    ++core_.stats.unasked;
     return;
   }
-  if (consensus_.leader().IsNone()) {
-    const bool is_first = !guess_answers_ || leader_guess_ != from;
+  if (core_.consensus.leader().IsNone()) {
+    const bool is_first = !core_.is_served() || leader_guess_ != from;
     leader_guess_ = from;
-    guess_answers_ = true;
+    core_.served_by = from;
     next_guess_ = SlowInstant::Never();
     // It was asked for little until now.
-    if (is_first) client_.AskAgain(now_.fast);
+    if (is_first) core_.client.AskAgain(core_.now.fast);
   }
-  for (const Reply& reply : replies.replies) client_.Receive(now_.fast, reply);
-  for (const ReadResult& read : replies.reads) client_.Receive(now_.fast, read);
+  for (const Reply& reply : replies.replies)
+    core_.client.Receive(core_.now.fast, reply);
+  for (const ReadResult& read : replies.reads)
+    core_.client.Receive(core_.now.fast, read);
 }
 
 void Node::OnRedirect(NodeId from, const Redirect& redirect) {
   if (!MayAnswer(from)) {
-    ++stats_.unasked;
+    ++core_.stats.unasked;
     return;
   }
   if (redirect.was_kicked) {
@@ -144,58 +133,59 @@ void Node::OnRedirect(NodeId from, const Redirect& redirect) {
     return;
   }
   if (redirect.busy) {
-    client_.NoteBusy(now_.fast);
+    core_.client.NoteBusy(core_.now.fast);
     return;
   }
   // Our own log knows better.
-  if (!consensus_.leader().IsNone()) return;
-  if (redirect.leader.IsNone() || redirect.leader == identity_.node) return;
+  if (!core_.consensus.leader().IsNone()) return;
+  if (redirect.leader.IsNone() || redirect.leader == core_.id()) return;
   // A guess that answers is replaced on its own word only.
-  if (guess_answers_ && from != leader_guess_) return;
+  if (core_.is_served() && from != leader_guess_) return;
   leader_guess_ = redirect.leader;
-  guess_answers_ = false;
-  next_guess_ = now_.slow + GuessInterval();
+  core_.served_by = NodeId();
+  next_guess_ = core_.now.slow + GuessInterval();
 }
 
 // A few lists at a time: many may have been confirmed together.
-void Node::AnswerReads(Outbox& out) {
-  watches_.Notice(now_.slow, history_);
+void Node::AnswerReads() {
+  watches_.Notice(core_.now.slow, history_);
   // Half of a turn: busy watches must not keep other reads waiting.
-  while (watches_.has_due() && listed_in_turn_ < kListedPerTurn / 2) {
+  while (watches_.has_due() && core_.turn.listed < kListedPerTurn / 2) {
     Watches::Watch watch = *watches_.TakeDue();
-    CarryOutRead(watch.from, {watch.number, std::move(watch.request)}, out);
+    CarryOutRead(watch.from, {watch.number, std::move(watch.request)});
   }
-  if (watches_.has_due()) GoOnNextTurn();
+  if (watches_.has_due()) core_.GoOnNextTurn();
   if (reads_.empty()) return;
-  for (const uint64_t lost : consensus_.TakeLostReads()) TakeOpenRead(lost);
-  for (const uint64_t ready : consensus_.TakeReads()) {
+  for (const uint64_t lost : core_.consensus.TakeLostReads())
+    TakeOpenRead(lost);
+  for (const uint64_t ready : core_.consensus.TakeReads()) {
     ready_reads_.push_back(ready);
   }
   while (!ready_reads_.empty()) {
-    if (listed_in_turn_ >= kListedPerTurn) return GoOnNextTurn();
+    if (core_.turn.listed >= kListedPerTurn) return core_.GoOnNextTurn();
     const auto [from, read] = TakeOpenRead(ready_reads_.front());
     ready_reads_.pop_front();
-    CarryOutRead(from, read, out);
+    CarryOutRead(from, read);
   }
 }
 
-void Node::CarryOutRead(NodeId from, const Read& read, Outbox& out) {
+void Node::CarryOutRead(NodeId from, const Read& read) {
   // Its caller asks the next leader, and must not take this node for it.
-  if (read.IsWatch() && !consensus_.leads()) return;
+  if (read.IsWatch() && !core_.consensus.leads()) return;
   ReadResult result{.number = read.number};
   std::visit([&](const auto& what) { LookUp(what, result); }, read.what);
-  listed_in_turn_ += result.locks.size() + result.members.size() +
-                     result.waiters.size() + result.news.events.size();
+  core_.turn.listed += result.locks.size() + result.members.size() +
+                       result.waiters.size() + result.news.events.size();
   const auto* const watch = std::get_if<WatchRequest>(&read.what);
   if (watch != nullptr && watch->wait > absl::ZeroDuration() &&
       result.news.events.empty() && !result.news.missed) {
-    if (watches_.Add(now_.slow, {from, read.number, *watch})) return;
+    if (watches_.Add(core_.now.slow, {from, read.number, *watch})) return;
     result.outcome = Outcome::kBusy;
     result.text = absl::StrCat(
         "too many watches wait at the leader, which takes ",
         limits::kWatchesMax, ": watch a prefix instead of many keys");
   }
-  AnswerRead(from, std::move(result), out);
+  core_.AnswerRead(from, std::move(result));
 }
 
 // REQUIRES: `number` is one of reads_.
@@ -208,46 +198,37 @@ std::pair<NodeId, Read> Node::TakeOpenRead(uint64_t number) {
   return taken;
 }
 
-void Node::AnswerRead(NodeId to, ReadResult&& result, Outbox& out) {
-  if (to == identity_.node) {
-    client_.Receive(now_.fast, result);
-    return;
-  }
-  Replies replies;
-  replies.reads.push_back(std::move(result));
-  out.Send({.to = to, .message = std::move(replies)});
-}
-
 void Node::LookUp(const ListLocksRequest& what, ReadResult& result) const {
-  result.locks = table_.List(what, consensus_.TimeAt(now_.slow), &result.more);
+  result.locks =
+      table_.List(what, core_.consensus.TimeAt(core_.now.slow), &result.more);
 }
 
 void Node::LookUp(const ListMembersRequest&, ReadResult& result) const {
-  result.members = Members();
+  result.members = core_.Members();
 }
 
 void Node::LookUp(const ListWaitersRequest& what, ReadResult& result) const {
-  result.holder = table_.Find(what.key, consensus_.TimeAt(now_.slow));
-  result.waiters =
-      table_.ListWaiters(what, consensus_.TimeAt(now_.slow), &result.more);
+  result.holder = table_.Find(what.key, core_.consensus.TimeAt(core_.now.slow));
+  result.waiters = table_.ListWaiters(
+      what, core_.consensus.TimeAt(core_.now.slow), &result.more);
 }
 
 void Node::LookUp(const GetRequest& what, ReadResult& result) {
-  Answer answer = GetLock(what, consensus_.TimeAt(now_.slow));
+  Answer answer = GetLock(what, core_.consensus.TimeAt(core_.now.slow));
   result.locks = std::move(answer.locks);
   result.waiters = std::move(answer.waiters);
   result.more = answer.more;
   if (!answer.values.empty()) result.value = std::move(answer.values.front());
   result.news = std::move(answer.news);
   if (what.with_events) {
-    listed_in_turn_ += history_.CountFrom({}) / kEventsPerListed;
+    core_.turn.listed += history_.CountFrom({}) / kEventsPerListed;
   }
 }
 
 void Node::LookUp(const WatchRequest& what, ReadResult& result) {
-  result.news =
-      history_.Read(what, identity_.cluster, consensus_.TimeAt(now_.slow));
-  listed_in_turn_ +=
+  result.news = history_.Read(what, core_.identity.cluster,
+                              core_.consensus.TimeAt(core_.now.slow));
+  core_.turn.listed +=
       1 + (result.news.missed
                ? 0
                : history_.CountFrom(what.from.place) / kEventsPerListed);
@@ -255,7 +236,7 @@ void Node::LookUp(const WatchRequest& what, ReadResult& result) {
 
 Answer Node::GetLock(const GetRequest& request, ClusterTime time) const {
   Answer answer = table_.Get(request, time);
-  answer.news.next = {identity_.cluster, history_.end()};
+  answer.news.next = {core_.identity.cluster, history_.end()};
   if (request.with_events) {
     answer.news.events = history_.LastOf(request.key, time);
   }
@@ -275,28 +256,24 @@ void Node::NoteAsked(NodeId leader) {
       !forward_.commands.empty() ||
       !std::all_of(forward_.reads.begin(), forward_.reads.end(),
                    [](const Read& read) { return read.IsWatch(); });
-  if (consensus_.leader().IsNone() && is_answer_due) {
-    next_guess_ =
-        std::min(next_guess_, now_.slow + GuessPatience(options_.consensus));
+  if (core_.consensus.leader().IsNone() && is_answer_due) {
+    next_guess_ = std::min(
+        next_guess_, core_.now.slow + GuessPatience(core_.options.consensus));
   }
 }
 
-NodeId Node::leader() const {
-  if (!consensus_.leader().IsNone()) return consensus_.leader();
-  return guess_answers_ ? leader_guess_ : NodeId();
-}
-
 bool Node::has_table_copy() const {
-  if (consensus_.applied() == LogIndex()) return false;
+  if (core_.consensus.applied() == LogIndex()) return false;
   // It lost its vote while it was away, and is not sent the log any more.
-  if (consensus_.leader().IsNone() && guess_answers_) return false;
-  return consensus_.IsVoter(identity_.node) || !consensus_.leader().IsNone();
+  if (core_.consensus.leader().IsNone() && core_.is_served()) return false;
+  return core_.consensus.IsVoter(core_.id()) ||
+         !core_.consensus.leader().IsNone();
 }
 
 Answer Node::RefuseLocalRead() const {
   return {
       .outcome = Outcome::kUnavailable,
-      .text = identity_.cluster.IsNone()
+      .text = core_.identity.cluster.IsNone()
                   ? "this member has not found its cluster yet"
                   : "this member keeps no copy of the table of locks: ask the "
                     "leader, with GetLocks() or without --local"};
@@ -304,15 +281,15 @@ Answer Node::RefuseLocalRead() const {
 
 Answer Node::LocalLock(const GetRequest& request, const Now& now) const {
   if (!has_table_copy()) return RefuseLocalRead();
-  return GetLock(request, consensus_.TimeAt(now.slow));
+  return GetLock(request, core_.consensus.TimeAt(now.slow));
 }
 
 std::vector<LimitUse> Node::ListLimits() const {
   std::vector<LimitUse> uses;
-  if (has_table_copy()) uses = table_.ListLimits(client_.session());
+  if (has_table_copy()) uses = table_.ListLimits(core_.client.session());
   uses.push_back({"watches", watches_.size(), limits::kWatchesMax});
-  uses.push_back(
-      {"member_watches", client_.watch_count(), limits::kWatchesPerNodeMax});
+  uses.push_back({"member_watches", core_.client.watch_count(),
+                  limits::kWatchesPerNodeMax});
   return uses;
 }
 
@@ -320,7 +297,7 @@ Answer Node::LocalLocks(const ListLocksRequest& request, const Now& now) const {
   if (!has_table_copy()) return RefuseLocalRead();
   Answer answer = {.outcome = Outcome::kOk};
   answer.locks =
-      table_.List(request, consensus_.TimeAt(now.slow), &answer.more);
+      table_.List(request, core_.consensus.TimeAt(now.slow), &answer.more);
   return answer;
 }
 

@@ -1,11 +1,11 @@
 #include <algorithm>
-#include <utility>
+#include <cstddef>
+#include <variant>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/consensus/quorum.h"
-#include "engine/consensus/voters.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
@@ -61,46 +61,47 @@ void Shorten(Expire& expire, size_t entry_bytes) {
 // When something is due, which may be over; never if that is not to be
 // proposed.
 SlowInstant Node::FindExpiry() const {
-  if (!consensus_.HasCommittedInTerm() || consensus_.is_handing_over() ||
-      !consensus_.HasAppliedAll()) {
+  if (!core_.consensus.HasCommittedInTerm() ||
+      core_.consensus.is_handing_over() || !core_.consensus.HasAppliedAll()) {
     return SlowInstant::Never();
   }
-  const bool is_under_way = expiry_term_ == consensus_.term() &&
-                            expiry_proposed_ > consensus_.applied();
+  const bool is_under_way = expiry_term_ == core_.consensus.term() &&
+                            expiry_proposed_ > core_.consensus.applied();
   if (is_under_way) return SlowInstant::Never();
   const std::optional<ClusterTime> due = table_.NextDeadline();
   if (!due.has_value()) return SlowInstant::Never();
-  const absl::Duration wait = *due - consensus_.TimeAt(now_.slow);
-  return std::max(now_.slow + wait, expiry_not_before_);
+  const absl::Duration wait = *due - core_.consensus.TimeAt(core_.now.slow);
+  return std::max(core_.now.slow + wait, expiry_not_before_);
 }
 
 // Conditional, so nothing depends on when or how often this is done: what was
 // renewed in the meantime does not expire (engine/client/README.md, lemma 2).
 void Node::ProposeExpiry() {
   next_expiry_ = FindExpiry();
-  if (next_expiry_ > now_.slow) return;
+  if (next_expiry_ > core_.now.slow) return;
   // Once it is applied.
   next_expiry_ = SlowInstant::Never();
-  Expire expire = table_.Due(consensus_.TimeAt(now_.slow),
-                             options_.consensus.portions.expiries_per_entry);
+  Expire expire =
+      table_.Due(core_.consensus.TimeAt(core_.now.slow),
+                 core_.options.consensus.portions.expiries_per_entry);
   CHECK(!expire.empty());
-  Shorten(expire, options_.consensus.portions.entry_bytes);
-  Observe([&] {
+  Shorten(expire, core_.options.consensus.portions.entry_bytes);
+  core_.Observe([&] {
     ExpiryProposed proposed{.locks = expire.locks.size()};
     for (const Expire::OfSession& of : expire.sessions) {
       proposed.sessions.push_back(of.session);
     }
     return proposed;
   });
-  Note([&] {
+  core_.Note([&] {
     return absl::StrCat(expire.sessions.size(), " sessions and ",
                         expire.locks.size(),
                         " locks are due -> propose expiry");
   });
-  consensus_.Propose(now_.slow,
-                     EncodeCommands({LockCommand(std::move(expire))}));
-  expiry_proposed_ = consensus_.last_index();
-  expiry_term_ = consensus_.term();
+  core_.consensus.Propose(core_.now.slow,
+                          EncodeCommands({LockCommand(std::move(expire))}));
+  expiry_proposed_ = core_.consensus.last_index();
+  expiry_term_ = core_.consensus.term();
 }
 
 // --- Voters -----------------------------------------------------------------
@@ -108,68 +109,59 @@ void Node::ProposeExpiry() {
 // Chooses the learners and, if the present voters should change, begins one
 // joint change (engine/membership/README.md, R10; D3 of engine/README.md).
 void Node::ReviewVoters() {
-  if (!consensus_.leads() || next_voter_review_ > now_.slow) return;
-  if (review_not_before_ > now_.slow) {
+  if (!core_.consensus.leads() || next_voter_review_ > core_.now.slow) return;
+  if (review_not_before_ > core_.now.slow) {
     next_voter_review_ = review_not_before_;
     return;
   }
-  consensus_.ForgetSilentLeavers(now_.slow);
+  core_.consensus.ForgetSilentLeavers(core_.now.slow);
   next_voter_review_ =
-      now_.slow + (consensus_.HasLeavers() ? HurriedReviewInterval()
-                                           : VoterReviewInterval());
+      core_.now.slow + (core_.consensus.HasLeavers() ? HurriedReviewInterval()
+                                                     : VoterReviewInterval());
   std::vector<NodeId> failing;
   for (const Survival::Voter& voter : FindSurvival().voters) {
     if (!voter.is_alive) failing.push_back(voter.id);
   }
-  roster_.Report(identity_.node, failing);
+  core_.roster.Report(core_.id(), failing);
   const std::vector<Voter> learners = ChooseLearners();
-  consensus_.SetLearners(now_.slow, learners);
+  core_.consensus.SetLearners(core_.now.slow, learners);
   EnableFeatures(learners);
-  if (!consensus_.CanChangeVoters()) return;
+  if (!core_.consensus.CanChangeVoters()) return;
   const std::optional<std::vector<Voter>> voters =
-      ChooseVoters(consensus_.configuration().voters, JudgeVoters(),
-                   options_.consensus.voters_max);
+      ChooseVoters(core_.consensus.configuration().voters, JudgeVoters(),
+                   core_.options.consensus.voters_max);
   if (!voters.has_value()) return NoteMovedVoters();
   // A change that those who answer cannot commit would only be in the way.
   const bool can_commit =
-      HasMajority(*voters, [this](NodeId id) { return Answers(id); });
-  if (can_commit) consensus_.ChangeVoters(now_.slow, *voters);
+      HasMajority(*voters, [this](NodeId id) { return core_.Answers(id); });
+  if (can_commit) core_.consensus.ChangeVoters(core_.now.slow, *voters);
 }
 
 // Enables the features that every member with a copy of the log has announced
 // (engine/membership/README.md, R13).
 void Node::EnableFeatures(const std::vector<Voter>& learners) {
-  const Configuration& configuration = consensus_.configuration();
-  uint32_t features = options_.features & ~configuration.features;
-  if (features == 0 || !consensus_.CanChangeVoters()) return;
+  const Configuration& configuration = core_.consensus.configuration();
+  uint32_t features = core_.options.features & ~configuration.features;
+  if (features == 0 || !core_.consensus.CanChangeVoters()) return;
   for (const auto* members : {&configuration.voters, &learners}) {
     for (const Voter& member : *members) {
-      if (member.id != identity_.node)
-        features &= roster_.FeaturesOf(member.id);
+      if (member.id != core_.id()) {
+        features &= core_.roster.FeaturesOf(member.id);
+      }
     }
   }
-  if (features != 0) consensus_.EnableFeatures(now_.slow, features);
-}
-
-// A member that has not been heard yet is assumed to be of this node's kind.
-Profile Node::FindProfile(NodeId id) const {
-  if (id == identity_.node) return profile_;
-  if (const Profile* const profile = roster_.Find(id)) return *profile;
-  return {.is_announced = true,
-          .keeps_log = profile_.keeps_log,
-          .is_agent = profile_.is_agent || profile_.is_founder,
-          .features = profile_.features};
+  if (features != 0) core_.consensus.EnableFeatures(core_.now.slow, features);
 }
 
 // Voters that keep their logs may come back elsewhere. The configuration is
 // where others look for them who know nobody.
 void Node::NoteMovedVoters() {
-  std::vector<Voter> voters = consensus_.configuration().voters;
+  std::vector<Voter> voters = core_.consensus.configuration().voters;
   for (Voter& voter : voters) {
-    voter.address = AddressOf(voter.id).value_or(voter.address);
+    voter.address = core_.AddressOf(voter.id).value_or(voter.address);
   }
-  if (voters != consensus_.configuration().voters) {
-    consensus_.MoveVoters(now_.slow, std::move(voters));
+  if (voters != core_.consensus.configuration().voters) {
+    core_.consensus.MoveVoters(core_.now.slow, std::move(voters));
   }
 }
 
@@ -188,30 +180,31 @@ std::vector<Voter> Node::ChooseLearners() {
   };
   // A learner that does not answer appends is replaced by another member.
   const absl::Duration patience =
-      std::max(options_.consensus.replace_voter_after,
-               4 * options_.consensus.election_timeout);
+      std::max(core_.options.consensus.replace_voter_after,
+               4 * core_.options.consensus.election_timeout);
   std::vector<Candidate> candidates;
   const bool is_on_one_machine = IsOnOneMachine();
-  for (const auto& [id, fact] : membership_.others()) {
-    const bool may_learn = fact.state <= MemberState::kSuspect &&
-                           !consensus_.IsVoter(id) &&
-                           !consensus_.configuration().HasKicked(id) &&
-                           membership_.ProvenSince(id) != SlowInstant::Never();
+  for (const auto& [id, fact] : core_.membership.others()) {
+    const bool may_learn =
+        fact.state <= MemberState::kSuspect && !core_.consensus.IsVoter(id) &&
+        !core_.consensus.configuration().HasKicked(id) &&
+        core_.membership.ProvenSince(id) != SlowInstant::Never();
     if (!may_learn) continue;
     // As a voter it could not be reached from other machines.
     if (fact.address.IsLoopback() && !is_on_one_machine) continue;
-    const Profile profile = FindProfile(id);
-    if ((consensus_.configuration().features & ~profile.features) != 0)
+    const Profile profile = core_.FindProfile(id);
+    if ((core_.consensus.configuration().features & ~profile.features) != 0) {
       continue;
-    const SlowInstant answered = consensus_.LastAnswer(id);
+    }
+    const SlowInstant answered = core_.consensus.LastAnswer(id);
     const bool learns = answered != SlowInstant::Never();
-    const bool is_mute = learns && now_.slow - answered >= patience;
-    if (is_mute) membership_.Demote(now_.slow, id);
-    candidates.push_back({.demerit = is_mute || roster_.Find(id) == nullptr
+    const bool is_mute = learns && core_.now.slow - answered >= patience;
+    if (is_mute) core_.membership.Demote(core_.now.slow, id);
+    candidates.push_back({.demerit = is_mute || core_.roster.Find(id) == nullptr
                                          ? 0
                                          : -RankOf(profile),
                           .is_newcomer = !learns || is_mute,
-                          .since = membership_.ProvenSince(id),
+                          .since = core_.membership.ProvenSince(id),
                           .voter = {.id = id, .address = fact.address}});
   }
   const size_t count = std::min(candidates.size(), limits::kLearnersMax);
@@ -226,35 +219,24 @@ std::vector<Voter> Node::ChooseLearners() {
 
 // As far as their addresses show.
 bool Node::IsOnOneMachine() const {
-  const auto& members = membership_.others();
+  const auto& members = core_.membership.others();
   return std::all_of(members.begin(), members.end(), [this](const auto& m) {
     return m.second.state > MemberState::kSuspect ||
-           IsOfThisMachine(m.second.address);
+           core_.IsOfThisMachine(m.second.address);
   });
-}
-
-bool Node::AnsweredLately(NodeId id) const {
-  return now_.slow - consensus_.LastAnswer(id) <
-         options_.consensus.election_timeout;
-}
-
-// LastAnswer() of a leader that was just elected is its election, so only real
-// answers count.
-bool Node::Answers(NodeId voter) const {
-  return voter == identity_.node ||
-         (consensus_.HasAnswered(voter) && AnsweredLately(voter));
 }
 
 // Whether the member is the next process of a voter: it has that voter's
 // address or, as a founder, its name.
 bool Node::ReplacesVoter(const MemberFact& fact) const {
-  const auto& members = membership_.others();
+  const auto& members = core_.membership.others();
   return absl::c_any_of(
-      consensus_.configuration().voters, [&](const Voter& voter) {
-        if (AddressOf(voter.id) == fact.address) return true;
+      core_.consensus.configuration().voters, [&](const Voter& voter) {
+        if (core_.AddressOf(voter.id) == fact.address) return true;
         const auto known = members.find(voter.id);
-        return FindProfile(fact.id).is_founder && known != members.end() &&
-               known->second.name == fact.name && !Answers(voter.id);
+        return core_.FindProfile(fact.id).is_founder &&
+               known != members.end() && known->second.name == fact.name &&
+               !core_.Answers(voter.id);
       });
 }
 
@@ -262,44 +244,47 @@ bool Node::ReplacesVoter(const MemberFact& fact) const {
 // ChooseVoters() decides by it.
 std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
   using State = VoterHealth::State;
-  const auto& members = membership_.others();
+  const auto& members = core_.membership.others();
   const auto address_is_taken = [&](const Voter& voter) {
-    const Address address = AddressOf(voter.id).value_or(voter.address);
+    const Address address = core_.AddressOf(voter.id).value_or(voter.address);
     return std::any_of(members.begin(), members.end(), [&](const auto& m) {
       return m.second.address == address && m.first != voter.id &&
              m.second.state == MemberState::kAlive &&
-             membership_.ProvenSince(m.first) != SlowInstant::Never();
+             core_.membership.ProvenSince(m.first) != SlowInstant::Never();
     });
   };
-  const ConsensusOptions& options = options_.consensus;
+  const ConsensusOptions& options = core_.options.consensus;
   // An answer takes its time, whatever the options say.
   const auto patience = [&](NodeId id) {
     return std::max(4 * options.election_timeout,
-                    FindProfile(id).keeps_log ? options.replace_disk_voter_after
-                                              : options.replace_voter_after);
+                    core_.FindProfile(id).keeps_log
+                        ? options.replace_disk_voter_after
+                        : options.replace_voter_after);
   };
   // Stricter than what a voter loses its vote for, or it could win it back.
   const auto saves = [&](NodeId id) {
-    return now_.slow - consensus_.LastKept(id) <
-           std::min(patience(id), consensus_.SavePatience());
+    return core_.now.slow - core_.consensus.LastKept(id) <
+           std::min(patience(id), core_.consensus.SavePatience());
   };
   std::vector<VoterHealth> health;
   bool vote_is_free = false;  // one of these will not come back
-  for (const Voter& voter : consensus_.configuration().voters) {
+  for (const Voter& voter : core_.consensus.configuration().voters) {
     VoterHealth& judged = health.emplace_back();
     judged.voter = voter;
-    judged.is_leader = voter.id == identity_.node;
-    judged.profile = FindProfile(voter.id);
-    if (consensus_.IsLeaving(voter.id) || voter.id == kicked) {
+    judged.is_leader = voter.id == core_.id();
+    judged.profile = core_.FindProfile(voter.id);
+    if (core_.consensus.IsLeaving(voter.id) || voter.id == kicked) {
       judged.state = State::kLeaving;
       vote_is_free = true;
       continue;
     }
     if (judged.is_leader) continue;
     const auto member = members.find(voter.id);
-    const absl::Duration silent = now_.slow - consensus_.LastAnswer(voter.id);
+    const absl::Duration silent =
+        core_.now.slow - core_.consensus.LastAnswer(voter.id);
     // Its process may live: with a disk that hangs, or behind a firewall.
-    const absl::Duration useless = now_.slow - consensus_.LastSaved(voter.id);
+    const absl::Duration useless =
+        core_.now.slow - core_.consensus.LastSaved(voter.id);
     // Its port belongs to another process: it will not come back.
     const bool is_replaced =
         silent >= options.election_timeout && address_is_taken(voter);
@@ -313,61 +298,65 @@ std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
       judged.state = State::kLeaving;
     } else if (is_replaced || useless >= patience(voter.id)) {
       judged.state = State::kCrashed;
-    } else if (!Answers(voter.id)) {
+    } else if (!core_.Answers(voter.id)) {
       judged.state = State::kSilent;
     }
   }
   for (const auto& [id, fact] : members) {
-    if (consensus_.IsVoter(id) || fact.state != MemberState::kAlive) continue;
-    const SlowInstant since = consensus_.CloseSince(id);
+    if (core_.consensus.IsVoter(id) || fact.state != MemberState::kAlive) {
+      continue;
+    }
+    const SlowInstant since = core_.consensus.CloseSince(id);
     // promote_after keeps members that come and go from becoming voters. When a
     // vote is free anyway, a learner that has caught up and answers now is
     // better than none, and it is safe: it has the log. In a rolling restart
     // the next voter is often killed before promote_after has passed.
     const bool is_ready =
-        since != SlowInstant::Never() && AnsweredLately(id) && saves(id) &&
+        since != SlowInstant::Never() && core_.AnsweredLately(id) &&
+        saves(id) &&
         (vote_is_free ||
-         now_.slow - since >= options_.consensus.promote_after) &&
-        !consensus_.IsLeaving(id) && !consensus_.configuration().HasKicked(id);
+         core_.now.slow - since >= core_.options.consensus.promote_after) &&
+        !core_.consensus.IsLeaving(id) &&
+        !core_.consensus.configuration().HasKicked(id);
     if (!is_ready) continue;
     health.push_back(
         {.voter = {.id = id, .address = fact.address},
          .state = State::kReady,
-         .profile = FindProfile(id),
+         .profile = core_.FindProfile(id),
          .is_steady =
-             now_.slow - since >= kSteadyFactor * options.promote_after,
-         .may_lack_log = roster_.HasVoted(id) || ReplacesVoter(fact)});
+             core_.now.slow - since >= kSteadyFactor * options.promote_after,
+         .may_lack_log = core_.roster.HasVoted(id) || ReplacesVoter(fact)});
   }
   return health;
 }
 
 Survival Node::FindSurvival() const {
   Survival survival;
-  const Configuration& configuration = consensus_.configuration();
+  const Configuration& configuration = core_.consensus.configuration();
   const auto add = [&](const Voter& voter) {
     for (const Survival::Voter& known : survival.voters) {
       if (known.id == voter.id) return;
     }
     Survival::Voter& added = survival.voters.emplace_back();
     added.id = voter.id;
-    added.address = AddressOf(voter.id).value_or(voter.address);
-    if (voter.id == identity_.node) {
-      added.name = options_.name;
+    added.address = core_.AddressOf(voter.id).value_or(voter.address);
+    if (voter.id == core_.id()) {
+      added.name = core_.options.name;
       added.is_alive = true;
       return;
     }
-    const auto member = membership_.others().find(voter.id);
-    const bool is_known = member != membership_.others().end();
+    const auto member = core_.membership.others().find(voter.id);
+    const bool is_known = member != core_.membership.others().end();
     if (is_known) added.name = member->second.name;
-    if (consensus_.leads()) {
+    if (core_.consensus.leads()) {
       // One whose disk hangs answers, and saves nothing.
-      added.is_alive = AnsweredLately(voter.id) &&
-                       now_.slow - consensus_.LastSaved(voter.id) <
-                           consensus_.SavePatience();
-    } else if (!membership_.isolated()) {
+      added.is_alive = core_.AnsweredLately(voter.id) &&
+                       core_.now.slow - core_.consensus.LastSaved(voter.id) <
+                           core_.consensus.SavePatience();
+    } else if (!core_.membership.isolated()) {
       // While this node is isolated its member list is old.
       added.is_alive =
-          voter.id == consensus_.leader() ||
+          voter.id == core_.consensus.leader() ||
           (is_known && member->second.state == MemberState::kAlive);
     }
   };
@@ -375,19 +364,20 @@ Survival Node::FindSurvival() const {
   for (const Voter& voter : configuration.outgoing) add(voter);
   // Only the leader sees that a voter saves nothing.
   for (Survival::Voter& voter : survival.voters) {
-    voter.is_alive &= consensus_.leads() ||
-                      !absl::c_linear_search(
-                          roster_.FailingBy(consensus_.leader()), voter.id);
+    voter.is_alive &=
+        core_.consensus.leads() ||
+        !absl::c_linear_search(core_.roster.FailingBy(core_.consensus.leader()),
+                               voter.id);
   }
   std::sort(survival.voters.begin(), survival.voters.end(),
             [](const auto& a, const auto& b) { return a.id < b.id; });
   const auto keeps_log = [this](const Survival::Voter& voter) {
-    return FindProfile(voter.id).keeps_log;
+    return core_.FindProfile(voter.id).keeps_log;
   };
-  if (options_.keeps_log || absl::c_any_of(survival.voters, keeps_log)) {
+  if (core_.options.keeps_log || absl::c_any_of(survival.voters, keeps_log)) {
     for (Survival::Voter& voter : survival.voters) {
       const bool is_known =
-          voter.id == identity_.node || roster_.Find(voter.id) != nullptr;
+          voter.id == core_.id() || core_.roster.Find(voter.id) != nullptr;
       voter.lacks_log = is_known && !keeps_log(voter);
     }
   }
@@ -415,68 +405,72 @@ Survival Node::FindSurvival() const {
 // --- Without a leader -------------------------------------------------------
 
 void Node::NoteHeard(NodeId id) {
-  if (consensus_.IsVoter(id)) majority_.NoteHeard(now_.slow, id);
+  if (core_.consensus.IsVoter(id)) majority_.NoteHeard(core_.now.slow, id);
 }
 
-void Node::WatchMajority(Outbox& out) {
+void Node::WatchMajority() {
   const std::optional<SlowInstant> lost = majority_.lost_since();
   std::vector<Voter> to_ask;
-  const MajorityWatch::News news =
-      majority_.Update(now_.slow,
-                       {.configuration = consensus_.configuration(),
-                        .self = identity_.node,
-                        .follows = !consensus_.leader().IsNone(),
-                        .is_served = guess_answers_,
-                        .has_history = last_led_.has_value() ||
-                                       consensus_.last_index() > LogIndex()},
-                       &to_ask);
+  const MajorityWatch::News news = majority_.Update(
+      core_.now.slow,
+      {.configuration = core_.consensus.configuration(),
+       .self = core_.id(),
+       .follows = !core_.consensus.leader().IsNone(),
+       .is_served = core_.is_served(),
+       .has_history =
+           last_led_.has_value() || core_.consensus.last_index() > LogIndex()},
+      &to_ask);
   for (const Voter& voter : to_ask) {
-    membership_.Ask(voter.id, AddressOf(voter.id).value_or(voter.address), out);
+    core_.membership.Ask(
+        voter.id, core_.AddressOf(voter.id).value_or(voter.address), core_.out);
   }
   switch (news) {
     case MajorityWatch::News::kNone:
       return;
     case MajorityWatch::News::kLost:
-      Note([] { return "no majority of the voters answers"; });
-      Observe([&] { return MajorityLost{FindOutage()}; });
+      core_.Note([] { return "no majority of the voters answers"; });
+      core_.Observe([&] { return MajorityLost{FindOutage()}; });
       return;
     case MajorityWatch::News::kBack:
-      Note([] { return "a majority of the voters answers again"; });
-      Observe([&] { return MajorityBack{now_.slow - *lost}; });
+      core_.Note([] { return "a majority of the voters answers again"; });
+      core_.Observe([&] { return MajorityBack{core_.now.slow - *lost}; });
       return;
   }
 }
 
 Outage Node::FindOutage() const {
   Outage outage;
-  if (identity_.cluster.IsNone() || !leader().IsNone()) return outage;
-  outage.kind = last_led_.has_value() || consensus_.last_index() > LogIndex()
-                    ? Outage::Kind::kElecting
-                    : Outage::Kind::kNoLeaderYet;
-  if (!majority_.is_watching()) {
-    if (last_led_.has_value()) outage.leaderless = now_.slow - *last_led_;
+  if (core_.identity.cluster.IsNone() || !core_.leader().IsNone()) {
     return outage;
   }
-  outage.leaderless = now_.slow - *majority_.leaderless_since();
+  outage.kind =
+      last_led_.has_value() || core_.consensus.last_index() > LogIndex()
+          ? Outage::Kind::kElecting
+          : Outage::Kind::kNoLeaderYet;
+  if (!majority_.is_watching()) {
+    if (last_led_.has_value()) outage.leaderless = core_.now.slow - *last_led_;
+    return outage;
+  }
+  outage.leaderless = core_.now.slow - *majority_.leaderless_since();
   if (!majority_.lost_since().has_value()) return outage;
   outage.kind = Outage::Kind::kMajorityLost;
-  outage.hears_nobody = membership_.isolated();
-  const auto& members = membership_.others();
+  outage.hears_nobody = core_.membership.isolated();
+  const auto& members = core_.membership.others();
   const Survival survival = FindSurvival();
   outage.voters = survival.voters.size();
   for (const Survival::Voter& voter : survival.voters) {
     const bool is_missing =
-        voter.id != identity_.node && !majority_.Answers(now_.slow, voter.id);
+        voter.id != core_.id() && !majority_.Answers(core_.now.slow, voter.id);
     if (!is_missing) continue;
     SlowInstant heard = majority_.LastHeard(voter.id);
     // It may have been gone for long when the last one of a majority went.
     if (members.contains(voter.id)) {
-      heard = std::min(heard, membership_.GoneSince(voter.id));
+      heard = std::min(heard, core_.membership.GoneSince(voter.id));
     }
     outage.missing.push_back({.id = voter.id,
                               .name = voter.name,
                               .address = voter.address,
-                              .silent = now_.slow - heard});
+                              .silent = core_.now.slow - heard});
   }
   return outage;
 }
@@ -487,27 +481,27 @@ Outage Node::FindOutage() const {
 // told. The vote is given up when those who stay have committed a configuration
 // without it, and not before: of two members the one that leaves may be the
 // only voter, and an entry that only it has would be lost with it.
-void Node::FireLeave(Outbox& out) {
-  if (phase_ != Phase::kLeaving) return;
-  if (leave_by_ > now_.slow) {
-    if (comes_back_ ? !MayPause(out) : !client_.closed()) return;
+void Node::FireLeave() {
+  if (core_.phase != Phase::kLeaving) return;
+  if (leave_by_ > core_.now.slow) {
+    if (comes_back_ ? !MayPause() : !core_.client.closed()) return;
     const bool leaves = !comes_back_;
-    if (leaves && (!consensus_.HasAppliedAll() || !MayLeave(out))) {
-      AskToLeave(out);
+    if (leaves && (!core_.consensus.HasAppliedAll() || !MayLeave())) {
+      AskToLeave();
       return;
     }
   }
-  client_.GiveUp();
+  core_.client.GiveUp();
   DrainClient();
-  phase_ = Phase::kLeft;
-  if (!comes_back_ || farewell_.has_value()) RememberLeaving();
+  core_.phase = Phase::kLeft;
+  if (!comes_back_ || core_.ended.has_value()) RememberLeaving();
   const bool is_to_be_saved = !memory_is_saved_;
-  Flush(out);
+  Flush();
   if (is_to_be_saved) {
-    parting_ = {.save = consensus_.last_save(),
-                .until = now_.slow + SavingPatience()};
+    parting_ = {.save = core_.consensus.last_save(),
+                .until = core_.now.slow + SavingPatience()};
   } else {
-    SayGoodbye(out);
+    SayGoodbye();
   }
 }
 
@@ -519,17 +513,17 @@ void Node::FinishLeaving(const Event& event) {
   const auto* saved = std::get_if<StateSaved>(&event);
   if (saved != nullptr && saved->save >= parting_->save) {
     parting_.reset();
-    SayGoodbye(outbox_);
-    Emit(outbox_);
-  } else if (parting_->until <= now_.slow) {
+    SayGoodbye();
+    Emit();
+  } else if (parting_->until <= core_.now.slow) {
     parting_.reset();
     actions_.push_back(LeaveCompleted());
   }
 }
 
-void Node::SayGoodbye(Outbox& out) {
-  if (!identity_.cluster.IsNone() && !comes_back_) {
-    membership_.Leave(now_.slow, out);
+void Node::SayGoodbye() {
+  if (!core_.identity.cluster.IsNone() && !comes_back_) {
+    core_.membership.Leave(core_.now.slow, core_.out);
   }
   actions_.push_back(LeaveCompleted());
 }
@@ -538,86 +532,83 @@ void Node::SayGoodbye(Outbox& out) {
 // The heir may need this node's vote: it goes when somebody leads. If nobody
 // does, the others may be stopped, too. Then its session cannot be closed, and
 // ends by itself.
-bool Node::MayPause(Outbox& out) {
-  if (client_.held_count() > 0 || farewell_.has_value()) return false;
-  const absl::Duration patience = 4 * options_.consensus.election_timeout;
-  if (leader().IsNone() &&
-      (!last_led_.has_value() || now_.slow - *last_led_ >= patience)) {
+bool Node::MayPause() {
+  if (core_.client.held_count() > 0 || core_.ended.has_value()) return false;
+  const absl::Duration patience = 4 * core_.options.consensus.election_timeout;
+  if (core_.leader().IsNone() &&
+      (!last_led_.has_value() || core_.now.slow - *last_led_ >= patience)) {
     return true;
   }
-  if (!client_.closed()) return false;
-  if (!consensus_.leads()) return !has_handed_over_ || !leader().IsNone();
-  if (consensus_.is_handing_over()) return false;
-  const NodeId heir = consensus_.FindHeir();
-  if (has_handed_over_ || heir.IsNone() || !AnsweredLately(heir)) return true;
-  if (!consensus_.CanChangeVoters()) return false;
+  if (!core_.client.closed()) return false;
+  if (!core_.consensus.leads()) {
+    return !has_handed_over_ || !core_.leader().IsNone();
+  }
+  if (core_.consensus.is_handing_over()) return false;
+  const NodeId heir = core_.consensus.FindHeir();
+  if (has_handed_over_ || heir.IsNone() || !core_.AnsweredLately(heir)) {
+    return true;
+  }
+  if (!core_.consensus.CanChangeVoters()) return false;
   has_handed_over_ = true;
-  consensus_.TransferTo(now_.slow, heir, out);
+  core_.consensus.TransferTo(core_.now.slow, heir, core_.out);
   return false;
 }
 
 // Whether nobody needs this node any more.
-bool Node::MayLeave(Outbox& out) {
-  if (identity_.cluster.IsNone() || consensus_.MayGo()) return true;
+bool Node::MayLeave() {
+  if (core_.identity.cluster.IsNone() || core_.consensus.MayGo()) return true;
   bool is_alone = true;
-  bool all_leave = consensus_.leads();
-  const auto& members = membership_.others();
+  bool all_leave = core_.consensus.leads();
+  const auto& members = core_.membership.others();
   // One that leaves may know a member that we have not heard of yet.
-  const uint64_t present = membership_.HashOfPresent();
+  const uint64_t present = core_.membership.HashOfPresent();
   const auto note_present = [&](NodeId id) {
     is_alone = false;
-    all_leave = all_leave && consensus_.IsLeavingWith(id, present);
+    all_leave = all_leave && core_.consensus.IsLeavingWith(id, present);
   };
   for (const auto& [id, fact] : members) {
-    if (consensus_.configuration().HasKicked(id)) continue;
+    if (core_.consensus.configuration().HasKicked(id)) continue;
     if (fact.state <= MemberState::kSuspect || MayComeBack(fact)) {
       note_present(id);
     }
   }
   // A node that restarted from its disk knows the voters before it knows the
   // members.
-  const Configuration& configuration = consensus_.configuration();
+  const Configuration& configuration = core_.consensus.configuration();
   for (const auto* voters : {&configuration.voters, &configuration.outgoing}) {
     for (const Voter& voter : *voters) {
-      if (voter.id == identity_.node || members.contains(voter.id)) continue;
-      if (!consensus_.leads() || AnsweredLately(voter.id)) {
+      if (voter.id == core_.id() || members.contains(voter.id)) continue;
+      if (!core_.consensus.leads() || core_.AnsweredLately(voter.id)) {
         note_present(voter.id);
       }
     }
   }
   if (is_alone) return true;
-  if (all_leave) return EndWithLastVote(out);
+  if (all_leave) return EndWithLastVote();
   // A node that joined a cluster with a leader is not made a voter before it
   // has answered appends, so it may go before that. A founder votes from the
   // start.
-  return told_of_leader_.has_value() && consensus_.term() == Term() &&
-         consensus_.last_index() == LogIndex();
+  return told_of_leader_.has_value() && core_.consensus.term() == Term() &&
+         core_.consensus.last_index() == LogIndex();
 }
 
 // Everybody leaves. If this leader went before it has the only vote, the others
 // could go on without it, and the cluster would not be over. True once it may
 // go.
-bool Node::EndWithLastVote(Outbox& out) {
-  if (HasOnlyVote()) {
-    Note([] { return "everybody leaves -> end the cluster"; });
-    consensus_.LetAllGo(out);
+bool Node::EndWithLastVote() {
+  if (core_.HasOnlyVote()) {
+    core_.Note([] { return "everybody leaves -> end the cluster"; });
+    core_.consensus.LetAllGo(core_.out);
     return true;
   }
-  const std::vector<Voter>& voters = consensus_.configuration().voters;
-  const auto self = absl::c_find_if(voters, [this](const Voter& voter) {
-    return voter.id == identity_.node;
-  });
+  const std::vector<Voter>& voters = core_.consensus.configuration().voters;
+  const auto self = absl::c_find_if(
+      voters, [this](const Voter& voter) { return voter.id == core_.id(); });
   // Without a vote it hands over to one that has.
-  if (self != voters.end() && consensus_.CanChangeVoters()) {
-    consensus_.ChangeVoters(now_.slow, {*self});
+  if (self != voters.end() && core_.consensus.CanChangeVoters()) {
+    core_.consensus.ChangeVoters(core_.now.slow, {*self});
   }
   return false;
-}
-
-bool Node::HasOnlyVote() const {
-  const Configuration& configuration = consensus_.configuration();
-  return configuration.voters.size() == 1 && !configuration.IsJoint() &&
-         configuration.voters[0].id == identity_.node;
 }
 
 // If all other members have failed, the leader alone keeps the cluster for
@@ -626,55 +617,57 @@ bool Node::HasOnlyVote() const {
 // process has been at its address since.
 bool Node::MayComeBack(const MemberFact& fact) const {
   const bool is_awaited =
-      consensus_.leads() && fact.state == MemberState::kFailed &&
-      now_.slow - membership_.GoneSince(fact.id) < ReturnPatience() &&
+      core_.consensus.leads() && fact.state == MemberState::kFailed &&
+      core_.now.slow - core_.membership.GoneSince(fact.id) < ReturnPatience() &&
       !deserted_.contains(fact.address);
-  if (!is_awaited || fact.address == options_.address) return false;
-  const auto& members = membership_.others();
+  if (!is_awaited || fact.address == core_.options.address) return false;
+  const auto& members = core_.membership.others();
   return std::none_of(members.begin(), members.end(), [&](const auto& other) {
     return other.second.address == fact.address &&
            other.second.state != MemberState::kFailed;
   });
 }
 
-void Node::AskToLeave(Outbox& out) {
-  const NodeId leader =
-      consensus_.leader().IsNone() ? leader_guess_ : consensus_.leader();
-  if (next_leave_intent_ > now_.slow && leader == leave_asked_of_) return;
-  next_leave_intent_ = now_.slow + LeaveIntentInterval();
+void Node::AskToLeave() {
+  const NodeId leader = core_.consensus.leader().IsNone()
+                            ? leader_guess_
+                            : core_.consensus.leader();
+  if (next_leave_intent_ > core_.now.slow && leader == leave_asked_of_) return;
+  next_leave_intent_ = core_.now.slow + LeaveIntentInterval();
   leave_asked_of_ = leader;
   if (leader.IsNone()) return;
   // The machine of one that is dead says so when it is spoken to. And a member
   // that a leader knows by hearsay alone can take its vote once it has
   // answered.
-  for (const auto& [id, fact] : membership_.others()) {
-    const bool is_hearsay = consensus_.leads() &&
-                            fact.state <= MemberState::kSuspect &&
-                            membership_.ProvenSince(id) == SlowInstant::Never();
+  for (const auto& [id, fact] : core_.membership.others()) {
+    const bool is_hearsay =
+        core_.consensus.leads() && fact.state <= MemberState::kSuspect &&
+        core_.membership.ProvenSince(id) == SlowInstant::Never();
     if (is_hearsay || MayComeBack(fact)) {
-      membership_.Ask(id, fact.address, out);
+      core_.membership.Ask(id, fact.address, core_.out);
     }
   }
   const LeaveIntent intent{
-      .asked_at = static_cast<uint64_t>(now_.slow.nanoseconds()),
-      .present = membership_.HashOfPresent()};
-  if (leader == identity_.node) {
-    OnLeaveIntent(leader, intent, out);
+      .asked_at = static_cast<uint64_t>(core_.now.slow.nanoseconds()),
+      .present = core_.membership.HashOfPresent()};
+  if (leader == core_.id()) {
+    OnLeaveIntent(leader, intent);
   } else {
-    out.Send({.to = leader, .message = intent});
+    core_.out.Send({.to = leader, .message = intent});
   }
 }
 
-void Node::OnLeaveIntent(NodeId from, const LeaveIntent& intent, Outbox& out) {
-  if (!consensus_.leads()) {
-    SendRedirect(from, /*busy=*/false, out);
+void Node::OnLeaveIntent(NodeId from, const LeaveIntent& intent) {
+  if (!core_.consensus.leads()) {
+    core_.SendRedirect(from, /*busy=*/false);
     return;
   }
-  const bool is_new = !consensus_.IsLeaving(from);
-  consensus_.Receive(now_.slow, from, intent, out);
+  const bool is_new = !core_.consensus.IsLeaving(from);
+  core_.consensus.Receive(core_.now.slow, from, intent, core_.out);
   if (is_new) {
-    Note([&] { return absl::StrCat(from.ToShortString(), " asks to leave"); });
-    next_voter_review_ = now_.slow;
+    core_.Note(
+        [&] { return absl::StrCat(from.ToShortString(), " asks to leave"); });
+    next_voter_review_ = core_.now.slow;
   }
 }
 

@@ -1,5 +1,4 @@
-#include <algorithm>
-#include <utility>
+#include <variant>
 
 #include "absl/algorithm/container.h"
 #include "engine/base/overloaded.h"
@@ -41,26 +40,28 @@ bool SpeaksForItself(const Speaker& speaker, const Envelope& envelope) {
 
 // --- Events -----------------------------------------------------------------
 
-void Node::Handle(const TurnEnded&, Outbox& out) { Flush(out); }
+void Node::Handle(const TurnEnded&) { Flush(); }
 
-void Node::Handle(const DatagramReceived& event, Outbox& out) {
+void Node::Handle(const TimeAdvanced&) {}
+
+void Node::Handle(const DatagramReceived& event) {
   Receive(event.bytes, event.speaker,
-          {.source = event.from, .on_stream = false}, out);
+          {.source = event.from, .on_stream = false});
 }
 
-void Node::Handle(const FrameReceived& event, Outbox& out) {
-  Receive(event.bytes, event.speaker, {.source = event.from, .on_stream = true},
-          out);
+void Node::Handle(const FrameReceived& event) {
+  Receive(event.bytes, event.speaker,
+          {.source = event.from, .on_stream = true});
 }
 
-void Node::Handle(const LinkChanged& event, Outbox& out) {
+void Node::Handle(const LinkChanged& event) {
   if (event.up) {
     deserted_.erase(event.peer);
     return;
   }
   if (event.is_refused) witness_.NoteAbsent(event.peer);
   NodeId peer;
-  for (const auto& [id, fact] : membership_.others()) {
+  for (const auto& [id, fact] : core_.membership.others()) {
     if (fact.address != event.peer) continue;
     if (event.is_refused && deserted_.size() < limits::kMembersMax) {
       deserted_.insert(event.peer);
@@ -68,119 +69,112 @@ void Node::Handle(const LinkChanged& event, Outbox& out) {
     if (fact.state <= MemberState::kSuspect) peer = id;
   }
   if (peer.IsNone()) return;
-  consensus_.NoteLinkDown(peer);
-  const NodeId leader = consensus_.leader();
+  core_.consensus.NoteLinkDown(peer);
+  const NodeId leader = core_.consensus.leader();
   if (event.is_refused) {
-    consensus_.NoteEnded(now_.slow, peer);
+    core_.consensus.NoteEnded(core_.now.slow, peer);
   } else if (peer == leader) {
     // If its process has ended, the next stream is refused.
-    membership_.Ask(peer, event.peer, out);
+    core_.membership.Ask(peer, event.peer, core_.out);
   }
   if (peer == (leader.IsNone() ? leader_guess_ : leader)) {
-    client_.AskAgain(now_.fast);
+    core_.client.AskAgain(core_.now.fast);
   }
 }
 
-void Node::Handle(const SeedsResolved& event, Outbox& /*out*/) {
-  options_.seeds = event.seeds;
-  if (options_.seeds.size() > limits::kSeedsMax) {
-    options_.seeds.resize(limits::kSeedsMax);
+void Node::Handle(const SeedsResolved& event) {
+  core_.options.seeds = event.seeds;
+  if (core_.options.seeds.size() > limits::kSeedsMax) {
+    core_.options.seeds.resize(limits::kSeedsMax);
   }
   // A name may lead nowhere, now or for ever.
-  const bool is_alone = membership_.others().empty();
-  if (identity_.cluster.IsNone() || is_alone) AddRememberedSeeds();
-  membership_.SetSeeds(now_.slow, options_.seeds);
+  const bool is_alone = core_.membership.others().empty();
+  if (core_.identity.cluster.IsNone() || is_alone) AddRememberedSeeds();
+  core_.membership.SetSeeds(core_.now.slow, core_.options.seeds);
   if (event.is_self_only) FoundAfterAll();
 }
 
-void Node::Handle(const StateSaved& event, Outbox& out) {
+void Node::Handle(const StateSaved& event) {
   witness_.NoteSaved(event.save);
-  consensus_.NoteSaved(now_.slow, event.save, out);
+  core_.consensus.NoteSaved(core_.now.slow, event.save, core_.out);
   while (!withheld_.empty() && withheld_.front().after <= event.save) {
     Emit(std::move(withheld_.front()));
     withheld_.pop_front();
   }
 }
 
-void Node::Handle(const RequestSubmitted& event, Outbox& /*out*/) {
-  client_.Submit(now_.fast, event.request, event.body);
+void Node::Handle(const RequestSubmitted& event) {
+  core_.client.Submit(core_.now.fast, event.request, event.body);
 }
 
-void Node::Handle(const RequestWithdrawn& event, Outbox& /*out*/) {
-  client_.Withdraw(now_.fast, event.request);
+void Node::Handle(const RequestWithdrawn& event) {
+  core_.client.Withdraw(core_.now.fast, event.request);
 }
 
-void Node::Handle(const LeaveRequested& event, Outbox& out) {
-  if (phase_ == Phase::kLeaving) {
+void Node::Handle(const LeaveRequested& event) {
+  if (core_.phase == Phase::kLeaving) {
     // It was to pause, and now it is to leave for good.
     comes_back_ = comes_back_ && event.comes_back;
     return;
   }
-  comes_back_ = event.comes_back && options_.keeps_log && !was_kicked_;
-  Note([&] { return comes_back_ ? "asked to pause" : "asked to leave"; });
-  phase_ = Phase::kLeaving;
+  comes_back_ = event.comes_back && core_.options.keeps_log && !was_kicked_;
+  core_.Note([&] { return comes_back_ ? "asked to pause" : "asked to leave"; });
+  core_.phase = Phase::kLeaving;
   birth_ = Birth();
-  leave_by_ = now_.slow + options_.lease.leave_timeout;
-  client_.Leave(now_.fast,
-                was_kicked_ ? LossReason::kKicked : LossReason::kLeft);
-  FireLeave(out);
+  leave_by_ = core_.now.slow + core_.options.lease.leave_timeout;
+  core_.client.Leave(core_.now.fast,
+                     was_kicked_ ? LossReason::kKicked : LossReason::kLeft);
+  FireLeave();
 }
 
 // --- Messages ---------------------------------------------------------------
 
 void Node::Receive(absl::string_view bytes, const Speaker& speaker,
-                   Origin origin, Outbox& out) {
+                   Origin origin) {
   absl::StatusOr<Envelope> envelope = Decode(bytes);
   if (!envelope.ok()) {
-    ++(absl::IsUnimplemented(envelope.status()) ? stats_.other_version
-                                                : stats_.undecodable);
+    ++(absl::IsUnimplemented(envelope.status()) ? core_.stats.other_version
+                                                : core_.stats.undecodable);
     return;
   }
   if (speaker.id_mark != 0 && !SpeaksForItself(speaker, *envelope)) {
-    ++stats_.impersonations;
+    ++core_.stats.impersonations;
     return;
   }
   origin.claimed = envelope->from_address;
-  origin.is_local = IsOfThisMachine(origin.source);
+  origin.is_local = core_.IsOfThisMachine(origin.source);
   if (envelope->cluster_name != cluster_name_) {
-    return RefuseOtherName(*envelope, origin, out);
+    return RefuseOtherName(*envelope, origin);
   }
   if (!origin.claimed.IsNone() && !origin.MayName(origin.claimed)) {
     return RefuseAddress(*envelope, origin);
   }
-  if (!Admit(*envelope, origin, out)) return;
-  if ((envelope->needs & ~options_.features) != 0) {
-    ++stats_.other_version;
+  if (!Admit(*envelope, origin)) return;
+  if ((envelope->needs & ~core_.options.features) != 0) {
+    ++core_.stats.other_version;
     return;
   }
-  ++stats_.admitted;
-  roster_.Hear(*envelope, origin.on_stream, [this](NodeId id) {
-    return consensus_.IsVoter(id) ||
-           membership_.ProvenSince(id) != SlowInstant::Never();
+  ++core_.stats.admitted;
+  core_.roster.Hear(*envelope, origin.on_stream, [this](NodeId id) {
+    return core_.consensus.IsVoter(id) ||
+           core_.membership.ProvenSince(id) != SlowInstant::Never();
   });
   if (majority_.is_watching()) NoteHeard(envelope->from);
-  Observe([&] {
+  core_.Observe([&] {
     return MemberHeard{.id = envelope->from,
                        .source = origin.source,
                        .address = origin.claimed,
                        .on_stream = origin.on_stream};
   });
-  Dispatch(*std::move(envelope), origin, out);
-}
-
-bool Node::IsOfThisMachine(const Address& address) const {
-  if (address.IsLoopback() || address.ip == options_.address.ip) return true;
-  return std::binary_search(options_.local_addresses.begin(),
-                            options_.local_addresses.end(),
-                            Address{.ip = address.ip});
+  Dispatch(*std::move(envelope), origin);
 }
 
 // The sender is on another machine and says that it listens at a loopback
 // address. It can reach us, but what we sent to that address would reach a
 // process on our own machine.
 void Node::RefuseAddress(const Envelope& envelope, const Origin& origin) {
-  ++stats_.misadvertised;
-  Observe([&] {
+  ++core_.stats.misadvertised;
+  core_.Observe([&] {
     AddressRefused refused = {.id = envelope.from,
                               .address = origin.claimed,
                               .reported_by = envelope.from,
@@ -194,68 +188,72 @@ void Node::RefuseAddress(const Envelope& envelope, const Origin& origin) {
   });
 }
 
-void Node::Dispatch(Envelope envelope, const Origin& origin, Outbox& out) {
+void Node::Dispatch(Envelope envelope, const Origin& origin) {
   const NodeId from = envelope.from;
   const auto to_membership = [&](auto m) {
-    membership_.Receive(now_.slow, from, origin, std::move(m), out);
+    core_.membership.Receive(core_.now.slow, from, origin, std::move(m),
+                             core_.out);
   };
   const auto to_consensus = [&](auto m) {
-    membership_.NoteSpeaker(now_.slow, from, origin);
-    if (witness_.IsInDoubt(now_.slow)) return;  // as if it were lost (D5)
-    consensus_.Receive(now_.slow, from, std::move(m), out);
-    if (consensus_.has_lost_entries()) GiveUpOldId(origin);
+    core_.membership.NoteSpeaker(core_.now.slow, from, origin);
+    if (witness_.IsInDoubt(core_.now.slow)) return;  // as if it were lost (D5)
+    core_.consensus.Receive(core_.now.slow, from, std::move(m), core_.out);
+    if (core_.consensus.has_lost_entries()) GiveUpOldId(origin);
   };
   std::visit(
-      Overloaded{
-          [&](Ping&& m) { to_membership(std::move(m)); },
-          [&](PingRequest&& m) { to_membership(std::move(m)); },
-          [&](Ack&& m) { to_membership(std::move(m)); },
-          [&](Nack&& m) { to_membership(std::move(m)); },
-          [&](Gossip&& m) { to_membership(std::move(m)); },
-          [&](PushPull&& m) {
-            if (m.sought == identity_.cluster && phase_ == Phase::kMember) {
-              std::optional<PushPull> answer;
-              if (!m.is_reply) answer = AnswerVotes(m);
-              if (answer.has_value()) {
-                out.Send({.to = from, .message = *std::move(answer)});
-              }
-              HearSurvivor(from, m);
-              NoteFormerVoter(from, m);
-            } else {
-              to_membership(std::move(m));
-            }
-          },
-          [&](VoteRequest&& m) { to_consensus(std::move(m)); },
-          [&](VoteReply&& m) { to_consensus(std::move(m)); },
-          [&](Append&& m) {
-            to_consensus(std::move(m));
-            if (from == consensus_.leader())
-              roster_.Report(from, envelope.failing);
-          },
-          [&](AppendReply&& m) { to_consensus(std::move(m)); },
-          [&](SnapshotChunk&& m) { to_consensus(std::move(m)); },
-          [&](SnapshotReply&& m) { to_consensus(std::move(m)); },
-          [&](TimeoutNow&& m) { to_consensus(std::move(m)); },
-          [&](LeaveIntent&& m) { OnLeaveIntent(from, m, out); },
-          [&](LeaveReply&& m) {
-            // It may say that nobody stays: not if somebody has come since.
-            const auto arrival =
-                static_cast<uint64_t>(last_arrival_.nanoseconds());
-            if (m.asked_at >= arrival) to_consensus(std::move(m));
-          },
-          [&](Forward&& m) { OnForward(from, std::move(m), out); },
-          [&](Replies&& m) { OnReplies(from, m); },
-          [&](Redirect&& m) { OnRedirect(from, m); },
-          [&](BirthInvitation&& m) {
-            Outbox birth;
-            birth_.Receive(now_.slow, from, m, birth);
-            SayOnceRemembered(std::move(birth), out);
-          },
-          [&](BirthAcceptance&& m) { birth_.Receive(from, m); },
-          [&](ClusterMet&& m) { OnMergeMessage(from, origin, m, out); },
-          [&](MergeQuestion&& m) { OnMergeMessage(from, origin, m, out); },
-          [&](MergeAnswer&& m) { OnMergeMessage(from, origin, m, out); },
-          [&](ClusterEnded&& m) { OnMergeMessage(from, origin, m, out); }},
+      Overloaded{[&](Ping&& m) { to_membership(std::move(m)); },
+                 [&](PingRequest&& m) { to_membership(std::move(m)); },
+                 [&](Ack&& m) { to_membership(std::move(m)); },
+                 [&](Nack&& m) { to_membership(std::move(m)); },
+                 [&](Gossip&& m) { to_membership(std::move(m)); },
+                 [&](PushPull&& m) {
+                   if (m.sought == core_.identity.cluster &&
+                       core_.phase == Phase::kMember) {
+                     std::optional<PushPull> answer;
+                     if (!m.is_reply) answer = AnswerVotes(m);
+                     if (answer.has_value()) {
+                       core_.out.Send(
+                           {.to = from, .message = *std::move(answer)});
+                     }
+                     HearSurvivor(from, m);
+                     NoteFormerVoter(from, m);
+                   } else {
+                     to_membership(std::move(m));
+                   }
+                 },
+                 [&](VoteRequest&& m) { to_consensus(std::move(m)); },
+                 [&](VoteReply&& m) { to_consensus(std::move(m)); },
+                 [&](Append&& m) {
+                   to_consensus(std::move(m));
+                   if (from == core_.consensus.leader()) {
+                     core_.roster.Report(from, envelope.failing);
+                   }
+                 },
+                 [&](AppendReply&& m) { to_consensus(std::move(m)); },
+                 [&](SnapshotChunk&& m) { to_consensus(std::move(m)); },
+                 [&](SnapshotReply&& m) { to_consensus(std::move(m)); },
+                 [&](TimeoutNow&& m) { to_consensus(std::move(m)); },
+                 [&](LeaveIntent&& m) { OnLeaveIntent(from, m); },
+                 [&](LeaveReply&& m) {
+                   // It may say that nobody stays: not if somebody has come
+                   // since.
+                   const auto arrival =
+                       static_cast<uint64_t>(last_arrival_.nanoseconds());
+                   if (m.asked_at >= arrival) to_consensus(std::move(m));
+                 },
+                 [&](Forward&& m) { OnForward(from, std::move(m)); },
+                 [&](Replies&& m) { OnReplies(from, m); },
+                 [&](Redirect&& m) { OnRedirect(from, m); },
+                 [&](BirthInvitation&& m) {
+                   Outbox birth;
+                   birth_.Receive(core_.now.slow, from, m, birth);
+                   SayOnceRemembered(std::move(birth));
+                 },
+                 [&](BirthAcceptance&& m) { birth_.Receive(from, m); },
+                 [&](ClusterMet&& m) { OnMergeMessage(from, origin, m); },
+                 [&](MergeQuestion&& m) { OnMergeMessage(from, origin, m); },
+                 [&](MergeAnswer&& m) { OnMergeMessage(from, origin, m); },
+                 [&](ClusterEnded&& m) { OnMergeMessage(from, origin, m); }},
       std::move(envelope.message));
 }
 

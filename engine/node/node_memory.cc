@@ -1,17 +1,10 @@
 #include <algorithm>
+#include <cstddef>
 #include <iterator>
-#include <optional>
 #include <tuple>
-#include <utility>
-#include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/btree_set.h"
-#include "absl/strings/str_cat.h"
-#include "engine/base/check.h"
-#include "engine/birth/loss_proof.h"
-#include "engine/birth/survivors.h"
-#include "engine/birth/witness.h"
+#include "engine/consensus/quorum.h"
 #include "engine/locks/token_counter.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
@@ -41,34 +34,36 @@ constexpr size_t kVotesAskedMax = 32;
 // the save that acknowledges the first entry from which a grant may follow has
 // the memory with it.
 void Node::NoteMemory() {
-  if (phase_ == Phase::kLeft) return;
+  if (core_.phase == Phase::kLeft) return;
   const bool takes_part =
-      !identity_.cluster.IsNone() &&
-      (consensus_.commit() > LogIndex() || client_.has_session() ||
-       consensus_.log().HasMoreThanOpenings());
+      !core_.identity.cluster.IsNone() &&
+      (core_.consensus.commit() > LogIndex() || core_.client.has_session() ||
+       core_.consensus.log().HasMoreThanOpenings());
   bool has_news = false;
-  if (takes_part && (memory_.cluster != identity_.cluster ||
+  if (takes_part && (memory_.cluster != core_.identity.cluster ||
                      !memory_.remembers_cluster() || memory_.has_no_votes())) {
-    memory_.GoTo(identity_.cluster);
+    memory_.GoTo(core_.identity.cluster);
     has_news = true;
   }
   // Once it acknowledges entries a leader may make it a voter, and it may end
   // before it hears so.
-  const bool may_get_vote = !takes_part && consensus_.last_index() > LogIndex();
-  if (may_get_vote && memory_.NoteId(identity_.cluster, identity_.node)) {
+  const bool may_get_vote =
+      !takes_part && core_.consensus.last_index() > LogIndex();
+  if (may_get_vote && memory_.NoteId(core_.identity.cluster, core_.id())) {
     has_news = true;
   }
   if (NoteVotes()) has_news = true;
-  if (!options_.memory.has_value()) return;
-  if (client_.has_session() && memory_.tokens_told_to != identity_.cluster) {
-    memory_.tokens_told_to = identity_.cluster;
+  if (!core_.options.memory.has_value()) return;
+  if (core_.client.has_session() &&
+      memory_.tokens_told_to != core_.identity.cluster) {
+    memory_.tokens_told_to = core_.identity.cluster;
     has_news = true;
   }
   if (NoteTokens()) has_news = true;
   if (takes_part && peers_have_changed_ &&
-      (has_news || next_peers_ <= now_.slow)) {
+      (has_news || next_peers_ <= core_.now.slow)) {
     peers_have_changed_ = false;
-    next_peers_ = now_.slow + PeersInterval();
+    next_peers_ = core_.now.slow + PeersInterval();
     std::vector<Address> peers = PeersToRemember();
     if (!peers.empty() && peers != memory_.peers) {
       memory_.peers = std::move(peers);
@@ -77,7 +72,7 @@ void Node::NoteMemory() {
   }
   if (!has_news) return;
   memory_is_saved_ = false;
-  consensus_.RequestSave();
+  core_.consensus.RequestSave();
 }
 
 // Keeps the memory ahead of the tokens that this node hears of. True if it has
@@ -85,7 +80,7 @@ void Node::NoteMemory() {
 bool Node::NoteTokens() {
   const uint64_t remembered = memory_.tokens_seen.number();
   const uint64_t heard =
-      std::max(table_.last_token(), client_.tokens_seen()).number();
+      std::max(table_.last_token(), core_.client.tokens_seen()).number();
   const bool is_ahead = heard == 0 || heard + kTokensAhead / 2 <= remembered;
   const bool is_enough = is_ahead && tokens_seen_.number() <= remembered;
   if (is_enough || remembered >= limits::kTokenFloorMax) return false;
@@ -99,21 +94,22 @@ bool Node::NoteTokens() {
 // be saved before the node acknowledges what is in its log. An earlier process
 // may have seen a later term: what it has acknowledged counts.
 bool Node::NoteVotes() {
-  if (identity_.cluster.IsNone() || memory_.cluster != identity_.cluster) {
+  if (core_.identity.cluster.IsNone() ||
+      memory_.cluster != core_.identity.cluster) {
     return false;
   }
-  const bool has_new_id = memory_.votes.AddId(identity_.node);
-  const Configuration& configuration = consensus_.configuration();
+  const bool has_new_id = memory_.votes.AddId(core_.id());
+  const Configuration& configuration = core_.consensus.configuration();
   if (!configuration.voters.empty()) {
     memory_.session_ttl_max = configuration.session_ttl_max;
   }
   VotingRecord& votes = memory_.votes;
-  const Log& log = consensus_.log();
+  const Log& log = core_.consensus.log();
   const bool is_known =
       !votes.voters.empty() &&
       std::tuple(log.last_term(), log.configuration_index()) <=
           std::tuple(votes.last_term, votes.configured_at);
-  if (is_known || !configuration.Contains(identity_.node)) return has_new_id;
+  if (is_known || !configuration.Contains(core_.id())) return has_new_id;
   votes.last_term = log.last_term();
   votes.configured_at = log.configuration_index();
   votes.voters = IdsOf(configuration.voters);
@@ -125,12 +121,12 @@ bool Node::NoteVotes() {
 // Voters first: they stay. And this node, so that a copy of its memory on
 // another machine finds it.
 std::vector<Address> Node::PeersToRemember() const {
-  std::vector<Address> peers = {options_.address};
+  std::vector<Address> peers = {core_.options.address};
   for (const bool voters : {true, false}) {
-    for (const auto& [id, fact] : membership_.others()) {
+    for (const auto& [id, fact] : core_.membership.others()) {
       if (peers.size() == limits::kSeedsMax) break;
       if (fact.state <= MemberState::kSuspect &&
-          consensus_.IsVoter(id) == voters) {
+          core_.consensus.IsVoter(id) == voters) {
         peers.push_back(fact.address);
       }
     }
@@ -144,72 +140,75 @@ std::vector<Address> Node::PeersToRemember() const {
 // it; if no session is open, all its locks are free, and another may be founded
 // at any time.
 void Node::RememberLeaving() {
-  if (!options_.memory.has_value() || identity_.cluster.IsNone()) return;
-  if (farewell_.has_value()) {
-    RememberSuccessor(farewell_->ended);
+  if (!core_.options.memory.has_value() || core_.identity.cluster.IsNone()) {
+    return;
+  }
+  if (core_.ended.has_value()) {
+    RememberSuccessor(*core_.ended);
     // A disk may have its id: the next process is to go there, too.
-    if (identity_saved_) memory_.given_up_id = identity_.node;
-    consensus_.RequestSave();
+    if (identity_saved_) memory_.given_up_id = core_.id();
+    core_.consensus.RequestSave();
     return;
   }
   // A disk may have this id, also of one that has joined and taken no part yet:
   // its memory is of an earlier cluster, or of none.
   memory_.has_left = true;
-  memory_.votes.AddId(identity_.node);
-  if (memory_.cluster == identity_.cluster) {
-    const bool ends = consensus_.leads() && consensus_.HasAppliedAll() &&
-                      table_.session_count() == 0 && HasOnlyVote();
+  memory_.votes.AddId(core_.id());
+  if (memory_.cluster == core_.identity.cluster) {
+    const bool ends = core_.consensus.leads() &&
+                      core_.consensus.HasAppliedAll() &&
+                      table_.session_count() == 0 && core_.HasOnlyVote();
     // Before the quarantine is over there may be holders of the cluster before:
     // the next one has to wait for them, too.
-    const bool is_free = consensus_.TimeAt(now_.slow) >= table_.opens_at();
+    const bool is_free =
+        core_.consensus.TimeAt(core_.now.slow) >= table_.opens_at();
     memory_.is_over = ends && is_free;
     memory_.is_lost = ends && !is_free;
   }
   memory_is_saved_ = false;
-  consensus_.RequestSave();
+  core_.consensus.RequestSave();
 }
 
 // --- Copied directories ------------------------------------------------------
 
 // Without a memory nobody counts the starts.
 void Node::RestoreWitness(const SavedState& saved) {
-  if (!options_.memory.has_value()) return;
+  if (!core_.options.memory.has_value()) return;
   const uint64_t process = Witness::ProcessNumber(
-      memory_.starts, Random(options_.seed, "process").Next());
-  witness_ = Witness(process, consensus_.promised(), saved.witnessed);
-  const Configuration& configuration = consensus_.configuration();
+      memory_.starts, Random(core_.options.seed, "process").Next());
+  witness_ = Witness(process, core_.consensus.promised(), saved.witnessed);
+  const Configuration& configuration = core_.consensus.configuration();
   std::vector<Voter> others;
   absl::c_set_union(configuration.voters, configuration.outgoing,
                     std::back_inserter(others));
-  std::erase_if(others, [this](const Voter& voter) {
-    return voter.id == identity_.node;
-  });
+  std::erase_if(others,
+                [this](const Voter& voter) { return voter.id == core_.id(); });
   witness_.Await(std::move(others));
 }
 
 // In the first step: with many locks that is long after Create() read the
 // clock.
-void Node::AskWitnesses(Outbox& out) {
-  for (const Voter& voter :
-       witness_.TakeUnasked(now_.slow, options_.consensus.election_timeout)) {
-    membership_.Ask(voter.id, voter.address, out);
+void Node::AskWitnesses() {
+  for (const Voter& voter : witness_.TakeUnasked(
+           core_.now.slow, core_.options.consensus.election_timeout)) {
+    core_.membership.Ask(voter.id, voter.address, core_.out);
   }
 }
 
 // A directory that was copied, or restored from a backup, brings an id back
 // without all that was promised under it (D5).
-bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin,
-                             Outbox& out) {
+bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin) {
   const auto is_member = [this](NodeId id) {
-    return consensus_.IsVoter(id) || membership_.others().contains(id);
+    return core_.consensus.IsVoter(id) ||
+           core_.membership.others().contains(id);
   };
   switch (witness_.Hear(envelope, is_member)) {
     case Witness::Verdict::kCurrent:
       return true;
     case Witness::Verdict::kSenderIsOutdated:
-      ++stats_.misaddressed;
+      ++core_.stats.misaddressed;
       // The envelope of the answer tells it.
-      AnswerStranger(envelope.from, origin, PushPull{.is_reply = true}, out);
+      AnswerStranger(envelope.from, origin, PushPull{.is_reply = true});
       break;
     case Witness::Verdict::kReceiverIsOutdated:
       GiveUpOldId(origin);
@@ -224,10 +223,10 @@ void Node::GiveUpOldId(const Origin& origin) {
   memory_.ForgetVotes();
   StartOver(ClusterDissolved::Reason::kOldState, ClusterId(),
             origin.SourceListener());
-  if (!options_.memory.has_value()) return;
+  if (!core_.options.memory.has_value()) return;
   memory_.has_given_up = true;
   memory_is_saved_ = false;
-  consensus_.RequestSave();
+  core_.consensus.RequestSave();
 }
 
 // --- Lost clusters -----------------------------------------------------------
@@ -235,18 +234,18 @@ void Node::GiveUpOldId(const Origin& origin) {
 // This node may have agreed to a birth. It remembers so before it says so: the
 // others may begin that cluster without its knowledge, and cannot do without
 // its vote if they lose others (B8).
-void Node::SayOnceRemembered(Outbox birth, Outbox& out) {
+void Node::SayOnceRemembered(Outbox birth) {
   const ClusterId cluster = birth_.agreed_to();
   const bool is_new =
-      !cluster.IsNone() && memory_.AgreeToBirth(cluster, identity_.node,
-                                                HashFounders(FounderNames()));
-  if (is_new && options_.memory.has_value()) {
+      !cluster.IsNone() &&
+      memory_.AgreeToBirth(cluster, core_.id(), HashFounders(FounderNames()));
+  if (is_new && core_.options.memory.has_value()) {
     memory_is_saved_ = false;
-    consensus_.RequestSave();
+    core_.consensus.RequestSave();
   }
   for (Outgoing& outgoing : birth.sends) {
-    outgoing.after = consensus_.PendingSave();
-    out.Send(std::move(outgoing));
+    outgoing.after = core_.consensus.PendingSave();
+    core_.out.Send(std::move(outgoing));
   }
 }
 
@@ -256,11 +255,11 @@ LossProof Node::MakeLossProof(ClusterId cluster) const {
   std::vector<NodeId> ended;
   const VotingRecord* const votes = memory_.FindVotes(cluster);
   if (votes != nullptr) ended = votes->ids;
-  std::erase(ended, identity_.node);
+  std::erase(ended, core_.id());
   // A member has not ended itself.
   std::vector<std::string> founders;
-  if (phase_ == Phase::kSeeking) founders = FounderNames();
-  return LossProof(cluster, std::move(ended), options_.name,
+  if (core_.phase == Phase::kSeeking) founders = FounderNames();
+  return LossProof(cluster, std::move(ended), core_.options.name,
                    std::move(founders));
 }
 
@@ -275,13 +274,12 @@ void Node::CheckLoss() {
 
 // A member of the cluster that this node has been in knows no leader. It may
 // have to learn that too many voters have ended, or that a founder is here.
-void Node::TellVotes(const Envelope& envelope, const Origin& origin,
-                     Outbox& out) {
+void Node::TellVotes(const Envelope& envelope, const Origin& origin) {
   const VotingRecord* const past = FindPastVotes(envelope.cluster);
   const bool may_count = envelope.cluster == memory_.cluster ||
-                         past != nullptr || !options_.founders.empty();
+                         past != nullptr || !core_.options.founders.empty();
   if (!may_count || to_seek_.has_value()) return;
-  PushPull votes = membership_.IntroduceSelf();
+  PushPull votes = core_.membership.IntroduceSelf();
   votes.is_reply = true;  // to be noted, not answered
   // Not what a person has said of that cluster: it has members, which may find
   // a leader yet.
@@ -289,10 +287,10 @@ void Node::TellVotes(const Envelope& envelope, const Origin& origin,
     votes.sought = envelope.cluster;
     votes.votes = *past;
   }
-  out.Send({.to = envelope.from,
-            .address = origin.source,
-            .channel = Outgoing::Channel::kSameStream,
-            .message = std::move(votes)});
+  core_.out.Send({.to = envelope.from,
+                  .address = origin.source,
+                  .channel = Outgoing::Channel::kSameStream,
+                  .message = std::move(votes)});
 }
 
 // What this node knows of its votes in a cluster where it never votes again.
@@ -300,7 +298,7 @@ void Node::TellVotes(const Envelope& envelope, const Origin& origin,
 const VotingRecord* Node::FindPastVotes(ClusterId cluster) const {
   const VotingRecord* const votes = memory_.FindVotes(cluster);
   const bool has_ended = votes != nullptr && !votes->ids.empty() &&
-                         !absl::c_linear_search(votes->ids, identity_.node);
+                         !absl::c_linear_search(votes->ids, core_.id());
   return has_ended ? votes : nullptr;
 }
 
@@ -324,15 +322,15 @@ bool Node::TellPast(ClusterId cluster, PushPull& introduction) const {
 // The sender, which has no cluster, looks for one in which this node was
 // before. While it looks for that one, no founder can do without it.
 void Node::AnswerSeeker(const Envelope& envelope, const PushPull& list,
-                        const Origin& origin, Outbox& out) {
+                        const Origin& origin) {
   if (list.is_reply || to_seek_.has_value()) return;
-  PushPull votes = membership_.IntroduceSelf();
+  PushPull votes = core_.membership.IntroduceSelf();
   votes.is_reply = true;  // to be noted, not answered
   if (!TellPast(list.sought, votes)) return;
-  out.Send({.to = envelope.from,
-            .address = origin.source,
-            .channel = Outgoing::Channel::kSameStream,
-            .message = std::move(votes)});
+  core_.out.Send({.to = envelope.from,
+                  .address = origin.source,
+                  .channel = Outgoing::Channel::kSameStream,
+                  .message = std::move(votes)});
 }
 
 // What this member knows of the votes in its cluster, with the ids under which
@@ -343,17 +341,17 @@ PushPull Node::FormerVotes() const {
       .token_base =
           std::min(FindTokensSeen(), FencingToken(limits::kTokenFloorMax)),
       .is_led = introduced_as_led_,
-      .sought = identity_.cluster};
-  const VotingRecord* const known = memory_.FindVotes(identity_.cluster);
+      .sought = core_.identity.cluster};
+  const VotingRecord* const known = memory_.FindVotes(core_.identity.cluster);
   if (known != nullptr) former.votes = *known;
-  std::erase(former.votes.ids, identity_.node);
+  std::erase(former.votes.ids, core_.id());
   return former;
 }
 
 // FormerVotes(), if they may count for one that has told what it knows itself.
 // A process may not know that it had a vote.
 std::optional<PushPull> Node::AnswerVotes(const PushPull& told) const {
-  if (phase_ != Phase::kMember || told.sought != identity_.cluster) {
+  if (core_.phase != Phase::kMember || told.sought != core_.identity.cluster) {
     return std::nullopt;
   }
   PushPull former = FormerVotes();
@@ -372,25 +370,28 @@ std::optional<PushPull> Node::AnswerVotes(const PushPull& told) const {
 // The next processes of voters that have ended may be members again: then
 // nobody looks for this cluster, and it has no leader. So a member that has
 // lost its majority asks the others whether they have voted before.
-void Node::AskForFormerVotes(Outbox& out) {
+void Node::AskForFormerVotes() {
   // It was reported in an earlier step. One without a vote may not know who
   // votes, but that nobody leads.
   const std::optional<SlowInstant> lost = majority_.lost_since();
-  const bool has_lost =
-      lost.has_value() ? *lost != now_.slow : MayRecover() && !MayBeLed();
-  if (!has_lost || next_votes_asked_ > now_.slow || phase_ != Phase::kMember) {
+  const bool has_lost = lost.has_value() ? *lost != core_.now.slow
+                                         : core_.MayRecover() && !MayBeLed();
+  if (!has_lost || next_votes_asked_ > core_.now.slow ||
+      core_.phase != Phase::kMember) {
     return;
   }
-  next_votes_asked_ = now_.slow + VotesInterval();
+  next_votes_asked_ = core_.now.slow + VotesInterval();
   const PushPull own = FormerVotes();
   PushPull question = own;
   question.is_reply = false;
-  const auto& others = membership_.others();
+  const auto& others = core_.membership.others();
   absl::btree_set<NodeId> asked;
   // Founders that may recover have to hear of each other again and again (B14).
   for (const auto& [id, fact] : others) {
-    if (!MayRecover()) break;
-    if (absl::c_linear_search(options_.founders, fact.name)) asked.insert(id);
+    if (!core_.MayRecover()) break;
+    if (absl::c_linear_search(core_.options.founders, fact.name)) {
+      asked.insert(id);
+    }
   }
   // The others in turn: there may be many.
   auto next = others.upper_bound(votes_asked_of_);
@@ -401,10 +402,10 @@ void Node::AskForFormerVotes(Outbox& out) {
   }
   for (const NodeId& id : asked) {
     if (others.at(id).state > MemberState::kSuspect) continue;
-    out.Send({.to = id, .message = question});
+    core_.out.Send({.to = id, .message = question});
   }
   // Itself, too.
-  NoteFormerVoter(identity_.node, own);
+  NoteFormerVoter(core_.id(), own);
 }
 
 // A process that was in this cluster has lost its log. If so many voters have
@@ -412,19 +413,22 @@ void Node::AskForFormerVotes(Outbox& out) {
 // cluster. To the others that is a crash, which is safe at any time; and it
 // completes the proof that the cluster is lost.
 void Node::NoteFormerVoter(NodeId from, const PushPull& list) {
-  if (phase_ != Phase::kMember) return;
+  if (core_.phase != Phase::kMember) return;
   loss_proof_.Observe(from, /*name=*/"", list);
   // A person may have said so at another node, and be wrong: a short election
   // is no loss. Without the log a node does not know who votes.
   const bool has_no_leader = majority_.is_watching()
                                  ? majority_.lost_since().has_value()
                                  : !MayBeLed();
-  const bool has_ended = list.ended == identity_.cluster && has_no_leader;
+  const bool has_ended = list.ended == core_.identity.cluster && has_no_leader;
   // Not by what it remembers of its votes: if it came back and has none, others
   // vote by now.
-  const bool is_hopeless = loss_proof_.IsHopeless(consensus_.configuration());
+  const bool is_hopeless =
+      loss_proof_.IsHopeless(core_.consensus.configuration());
   if (!has_ended && !is_hopeless) return;
-  if (!leader().IsNone() || memory_.cluster != identity_.cluster) return;
+  if (!core_.leader().IsNone() || memory_.cluster != core_.identity.cluster) {
+    return;
+  }
   StartOver(ClusterDissolved::Reason::kVotersLost, ClusterId(), Address());
   if (has_ended) NoteEnd(memory_.cluster, list.is_lost);
   GiveWayToFounder(from, list);
@@ -438,19 +442,19 @@ void Node::HearSurvivor(NodeId from, const PushPull& list) {
   // One without a cluster introduces itself.
   const MemberFact* const seeker = list.Find(from);
   if (seeker != nullptr) {
-    survivors_.Hear(now_.slow, seeker->name, Survivors::State::kSeeks);
+    survivors_.Hear(core_.now.slow, seeker->name, Survivors::State::kSeeks);
     return;
   }
-  const auto member = membership_.others().find(from);
-  if (member == membership_.others().end()) return;
-  survivors_.Hear(now_.slow, member->second.name, Survivors::State::kLost);
+  const auto member = core_.membership.others().find(from);
+  if (member == core_.membership.others().end()) return;
+  survivors_.Hear(core_.now.slow, member->second.name, Survivors::State::kLost);
 }
 
 // Most founders may replace a cluster that has lost its majority (B14).
 void Node::RecoverWithoutOrder() {
-  if (!MayRecover()) return;
+  if (!core_.MayRecover()) return;
   Survivors::State state = Survivors::State::kFine;
-  if (phase_ == Phase::kSeeking) {
+  if (core_.phase == Phase::kSeeking) {
     // Unless it was told to, or has not yet saved that it gave its votes up.
     // One that remembers nothing has to hear that there was a cluster.
     const bool was_one = !memory_.cluster.IsNone() || birth_.hears_of_loss();
@@ -460,7 +464,7 @@ void Node::RecoverWithoutOrder() {
   } else if (FindRecovery() == Recovery::kPossible) {
     state = Survivors::State::kLost;
   }
-  if (!survivors_.Update(now_.slow, state)) return;
+  if (!survivors_.Update(core_.now.slow, state)) return;
   if (state == Survivors::State::kLost) {
     StartOver(ClusterDissolved::Reason::kRecovers, ClusterId(), Address());
     return;

@@ -1,5 +1,4 @@
-#include <optional>
-#include <utility>
+#include <cstddef>
 #include <variant>
 
 #include "absl/algorithm/container.h"
@@ -40,99 +39,97 @@ ClusterId ReceiverOf(const MergeAnswer& answer) { return answer.guest; }
 // --- Meeting -----------------------------------------------------------------
 
 // A member of another cluster with a leader has answered to this node's id.
-void Node::MeetLedCluster(const Envelope& envelope, const Origin& origin,
-                          Outbox& out) {
+void Node::MeetLedCluster(const Envelope& envelope, const Origin& origin) {
   const Address address = ListenerOf(origin);
   NoteContact(envelope.cluster,
-              {.id = envelope.from, .address = address, .met = now_.slow});
-  if (consensus_.leads()) {
-    AskToMerge(envelope.cluster, out);
-  } else if (!leader().IsNone()) {
-    out.Send({.to = leader(),
-              .message =
-                  ClusterMet{.cluster = envelope.cluster, .address = address}});
+              {.id = envelope.from, .address = address, .met = core_.now.slow});
+  if (core_.consensus.leads()) {
+    AskToMerge(envelope.cluster);
+  } else if (!core_.leader().IsNone()) {
+    core_.out.Send({.to = core_.leader(),
+                    .message = ClusterMet{.cluster = envelope.cluster,
+                                          .address = address}});
   }
 }
 
 void Node::NoteContact(ClusterId cluster, const Merge::Contact& contact) {
   if (!merge_.NoteMet(cluster, contact)) return;
-  const bool merges = options_.on_split == OnSplit::kMerge;
-  Note([&] {
+  const bool merges = core_.options.on_split == OnSplit::kMerge;
+  core_.Note([&] {
     return absl::StrCat("cluster ", cluster.ToShortString(),
                         " has a leader, too -> ",
                         merges ? "the smaller one ends" : "tell people");
   });
-  Observe([&] {
-    return SplitFound{.ours = identity_.cluster,
+  core_.Observe([&] {
+    return SplitFound{.ours = core_.identity.cluster,
                       .other = cluster,
                       .address = contact.address,
                       .merges = merges};
   });
 }
 
-void Node::OnClusterMet(NodeId from, const ClusterMet& met, Outbox& out) {
+void Node::OnClusterMet(NodeId from, const ClusterMet& met) {
   const bool is_another = !met.cluster.IsNone() &&
-                          met.cluster != identity_.cluster &&
+                          met.cluster != core_.identity.cluster &&
                           !HasSeenEnd(met.cluster);
-  if (!consensus_.leads() || !is_another) return;
+  if (!core_.consensus.leads() || !is_another) return;
   NoteContact(met.cluster, {.id = from,
                             .is_of_ours = true,
                             .address = met.address,
-                            .met = now_.slow});
-  AskToMerge(met.cluster, out);
+                            .met = core_.now.slow});
+  AskToMerge(met.cluster);
 }
 
 // --- Carrying ----------------------------------------------------------------
 
 void Node::OnMergeMessage(NodeId from, const Origin& origin,
-                          const MergeMessage& message, Outbox& out) {
-  std::visit(
-      Overloaded{
-          [&](const ClusterMet& m) { OnClusterMet(from, m, out); },
-          [&](const ClusterEnded& m) { OnClusterEnded(from, origin, m, out); },
-          [&](const auto& words) { Carry(from, words, out); }},
-      message);
+                          const MergeMessage& message) {
+  std::visit(Overloaded{[&](const ClusterMet& m) { OnClusterMet(from, m); },
+                        [&](const ClusterEnded& m) {
+                          OnClusterEnded(from, origin, m);
+                        },
+                        [&](const auto& words) { Carry(from, words); }},
+             message);
 }
 
 // From a member that has met the sender's cluster, to this node as leader; or
 // from our leader, to be handed over to those whom this node has met.
 template <typename Words>
-void Node::Carry(NodeId from, const Words& words, Outbox& out) {
-  if (ReceiverOf(words) == identity_.cluster) {
-    if (!consensus_.leads() || HasSeenEnd(SenderOf(words))) return;
+void Node::Carry(NodeId from, const Words& words) {
+  if (ReceiverOf(words) == core_.identity.cluster) {
+    if (!core_.consensus.leads() || HasSeenEnd(SenderOf(words))) return;
     NoteContact(SenderOf(words),
-                {.id = from, .is_of_ours = true, .met = now_.slow});
+                {.id = from, .is_of_ours = true, .met = core_.now.slow});
     Decide(words);
     return;
   }
   const Merge::Contact* const contact = merge_.Find(ReceiverOf(words));
-  const bool may_carry = SenderOf(words) == identity_.cluster &&
+  const bool may_carry = SenderOf(words) == core_.identity.cluster &&
                          contact != nullptr && !contact->is_of_ours;
-  if (may_carry) SendAcross(ReceiverOf(words), words, out);
+  if (may_carry) SendAcross(ReceiverOf(words), words);
 }
 
 // Takes in what the leader of another cluster says, from a member of that.
 // False if the message is something else.
-bool Node::TakeFromOtherLeader(const Envelope& envelope, const Origin& origin,
-                               Outbox& out) {
+bool Node::TakeFromOtherLeader(const Envelope& envelope, const Origin& origin) {
   const auto take = [&](const auto& words) {
-    const bool is_for_us = envelope.to == identity_.node && origin.on_stream &&
+    const bool is_for_us = envelope.to == core_.id() && origin.on_stream &&
                            SenderOf(words) == envelope.cluster &&
-                           ReceiverOf(words) == identity_.cluster &&
+                           ReceiverOf(words) == core_.identity.cluster &&
                            !HasSeenEnd(envelope.cluster);
     if (!is_for_us) {
-      ++stats_.strangers;
+      ++core_.stats.strangers;
       return;
     }
     // It knows our id: so it has met this node, though its introduction may not
     // have come.
-    NoteContact(
-        envelope.cluster,
-        {.id = envelope.from, .address = ListenerOf(origin), .met = now_.slow});
-    if (consensus_.leads()) {
+    NoteContact(envelope.cluster, {.id = envelope.from,
+                                   .address = ListenerOf(origin),
+                                   .met = core_.now.slow});
+    if (core_.consensus.leads()) {
       Decide(words);
-    } else if (!leader().IsNone()) {
-      out.Send({.to = leader(), .message = words});
+    } else if (!core_.leader().IsNone()) {
+      core_.out.Send({.to = core_.leader(), .message = words});
     }
   };
   if (const auto* question = std::get_if<MergeQuestion>(&envelope.message)) {
@@ -146,47 +143,49 @@ bool Node::TakeFromOtherLeader(const Envelope& envelope, const Origin& origin,
   return false;
 }
 
-void Node::SendAcross(ClusterId cluster, Message message, Outbox& out) {
+void Node::SendAcross(ClusterId cluster, Message message) {
   const Merge::Contact* const contact = merge_.Find(cluster);
   if (contact == nullptr) return;
-  out.Send({.to = contact->id,
-            .address = contact->is_of_ours ? Address() : contact->address,
-            .message = std::move(message)});
+  core_.out.Send({.to = contact->id,
+                  .address = contact->is_of_ours ? Address() : contact->address,
+                  .message = std::move(message)});
 }
 
 // --- Deciding ----------------------------------------------------------------
 
 // Whether this node speaks for its cluster.
 bool Node::MayMerge() const {
-  return phase_ == Phase::kMember && options_.on_split == OnSplit::kMerge &&
-         consensus_.HasCommittedInTerm() && consensus_.HasAppliedAll() &&
-         !farewell_.has_value() && !table_.succession().end.has_value();
+  return core_.phase == Phase::kMember &&
+         core_.options.on_split == OnSplit::kMerge &&
+         core_.consensus.HasCommittedInTerm() &&
+         core_.consensus.HasAppliedAll() && !core_.ended.has_value() &&
+         !table_.succession().end.has_value();
 }
 
 Merge::Standing Node::FindStanding() const {
-  return {.cluster = identity_.cluster,
-          .voters = consensus_.configuration().voters.size(),
+  return {.cluster = core_.identity.cluster,
+          .voters = core_.consensus.configuration().voters.size(),
           .welcome = table_.succession().welcome,
           .last_token = table_.last_token()};
 }
 
-void Node::AskToMerge(ClusterId host, Outbox& out) {
+void Node::AskToMerge(ClusterId host) {
   if (!MayMerge()) return;
   const std::optional<MergeQuestion> question =
-      merge_.Ask(now_.slow, FindStanding(), host, random_.Next());
-  if (question.has_value()) SendAcross(host, *question, out);
+      merge_.Ask(core_.now.slow, FindStanding(), host, core_.random.Next());
+  if (question.has_value()) SendAcross(host, *question);
 }
 
 void Node::Decide(const MergeQuestion& question) {
   if (!MayMerge()) return;
   const Merge::Standing ours = FindStanding();
   if (question.welcome > ours.welcome + Merge::kWelcomeJumpMax) {
-    ++stats_.implausible;
+    ++core_.stats.implausible;
     return;
   }
   const std::optional<WelcomeCluster> welcome = merge_.Receive(ours, question);
   if (!welcome.has_value()) return;
-  Note([&] {
+  core_.Note([&] {
     return absl::StrCat("cluster ", question.guest.ToShortString(), " has ",
                         question.voters, " voters, ours ", ours.voters,
                         " -> it may end for ours");
@@ -195,15 +194,15 @@ void Node::Decide(const MergeQuestion& question) {
 }
 
 void Node::Decide(const MergeAnswer& answer) {
-  if (!merge_.HasAsked(now_.slow, answer)) {
-    ++stats_.unasked;
+  if (!merge_.HasAsked(core_.now.slow, answer)) {
+    ++core_.stats.unasked;
     return;
   }
   if (!MayMerge()) return;
   const Merge::Standing ours = FindStanding();
   const std::optional<EndCluster> end = merge_.Receive(ours, answer);
   if (!end.has_value()) return;
-  Note([&] {
+  core_.Note([&] {
     return absl::StrCat("cluster ", answer.host.ToShortString(), " has ",
                         answer.voters, " voters, ours ", ours.voters,
                         " -> ours ends for it");
@@ -213,23 +212,23 @@ void Node::Decide(const MergeAnswer& answer) {
 
 // After entries were applied: answers the guests that are welcome now, and goes
 // over to another cluster if this one has ended for it.
-void Node::SettleMerge(Outbox& out) {
+void Node::SettleMerge() {
   if (merge_.has_met_any()) {
-    for (const ClusterId& gone : merge_.TakeGone(now_.slow)) {
-      Observe([&] { return SplitOver{gone}; });
+    for (const ClusterId& gone : merge_.TakeGone(core_.now.slow)) {
+      core_.Observe([&] { return SplitOver{gone}; });
     }
   }
-  if (!consensus_.leads()) {
+  if (!core_.consensus.leads()) {
     merge_.StopLeading();
   } else if (merge_.has_guests() && MayMerge()) {
     for (const MergeAnswer& answer : merge_.TakeAnswers(FindStanding())) {
-      SendAcross(answer.guest, answer, out);
+      SendAcross(answer.guest, answer);
     }
   }
-  if (farewell_.has_value()) {
-    FireFarewell(out);
+  if (core_.ended.has_value()) {
+    FireFarewell();
   } else if (table_.succession().end.has_value()) {
-    BeginFarewell(*table_.succession().end, out);
+    BeginFarewell(*table_.succession().end);
   }
 }
 
@@ -238,93 +237,95 @@ void Node::SettleMerge(Outbox& out) {
 // This node has applied the end of its cluster. All callers of the cluster have
 // lost their locks: nobody waits, but for the leader. If it went before the
 // others know, they would be left without a majority.
-void Node::BeginFarewell(const EndCluster& end, Outbox& out) {
-  farewell_ = Farewell{.ended = {.successor = end.successor,
-                                 .address = end.address,
-                                 .last_token = table_.last_token()},
-                       .until = now_.slow};
-  if (!consensus_.leads()) {
-    if (!leader().IsNone()) {
-      out.Send({.to = leader(), .message = farewell_->ended});
+void Node::BeginFarewell(const EndCluster& end) {
+  core_.ended = {.successor = end.successor,
+                 .address = end.address,
+                 .last_token = table_.last_token()};
+  farewell_.until = core_.now.slow;
+  if (!core_.consensus.leads()) {
+    if (!core_.leader().IsNone()) {
+      core_.out.Send({.to = core_.leader(), .message = *core_.ended});
     }
-    FireFarewell(out);
+    FireFarewell();
     return;
   }
-  farewell_->until = now_.slow + FarewellMax();
-  for (const auto& [id, fact] : membership_.others()) {
-    if (fact.state == MemberState::kAlive) farewell_->untold.insert(id);
+  farewell_.until = core_.now.slow + FarewellMax();
+  for (const auto& [id, fact] : core_.membership.others()) {
+    if (fact.state == MemberState::kAlive) farewell_.untold.insert(id);
   }
   // It goes in a later step at the earliest, so that the entry that ended the
   // cluster is seen committed by whoever watches.
-  TellMembers(out);
+  TellMembers();
 }
 
-void Node::TellMembers(Outbox& out) {
-  farewell_->next_telling = now_.slow + TellingInterval();
-  for (const NodeId& member : farewell_->untold) {
-    out.Send({.to = member, .message = farewell_->ended});
+void Node::TellMembers() {
+  farewell_.next_telling = core_.now.slow + TellingInterval();
+  for (const NodeId& member : farewell_.untold) {
+    core_.out.Send({.to = member, .message = *core_.ended});
   }
 }
 
-void Node::FireFarewell(Outbox& out) {
-  const auto& members = membership_.others();
-  absl::erase_if(farewell_->untold, [&](const NodeId& id) {
+void Node::FireFarewell() {
+  const auto& members = core_.membership.others();
+  absl::erase_if(farewell_.untold, [&](const NodeId& id) {
     const auto member = members.find(id);
     return member == members.end() ||
            member->second.state >= MemberState::kFailed;
   });
-  if (farewell_->untold.empty() || farewell_->until <= now_.slow) {
-    if (phase_ == Phase::kMember) {
+  if (farewell_.untold.empty() || farewell_.until <= core_.now.slow) {
+    if (core_.phase == Phase::kMember) {
       GoOver();
     } else {
-      leave_by_ = now_.slow;  // there is nothing left to give up
+      // There is nothing left to give up.
+      leave_by_ = core_.now.slow;
     }
-  } else if (farewell_->next_telling <= now_.slow) {
-    TellMembers(out);
+  } else if (farewell_.next_telling <= core_.now.slow) {
+    TellMembers();
   }
 }
 
 // From a member that has applied the end, or was told of it. Whoever is told
 // says so, and then goes.
 void Node::OnClusterEnded(NodeId from, const Origin& origin,
-                          const ClusterEnded& ended, Outbox& out) {
-  if (farewell_.has_value()) {
-    farewell_->untold.erase(from);
+                          const ClusterEnded& ended) {
+  if (core_.ended.has_value()) {
+    farewell_.untold.erase(from);
     return;
   }
   // Strangers may know the ids of members, but do not have their addresses.
-  const auto member = membership_.others().find(from);
+  const auto member = core_.membership.others().find(from);
   const bool is_itself = origin.on_stream &&
-                         member != membership_.others().end() &&
+                         member != core_.membership.others().end() &&
                          member->second.address == ListenerOf(origin);
   // Everybody may become a member. Only leaders say so, and they are voters; a
   // member without the log knows none.
-  const bool may_say = consensus_.configuration().voters.empty() ||
-                       consensus_.IsVoter(from) || from == leader();
+  const bool may_say = core_.consensus.configuration().voters.empty() ||
+                       core_.consensus.IsVoter(from) || from == core_.leader();
   if (!is_itself || !may_say || ended.successor.IsNone()) {
-    ++stats_.unasked;
+    ++core_.stats.unasked;
     return;
   }
   // A leader has it from its own log.
-  if (consensus_.leads()) return;
-  out.Send({.to = from, .message = ended});
-  farewell_ = Farewell{.ended = ended, .until = now_.slow};
+  if (core_.consensus.leads()) return;
+  core_.out.Send({.to = from, .message = ended});
+  core_.ended = ended;
+  farewell_.until = core_.now.slow;
 }
 
 // Starts over and looks for the cluster for which this one has ended.
 void Node::GoOver() {
-  const ClusterEnded ended = farewell_->ended;
+  const ClusterEnded ended = *core_.ended;
   if (ends_seen_.size() == kEndsSeenMax) ends_seen_.erase(ends_seen_.begin());
-  ends_seen_.push_back(identity_.cluster);
+  ends_seen_.push_back(core_.identity.cluster);
   RememberSuccessor(ended);
   StartOver(ClusterDissolved::Reason::kAgreed, ended.successor, ended.address);
-  if (!memory_is_saved_) consensus_.RequestSave();
+  if (!memory_is_saved_) core_.consensus.RequestSave();
 }
 
 // A process that keeps a memory founds no cluster from here on: there is the
 // successor.
 void Node::RememberSuccessor(const ClusterEnded& ended) {
-  if (!options_.memory.has_value()) return;
+  if (!core_.options.memory.has_value()) return;
   memory_.GoTo(ended.successor);
   memory_.tokens_told_to = ClusterId();
   if (!ended.address.IsNone()) {

@@ -1,15 +1,8 @@
 #include <cstddef>
-#include <optional>
-#include <utility>
 #include <variant>
-#include <vector>
 
-#include "absl/status/statusor.h"
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/time.h"
-#include "engine/locks/lock_table.h"
-#include "engine/locks/lock_table_decoder.h"
 #include "engine/node/node.h"
 #include "engine/wire/codec.h"
 
@@ -25,20 +18,20 @@ constexpr absl::Duration PauseBetweenSlices() { return absl::Milliseconds(1); }
 
 }  // namespace
 
-void Node::TakeSnapshot(Outbox& out) {
-  const Snapshot* const snapshot = consensus_.arrived_snapshot();
+void Node::TakeSnapshot() {
+  const Snapshot* const snapshot = core_.consensus.arrived_snapshot();
   if (snapshot == nullptr) return DropDecoder();
   if (!decoder_.has_value()) {
     decoder_.emplace(snapshot->table);
-  } else if (now_.slow < next_slice_) {
+  } else if (core_.now.slow < next_slice_) {
     return;
   }
   const size_t enough =
-      decoder_->decoded() + options_.consensus.portions.locks_per_slice;
+      decoder_->decoded() + core_.options.consensus.portions.locks_per_slice;
   absl::StatusOr<bool> has_more = true;
   while (has_more.ok() && *has_more) {
     if (decoder_->decoded() >= enough) {
-      next_slice_ = now_.slow + PauseBetweenSlices();
+      next_slice_ = core_.now.slow + PauseBetweenSlices();
       return;
     }
     has_more = decoder_->DecodeMore();
@@ -49,54 +42,55 @@ void Node::TakeSnapshot(Outbox& out) {
       has_more.ok() ? table.CheckEnd(snapshot->index, snapshot->time)
                     : has_more.status();
   if (!status.ok()) {
-    Note([&] {
+    core_.Note([&] {
       return absl::StrCat("snapshot does not decode: ", status.message());
     });
-    consensus_.RejectSnapshot();
+    core_.consensus.RejectSnapshot();
     DropTable(std::move(table));
     return;
   }
   ReplaceTable(std::move(table));
-  consensus_.InstallSnapshot(now_.slow, out);
-  if (consensus_.WasKicked(identity_.node)) NoteKicked();
+  core_.consensus.InstallSnapshot(core_.now.slow, core_.out);
+  if (core_.consensus.WasKicked(core_.id())) NoteKicked();
 }
 
 // Applies committed entries to the table. Only the leader sends the replies.
 // After a restart all that the log has may be committed at once, and a leader's
 // messages would wait for it: the rest follows in the next turns.
 void Node::ApplyCommitted() {
-  while (const Entry* entry = consensus_.NextCommitted()) {
-    if (applied_in_turn_ >= options_.consensus.portions.commands_per_turn) {
-      return GoOnNextTurn();
+  while (const Entry* entry = core_.consensus.NextCommitted()) {
+    if (core_.turn.applied >=
+        core_.options.consensus.portions.commands_per_turn) {
+      return core_.GoOnNextTurn();
     }
-    const LogIndex index = consensus_.applied().Next();
+    const LogIndex index = core_.consensus.applied().Next();
     if (entry->kind == EntryKind::kCommands) {
       // An entry that does not decode has no effect on any node.
       absl::StatusOr<std::vector<LockCommand>> commands =
           DecodeCommands(entry->payload.view());
       if (!commands.ok()) {
-        ++stats_.undecodable;
+        ++core_.stats.undecodable;
         commands = std::vector<LockCommand>();
       }
       std::vector<Reply> replies;
-      if (consensus_.leads()) {
+      if (core_.consensus.leads()) {
         replies = table_.Apply(index, entry->time, *commands, &history_);
       } else {
         table_.ApplyWithoutReplies(index, entry->time, *commands, &history_);
       }
-      applied_in_turn_ += table_.last_work();
+      core_.turn.applied += table_.last_work();
       // A new cluster enables its features before its first grant.
       if (!commands->empty() &&
           std::holds_alternative<BeginTerm>(commands->front()) &&
-          options_.features != consensus_.configuration().features) {
-        next_voter_review_ = now_.slow;
+          core_.options.features != core_.consensus.configuration().features) {
+        next_voter_review_ = core_.now.slow;
       }
-      consensus_.AdvanceApplied();
+      core_.consensus.AdvanceApplied();
       Deliver(std::move(replies));
     } else {
-      consensus_.AdvanceApplied();
-      next_voter_review_ = now_.slow;
-      if (consensus_.WasKicked(identity_.node)) NoteKicked();
+      core_.consensus.AdvanceApplied();
+      next_voter_review_ = core_.now.slow;
+      if (core_.consensus.WasKicked(core_.id())) NoteKicked();
     }
   }
 }
@@ -106,18 +100,19 @@ void Node::ApplyCommitted() {
 void Node::FireSnapshot() {
   if (!table_.is_encoding()) {
     const bool is_wanted =
-        consensus_.wants_snapshot() || consensus_.wants_compaction();
-    if (!is_wanted || consensus_.applied() == LogIndex()) return;
+        core_.consensus.wants_snapshot() || core_.consensus.wants_compaction();
+    if (!is_wanted || core_.consensus.applied() == LogIndex()) return;
     table_.StartEncoding();
-    encoded_at_ = consensus_.applied();
-  } else if (now_.slow < next_slice_) {
+    encoded_at_ = core_.consensus.applied();
+  } else if (core_.now.slow < next_slice_) {
     return;
   }
-  next_slice_ = now_.slow + PauseBetweenSlices();
+  next_slice_ = core_.now.slow + PauseBetweenSlices();
   std::optional<absl::Cord> table =
-      table_.EncodeMore(options_.consensus.portions.locks_per_slice);
+      table_.EncodeMore(core_.options.consensus.portions.locks_per_slice);
   if (table.has_value()) {
-    consensus_.StoreSnapshot(now_.slow, encoded_at_, *std::move(table));
+    core_.consensus.StoreSnapshot(core_.now.slow, encoded_at_,
+                                  *std::move(table));
   }
 }
 
@@ -129,13 +124,13 @@ void Node::ReplaceTable(LockTable table) {
 
 // A snapshot has no events.
 void Node::RestartHistory() {
-  history_ =
-      LockHistory(options_.consensus.portions.events_kept, table_.applied());
+  history_ = LockHistory(core_.options.consensus.portions.events_kept,
+                         table_.applied());
   watches_ = Watches();
 }
 
 void Node::DropTable(LockTable table) {
-  if (old_tables_.empty()) next_slice_ = now_.slow;
+  if (old_tables_.empty()) next_slice_ = core_.now.slow;
   old_tables_.push_back(std::move(table));
 }
 
@@ -147,18 +142,18 @@ void Node::DropDecoder() {
 
 // In slices, too, while there are no others.
 void Node::DestroyOldTables() {
-  if (old_tables_.empty() || now_.slow < next_slice_) return;
+  if (old_tables_.empty() || core_.now.slow < next_slice_) return;
   if (old_tables_.back().DestroyMore(
-          options_.consensus.portions.locks_per_slice)) {
+          core_.options.consensus.portions.locks_per_slice)) {
     old_tables_.pop_back();
   }
-  if (!old_tables_.empty()) next_slice_ = now_.slow + PauseBetweenSlices();
+  if (!old_tables_.empty()) next_slice_ = core_.now.slow + PauseBetweenSlices();
 }
 
 void Node::Deliver(std::vector<Reply> replies) {
   for (Reply& reply : replies) {
-    if (reply.session.node == identity_.node) {
-      client_.Receive(now_.fast, reply);
+    if (reply.session.node == core_.id()) {
+      core_.client.Receive(core_.now.fast, reply);
     } else {
       replies_[reply.session.node].replies.push_back(std::move(reply));
     }

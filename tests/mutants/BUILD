@@ -70,6 +70,10 @@ mutants(
                 "vote_sent_before_its_save",
             ],
             "//engine/consensus:log.cc": ["truncated_configuration_stays"],
+            "//engine/consensus:voters.cc": [
+                "application_votes_beside_agents",
+                "diskless_member_votes_among_disks",
+            ],
             "//engine/locks:lock.cc": [
                 "bytes_of_waiters_not_given_back",
                 "last_come_first_served",
@@ -120,7 +124,6 @@ mutants(
             ],
             "//engine/node:node.cc": [
                 "identity_saved_without_its_cluster",
-                "moved_voter_sought_where_it_was",
                 "session_announced_with_answers_alone",
                 "sessions_numbered_again_after_a_restart",
             ],
@@ -128,10 +131,7 @@ mutants(
                 "new_id_without_its_mark",
                 "same_name_after_starting_over",
             ],
-            "//engine/consensus:voters.cc": [
-                "application_votes_beside_agents",
-                "diskless_member_votes_among_disks",
-            ],
+            "//engine/node:node_core.cc": ["moved_voter_sought_where_it_was"],
             "//engine/node:node_duties.cc": [
                 "dead_voter_keeps_its_vote",
                 "goodbye_before_it_is_saved",
@@ -361,8 +361,8 @@ mutants(
         },
         "//tests/engine/node:leave_test": {
             "//engine/consensus:consensus_leaving.cc": ["only_whom_the_leader_knows_is_asked"],
+            "//engine/node:node_core.cc": ["cluster_over_while_others_vote"],
             "//engine/node:node_duties.cc": [
-                "cluster_over_while_others_vote",
                 "leader_leaves_nobody_by_hearsay",
                 "leader_pauses_without_an_heir",
                 "pause_gives_up_the_vote",
@@ -398,10 +398,8 @@ mutants(
                 "answers_before_what_is_due",
                 "granted_before_the_loss_is_told",
             ],
-            "//engine/node:node_callers.cc": [
-                "only_the_log_names_the_leader",
-                "turn_refuses_what_is_larger",
-            ],
+            "//engine/node:node_callers.cc": ["turn_refuses_what_is_larger"],
+            "//engine/node:node_core.cc": ["only_the_log_names_the_leader"],
             "//engine/node:node_duties.cc": [
                 "hung_disk_is_given_a_vote",
                 "hung_disk_keeps_its_vote",
@@ -674,10 +672,8 @@ mutants(
         },
         "//tests/scenarios:scenario_test": {
             "//engine/node:node.cc": ["expiries_wait_as_long_as_the_pause"],
-            "//engine/node:node_duties.cc": [
-                "free_vote_waits",
-                "last_vote_left_to_a_silent_voter",
-            ],
+            "//engine/node:node_core.cc": ["last_vote_left_to_a_silent_voter"],
+            "//engine/node:node_duties.cc": ["free_vote_waits"],
             "//engine/node:node_events.cc": ["dead_leader_awaited"],
         },
         "//tests/sim/clients:linearizability_test": {
