@@ -8,6 +8,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/base/check.h"
+#include "engine/node/replica.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
@@ -200,8 +201,7 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     table = *std::move(decoded);
   }
   Node node(std::move(options), now, saved->identity);
-  node.table_ = std::move(table);
-  node.RestartHistory();
+  node.core_.replica = Replica(node.core_.options, std::move(table));
   node.core_.consensus.Restore(now.slow, *saved);
   if ((node.core_.consensus.configuration().features &
        ~node.core_.options.features) != 0) {
@@ -393,9 +393,7 @@ Deadline Node::FindDeadline() const {
   const bool guesses =
       !core_.identity.cluster.IsNone() && core_.consensus.leader().IsNone();
   if (guesses) deadline.slow = std::min(deadline.slow, next_guess_);
-  if (table_.is_encoding() || decoder_.has_value() || !old_tables_.empty()) {
-    deadline.slow = std::min(deadline.slow, next_slice_);
-  }
+  deadline.slow = std::min(deadline.slow, core_.replica.NextDeadline());
   return deadline;
 }
 
@@ -421,10 +419,13 @@ void Node::Settle() {
   }
   RecoverWithoutOrder();
   FireBirth();
-  TakeSnapshot();
+  if (core_.replica.TakeSnapshot(core_.now.slow, core_.consensus, core_.out)) {
+    watches_ = Watches();
+    if (core_.consensus.WasKicked(core_.id())) NoteKicked();
+  }
   ApplyCommitted();
-  FireSnapshot();
-  DestroyOldTables();
+  core_.replica.FireSnapshot(core_.now.slow, core_.consensus);
+  core_.replica.DestroyOldTables(core_.now.slow);
   SettleMerge();
   AnswerReads();
   FireOrders();
@@ -707,6 +708,41 @@ void Node::Emit(Outgoing outgoing) {
     case Outgoing::Channel::kSameStream:
       actions_.push_back(AnswerFrame{.to = address, .bytes = std::move(bytes)});
       return;
+  }
+}
+
+// Applies committed entries to the table. Only the leader sends the replies.
+// After a restart all that the log has may be committed at once, and a leader's
+// messages would wait for it: the rest follows in the next turns.
+void Node::ApplyCommitted() {
+  while (core_.consensus.NextCommitted() != nullptr) {
+    if (core_.turn.applied >=
+        core_.options.consensus.portions.commands_per_turn) {
+      return core_.GoOnNextTurn();
+    }
+    Replica::Applied applied = core_.replica.ApplyNext(core_.consensus);
+    core_.turn.applied += applied.work;
+    if (applied.is_malformed) ++core_.stats.undecodable;
+    // A new cluster enables its features before its first grant.
+    const bool lacks_features =
+        applied.begins_term &&
+        core_.options.features != core_.consensus.configuration().features;
+    if (lacks_features || applied.is_configuration) {
+      next_voter_review_ = core_.now.slow;
+    }
+    Deliver(std::move(applied.replies));
+    if (applied.is_configuration && core_.consensus.WasKicked(core_.id()))
+      NoteKicked();
+  }
+}
+
+void Node::Deliver(std::vector<Reply> replies) {
+  for (Reply& reply : replies) {
+    if (reply.session.node == core_.id()) {
+      core_.client.Receive(core_.now.fast, reply);
+    } else {
+      replies_[reply.session.node].replies.push_back(std::move(reply));
+    }
   }
 }
 

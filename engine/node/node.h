@@ -23,9 +23,7 @@
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
 #include "engine/consensus/voters.h"
-#include "engine/locks/lock_history.h"
 #include "engine/locks/lock_table.h"
-#include "engine/locks/lock_table_decoder.h"
 #include "engine/membership/membership.h"
 #include "engine/node/node_core.h"
 #include "engine/node/watches.h"
@@ -107,7 +105,7 @@ class Node {
   const Membership& membership() const { return core_.membership; }
   const Consensus& consensus() const { return core_.consensus; }
   // As of consensus().applied().
-  const LockTable& table() const { return table_; }
+  const LockTable& table() const { return core_.table(); }
   const Client& client() const { return core_.client; }
 
   // Members with their roles as this node knows them, ordered by id. Local: it
@@ -181,6 +179,8 @@ class Node {
   void FlushProposals();
   void Emit();
   void Emit(Outgoing outgoing);
+  void ApplyCommitted();
+  void Deliver(std::vector<Reply> replies);
 
   // In node_admin.cc.
   void TakeRead(NodeId from, Read&& read);
@@ -252,7 +252,6 @@ class Node {
   void LookUp(const ListWaitersRequest& what, ReadResult& result) const;
   void LookUp(const GetRequest& what, ReadResult& result);
   void LookUp(const WatchRequest& what, ReadResult& result);
-  Answer GetLock(const GetRequest& request, ClusterTime time) const;
   void NoteAsked(NodeId leader);
   Answer RefuseLocalRead() const;
 
@@ -343,17 +342,6 @@ class Node {
   void RememberSuccessor(const ClusterEnded& ended);
   bool HasSeenEnd(ClusterId cluster) const;
 
-  // In node_table.cc.
-  void TakeSnapshot();
-  void ApplyCommitted();
-  void FireSnapshot();
-  void ReplaceTable(LockTable table);
-  void RestartHistory();
-  void DropTable(LockTable table);
-  void DropDecoder();
-  void DestroyOldTables();
-  void Deliver(std::vector<Reply> replies);
-
   // No token that this node has heard of, or may have, is above it.
   FencingToken TokenFloor() const {
     return std::min(tokens_seen_, FencingToken(limits::kTokenFloorMax));
@@ -371,20 +359,7 @@ class Node {
   // drivers ask for it more often.
   Deadline deadline_;
 
-  // As of consensus_.applied(): ApplyCommitted() and TakeSnapshot() change it.
-  LockTable table_;
-  // The latest events of table_, and who waits for the next ones.
-  LockHistory history_{core_.options.consensus.portions.events_kept};
-  Watches watches_;
-  // Those that nobody uses any more, until they are destroyed.
-  std::vector<LockTable> old_tables_;
-  // While the table is being encoded for a snapshot: the last entry that the
-  // snapshot covers.
-  LogIndex encoded_at_;
-  // The table of a snapshot that has arrived, while it is being decoded.
-  std::optional<LockTableDecoder> decoder_;
-  // Of any of these: when the next slice is due.
-  SlowInstant next_slice_;
+  Watches watches_;  // who waits for the next events of the table
 
   // --- Seeking a cluster ----------------------------------------------------
 

@@ -204,7 +204,7 @@ std::optional<ReadResult> Node::AwaitDeparture(NodeId kicked, Order& order) {
     order.committed = core_.now.slow;
     core_.TellKicked(kicked);
   }
-  const std::optional<ClusterTime> end = table_.SessionEndOf(kicked);
+  const std::optional<ClusterTime> end = core_.table().SessionEndOf(kicked);
   if (!end.has_value()) return ReadResult{.members = InfoOf(kicked)};
   const absl::Duration patience = core_.options.consensus.election_timeout;
   if (core_.now.slow - *order.committed < patience) return std::nullopt;

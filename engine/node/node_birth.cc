@@ -729,8 +729,8 @@ bool Node::MayGiveUp() const {
 // No token of the cluster that is given up is above it: this node has heard of
 // them with the entries of the log or, without it, with each keep-alive.
 FencingToken Node::FindTokensSeen() const {
-  const FencingToken heard =
-      std::max({tokens_seen_, table_.last_token(), core_.client.tokens_seen()});
+  const FencingToken heard = std::max(
+      {tokens_seen_, core_.table().last_token(), core_.client.tokens_seen()});
   // A cluster that has ended grants nothing more.
   if (core_.ended.has_value()) {
     return std::max(heard, core_.ended->last_token);
@@ -797,8 +797,8 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.consensus.NumberSavesFrom(last_save);
   identity_saved_ = false;
   witness_.StartOver();
-  DropDecoder();
-  ReplaceTable(LockTable());
+  core_.replica.Clear(core_.now.slow);
+  watches_ = Watches();
   core_.client.Dissolve(core_.now.fast, core_.id());
   last_led_.reset();
   majority_ = MajorityWatch(core_.options.consensus);

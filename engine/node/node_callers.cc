@@ -148,7 +148,7 @@ void Node::OnRedirect(NodeId from, const Redirect& redirect) {
 
 // A few lists at a time: many may have been confirmed together.
 void Node::AnswerReads() {
-  watches_.Notice(core_.now.slow, history_);
+  watches_.Notice(core_.now.slow, core_.replica.history());
   // Half of a turn: busy watches must not keep other reads waiting.
   while (watches_.has_due() && core_.turn.listed < kListedPerTurn / 2) {
     Watches::Watch watch = *watches_.TakeDue();
@@ -199,8 +199,8 @@ std::pair<NodeId, Read> Node::TakeOpenRead(uint64_t number) {
 }
 
 void Node::LookUp(const ListLocksRequest& what, ReadResult& result) const {
-  result.locks =
-      table_.List(what, core_.consensus.TimeAt(core_.now.slow), &result.more);
+  result.locks = core_.table().List(
+      what, core_.consensus.TimeAt(core_.now.slow), &result.more);
 }
 
 void Node::LookUp(const ListMembersRequest&, ReadResult& result) const {
@@ -208,39 +208,34 @@ void Node::LookUp(const ListMembersRequest&, ReadResult& result) const {
 }
 
 void Node::LookUp(const ListWaitersRequest& what, ReadResult& result) const {
-  result.holder = table_.Find(what.key, core_.consensus.TimeAt(core_.now.slow));
-  result.waiters = table_.ListWaiters(
+  result.holder =
+      core_.table().Find(what.key, core_.consensus.TimeAt(core_.now.slow));
+  result.waiters = core_.table().ListWaiters(
       what, core_.consensus.TimeAt(core_.now.slow), &result.more);
 }
 
 void Node::LookUp(const GetRequest& what, ReadResult& result) {
-  Answer answer = GetLock(what, core_.consensus.TimeAt(core_.now.slow));
+  Answer answer = core_.replica.GetLock(what, core_.identity.cluster,
+                                        core_.consensus.TimeAt(core_.now.slow));
   result.locks = std::move(answer.locks);
   result.waiters = std::move(answer.waiters);
   result.more = answer.more;
   if (!answer.values.empty()) result.value = std::move(answer.values.front());
   result.news = std::move(answer.news);
   if (what.with_events) {
-    core_.turn.listed += history_.CountFrom({}) / kEventsPerListed;
+    core_.turn.listed +=
+        core_.replica.history().CountFrom({}) / kEventsPerListed;
   }
 }
 
 void Node::LookUp(const WatchRequest& what, ReadResult& result) {
-  result.news = history_.Read(what, core_.identity.cluster,
-                              core_.consensus.TimeAt(core_.now.slow));
+  result.news = core_.replica.history().Read(
+      what, core_.identity.cluster, core_.consensus.TimeAt(core_.now.slow));
   core_.turn.listed +=
       1 + (result.news.missed
                ? 0
-               : history_.CountFrom(what.from.place) / kEventsPerListed);
-}
-
-Answer Node::GetLock(const GetRequest& request, ClusterTime time) const {
-  Answer answer = table_.Get(request, time);
-  answer.news.next = {core_.identity.cluster, history_.end()};
-  if (request.with_events) {
-    answer.news.events = history_.LastOf(request.key, time);
-  }
-  return answer;
+               : core_.replica.history().CountFrom(what.from.place) /
+                     kEventsPerListed);
 }
 
 void Node::NoteAsked(NodeId leader) {
@@ -281,12 +276,13 @@ Answer Node::RefuseLocalRead() const {
 
 Answer Node::LocalLock(const GetRequest& request, const Now& now) const {
   if (!has_table_copy()) return RefuseLocalRead();
-  return GetLock(request, core_.consensus.TimeAt(now.slow));
+  return core_.replica.GetLock(request, core_.identity.cluster,
+                               core_.consensus.TimeAt(now.slow));
 }
 
 std::vector<LimitUse> Node::ListLimits() const {
   std::vector<LimitUse> uses;
-  if (has_table_copy()) uses = table_.ListLimits(core_.client.session());
+  if (has_table_copy()) uses = core_.table().ListLimits(core_.client.session());
   uses.push_back({"watches", watches_.size(), limits::kWatchesMax});
   uses.push_back({"member_watches", core_.client.watch_count(),
                   limits::kWatchesPerNodeMax});
@@ -296,8 +292,8 @@ std::vector<LimitUse> Node::ListLimits() const {
 Answer Node::LocalLocks(const ListLocksRequest& request, const Now& now) const {
   if (!has_table_copy()) return RefuseLocalRead();
   Answer answer = {.outcome = Outcome::kOk};
-  answer.locks =
-      table_.List(request, core_.consensus.TimeAt(now.slow), &answer.more);
+  answer.locks = core_.table().List(request, core_.consensus.TimeAt(now.slow),
+                                    &answer.more);
   return answer;
 }
 

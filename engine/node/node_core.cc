@@ -16,6 +16,7 @@ NodeCore::NodeCore(NodeOptions given, const Now& start, const Identity& self)
                  options.observer),
       consensus(options.consensus, id(), Random(options.seed, "consensus"),
                 now.slow, options.observer),
+      replica(options),
       client(options.lease, id(), options.name, options.observer) {
   for (Address& address : options.local_addresses) address.port = 0;
   std::sort(options.local_addresses.begin(), options.local_addresses.end());

@@ -10,7 +10,9 @@
 #include "engine/base/random.h"
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
+#include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
+#include "engine/node/replica.h"
 #include "engine/node/roster.h"
 #include "engine/types/options.h"
 #include "engine/wire/outbox.h"
@@ -73,6 +75,7 @@ struct NodeCore {
   NodeCore(NodeOptions given, const Now& start, const Identity& self);
 
   NodeId id() const { return identity.node; }
+  const LockTable& table() const { return replica.table(); }
   bool is_served() const { return !served_by.IsNone(); }
   bool MayRecover() const {
     return options.on_majority_loss == OnMajorityLoss::kRecover;
@@ -131,6 +134,7 @@ struct NodeCore {
   Roster roster;
   Membership membership;
   Consensus consensus;
+  Replica replica;
   Client client;
   Outbox out;  // the messages of the current step; empty between steps
 };

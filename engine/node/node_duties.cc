@@ -68,7 +68,7 @@ SlowInstant Node::FindExpiry() const {
   const bool is_under_way = expiry_term_ == core_.consensus.term() &&
                             expiry_proposed_ > core_.consensus.applied();
   if (is_under_way) return SlowInstant::Never();
-  const std::optional<ClusterTime> due = table_.NextDeadline();
+  const std::optional<ClusterTime> due = core_.table().NextDeadline();
   if (!due.has_value()) return SlowInstant::Never();
   const absl::Duration wait = *due - core_.consensus.TimeAt(core_.now.slow);
   return std::max(core_.now.slow + wait, expiry_not_before_);
@@ -82,8 +82,8 @@ void Node::ProposeExpiry() {
   // Once it is applied.
   next_expiry_ = SlowInstant::Never();
   Expire expire =
-      table_.Due(core_.consensus.TimeAt(core_.now.slow),
-                 core_.options.consensus.portions.expiries_per_entry);
+      core_.table().Due(core_.consensus.TimeAt(core_.now.slow),
+                        core_.options.consensus.portions.expiries_per_entry);
   CHECK(!expire.empty());
   Shorten(expire, core_.options.consensus.portions.entry_bytes);
   core_.Observe([&] {

@@ -80,7 +80,7 @@ void Node::NoteMemory() {
 bool Node::NoteTokens() {
   const uint64_t remembered = memory_.tokens_seen.number();
   const uint64_t heard =
-      std::max(table_.last_token(), core_.client.tokens_seen()).number();
+      std::max(core_.table().last_token(), core_.client.tokens_seen()).number();
   const bool is_ahead = heard == 0 || heard + kTokensAhead / 2 <= remembered;
   const bool is_enough = is_ahead && tokens_seen_.number() <= remembered;
   if (is_enough || remembered >= limits::kTokenFloorMax) return false;
@@ -157,11 +157,11 @@ void Node::RememberLeaving() {
   if (memory_.cluster == core_.identity.cluster) {
     const bool ends = core_.consensus.leads() &&
                       core_.consensus.HasAppliedAll() &&
-                      table_.session_count() == 0 && core_.HasOnlyVote();
+                      core_.table().session_count() == 0 && core_.HasOnlyVote();
     // Before the quarantine is over there may be holders of the cluster before:
     // the next one has to wait for them, too.
     const bool is_free =
-        core_.consensus.TimeAt(core_.now.slow) >= table_.opens_at();
+        core_.consensus.TimeAt(core_.now.slow) >= core_.table().opens_at();
     memory_.is_over = ends && is_free;
     memory_.is_lost = ends && !is_free;
   }

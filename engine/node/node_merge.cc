@@ -159,14 +159,14 @@ bool Node::MayMerge() const {
          core_.options.on_split == OnSplit::kMerge &&
          core_.consensus.HasCommittedInTerm() &&
          core_.consensus.HasAppliedAll() && !core_.ended.has_value() &&
-         !table_.succession().end.has_value();
+         !core_.table().succession().end.has_value();
 }
 
 Merge::Standing Node::FindStanding() const {
   return {.cluster = core_.identity.cluster,
           .voters = core_.consensus.configuration().voters.size(),
-          .welcome = table_.succession().welcome,
-          .last_token = table_.last_token()};
+          .welcome = core_.table().succession().welcome,
+          .last_token = core_.table().last_token()};
 }
 
 void Node::AskToMerge(ClusterId host) {
@@ -227,8 +227,8 @@ void Node::SettleMerge() {
   }
   if (core_.ended.has_value()) {
     FireFarewell();
-  } else if (table_.succession().end.has_value()) {
-    BeginFarewell(*table_.succession().end);
+  } else if (core_.table().succession().end.has_value()) {
+    BeginFarewell(*core_.table().succession().end);
   }
 }
 
@@ -240,7 +240,7 @@ void Node::SettleMerge() {
 void Node::BeginFarewell(const EndCluster& end) {
   core_.ended = {.successor = end.successor,
                  .address = end.address,
-                 .last_token = table_.last_token()};
+                 .last_token = core_.table().last_token()};
   farewell_.until = core_.now.slow;
   if (!core_.consensus.leads()) {
     if (!core_.leader().IsNone()) {

@@ -9,7 +9,7 @@ namespace cachalot {
 void Node::CheckInvariants() const {
   core_.membership.CheckInvariants();
   core_.consensus.CheckInvariants();
-  table_.CheckInvariants();
+  core_.table().CheckInvariants();
   core_.client.CheckInvariants();
   for (const Outgoing& outgoing : withheld_) {
     CHECK(outgoing.after > core_.consensus.saved());

@@ -117,7 +117,7 @@ EXEMPT = {
     "engine/node_events.cc": "engine/node/node_events.cc",
     "engine/node_memory.cc": "engine/node/node_memory.cc",
     "engine/node_merge.cc": "engine/node/node_merge.cc",
-    "engine/node_table.cc": "engine/node/node_table.cc",
+    "engine/node_table.cc": "deleted",
     "engine/node_views.cc": "engine/node/node_views.cc",
     "engine/observer.h": "engine/types/observer.h",
     "engine/options.cc": "engine/types/options.cc",

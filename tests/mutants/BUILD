@@ -141,7 +141,7 @@ mutants(
                 "leaver_is_made_a_voter_again",
             ],
             "//engine/node:node_events.cc": ["any_save_frees_every_promise"],
-            "//engine/node:node_table.cc": [
+            "//engine/node:replica.cc": [
                 "history_goes_on_over_a_snapshot",
                 "snapshot_without_its_table",
             ],
@@ -380,15 +380,13 @@ mutants(
             "//engine/birth:majority_watch.cc": ["silent_voters_not_asked"],
         },
         "//tests/engine/node:merge_test": {
-            "//engine/node:node_birth.cc": [
-                "half_read_snapshot_outlives_its_cluster",
-                "leader_silence_not_awaited",
-            ],
+            "//engine/node:node_birth.cc": ["leader_silence_not_awaited"],
             "//engine/node:node_merge.cc": [
                 "end_told_by_a_stranger",
                 "leader_goes_first",
                 "leaver_waits_for_a_cluster_that_is_over",
             ],
+            "//engine/node:replica.cc": ["half_read_snapshot_outlives_its_cluster"],
         },
         "//tests/engine/node:node_test": {
             "//engine/consensus:consensus.cc": ["leads_on_without_its_disk"],
@@ -397,6 +395,7 @@ mutants(
                 "all_is_asked_of_a_guess",
                 "answers_before_what_is_due",
                 "granted_before_the_loss_is_told",
+                "long_log_applied_at_once",
             ],
             "//engine/node:node_callers.cc": ["turn_refuses_what_is_larger"],
             "//engine/node:node_core.cc": ["only_the_log_names_the_leader"],
@@ -406,7 +405,6 @@ mutants(
                 "lost_expiry_awaited",
                 "thousand_expiries_in_one_entry",
             ],
-            "//engine/node:node_table.cc": ["long_log_applied_at_once"],
         },
         "//tests/engine/node:old_state_test": {
             "//engine/birth:witness.cc": ["copy_judged_by_its_starts_alone"],
