@@ -22,10 +22,10 @@
 #include "engine/birth/witness.h"
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
-#include "engine/consensus/voters.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
 #include "engine/node/node_core.h"
+#include "engine/node/voter_health.h"
 #include "engine/node/watches.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -130,7 +130,7 @@ class Node {
   // How full the limits are, as far as this node knows.
   std::vector<LimitUse> ListLimits() const;
   // How many deaths the cluster survives. Local: it may lag behind the cluster.
-  Survival FindSurvival() const;
+  Survival FindSurvival() const { return cachalot::FindSurvival(core_); }
   // Why this node knows no leader.
   Outage FindOutage() const;
   // Of a node that looks for the cluster that it remembers: how far it is
@@ -261,10 +261,6 @@ class Node {
   void ReviewVoters();
   void EnableFeatures(const std::vector<Voter>& learners);
   void NoteMovedVoters();
-  std::vector<Voter> ChooseLearners();
-  bool IsOnOneMachine() const;
-  bool ReplacesVoter(const MemberFact& fact) const;
-  std::vector<VoterHealth> JudgeVoters(NodeId kicked = NodeId()) const;
   void NoteHeard(NodeId id);
   void WatchMajority();
   void FireLeave();

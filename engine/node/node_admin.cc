@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/consensus/quorum.h"
+#include "engine/consensus/voters.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
 
@@ -171,7 +172,7 @@ std::optional<ReadResult> Node::Kick(NodeId id, Order& order) {
   std::vector<Voter> voters = configuration.voters;
   if (core_.consensus.IsVoter(id)) {
     std::optional<std::vector<Voter>> others = ChooseVoters(
-        voters, JudgeVoters(id), core_.options.consensus.voters_max);
+        voters, JudgeVoters(core_, id), core_.options.consensus.voters_max);
     if (!others.has_value()) {
       return Refusal(Outcome::kRefused,
                      absl::StrCat(NameOf(id),

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/consensus/quorum.h"
+#include "engine/consensus/voters.h"
 #include "engine/node/node.h"
-#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
 // What a leader does besides replicating the log: it proposes expiries and
@@ -30,10 +30,6 @@ constexpr absl::Duration LeaveIntentInterval() {
 constexpr absl::Duration ReturnPatience() { return absl::Seconds(10); }
 // How long a member that may go waits until it is saved that it has left.
 constexpr absl::Duration SavingPatience() { return absl::Seconds(2); }
-
-// A learner displaces a healthy voter after so many times promote_after, so
-// that a member in a crash loop does not take a vote at each start.
-constexpr int kSteadyFactor = 3;
 
 // What an expiry of a session, or of a lock besides its key, takes in an entry.
 constexpr size_t kExpiryBytes = 40;
@@ -119,17 +115,17 @@ void Node::ReviewVoters() {
       core_.now.slow + (core_.consensus.HasLeavers() ? HurriedReviewInterval()
                                                      : VoterReviewInterval());
   std::vector<NodeId> failing;
-  for (const Survival::Voter& voter : FindSurvival().voters) {
+  for (const Survival::Voter& voter : cachalot::FindSurvival(core_).voters) {
     if (!voter.is_alive) failing.push_back(voter.id);
   }
   core_.roster.Report(core_.id(), failing);
-  const std::vector<Voter> learners = ChooseLearners();
+  const std::vector<Voter> learners = ChooseLearners(core_);
   core_.consensus.SetLearners(core_.now.slow, learners);
   EnableFeatures(learners);
   if (!core_.consensus.CanChangeVoters()) return;
-  const std::optional<std::vector<Voter>> voters =
-      ChooseVoters(core_.consensus.configuration().voters, JudgeVoters(),
-                   core_.options.consensus.voters_max);
+  const std::optional<std::vector<Voter>> voters = ChooseVoters(
+      core_.consensus.configuration().voters, JudgeVoters(core_, NodeId()),
+      core_.options.consensus.voters_max);
   if (!voters.has_value()) return NoteMovedVoters();
   // A change that those who answer cannot commit would only be in the way.
   const bool can_commit =
@@ -163,243 +159,6 @@ void Node::NoteMovedVoters() {
   if (voters != core_.consensus.configuration().voters) {
     core_.consensus.MoveVoters(core_.now.slow, std::move(voters));
   }
-}
-
-// The members to which the log is sent although they do not vote. Members that
-// are leaving may be among them, but are not made voters. Only members that
-// have proven that they exist; the better candidates for a vote first, then
-// present learners, then those that were proven earliest. Not by id: a node
-// could choose its id so that it comes first.
-std::vector<Voter> Node::ChooseLearners() {
-  struct Candidate {
-    int demerit;       // the opposite of its rank
-    bool is_newcomer;  // not a learner now
-    SlowInstant since;
-    Voter voter;
-    auto operator<=>(const Candidate&) const = default;
-  };
-  // A learner that does not answer appends is replaced by another member.
-  const absl::Duration patience =
-      std::max(core_.options.consensus.replace_voter_after,
-               4 * core_.options.consensus.election_timeout);
-  std::vector<Candidate> candidates;
-  const bool is_on_one_machine = IsOnOneMachine();
-  for (const auto& [id, fact] : core_.membership.others()) {
-    const bool may_learn =
-        fact.state <= MemberState::kSuspect && !core_.consensus.IsVoter(id) &&
-        !core_.consensus.configuration().HasKicked(id) &&
-        core_.membership.ProvenSince(id) != SlowInstant::Never();
-    if (!may_learn) continue;
-    // As a voter it could not be reached from other machines.
-    if (fact.address.IsLoopback() && !is_on_one_machine) continue;
-    const Profile profile = core_.FindProfile(id);
-    if ((core_.consensus.configuration().features & ~profile.features) != 0) {
-      continue;
-    }
-    const SlowInstant answered = core_.consensus.LastAnswer(id);
-    const bool learns = answered != SlowInstant::Never();
-    const bool is_mute = learns && core_.now.slow - answered >= patience;
-    if (is_mute) core_.membership.Demote(core_.now.slow, id);
-    candidates.push_back({.demerit = is_mute || core_.roster.Find(id) == nullptr
-                                         ? 0
-                                         : -RankOf(profile),
-                          .is_newcomer = !learns || is_mute,
-                          .since = core_.membership.ProvenSince(id),
-                          .voter = {.id = id, .address = fact.address}});
-  }
-  const size_t count = std::min(candidates.size(), limits::kLearnersMax);
-  std::partial_sort(candidates.begin(),
-                    candidates.begin() + static_cast<ptrdiff_t>(count),
-                    candidates.end());
-  std::vector<Voter> learners;
-  for (size_t i = 0; i < count; ++i) learners.push_back(candidates[i].voter);
-  std::sort(learners.begin(), learners.end());
-  return learners;
-}
-
-// As far as their addresses show.
-bool Node::IsOnOneMachine() const {
-  const auto& members = core_.membership.others();
-  return std::all_of(members.begin(), members.end(), [this](const auto& m) {
-    return m.second.state > MemberState::kSuspect ||
-           core_.IsOfThisMachine(m.second.address);
-  });
-}
-
-// Whether the member is the next process of a voter: it has that voter's
-// address or, as a founder, its name.
-bool Node::ReplacesVoter(const MemberFact& fact) const {
-  const auto& members = core_.membership.others();
-  return absl::c_any_of(
-      core_.consensus.configuration().voters, [&](const Voter& voter) {
-        if (core_.AddressOf(voter.id) == fact.address) return true;
-        const auto known = members.find(voter.id);
-        return core_.FindProfile(fact.id).is_founder &&
-               known != members.end() && known->second.name == fact.name &&
-               !core_.Answers(voter.id);
-      });
-}
-
-// What this leader knows of each voter, and the learners that may be promoted:
-// ChooseVoters() decides by it.
-std::vector<VoterHealth> Node::JudgeVoters(NodeId kicked) const {
-  using State = VoterHealth::State;
-  const auto& members = core_.membership.others();
-  const auto address_is_taken = [&](const Voter& voter) {
-    const Address address = core_.AddressOf(voter.id).value_or(voter.address);
-    return std::any_of(members.begin(), members.end(), [&](const auto& m) {
-      return m.second.address == address && m.first != voter.id &&
-             m.second.state == MemberState::kAlive &&
-             core_.membership.ProvenSince(m.first) != SlowInstant::Never();
-    });
-  };
-  const ConsensusOptions& options = core_.options.consensus;
-  // An answer takes its time, whatever the options say.
-  const auto patience = [&](NodeId id) {
-    return std::max(4 * options.election_timeout,
-                    core_.FindProfile(id).keeps_log
-                        ? options.replace_disk_voter_after
-                        : options.replace_voter_after);
-  };
-  // Stricter than what a voter loses its vote for, or it could win it back.
-  const auto saves = [&](NodeId id) {
-    return core_.now.slow - core_.consensus.LastKept(id) <
-           std::min(patience(id), core_.consensus.SavePatience());
-  };
-  std::vector<VoterHealth> health;
-  bool vote_is_free = false;  // one of these will not come back
-  for (const Voter& voter : core_.consensus.configuration().voters) {
-    VoterHealth& judged = health.emplace_back();
-    judged.voter = voter;
-    judged.is_leader = voter.id == core_.id();
-    judged.profile = core_.FindProfile(voter.id);
-    if (core_.consensus.IsLeaving(voter.id) || voter.id == kicked) {
-      judged.state = State::kLeaving;
-      vote_is_free = true;
-      continue;
-    }
-    if (judged.is_leader) continue;
-    const auto member = members.find(voter.id);
-    const absl::Duration silent =
-        core_.now.slow - core_.consensus.LastAnswer(voter.id);
-    // Its process may live: with a disk that hangs, or behind a firewall.
-    const absl::Duration useless =
-        core_.now.slow - core_.consensus.LastSaved(voter.id);
-    // Its port belongs to another process: it will not come back.
-    const bool is_replaced =
-        silent >= options.election_timeout && address_is_taken(voter);
-    // It left without permission, at the end of its leave_timeout, and never
-    // comes back.
-    const bool has_left = member != members.end() &&
-                          member->second.state == MemberState::kLeft &&
-                          silent >= options.election_timeout;
-    vote_is_free = vote_is_free || has_left || is_replaced;
-    if (has_left) {
-      judged.state = State::kLeaving;
-    } else if (is_replaced || useless >= patience(voter.id)) {
-      judged.state = State::kCrashed;
-    } else if (!core_.Answers(voter.id)) {
-      judged.state = State::kSilent;
-    }
-  }
-  for (const auto& [id, fact] : members) {
-    if (core_.consensus.IsVoter(id) || fact.state != MemberState::kAlive) {
-      continue;
-    }
-    const SlowInstant since = core_.consensus.CloseSince(id);
-    // promote_after keeps members that come and go from becoming voters. When a
-    // vote is free anyway, a learner that has caught up and answers now is
-    // better than none, and it is safe: it has the log. In a rolling restart
-    // the next voter is often killed before promote_after has passed.
-    const bool is_ready =
-        since != SlowInstant::Never() && core_.AnsweredLately(id) &&
-        saves(id) &&
-        (vote_is_free ||
-         core_.now.slow - since >= core_.options.consensus.promote_after) &&
-        !core_.consensus.IsLeaving(id) &&
-        !core_.consensus.configuration().HasKicked(id);
-    if (!is_ready) continue;
-    health.push_back(
-        {.voter = {.id = id, .address = fact.address},
-         .state = State::kReady,
-         .profile = core_.FindProfile(id),
-         .is_steady =
-             core_.now.slow - since >= kSteadyFactor * options.promote_after,
-         .may_lack_log = core_.roster.HasVoted(id) || ReplacesVoter(fact)});
-  }
-  return health;
-}
-
-Survival Node::FindSurvival() const {
-  Survival survival;
-  const Configuration& configuration = core_.consensus.configuration();
-  const auto add = [&](const Voter& voter) {
-    for (const Survival::Voter& known : survival.voters) {
-      if (known.id == voter.id) return;
-    }
-    Survival::Voter& added = survival.voters.emplace_back();
-    added.id = voter.id;
-    added.address = core_.AddressOf(voter.id).value_or(voter.address);
-    if (voter.id == core_.id()) {
-      added.name = core_.options.name;
-      added.is_alive = true;
-      return;
-    }
-    const auto member = core_.membership.others().find(voter.id);
-    const bool is_known = member != core_.membership.others().end();
-    if (is_known) added.name = member->second.name;
-    if (core_.consensus.leads()) {
-      // One whose disk hangs answers, and saves nothing.
-      added.is_alive = core_.AnsweredLately(voter.id) &&
-                       core_.now.slow - core_.consensus.LastSaved(voter.id) <
-                           core_.consensus.SavePatience();
-    } else if (!core_.membership.isolated()) {
-      // While this node is isolated its member list is old.
-      added.is_alive =
-          voter.id == core_.consensus.leader() ||
-          (is_known && member->second.state == MemberState::kAlive);
-    }
-  };
-  for (const Voter& voter : configuration.voters) add(voter);
-  for (const Voter& voter : configuration.outgoing) add(voter);
-  // Only the leader sees that a voter saves nothing.
-  for (Survival::Voter& voter : survival.voters) {
-    voter.is_alive &=
-        core_.consensus.leads() ||
-        !absl::c_linear_search(core_.roster.FailingBy(core_.consensus.leader()),
-                               voter.id);
-  }
-  std::sort(survival.voters.begin(), survival.voters.end(),
-            [](const auto& a, const auto& b) { return a.id < b.id; });
-  const auto keeps_log = [this](const Survival::Voter& voter) {
-    return core_.FindProfile(voter.id).keeps_log;
-  };
-  if (core_.options.keeps_log || absl::c_any_of(survival.voters, keeps_log)) {
-    for (Survival::Voter& voter : survival.voters) {
-      const bool is_known =
-          voter.id == core_.id() || core_.roster.Find(voter.id) != nullptr;
-      voter.lacks_log = is_known && !keeps_log(voter);
-    }
-  }
-  const auto is_alive = [&survival](NodeId id) {
-    return std::any_of(
-        survival.voters.begin(), survival.voters.end(),
-        [id](const auto& voter) { return voter.id == id && voter.is_alive; });
-  };
-  survival.has_majority = HasQuorum(configuration, is_alive);
-  if (!survival.has_majority) return survival;
-  // The worst case: all deaths hit the list that survives fewer of them.
-  const auto spare = [&is_alive](const std::vector<Voter>& voters) {
-    const auto alive =
-        std::count_if(voters.begin(), voters.end(),
-                      [&](const Voter& voter) { return is_alive(voter.id); });
-    return static_cast<uint64_t>(alive) - MajorityOf(voters.size());
-  };
-  survival.deaths = spare(configuration.voters);
-  if (configuration.IsJoint()) {
-    survival.deaths = std::min(survival.deaths, spare(configuration.outgoing));
-  }
-  return survival;
 }
 
 // --- Without a leader -------------------------------------------------------
@@ -456,7 +215,7 @@ Outage Node::FindOutage() const {
   outage.kind = Outage::Kind::kMajorityLost;
   outage.hears_nobody = core_.membership.isolated();
   const auto& members = core_.membership.others();
-  const Survival survival = FindSurvival();
+  const Survival survival = cachalot::FindSurvival(core_);
   outage.voters = survival.voters.size();
   for (const Survival::Voter& voter : survival.voters) {
     const bool is_missing =

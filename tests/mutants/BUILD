@@ -133,17 +133,19 @@ mutants(
             ],
             "//engine/node:node_core.cc": ["moved_voter_sought_where_it_was"],
             "//engine/node:node_duties.cc": [
-                "dead_voter_keeps_its_vote",
                 "goodbye_before_it_is_saved",
                 "last_leavers_wait_for_somebody_to_stay",
                 "leaver_goes_before_its_locks_are_free",
                 "leaver_goes_when_its_removal_is_appended",
-                "leaver_is_made_a_voter_again",
             ],
             "//engine/node:node_events.cc": ["any_save_frees_every_promise"],
             "//engine/node:replica.cc": [
                 "history_goes_on_over_a_snapshot",
                 "snapshot_without_its_table",
+            ],
+            "//engine/node:voter_health.cc": [
+                "dead_voter_keeps_its_vote",
+                "leaver_is_made_a_voter_again",
             ],
             "//engine/wire:client_codec.cc": ["token_cut_on_the_wire"],
             "//engine/wire:codec.cc": ["checksum_not_compared"],
@@ -400,23 +402,25 @@ mutants(
             "//engine/node:node_callers.cc": ["turn_refuses_what_is_larger"],
             "//engine/node:node_core.cc": ["only_the_log_names_the_leader"],
             "//engine/node:node_duties.cc": [
-                "hung_disk_is_given_a_vote",
-                "hung_disk_keeps_its_vote",
                 "lost_expiry_awaited",
                 "thousand_expiries_in_one_entry",
+            ],
+            "//engine/node:voter_health.cc": [
+                "hung_disk_is_given_a_vote",
+                "hung_disk_keeps_its_vote",
             ],
         },
         "//tests/engine/node:old_state_test": {
             "//engine/birth:witness.cc": ["copy_judged_by_its_starts_alone"],
             "//engine/consensus:consensus_follower.cc": ["lost_writes_not_noticed"],
             "//engine/node:node_birth.cc": ["starts_over_instead_of_leaving"],
-            "//engine/node:node_duties.cc": ["disk_voter_replaced_soon"],
             "//engine/node:node_events.cc": ["copy_votes_before_it_has_asked"],
             "//engine/node:node_memory.cc": [
                 "backup_proves_its_votes_ended",
                 "backup_speaks_for_its_id",
                 "witness_forgets_at_a_restart",
             ],
+            "//engine/node:voter_health.cc": ["disk_voter_replaced_soon"],
         },
         "//tests/engine/node:orders_test": {
             "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
@@ -424,17 +428,15 @@ mutants(
                 "kicked_member_is_kept_alive",
                 "kicked_members_locks_are_free_at_once",
             ],
-            "//engine/node:node_duties.cc": ["kicked_member_votes_again"],
+            "//engine/node:voter_health.cc": ["kicked_member_votes_again"],
         },
         "//tests/engine/node:ranking_test": {
             "//engine/node:node.cc": [
                 "entries_sent_without_their_features",
                 "feature_used_before_it_is_enabled",
             ],
-            "//engine/node:node_duties.cc": [
-                "feature_enabled_by_the_leader_alone",
-                "vote_won_back_at_once",
-            ],
+            "//engine/node:node_duties.cc": ["feature_enabled_by_the_leader_alone"],
+            "//engine/node:voter_health.cc": ["vote_won_back_at_once"],
         },
         "//tests/engine/node:strangers_test": {
             "//engine/node:node_birth.cc": [
@@ -442,11 +444,11 @@ mutants(
                 "list_in_a_datagram_answered",
                 "tokens_from_a_stranger",
             ],
-            "//engine/node:node_duties.cc": ["learners_by_id"],
             "//engine/node:node_events.cc": [
                 "member_speaks_under_any_id",
                 "member_takes_any_name",
             ],
+            "//engine/node:voter_health.cc": ["learners_by_id"],
         },
         "//tests/engine/node:watch_test": {
             "//engine/locks:lock_history.cc": [
@@ -671,8 +673,8 @@ mutants(
         "//tests/scenarios:scenario_test": {
             "//engine/node:node.cc": ["expiries_wait_as_long_as_the_pause"],
             "//engine/node:node_core.cc": ["last_vote_left_to_a_silent_voter"],
-            "//engine/node:node_duties.cc": ["free_vote_waits"],
             "//engine/node:node_events.cc": ["dead_leader_awaited"],
+            "//engine/node:voter_health.cc": ["free_vote_waits"],
         },
         "//tests/sim/clients:linearizability_test": {
             "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],
