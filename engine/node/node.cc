@@ -232,15 +232,13 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
 
 Node::Node(NodeOptions options, const Now& now, Identity identity)
     : core_(std::move(options), now, identity),
+      duties_(now.slow),
       created_(now.slow),
       next_votes_asked_(now.slow),
       next_join_ask_(now.slow),
       next_founder_ask_(now.slow),
       majority_(core_.options.consensus),
       next_guess_(now.slow),
-      expiry_not_before_(now.slow),
-      next_voter_review_(now.slow),
-      review_not_before_(now.slow),
       next_leave_intent_(now.slow),
       stall_remembered_until_(now.slow),
       introductions_since_(now.slow),
@@ -343,13 +341,7 @@ void Node::NoteStall(absl::Duration lateness) {
   core_.Observe([&] { return Stalled{.late = lateness}; });
   core_.consensus.NoteStall(core_.now.slow, lateness);
   core_.membership.NoteStall(core_.now.slow, lateness);
-  // A keep-alive that is still to be read came within its session's time.
-  expiry_not_before_ = std::max(
-      expiry_not_before_,
-      core_.now.slow + std::min(lateness, core_.options.lease.session_ttl));
-  review_not_before_ =
-      core_.now.slow +
-      std::min(lateness, core_.options.consensus.election_timeout);
+  duties_.NoteStall(core_, lateness);
 }
 
 Deadline Node::FindDeadline() const {
@@ -362,8 +354,8 @@ Deadline Node::FindDeadline() const {
   deadline.slow =
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
                 majority_.NextDeadline(), survivors_.NextDeadline(), unbind_at_,
-                leave_by_, flush_by_, next_expiry_, core_.turn.next,
-                watches_.NextDeadline()});
+                leave_by_, flush_by_, duties_.NextDeadline(core_),
+                core_.turn.next, watches_.NextDeadline()});
   if (core_.phase == Phase::kSeeking) {
     deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
     if (birth_.takes_part() && !core_.membership.others().empty()) {
@@ -373,9 +365,6 @@ Deadline Node::FindDeadline() const {
   // Without a cluster they are remembered as soon as there is one.
   if (peers_have_changed_ && next_peers_ > core_.now.slow) {
     deadline.slow = std::min(deadline.slow, next_peers_);
-  }
-  if (core_.consensus.leads()) {
-    deadline.slow = std::min(deadline.slow, next_voter_review_);
   }
   if (!orders_.empty()) {
     deadline.slow = std::min(deadline.slow, next_order_look_);
@@ -415,7 +404,7 @@ void Node::Settle() {
     if (change.fact.state == MemberState::kLeft) {
       core_.consensus.NoteEnded(core_.now.slow, change.fact.id);
     }
-    next_voter_review_ = core_.now.slow;
+    duties_.ReviewNow(core_.now.slow);
   }
   RecoverWithoutOrder();
   FireBirth();
@@ -432,8 +421,8 @@ void Node::Settle() {
   // The last lock may have been given back just now.
   if (core_.phase == Phase::kLeaving) FireLeave();
   core_.roster.NoteVoters(core_.consensus.configuration());
-  ReviewVoters();
-  ProposeExpiry();
+  duties_.ReviewVoters(core_);
+  duties_.ProposeExpiry(core_);
   UpdateLeader();
   AnnounceSessionEnd();
   DrainClient();
@@ -728,7 +717,7 @@ void Node::ApplyCommitted() {
         applied.begins_term &&
         core_.options.features != core_.consensus.configuration().features;
     if (lacks_features || applied.is_configuration) {
-      next_voter_review_ = core_.now.slow;
+      duties_.ReviewNow(core_.now.slow);
     }
     Deliver(std::move(applied.replies));
     if (applied.is_configuration && core_.consensus.WasKicked(core_.id()))

@@ -24,6 +24,7 @@
 #include "engine/consensus/consensus.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
+#include "engine/node/leader_duties.h"
 #include "engine/node/node_core.h"
 #include "engine/node/voter_health.h"
 #include "engine/node/watches.h"
@@ -256,11 +257,6 @@ class Node {
   Answer RefuseLocalRead() const;
 
   // In node_duties.cc.
-  SlowInstant FindExpiry() const;
-  void ProposeExpiry();
-  void ReviewVoters();
-  void EnableFeatures(const std::vector<Voter>& learners);
-  void NoteMovedVoters();
   void NoteHeard(NodeId id);
   void WatchMajority();
   void FireLeave();
@@ -271,7 +267,6 @@ class Node {
   bool EndWithLastVote();
   bool MayComeBack(const MemberFact& fact) const;
   void AskToLeave();
-  void OnLeaveIntent(NodeId from, const LeaveIntent& intent);
 
   // In node_events.cc.
   void Handle(const TurnEnded&);
@@ -344,6 +339,7 @@ class Node {
   }
 
   NodeCore core_;
+  LeaderDuties duties_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -493,21 +489,6 @@ class Node {
   // The cluster has ended this node's membership. StartOver() clears it, with
   // the id.
   bool was_kicked_ = false;
-
-  // --- Leader's duties ------------------------------------------------------
-
-  // The last entry that proposed expiries, and its term: the next one waits
-  // until it is applied. In a later term it may be lost.
-  LogIndex expiry_proposed_;
-  Term expiry_term_;
-  // After a stall: no expiry is proposed before then (rule 20).
-  SlowInstant expiry_not_before_;
-  // When the next one is to be proposed, as ProposeExpiry() found in this step.
-  SlowInstant next_expiry_ = SlowInstant::Never();
-  // When ReviewVoters() next runs; brought forward by changes of members.
-  SlowInstant next_voter_review_;
-  // After a pause the voters seem silent until they are heard.
-  SlowInstant review_not_before_;
 
   // --- Leaving --------------------------------------------------------------
 

@@ -813,8 +813,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   ready_reads_.clear();
   orders_.clear();
   was_kicked_ = false;
-  expiry_proposed_ = LogIndex();
-  expiry_term_ = Term();
+  duties_ = LeaderDuties(core_.now.slow);
   leader_guess_ = NodeId();
   core_.served_by = NodeId();
   next_guess_ = core_.now.slow;

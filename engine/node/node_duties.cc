@@ -1,14 +1,8 @@
 #include <algorithm>
-#include <cstddef>
 #include <variant>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
-#include "engine/base/check.h"
-#include "engine/consensus/quorum.h"
-#include "engine/consensus/voters.h"
 #include "engine/node/node.h"
-#include "engine/wire/codec.h"
 
 // What a leader does besides replicating the log: it proposes expiries and
 // chooses the voters. And how a node leaves.
@@ -16,13 +10,6 @@
 namespace cachalot {
 namespace {
 
-constexpr absl::Duration VoterReviewInterval() {
-  return absl::Milliseconds(200);
-}
-// While a member that wants to leave waits until a learner has caught up.
-constexpr absl::Duration HurriedReviewInterval() {
-  return absl::Milliseconds(10);
-}
 constexpr absl::Duration LeaveIntentInterval() {
   return absl::Milliseconds(100);
 }
@@ -31,135 +18,7 @@ constexpr absl::Duration ReturnPatience() { return absl::Seconds(10); }
 // How long a member that may go waits until it is saved that it has left.
 constexpr absl::Duration SavingPatience() { return absl::Seconds(2); }
 
-// What an expiry of a session, or of a lock besides its key, takes in an entry.
-constexpr size_t kExpiryBytes = 40;
-
-// Leaves as much of it as one entry should have; the rest is due again at once.
-// One entry cannot be divided, and over a slow link nothing else arrives
-// meanwhile (engine/consensus/README.md, rule 28).
-void Shorten(Expire& expire, size_t entry_bytes) {
-  const size_t sessions = std::max<size_t>(1, entry_bytes / 2 / kExpiryBytes);
-  if (expire.sessions.size() > sessions) expire.sessions.resize(sessions);
-  size_t bytes = expire.sessions.size() * kExpiryBytes;
-  const auto rest = std::find_if(expire.locks.begin(), expire.locks.end(),
-                                 [&](const auto& lock) {
-                                   const bool is_first = bytes == 0;
-                                   bytes += lock.key.size() + kExpiryBytes;
-                                   return !is_first && bytes > entry_bytes;
-                                 });
-  expire.locks.erase(rest, expire.locks.end());
-}
-
 }  // namespace
-
-// --- Expiry -----------------------------------------------------------------
-
-// When something is due, which may be over; never if that is not to be
-// proposed.
-SlowInstant Node::FindExpiry() const {
-  if (!core_.consensus.HasCommittedInTerm() ||
-      core_.consensus.is_handing_over() || !core_.consensus.HasAppliedAll()) {
-    return SlowInstant::Never();
-  }
-  const bool is_under_way = expiry_term_ == core_.consensus.term() &&
-                            expiry_proposed_ > core_.consensus.applied();
-  if (is_under_way) return SlowInstant::Never();
-  const std::optional<ClusterTime> due = core_.table().NextDeadline();
-  if (!due.has_value()) return SlowInstant::Never();
-  const absl::Duration wait = *due - core_.consensus.TimeAt(core_.now.slow);
-  return std::max(core_.now.slow + wait, expiry_not_before_);
-}
-
-// Conditional, so nothing depends on when or how often this is done: what was
-// renewed in the meantime does not expire (engine/client/README.md, lemma 2).
-void Node::ProposeExpiry() {
-  next_expiry_ = FindExpiry();
-  if (next_expiry_ > core_.now.slow) return;
-  // Once it is applied.
-  next_expiry_ = SlowInstant::Never();
-  Expire expire =
-      core_.table().Due(core_.consensus.TimeAt(core_.now.slow),
-                        core_.options.consensus.portions.expiries_per_entry);
-  CHECK(!expire.empty());
-  Shorten(expire, core_.options.consensus.portions.entry_bytes);
-  core_.Observe([&] {
-    ExpiryProposed proposed{.locks = expire.locks.size()};
-    for (const Expire::OfSession& of : expire.sessions) {
-      proposed.sessions.push_back(of.session);
-    }
-    return proposed;
-  });
-  core_.Note([&] {
-    return absl::StrCat(expire.sessions.size(), " sessions and ",
-                        expire.locks.size(),
-                        " locks are due -> propose expiry");
-  });
-  core_.consensus.Propose(core_.now.slow,
-                          EncodeCommands({LockCommand(std::move(expire))}));
-  expiry_proposed_ = core_.consensus.last_index();
-  expiry_term_ = core_.consensus.term();
-}
-
-// --- Voters -----------------------------------------------------------------
-
-// Chooses the learners and, if the present voters should change, begins one
-// joint change (engine/membership/README.md, R10; D3 of engine/README.md).
-void Node::ReviewVoters() {
-  if (!core_.consensus.leads() || next_voter_review_ > core_.now.slow) return;
-  if (review_not_before_ > core_.now.slow) {
-    next_voter_review_ = review_not_before_;
-    return;
-  }
-  core_.consensus.ForgetSilentLeavers(core_.now.slow);
-  next_voter_review_ =
-      core_.now.slow + (core_.consensus.HasLeavers() ? HurriedReviewInterval()
-                                                     : VoterReviewInterval());
-  std::vector<NodeId> failing;
-  for (const Survival::Voter& voter : cachalot::FindSurvival(core_).voters) {
-    if (!voter.is_alive) failing.push_back(voter.id);
-  }
-  core_.roster.Report(core_.id(), failing);
-  const std::vector<Voter> learners = ChooseLearners(core_);
-  core_.consensus.SetLearners(core_.now.slow, learners);
-  EnableFeatures(learners);
-  if (!core_.consensus.CanChangeVoters()) return;
-  const std::optional<std::vector<Voter>> voters = ChooseVoters(
-      core_.consensus.configuration().voters, JudgeVoters(core_, NodeId()),
-      core_.options.consensus.voters_max);
-  if (!voters.has_value()) return NoteMovedVoters();
-  // A change that those who answer cannot commit would only be in the way.
-  const bool can_commit =
-      HasMajority(*voters, [this](NodeId id) { return core_.Answers(id); });
-  if (can_commit) core_.consensus.ChangeVoters(core_.now.slow, *voters);
-}
-
-// Enables the features that every member with a copy of the log has announced
-// (engine/membership/README.md, R13).
-void Node::EnableFeatures(const std::vector<Voter>& learners) {
-  const Configuration& configuration = core_.consensus.configuration();
-  uint32_t features = core_.options.features & ~configuration.features;
-  if (features == 0 || !core_.consensus.CanChangeVoters()) return;
-  for (const auto* members : {&configuration.voters, &learners}) {
-    for (const Voter& member : *members) {
-      if (member.id != core_.id()) {
-        features &= core_.roster.FeaturesOf(member.id);
-      }
-    }
-  }
-  if (features != 0) core_.consensus.EnableFeatures(core_.now.slow, features);
-}
-
-// Voters that keep their logs may come back elsewhere. The configuration is
-// where others look for them who know nobody.
-void Node::NoteMovedVoters() {
-  std::vector<Voter> voters = core_.consensus.configuration().voters;
-  for (Voter& voter : voters) {
-    voter.address = core_.AddressOf(voter.id).value_or(voter.address);
-  }
-  if (voters != core_.consensus.configuration().voters) {
-    core_.consensus.MoveVoters(core_.now.slow, std::move(voters));
-  }
-}
 
 // --- Without a leader -------------------------------------------------------
 
@@ -410,23 +269,9 @@ void Node::AskToLeave() {
       .asked_at = static_cast<uint64_t>(core_.now.slow.nanoseconds()),
       .present = core_.membership.HashOfPresent()};
   if (leader == core_.id()) {
-    OnLeaveIntent(leader, intent);
+    duties_.OnLeaveIntent(core_, leader, intent);
   } else {
     core_.out.Send({.to = leader, .message = intent});
-  }
-}
-
-void Node::OnLeaveIntent(NodeId from, const LeaveIntent& intent) {
-  if (!core_.consensus.leads()) {
-    core_.SendRedirect(from, /*busy=*/false);
-    return;
-  }
-  const bool is_new = !core_.consensus.IsLeaving(from);
-  core_.consensus.Receive(core_.now.slow, from, intent, core_.out);
-  if (is_new) {
-    core_.Note(
-        [&] { return absl::StrCat(from.ToShortString(), " asks to leave"); });
-    next_voter_review_ = core_.now.slow;
   }
 }
 

@@ -201,59 +201,58 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
     if (core_.consensus.has_lost_entries()) GiveUpOldId(origin);
   };
   std::visit(
-      Overloaded{[&](Ping&& m) { to_membership(std::move(m)); },
-                 [&](PingRequest&& m) { to_membership(std::move(m)); },
-                 [&](Ack&& m) { to_membership(std::move(m)); },
-                 [&](Nack&& m) { to_membership(std::move(m)); },
-                 [&](Gossip&& m) { to_membership(std::move(m)); },
-                 [&](PushPull&& m) {
-                   if (m.sought == core_.identity.cluster &&
-                       core_.phase == Phase::kMember) {
-                     std::optional<PushPull> answer;
-                     if (!m.is_reply) answer = AnswerVotes(m);
-                     if (answer.has_value()) {
-                       core_.out.Send(
-                           {.to = from, .message = *std::move(answer)});
-                     }
-                     HearSurvivor(from, m);
-                     NoteFormerVoter(from, m);
-                   } else {
-                     to_membership(std::move(m));
-                   }
-                 },
-                 [&](VoteRequest&& m) { to_consensus(std::move(m)); },
-                 [&](VoteReply&& m) { to_consensus(std::move(m)); },
-                 [&](Append&& m) {
-                   to_consensus(std::move(m));
-                   if (from == core_.consensus.leader()) {
-                     core_.roster.Report(from, envelope.failing);
-                   }
-                 },
-                 [&](AppendReply&& m) { to_consensus(std::move(m)); },
-                 [&](SnapshotChunk&& m) { to_consensus(std::move(m)); },
-                 [&](SnapshotReply&& m) { to_consensus(std::move(m)); },
-                 [&](TimeoutNow&& m) { to_consensus(std::move(m)); },
-                 [&](LeaveIntent&& m) { OnLeaveIntent(from, m); },
-                 [&](LeaveReply&& m) {
-                   // It may say that nobody stays: not if somebody has come
-                   // since.
-                   const auto arrival =
-                       static_cast<uint64_t>(last_arrival_.nanoseconds());
-                   if (m.asked_at >= arrival) to_consensus(std::move(m));
-                 },
-                 [&](Forward&& m) { OnForward(from, std::move(m)); },
-                 [&](Replies&& m) { OnReplies(from, m); },
-                 [&](Redirect&& m) { OnRedirect(from, m); },
-                 [&](BirthInvitation&& m) {
-                   Outbox birth;
-                   birth_.Receive(core_.now.slow, from, m, birth);
-                   SayOnceRemembered(std::move(birth));
-                 },
-                 [&](BirthAcceptance&& m) { birth_.Receive(from, m); },
-                 [&](ClusterMet&& m) { OnMergeMessage(from, origin, m); },
-                 [&](MergeQuestion&& m) { OnMergeMessage(from, origin, m); },
-                 [&](MergeAnswer&& m) { OnMergeMessage(from, origin, m); },
-                 [&](ClusterEnded&& m) { OnMergeMessage(from, origin, m); }},
+      Overloaded{
+          [&](Ping&& m) { to_membership(std::move(m)); },
+          [&](PingRequest&& m) { to_membership(std::move(m)); },
+          [&](Ack&& m) { to_membership(std::move(m)); },
+          [&](Nack&& m) { to_membership(std::move(m)); },
+          [&](Gossip&& m) { to_membership(std::move(m)); },
+          [&](PushPull&& m) {
+            if (m.sought == core_.identity.cluster &&
+                core_.phase == Phase::kMember) {
+              std::optional<PushPull> answer;
+              if (!m.is_reply) answer = AnswerVotes(m);
+              if (answer.has_value()) {
+                core_.out.Send({.to = from, .message = *std::move(answer)});
+              }
+              HearSurvivor(from, m);
+              NoteFormerVoter(from, m);
+            } else {
+              to_membership(std::move(m));
+            }
+          },
+          [&](VoteRequest&& m) { to_consensus(std::move(m)); },
+          [&](VoteReply&& m) { to_consensus(std::move(m)); },
+          [&](Append&& m) {
+            to_consensus(std::move(m));
+            if (from == core_.consensus.leader()) {
+              core_.roster.Report(from, envelope.failing);
+            }
+          },
+          [&](AppendReply&& m) { to_consensus(std::move(m)); },
+          [&](SnapshotChunk&& m) { to_consensus(std::move(m)); },
+          [&](SnapshotReply&& m) { to_consensus(std::move(m)); },
+          [&](TimeoutNow&& m) { to_consensus(std::move(m)); },
+          [&](LeaveIntent&& m) { duties_.OnLeaveIntent(core_, from, m); },
+          [&](LeaveReply&& m) {
+            // It may say that nobody stays: not if somebody has come since.
+            const auto arrival =
+                static_cast<uint64_t>(last_arrival_.nanoseconds());
+            if (m.asked_at >= arrival) to_consensus(std::move(m));
+          },
+          [&](Forward&& m) { OnForward(from, std::move(m)); },
+          [&](Replies&& m) { OnReplies(from, m); },
+          [&](Redirect&& m) { OnRedirect(from, m); },
+          [&](BirthInvitation&& m) {
+            Outbox birth;
+            birth_.Receive(core_.now.slow, from, m, birth);
+            SayOnceRemembered(std::move(birth));
+          },
+          [&](BirthAcceptance&& m) { birth_.Receive(from, m); },
+          [&](ClusterMet&& m) { OnMergeMessage(from, origin, m); },
+          [&](MergeQuestion&& m) { OnMergeMessage(from, origin, m); },
+          [&](MergeAnswer&& m) { OnMergeMessage(from, origin, m); },
+          [&](ClusterEnded&& m) { OnMergeMessage(from, origin, m); }},
       std::move(envelope.message));
 }
 

@@ -393,6 +393,10 @@ mutants(
         "//tests/engine/node:node_test": {
             "//engine/consensus:consensus.cc": ["leads_on_without_its_disk"],
             "//engine/locks:lock_table.cc": ["freed_locks_are_no_work"],
+            "//engine/node:leader_duties.cc": [
+                "lost_expiry_awaited",
+                "thousand_expiries_in_one_entry",
+            ],
             "//engine/node:node.cc": [
                 "all_is_asked_of_a_guess",
                 "answers_before_what_is_due",
@@ -401,10 +405,6 @@ mutants(
             ],
             "//engine/node:node_callers.cc": ["turn_refuses_what_is_larger"],
             "//engine/node:node_core.cc": ["only_the_log_names_the_leader"],
-            "//engine/node:node_duties.cc": [
-                "lost_expiry_awaited",
-                "thousand_expiries_in_one_entry",
-            ],
             "//engine/node:voter_health.cc": [
                 "hung_disk_is_given_a_vote",
                 "hung_disk_keeps_its_vote",
@@ -431,11 +431,11 @@ mutants(
             "//engine/node:voter_health.cc": ["kicked_member_votes_again"],
         },
         "//tests/engine/node:ranking_test": {
+            "//engine/node:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
             "//engine/node:node.cc": [
                 "entries_sent_without_their_features",
                 "feature_used_before_it_is_enabled",
             ],
-            "//engine/node:node_duties.cc": ["feature_enabled_by_the_leader_alone"],
             "//engine/node:voter_health.cc": ["vote_won_back_at_once"],
         },
         "//tests/engine/node:strangers_test": {
@@ -671,7 +671,7 @@ mutants(
             ],
         },
         "//tests/scenarios:scenario_test": {
-            "//engine/node:node.cc": ["expiries_wait_as_long_as_the_pause"],
+            "//engine/node:leader_duties.cc": ["expiries_wait_as_long_as_the_pause"],
             "//engine/node:node_core.cc": ["last_vote_left_to_a_silent_voter"],
             "//engine/node:node_events.cc": ["dead_leader_awaited"],
             "//engine/node:voter_health.cc": ["free_vote_waits"],
