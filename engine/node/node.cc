@@ -233,11 +233,11 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
 Node::Node(NodeOptions options, const Now& now, Identity identity)
     : core_(std::move(options), now, identity),
       duties_(now.slow),
+      monitor_(core_.options.consensus),
       created_(now.slow),
       next_votes_asked_(now.slow),
       next_join_ask_(now.slow),
       next_founder_ask_(now.slow),
-      majority_(core_.options.consensus),
       next_guess_(now.slow),
       next_leave_intent_(now.slow),
       stall_remembered_until_(now.slow),
@@ -307,9 +307,7 @@ void Node::FireTimers(const Now& now) {
   const SlowInstant due = deadline_.slow;
   if (due <= now.slow && now.slow - due >= StallMin()) {
     ++core_.stats.stalls;
-    majority_.NoteStall(now.slow - due);
-    // Sleep does not count as time without a leader.
-    if (last_led_.has_value()) last_led_ = *last_led_ + (now.slow - due);
+    monitor_.NoteStall(now.slow - due);
     // Otherwise a node that is always late would put off its timers for ever.
     if (due > stall_remembered_until_) NoteStall(now.slow - due);
   }
@@ -353,8 +351,8 @@ Deadline Node::FindDeadline() const {
   deadline.fast = core_.client.NextDeadline();
   deadline.slow =
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
-                majority_.NextDeadline(), survivors_.NextDeadline(), unbind_at_,
-                leave_by_, flush_by_, duties_.NextDeadline(core_),
+                monitor_.majority().NextDeadline(), survivors_.NextDeadline(),
+                unbind_at_, leave_by_, flush_by_, duties_.NextDeadline(core_),
                 core_.turn.next, watches_.NextDeadline()});
   if (core_.phase == Phase::kSeeking) {
     deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
@@ -426,8 +424,9 @@ void Node::Settle() {
   UpdateLeader();
   AnnounceSessionEnd();
   DrainClient();
-  NoteLeadership();
-  WatchMajority();
+  NoteProgress();
+  monitor_.NoteLeadership(core_);
+  monitor_.WatchMajority(core_);
   AskForFormerVotes();
   AskWitnesses();
   NoteMemory();

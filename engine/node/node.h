@@ -16,7 +16,6 @@
 #include "engine/base/random.h"
 #include "engine/birth/birth.h"
 #include "engine/birth/loss_proof.h"
-#include "engine/birth/majority_watch.h"
 #include "engine/birth/merge.h"
 #include "engine/birth/survivors.h"
 #include "engine/birth/witness.h"
@@ -26,6 +25,7 @@
 #include "engine/membership/membership.h"
 #include "engine/node/leader_duties.h"
 #include "engine/node/node_core.h"
+#include "engine/node/quorum_monitor.h"
 #include "engine/node/voter_health.h"
 #include "engine/node/watches.h"
 #include "engine/types/action.h"
@@ -133,7 +133,7 @@ class Node {
   // How many deaths the cluster survives. Local: it may lag behind the cluster.
   Survival FindSurvival() const { return cachalot::FindSurvival(core_); }
   // Why this node knows no leader.
-  Outage FindOutage() const;
+  Outage FindOutage() const { return monitor_.FindOutage(core_); }
   // Of a node that looks for the cluster that it remembers: how far it is
   // proven that this one is lost (engine/birth/README.md, B8).
   LossProof::Standing FindLoss() const {
@@ -210,10 +210,8 @@ class Node {
   void Adopt(ClusterId cluster, FencingToken token_base);
   void EnterCluster(absl::Duration patience);
   void ComeBackToCluster();
-  bool IsLed() const;
-  bool MayBeLed() const;
   absl::Duration Patience() const;
-  void NoteLeadership();
+  void NoteProgress();
   bool FoundsAlone() const;
   bool IsFirst() const;
   std::vector<std::string> FounderNames() const;
@@ -257,8 +255,6 @@ class Node {
   Answer RefuseLocalRead() const;
 
   // In node_duties.cc.
-  void NoteHeard(NodeId id);
-  void WatchMajority();
   void FireLeave();
   void FinishLeaving(const Event& event);
   void SayGoodbye();
@@ -340,6 +336,7 @@ class Node {
 
   NodeCore core_;
   LeaderDuties duties_;
+  QuorumMonitor monitor_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -401,12 +398,6 @@ class Node {
   // present one may be. Never falls. What other nodes merely say does not raise
   // it.
   FencingToken tokens_seen_;
-  // When this node last knew a leader; nothing: never in this cluster.
-  std::optional<SlowInstant> last_led_;
-  // When this node joined a cluster whose members said that it has a leader.
-  std::optional<SlowInstant> told_of_leader_;
-  // What the introductions that are sent now say: PushPull::is_led.
-  bool introduced_as_led_ = false;
 
   // --- Clusters that meet ---------------------------------------------------
 
@@ -428,11 +419,6 @@ class Node {
   // kEndsSeenMax. It joins none of them: there may be members that do not know
   // yet.
   std::vector<ClusterId> ends_seen_;
-
-  // --- Without a leader ------------------------------------------------------
-
-  // Whether a majority of the voters answers. Settle() brings it up to date.
-  MajorityWatch majority_;
 
   // --- Requests on their way to the leader ----------------------------------
 

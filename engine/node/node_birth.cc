@@ -25,9 +25,6 @@ namespace {
 // leader; an existing cluster may be without one for a while.
 constexpr absl::Duration FounderPatience() { return absl::Seconds(3); }
 constexpr absl::Duration JoinerPatience() { return absl::Seconds(30); }
-// Longer than elections take. A cluster that has had no leader for so long has
-// lost its majority, or this node cannot reach it.
-constexpr absl::Duration LeaderlessMax() { return absl::Seconds(10); }
 constexpr absl::Duration FounderAskInterval() { return absl::Seconds(1); }
 constexpr absl::Duration JoinAskInterval() { return absl::Milliseconds(200); }
 // Each answer to a stranger is a whole list of members, so answers are limited
@@ -235,7 +232,7 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope,
     return false;
   }
   Adopt(envelope.cluster, list->token_base);
-  told_of_leader_ = core_.now.slow;
+  monitor_.NoteToldOfLeader(core_.now.slow);
   EnterCluster(JoinerPatience());
   JoinSession();
   return true;
@@ -343,34 +340,17 @@ void Node::EnterCluster(absl::Duration patience) {
 // failed, so it waits for a sign of it as one that joins does. Until it had
 // time to hear a leader it takes it that there is one.
 void Node::ComeBackToCluster() {
-  told_of_leader_ = core_.now.slow;
+  monitor_.NoteToldOfLeader(core_.now.slow);
   EnterCluster(JoinerPatience());
-}
-
-// A member that does not receive the log sees from its session that there is a
-// leader.
-bool Node::IsLed() const {
-  return core_.client.session_belief_end() > core_.now.fast ||
-         (last_led_.has_value() &&
-          core_.now.slow - *last_led_ < LeaderlessMax());
-}
-
-// A node that has just joined was told that there is a leader, but may not have
-// heard it yet.
-bool Node::MayBeLed() const {
-  return IsLed() || (told_of_leader_.has_value() &&
-                     core_.now.slow - *told_of_leader_ < LeaderlessMax());
 }
 
 absl::Duration Node::Patience() const {
   return is_founder_ ? FounderPatience() : JoinerPatience();
 }
 
-// Keeps the introductions that are sent to strangers up to date.
-void Node::NoteLeadership() {
-  // One without the log knows it by its answers.
+// A sign of life of the cluster postpones GiveUpDeadBirth(), or rules it out.
+void Node::NoteProgress() {
   const bool knows_leader = !core_.leader().IsNone();
-  if (knows_leader) last_led_ = core_.now.slow;
   const bool takes_part = core_.consensus.commit() > LogIndex() ||
                           (!is_founder_ && core_.client.has_session());
   if (takes_part) {
@@ -378,13 +358,6 @@ void Node::NoteLeadership() {
   } else if (knows_leader) {
     unbind_at_ = core_.now.slow + Patience();
   }
-  // Nobody is to join a cluster that has ended, or lost its majority.
-  const bool is_led = IsLed() && !core_.ended.has_value() &&
-                      !majority_.lost_since().has_value();
-  if (introduced_as_led_ == is_led) return;
-  introduced_as_led_ = is_led;
-  core_.membership.Introduce(
-      {.token_base = core_.identity.token_base, .is_led = introduced_as_led_});
 }
 
 // --- Births ------------------------------------------------------------------
@@ -637,10 +610,11 @@ Recovery Node::FindRecovery() const {
   }
   if (core_.phase != Phase::kMember) return Recovery::kLeaving;
   if (!core_.leader().IsNone()) return Recovery::kHasLeader;
-  if (majority_.lost_since().has_value()) return Recovery::kPossible;
+  if (monitor_.majority().lost_since().has_value()) return Recovery::kPossible;
   // A member without the log does not know who votes, but that nobody leads it.
-  const bool knows_voters = majority_.is_watching();
-  return knows_voters || MayBeLed() ? Recovery::kMayElect : Recovery::kPossible;
+  const bool knows_voters = monitor_.majority().is_watching();
+  return knows_voters || monitor_.MayBeLed(core_) ? Recovery::kMayElect
+                                                  : Recovery::kPossible;
 }
 
 // What this node remembers, with or without its log, may come back no more: its
@@ -695,7 +669,7 @@ void Node::MeetOtherCluster(const Envelope& envelope, const PushPull& message,
   const bool names_us = envelope.to == core_.id();
   if (!names_us && !envelope.to.IsNone()) return;
   const bool is_led = message.is_led && !HasSeenEnd(envelope.cluster);
-  const bool is_better = is_led && !MayBeLed() && MayGiveUp();
+  const bool is_better = is_led && !monitor_.MayBeLed(core_) && MayGiveUp();
   if (is_better && names_us) {
     StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
               origin.SourceListener());
@@ -704,13 +678,13 @@ void Node::MeetOtherCluster(const Envelope& envelope, const PushPull& message,
   }
   if (is_led && names_us) MeetLedCluster(envelope, origin);
   const bool is_worth_asking = is_led && !names_us;
-  const bool is_worth_telling = IsLed() && !message.is_reply;
+  const bool is_worth_telling = monitor_.IsLed(core_) && !message.is_reply;
   if (!is_worth_asking && !is_worth_telling) return;
   if (next_join_ask_ > core_.now.slow) return;
   next_join_ask_ = core_.now.slow + JoinAskInterval();
   PushPull answer{.is_reply = names_us,
                   .token_base = core_.identity.token_base,
-                  .is_led = introduced_as_led_};
+                  .is_led = monitor_.introduced_as_led()};
   answer.members.push_back(core_.membership.self());
   core_.out.Send({.to = envelope.from,
                   .address = origin.source,
@@ -723,7 +697,7 @@ void Node::MeetOtherCluster(const Envelope& envelope, const PushPull& message,
 bool Node::MayGiveUp() const {
   return core_.options.on_split == OnSplit::kMerge ||
          (core_.consensus.commit() == LogIndex() &&
-          !told_of_leader_.has_value());
+          !monitor_.was_told_of_leader());
 }
 
 // No token of the cluster that is given up is above it: this node has heard of
@@ -736,7 +710,7 @@ FencingToken Node::FindTokensSeen() const {
     return std::max(heard, core_.ended->last_token);
   }
   const bool may_have_granted =
-      last_led_.has_value() || told_of_leader_.has_value();
+      monitor_.last_led().has_value() || monitor_.was_told_of_leader();
   // Who was the only voter has granted all of them itself.
   const bool was_alone = core_.HasOnlyVote() && core_.consensus.HasAppliedAll();
   return !may_have_granted || was_alone ? heard : AboveSilence(heard);
@@ -800,10 +774,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.replica.Clear(core_.now.slow);
   watches_ = Watches();
   core_.client.Dissolve(core_.now.fast, core_.id());
-  last_led_.reset();
-  majority_ = MajorityWatch(core_.options.consensus);
-  told_of_leader_.reset();
-  introduced_as_led_ = false;
+  monitor_ = QuorumMonitor(core_.options.consensus);
   withheld_.clear();
   proposals_.clear();
   forward_ = Forward();

@@ -20,79 +20,6 @@ constexpr absl::Duration SavingPatience() { return absl::Seconds(2); }
 
 }  // namespace
 
-// --- Without a leader -------------------------------------------------------
-
-void Node::NoteHeard(NodeId id) {
-  if (core_.consensus.IsVoter(id)) majority_.NoteHeard(core_.now.slow, id);
-}
-
-void Node::WatchMajority() {
-  const std::optional<SlowInstant> lost = majority_.lost_since();
-  std::vector<Voter> to_ask;
-  const MajorityWatch::News news = majority_.Update(
-      core_.now.slow,
-      {.configuration = core_.consensus.configuration(),
-       .self = core_.id(),
-       .follows = !core_.consensus.leader().IsNone(),
-       .is_served = core_.is_served(),
-       .has_history =
-           last_led_.has_value() || core_.consensus.last_index() > LogIndex()},
-      &to_ask);
-  for (const Voter& voter : to_ask) {
-    core_.membership.Ask(
-        voter.id, core_.AddressOf(voter.id).value_or(voter.address), core_.out);
-  }
-  switch (news) {
-    case MajorityWatch::News::kNone:
-      return;
-    case MajorityWatch::News::kLost:
-      core_.Note([] { return "no majority of the voters answers"; });
-      core_.Observe([&] { return MajorityLost{FindOutage()}; });
-      return;
-    case MajorityWatch::News::kBack:
-      core_.Note([] { return "a majority of the voters answers again"; });
-      core_.Observe([&] { return MajorityBack{core_.now.slow - *lost}; });
-      return;
-  }
-}
-
-Outage Node::FindOutage() const {
-  Outage outage;
-  if (core_.identity.cluster.IsNone() || !core_.leader().IsNone()) {
-    return outage;
-  }
-  outage.kind =
-      last_led_.has_value() || core_.consensus.last_index() > LogIndex()
-          ? Outage::Kind::kElecting
-          : Outage::Kind::kNoLeaderYet;
-  if (!majority_.is_watching()) {
-    if (last_led_.has_value()) outage.leaderless = core_.now.slow - *last_led_;
-    return outage;
-  }
-  outage.leaderless = core_.now.slow - *majority_.leaderless_since();
-  if (!majority_.lost_since().has_value()) return outage;
-  outage.kind = Outage::Kind::kMajorityLost;
-  outage.hears_nobody = core_.membership.isolated();
-  const auto& members = core_.membership.others();
-  const Survival survival = cachalot::FindSurvival(core_);
-  outage.voters = survival.voters.size();
-  for (const Survival::Voter& voter : survival.voters) {
-    const bool is_missing =
-        voter.id != core_.id() && !majority_.Answers(core_.now.slow, voter.id);
-    if (!is_missing) continue;
-    SlowInstant heard = majority_.LastHeard(voter.id);
-    // It may have been gone for long when the last one of a majority went.
-    if (members.contains(voter.id)) {
-      heard = std::min(heard, core_.membership.GoneSince(voter.id));
-    }
-    outage.missing.push_back({.id = voter.id,
-                              .name = voter.name,
-                              .address = voter.address,
-                              .silent = core_.now.slow - heard});
-  }
-  return outage;
-}
-
 // --- Leaving ----------------------------------------------------------------
 
 // First the locks are released, then the vote is given up, then the others are
@@ -154,7 +81,8 @@ bool Node::MayPause() {
   if (core_.client.held_count() > 0 || core_.ended.has_value()) return false;
   const absl::Duration patience = 4 * core_.options.consensus.election_timeout;
   if (core_.leader().IsNone() &&
-      (!last_led_.has_value() || core_.now.slow - *last_led_ >= patience)) {
+      (!monitor_.last_led().has_value() ||
+       core_.now.slow - *monitor_.last_led() >= patience)) {
     return true;
   }
   if (!core_.client.closed()) return false;
@@ -206,7 +134,7 @@ bool Node::MayLeave() {
   // A node that joined a cluster with a leader is not made a voter before it
   // has answered appends, so it may go before that. A founder votes from the
   // start.
-  return told_of_leader_.has_value() && core_.consensus.term() == Term() &&
+  return monitor_.was_told_of_leader() && core_.consensus.term() == Term() &&
          core_.consensus.last_index() == LogIndex();
 }
 

@@ -159,7 +159,7 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
     return core_.consensus.IsVoter(id) ||
            core_.membership.ProvenSince(id) != SlowInstant::Never();
   });
-  if (majority_.is_watching()) NoteHeard(envelope->from);
+  monitor_.NoteHeard(core_, envelope->from);
   core_.Observe([&] {
     return MemberHeard{.id = envelope->from,
                        .source = origin.source,

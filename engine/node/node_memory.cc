@@ -340,7 +340,7 @@ PushPull Node::FormerVotes() const {
       .is_reply = true,
       .token_base =
           std::min(FindTokensSeen(), FencingToken(limits::kTokenFloorMax)),
-      .is_led = introduced_as_led_,
+      .is_led = monitor_.introduced_as_led(),
       .sought = core_.identity.cluster};
   const VotingRecord* const known = memory_.FindVotes(core_.identity.cluster);
   if (known != nullptr) former.votes = *known;
@@ -373,9 +373,10 @@ std::optional<PushPull> Node::AnswerVotes(const PushPull& told) const {
 void Node::AskForFormerVotes() {
   // It was reported in an earlier step. One without a vote may not know who
   // votes, but that nobody leads.
-  const std::optional<SlowInstant> lost = majority_.lost_since();
-  const bool has_lost = lost.has_value() ? *lost != core_.now.slow
-                                         : core_.MayRecover() && !MayBeLed();
+  const std::optional<SlowInstant> lost = monitor_.majority().lost_since();
+  const bool has_lost = lost.has_value()
+                            ? *lost != core_.now.slow
+                            : core_.MayRecover() && !monitor_.MayBeLed(core_);
   if (!has_lost || next_votes_asked_ > core_.now.slow ||
       core_.phase != Phase::kMember) {
     return;
@@ -417,9 +418,9 @@ void Node::NoteFormerVoter(NodeId from, const PushPull& list) {
   loss_proof_.Observe(from, /*name=*/"", list);
   // A person may have said so at another node, and be wrong: a short election
   // is no loss. Without the log a node does not know who votes.
-  const bool has_no_leader = majority_.is_watching()
-                                 ? majority_.lost_since().has_value()
-                                 : !MayBeLed();
+  const bool has_no_leader = monitor_.majority().is_watching()
+                                 ? monitor_.majority().lost_since().has_value()
+                                 : !monitor_.MayBeLed(core_);
   const bool has_ended = list.ended == core_.identity.cluster && has_no_leader;
   // Not by what it remembers of its votes: if it came back and has none, others
   // vote by now.
