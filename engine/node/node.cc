@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <utility>
 #include <variant>
 
 #include "absl/container/inlined_vector.h"
@@ -353,7 +354,7 @@ Deadline Node::FindDeadline() const {
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
                 monitor_.majority().NextDeadline(), survivors_.NextDeadline(),
                 unbind_at_, leave_by_, flush_by_, duties_.NextDeadline(core_),
-                core_.turn.next, watches_.NextDeadline()});
+                core_.turn.next, read_queue_.watches().NextDeadline()});
   if (core_.phase == Phase::kSeeking) {
     deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
     if (birth_.takes_part() && !core_.membership.others().empty()) {
@@ -407,14 +408,14 @@ void Node::Settle() {
   RecoverWithoutOrder();
   FireBirth();
   if (core_.replica.TakeSnapshot(core_.now.slow, core_.consensus, core_.out)) {
-    watches_ = Watches();
+    read_queue_.DropWatches();
     if (core_.consensus.WasKicked(core_.id())) NoteKicked();
   }
   ApplyCommitted();
   core_.replica.FireSnapshot(core_.now.slow, core_.consensus);
   core_.replica.DestroyOldTables(core_.now.slow);
   SettleMerge();
-  AnswerReads();
+  read_queue_.AnswerReads(core_);
   FireOrders();
   // The last lock may have been given back just now.
   if (core_.phase == Phase::kLeaving) FireLeave();

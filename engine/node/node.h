@@ -5,7 +5,6 @@
 #include <deque>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -26,8 +25,8 @@
 #include "engine/node/leader_duties.h"
 #include "engine/node/node_core.h"
 #include "engine/node/quorum_monitor.h"
+#include "engine/node/read_queue.h"
 #include "engine/node/voter_health.h"
-#include "engine/node/watches.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 #include "engine/types/limits.h"
@@ -185,6 +184,7 @@ class Node {
 
   // In node_admin.cc.
   void TakeRead(NodeId from, Read&& read);
+  void AddOrder(NodeId from, Read&& read);
   void FireOrders();
   std::optional<ReadResult> CarryOut(Order& order);
   bool IsMember(NodeId id) const;
@@ -243,14 +243,6 @@ class Node {
   bool MayAnswer(NodeId from) const;
   void OnReplies(NodeId from, const Replies& replies);
   void OnRedirect(NodeId from, const Redirect& redirect);
-  void AnswerReads();
-  void CarryOutRead(NodeId from, const Read& read);
-  std::pair<NodeId, Read> TakeOpenRead(uint64_t number);
-  void LookUp(const ListLocksRequest& what, ReadResult& result) const;
-  void LookUp(const ListMembersRequest&, ReadResult& result) const;
-  void LookUp(const ListWaitersRequest& what, ReadResult& result) const;
-  void LookUp(const GetRequest& what, ReadResult& result);
-  void LookUp(const WatchRequest& what, ReadResult& result);
   void NoteAsked(NodeId leader);
   Answer RefuseLocalRead() const;
 
@@ -337,6 +329,7 @@ class Node {
   NodeCore core_;
   LeaderDuties duties_;
   QuorumMonitor monitor_;
+  ReadQueue read_queue_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -347,8 +340,6 @@ class Node {
   // What NextDeadline() returns. Step() computes it once for each step, since
   // drivers ask for it more often.
   Deadline deadline_;
-
-  Watches watches_;  // who waits for the next events of the table
 
   // --- Seeking a cluster ----------------------------------------------------
 
@@ -443,17 +434,6 @@ class Node {
   // saves they wait for (engine/consensus/README.md, rule 11). All wait for a
   // save above consensus_.saved().
   std::deque<Outgoing> withheld_;
-
-  // As leader: reads that wait for proof of leadership, by the number that this
-  // node gave them, and who asked. At most Portions::proposals_per_turn of
-  // other nodes.
-  absl::btree_map<uint64_t, std::pair<NodeId, Read>> reads_;
-  // Who asked them, and the numbers that those gave them.
-  absl::btree_set<std::pair<NodeId, uint64_t>> open_reads_;
-  // Those that are proven and not answered yet, in the order of the proofs.
-  std::deque<uint64_t> ready_reads_;
-  // The number of the last read. Rises by one.
-  uint64_t last_read_ = 0;
 
   // --- Orders of administrators ----------------------------------------------
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <type_traits>
+#include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -31,13 +32,14 @@ constexpr bool kGivesBack =
 
 // A read waits for proof that this node leads, an order for what it takes.
 void Node::TakeRead(NodeId from, Read&& read) {
-  if (!read.IsOrder()) {
-    // Asked again: the answer to the first is on its way.
-    if (!open_reads_.emplace(from, read.number).second) return;
-    reads_[++last_read_] = {from, std::move(read)};
-    core_.consensus.RequestRead(last_read_);
-    return;
+  if (read.IsOrder()) {
+    AddOrder(from, std::move(read));
+  } else {
+    read_queue_.AddRead(core_, from, std::move(read));
   }
+}
+
+void Node::AddOrder(NodeId from, Read&& read) {
   const bool is_known =
       std::any_of(orders_.begin(), orders_.end(), [&](const Order& order) {
         return order.from == from && order.read.number == read.number;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <type_traits>
+#include <utility>
 #include <variant>
 
 #include "absl/algorithm/container.h"
@@ -772,16 +773,13 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   identity_saved_ = false;
   witness_.StartOver();
   core_.replica.Clear(core_.now.slow);
-  watches_ = Watches();
   core_.client.Dissolve(core_.now.fast, core_.id());
   monitor_ = QuorumMonitor(core_.options.consensus);
   withheld_.clear();
   proposals_.clear();
   forward_ = Forward();
   replies_.clear();
-  reads_.clear();
-  open_reads_.clear();
-  ready_reads_.clear();
+  read_queue_ = ReadQueue();
   orders_.clear();
   was_kicked_ = false;
   duties_ = LeaderDuties(core_.now.slow);

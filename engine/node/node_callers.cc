@@ -1,9 +1,8 @@
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 #include <variant>
 
-#include "absl/strings/str_cat.h"
-#include "engine/base/check.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
 
@@ -22,10 +21,6 @@ absl::Duration GuessPatience(const ConsensusOptions& options) {
 }
 // The leader may change a few times before the first one answers.
 constexpr size_t kAskedMax = 8;
-// After so many locks, members or waiters no other list is begun in a turn.
-constexpr size_t kListedPerTurn = 4 * limits::kListLocksMax;
-// To look at so many events takes about as long as to list one lock.
-constexpr size_t kEventsPerListed = 32;
 
 // The session to which the command belongs; nothing: it is the leader's own.
 std::optional<SessionId> SessionOf(const LockCommand& command) {
@@ -94,7 +89,7 @@ void Node::OnForward(NodeId from, Forward forward) {
     }
   }
   for (Read& read : forward.reads) {
-    if (reads_.size() >= proposals_max) break;
+    if (read_queue_.size() >= proposals_max) break;
     TakeRead(from, std::move(read));
   }
 }
@@ -146,98 +141,6 @@ void Node::OnRedirect(NodeId from, const Redirect& redirect) {
   next_guess_ = core_.now.slow + GuessInterval();
 }
 
-// A few lists at a time: many may have been confirmed together.
-void Node::AnswerReads() {
-  watches_.Notice(core_.now.slow, core_.replica.history());
-  // Half of a turn: busy watches must not keep other reads waiting.
-  while (watches_.has_due() && core_.turn.listed < kListedPerTurn / 2) {
-    Watches::Watch watch = *watches_.TakeDue();
-    CarryOutRead(watch.from, {watch.number, std::move(watch.request)});
-  }
-  if (watches_.has_due()) core_.GoOnNextTurn();
-  if (reads_.empty()) return;
-  for (const uint64_t lost : core_.consensus.TakeLostReads())
-    TakeOpenRead(lost);
-  for (const uint64_t ready : core_.consensus.TakeReads()) {
-    ready_reads_.push_back(ready);
-  }
-  while (!ready_reads_.empty()) {
-    if (core_.turn.listed >= kListedPerTurn) return core_.GoOnNextTurn();
-    const auto [from, read] = TakeOpenRead(ready_reads_.front());
-    ready_reads_.pop_front();
-    CarryOutRead(from, read);
-  }
-}
-
-void Node::CarryOutRead(NodeId from, const Read& read) {
-  // Its caller asks the next leader, and must not take this node for it.
-  if (read.IsWatch() && !core_.consensus.leads()) return;
-  ReadResult result{.number = read.number};
-  std::visit([&](const auto& what) { LookUp(what, result); }, read.what);
-  core_.turn.listed += result.locks.size() + result.members.size() +
-                       result.waiters.size() + result.news.events.size();
-  const auto* const watch = std::get_if<WatchRequest>(&read.what);
-  if (watch != nullptr && watch->wait > absl::ZeroDuration() &&
-      result.news.events.empty() && !result.news.missed) {
-    if (watches_.Add(core_.now.slow, {from, read.number, *watch})) return;
-    result.outcome = Outcome::kBusy;
-    result.text = absl::StrCat(
-        "too many watches wait at the leader, which takes ",
-        limits::kWatchesMax, ": watch a prefix instead of many keys");
-  }
-  core_.AnswerRead(from, std::move(result));
-}
-
-// REQUIRES: `number` is one of reads_.
-std::pair<NodeId, Read> Node::TakeOpenRead(uint64_t number) {
-  const auto found = reads_.find(number);
-  CHECK(found != reads_.end()) << "read " << number << " was answered before";
-  std::pair<NodeId, Read> taken = std::move(found->second);
-  reads_.erase(found);
-  open_reads_.erase({taken.first, taken.second.number});
-  return taken;
-}
-
-void Node::LookUp(const ListLocksRequest& what, ReadResult& result) const {
-  result.locks = core_.table().List(
-      what, core_.consensus.TimeAt(core_.now.slow), &result.more);
-}
-
-void Node::LookUp(const ListMembersRequest&, ReadResult& result) const {
-  result.members = core_.Members();
-}
-
-void Node::LookUp(const ListWaitersRequest& what, ReadResult& result) const {
-  result.holder =
-      core_.table().Find(what.key, core_.consensus.TimeAt(core_.now.slow));
-  result.waiters = core_.table().ListWaiters(
-      what, core_.consensus.TimeAt(core_.now.slow), &result.more);
-}
-
-void Node::LookUp(const GetRequest& what, ReadResult& result) {
-  Answer answer = core_.replica.GetLock(what, core_.identity.cluster,
-                                        core_.consensus.TimeAt(core_.now.slow));
-  result.locks = std::move(answer.locks);
-  result.waiters = std::move(answer.waiters);
-  result.more = answer.more;
-  if (!answer.values.empty()) result.value = std::move(answer.values.front());
-  result.news = std::move(answer.news);
-  if (what.with_events) {
-    core_.turn.listed +=
-        core_.replica.history().CountFrom({}) / kEventsPerListed;
-  }
-}
-
-void Node::LookUp(const WatchRequest& what, ReadResult& result) {
-  result.news = core_.replica.history().Read(
-      what, core_.identity.cluster, core_.consensus.TimeAt(core_.now.slow));
-  core_.turn.listed +=
-      1 + (result.news.missed
-               ? 0
-               : core_.replica.history().CountFrom(what.from.place) /
-                     kEventsPerListed);
-}
-
 void Node::NoteAsked(NodeId leader) {
   const auto place = std::find(asked_.begin(), asked_.end(), leader);
   if (place != asked_.end()) {
@@ -283,7 +186,8 @@ Answer Node::LocalLock(const GetRequest& request, const Now& now) const {
 std::vector<LimitUse> Node::ListLimits() const {
   std::vector<LimitUse> uses;
   if (has_table_copy()) uses = core_.table().ListLimits(core_.client.session());
-  uses.push_back({"watches", watches_.size(), limits::kWatchesMax});
+  uses.push_back(
+      {"watches", read_queue_.watches().size(), limits::kWatchesMax});
   uses.push_back({"member_watches", core_.client.watch_count(),
                   limits::kWatchesPerNodeMax});
   return uses;

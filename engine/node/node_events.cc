@@ -1,3 +1,4 @@
+#include <utility>
 #include <variant>
 
 #include "absl/algorithm/container.h"

@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <iterator>
 #include <tuple>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "engine/consensus/quorum.h"

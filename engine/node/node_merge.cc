@@ -1,4 +1,5 @@
 #include <cstddef>
+#include <utility>
 #include <variant>
 
 #include "absl/algorithm/container.h"
