@@ -353,8 +353,9 @@ Deadline Node::FindDeadline() const {
   deadline.slow =
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
                 monitor_.majority().NextDeadline(), survivors_.NextDeadline(),
-                unbind_at_, leave_by_, flush_by_, duties_.NextDeadline(core_),
-                core_.turn.next, read_queue_.watches().NextDeadline()});
+                unbind_at_, leave_by_, flush_by_, admin_.NextDeadline(),
+                duties_.NextDeadline(core_), core_.turn.next,
+                read_queue_.watches().NextDeadline()});
   if (core_.phase == Phase::kSeeking) {
     deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
     if (birth_.takes_part() && !core_.membership.others().empty()) {
@@ -364,9 +365,6 @@ Deadline Node::FindDeadline() const {
   // Without a cluster they are remembered as soon as there is one.
   if (peers_have_changed_ && next_peers_ > core_.now.slow) {
     deadline.slow = std::min(deadline.slow, next_peers_);
-  }
-  if (!orders_.empty()) {
-    deadline.slow = std::min(deadline.slow, next_order_look_);
   }
   if (core_.phase == Phase::kLeaving && core_.client.closed() && !comes_back_) {
     deadline.slow = std::min(deadline.slow, next_leave_intent_);
@@ -416,7 +414,7 @@ void Node::Settle() {
   core_.replica.DestroyOldTables(core_.now.slow);
   SettleMerge();
   read_queue_.AnswerReads(core_);
-  FireOrders();
+  admin_.FireOrders(core_);
   // The last lock may have been given back just now.
   if (core_.phase == Phase::kLeaving) FireLeave();
   core_.roster.NoteVoters(core_.consensus.configuration());

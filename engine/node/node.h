@@ -22,6 +22,7 @@
 #include "engine/consensus/consensus.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
+#include "engine/node/admin_requests.h"
 #include "engine/node/leader_duties.h"
 #include "engine/node/node_core.h"
 #include "engine/node/quorum_monitor.h"
@@ -156,8 +157,6 @@ class Node {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
-  struct Order;
-
   Node(NodeOptions options, const Now& now, Identity identity);
 
   // In node.cc.
@@ -184,16 +183,6 @@ class Node {
 
   // In node_admin.cc.
   void TakeRead(NodeId from, Read&& read);
-  void AddOrder(NodeId from, Read&& read);
-  void FireOrders();
-  std::optional<ReadResult> CarryOut(Order& order);
-  bool IsMember(NodeId id) const;
-  std::string NameOf(NodeId id) const;
-  std::vector<MemberInfo> InfoOf(NodeId id) const;
-  std::optional<ReadResult> TransferLeader(const TransferLeaderRequest& what,
-                                           Order& order);
-  std::optional<ReadResult> Kick(NodeId id, Order& order);
-  std::optional<ReadResult> AwaitDeparture(NodeId kicked, Order& order);
   void DropCommandsOfKicked();
   void NoteKicked();
 
@@ -330,6 +319,7 @@ class Node {
   LeaderDuties duties_;
   QuorumMonitor monitor_;
   ReadQueue read_queue_;
+  AdminRequests admin_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -437,21 +427,6 @@ class Node {
 
   // --- Orders of administrators ----------------------------------------------
 
-  // Of a leader: what it was told to do and has not answered yet.
-  struct Order {
-    NodeId from;  // who asks
-    Read read;    // what
-    SlowInstant came;
-    // Of a transfer that has begun: to whom.
-    NodeId heir;
-    // Of a kick: when it was found committed, and the member was told.
-    std::optional<SlowInstant> committed;
-  };
-  // In the order in which they came; at most limits::kOrdersMax. Dropped when
-  // this node steps down: whoever asked asks the next leader.
-  std::vector<Order> orders_;
-  // When they are looked at again; used while there are any.
-  SlowInstant next_order_look_;
   // The cluster has ended this node's membership. StartOver() clears it, with
   // the id.
   bool was_kicked_ = false;

@@ -780,7 +780,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   forward_ = Forward();
   replies_.clear();
   read_queue_ = ReadQueue();
-  orders_.clear();
+  admin_ = AdminRequests();
   was_kicked_ = false;
   duties_ = LeaderDuties(core_.now.slow);
   leader_guess_ = NodeId();

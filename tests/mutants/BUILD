@@ -424,10 +424,8 @@ mutants(
         },
         "//tests/engine/node:orders_test": {
             "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
-            "//engine/node:node_admin.cc": [
-                "kicked_member_is_kept_alive",
-                "kicked_members_locks_are_free_at_once",
-            ],
+            "//engine/node:admin_requests.cc": ["kicked_members_locks_are_free_at_once"],
+            "//engine/node:node_admin.cc": ["kicked_member_is_kept_alive"],
             "//engine/node:voter_health.cc": ["kicked_member_votes_again"],
         },
         "//tests/engine/node:ranking_test": {
