@@ -1,7 +1,6 @@
 #include "engine/node/node.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <iterator>
 #include <utility>
 #include <variant>
@@ -34,44 +33,6 @@ constexpr absl::Duration StallMin() { return absl::Milliseconds(100); }
 // timers after a stall.
 constexpr absl::Duration StallMemory() { return absl::Seconds(2); }
 
-// So many replies fit a frame: each has at most a key, a name, a label and a
-// reason.
-constexpr size_t kRepliesPerFrame = 2048;
-constexpr size_t kReadsPerFrame = 1024;  // two keys each
-
-// As how many replies one counts in a frame.
-size_t WeightOf(const Reply& reply) {
-  return 1 +
-         reply.values.size() * (limits::kValueBytesMax / limits::kKeyBytesMax);
-}
-
-// Calls `take` with the items, in order, in as few parts as their sizes allow.
-template <typename Item, typename SizeOf, typename Take>
-void ForEachPart(absl::Span<Item> items, const SizeOf& size_of, size_t part_max,
-                 const Take& take) {
-  size_t first = 0;
-  size_t size = 0;
-  for (size_t i = 0; i < items.size(); ++i) {
-    const size_t item_size = static_cast<size_t>(size_of(items[i]));
-    if (i > first && size + item_size > part_max) {
-      take(items.subspan(first, i - first));
-      first = i;
-      size = 0;
-    }
-    size += item_size;
-  }
-  if (first < items.size()) take(items.subspan(first));
-}
-
-// So many commands, and so many reads, are sent to a guess at the leader that
-// has not answered yet.
-constexpr size_t kAskedOfAGuess = 4;
-
-template <typename Item>
-void Shorten(std::vector<Item>& items, size_t size_max) {
-  if (items.size() > size_max) items.resize(size_max);
-}
-
 // Whether `later` says all that `earlier` does: both accept entries of one
 // leader, and wait for the same save.
 bool SaysAllOf(const Outgoing& later, const Outgoing& earlier) {
@@ -81,13 +42,6 @@ bool SaysAllOf(const Outgoing& later, const Outgoing& earlier) {
          later.after == earlier.after && reply->accepted && before->accepted &&
          reply->term == before->term && reply->index >= before->index &&
          reply->read_round >= before->read_round;
-}
-
-// Leaves its memory to what `items` are part of: the next turn needs it again.
-template <typename Item>
-std::vector<Item> MoveOut(absl::Span<Item> items) {
-  return std::vector<Item>(std::make_move_iterator(items.begin()),
-                           std::make_move_iterator(items.end()));
 }
 
 // Every part of a saved state that comes from a disk is checked before use.
@@ -235,11 +189,11 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
     : core_(std::move(options), now, identity),
       duties_(now.slow),
       monitor_(core_.options.consensus),
+      router_(now.slow),
       created_(now.slow),
       next_votes_asked_(now.slow),
       next_join_ask_(now.slow),
       next_founder_ask_(now.slow),
-      next_guess_(now.slow),
       next_leave_intent_(now.slow),
       stall_remembered_until_(now.slow),
       introductions_since_(now.slow),
@@ -376,9 +330,7 @@ Deadline Node::FindDeadline() const {
     deadline.slow =
         std::min({deadline.slow, farewell_.until, farewell_.next_telling});
   }
-  const bool guesses =
-      !core_.identity.cluster.IsNone() && core_.consensus.leader().IsNone();
-  if (guesses) deadline.slow = std::min(deadline.slow, next_guess_);
+  deadline.slow = std::min(deadline.slow, router_.NextDeadline(core_));
   deadline.slow = std::min(deadline.slow, core_.replica.NextDeadline());
   return deadline;
 }
@@ -394,9 +346,7 @@ void Node::Settle() {
     }
     peers_have_changed_ = true;
     const bool is_gone = change.fact.state >= MemberState::kFailed;
-    if (is_gone && change.fact.id == leader_guess_) {
-      next_guess_ = core_.now.slow;
-    }
+    if (is_gone) router_.NoteGone(core_.now.slow, change.fact.id);
     // Who has said goodbye has ended (engine/consensus/README.md, rule 24).
     if (change.fact.state == MemberState::kLeft) {
       core_.consensus.NoteEnded(core_.now.slow, change.fact.id);
@@ -420,7 +370,7 @@ void Node::Settle() {
   core_.roster.NoteVoters(core_.consensus.configuration());
   duties_.ReviewVoters(core_);
   duties_.ProposeExpiry(core_);
-  UpdateLeader();
+  router_.UpdateLeader(core_);
   AnnounceSessionEnd();
   DrainClient();
   NoteProgress();
@@ -430,11 +380,8 @@ void Node::Settle() {
   AskWitnesses();
   NoteMemory();
   Announce();
-  const bool has_proposals =
-      !proposals_.empty() && (!core_.consensus.leads() || MayPropose());
-  const bool has_work = has_proposals || !forward_.commands.empty() ||
-                        !forward_.reads.empty() || !replies_.empty() ||
-                        core_.consensus.NeedsFlush();
+  const bool has_work =
+      router_.NeedsFlush(core_) || core_.consensus.NeedsFlush();
   if (!has_work) {
     flush_by_ = SlowInstant::Never();
   } else if (flush_by_ == SlowInstant::Never()) {
@@ -463,16 +410,12 @@ void Node::DrainClient() {
   Client::Output& output = core_.client.output();
   TellCallers(absl::MakeSpan(output.answers), absl::MakeSpan(output.notices),
               actions_);
-  std::vector<LockCommand>& commands =
-      core_.consensus.leads() ? proposals_ : forward_.commands;
-  for (LockCommand& command : output.commands) {
-    commands.push_back(std::move(command));
-  }
+  router_.Submit(core_, output.commands);
   for (Read& read : output.reads) {
     if (core_.consensus.leads()) {
       TakeRead(core_.id(), std::move(read));
     } else {
-      forward_.reads.push_back(std::move(read));
+      router_.ForwardRead(std::move(read));
     }
   }
   output.Clear();
@@ -496,28 +439,9 @@ void Node::Announce() {
 
 // --- The end of a turn ------------------------------------------------------
 
-// Nothing follows a leader's first entry before that is committed: not in a
-// birth (B4), nor later, when what a leader appends and cannot commit would be
-// sent again by each one after it, over links that may be slow. And one that
-// hands over appends nothing (engine/consensus/README.md, rule 9).
-bool Node::MayPropose() const {
-  return core_.consensus.HasCommittedInTerm() &&
-         !core_.consensus.is_handing_over();
-}
-
 void Node::Flush() {
   flush_by_ = SlowInstant::Never();
-  if (!core_.consensus.leads()) {
-    FlushForward();
-    proposals_.clear();
-  } else if (MayPropose()) {
-    DropCommandsOfKicked();
-    AdmitLongSessions();
-    FlushProposals();
-    proposals_.clear();
-  }  // else they wait
-  forward_.commands.clear();
-  forward_.reads.clear();
+  router_.FlushRequests(core_);
   std::optional<SaveState> save =
       core_.consensus.Flush(core_.now.slow, core_.out);
   if (save.has_value()) {
@@ -533,102 +457,7 @@ void Node::Flush() {
     }
     actions_.push_back(*std::move(save));
   }
-  for (auto& [peer, gathered] : replies_) {
-    const NodeId node = peer;
-    size_t weight = 0;
-    for (const Reply& reply : gathered.replies) weight += WeightOf(reply);
-    if (weight <= kRepliesPerFrame) {
-      core_.out.Send({.to = node, .message = std::move(gathered)});
-      continue;
-    }
-    ForEachPart(
-        absl::MakeSpan(gathered.replies), WeightOf, kRepliesPerFrame,
-        [&](absl::Span<Reply> part) {
-          core_.out.Send(
-              {.to = node, .message = Replies{.replies = MoveOut(part)}});
-        });
-  }
-  replies_.clear();
-}
-
-void Node::FlushForward() {
-  const NodeId leader = core_.consensus.leader().IsNone()
-                            ? leader_guess_
-                            : core_.consensus.leader();
-  // Without one the requests are dropped here; the client sends them again when
-  // their retries are due.
-  if (leader.IsNone()) return;
-  if (forward_.commands.empty() && forward_.reads.empty()) return;
-  // A guess is asked for little: whoever it is has to carry elections, too.
-  if (core_.consensus.leader().IsNone() && !core_.is_served()) {
-    Shorten(forward_.commands, kAskedOfAGuess);
-    Shorten(forward_.reads, kAskedOfAGuess);
-  }
-  NoteAsked(leader);
-  ForEachPart(
-      absl::MakeSpan(forward_.commands),
-      [](const LockCommand& command) { return EncodedSizeMax(command); },
-      core_.options.consensus.portions.entry_bytes,
-      [&](absl::Span<LockCommand> part) {
-        core_.out.Send(
-            {.to = leader, .message = Forward{.commands = MoveOut(part)}});
-      });
-  ForEachPart(
-      absl::MakeSpan(forward_.reads), [](const Read&) { return 1; },
-      kReadsPerFrame,
-      [&](absl::Span<Read> part) {
-        core_.out.Send(
-            {.to = leader, .message = Forward{.reads = MoveOut(part)}});
-      });
-}
-
-// Before a session opens that is longer than any before it, the log says so: a
-// majority remembers it when the session is granted something, and a cluster
-// that is founded after this one is quarantined for as long
-// (engine/birth/README.md, B5).
-void Node::AdmitLongSessions() {
-  const absl::Duration allowed =
-      core_.consensus.configuration().session_ttl_max;
-  const auto is_too_long = [allowed](const LockCommand& command) {
-    const auto* open = std::get_if<OpenSession>(&command);
-    // The table refuses what is beyond the limit.
-    return open != nullptr && open->ttl > allowed &&
-           open->ttl <= limits::TtlMax();
-  };
-  if (std::none_of(proposals_.begin(), proposals_.end(), is_too_long)) return;
-  if (!core_.consensus.CanChangeVoters()) {
-    std::erase_if(proposals_, is_too_long);  // they are sent again
-    return;
-  }
-  absl::Duration longest;
-  for (const LockCommand& command : proposals_) {
-    if (!is_too_long(command)) continue;
-    longest = std::max(longest, std::get<OpenSession>(command).ttl);
-  }
-  core_.consensus.AllowSessions(core_.now.slow, longest);
-}
-
-void Node::FlushProposals() {
-  // R13 of engine/membership/README.md.
-  const bool is_fair =
-      (core_.consensus.configuration().features & kFeatureFairClaims) != 0;
-  for (LockCommand& command : proposals_) {
-    if (auto* const acquire = std::get_if<Acquire>(&command)) {
-      acquire->is_fair = is_fair;
-      if (!is_fair) acquire->client.clear();
-    }
-  }
-  const size_t entry_bytes =
-      std::min<size_t>(core_.options.consensus.portions.entry_bytes,
-                       limits::kEntryBytesMax - kEnvelopeBytesMax);
-  // All of a turn in one entry, unless it would grow too large.
-  ForEachPart(
-      absl::MakeSpan(proposals_),
-      [](const LockCommand& command) { return EncodedSizeMax(command); },
-      entry_bytes,
-      [&](absl::Span<LockCommand> batch) {
-        core_.consensus.Propose(core_.now.slow, EncodeCommands(batch));
-      });
+  router_.FlushReplies(core_);
 }
 
 // --- Actions ----------------------------------------------------------------
@@ -717,19 +546,9 @@ void Node::ApplyCommitted() {
     if (lacks_features || applied.is_configuration) {
       duties_.ReviewNow(core_.now.slow);
     }
-    Deliver(std::move(applied.replies));
+    router_.Deliver(core_, std::move(applied.replies));
     if (applied.is_configuration && core_.consensus.WasKicked(core_.id()))
       NoteKicked();
-  }
-}
-
-void Node::Deliver(std::vector<Reply> replies) {
-  for (Reply& reply : replies) {
-    if (reply.session.node == core_.id()) {
-      core_.client.Receive(core_.now.fast, reply);
-    } else {
-      replies_[reply.session.node].replies.push_back(std::move(reply));
-    }
   }
 }
 

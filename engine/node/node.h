@@ -27,6 +27,7 @@
 #include "engine/node/node_core.h"
 #include "engine/node/quorum_monitor.h"
 #include "engine/node/read_queue.h"
+#include "engine/node/request_router.h"
 #include "engine/node/voter_health.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -171,20 +172,10 @@ class Node {
   void AnnounceSessionEnd();
   void DrainClient();
   void Announce();
-  bool MayPropose() const;
   void Flush();
-  void FlushForward();
-  void AdmitLongSessions();
-  void FlushProposals();
   void Emit();
   void Emit(Outgoing outgoing);
   void ApplyCommitted();
-  void Deliver(std::vector<Reply> replies);
-
-  // In node_admin.cc.
-  void TakeRead(NodeId from, Read&& read);
-  void DropCommandsOfKicked();
-  void NoteKicked();
 
   // In node_birth.cc.
   bool Admit(const Envelope& envelope, const Origin& origin);
@@ -226,15 +217,6 @@ class Node {
   void StartOver(ClusterDissolved::Reason reason, ClusterId other,
                  const Address& hint);
 
-  // In node_callers.cc.
-  void UpdateLeader();
-  void OnForward(NodeId from, Forward forward);
-  bool MayAnswer(NodeId from) const;
-  void OnReplies(NodeId from, const Replies& replies);
-  void OnRedirect(NodeId from, const Redirect& redirect);
-  void NoteAsked(NodeId leader);
-  Answer RefuseLocalRead() const;
-
   // In node_duties.cc.
   void FireLeave();
   void FinishLeaving(const Event& event);
@@ -259,6 +241,8 @@ class Node {
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
   void RefuseAddress(const Envelope& envelope, const Origin& origin);
   void Dispatch(Envelope envelope, const Origin& origin);
+  void TakeRead(NodeId from, Read&& read);
+  void NoteKicked();
 
   // In node_memory.cc.
   void NoteMemory();
@@ -310,6 +294,9 @@ class Node {
   void RememberSuccessor(const ClusterEnded& ended);
   bool HasSeenEnd(ClusterId cluster) const;
 
+  // In node_views.cc.
+  Answer RefuseLocalRead() const;
+
   // No token that this node has heard of, or may have, is above it.
   FencingToken TokenFloor() const {
     return std::min(tokens_seen_, FencingToken(limits::kTokenFloorMax));
@@ -320,6 +307,7 @@ class Node {
   QuorumMonitor monitor_;
   ReadQueue read_queue_;
   AdminRequests admin_;
+  RequestRouter router_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -403,21 +391,7 @@ class Node {
 
   // --- Requests on their way to the leader ----------------------------------
 
-  // Whom to ask while consensus knows no leader. One that answers is kept
-  // until it is silent for too long.
-  NodeId leader_guess_;
-  // When another one is drawn.
-  SlowInstant next_guess_;
-  // Nodes to which requests were sent, the latest first; at most kAskedMax.
-  // Answers from others are dropped.
-  std::vector<NodeId> asked_;
-
-  // Gathered within the turn and sent when it ends: what the leader proposes,
-  // what goes to the leader, and what the leader answers. Flush() empties them,
-  // at `flush_by_` at the latest.
-  std::vector<LockCommand> proposals_;
-  Forward forward_;
-  absl::btree_map<NodeId, Replies> replies_;
+  // When what the turn has gathered is sent at the latest.
   SlowInstant flush_by_ = SlowInstant::Never();
 
   // Messages that promise something which is not saved yet, in the order of the

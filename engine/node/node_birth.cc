@@ -776,17 +776,12 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.client.Dissolve(core_.now.fast, core_.id());
   monitor_ = QuorumMonitor(core_.options.consensus);
   withheld_.clear();
-  proposals_.clear();
-  forward_ = Forward();
-  replies_.clear();
+  router_ = RequestRouter(core_.now.slow);
   read_queue_ = ReadQueue();
   admin_ = AdminRequests();
   was_kicked_ = false;
   duties_ = LeaderDuties(core_.now.slow);
-  leader_guess_ = NodeId();
   core_.served_by = NodeId();
-  next_guess_ = core_.now.slow;
-  asked_.clear();
   unbind_at_ = SlowInstant::Never();
   merge_ = Merge();
   farewell_ = Farewell();

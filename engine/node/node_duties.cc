@@ -175,9 +175,7 @@ bool Node::MayComeBack(const MemberFact& fact) const {
 }
 
 void Node::AskToLeave() {
-  const NodeId leader = core_.consensus.leader().IsNone()
-                            ? leader_guess_
-                            : core_.consensus.leader();
+  const NodeId leader = router_.FindTarget(core_);
   if (next_leave_intent_ > core_.now.slow && leader == leave_asked_of_) return;
   next_leave_intent_ = core_.now.slow + LeaveIntentInterval();
   leave_asked_of_ = leader;

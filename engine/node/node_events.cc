@@ -1,3 +1,4 @@
+#include <cstddef>
 #include <utility>
 #include <variant>
 
@@ -71,6 +72,8 @@ void Node::Handle(const LinkChanged& event) {
   }
   if (peer.IsNone()) return;
   core_.consensus.NoteLinkDown(peer);
+  const NodeId target =
+      router_.FindTarget(core_);  // before the leader is given up
   const NodeId leader = core_.consensus.leader();
   if (event.is_refused) {
     core_.consensus.NoteEnded(core_.now.slow, peer);
@@ -78,7 +81,7 @@ void Node::Handle(const LinkChanged& event) {
     // If its process has ended, the next stream is refused.
     core_.membership.Ask(peer, event.peer, core_.out);
   }
-  if (peer == (leader.IsNone() ? leader_guess_ : leader)) {
+  if (peer == target) {
     core_.client.AskAgain(core_.now.fast);
   }
 }
@@ -241,9 +244,19 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
                 static_cast<uint64_t>(last_arrival_.nanoseconds());
             if (m.asked_at >= arrival) to_consensus(std::move(m));
           },
-          [&](Forward&& m) { OnForward(from, std::move(m)); },
-          [&](Replies&& m) { OnReplies(from, m); },
-          [&](Redirect&& m) { OnRedirect(from, m); },
+          [&](Forward&& m) {
+            if (!router_.OnForward(core_, from, m)) return;
+            const size_t reads_max =
+                core_.options.consensus.portions.proposals_per_turn;
+            for (Read& read : m.reads) {
+              if (read_queue_.size() >= reads_max) break;
+              TakeRead(from, std::move(read));
+            }
+          },
+          [&](Replies&& m) { router_.OnReplies(core_, from, m); },
+          [&](Redirect&& m) {
+            if (router_.OnRedirect(core_, from, m)) NoteKicked();
+          },
           [&](BirthInvitation&& m) {
             Outbox birth;
             birth_.Receive(core_.now.slow, from, m, birth);
@@ -255,6 +268,24 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
           [&](MergeAnswer&& m) { OnMergeMessage(from, origin, m); },
           [&](ClusterEnded&& m) { OnMergeMessage(from, origin, m); }},
       std::move(envelope.message));
+}
+
+// A read waits for proof that this node leads, an order for what it takes.
+void Node::TakeRead(NodeId from, Read&& read) {
+  if (read.IsOrder()) {
+    admin_.AddOrder(core_, from, std::move(read));
+  } else {
+    read_queue_.AddRead(core_, from, std::move(read));
+  }
+}
+
+// Heard from the leader, or read in the log. The driver has this node leave.
+void Node::NoteKicked() {
+  if (was_kicked_ || core_.identity.cluster.IsNone()) return;
+  was_kicked_ = true;
+  comes_back_ = false;
+  core_.Note([] { return "kicked out of the cluster"; });
+  core_.Observe([] { return Kicked{}; });
 }
 
 }  // namespace cachalot

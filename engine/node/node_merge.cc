@@ -191,7 +191,7 @@ void Node::Decide(const MergeQuestion& question) {
                         question.voters, " voters, ours ", ours.voters,
                         " -> it may end for ours");
   });
-  proposals_.push_back(*welcome);
+  router_.Propose(*welcome);
 }
 
 void Node::Decide(const MergeAnswer& answer) {
@@ -208,7 +208,7 @@ void Node::Decide(const MergeAnswer& answer) {
                         answer.voters, " voters, ours ", ours.voters,
                         " -> ours ends for it");
   });
-  proposals_.push_back(*end);
+  router_.Propose(*end);
 }
 
 // After entries were applied: answers the guests that are welcome now, and goes

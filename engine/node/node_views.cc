@@ -1,6 +1,7 @@
 
 #include "engine/base/check.h"
 #include "engine/node/node.h"
+#include "engine/types/limits.h"
 
 // What can be seen of a node from outside. Nothing here changes it.
 
@@ -14,6 +15,47 @@ void Node::CheckInvariants() const {
   for (const Outgoing& outgoing : withheld_) {
     CHECK(outgoing.after > core_.consensus.saved());
   }
+}
+
+bool Node::has_table_copy() const {
+  if (core_.consensus.applied() == LogIndex()) return false;
+  // It lost its vote while it was away, and is not sent the log any more.
+  if (core_.consensus.leader().IsNone() && core_.is_served()) return false;
+  return core_.consensus.IsVoter(core_.id()) ||
+         !core_.consensus.leader().IsNone();
+}
+
+Answer Node::RefuseLocalRead() const {
+  return {
+      .outcome = Outcome::kUnavailable,
+      .text = core_.identity.cluster.IsNone()
+                  ? "this member has not found its cluster yet"
+                  : "this member keeps no copy of the table of locks: ask the "
+                    "leader, with GetLocks() or without --local"};
+}
+
+Answer Node::LocalLock(const GetRequest& request, const Now& now) const {
+  if (!has_table_copy()) return RefuseLocalRead();
+  return core_.replica.GetLock(request, core_.identity.cluster,
+                               core_.consensus.TimeAt(now.slow));
+}
+
+std::vector<LimitUse> Node::ListLimits() const {
+  std::vector<LimitUse> uses;
+  if (has_table_copy()) uses = core_.table().ListLimits(core_.client.session());
+  uses.push_back(
+      {"watches", read_queue_.watches().size(), limits::kWatchesMax});
+  uses.push_back({"member_watches", core_.client.watch_count(),
+                  limits::kWatchesPerNodeMax});
+  return uses;
+}
+
+Answer Node::LocalLocks(const ListLocksRequest& request, const Now& now) const {
+  if (!has_table_copy()) return RefuseLocalRead();
+  Answer answer = {.outcome = Outcome::kOk};
+  answer.locks = core_.table().List(request, core_.consensus.TimeAt(now.slow),
+                                    &answer.more);
+  return answer;
 }
 
 }  // namespace cachalot

@@ -315,11 +315,6 @@ mutants(
             "//engine/birth:birth.cc": ["quarantine_by_minority"],
             "//engine/client:client.cc": ["session_without_its_token_floor"],
             "//engine/locks:lock_table.cc": ["no_quarantine"],
-            "//engine/node:node.cc": [
-                "commands_before_the_first_commit",
-                "commands_before_the_terms_first_commit",
-                "session_longer_than_is_remembered",
-            ],
             "//engine/node:node_birth.cc": [
                 "birth_never_given_up",
                 "end_of_another_cluster_believed",
@@ -349,6 +344,11 @@ mutants(
                 "memory_after_the_promise",
                 "vote_got_before_its_id_is_remembered",
                 "votes_remembered_too_late",
+            ],
+            "//engine/node:request_router.cc": [
+                "commands_before_the_first_commit",
+                "commands_before_the_terms_first_commit",
+                "session_longer_than_is_remembered",
             ],
             "//engine/types:memory.cc": [
                 "birth_vote_comes_back_from_the_disk",
@@ -398,13 +398,15 @@ mutants(
                 "thousand_expiries_in_one_entry",
             ],
             "//engine/node:node.cc": [
-                "all_is_asked_of_a_guess",
                 "answers_before_what_is_due",
                 "granted_before_the_loss_is_told",
                 "long_log_applied_at_once",
             ],
-            "//engine/node:node_callers.cc": ["turn_refuses_what_is_larger"],
             "//engine/node:node_core.cc": ["only_the_log_names_the_leader"],
+            "//engine/node:request_router.cc": [
+                "all_is_asked_of_a_guess",
+                "turn_refuses_what_is_larger",
+            ],
             "//engine/node:voter_health.cc": [
                 "hung_disk_is_given_a_vote",
                 "hung_disk_keeps_its_vote",
@@ -425,15 +427,13 @@ mutants(
         "//tests/engine/node:orders_test": {
             "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
             "//engine/node:admin_requests.cc": ["kicked_members_locks_are_free_at_once"],
-            "//engine/node:node_admin.cc": ["kicked_member_is_kept_alive"],
+            "//engine/node:request_router.cc": ["kicked_member_is_kept_alive"],
             "//engine/node:voter_health.cc": ["kicked_member_votes_again"],
         },
         "//tests/engine/node:ranking_test": {
             "//engine/node:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
-            "//engine/node:node.cc": [
-                "entries_sent_without_their_features",
-                "feature_used_before_it_is_enabled",
-            ],
+            "//engine/node:node.cc": ["entries_sent_without_their_features"],
+            "//engine/node:request_router.cc": ["feature_used_before_it_is_enabled"],
             "//engine/node:voter_health.cc": ["vote_won_back_at_once"],
         },
         "//tests/engine/node:strangers_test": {
@@ -453,8 +453,10 @@ mutants(
                 "cursor_of_another_cluster_taken",
                 "rest_of_the_events_skipped",
             ],
-            "//engine/node:node.cc": ["values_overflow_the_frame"],
-            "//engine/node:node_callers.cc": ["quiet_watch_doubts_the_leader"],
+            "//engine/node:request_router.cc": [
+                "quiet_watch_doubts_the_leader",
+                "values_overflow_the_frame",
+            ],
             "//engine/node:watches.cc": [
                 "prefix_misses_its_own_key",
                 "waiting_watch_overrun_unseen",
