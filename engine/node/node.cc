@@ -33,17 +33,6 @@ constexpr absl::Duration StallMin() { return absl::Milliseconds(100); }
 // timers after a stall.
 constexpr absl::Duration StallMemory() { return absl::Seconds(2); }
 
-// Whether `later` says all that `earlier` does: both accept entries of one
-// leader, and wait for the same save.
-bool SaysAllOf(const Outgoing& later, const Outgoing& earlier) {
-  const auto* reply = std::get_if<AppendReply>(&later.message);
-  const auto* before = std::get_if<AppendReply>(&earlier.message);
-  return reply != nullptr && before != nullptr && later.to == earlier.to &&
-         later.after == earlier.after && reply->accepted && before->accepted &&
-         reply->term == before->term && reply->index >= before->index &&
-         reply->read_round >= before->read_round;
-}
-
 // Every part of a saved state that comes from a disk is checked before use.
 absl::Status Validate(const SavedState& saved) {
   if (saved.identity.node.IsNone()) {
@@ -190,6 +179,7 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
       duties_(now.slow),
       monitor_(core_.options.consensus),
       router_(now.slow),
+      sender_(core_.options),
       created_(now.slow),
       next_votes_asked_(now.slow),
       next_join_ask_(now.slow),
@@ -230,7 +220,7 @@ Actions Node::Step(const Now& now, const Event& event) {
   FireTimers(now);                                       // 1. time
   std::visit([&](const auto& e) { Handle(e); }, event);  // 2. news
   Settle();                                              // 3. effects
-  Emit();                                                // 4. orders
+  sender_.Emit(core_, witness_, actions_);               // 4. orders
   if (std::holds_alternative<TurnEnded>(event)) EndTurn();
   deadline_ = FindDeadline();
   CHECK(!deadline_.IsDue(core_.now)) << "the driver would spin";
@@ -461,71 +451,6 @@ void Node::Flush() {
 }
 
 // --- Actions ----------------------------------------------------------------
-
-// Withholds each promise until its save is done (engine/consensus/README.md,
-// rule 11).
-void Node::Emit() {
-  for (Outgoing& outgoing : core_.out.sends) {
-    if (outgoing.after > core_.consensus.saved()) {
-      // A disk that hangs withholds the first answer and the last, not one for
-      // each heartbeat.
-      if (withheld_.size() > 1 && SaysAllOf(outgoing, withheld_.back()) &&
-          SaysAllOf(withheld_.back(), *std::prev(withheld_.end(), 2))) {
-        withheld_.pop_back();
-      }
-      withheld_.push_back(std::move(outgoing));
-    } else {
-      Emit(std::move(outgoing));
-    }
-  }
-  core_.out.sends.clear();
-}
-
-void Node::Emit(Outgoing outgoing) {
-  const Address address = outgoing.address.IsNone()
-                              ? core_.AddressOf(outgoing.to).value_or(Address())
-                              : outgoing.address;
-  if (address.IsNone()) {
-    ++core_.stats.unroutable;
-    return;
-  }
-  if (auto* list = std::get_if<PushPull>(&outgoing.message)) {
-    list->cluster_name = core_.options.cluster;
-  }
-  Envelope envelope{.cluster_name = cluster_name_,
-                    .cluster = core_.identity.cluster,
-                    .from = core_.id(),
-                    .to = outgoing.to,
-                    .from_address = core_.options.address,
-                    .profile = core_.profile,
-                    .message = std::move(outgoing.message)};
-  // No member is sent a log that it cannot apply (engine/membership/README.md,
-  // R13).
-  if (std::holds_alternative<Append>(envelope.message) ||
-      std::holds_alternative<SnapshotChunk>(envelope.message)) {
-    envelope.needs = core_.consensus.configuration().features;
-  }
-  if (std::holds_alternative<Append>(envelope.message)) {
-    const absl::Span<const NodeId> failing = core_.roster.FailingBy(core_.id());
-    envelope.failing.assign(failing.begin(), failing.end());
-  }
-  if (outgoing.channel != Outgoing::Channel::kDatagram) {
-    witness_.Stamp(envelope);
-  }
-  std::string bytes = Encode(envelope);
-  switch (outgoing.channel) {
-    case Outgoing::Channel::kDatagram:
-      actions_.push_back(
-          SendDatagram{.to = address, .bytes = std::move(bytes)});
-      return;
-    case Outgoing::Channel::kStream:
-      actions_.push_back(SendFrame{.to = address, .bytes = std::move(bytes)});
-      return;
-    case Outgoing::Channel::kSameStream:
-      actions_.push_back(AnswerFrame{.to = address, .bytes = std::move(bytes)});
-      return;
-  }
-}
 
 // Applies committed entries to the table. Only the leader sends the replies.
 // After a restart all that the log has may be committed at once, and a leader's

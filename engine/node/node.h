@@ -2,7 +2,6 @@
 #define ENGINE_NODE_NODE_H_
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -28,6 +27,7 @@
 #include "engine/node/quorum_monitor.h"
 #include "engine/node/read_queue.h"
 #include "engine/node/request_router.h"
+#include "engine/node/sender.h"
 #include "engine/node/voter_health.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -173,8 +173,6 @@ class Node {
   void DrainClient();
   void Announce();
   void Flush();
-  void Emit();
-  void Emit(Outgoing outgoing);
   void ApplyCommitted();
 
   // In node_birth.cc.
@@ -308,6 +306,7 @@ class Node {
   ReadQueue read_queue_;
   AdminRequests admin_;
   RequestRouter router_;
+  Sender sender_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -393,11 +392,6 @@ class Node {
 
   // When what the turn has gathered is sent at the latest.
   SlowInstant flush_by_ = SlowInstant::Never();
-
-  // Messages that promise something which is not saved yet, in the order of the
-  // saves they wait for (engine/consensus/README.md, rule 11). All wait for a
-  // save above consensus_.saved().
-  std::deque<Outgoing> withheld_;
 
   // --- Orders of administrators ----------------------------------------------
 

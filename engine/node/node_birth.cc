@@ -743,7 +743,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   });
   // What it has said in this step it said under its old id. What promises
   // something that is not saved yet is never said.
-  Emit();
+  sender_.Emit(core_, witness_, actions_);
   std::vector<Address> seeds = core_.options.seeds;
   if (!hint.IsNone()) seeds.push_back(hint);
   for (const auto& [id, fact] : core_.membership.others()) {
@@ -775,7 +775,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.replica.Clear(core_.now.slow);
   core_.client.Dissolve(core_.now.fast, core_.id());
   monitor_ = QuorumMonitor(core_.options.consensus);
-  withheld_.clear();
+  sender_ = Sender(core_.options);
   router_ = RequestRouter(core_.now.slow);
   read_queue_ = ReadQueue();
   admin_ = AdminRequests();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/node/sender.h"
+
 namespace cachalot {
 
 NodeCore::NodeCore(NodeOptions given, const Now& start, const Identity& self)

@@ -59,7 +59,7 @@ void Node::FinishLeaving(const Event& event) {
   if (saved != nullptr && saved->save >= parting_->save) {
     parting_.reset();
     SayGoodbye();
-    Emit();
+    sender_.Emit(core_, witness_, actions_);
   } else if (parting_->until <= core_.now.slow) {
     parting_.reset();
     actions_.push_back(LeaveCompleted());

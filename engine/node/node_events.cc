@@ -101,10 +101,7 @@ void Node::Handle(const SeedsResolved& event) {
 void Node::Handle(const StateSaved& event) {
   witness_.NoteSaved(event.save);
   core_.consensus.NoteSaved(core_.now.slow, event.save, core_.out);
-  while (!withheld_.empty() && withheld_.front().after <= event.save) {
-    Emit(std::move(withheld_.front()));
-    withheld_.pop_front();
-  }
+  sender_.Release(core_, witness_, actions_, event.save);
 }
 
 void Node::Handle(const RequestSubmitted& event) {

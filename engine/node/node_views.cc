@@ -1,5 +1,4 @@
 
-#include "engine/base/check.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
 
@@ -12,9 +11,7 @@ void Node::CheckInvariants() const {
   core_.consensus.CheckInvariants();
   core_.table().CheckInvariants();
   core_.client.CheckInvariants();
-  for (const Outgoing& outgoing : withheld_) {
-    CHECK(outgoing.after > core_.consensus.saved());
-  }
+  sender_.CheckInvariants(core_);
 }
 
 bool Node::has_table_copy() const {

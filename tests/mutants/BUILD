@@ -138,11 +138,11 @@ mutants(
                 "leaver_goes_before_its_locks_are_free",
                 "leaver_goes_when_its_removal_is_appended",
             ],
-            "//engine/node:node_events.cc": ["any_save_frees_every_promise"],
             "//engine/node:replica.cc": [
                 "history_goes_on_over_a_snapshot",
                 "snapshot_without_its_table",
             ],
+            "//engine/node:sender.cc": ["any_save_frees_every_promise"],
             "//engine/node:voter_health.cc": [
                 "dead_voter_keeps_its_vote",
                 "leaver_is_made_a_voter_again",
@@ -432,8 +432,8 @@ mutants(
         },
         "//tests/engine/node:ranking_test": {
             "//engine/node:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
-            "//engine/node:node.cc": ["entries_sent_without_their_features"],
             "//engine/node:request_router.cc": ["feature_used_before_it_is_enabled"],
+            "//engine/node:sender.cc": ["entries_sent_without_their_features"],
             "//engine/node:voter_health.cc": ["vote_won_back_at_once"],
         },
         "//tests/engine/node:strangers_test": {
