@@ -180,14 +180,12 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
       monitor_(core_.options.consensus),
       router_(now.slow),
       sender_(core_.options),
+      admission_(core_.options, now.slow),
       created_(now.slow),
       next_votes_asked_(now.slow),
-      next_join_ask_(now.slow),
       next_founder_ask_(now.slow),
       next_leave_intent_(now.slow),
-      stall_remembered_until_(now.slow),
-      introductions_since_(now.slow),
-      cluster_name_(HashClusterName(core_.options.cluster)) {
+      stall_remembered_until_(now.slow) {
   if (core_.MayRecover()) {
     survivors_ = Survivors(core_.options.name, core_.options.founders,
                            core_.options.recovery_delay);

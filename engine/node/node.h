@@ -22,6 +22,7 @@
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
 #include "engine/node/admin_requests.h"
+#include "engine/node/admission.h"
 #include "engine/node/leader_duties.h"
 #include "engine/node/node_core.h"
 #include "engine/node/quorum_monitor.h"
@@ -176,13 +177,8 @@ class Node {
   void ApplyCommitted();
 
   // In node_birth.cc.
-  bool Admit(const Envelope& envelope, const Origin& origin);
-  bool AdmitWithoutCluster(const Envelope& envelope, const Origin& origin);
   void MeetFounder(const Envelope& envelope, const PushPull& list);
   bool AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin);
-  void RefuseOtherName(const Envelope& envelope, const Origin& origin);
-  void AnswerStranger(NodeId stranger, const Origin& origin, PushPull answer);
-  void AskToJoin(const Origin& origin);
   void AdoptBirth(const Birth::Founding& founding);
   void JoinSession();
   void Adopt(ClusterId cluster, FencingToken token_base);
@@ -237,7 +233,7 @@ class Node {
   void Handle(const RequestWithdrawn& event);
   void Handle(const LeaveRequested& event);
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
-  void RefuseAddress(const Envelope& envelope, const Origin& origin);
+  bool Admit(const Envelope& envelope, const Speaker& speaker, Origin& origin);
   void Dispatch(Envelope envelope, const Origin& origin);
   void TakeRead(NodeId from, Read&& read);
   void NoteKicked();
@@ -307,6 +303,7 @@ class Node {
   AdminRequests admin_;
   RequestRouter router_;
   Sender sender_;
+  Admission admission_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -344,8 +341,6 @@ class Node {
   // they have voted before, and who was asked last.
   SlowInstant next_votes_asked_;
   NodeId votes_asked_of_;
-  // No other cluster's member is asked or told before then.
-  SlowInstant next_join_ask_;
   // When founders that are members but have not been met are next asked.
   SlowInstant next_founder_ask_;
   // This node is one of the founders of its cluster.
@@ -427,17 +422,6 @@ class Node {
 
   // A step that is late before then does not count as another stall.
   SlowInstant stall_remembered_until_;
-
-  // How many introductions of strangers were answered since
-  // `introductions_since_`; both begin anew each IntroductionsPeriod().
-  SlowInstant introductions_since_;
-  int introductions_ = 0;
-
-  // HashClusterName() of the options' cluster; fixed.
-  uint64_t cluster_name_ = 0;
-  // Who has told us another name: each is told of once. At most
-  // kOtherNamesMax, never forgotten.
-  absl::btree_set<Address> other_names_;
 
   // The last of each that was ordered: ordered again only if it changes.
   AnnounceStanding standing_;

@@ -1,6 +1,4 @@
 #include <algorithm>
-#include <cstddef>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -27,13 +25,6 @@ namespace {
 constexpr absl::Duration FounderPatience() { return absl::Seconds(3); }
 constexpr absl::Duration JoinerPatience() { return absl::Seconds(30); }
 constexpr absl::Duration FounderAskInterval() { return absl::Seconds(1); }
-constexpr absl::Duration JoinAskInterval() { return absl::Milliseconds(200); }
-// Each answer to a stranger is a whole list of members, so answers are limited
-// to so many in a period.
-constexpr absl::Duration IntroductionsPeriod() { return absl::Seconds(1); }
-constexpr int kIntroductionsMax = 256;
-// Whose other names are told of.
-constexpr size_t kOtherNamesMax = 64;
 
 // Tokens that others of a cluster may have been granted since this node heard
 // of the last: as many as 2^28 grants take, or 4.9 hours of a wall clock. But a
@@ -45,15 +36,6 @@ constexpr uint64_t kUnheardTokensMin = TokenCounter::kStep << 18;
 FencingToken Above(FencingToken heard, uint64_t room) {
   return std::max(heard, FencingToken(std::min(heard.number() + room,
                                                limits::kTokenFloorMax)));
-}
-
-template <typename Messages>
-bool IsOneOf(const Message& message) {
-  return std::visit(
-      [](const auto& m) {
-        return std::is_constructible_v<Messages, decltype(m)>;
-      },
-      message);
 }
 
 std::string DissolutionInWords(ClusterDissolved::Reason reason,
@@ -92,75 +74,6 @@ std::string OpeningPayload(const NodeOptions& options,
 
 }  // namespace
 
-// Decides whether this node takes in a message, and acts on what the message
-// says about the sender's cluster.
-//
-// A sender that names our cluster, or this node's id, has heard of it from a
-// member or from us: neither can be guessed. All others are strangers. The
-// first message of a node that looks for a cluster is a stranger's, too: a list
-// of members, on a stream, addressed to no id. It is a question: it changes
-// nothing here, and is answered on its stream. What the stranger then says to
-// this node's id, which it knows from our answer, is believed.
-bool Node::Admit(const Envelope& envelope, const Origin& origin) {
-  if (envelope.from == core_.id() || envelope.from.IsNone()) {
-    ++core_.stats.misaddressed;
-    return false;
-  }
-  const bool is_list = std::holds_alternative<PushPull>(envelope.message);
-  // The source of a datagram may be forged, and the answer would be many times
-  // as long as the question.
-  if (is_list && !origin.on_stream) {
-    ++core_.stats.lists_in_datagrams;
-    return false;
-  }
-  if (envelope.cluster.IsNone()) {
-    return AdmitWithoutCluster(envelope, origin);
-  }
-  if (envelope.cluster != core_.identity.cluster) {
-    return AdmitFromOtherCluster(envelope, origin);
-  }
-  if (envelope.to == core_.id() || (envelope.to.IsNone() && is_list)) {
-    return !origin.on_stream || IsOfLatestProcess(envelope, origin);
-  }
-  ++core_.stats.misaddressed;
-  return false;
-}
-
-bool Node::AdmitWithoutCluster(const Envelope& envelope, const Origin& origin) {
-  const auto* list = std::get_if<PushPull>(&envelope.message);
-  const bool names_us = envelope.to == core_.id();
-  const bool introduces = list != nullptr && (envelope.to.IsNone() || names_us);
-  if (!core_.identity.cluster.IsNone() || !names_us) {
-    if (introduces) {
-      if (names_us && list->is_reply) {
-        HearSurvivor(envelope.from, *list);
-        NoteFormerVoter(envelope.from, *list);
-        std::optional<PushPull> answer = AnswerVotes(*list);
-        if (answer.has_value()) {
-          AnswerStranger(envelope.from, origin, *std::move(answer));
-        }
-      } else {
-        AnswerStranger(envelope.from, origin, core_.membership.WholeList());
-      }
-    } else {
-      ++core_.stats.strangers;
-    }
-    return false;
-  }
-  // Two nodes without a cluster exchange nothing but messages of membership and
-  // of births.
-  if (!IsOneOf<MembershipMessage>(envelope.message) &&
-      !IsOneOf<BirthMessage>(envelope.message)) {
-    ++core_.stats.strangers;
-    return false;
-  }
-  if (list != nullptr) {
-    MeetFounder(envelope, *list);
-    AnswerSeeker(envelope, *list, origin);
-  }
-  return true;
-}
-
 // A node without a cluster has answered to our id: what it says of itself is
 // its own.
 void Node::MeetFounder(const Envelope& envelope, const PushPull& list) {
@@ -183,12 +96,6 @@ void Node::MeetFounder(const Envelope& envelope, const PushPull& list) {
 bool Node::AdmitFromOtherCluster(const Envelope& envelope,
                                  const Origin& origin) {
   const auto* list = std::get_if<PushPull>(&envelope.message);
-  if (!core_.identity.cluster.IsNone()) {
-    if (TakeFromOtherLeader(envelope, origin)) return false;
-    ++core_.stats.other_cluster;
-    if (list != nullptr) MeetOtherCluster(envelope, *list, origin);
-    return false;
-  }
   if (core_.phase != Phase::kSeeking || HasSeenEnd(envelope.cluster)) {
     return false;
   }
@@ -201,7 +108,7 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope,
     // From a member that does not know us: it looks for other members, or for a
     // process that listened here before. Its cluster may let us join: ask
     // before founding another one.
-    AskToJoin(origin);
+    admission_.AskToJoin(core_, origin);
     return false;
   }
   if (list->token_base.number() > limits::kTokenFloorMax) {
@@ -237,60 +144,6 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope,
   EnterCluster(JoinerPatience());
   JoinSession();
   return true;
-}
-
-// This process is a seed of one whose cluster has another name, or the other
-// way round. Nothing of what it says is taken in. It is answered with our name
-// and nothing else, so that its operator, too, reads why they do not meet.
-void Node::RefuseOtherName(const Envelope& envelope, const Origin& origin) {
-  ++core_.stats.other_name;
-  const auto* list = std::get_if<PushPull>(&envelope.message);
-  if (list == nullptr || !origin.on_stream) return;
-  const Address source = origin.SourceListener();
-  const bool is_told = other_names_.contains(source);
-  if (!is_told && other_names_.size() < kOtherNamesMax) {
-    other_names_.insert(source);
-    core_.Observe([&] {
-      return OtherNameMet{source, list->cluster_name, core_.options.cluster};
-    });
-  }
-  if (list->is_reply) return;
-  AnswerStranger(envelope.from, origin, PushPull{.is_reply = true});
-}
-
-// Answers a stranger on the stream on which it asked, mostly with the list of
-// members. A sender that then replies to our id has received it, so its address
-// is proven.
-void Node::AnswerStranger(NodeId stranger, const Origin& origin,
-                          PushPull answer) {
-  if (core_.now.slow - introductions_since_ >= IntroductionsPeriod()) {
-    introductions_since_ = core_.now.slow;
-    introductions_ = 0;
-  }
-  if (introductions_ >= kIntroductionsMax) {
-    ++core_.stats.strangers;
-    return;
-  }
-  ++introductions_;
-  core_.out.Send({.to = stranger,
-                  .address = origin.source,
-                  .channel = Outgoing::Channel::kSameStream,
-                  .message = std::move(answer)});
-}
-
-void Node::AskToJoin(const Origin& origin) {
-  if (next_join_ask_ > core_.now.slow || origin.claimed.IsNone()) return;
-  next_join_ask_ = core_.now.slow + JoinAskInterval();
-  PushPull introduction{.is_join = true};
-  introduction.members.push_back(core_.membership.self());
-  if (origin.on_stream) {
-    core_.out.Send({.address = origin.source,
-                    .channel = Outgoing::Channel::kSameStream,
-                    .message = std::move(introduction)});
-  } else {
-    core_.out.Send({.address = origin.SourceListener(),
-                    .message = std::move(introduction)});
-  }
 }
 
 // The inviter has founded the cluster to which this node is bound.
@@ -674,15 +527,14 @@ void Node::MeetOtherCluster(const Envelope& envelope, const PushPull& message,
   if (is_better && names_us) {
     StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
               origin.SourceListener());
-    AskToJoin(origin);
+    admission_.AskToJoin(core_, origin);
     return;
   }
   if (is_led && names_us) MeetLedCluster(envelope, origin);
   const bool is_worth_asking = is_led && !names_us;
   const bool is_worth_telling = monitor_.IsLed(core_) && !message.is_reply;
   if (!is_worth_asking && !is_worth_telling) return;
-  if (next_join_ask_ > core_.now.slow) return;
-  next_join_ask_ = core_.now.slow + JoinAskInterval();
+  if (!admission_.TakeTurnToAsk(core_.now.slow)) return;
   PushPull answer{.is_reply = names_us,
                   .token_base = core_.identity.token_base,
                   .is_led = monitor_.introduced_as_led()};
@@ -796,7 +648,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   }
   GiveUpVotes(ListeningTime());
   if (leaves) birth_ = Birth();
-  next_join_ask_ = core_.now.slow;
+  admission_.StartOver(core_.now.slow);
 }
 
 }  // namespace cachalot

@@ -2,7 +2,6 @@
 #include <utility>
 #include <variant>
 
-#include "absl/algorithm/container.h"
 #include "engine/base/overloaded.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
@@ -12,33 +11,6 @@
 // are checked here before any machine sees them.
 
 namespace cachalot {
-namespace {
-
-// README.md, D6.
-bool SpeaksForItself(const Speaker& speaker, const Envelope& envelope) {
-  if (envelope.from.low != speaker.id_mark) return false;
-  const auto is_true = [&](const MemberFact& fact) {
-    return fact.id.low != speaker.id_mark || fact.name.empty() ||
-           fact.name == speaker.name;
-  };
-  if (const auto* const forward = std::get_if<Forward>(&envelope.message)) {
-    return absl::c_all_of(forward->commands, [&](const LockCommand& command) {
-      const auto* const open = std::get_if<OpenSession>(&command);
-      return open == nullptr || open->name == speaker.name;
-    });
-  }
-  return std::visit(
-      [&](const auto& message) {
-        if constexpr (requires { message.facts; }) {
-          return absl::c_all_of(message.facts, is_true);
-        }
-        const auto* const list = std::get_if<PushPull>(&envelope.message);
-        return list == nullptr || absl::c_all_of(list->members, is_true);
-      },
-      envelope.message);
-}
-
-}  // namespace
 
 // --- Events -----------------------------------------------------------------
 
@@ -138,19 +110,7 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
                                                 : core_.stats.undecodable);
     return;
   }
-  if (speaker.id_mark != 0 && !SpeaksForItself(speaker, *envelope)) {
-    ++core_.stats.impersonations;
-    return;
-  }
-  origin.claimed = envelope->from_address;
-  origin.is_local = core_.IsOfThisMachine(origin.source);
-  if (envelope->cluster_name != cluster_name_) {
-    return RefuseOtherName(*envelope, origin);
-  }
-  if (!origin.claimed.IsNone() && !origin.MayName(origin.claimed)) {
-    return RefuseAddress(*envelope, origin);
-  }
-  if (!Admit(*envelope, origin)) return;
+  if (!Admit(*envelope, speaker, origin)) return;
   if ((envelope->needs & ~core_.options.features) != 0) {
     ++core_.stats.other_version;
     return;
@@ -170,23 +130,41 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
   Dispatch(*std::move(envelope), origin);
 }
 
-// The sender is on another machine and says that it listens at a loopback
-// address. It can reach us, but what we sent to that address would reach a
-// process on our own machine.
-void Node::RefuseAddress(const Envelope& envelope, const Origin& origin) {
-  ++core_.stats.misadvertised;
-  core_.Observe([&] {
-    AddressRefused refused = {.id = envelope.from,
-                              .address = origin.claimed,
-                              .reported_by = envelope.from,
-                              .source = origin.source};
-    if (const auto* list = std::get_if<PushPull>(&envelope.message)) {
-      for (const MemberFact& fact : list->members) {
-        if (fact.id == envelope.from) refused.name = fact.name;
+// Whether the message is passed to the machines. Acts on what it says about the
+// sender's cluster.
+bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
+                 Origin& origin) {
+  const auto* list = std::get_if<PushPull>(&envelope.message);
+  switch (admission_.Classify(core_, envelope, speaker, origin)) {
+    case Admission::Verdict::kDropped:
+      return false;
+    case Admission::Verdict::kMember:
+      return !origin.on_stream || IsOfLatestProcess(envelope, origin);
+    case Admission::Verdict::kFormerMember: {
+      HearSurvivor(envelope.from, *list);
+      NoteFormerVoter(envelope.from, *list);
+      std::optional<PushPull> answer = AnswerVotes(*list);
+      if (answer.has_value()) {
+        admission_.AnswerStranger(core_, envelope.from, origin,
+                                  *std::move(answer));
       }
+      return false;
     }
-    return refused;
-  });
+    case Admission::Verdict::kSeeker:
+      if (list != nullptr) {
+        MeetFounder(envelope, *list);
+        AnswerSeeker(envelope, *list, origin);
+      }
+      return true;
+    case Admission::Verdict::kClusterToJoin:
+      return AdmitFromOtherCluster(envelope, origin);
+    case Admission::Verdict::kOtherCluster:
+      if (TakeFromOtherLeader(envelope, origin)) return false;
+      ++core_.stats.other_cluster;
+      if (list != nullptr) MeetOtherCluster(envelope, *list, origin);
+      return false;
+  }
+  return false;
 }
 
 void Node::Dispatch(Envelope envelope, const Origin& origin) {

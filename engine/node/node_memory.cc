@@ -209,7 +209,8 @@ bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin) {
     case Witness::Verdict::kSenderIsOutdated:
       ++core_.stats.misaddressed;
       // The envelope of the answer tells it.
-      AnswerStranger(envelope.from, origin, PushPull{.is_reply = true});
+      admission_.AnswerStranger(core_, envelope.from, origin,
+                                PushPull{.is_reply = true});
       break;
     case Witness::Verdict::kReceiverIsOutdated:
       GiveUpOldId(origin);

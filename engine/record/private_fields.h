@@ -13,6 +13,7 @@ namespace cachalot {
   template <>                                 \
   inline constexpr size_t kPrivateFields<Class> = (count)
 CACHALOT_PRIVATE_FIELDS(AdminRequests, 2);
+CACHALOT_PRIVATE_FIELDS(Admission, 5);
 CACHALOT_PRIVATE_FIELDS(AnswerLimit, 4);
 CACHALOT_PRIVATE_FIELDS(Birth, 13);
 CACHALOT_PRIVATE_FIELDS(Client, 47);
@@ -33,7 +34,7 @@ CACHALOT_PRIVATE_FIELDS(MemberProofs, 2);
 CACHALOT_PRIVATE_FIELDS(Membership, 31);
 CACHALOT_PRIVATE_FIELDS(Memos, 5);
 CACHALOT_PRIVATE_FIELDS(Merge, 3);
-CACHALOT_PRIVATE_FIELDS(Node, 49);
+CACHALOT_PRIVATE_FIELDS(Node, 45);
 CACHALOT_PRIVATE_FIELDS(NodeCore, 16);
 CACHALOT_PRIVATE_FIELDS(Probe, 9);
 CACHALOT_PRIVATE_FIELDS(QuorumMonitor, 4);

@@ -315,13 +315,12 @@ mutants(
             "//engine/birth:birth.cc": ["quarantine_by_minority"],
             "//engine/client:client.cc": ["session_without_its_token_floor"],
             "//engine/locks:lock_table.cc": ["no_quarantine"],
+            "//engine/node:admission.cc": ["neighbour_taken_for_a_lost_log"],
             "//engine/node:node_birth.cc": [
                 "birth_never_given_up",
                 "end_of_another_cluster_believed",
                 "memory_does_not_bar",
                 "missed_birth_waited_for",
-                "neighbour_taken_for_a_lost_log",
-                "only_the_last_cluster_told",
                 "quarantine_taken_for_silence",
                 "recovery_below_unheard_tokens",
                 "recovery_beside_another",
@@ -332,6 +331,7 @@ mutants(
                 "tokens_of_the_second_cluster_kept_back",
                 "uncommitted_cluster_kept_by_joiners",
             ],
+            "//engine/node:node_events.cc": ["only_the_last_cluster_told"],
             "//engine/node:node_memory.cc": [
                 "birth_agreed_to_before_it_is_saved",
                 "former_votes_without_their_tokens",
@@ -359,7 +359,7 @@ mutants(
             ],
         },
         "//tests/engine/node:cluster_name_test": {
-            "//engine/node:node_events.cc": ["other_name_admitted"],
+            "//engine/node:admission.cc": ["other_name_admitted"],
         },
         "//tests/engine/node:leave_test": {
             "//engine/consensus:consensus_leaving.cc": ["only_whom_the_leader_knows_is_asked"],
@@ -437,15 +437,13 @@ mutants(
             "//engine/node:voter_health.cc": ["vote_won_back_at_once"],
         },
         "//tests/engine/node:strangers_test": {
-            "//engine/node:node_birth.cc": [
-                "cluster_given_up_for_a_stranger",
+            "//engine/node:admission.cc": [
                 "list_in_a_datagram_answered",
-                "tokens_from_a_stranger",
-            ],
-            "//engine/node:node_events.cc": [
                 "member_speaks_under_any_id",
                 "member_takes_any_name",
+                "tokens_from_a_stranger",
             ],
+            "//engine/node:node_birth.cc": ["cluster_given_up_for_a_stranger"],
             "//engine/node:voter_health.cc": ["learners_by_id"],
         },
         "//tests/engine/node:watch_test": {
