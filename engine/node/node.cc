@@ -311,13 +311,7 @@ Deadline Node::FindDeadline() const {
   if (core_.phase == Phase::kLeaving && core_.client.closed() && !comes_back_) {
     deadline.slow = std::min(deadline.slow, next_leave_intent_);
   }
-  if (merge_.has_met_any()) {
-    deadline.slow = std::min(deadline.slow, merge_.NextDeadline());
-  }
-  if (core_.ended.has_value()) {
-    deadline.slow =
-        std::min({deadline.slow, farewell_.until, farewell_.next_telling});
-  }
+  deadline.slow = std::min(deadline.slow, resolver_.NextDeadline(core_));
   deadline.slow = std::min(deadline.slow, router_.NextDeadline(core_));
   deadline.slow = std::min(deadline.slow, core_.replica.NextDeadline());
   return deadline;
@@ -350,7 +344,14 @@ void Node::Settle() {
   ApplyCommitted();
   core_.replica.FireSnapshot(core_.now.slow, core_.consensus);
   core_.replica.DestroyOldTables(core_.now.slow);
-  SettleMerge();
+  if (resolver_.SettleMerge(core_)) {
+    if (core_.phase == Phase::kMember) {
+      GoOver();
+    } else {
+      // There is nothing left to give up.
+      leave_by_ = core_.now.slow;
+    }
+  }
   read_queue_.AnswerReads(core_);
   admin_.FireOrders(core_);
   // The last lock may have been given back just now.

@@ -29,6 +29,7 @@
 #include "engine/node/read_queue.h"
 #include "engine/node/request_router.h"
 #include "engine/node/sender.h"
+#include "engine/node/split_resolver.h"
 #include "engine/node/voter_health.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -150,7 +151,7 @@ class Node {
   // Other clusters of our name that grant locks, as far as this node has met
   // them.
   const absl::btree_map<ClusterId, Merge::Contact>& other_clusters() const {
-    return merge_.contacts();
+    return resolver_.merge().contacts();
   }
 
   // CHECKs what must hold between steps; too slow for production.
@@ -202,14 +203,13 @@ class Node {
   void FoundCluster(Birth::Founding founding);
   void Handle(const RecoveryOrdered&);
   void GiveWayToFounder(NodeId from, const PushPull& list);
-  void MeetOtherCluster(const Envelope& envelope, const PushPull& message,
-                        const Origin& origin);
-  bool MayGiveUp() const;
   FencingToken FindTokensSeen() const;
   static FencingToken AboveUnheard(FencingToken heard);
   FencingToken AboveSilence(FencingToken heard) const;
   void StartOver(ClusterDissolved::Reason reason, ClusterId other,
                  const Address& hint);
+  void GoOver();
+  void RememberSuccessor(const ClusterEnded& ended);
 
   // In node_duties.cc.
   void FireLeave();
@@ -263,31 +263,6 @@ class Node {
   void HearSurvivor(NodeId from, const PushPull& list);
   void RecoverWithoutOrder();
 
-  // In node_merge.cc.
-  void MeetLedCluster(const Envelope& envelope, const Origin& origin);
-  void NoteContact(ClusterId cluster, const Merge::Contact& contact);
-  void OnClusterMet(NodeId from, const ClusterMet& met);
-  void OnMergeMessage(NodeId from, const Origin& origin,
-                      const MergeMessage& message);
-  template <typename Words>
-  void Carry(NodeId from, const Words& words);
-  bool TakeFromOtherLeader(const Envelope& envelope, const Origin& origin);
-  void SendAcross(ClusterId cluster, Message message);
-  bool MayMerge() const;
-  Merge::Standing FindStanding() const;
-  void AskToMerge(ClusterId host);
-  void Decide(const MergeQuestion& question);
-  void Decide(const MergeAnswer& answer);
-  void SettleMerge();
-  void BeginFarewell(const EndCluster& end);
-  void TellMembers();
-  void FireFarewell();
-  void OnClusterEnded(NodeId from, const Origin& origin,
-                      const ClusterEnded& ended);
-  void GoOver();
-  void RememberSuccessor(const ClusterEnded& ended);
-  bool HasSeenEnd(ClusterId cluster) const;
-
   // In node_views.cc.
   Answer RefuseLocalRead() const;
 
@@ -304,6 +279,7 @@ class Node {
   RequestRouter router_;
   Sender sender_;
   Admission admission_;
+  SplitResolver resolver_;
 
   // An order to save has carried identity_. Flush() sets it, StartOver() clears
   // it.
@@ -361,27 +337,6 @@ class Node {
   // present one may be. Never falls. What other nodes merely say does not raise
   // it.
   FencingToken tokens_seen_;
-
-  // --- Clusters that meet ---------------------------------------------------
-
-  // What it knows of other clusters of its name, and agrees on with them.
-  Merge merge_;
-  // This node's cluster has ended for another one (B12).
-  struct Farewell {
-    // When this node starts over. A leader waits until all members know, so
-    // that no minority is left behind.
-    SlowInstant until;
-    // Of a leader: the members that have not said that they know, and when they
-    // are told again. At most limits::kMembersMax.
-    absl::btree_set<NodeId> untold;
-    SlowInstant next_telling = SlowInstant::Never();
-  };
-  // Used while NodeCore::ended is set.
-  Farewell farewell_;
-  // The clusters that this process has seen end, the last one last. At most
-  // kEndsSeenMax. It joins none of them: there may be members that do not know
-  // yet.
-  std::vector<ClusterId> ends_seen_;
 
   // --- Requests on their way to the leader ----------------------------------
 

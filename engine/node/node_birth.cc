@@ -96,7 +96,8 @@ void Node::MeetFounder(const Envelope& envelope, const PushPull& list) {
 bool Node::AdmitFromOtherCluster(const Envelope& envelope,
                                  const Origin& origin) {
   const auto* list = std::get_if<PushPull>(&envelope.message);
-  if (core_.phase != Phase::kSeeking || HasSeenEnd(envelope.cluster)) {
+  if (core_.phase != Phase::kSeeking ||
+      resolver_.HasSeenEnd(envelope.cluster)) {
     return false;
   }
   const Birth::Founding* const birth = birth_.FindBinding(envelope.cluster);
@@ -508,51 +509,6 @@ void Node::GiveWayToFounder(NodeId from, const PushPull& list) {
 
 // --- Two clusters ------------------------------------------------------------
 
-// Two clusters have met: one was founded by nodes that had forgotten the other,
-// or could not hear it. One that has had no leader for long is given up for one
-// that has a leader, by each of its nodes for itself: to those who stay, it is
-// a crash, which is safe at any time. Two that have leaders agree on which of
-// them ends (node_merge.cc).
-//
-// A stranger's word alone does not suffice: it is asked first, on its own
-// stream, and has to answer to this node's id.
-void Node::MeetOtherCluster(const Envelope& envelope, const PushPull& message,
-                            const Origin& origin) {
-  if (core_.phase != Phase::kMember) return;
-  if (message.token_base.number() > limits::kTokenFloorMax) return;
-  const bool names_us = envelope.to == core_.id();
-  if (!names_us && !envelope.to.IsNone()) return;
-  const bool is_led = message.is_led && !HasSeenEnd(envelope.cluster);
-  const bool is_better = is_led && !monitor_.MayBeLed(core_) && MayGiveUp();
-  if (is_better && names_us) {
-    StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
-              origin.SourceListener());
-    admission_.AskToJoin(core_, origin);
-    return;
-  }
-  if (is_led && names_us) MeetLedCluster(envelope, origin);
-  const bool is_worth_asking = is_led && !names_us;
-  const bool is_worth_telling = monitor_.IsLed(core_) && !message.is_reply;
-  if (!is_worth_asking && !is_worth_telling) return;
-  if (!admission_.TakeTurnToAsk(core_.now.slow)) return;
-  PushPull answer{.is_reply = names_us,
-                  .token_base = core_.identity.token_base,
-                  .is_led = monitor_.introduced_as_led()};
-  answer.members.push_back(core_.membership.self());
-  core_.out.Send({.to = envelope.from,
-                  .address = origin.source,
-                  .channel = Outgoing::Channel::kSameStream,
-                  .message = std::move(answer)});
-}
-
-// If told to leave splits to people, a node gives up nothing but a cluster that
-// never was: one in which it knows of no commit.
-bool Node::MayGiveUp() const {
-  return core_.options.on_split == OnSplit::kMerge ||
-         (core_.consensus.commit() == LogIndex() &&
-          !monitor_.was_told_of_leader());
-}
-
 // No token of the cluster that is given up is above it: this node has heard of
 // them with the entries of the log or, without it, with each keep-alive.
 FencingToken Node::FindTokensSeen() const {
@@ -635,8 +591,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   duties_ = LeaderDuties(core_.now.slow);
   core_.served_by = NodeId();
   unbind_at_ = SlowInstant::Never();
-  merge_ = Merge();
-  farewell_ = Farewell();
+  resolver_ = SplitResolver(resolver_.ends_seen());
   core_.ended.reset();
   has_handed_over_ = false;
   // The cluster that this one is given up for is there to be joined, though its
@@ -649,6 +604,28 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   GiveUpVotes(ListeningTime());
   if (leaves) birth_ = Birth();
   admission_.StartOver(core_.now.slow);
+}
+
+// Starts over and looks for the cluster for which this one has ended.
+void Node::GoOver() {
+  const ClusterEnded ended = *core_.ended;
+  resolver_.RememberEnd(core_.identity.cluster);
+  RememberSuccessor(ended);
+  StartOver(ClusterDissolved::Reason::kAgreed, ended.successor, ended.address);
+  if (!memory_is_saved_) core_.consensus.RequestSave();
+}
+
+// A process that keeps a memory founds no cluster from here on: there is the
+// successor.
+void Node::RememberSuccessor(const ClusterEnded& ended) {
+  if (!core_.options.memory.has_value()) return;
+  memory_.GoTo(ended.successor);
+  memory_.tokens_told_to = ClusterId();
+  if (!ended.address.IsNone()) {
+    if (memory_.peers.size() == limits::kSeedsMax) memory_.peers.pop_back();
+    memory_.peers.push_back(ended.address);
+  }
+  memory_is_saved_ = false;
 }
 
 }  // namespace cachalot

@@ -159,9 +159,17 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
     case Admission::Verdict::kClusterToJoin:
       return AdmitFromOtherCluster(envelope, origin);
     case Admission::Verdict::kOtherCluster:
-      if (TakeFromOtherLeader(envelope, origin)) return false;
+      if (resolver_.TakeFromOtherLeader(core_, router_, envelope, origin)) {
+        return false;
+      }
       ++core_.stats.other_cluster;
-      if (list != nullptr) MeetOtherCluster(envelope, *list, origin);
+      if (list != nullptr &&
+          resolver_.MeetOtherCluster(core_, monitor_, admission_, envelope,
+                                     *list, origin)) {
+        StartOver(ClusterDissolved::Reason::kOtherHasLeader, envelope.cluster,
+                  origin.SourceListener());
+        admission_.AskToJoin(core_, origin);
+      }
       return false;
   }
   return false;
@@ -238,10 +246,18 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
             SayOnceRemembered(std::move(birth));
           },
           [&](BirthAcceptance&& m) { birth_.Receive(from, m); },
-          [&](ClusterMet&& m) { OnMergeMessage(from, origin, m); },
-          [&](MergeQuestion&& m) { OnMergeMessage(from, origin, m); },
-          [&](MergeAnswer&& m) { OnMergeMessage(from, origin, m); },
-          [&](ClusterEnded&& m) { OnMergeMessage(from, origin, m); }},
+          [&](ClusterMet&& m) {
+            resolver_.OnMergeMessage(core_, router_, from, origin, m);
+          },
+          [&](MergeQuestion&& m) {
+            resolver_.OnMergeMessage(core_, router_, from, origin, m);
+          },
+          [&](MergeAnswer&& m) {
+            resolver_.OnMergeMessage(core_, router_, from, origin, m);
+          },
+          [&](ClusterEnded&& m) {
+            resolver_.OnMergeMessage(core_, router_, from, origin, m);
+          }},
       std::move(envelope.message));
 }
 

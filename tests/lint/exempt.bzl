@@ -116,7 +116,7 @@ EXEMPT = {
     "engine/node_duties.cc": "engine/node/node_duties.cc",
     "engine/node_events.cc": "engine/node/node_events.cc",
     "engine/node_memory.cc": "engine/node/node_memory.cc",
-    "engine/node_merge.cc": "engine/node/node_merge.cc",
+    "engine/node_merge.cc": "deleted",
     "engine/node_table.cc": "deleted",
     "engine/node_views.cc": "engine/node/node_views.cc",
     "engine/observer.h": "engine/types/observer.h",

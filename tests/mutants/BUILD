@@ -382,13 +382,13 @@ mutants(
             "//engine/birth:majority_watch.cc": ["silent_voters_not_asked"],
         },
         "//tests/engine/node:merge_test": {
-            "//engine/node:node_birth.cc": ["leader_silence_not_awaited"],
-            "//engine/node:node_merge.cc": [
+            "//engine/node:node.cc": ["leaver_waits_for_a_cluster_that_is_over"],
+            "//engine/node:replica.cc": ["half_read_snapshot_outlives_its_cluster"],
+            "//engine/node:split_resolver.cc": [
                 "end_told_by_a_stranger",
                 "leader_goes_first",
-                "leaver_waits_for_a_cluster_that_is_over",
+                "leader_silence_not_awaited",
             ],
-            "//engine/node:replica.cc": ["half_read_snapshot_outlives_its_cluster"],
         },
         "//tests/engine/node:node_test": {
             "//engine/consensus:consensus.cc": ["leads_on_without_its_disk"],
@@ -443,7 +443,7 @@ mutants(
                 "member_takes_any_name",
                 "tokens_from_a_stranger",
             ],
-            "//engine/node:node_birth.cc": ["cluster_given_up_for_a_stranger"],
+            "//engine/node:split_resolver.cc": ["cluster_given_up_for_a_stranger"],
             "//engine/node:voter_health.cc": ["learners_by_id"],
         },
         "//tests/engine/node:watch_test": {
