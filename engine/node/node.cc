@@ -9,7 +9,6 @@
 #include "absl/types/span.h"
 #include "engine/base/check.h"
 #include "engine/node/replica.h"
-#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
 // The step, and what the machines tell each other in it. What comes in is in
@@ -120,8 +119,8 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     Node node(std::move(options), now, identity);
     // A person says so.
     if (node.core_.options.force_bootstrap) {
-      node.memory_.is_lost = true;
-      node.tokens_seen_ = AboveUnheard(node.tokens_seen_);
+      node.metadata_.mutable_memory().is_lost = true;
+      node.metadata_.SkipUnheardTokens(node.core_, node.monitor_);
     }
     node.BeginToSeek(node.ListeningTime());
     node.deadline_ = node.FindDeadline();
@@ -155,8 +154,8 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
   }
   node.RestoreWitness(*saved);
   node.ComeBackToCluster();
-  node.identity_saved_ = true;
-  node.tokens_seen_ = std::max(node.tokens_seen_, saved->identity.token_base);
+  node.metadata_.NoteIdentitySaved();
+  node.metadata_.RaiseTokens(saved->identity.token_base);
   // The other voters may still listen where they did.
   for (const Voter& voter : node.core_.consensus.configuration().voters) {
     if (voter.id != node.core_.id() && !voter.address.IsNone()) {
@@ -167,9 +166,9 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
   // A number that no earlier process of this node has used. Without a memory
   // only the wall clock can tell.
   node.core_.client.NumberFrom(node.core_.options.memory.has_value()
-                                   ? node.memory_.starts << 20
+                                   ? node.metadata_.memory().starts << 20
                                    : node.core_.options.token_base >> 10);
-  node.JoinSession();
+  node.metadata_.JoinSession(node.core_);
   node.deadline_ = node.FindDeadline();
   return node;
 }
@@ -181,7 +180,7 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
       router_(now.slow),
       sender_(core_.options),
       admission_(core_.options, now.slow),
-      created_(now.slow),
+      metadata_(core_),
       next_votes_asked_(now.slow),
       next_founder_ask_(now.slow),
       next_leave_intent_(now.slow),
@@ -191,22 +190,8 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
                            core_.options.recovery_delay);
   }
   if (!core_.options.memory.has_value()) return;
-  memory_ = *core_.options.memory;
-  tokens_seen_ = memory_.tokens_seen;
-  AddRememberedSeeds();
+  metadata_.AddRememberedSeeds(core_);
   core_.membership.SetSeeds(now.slow, core_.options.seeds);
-}
-
-// The members of the cluster that it remembers may still listen where they did.
-void Node::AddRememberedSeeds() {
-  std::vector<Address>& seeds = core_.options.seeds;
-  for (const Address& peer : memory_.peers) {
-    if (seeds.size() == limits::kSeedsMax) return;
-    const bool is_known =
-        peer == core_.options.address ||
-        std::find(seeds.begin(), seeds.end(), peer) != seeds.end();
-    if (!is_known) seeds.push_back(peer);
-  }
 }
 
 // --- The step ---------------------------------------------------------------
@@ -304,10 +289,7 @@ Deadline Node::FindDeadline() const {
       deadline.slow = std::min(deadline.slow, next_founder_ask_);
     }
   }
-  // Without a cluster they are remembered as soon as there is one.
-  if (peers_have_changed_ && next_peers_ > core_.now.slow) {
-    deadline.slow = std::min(deadline.slow, next_peers_);
-  }
+  deadline.slow = std::min(deadline.slow, metadata_.NextDeadline(core_));
   if (core_.phase == Phase::kLeaving && core_.client.closed() && !comes_back_) {
     deadline.slow = std::min(deadline.slow, next_leave_intent_);
   }
@@ -326,7 +308,7 @@ void Node::Settle() {
     if (!was_there && change.fact.state <= MemberState::kSuspect) {
       last_arrival_ = core_.now.slow;
     }
-    peers_have_changed_ = true;
+    metadata_.NoteMembersChanged();
     const bool is_gone = change.fact.state >= MemberState::kFailed;
     if (is_gone) router_.NoteGone(core_.now.slow, change.fact.id);
     // Who has said goodbye has ended (engine/consensus/README.md, rule 24).
@@ -367,7 +349,7 @@ void Node::Settle() {
   monitor_.WatchMajority(core_);
   AskForFormerVotes();
   AskWitnesses();
-  NoteMemory();
+  metadata_.NoteMemory(core_, founders_);
   Announce();
   const bool has_work =
       router_.NeedsFlush(core_) || core_.consensus.NeedsFlush();
@@ -434,11 +416,7 @@ void Node::Flush() {
   std::optional<SaveState> save =
       core_.consensus.Flush(core_.now.slow, core_.out);
   if (save.has_value()) {
-    if (!core_.identity.cluster.IsNone() &&
-        !std::exchange(identity_saved_, true)) {
-      save->change.identity = core_.identity;
-    }
-    if (!std::exchange(memory_is_saved_, true)) save->change.memory = memory_;
+    metadata_.AddTo(core_, save->change);
     if (core_.options.keeps_log) {
       save->change.witnessed =
           witness_.NoteOrdered(save->save, core_.consensus.promised(),

@@ -24,6 +24,7 @@
 #include "engine/node/admin_requests.h"
 #include "engine/node/admission.h"
 #include "engine/node/leader_duties.h"
+#include "engine/node/metadata.h"
 #include "engine/node/node_core.h"
 #include "engine/node/quorum_monitor.h"
 #include "engine/node/read_queue.h"
@@ -33,7 +34,6 @@
 #include "engine/node/voter_health.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
-#include "engine/types/limits.h"
 #include "engine/types/memory.h"
 #include "engine/types/options.h"
 #include "engine/types/origin.h"
@@ -97,7 +97,7 @@ class Node {
   // Of the last step.
   const Now& now() const { return core_.now; }
   // What it remembers of clusters, whether a driver keeps it or not.
-  const Memory& memory() const { return memory_; }
+  const Memory& memory() const { return metadata_.memory(); }
   // The cluster is none until the node has founded or joined one.
   const Identity& identity() const { return core_.identity; }
   const NodeOptions& options() const { return core_.options; }
@@ -140,12 +140,14 @@ class Node {
   // Of a node that looks for the cluster that it remembers: how far it is
   // proven that this one is lost (engine/birth/README.md, B8).
   LossProof::Standing FindLoss() const {
-    return loss_proof_.Find(memory_.votes);
+    return loss_proof_.Find(memory().votes);
   }
   // No session of this node, and of the cluster that it is in or remembers, is
   // longer, as far as it knows: so long it quarantines a cluster that it
   // founds.
-  absl::Duration FindSessionTtlMax() const;
+  absl::Duration FindSessionTtlMax() const {
+    return metadata_.FindSessionTtlMax(core_);
+  }
   // What RecoveryOrdered would do.
   Recovery FindRecovery() const;
   // Other clusters of our name that grant locks, as far as this node has met
@@ -164,7 +166,6 @@ class Node {
 
   // In node.cc.
   static NodeId DrawId(const NodeOptions& options, Random& random);
-  void AddRememberedSeeds();
   Actions StepAfterLeaving(const Now& now, const Event& event);
   void FireTimers(const Now& now);
   void EndTurn();
@@ -181,7 +182,6 @@ class Node {
   void MeetFounder(const Envelope& envelope, const PushPull& list);
   bool AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin);
   void AdoptBirth(const Birth::Founding& founding);
-  void JoinSession();
   void Adopt(ClusterId cluster, FencingToken token_base);
   void EnterCluster(absl::Duration patience);
   void ComeBackToCluster();
@@ -203,13 +203,9 @@ class Node {
   void FoundCluster(Birth::Founding founding);
   void Handle(const RecoveryOrdered&);
   void GiveWayToFounder(NodeId from, const PushPull& list);
-  FencingToken FindTokensSeen() const;
-  static FencingToken AboveUnheard(FencingToken heard);
-  FencingToken AboveSilence(FencingToken heard) const;
   void StartOver(ClusterDissolved::Reason reason, ClusterId other,
                  const Address& hint);
   void GoOver();
-  void RememberSuccessor(const ClusterEnded& ended);
 
   // In node_duties.cc.
   void FireLeave();
@@ -239,11 +235,6 @@ class Node {
   void NoteKicked();
 
   // In node_memory.cc.
-  void NoteMemory();
-  bool NoteTokens();
-  bool NoteVotes();
-  std::vector<Address> PeersToRemember() const;
-  void RememberLeaving();
   void RestoreWitness(const SavedState& saved);
   void AskWitnesses();
   bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin);
@@ -252,12 +243,8 @@ class Node {
   LossProof MakeLossProof(ClusterId cluster) const;
   void CheckLoss();
   void TellVotes(const Envelope& envelope, const Origin& origin);
-  const VotingRecord* FindPastVotes(ClusterId cluster) const;
-  bool TellPast(ClusterId cluster, PushPull& introduction) const;
   void AnswerSeeker(const Envelope& envelope, const PushPull& list,
                     const Origin& origin);
-  PushPull FormerVotes() const;
-  std::optional<PushPull> AnswerVotes(const PushPull& told) const;
   void AskForFormerVotes();
   void NoteFormerVoter(NodeId from, const PushPull& list);
   void HearSurvivor(NodeId from, const PushPull& list);
@@ -265,11 +252,6 @@ class Node {
 
   // In node_views.cc.
   Answer RefuseLocalRead() const;
-
-  // No token that this node has heard of, or may have, is above it.
-  FencingToken TokenFloor() const {
-    return std::min(tokens_seen_, FencingToken(limits::kTokenFloorMax));
-  }
 
   NodeCore core_;
   LeaderDuties duties_;
@@ -280,13 +262,10 @@ class Node {
   Sender sender_;
   Admission admission_;
   SplitResolver resolver_;
+  Metadata metadata_;
 
-  // An order to save has carried identity_. Flush() sets it, StartOver() clears
-  // it.
-  bool identity_saved_ = false;
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;
-  SlowInstant created_;  // fixed
   // What NextDeadline() returns. Step() computes it once for each step, since
   // drivers ask for it more often.
   Deadline deadline_;
@@ -319,24 +298,11 @@ class Node {
   NodeId votes_asked_of_;
   // When founders that are members but have not been met are next asked.
   SlowInstant next_founder_ask_;
-  // This node is one of the founders of its cluster.
-  bool is_founder_ = false;
+  // HashFounders() if this node is one of the founders of its cluster, else 0.
+  uint64_t founders_ = 0;
   // When this node gives up its cluster, if no leader is known and nothing is
   // committed. Never once that is so.
   SlowInstant unbind_at_ = SlowInstant::Never();
-  // What it remembers of clusters, and has reason to save if the driver keeps
-  // it (NodeOptions::memory).
-  Memory memory_;
-  // `memory_` was ordered to be saved as it is.
-  bool memory_is_saved_ = true;
-  // Members have come or gone since their addresses were remembered, and when
-  // they are remembered again.
-  bool peers_have_changed_ = false;
-  SlowInstant next_peers_;
-  // No token of the clusters that this node has been in is higher; those of its
-  // present one may be. Never falls. What other nodes merely say does not raise
-  // it.
-  FencingToken tokens_seen_;
 
   // --- Requests on their way to the leader ----------------------------------
 

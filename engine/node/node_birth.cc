@@ -5,7 +5,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
-#include "engine/locks/token_counter.h"
 #include "engine/node/node.h"
 #include "engine/node/roster.h"
 #include "engine/types/limits.h"
@@ -25,18 +24,6 @@ namespace {
 constexpr absl::Duration FounderPatience() { return absl::Seconds(3); }
 constexpr absl::Duration JoinerPatience() { return absl::Seconds(30); }
 constexpr absl::Duration FounderAskInterval() { return absl::Seconds(1); }
-
-// Tokens that others of a cluster may have been granted since this node heard
-// of the last: as many as 2^28 grants take, or 4.9 hours of a wall clock. But a
-// node that nobody reaches joins and gives up clusters again and again. So then
-// it leaves no more than up to so far ahead of its wall clock, or for 2^18.
-constexpr uint64_t kUnheardTokens = TokenCounter::kStep << 28;
-constexpr uint64_t kUnheardTokensMin = TokenCounter::kStep << 18;
-
-FencingToken Above(FencingToken heard, uint64_t room) {
-  return std::max(heard, FencingToken(std::min(heard.number() + room,
-                                               limits::kTokenFloorMax)));
-}
 
 std::string DissolutionInWords(ClusterDissolved::Reason reason,
                                ClusterId other) {
@@ -123,7 +110,8 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope,
   }
   // It has begun without this founder, which has agreed to that: without its
   // vote there may be no majority. A later birth may count on it by now.
-  const VotingRecord* const votes = memory_.FindVotes(envelope.cluster);
+  const VotingRecord* const votes =
+      metadata_.memory().FindVotes(envelope.cluster);
   const ClusterId agreed_to = birth_.agreed_to();
   const bool has_vote = votes != nullptr &&
                         absl::c_linear_search(votes->ids, core_.id()) &&
@@ -131,7 +119,7 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope,
   if (has_vote && !list->is_led && envelope.cluster != lost_by_order_) {
     AdoptBirth({.cluster = envelope.cluster,
                 .token_base = list->token_base,
-                .quarantine = FindSessionTtlMax()});
+                .quarantine = metadata_.FindSessionTtlMax(core_)});
     return true;
   }
   // A cluster that never had a leader, or lost it for good, would keep us from
@@ -143,30 +131,17 @@ bool Node::AdmitFromOtherCluster(const Envelope& envelope,
   Adopt(envelope.cluster, list->token_base);
   monitor_.NoteToldOfLeader(core_.now.slow);
   EnterCluster(JoinerPatience());
-  JoinSession();
+  metadata_.JoinSession(core_);
   return true;
 }
 
 // The inviter has founded the cluster to which this node is bound.
 void Node::AdoptBirth(const Birth::Founding& founding) {
   core_.identity.quarantine = founding.quarantine;
-  is_founder_ = true;
   Adopt(founding.cluster, founding.token_base);
   EnterCluster(FounderPatience());
-  JoinSession();
-}
-
-// The tokens that its session is granted must be above all that it has heard
-// of. Its cluster grants none below them if it has been told before.
-void Node::JoinSession() {
-  const bool is_told = memory_.tokens_told_to == core_.identity.cluster;
-  core_.client.Join(core_.now.fast, is_told ? FencingToken() : TokenFloor());
-  if (is_told || memory_.tokens_told_to.IsNone()) return;
-  // Should it go back to the last one, that has to hear of this one's tokens.
-  memory_.tokens_told_to = ClusterId();
-  if (!core_.options.memory.has_value()) return;
-  memory_is_saved_ = false;
-  core_.consensus.RequestSave();
+  founders_ = HashFounders(FounderNames());
+  metadata_.JoinSession(core_);
 }
 
 void Node::Adopt(ClusterId cluster, FencingToken token_base) {
@@ -175,7 +150,7 @@ void Node::Adopt(ClusterId cluster, FencingToken token_base) {
       [&] { return absl::StrCat("join cluster ", cluster.ToShortString()); });
   core_.identity.cluster = cluster;
   core_.identity.token_base = token_base;
-  tokens_seen_ = std::max(tokens_seen_, token_base);
+  metadata_.RaiseTokens(token_base);
   core_.Observe([&] { return ClusterJoined{cluster, token_base}; });
 }
 
@@ -200,14 +175,14 @@ void Node::ComeBackToCluster() {
 }
 
 absl::Duration Node::Patience() const {
-  return is_founder_ ? FounderPatience() : JoinerPatience();
+  return founders_ != 0 ? FounderPatience() : JoinerPatience();
 }
 
 // A sign of life of the cluster postpones GiveUpDeadBirth(), or rules it out.
 void Node::NoteProgress() {
   const bool knows_leader = !core_.leader().IsNone();
   const bool takes_part = core_.consensus.commit() > LogIndex() ||
-                          (!is_founder_ && core_.client.has_session());
+                          (founders_ == 0 && core_.client.has_session());
   if (takes_part) {
     unbind_at_ = SlowInstant::Never();
   } else if (knows_leader) {
@@ -231,11 +206,7 @@ bool Node::FoundsAlone() const {
 // has been in.
 bool Node::IsFirst() const {
   return (core_.options.bootstrap || core_.options.memory.has_value()) &&
-         (memory_.cluster.IsNone() || memory_.is_over);
-}
-
-absl::Duration Node::FindSessionTtlMax() const {
-  return std::max(core_.options.lease.session_ttl, memory_.session_ttl_max);
+         (metadata_.memory().cluster.IsNone() || metadata_.memory().is_over);
 }
 
 // With whom this node founds a cluster; none if it founds nothing. Sorted.
@@ -253,7 +224,8 @@ absl::Duration Node::ListeningTime() const {
 
 // REQUIRES: no cluster.
 Birth Node::MakeBirth(absl::Duration listening) {
-  if (core_.options.memory.has_value() && memory_.remembers_cluster()) {
+  if (core_.options.memory.has_value() &&
+      metadata_.memory().remembers_cluster()) {
     return Birth();
   }
   return Birth(FounderNames(),
@@ -261,9 +233,9 @@ Birth Node::MakeBirth(absl::Duration listening) {
                 .name = core_.options.name,
                 .address = core_.options.address,
                 .is_first = IsFirst(),
-                .knows_loss = memory_.is_lost,
-                .session_ttl_max = FindSessionTtlMax(),
-                .tokens_seen = TokenFloor(),
+                .knows_loss = metadata_.memory().is_lost,
+                .session_ttl_max = metadata_.FindSessionTtlMax(core_),
+                .tokens_seen = metadata_.TokenFloor(),
                 .token_base = FencingToken(core_.options.token_base),
                 .may_begin_with_most = core_.MayRecover()},
                std::max(core_.now.slow + listening, founds_not_before_),
@@ -275,27 +247,27 @@ Birth Node::MakeBirth(absl::Duration listening) {
 // then the node founds nothing and says nothing of its votes.
 void Node::GiveUpVotes(absl::Duration listening) {
   const bool may_be_relied_on =
-      (memory_.remembers_cluster() || !lost_by_order_.IsNone()) &&
-      !memory_.votes.ids.empty();
+      (metadata_.memory().remembers_cluster() || !lost_by_order_.IsNone()) &&
+      !metadata_.memory().votes.ids.empty();
   if (!core_.options.memory.has_value() ||
-      (!may_be_relied_on && memory_.given_up_id.IsNone())) {
+      (!may_be_relied_on && metadata_.memory().given_up_id.IsNone())) {
     BeginToSeek(listening);
     return;
   }
   to_seek_ = listening;
   birth_ = Birth();
   loss_proof_ = LossProof();
-  core_.membership.Introduce({.token_base = TokenFloor()});
-  if (may_be_relied_on) memory_.has_given_up = true;
-  memory_is_saved_ = false;
-  core_.consensus.RequestSave();
+  core_.membership.Introduce({.token_base = metadata_.TokenFloor()});
+  if (may_be_relied_on) metadata_.mutable_memory().has_given_up = true;
+  metadata_.Save(core_);
 }
 
 // REQUIRES: no cluster.
 void Node::BeginToSeek(absl::Duration listening) {
   to_seek_.reset();
-  loss_proof_ = MakeLossProof(memory_.remembers_cluster() ? memory_.cluster
-                                                          : ClusterId());
+  loss_proof_ = MakeLossProof(metadata_.memory().remembers_cluster()
+                                  ? metadata_.memory().cluster
+                                  : ClusterId());
   birth_ = MakeBirth(listening);
   IntroduceSeeker();
 }
@@ -303,24 +275,26 @@ void Node::BeginToSeek(absl::Duration listening) {
 // What a node without a cluster says of itself to others.
 void Node::IntroduceSeeker() {
   Membership::Introduction introduction = {
-      .token_base = TokenFloor(),
+      .token_base = metadata_.TokenFloor(),
       .founders = lost_by_order_.IsNone() ? core_.options.founders
                                           : std::vector<std::string>(),
       .is_first = IsFirst(),
-      .session_ttl_max = FindSessionTtlMax(),
+      .session_ttl_max = metadata_.FindSessionTtlMax(core_),
       .founds_by_order = !lost_by_order_.IsNone()};
-  if (memory_.remembers_cluster()) {
-    introduction.sought = memory_.cluster;
-    introduction.votes = memory_.votes;
+  if (metadata_.memory().remembers_cluster()) {
+    introduction.sought = metadata_.memory().cluster;
+    introduction.votes = metadata_.memory().votes;
   } else {
-    introduction.ended = memory_.cluster;
-    introduction.is_lost = memory_.is_lost;
+    introduction.ended = metadata_.memory().cluster;
+    introduction.is_lost = metadata_.memory().is_lost;
     // Others may look for one of these. Who does, and asks, is answered.
     const VotingRecord* const past =
-        memory_.past.empty() ? nullptr
-                             : FindPastVotes(memory_.past.back().cluster);
+        metadata_.memory().past.empty()
+            ? nullptr
+            : metadata_.FindPastVotes(core_,
+                                      metadata_.memory().past.back().cluster);
     if (past != nullptr) {
-      introduction.sought = memory_.past.back().cluster;
+      introduction.sought = metadata_.memory().past.back().cluster;
       introduction.votes = *past;
     }
   }
@@ -331,8 +305,9 @@ void Node::IntroduceSeeker() {
 // has nothing to look for any more: all that were in one cluster may found
 // another, whoever left last, and whoever has proven the loss.
 void Node::NoteEnd(ClusterId ended, bool is_lost) {
-  if (core_.phase != Phase::kSeeking || !memory_.remembers_cluster() ||
-      ended != memory_.cluster) {
+  if (core_.phase != Phase::kSeeking ||
+      !metadata_.memory().remembers_cluster() ||
+      ended != metadata_.memory().cluster) {
     return;
   }
   core_.Note([&] {
@@ -342,12 +317,9 @@ void Node::NoteEnd(ClusterId ended, bool is_lost) {
   });
   core_.Observe(
       [&] { return SearchEnded{.cluster = ended, .is_lost = is_lost}; });
-  memory_.is_over = !is_lost;
-  memory_.is_lost = is_lost;
-  if (core_.options.memory.has_value()) {
-    memory_is_saved_ = false;
-    core_.consensus.RequestSave();
-  }
+  metadata_.mutable_memory().is_over = !is_lost;
+  metadata_.mutable_memory().is_lost = is_lost;
+  metadata_.Save(core_);
   if (to_seek_.has_value()) {
     // Not before it has saved that it gave its votes up.
     to_seek_ = ListeningTime();
@@ -361,7 +333,7 @@ void Node::NoteEnd(ClusterId ended, bool is_lost) {
 // the others, so it does not found one but goes on looking.
 void Node::FoundAfterAll() {
   const bool has_met_nobody = core_.phase == Phase::kSeeking &&
-                              !memory_.remembers_cluster() &&
+                              !metadata_.memory().remembers_cluster() &&
                               core_.membership.others().empty();
   const bool is_settled = FoundsAlone() || !core_.options.founders.empty();
   if (is_settled || !has_met_nobody) return;
@@ -377,8 +349,9 @@ void Node::FireBirth() {
   GiveUpDeadBirth();
   if (core_.phase != Phase::kSeeking) return;
   if (to_seek_.has_value()) {
-    const bool is_saved = memory_is_saved_ && core_.consensus.saved() ==
-                                                  core_.consensus.last_save();
+    const bool is_saved =
+        metadata_.is_saved() &&
+        core_.consensus.saved() == core_.consensus.last_save();
     if (!is_saved) return;
     BeginToSeek(*to_seek_);
   }
@@ -418,7 +391,7 @@ void Node::GiveUpDeadBirth() {
   // A voter that restarted from its disk has forgotten what was committed, but
   // remembers that something was.
   const bool has_forgotten =
-      !is_founder_ && memory_.cluster == core_.identity.cluster &&
+      founders_ == 0 && metadata_.memory().cluster == core_.identity.cluster &&
       core_.consensus.configuration().Contains(core_.id());
   const bool has_nothing = core_.consensus.commit() == LogIndex() &&
                            !core_.consensus.log().HasMoreThanOpenings();
@@ -431,8 +404,7 @@ void Node::FoundCluster(Birth::Founding founding) {
   core_.identity.cluster = founding.cluster;
   core_.identity.token_base = founding.token_base;
   core_.identity.quarantine = founding.quarantine;
-  is_founder_ = true;
-  tokens_seen_ = std::max(tokens_seen_, core_.identity.token_base);
+  metadata_.RaiseTokens(core_.identity.token_base);
   core_.Note([&] {
     return absl::StrCat("found cluster ",
                         core_.identity.cluster.ToShortString(), " with ",
@@ -448,18 +420,19 @@ void Node::FoundCluster(Birth::Founding founding) {
     return founded;
   });
   EnterCluster(FounderPatience());
+  founders_ = HashFounders(FounderNames());
   core_.consensus.Found(core_.now.slow,
                         {.voters = std::move(founding.voters),
                          .session_ttl_max = founding.session_ttl_max},
                         core_.out);
-  JoinSession();
+  metadata_.JoinSession(core_);
 }
 
 // --- By order ----------------------------------------------------------------
 
 Recovery Node::FindRecovery() const {
   if (core_.phase == Phase::kSeeking) {
-    if (memory_.cluster.IsNone()) return Recovery::kNothingLost;
+    if (metadata_.memory().cluster.IsNone()) return Recovery::kNothingLost;
     // They would have a second cluster beside this node's own.
     return birth_.is_bound() ? Recovery::kFounding : Recovery::kPossible;
   }
@@ -480,19 +453,20 @@ void Node::Handle(const RecoveryOrdered&) {
     return;  // again
   core_.Note(
       [] { return "told that its cluster is lost -> found another alone"; });
-  lost_by_order_ =
-      core_.phase == Phase::kMember ? core_.identity.cluster : memory_.cluster;
+  lost_by_order_ = core_.phase == Phase::kMember ? core_.identity.cluster
+                                                 : metadata_.memory().cluster;
   // A member that never took part remembers it from now on, so that it does not
   // take its own cluster for the first.
-  memory_.GoTo(lost_by_order_);
-  memory_.is_lost = true;
+  metadata_.mutable_memory().GoTo(lost_by_order_);
+  metadata_.mutable_memory().is_lost = true;
   // It may have been down while others went on, and nobody is asked.
-  tokens_seen_ = AboveUnheard(FindTokensSeen());
+  metadata_.SkipUnheardTokens(core_, monitor_);
   if (core_.phase == Phase::kMember) {
     StartOver(ClusterDissolved::Reason::kOrdered, ClusterId(), Address());
   } else {
     core_.Observe([&] {
-      return SearchEnded{.cluster = memory_.cluster, .is_lost = true};
+      return SearchEnded{.cluster = metadata_.memory().cluster,
+                         .is_lost = true};
     });
     GiveUpVotes(ListeningTime());
   }
@@ -508,35 +482,6 @@ void Node::GiveWayToFounder(NodeId from, const PushPull& list) {
 }
 
 // --- Two clusters ------------------------------------------------------------
-
-// No token of the cluster that is given up is above it: this node has heard of
-// them with the entries of the log or, without it, with each keep-alive.
-FencingToken Node::FindTokensSeen() const {
-  const FencingToken heard = std::max(
-      {tokens_seen_, core_.table().last_token(), core_.client.tokens_seen()});
-  // A cluster that has ended grants nothing more.
-  if (core_.ended.has_value()) {
-    return std::max(heard, core_.ended->last_token);
-  }
-  const bool may_have_granted =
-      monitor_.last_led().has_value() || monitor_.was_told_of_leader();
-  // Who was the only voter has granted all of them itself.
-  const bool was_alone = core_.HasOnlyVote() && core_.consensus.HasAppliedAll();
-  return !may_have_granted || was_alone ? heard : AboveSilence(heard);
-}
-
-// For what is done once for a cluster.
-FencingToken Node::AboveUnheard(FencingToken heard) {
-  return Above(heard, kUnheardTokens);
-}
-
-FencingToken Node::AboveSilence(FencingToken heard) const {
-  const auto age = static_cast<uint64_t>(
-      absl::ToInt64Nanoseconds(core_.now.slow - created_));
-  const uint64_t highest = core_.options.token_base + age + kUnheardTokens;
-  return Above(heard, std::clamp(highest - std::min(heard.number(), highest),
-                                 kUnheardTokensMin, kUnheardTokens));
-}
 
 // Forgets the cluster and takes another id: no process speaks under an id whose
 // promises it has forgotten (engine/README.md, D1).
@@ -562,10 +507,9 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   }
   std::sort(seeds.begin(), seeds.end());
   seeds.erase(std::unique(seeds.begin(), seeds.end()), seeds.end());
-  tokens_seen_ = FindTokensSeen();
-  if (identity_saved_) memory_.given_up_id = core_.id();
+  metadata_.GiveUpIdentity(core_, monitor_);
   core_.identity = Identity{.node = DrawId(core_.options, core_.random)};
-  is_founder_ = false;
+  founders_ = 0;
   const bool leaves = core_.phase == Phase::kLeaving;
   core_.phase = leaves ? Phase::kLeaving : Phase::kSeeking;
   core_.membership =
@@ -578,7 +522,6 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
                               Random(core_.random.Next(), "consensus"),
                               core_.now.slow, core_.options.observer);
   core_.consensus.NumberSavesFrom(last_save);
-  identity_saved_ = false;
   witness_.StartOver();
   core_.replica.Clear(core_.now.slow);
   core_.client.Dissolve(core_.now.fast, core_.id());
@@ -610,22 +553,9 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
 void Node::GoOver() {
   const ClusterEnded ended = *core_.ended;
   resolver_.RememberEnd(core_.identity.cluster);
-  RememberSuccessor(ended);
+  metadata_.RememberSuccessor(core_, ended);
   StartOver(ClusterDissolved::Reason::kAgreed, ended.successor, ended.address);
-  if (!memory_is_saved_) core_.consensus.RequestSave();
-}
-
-// A process that keeps a memory founds no cluster from here on: there is the
-// successor.
-void Node::RememberSuccessor(const ClusterEnded& ended) {
-  if (!core_.options.memory.has_value()) return;
-  memory_.GoTo(ended.successor);
-  memory_.tokens_told_to = ClusterId();
-  if (!ended.address.IsNone()) {
-    if (memory_.peers.size() == limits::kSeedsMax) memory_.peers.pop_back();
-    memory_.peers.push_back(ended.address);
-  }
-  memory_is_saved_ = false;
+  if (!metadata_.is_saved()) core_.consensus.RequestSave();
 }
 
 }  // namespace cachalot

@@ -39,8 +39,8 @@ void Node::FireLeave() {
   core_.client.GiveUp();
   DrainClient();
   core_.phase = Phase::kLeft;
-  if (!comes_back_ || core_.ended.has_value()) RememberLeaving();
-  const bool is_to_be_saved = !memory_is_saved_;
+  if (!comes_back_ || core_.ended.has_value()) metadata_.RememberLeaving(core_);
+  const bool is_to_be_saved = !metadata_.is_saved();
   Flush();
   if (is_to_be_saved) {
     parting_ = {.save = core_.consensus.last_save(),

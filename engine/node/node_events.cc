@@ -65,7 +65,9 @@ void Node::Handle(const SeedsResolved& event) {
   }
   // A name may lead nowhere, now or for ever.
   const bool is_alone = core_.membership.others().empty();
-  if (core_.identity.cluster.IsNone() || is_alone) AddRememberedSeeds();
+  if (core_.identity.cluster.IsNone() || is_alone) {
+    metadata_.AddRememberedSeeds(core_);
+  }
   core_.membership.SetSeeds(core_.now.slow, core_.options.seeds);
   if (event.is_self_only) FoundAfterAll();
 }
@@ -143,7 +145,8 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
     case Admission::Verdict::kFormerMember: {
       HearSurvivor(envelope.from, *list);
       NoteFormerVoter(envelope.from, *list);
-      std::optional<PushPull> answer = AnswerVotes(*list);
+      std::optional<PushPull> answer =
+          metadata_.AnswerVotes(core_, monitor_, *list);
       if (answer.has_value()) {
         admission_.AnswerStranger(core_, envelope.from, origin,
                                   *std::move(answer));
@@ -198,7 +201,9 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
               std::optional<PushPull> answer;
-              if (!m.is_reply) answer = AnswerVotes(m);
+              if (!m.is_reply) {
+                answer = metadata_.AnswerVotes(core_, monitor_, m);
+              }
               if (answer.has_value()) {
                 core_.out.Send({.to = from, .message = *std::move(answer)});
               }
