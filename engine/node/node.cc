@@ -181,9 +181,9 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
       sender_(core_.options),
       admission_(core_.options, now.slow),
       metadata_(core_),
+      departure_(now.slow),
       next_votes_asked_(now.slow),
       next_founder_ask_(now.slow),
-      next_leave_intent_(now.slow),
       stall_remembered_until_(now.slow) {
   if (core_.MayRecover()) {
     survivors_ = Survivors(core_.options.name, core_.options.founders,
@@ -216,7 +216,8 @@ Actions Node::Step(const Now& now, const Event& event) {
 // After leaving, events have no effect, but callers are answered.
 Actions Node::StepAfterLeaving(const Now& now, const Event& event) {
   core_.now = now;
-  FinishLeaving(event);
+  departure_.FinishLeaving(core_, actions_, event);
+  sender_.Emit(core_, witness_, actions_);
   deadline_ = FindDeadline();
   Actions actions = std::move(actions_);
   actions_.clear();
@@ -273,16 +274,16 @@ void Node::NoteStall(absl::Duration lateness) {
 Deadline Node::FindDeadline() const {
   Deadline deadline;
   if (core_.phase == Phase::kLeft) {
-    if (parting_.has_value()) deadline.slow = parting_->until;
+    deadline.slow = departure_.NextDeadline(core_);
     return deadline;
   }
   deadline.fast = core_.client.NextDeadline();
   deadline.slow =
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
                 monitor_.majority().NextDeadline(), survivors_.NextDeadline(),
-                unbind_at_, leave_by_, flush_by_, admin_.NextDeadline(),
-                duties_.NextDeadline(core_), core_.turn.next,
-                read_queue_.watches().NextDeadline()});
+                unbind_at_, departure_.NextDeadline(core_), flush_by_,
+                admin_.NextDeadline(), duties_.NextDeadline(core_),
+                core_.turn.next, read_queue_.watches().NextDeadline()});
   if (core_.phase == Phase::kSeeking) {
     deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
     if (birth_.takes_part() && !core_.membership.others().empty()) {
@@ -290,9 +291,6 @@ Deadline Node::FindDeadline() const {
     }
   }
   deadline.slow = std::min(deadline.slow, metadata_.NextDeadline(core_));
-  if (core_.phase == Phase::kLeaving && core_.client.closed() && !comes_back_) {
-    deadline.slow = std::min(deadline.slow, next_leave_intent_);
-  }
   deadline.slow = std::min(deadline.slow, resolver_.NextDeadline(core_));
   deadline.slow = std::min(deadline.slow, router_.NextDeadline(core_));
   deadline.slow = std::min(deadline.slow, core_.replica.NextDeadline());
@@ -306,7 +304,7 @@ void Node::Settle() {
     const bool was_there =
         !change.is_new && change.was <= MemberState::kSuspect;
     if (!was_there && change.fact.state <= MemberState::kSuspect) {
-      last_arrival_ = core_.now.slow;
+      departure_.NoteArrival(core_.now.slow);
     }
     metadata_.NoteMembersChanged();
     const bool is_gone = change.fact.state >= MemberState::kFailed;
@@ -321,7 +319,7 @@ void Node::Settle() {
   FireBirth();
   if (core_.replica.TakeSnapshot(core_.now.slow, core_.consensus, core_.out)) {
     read_queue_.DropWatches();
-    if (core_.consensus.WasKicked(core_.id())) NoteKicked();
+    if (core_.consensus.WasKicked(core_.id())) departure_.NoteKicked(core_);
   }
   ApplyCommitted();
   core_.replica.FireSnapshot(core_.now.slow, core_.consensus);
@@ -331,7 +329,7 @@ void Node::Settle() {
       GoOver();
     } else {
       // There is nothing left to give up.
-      leave_by_ = core_.now.slow;
+      departure_.StopWaiting(core_.now.slow);
     }
   }
   read_queue_.AnswerReads(core_);
@@ -397,7 +395,7 @@ void Node::Announce() {
   standing.joined = !core_.identity.cluster.IsNone();
   standing.has_leader = !core_.leader().IsNone();
   standing.has_session = core_.client.has_session();
-  standing.was_kicked = was_kicked_;
+  standing.was_kicked = departure_.was_kicked();
   if (standing.joined == standing_.joined &&
       standing.has_leader == standing_.has_leader &&
       standing.has_session == standing_.has_session &&
@@ -449,9 +447,28 @@ void Node::ApplyCommitted() {
       duties_.ReviewNow(core_.now.slow);
     }
     router_.Deliver(core_, std::move(applied.replies));
-    if (applied.is_configuration && core_.consensus.WasKicked(core_.id()))
-      NoteKicked();
+    if (applied.is_configuration && core_.consensus.WasKicked(core_.id())) {
+      departure_.NoteKicked(core_);
+    }
   }
+}
+
+// First the locks are released, then the vote is given up, then the others are
+// told. The vote is given up when those who stay have committed a configuration
+// without it, and not before: of two members the one that leaves may be the
+// only voter, and an entry that only it has would be lost with it.
+void Node::FireLeave() {
+  if (core_.phase != Phase::kLeaving) return;
+  if (!departure_.MayGo(core_, monitor_, router_, duties_)) return;
+  core_.client.GiveUp();
+  DrainClient();
+  core_.phase = Phase::kLeft;
+  if (!departure_.comes_back() || core_.ended.has_value()) {
+    metadata_.RememberLeaving(core_);
+  }
+  const bool is_to_be_saved = !metadata_.is_saved();
+  Flush();
+  departure_.Part(core_, actions_, is_to_be_saved);
 }
 
 }  // namespace cachalot

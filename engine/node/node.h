@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -23,6 +22,7 @@
 #include "engine/membership/membership.h"
 #include "engine/node/admin_requests.h"
 #include "engine/node/admission.h"
+#include "engine/node/departure.h"
 #include "engine/node/leader_duties.h"
 #include "engine/node/metadata.h"
 #include "engine/node/node_core.h"
@@ -177,6 +177,7 @@ class Node {
   void Announce();
   void Flush();
   void ApplyCommitted();
+  void FireLeave();
 
   // In node_birth.cc.
   void MeetFounder(const Envelope& envelope, const PushPull& list);
@@ -207,16 +208,6 @@ class Node {
                  const Address& hint);
   void GoOver();
 
-  // In node_duties.cc.
-  void FireLeave();
-  void FinishLeaving(const Event& event);
-  void SayGoodbye();
-  bool MayPause();
-  bool MayLeave();
-  bool EndWithLastVote();
-  bool MayComeBack(const MemberFact& fact) const;
-  void AskToLeave();
-
   // In node_events.cc.
   void Handle(const TurnEnded&);
   void Handle(const TimeAdvanced&);
@@ -232,7 +223,6 @@ class Node {
   bool Admit(const Envelope& envelope, const Speaker& speaker, Origin& origin);
   void Dispatch(Envelope envelope, const Origin& origin);
   void TakeRead(NodeId from, Read&& read);
-  void NoteKicked();
 
   // In node_memory.cc.
   void RestoreWitness(const SavedState& saved);
@@ -263,6 +253,7 @@ class Node {
   Admission admission_;
   SplitResolver resolver_;
   Metadata metadata_;
+  Departure departure_;
 
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;
@@ -308,36 +299,6 @@ class Node {
 
   // When what the turn has gathered is sent at the latest.
   SlowInstant flush_by_ = SlowInstant::Never();
-
-  // --- Orders of administrators ----------------------------------------------
-
-  // The cluster has ended this node's membership. StartOver() clears it, with
-  // the id.
-  bool was_kicked_ = false;
-
-  // --- Leaving --------------------------------------------------------------
-
-  // When the node leaves in any case; never if it was not asked to.
-  SlowInstant leave_by_ = SlowInstant::Never();
-  // Its next process goes on as this member (LeaveRequested::comes_back).
-  bool comes_back_ = false;
-  // As leader it has asked another voter to lead, once.
-  bool has_handed_over_ = false;
-  // Set once it has left, while it waits until that is saved.
-  struct Parting {
-    SaveId save;
-    SlowInstant until;  // it waits no longer
-  };
-  std::optional<Parting> parting_;
-  // As leader: nobody stays, and it has told all members that they may go.
-  // When the leader is next asked for permission, and which one was asked last.
-  SlowInstant next_leave_intent_;
-  // When a member was last heard of that was not there before.
-  SlowInstant last_arrival_;
-  NodeId leave_asked_of_;
-  // Members' addresses at which no process listens, as their machines have
-  // answered last. At most limits::kMembersMax.
-  absl::btree_set<Address> deserted_;
 
   // --- Limits and news ------------------------------------------------------
 

@@ -530,13 +530,12 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   router_ = RequestRouter(core_.now.slow);
   read_queue_ = ReadQueue();
   admin_ = AdminRequests();
-  was_kicked_ = false;
+  departure_.StartOver();
   duties_ = LeaderDuties(core_.now.slow);
   core_.served_by = NodeId();
   unbind_at_ = SlowInstant::Never();
   resolver_ = SplitResolver(resolver_.ends_seen());
   core_.ended.reset();
-  has_handed_over_ = false;
   // The cluster that this one is given up for is there to be joined, though its
   // answer may take longer than `birth_delay`. Otherwise a founder would found
   // again and again, whatever else it learns of its old cluster.

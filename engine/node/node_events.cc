@@ -30,16 +30,14 @@ void Node::Handle(const FrameReceived& event) {
 
 void Node::Handle(const LinkChanged& event) {
   if (event.up) {
-    deserted_.erase(event.peer);
+    departure_.NoteListening(event.peer);
     return;
   }
   if (event.is_refused) witness_.NoteAbsent(event.peer);
   NodeId peer;
   for (const auto& [id, fact] : core_.membership.others()) {
     if (fact.address != event.peer) continue;
-    if (event.is_refused && deserted_.size() < limits::kMembersMax) {
-      deserted_.insert(event.peer);
-    }
+    if (event.is_refused) departure_.NoteDeserted(event.peer);
     if (fact.state <= MemberState::kSuspect) peer = id;
   }
   if (peer.IsNone()) return;
@@ -87,18 +85,8 @@ void Node::Handle(const RequestWithdrawn& event) {
 }
 
 void Node::Handle(const LeaveRequested& event) {
-  if (core_.phase == Phase::kLeaving) {
-    // It was to pause, and now it is to leave for good.
-    comes_back_ = comes_back_ && event.comes_back;
-    return;
-  }
-  comes_back_ = event.comes_back && core_.options.keeps_log && !was_kicked_;
-  core_.Note([&] { return comes_back_ ? "asked to pause" : "asked to leave"; });
-  core_.phase = Phase::kLeaving;
+  if (!departure_.Begin(core_, event)) return;
   birth_ = Birth();
-  leave_by_ = core_.now.slow + core_.options.lease.leave_timeout;
-  core_.client.Leave(core_.now.fast,
-                     was_kicked_ ? LossReason::kKicked : LossReason::kLeft);
   FireLeave();
 }
 
@@ -229,7 +217,7 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
           [&](LeaveReply&& m) {
             // It may say that nobody stays: not if somebody has come since.
             const auto arrival =
-                static_cast<uint64_t>(last_arrival_.nanoseconds());
+                static_cast<uint64_t>(departure_.last_arrival().nanoseconds());
             if (m.asked_at >= arrival) to_consensus(std::move(m));
           },
           [&](Forward&& m) {
@@ -243,7 +231,9 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
           },
           [&](Replies&& m) { router_.OnReplies(core_, from, m); },
           [&](Redirect&& m) {
-            if (router_.OnRedirect(core_, from, m)) NoteKicked();
+            if (router_.OnRedirect(core_, from, m)) {
+              departure_.NoteKicked(core_);
+            }
           },
           [&](BirthInvitation&& m) {
             Outbox birth;
@@ -273,15 +263,6 @@ void Node::TakeRead(NodeId from, Read&& read) {
   } else {
     read_queue_.AddRead(core_, from, std::move(read));
   }
-}
-
-// Heard from the leader, or read in the log. The driver has this node leave.
-void Node::NoteKicked() {
-  if (was_kicked_ || core_.identity.cluster.IsNone()) return;
-  was_kicked_ = true;
-  comes_back_ = false;
-  core_.Note([] { return "kicked out of the cluster"; });
-  core_.Observe([] { return Kicked{}; });
 }
 
 }  // namespace cachalot

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/container/btree_set.h"
 #include "engine/node/node.h"
 
 // What a node remembers of its cluster, and how those who have lost their logs

@@ -113,7 +113,7 @@ EXEMPT = {
     "engine/node_admin.cc": "deleted",
     "engine/node_birth.cc": "engine/node/node_birth.cc",
     "engine/node_callers.cc": "deleted",
-    "engine/node_duties.cc": "engine/node/node_duties.cc",
+    "engine/node_duties.cc": "deleted",
     "engine/node_events.cc": "engine/node/node_events.cc",
     "engine/node_memory.cc": "engine/node/node_memory.cc",
     "engine/node_merge.cc": "deleted",

@@ -122,8 +122,14 @@ mutants(
                 "denial_of_the_own_incarnation_alone",
                 "denial_with_the_same_incarnation",
             ],
+            "//engine/node:departure.cc": [
+                "last_leavers_wait_for_somebody_to_stay",
+                "leaver_goes_before_its_locks_are_free",
+                "leaver_goes_when_its_removal_is_appended",
+            ],
             "//engine/node:metadata.cc": ["identity_saved_without_its_cluster"],
             "//engine/node:node.cc": [
+                "goodbye_before_it_is_saved",
                 "session_announced_with_answers_alone",
                 "sessions_numbered_again_after_a_restart",
             ],
@@ -132,12 +138,6 @@ mutants(
                 "same_name_after_starting_over",
             ],
             "//engine/node:node_core.cc": ["moved_voter_sought_where_it_was"],
-            "//engine/node:node_duties.cc": [
-                "goodbye_before_it_is_saved",
-                "last_leavers_wait_for_somebody_to_stay",
-                "leaver_goes_before_its_locks_are_free",
-                "leaver_goes_when_its_removal_is_appended",
-            ],
             "//engine/node:replica.cc": [
                 "history_goes_on_over_a_snapshot",
                 "snapshot_without_its_table",
@@ -365,12 +365,12 @@ mutants(
         },
         "//tests/engine/node:leave_test": {
             "//engine/consensus:consensus_leaving.cc": ["only_whom_the_leader_knows_is_asked"],
-            "//engine/node:node_core.cc": ["cluster_over_while_others_vote"],
-            "//engine/node:node_duties.cc": [
+            "//engine/node:departure.cc": [
                 "leader_leaves_nobody_by_hearsay",
                 "leader_pauses_without_an_heir",
-                "pause_gives_up_the_vote",
             ],
+            "//engine/node:node.cc": ["pause_gives_up_the_vote"],
+            "//engine/node:node_core.cc": ["cluster_over_while_others_vote"],
             "//engine/node:node_events.cc": [
                 "answering_voter_not_proven",
                 "cut_off_member_taken_for_dead",
