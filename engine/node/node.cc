@@ -122,7 +122,9 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
       node.metadata_.mutable_memory().is_lost = true;
       node.metadata_.SkipUnheardTokens(node.core_, node.monitor_);
     }
-    node.BeginToSeek(node.ListeningTime());
+    node.bootstrap_.BeginToSeek(
+        node.core_, node.metadata_,
+        node.bootstrap_.ListeningTime(node.core_, node.metadata_));
     node.deadline_ = node.FindDeadline();
     return node;
   }
@@ -153,7 +155,7 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
         "release again");
   }
   node.RestoreWitness(*saved);
-  node.ComeBackToCluster();
+  node.bootstrap_.ComeBackToCluster(node.core_, node.metadata_, node.monitor_);
   node.metadata_.NoteIdentitySaved();
   node.metadata_.RaiseTokens(saved->identity.token_base);
   // The other voters may still listen where they did.
@@ -182,8 +184,8 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
       admission_(core_.options, now.slow),
       metadata_(core_),
       departure_(now.slow),
+      bootstrap_(now.slow),
       next_votes_asked_(now.slow),
-      next_founder_ask_(now.slow),
       stall_remembered_until_(now.slow) {
   if (core_.MayRecover()) {
     survivors_ = Survivors(core_.options.name, core_.options.founders,
@@ -281,15 +283,9 @@ Deadline Node::FindDeadline() const {
   deadline.slow =
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
                 monitor_.majority().NextDeadline(), survivors_.NextDeadline(),
-                unbind_at_, departure_.NextDeadline(core_), flush_by_,
-                admin_.NextDeadline(), duties_.NextDeadline(core_),
+                bootstrap_.NextDeadline(core_), departure_.NextDeadline(core_),
+                flush_by_, admin_.NextDeadline(), duties_.NextDeadline(core_),
                 core_.turn.next, read_queue_.watches().NextDeadline()});
-  if (core_.phase == Phase::kSeeking) {
-    deadline.slow = std::min(deadline.slow, birth_.NextDeadline());
-    if (birth_.takes_part() && !core_.membership.others().empty()) {
-      deadline.slow = std::min(deadline.slow, next_founder_ask_);
-    }
-  }
   deadline.slow = std::min(deadline.slow, metadata_.NextDeadline(core_));
   deadline.slow = std::min(deadline.slow, resolver_.NextDeadline(core_));
   deadline.slow = std::min(deadline.slow, router_.NextDeadline(core_));
@@ -300,7 +296,9 @@ Deadline Node::FindDeadline() const {
 // Passes the results of each machine to the next, in one fixed order.
 void Node::Settle() {
   for (const Membership::Change& change : core_.membership.TakeChanges()) {
-    if (change.fact.state != MemberState::kAlive) birth_.Forget(change.fact.id);
+    if (change.fact.state != MemberState::kAlive) {
+      bootstrap_.Forget(change.fact.id);
+    }
     const bool was_there =
         !change.is_new && change.was <= MemberState::kSuspect;
     if (!was_there && change.fact.state <= MemberState::kSuspect) {
@@ -316,7 +314,10 @@ void Node::Settle() {
     duties_.ReviewNow(core_.now.slow);
   }
   RecoverWithoutOrder();
-  FireBirth();
+  if (bootstrap_.GiveUpDeadBirth(core_, metadata_)) {
+    StartOver(ClusterDissolved::Reason::kNobodyLeads, ClusterId(), Address());
+  }
+  bootstrap_.FireBirth(core_, metadata_);
   if (core_.replica.TakeSnapshot(core_.now.slow, core_.consensus, core_.out)) {
     read_queue_.DropWatches();
     if (core_.consensus.WasKicked(core_.id())) departure_.NoteKicked(core_);
@@ -342,12 +343,12 @@ void Node::Settle() {
   router_.UpdateLeader(core_);
   AnnounceSessionEnd();
   DrainClient();
-  NoteProgress();
+  bootstrap_.NoteProgress(core_);
   monitor_.NoteLeadership(core_);
   monitor_.WatchMajority(core_);
   AskForFormerVotes();
   AskWitnesses();
-  metadata_.NoteMemory(core_, founders_);
+  metadata_.NoteMemory(core_, bootstrap_.founders());
   Announce();
   const bool has_work =
       router_.NeedsFlush(core_) || core_.consensus.NeedsFlush();

@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -11,7 +10,6 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/random.h"
-#include "engine/birth/birth.h"
 #include "engine/birth/loss_proof.h"
 #include "engine/birth/merge.h"
 #include "engine/birth/survivors.h"
@@ -22,6 +20,7 @@
 #include "engine/membership/membership.h"
 #include "engine/node/admin_requests.h"
 #include "engine/node/admission.h"
+#include "engine/node/bootstrap.h"
 #include "engine/node/departure.h"
 #include "engine/node/leader_duties.h"
 #include "engine/node/metadata.h"
@@ -38,7 +37,6 @@
 #include "engine/types/options.h"
 #include "engine/types/origin.h"
 #include "engine/types/survival.h"
-#include "engine/wire/outbox.h"
 
 namespace cachalot {
 
@@ -140,7 +138,7 @@ class Node {
   // Of a node that looks for the cluster that it remembers: how far it is
   // proven that this one is lost (engine/birth/README.md, B8).
   LossProof::Standing FindLoss() const {
-    return loss_proof_.Find(memory().votes);
+    return bootstrap_.loss_proof().Find(memory().votes);
   }
   // No session of this node, and of the cluster that it is in or remembers, is
   // longer, as far as it knows: so long it quarantines a cluster that it
@@ -180,30 +178,6 @@ class Node {
   void FireLeave();
 
   // In node_birth.cc.
-  void MeetFounder(const Envelope& envelope, const PushPull& list);
-  bool AdmitFromOtherCluster(const Envelope& envelope, const Origin& origin);
-  void AdoptBirth(const Birth::Founding& founding);
-  void Adopt(ClusterId cluster, FencingToken token_base);
-  void EnterCluster(absl::Duration patience);
-  void ComeBackToCluster();
-  absl::Duration Patience() const;
-  void NoteProgress();
-  bool FoundsAlone() const;
-  bool IsFirst() const;
-  std::vector<std::string> FounderNames() const;
-  absl::Duration ListeningTime() const;
-  Birth MakeBirth(absl::Duration listening);
-  void GiveUpVotes(absl::Duration listening);
-  void BeginToSeek(absl::Duration listening);
-  void IntroduceSeeker();
-  void NoteEnd(ClusterId ended, bool is_lost);
-  void FoundAfterAll();
-  void FireBirth();
-  void AskMissingFounders();
-  void GiveUpDeadBirth();
-  void FoundCluster(Birth::Founding founding);
-  void Handle(const RecoveryOrdered&);
-  void GiveWayToFounder(NodeId from, const PushPull& list);
   void StartOver(ClusterDissolved::Reason reason, ClusterId other,
                  const Address& hint);
   void GoOver();
@@ -219,6 +193,7 @@ class Node {
   void Handle(const RequestSubmitted& event);
   void Handle(const RequestWithdrawn& event);
   void Handle(const LeaveRequested& event);
+  void Handle(const RecoveryOrdered&);
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
   bool Admit(const Envelope& envelope, const Speaker& speaker, Origin& origin);
   void Dispatch(Envelope envelope, const Origin& origin);
@@ -229,12 +204,6 @@ class Node {
   void AskWitnesses();
   bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin);
   void GiveUpOldId(const Origin& origin);
-  void SayOnceRemembered(Outbox birth);
-  LossProof MakeLossProof(ClusterId cluster) const;
-  void CheckLoss();
-  void TellVotes(const Envelope& envelope, const Origin& origin);
-  void AnswerSeeker(const Envelope& envelope, const PushPull& list,
-                    const Origin& origin);
   void AskForFormerVotes();
   void NoteFormerVoter(NodeId from, const PushPull& list);
   void HearSurvivor(NodeId from, const PushPull& list);
@@ -254,6 +223,7 @@ class Node {
   SplitResolver resolver_;
   Metadata metadata_;
   Departure departure_;
+  Bootstrap bootstrap_;
 
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;
@@ -263,37 +233,12 @@ class Node {
 
   // --- Seeking a cluster ----------------------------------------------------
 
-  // How this node founds a cluster with others, or alone. Made anew when it
-  // starts to seek one; takes part in nothing once it has one.
-  Birth birth_;
-  // Whether the cluster that this node looks for, or is in without a leader, is
-  // lost. Made anew whenever that becomes another one.
-  LossProof loss_proof_;
   // Decides nothing unless people allow founders to replace a lost cluster.
   Survivors survivors_;
-  // Set while the order to save that this node has given up its cluster is
-  // under way: how long it listens for others when it then begins to look for
-  // one.
-  std::optional<absl::Duration> to_seek_;
-  // The cluster that an administrator has said to be lost: this node founds
-  // another alone, whatever the options say, and joins this one no more, though
-  // some of its members may take it to have a leader for a while. None once the
-  // node is in another.
-  ClusterId lost_by_order_;
-  // Another node was told to found a cluster, or this one gave its own up for
-  // one that is there to be joined: it founds nothing before then.
-  SlowInstant founds_not_before_;
   // As a member that has lost its majority: when others are next asked whether
   // they have voted before, and who was asked last.
   SlowInstant next_votes_asked_;
   NodeId votes_asked_of_;
-  // When founders that are members but have not been met are next asked.
-  SlowInstant next_founder_ask_;
-  // HashFounders() if this node is one of the founders of its cluster, else 0.
-  uint64_t founders_ = 0;
-  // When this node gives up its cluster, if no leader is known and nothing is
-  // committed. Never once that is so.
-  SlowInstant unbind_at_ = SlowInstant::Never();
 
   // --- Requests on their way to the leader ----------------------------------
 

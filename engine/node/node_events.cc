@@ -67,7 +67,7 @@ void Node::Handle(const SeedsResolved& event) {
     metadata_.AddRememberedSeeds(core_);
   }
   core_.membership.SetSeeds(core_.now.slow, core_.options.seeds);
-  if (event.is_self_only) FoundAfterAll();
+  if (event.is_self_only) bootstrap_.FoundAfterAll(core_, metadata_);
 }
 
 void Node::Handle(const StateSaved& event) {
@@ -86,8 +86,15 @@ void Node::Handle(const RequestWithdrawn& event) {
 
 void Node::Handle(const LeaveRequested& event) {
   if (!departure_.Begin(core_, event)) return;
-  birth_ = Birth();
+  bootstrap_.Stop();
   FireLeave();
+}
+
+void Node::Handle(const RecoveryOrdered&) {
+  if (FindRecovery() == Recovery::kPossible &&
+      bootstrap_.FoundByOrder(core_, metadata_, monitor_)) {
+    StartOver(ClusterDissolved::Reason::kOrdered, ClusterId(), Address());
+  }
 }
 
 // --- Messages ---------------------------------------------------------------
@@ -143,12 +150,15 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
     }
     case Admission::Verdict::kSeeker:
       if (list != nullptr) {
-        MeetFounder(envelope, *list);
-        AnswerSeeker(envelope, *list, origin);
+        if (bootstrap_.MeetFounder(core_, metadata_, envelope, *list))
+          HearSurvivor(envelope.from, *list);
+        bootstrap_.AnswerSeeker(core_, metadata_, envelope, *list, origin);
       }
       return true;
     case Admission::Verdict::kClusterToJoin:
-      return AdmitFromOtherCluster(envelope, origin);
+      return !resolver_.HasSeenEnd(envelope.cluster) &&
+             bootstrap_.AdmitFromOtherCluster(core_, metadata_, monitor_,
+                                              admission_, envelope, origin);
     case Admission::Verdict::kOtherCluster:
       if (resolver_.TakeFromOtherLeader(core_, router_, envelope, origin)) {
         return false;
@@ -236,11 +246,9 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
             }
           },
           [&](BirthInvitation&& m) {
-            Outbox birth;
-            birth_.Receive(core_.now.slow, from, m, birth);
-            SayOnceRemembered(std::move(birth));
+            bootstrap_.OnInvitation(core_, metadata_, from, m);
           },
-          [&](BirthAcceptance&& m) { birth_.Receive(from, m); },
+          [&](BirthAcceptance&& m) { bootstrap_.OnAcceptance(from, m); },
           [&](ClusterMet&& m) {
             resolver_.OnMergeMessage(core_, router_, from, origin, m);
           },

@@ -82,80 +82,6 @@ void Node::GiveUpOldId(const Origin& origin) {
 
 // --- Lost clusters -----------------------------------------------------------
 
-// This node may have agreed to a birth. It remembers so before it says so: the
-// others may begin that cluster without its knowledge, and cannot do without
-// its vote if they lose others (B8).
-void Node::SayOnceRemembered(Outbox birth) {
-  const ClusterId cluster = birth_.agreed_to();
-  const bool is_new = !cluster.IsNone() &&
-                      metadata_.mutable_memory().AgreeToBirth(
-                          cluster, core_.id(), HashFounders(FounderNames()));
-  if (is_new) metadata_.Save(core_);
-  for (Outgoing& outgoing : birth.sends) {
-    outgoing.after = core_.consensus.PendingSave();
-    core_.out.Send(std::move(outgoing));
-  }
-}
-
-// `cluster` is the one that this node looks for, or the one that it is in.
-LossProof Node::MakeLossProof(ClusterId cluster) const {
-  // Its earlier processes, and those that it was before it started over.
-  std::vector<NodeId> ended;
-  const VotingRecord* const votes = metadata_.memory().FindVotes(cluster);
-  if (votes != nullptr) ended = votes->ids;
-  std::erase(ended, core_.id());
-  // A member has not ended itself.
-  std::vector<std::string> founders;
-  if (core_.phase == Phase::kSeeking) founders = FounderNames();
-  return LossProof(cluster, std::move(ended), core_.options.name,
-                   std::move(founders));
-}
-
-// Whether the cluster that this node looks for is lost (B8).
-void Node::CheckLoss() {
-  if (!metadata_.memory().remembers_cluster()) return;
-  if (!loss_proof_.IsComplete(metadata_.memory().votes)) return;
-  // Those who have told their votes may found nothing, and so not be asked.
-  metadata_.RaiseTokens(loss_proof_.tokens_seen());
-  NoteEnd(metadata_.memory().cluster, /*is_lost=*/true);
-}
-
-// A member of the cluster that this node has been in knows no leader. It may
-// have to learn that too many voters have ended, or that a founder is here.
-void Node::TellVotes(const Envelope& envelope, const Origin& origin) {
-  const VotingRecord* const past =
-      metadata_.FindPastVotes(core_, envelope.cluster);
-  const bool may_count = envelope.cluster == metadata_.memory().cluster ||
-                         past != nullptr || !core_.options.founders.empty();
-  if (!may_count || to_seek_.has_value()) return;
-  PushPull votes = core_.membership.IntroduceSelf();
-  votes.is_reply = true;  // to be noted, not answered
-  // Not what a person has said of that cluster: it has members, which may find
-  // a leader yet.
-  if (past != nullptr) {
-    votes.sought = envelope.cluster;
-    votes.votes = *past;
-  }
-  core_.out.Send({.to = envelope.from,
-                  .address = origin.source,
-                  .channel = Outgoing::Channel::kSameStream,
-                  .message = std::move(votes)});
-}
-
-// The sender, which has no cluster, looks for one in which this node was
-// before. While it looks for that one, no founder can do without it.
-void Node::AnswerSeeker(const Envelope& envelope, const PushPull& list,
-                        const Origin& origin) {
-  if (list.is_reply || to_seek_.has_value()) return;
-  PushPull votes = core_.membership.IntroduceSelf();
-  votes.is_reply = true;  // to be noted, not answered
-  if (!metadata_.TellPast(core_, list.sought, votes)) return;
-  core_.out.Send({.to = envelope.from,
-                  .address = origin.source,
-                  .channel = Outgoing::Channel::kSameStream,
-                  .message = std::move(votes)});
-}
-
 // The next processes of voters that have ended may be members again: then
 // nobody looks for this cluster, and it has no leader. So a member that has
 // lost its majority asks the others whether they have voted before.
@@ -204,7 +130,7 @@ void Node::AskForFormerVotes() {
 // completes the proof that the cluster is lost.
 void Node::NoteFormerVoter(NodeId from, const PushPull& list) {
   if (core_.phase != Phase::kMember) return;
-  loss_proof_.Observe(from, /*name=*/"", list);
+  bootstrap_.NoteVotes(from, list);
   // A person may have said so at another node, and be wrong: a short election
   // is no loss. Without the log a node does not know who votes.
   const bool has_no_leader = monitor_.majority().is_watching()
@@ -214,15 +140,18 @@ void Node::NoteFormerVoter(NodeId from, const PushPull& list) {
   // Not by what it remembers of its votes: if it came back and has none, others
   // vote by now.
   const bool is_hopeless =
-      loss_proof_.IsHopeless(core_.consensus.configuration());
+      bootstrap_.loss_proof().IsHopeless(core_.consensus.configuration());
   if (!has_ended && !is_hopeless) return;
   if (!core_.leader().IsNone() ||
       metadata_.memory().cluster != core_.identity.cluster) {
     return;
   }
   StartOver(ClusterDissolved::Reason::kVotersLost, ClusterId(), Address());
-  if (has_ended) NoteEnd(metadata_.memory().cluster, list.is_lost);
-  GiveWayToFounder(from, list);
+  if (has_ended) {
+    bootstrap_.NoteEnd(core_, metadata_, metadata_.memory().cluster,
+                       list.is_lost);
+  }
+  bootstrap_.GiveWayToFounder(core_, from, list);
 }
 
 // --- Without a person --------------------------------------------------------
@@ -248,10 +177,9 @@ void Node::RecoverWithoutOrder() {
   if (core_.phase == Phase::kSeeking) {
     // Unless it was told to, or has not yet saved that it gave its votes up.
     // One that remembers nothing has to hear that there was a cluster.
-    const bool was_one =
-        !metadata_.memory().cluster.IsNone() || birth_.hears_of_loss();
-    const bool seeks =
-        was_one && lost_by_order_.IsNone() && !to_seek_.has_value();
+    const bool was_one = !metadata_.memory().cluster.IsNone() ||
+                         bootstrap_.birth().hears_of_loss();
+    const bool seeks = was_one && bootstrap_.seeks_freely();
     if (seeks) state = Survivors::State::kSeeks;
   } else if (FindRecovery() == Recovery::kPossible) {
     state = Survivors::State::kLost;
@@ -264,9 +192,10 @@ void Node::RecoverWithoutOrder() {
   if (metadata_.memory().remembers_cluster()) {
     // Nobody has proven it: others may have been granted locks meanwhile.
     metadata_.SkipUnheardTokens(core_, monitor_);
-    NoteEnd(metadata_.memory().cluster, /*is_lost=*/true);
+    bootstrap_.NoteEnd(core_, metadata_, metadata_.memory().cluster,
+                       /*is_lost=*/true);
   }
-  birth_.BeginWithMost();
+  bootstrap_.BeginWithMost();
 }
 
 }  // namespace cachalot
