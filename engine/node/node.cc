@@ -1,23 +1,19 @@
 #include "engine/node/node.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 #include <utility>
 #include <variant>
 
+#include "absl/algorithm/container.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/base/check.h"
 #include "engine/node/replica.h"
 #include "engine/wire/codec.h"
 
-// The step, and what the machines tell each other in it. What comes in is in
-// node_events.cc, its copy of the lock table in node_table.cc, how a node comes
-// to have a cluster in node_birth.cc, what it
-// remembers of it in node_memory.cc, what two clusters that meet agree on in
-// node_merge.cc, what a leader does besides ordering entries in node_duties.cc,
-// what administrators order in node_admin.cc, how callers reach the leader in
-// node_callers.cc, what can be seen of a node in node_views.cc.
+// The step, and what the parts tell each other in it.
 
 namespace cachalot {
 namespace {
@@ -146,33 +142,55 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     table = *std::move(decoded);
   }
   Node node(std::move(options), now, saved->identity);
-  node.core_.replica = Replica(node.core_.options, std::move(table));
-  node.core_.consensus.Restore(now.slow, *saved);
-  if ((node.core_.consensus.configuration().features &
-       ~node.core_.options.features) != 0) {
+  if (absl::Status status = node.Restore(*saved, std::move(table));
+      !status.ok())
+    return status;
+  return node;
+}
+
+absl::Status Node::Restore(const SavedState& saved, LockTable table) {
+  core_.replica = Replica(core_.options, std::move(table));
+  core_.consensus.Restore(core_.now.slow, saved);
+  if ((core_.consensus.configuration().features & ~core_.options.features) !=
+      0) {
     return absl::InvalidArgumentError(
         "the saved log uses a feature that this release lacks: start the newer "
         "release again");
   }
-  node.RestoreWitness(*saved);
-  node.bootstrap_.ComeBackToCluster(node.core_, node.metadata_, node.monitor_);
-  node.metadata_.NoteIdentitySaved();
-  node.metadata_.RaiseTokens(saved->identity.token_base);
+  RestoreWitness(saved);
+  bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
+  metadata_.NoteIdentitySaved();
+  metadata_.RaiseTokens(saved.identity.token_base);
   // The other voters may still listen where they did.
-  for (const Voter& voter : node.core_.consensus.configuration().voters) {
-    if (voter.id != node.core_.id() && !voter.address.IsNone()) {
-      node.core_.options.seeds.push_back(voter.address);
+  for (const Voter& voter : core_.consensus.configuration().voters) {
+    if (voter.id != core_.id() && !voter.address.IsNone()) {
+      core_.options.seeds.push_back(voter.address);
     }
   }
-  node.core_.membership.SetSeeds(now.slow, node.core_.options.seeds);
+  core_.membership.SetSeeds(core_.now.slow, core_.options.seeds);
   // A number that no earlier process of this node has used. Without a memory
   // only the wall clock can tell.
-  node.core_.client.NumberFrom(node.core_.options.memory.has_value()
-                                   ? node.metadata_.memory().starts << 20
-                                   : node.core_.options.token_base >> 10);
-  node.metadata_.JoinSession(node.core_);
-  node.deadline_ = node.FindDeadline();
-  return node;
+  core_.client.NumberFrom(core_.options.memory.has_value()
+                              ? metadata_.memory().starts << 20
+                              : core_.options.token_base >> 10);
+  metadata_.JoinSession(core_);
+  deadline_ = FindDeadline();
+  return absl::OkStatus();
+}
+
+// Without a memory nobody counts the starts.
+void Node::RestoreWitness(const SavedState& saved) {
+  if (!core_.options.memory.has_value()) return;
+  const uint64_t process = Witness::ProcessNumber(
+      metadata_.memory().starts, Random(core_.options.seed, "process").Next());
+  witness_ = Witness(process, core_.consensus.promised(), saved.witnessed);
+  const Configuration& configuration = core_.consensus.configuration();
+  std::vector<Voter> others;
+  absl::c_set_union(configuration.voters, configuration.outgoing,
+                    std::back_inserter(others));
+  std::erase_if(others,
+                [this](const Voter& voter) { return voter.id == core_.id(); });
+  witness_.Await(std::move(others));
 }
 
 Node::Node(NodeOptions options, const Now& now, Identity identity)
@@ -185,12 +203,8 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
       metadata_(core_),
       departure_(now.slow),
       bootstrap_(now.slow),
-      next_votes_asked_(now.slow),
+      recovery_(core_),
       stall_remembered_until_(now.slow) {
-  if (core_.MayRecover()) {
-    survivors_ = Survivors(core_.options.name, core_.options.founders,
-                           core_.options.recovery_delay);
-  }
   if (!core_.options.memory.has_value()) return;
   metadata_.AddRememberedSeeds(core_);
   core_.membership.SetSeeds(now.slow, core_.options.seeds);
@@ -282,14 +296,12 @@ Deadline Node::FindDeadline() const {
   deadline.fast = core_.client.NextDeadline();
   deadline.slow =
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
-                monitor_.majority().NextDeadline(), survivors_.NextDeadline(),
-                bootstrap_.NextDeadline(core_), departure_.NextDeadline(core_),
-                flush_by_, admin_.NextDeadline(), duties_.NextDeadline(core_),
-                core_.turn.next, read_queue_.watches().NextDeadline()});
-  deadline.slow = std::min(deadline.slow, metadata_.NextDeadline(core_));
-  deadline.slow = std::min(deadline.slow, resolver_.NextDeadline(core_));
-  deadline.slow = std::min(deadline.slow, router_.NextDeadline(core_));
-  deadline.slow = std::min(deadline.slow, core_.replica.NextDeadline());
+                core_.replica.NextDeadline(), core_.turn.next, flush_by_,
+                duties_.NextDeadline(core_), monitor_.majority().NextDeadline(),
+                read_queue_.watches().NextDeadline(), admin_.NextDeadline(),
+                router_.NextDeadline(core_), resolver_.NextDeadline(core_),
+                metadata_.NextDeadline(core_), departure_.NextDeadline(core_),
+                bootstrap_.NextDeadline(core_), recovery_.NextDeadline()});
   return deadline;
 }
 
@@ -313,7 +325,9 @@ void Node::Settle() {
     }
     duties_.ReviewNow(core_.now.slow);
   }
-  RecoverWithoutOrder();
+  if (recovery_.RecoverWithoutOrder(core_, metadata_, monitor_, bootstrap_)) {
+    StartOver(ClusterDissolved::Reason::kRecovers, ClusterId(), Address());
+  }
   if (bootstrap_.GiveUpDeadBirth(core_, metadata_)) {
     StartOver(ClusterDissolved::Reason::kNobodyLeads, ClusterId(), Address());
   }
@@ -346,7 +360,10 @@ void Node::Settle() {
   bootstrap_.NoteProgress(core_);
   monitor_.NoteLeadership(core_);
   monitor_.WatchMajority(core_);
-  AskForFormerVotes();
+  if (const std::optional<PushPull> own =
+          recovery_.AskForFormerVotes(core_, metadata_, monitor_)) {
+    NoteFormerVoter(core_.id(), *own);
+  }
   AskWitnesses();
   metadata_.NoteMemory(core_, bootstrap_.founders());
   Announce();
@@ -358,75 +375,6 @@ void Node::Settle() {
     flush_by_ = core_.now.slow + Turn::Max();
   }
 }
-
-// Runs before DrainClient(): a driver learns the session's end before it hands
-// out what was granted in the session.
-void Node::AnnounceSessionEnd() {
-  if (!core_.client.has_session()) return;
-  const AnnounceSession session = {
-      .session = core_.client.session(),
-      .belief_end = core_.client.session_belief_end()};
-  if (session.session == session_announced_.session &&
-      session.belief_end == session_announced_.belief_end) {
-    return;
-  }
-  session_announced_ = session;
-  actions_.push_back(session);
-}
-
-void Node::DrainClient() {
-  core_.client.SendMore(core_.now.fast);
-  if (!core_.client.has_output()) return;
-  Client::Output& output = core_.client.output();
-  TellCallers(absl::MakeSpan(output.answers), absl::MakeSpan(output.notices),
-              actions_);
-  router_.Submit(core_, output.commands);
-  for (Read& read : output.reads) {
-    if (core_.consensus.leads()) {
-      TakeRead(core_.id(), std::move(read));
-    } else {
-      router_.ForwardRead(std::move(read));
-    }
-  }
-  output.Clear();
-}
-
-void Node::Announce() {
-  AnnounceStanding standing;
-  standing.joined = !core_.identity.cluster.IsNone();
-  standing.has_leader = !core_.leader().IsNone();
-  standing.has_session = core_.client.has_session();
-  standing.was_kicked = departure_.was_kicked();
-  if (standing.joined == standing_.joined &&
-      standing.has_leader == standing_.has_leader &&
-      standing.has_session == standing_.has_session &&
-      standing.was_kicked == standing_.was_kicked) {
-    return;
-  }
-  standing_ = standing;
-  actions_.push_back(standing);
-}
-
-// --- The end of a turn ------------------------------------------------------
-
-void Node::Flush() {
-  flush_by_ = SlowInstant::Never();
-  router_.FlushRequests(core_);
-  std::optional<SaveState> save =
-      core_.consensus.Flush(core_.now.slow, core_.out);
-  if (save.has_value()) {
-    metadata_.AddTo(core_, save->change);
-    if (core_.options.keeps_log) {
-      save->change.witnessed =
-          witness_.NoteOrdered(save->save, core_.consensus.promised(),
-                               core_.consensus.configuration());
-    }
-    actions_.push_back(*std::move(save));
-  }
-  router_.FlushReplies(core_);
-}
-
-// --- Actions ----------------------------------------------------------------
 
 // Applies committed entries to the table. Only the leader sends the replies.
 // After a restart all that the log has may be committed at once, and a leader's
@@ -470,6 +418,91 @@ void Node::FireLeave() {
   const bool is_to_be_saved = !metadata_.is_saved();
   Flush();
   departure_.Part(core_, actions_, is_to_be_saved);
+}
+
+// In the first step: with many locks that is long after Create() read the
+// clock.
+void Node::AskWitnesses() {
+  for (const Voter& voter : witness_.TakeUnasked(
+           core_.now.slow, core_.options.consensus.election_timeout)) {
+    core_.membership.Ask(voter.id, voter.address, core_.out);
+  }
+}
+
+// Runs before DrainClient(): a driver learns the session's end before it hands
+// out what was granted in the session.
+void Node::AnnounceSessionEnd() {
+  if (!core_.client.has_session()) return;
+  const AnnounceSession session = {
+      .session = core_.client.session(),
+      .belief_end = core_.client.session_belief_end()};
+  if (session.session == session_announced_.session &&
+      session.belief_end == session_announced_.belief_end) {
+    return;
+  }
+  session_announced_ = session;
+  actions_.push_back(session);
+}
+
+void Node::DrainClient() {
+  core_.client.SendMore(core_.now.fast);
+  if (!core_.client.has_output()) return;
+  Client::Output& output = core_.client.output();
+  TellCallers(absl::MakeSpan(output.answers), absl::MakeSpan(output.notices),
+              actions_);
+  router_.Submit(core_, output.commands);
+  for (Read& read : output.reads) {
+    if (core_.consensus.leads()) {
+      TakeRead(core_.id(), std::move(read));
+    } else {
+      router_.ForwardRead(std::move(read));
+    }
+  }
+  output.Clear();
+}
+
+// A read waits for proof that this node leads, an order for what it takes.
+void Node::TakeRead(NodeId from, Read&& read) {
+  if (read.IsOrder()) {
+    admin_.AddOrder(core_, from, std::move(read));
+  } else {
+    read_queue_.AddRead(core_, from, std::move(read));
+  }
+}
+
+void Node::Announce() {
+  AnnounceStanding standing;
+  standing.joined = !core_.identity.cluster.IsNone();
+  standing.has_leader = !core_.leader().IsNone();
+  standing.has_session = core_.client.has_session();
+  standing.was_kicked = departure_.was_kicked();
+  if (standing.joined == standing_.joined &&
+      standing.has_leader == standing_.has_leader &&
+      standing.has_session == standing_.has_session &&
+      standing.was_kicked == standing_.was_kicked) {
+    return;
+  }
+  standing_ = standing;
+  actions_.push_back(standing);
+}
+
+// --- The end of a turn ------------------------------------------------------
+
+void Node::Flush() {
+  flush_by_ = SlowInstant::Never();
+  router_.FlushRequests(core_);
+  std::optional<SaveState> save =
+      core_.consensus.Flush(core_.now.slow, core_.out);
+  if (save.has_value()) {
+    metadata_.AddTo(core_, save->change);
+    if (core_.options.keeps_log) {
+      save->change.witnessed =
+          witness_.NoteOrdered(save->save, core_.consensus.promised(),
+                               core_.consensus.configuration());
+    }
+    actions_.push_back(*std::move(save));
+  }
+  router_.FlushReplies(core_);
 }
 
 }  // namespace cachalot

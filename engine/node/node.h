@@ -1,7 +1,6 @@
 #ifndef ENGINE_NODE_NODE_H_
 #define ENGINE_NODE_NODE_H_
 
-#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -12,7 +11,6 @@
 #include "engine/base/random.h"
 #include "engine/birth/loss_proof.h"
 #include "engine/birth/merge.h"
-#include "engine/birth/survivors.h"
 #include "engine/birth/witness.h"
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
@@ -23,6 +21,7 @@
 #include "engine/node/bootstrap.h"
 #include "engine/node/departure.h"
 #include "engine/node/leader_duties.h"
+#include "engine/node/loss_recovery.h"
 #include "engine/node/metadata.h"
 #include "engine/node/node_core.h"
 #include "engine/node/quorum_monitor.h"
@@ -39,17 +38,6 @@
 #include "engine/types/survival.h"
 
 namespace cachalot {
-
-// Whether a node can give up a cluster because an administrator says that it is
-// lost.
-enum class Recovery : uint8_t {
-  kPossible,
-  kHasLeader,    // nothing is lost
-  kMayElect,     // a majority may answer yet; soon it is known
-  kNothingLost,  // it has been in no cluster
-  kFounding,     // the founders, this node among them, are founding another
-  kLeaving,
-};
 
 // One member of the cluster: a function of its options and its events.
 //
@@ -147,7 +135,9 @@ class Node {
     return metadata_.FindSessionTtlMax(core_);
   }
   // What RecoveryOrdered would do.
-  Recovery FindRecovery() const;
+  Recovery FindRecovery() const {
+    return recovery_.FindRecovery(core_, metadata_, monitor_, bootstrap_);
+  }
   // Other clusters of our name that grant locks, as far as this node has met
   // them.
   const absl::btree_map<ClusterId, Merge::Contact>& other_clusters() const {
@@ -164,23 +154,22 @@ class Node {
 
   // In node.cc.
   static NodeId DrawId(const NodeOptions& options, Random& random);
+  absl::Status Restore(const SavedState& saved, LockTable table);
+  void RestoreWitness(const SavedState& saved);
   Actions StepAfterLeaving(const Now& now, const Event& event);
   void FireTimers(const Now& now);
   void EndTurn();
   void NoteStall(absl::Duration lateness);
   Deadline FindDeadline() const;
   void Settle();
-  void AnnounceSessionEnd();
-  void DrainClient();
-  void Announce();
-  void Flush();
   void ApplyCommitted();
   void FireLeave();
-
-  // In node_birth.cc.
-  void StartOver(ClusterDissolved::Reason reason, ClusterId other,
-                 const Address& hint);
-  void GoOver();
+  void AskWitnesses();
+  void AnnounceSessionEnd();
+  void DrainClient();
+  void TakeRead(NodeId from, Read&& read);
+  void Announce();
+  void Flush();
 
   // In node_events.cc.
   void Handle(const TurnEnded&);
@@ -197,17 +186,12 @@ class Node {
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
   bool Admit(const Envelope& envelope, const Speaker& speaker, Origin& origin);
   void Dispatch(Envelope envelope, const Origin& origin);
-  void TakeRead(NodeId from, Read&& read);
-
-  // In node_memory.cc.
-  void RestoreWitness(const SavedState& saved);
-  void AskWitnesses();
   bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin);
   void GiveUpOldId(const Origin& origin);
-  void AskForFormerVotes();
   void NoteFormerVoter(NodeId from, const PushPull& list);
-  void HearSurvivor(NodeId from, const PushPull& list);
-  void RecoverWithoutOrder();
+  void GoOver();
+  void StartOver(ClusterDissolved::Reason reason, ClusterId other,
+                 const Address& hint);
 
   // In node_views.cc.
   Answer RefuseLocalRead() const;
@@ -224,6 +208,7 @@ class Node {
   Metadata metadata_;
   Departure departure_;
   Bootstrap bootstrap_;
+  LossRecovery recovery_;
 
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;
@@ -231,21 +216,8 @@ class Node {
   // drivers ask for it more often.
   Deadline deadline_;
 
-  // --- Seeking a cluster ----------------------------------------------------
-
-  // Decides nothing unless people allow founders to replace a lost cluster.
-  Survivors survivors_;
-  // As a member that has lost its majority: when others are next asked whether
-  // they have voted before, and who was asked last.
-  SlowInstant next_votes_asked_;
-  NodeId votes_asked_of_;
-
-  // --- Requests on their way to the leader ----------------------------------
-
   // When what the turn has gathered is sent at the latest.
   SlowInstant flush_by_ = SlowInstant::Never();
-
-  // --- Limits and news ------------------------------------------------------
 
   // A step that is late before then does not count as another stall.
   SlowInstant stall_remembered_until_;

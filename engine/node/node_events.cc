@@ -1,16 +1,44 @@
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <string>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/overloaded.h"
 #include "engine/node/node.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
-// What comes in: the driver's events, and the messages of other nodes, which
-// are checked here before any machine sees them.
+// Which part handles each event and message, and how a node starts over.
 
 namespace cachalot {
+namespace {
+
+std::string DissolutionInWords(ClusterDissolved::Reason reason,
+                               ClusterId other) {
+  switch (reason) {
+    case ClusterDissolved::Reason::kNobodyLeads:
+      return "nobody leads this cluster";
+    case ClusterDissolved::Reason::kOtherHasLeader:
+      return absl::StrCat("cluster ", other.ToShortString(), " has a leader");
+    case ClusterDissolved::Reason::kVotersLost:
+      return "its voters have lost their logs";
+    case ClusterDissolved::Reason::kAgreed:
+      return absl::StrCat("this cluster has ended for ", other.ToShortString());
+    case ClusterDissolved::Reason::kOrdered:
+      return "an administrator says that its voters are gone";
+    case ClusterDissolved::Reason::kRecovers:
+      return "its majority is lost, and most founders are here";
+    case ClusterDissolved::Reason::kOldState:
+      return "a later process has promised more under this id";
+  }
+  return "";
+}
+
+}  // namespace
 
 // --- Events -----------------------------------------------------------------
 
@@ -138,7 +166,7 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
     case Admission::Verdict::kMember:
       return !origin.on_stream || IsOfLatestProcess(envelope, origin);
     case Admission::Verdict::kFormerMember: {
-      HearSurvivor(envelope.from, *list);
+      recovery_.HearSurvivor(core_, envelope.from, *list);
       NoteFormerVoter(envelope.from, *list);
       std::optional<PushPull> answer =
           metadata_.AnswerVotes(core_, monitor_, *list);
@@ -150,8 +178,9 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
     }
     case Admission::Verdict::kSeeker:
       if (list != nullptr) {
-        if (bootstrap_.MeetFounder(core_, metadata_, envelope, *list))
-          HearSurvivor(envelope.from, *list);
+        if (bootstrap_.MeetFounder(core_, metadata_, envelope, *list)) {
+          recovery_.HearSurvivor(core_, envelope.from, *list);
+        }
         bootstrap_.AnswerSeeker(core_, metadata_, envelope, *list, origin);
       }
       return true;
@@ -190,11 +219,6 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
   };
   std::visit(
       Overloaded{
-          [&](Ping&& m) { to_membership(std::move(m)); },
-          [&](PingRequest&& m) { to_membership(std::move(m)); },
-          [&](Ack&& m) { to_membership(std::move(m)); },
-          [&](Nack&& m) { to_membership(std::move(m)); },
-          [&](Gossip&& m) { to_membership(std::move(m)); },
           [&](PushPull&& m) {
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
@@ -205,24 +229,18 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
               if (answer.has_value()) {
                 core_.out.Send({.to = from, .message = *std::move(answer)});
               }
-              HearSurvivor(from, m);
+              recovery_.HearSurvivor(core_, from, m);
               NoteFormerVoter(from, m);
             } else {
               to_membership(std::move(m));
             }
           },
-          [&](VoteRequest&& m) { to_consensus(std::move(m)); },
-          [&](VoteReply&& m) { to_consensus(std::move(m)); },
           [&](Append&& m) {
             to_consensus(std::move(m));
             if (from == core_.consensus.leader()) {
               core_.roster.Report(from, envelope.failing);
             }
           },
-          [&](AppendReply&& m) { to_consensus(std::move(m)); },
-          [&](SnapshotChunk&& m) { to_consensus(std::move(m)); },
-          [&](SnapshotReply&& m) { to_consensus(std::move(m)); },
-          [&](TimeoutNow&& m) { to_consensus(std::move(m)); },
           [&](LeaveIntent&& m) { duties_.OnLeaveIntent(core_, from, m); },
           [&](LeaveReply&& m) {
             // It may say that nobody stays: not if somebody has come since.
@@ -249,28 +267,133 @@ void Node::Dispatch(Envelope envelope, const Origin& origin) {
             bootstrap_.OnInvitation(core_, metadata_, from, m);
           },
           [&](BirthAcceptance&& m) { bootstrap_.OnAcceptance(from, m); },
-          [&](ClusterMet&& m) {
-            resolver_.OnMergeMessage(core_, router_, from, origin, m);
-          },
-          [&](MergeQuestion&& m) {
-            resolver_.OnMergeMessage(core_, router_, from, origin, m);
-          },
-          [&](MergeAnswer&& m) {
-            resolver_.OnMergeMessage(core_, router_, from, origin, m);
-          },
-          [&](ClusterEnded&& m) {
-            resolver_.OnMergeMessage(core_, router_, from, origin, m);
+          [&]<typename Other>(Other&& m) {
+            if constexpr (std::is_constructible_v<MembershipMessage, Other>) {
+              to_membership(std::forward<Other>(m));
+            } else if constexpr (std::is_constructible_v<ConsensusMessage,
+                                                         Other>) {
+              to_consensus(std::forward<Other>(m));
+            } else {
+              resolver_.OnMergeMessage(core_, router_, from, origin, m);
+            }
           }},
       std::move(envelope.message));
 }
 
-// A read waits for proof that this node leads, an order for what it takes.
-void Node::TakeRead(NodeId from, Read&& read) {
-  if (read.IsOrder()) {
-    admin_.AddOrder(core_, from, std::move(read));
-  } else {
-    read_queue_.AddRead(core_, from, std::move(read));
+// --- Starting over ----------------------------------------------------------
+
+// A directory that was copied, or restored from a backup, brings an id back
+// without all that was promised under it (D5).
+bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin) {
+  const auto is_member = [this](NodeId id) {
+    return core_.consensus.IsVoter(id) ||
+           core_.membership.others().contains(id);
+  };
+  switch (witness_.Hear(envelope, is_member)) {
+    case Witness::Verdict::kCurrent:
+      return true;
+    case Witness::Verdict::kSenderIsOutdated:
+      ++core_.stats.misaddressed;
+      // The envelope of the answer tells it.
+      admission_.AnswerStranger(core_, envelope.from, origin,
+                                PushPull{.is_reply = true});
+      break;
+    case Witness::Verdict::kReceiverIsOutdated:
+      GiveUpOldId(origin);
+      break;
   }
+  return false;
+}
+
+// To the others the node has crashed for good. It proves nothing about its
+// votes: a later process may give them yet.
+void Node::GiveUpOldId(const Origin& origin) {
+  metadata_.mutable_memory().ForgetVotes();
+  StartOver(ClusterDissolved::Reason::kOldState, ClusterId(),
+            origin.SourceListener());
+  if (!core_.options.memory.has_value()) return;
+  metadata_.mutable_memory().has_given_up = true;
+  metadata_.Save(core_);
+}
+
+// A process that was in this cluster has lost its log. If so many voters have
+// that those whom this node knows elect no leader any more, it gives up the
+// cluster. To the others that is a crash, which is safe at any time; and it
+// completes the proof that the cluster is lost.
+void Node::NoteFormerVoter(NodeId from, const PushPull& list) {
+  const LossRecovery::Loss loss =
+      recovery_.WeighVotes(core_, metadata_, monitor_, bootstrap_, from, list);
+  if (loss == LossRecovery::Loss::kNotKnown) return;
+  StartOver(ClusterDissolved::Reason::kVotersLost, ClusterId(), Address());
+  if (loss == LossRecovery::Loss::kEnded) {
+    bootstrap_.NoteEnd(core_, metadata_, metadata_.memory().cluster,
+                       list.is_lost);
+  }
+  bootstrap_.GiveWayToFounder(core_, from, list);
+}
+
+// Starts over and looks for the cluster for which this one has ended.
+void Node::GoOver() {
+  const ClusterEnded ended = *core_.ended;
+  resolver_.RememberEnd(core_.identity.cluster);
+  metadata_.RememberSuccessor(core_, ended);
+  StartOver(ClusterDissolved::Reason::kAgreed, ended.successor, ended.address);
+  if (!metadata_.is_saved()) core_.consensus.RequestSave();
+}
+
+// Forgets the cluster and takes another id: no process speaks under an id whose
+// promises it has forgotten (engine/README.md, D1).
+void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
+                     const Address& hint) {
+  core_.Observe([&] {
+    return ClusterDissolved{core_.identity.cluster, reason, other};
+  });
+  core_.Note([&] {
+    return absl::StrCat(DissolutionInWords(reason, other),
+                        " -> start over under another name");
+  });
+  // What it has said in this step it said under its old id. What promises
+  // something that is not saved yet is never said.
+  sender_.Emit(core_, witness_, actions_);
+  std::vector<Address> seeds = core_.options.seeds;
+  if (!hint.IsNone()) seeds.push_back(hint);
+  for (const auto& [id, fact] : core_.membership.others()) {
+    if (fact.state <= MemberState::kSuspect &&
+        seeds.size() < limits::kSeedsMax) {
+      seeds.push_back(fact.address);
+    }
+  }
+  std::sort(seeds.begin(), seeds.end());
+  seeds.erase(std::unique(seeds.begin(), seeds.end()), seeds.end());
+  metadata_.GiveUpIdentity(core_, monitor_);
+  core_.identity = Identity{.node = DrawId(core_.options, core_.random)};
+  const bool leaves = core_.phase == Phase::kLeaving;
+  core_.phase = leaves ? Phase::kLeaving : Phase::kSeeking;
+  core_.membership =
+      Membership(core_.options.membership, core_.id(), core_.options.address,
+                 core_.options.name, std::move(seeds),
+                 Random(core_.random.Next(), "membership"), core_.now.slow,
+                 core_.options.observer);
+  const SaveId last_save = core_.consensus.last_save();
+  core_.consensus = Consensus(core_.options.consensus, core_.id(),
+                              Random(core_.random.Next(), "consensus"),
+                              core_.now.slow, core_.options.observer);
+  core_.consensus.NumberSavesFrom(last_save);
+  witness_.StartOver();
+  core_.replica.Clear(core_.now.slow);
+  core_.client.Dissolve(core_.now.fast, core_.id());
+  monitor_ = QuorumMonitor(core_.options.consensus);
+  sender_ = Sender(core_.options);
+  router_ = RequestRouter(core_.now.slow);
+  read_queue_ = ReadQueue();
+  admin_ = AdminRequests();
+  departure_.StartOver();
+  duties_ = LeaderDuties(core_.now.slow);
+  core_.served_by = NodeId();
+  resolver_ = SplitResolver(resolver_.ends_seen());
+  core_.ended.reset();
+  bootstrap_.SeekAgain(core_, metadata_, other);
+  admission_.StartOver(core_.now.slow);
 }
 
 }  // namespace cachalot

@@ -133,11 +133,11 @@ mutants(
                 "session_announced_with_answers_alone",
                 "sessions_numbered_again_after_a_restart",
             ],
-            "//engine/node:node_birth.cc": [
+            "//engine/node:node_core.cc": ["moved_voter_sought_where_it_was"],
+            "//engine/node:node_events.cc": [
                 "new_id_without_its_mark",
                 "same_name_after_starting_over",
             ],
-            "//engine/node:node_core.cc": ["moved_voter_sought_where_it_was"],
             "//engine/node:replica.cc": [
                 "history_goes_on_over_a_snapshot",
                 "snapshot_without_its_table",
@@ -329,6 +329,10 @@ mutants(
                 "repeated_order_begins_again",
                 "uncommitted_cluster_kept_by_joiners",
             ],
+            "//engine/node:loss_recovery.cc": [
+                "hopeless_by_old_votes",
+                "loss_known_by_its_own_memory_alone",
+            ],
             "//engine/node:metadata.cc": [
                 "former_votes_without_their_tokens",
                 "good_end_forgets_the_quarantine",
@@ -343,10 +347,6 @@ mutants(
                 "votes_remembered_too_late",
             ],
             "//engine/node:node_events.cc": ["only_the_last_cluster_told"],
-            "//engine/node:node_memory.cc": [
-                "hopeless_by_old_votes",
-                "loss_known_by_its_own_memory_alone",
-            ],
             "//engine/node:request_router.cc": [
                 "commands_before_the_first_commit",
                 "commands_before_the_terms_first_commit",
@@ -417,12 +417,12 @@ mutants(
         "//tests/engine/node:old_state_test": {
             "//engine/birth:witness.cc": ["copy_judged_by_its_starts_alone"],
             "//engine/consensus:consensus_follower.cc": ["lost_writes_not_noticed"],
-            "//engine/node:node_birth.cc": ["starts_over_instead_of_leaving"],
-            "//engine/node:node_events.cc": ["copy_votes_before_it_has_asked"],
-            "//engine/node:node_memory.cc": [
+            "//engine/node:node.cc": ["witness_forgets_at_a_restart"],
+            "//engine/node:node_events.cc": [
                 "backup_proves_its_votes_ended",
                 "backup_speaks_for_its_id",
-                "witness_forgets_at_a_restart",
+                "copy_votes_before_it_has_asked",
+                "starts_over_instead_of_leaving",
             ],
             "//engine/node:voter_health.cc": ["disk_voter_replaced_soon"],
         },
@@ -680,7 +680,7 @@ mutants(
             "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],
         },
         "//tests/sim/explore:founders_test": {
-            "//engine/node:node_birth.cc": ["promise_under_the_next_id"],
+            "//engine/node:node_events.cc": ["promise_under_the_next_id"],
         },
         "//tests/sim/judge:belief_checkers_test": {
             "//sim/judge:belief_checkers.cc": [
