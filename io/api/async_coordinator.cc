@@ -228,7 +228,7 @@ AsyncCoordinator::~AsyncCoordinator() {
     return;
   }
   service()->Stop();
-  service()->AwaitCallers();
+  service()->gate().AwaitCallers();
   // Locks may keep the service, and with it the log, for longer.
   if (parts_->log != nullptr) parts_->log->Stop(absl::InfiniteDuration());
 }

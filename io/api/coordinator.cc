@@ -40,7 +40,7 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
         "Connect() from a callback would wait for itself");
   }
   const CallerScope scope(service());
-  const absl::Status ready = service()->WaitUntilReady(timeout, stop);
+  const absl::Status ready = service()->gate().WaitUntilReady(timeout, stop);
   if (!absl::IsDeadlineExceeded(ready)) return ready;
   const absl::StatusOr<AgentStatus> status = GetStatus();
   if (status.ok() && status->outage.kind == Outage::Kind::kMajorityLost) {

@@ -20,16 +20,16 @@ namespace cachalot {
 template <typename Callback, typename Run>
 void PostCall(LockService& service, Callback done, Run run) {
   if (service.is_forked()) return done(service.ClosedError());
-  const absl::Status begun = service.BeginPostedCall();
+  const absl::Status begun = service.gate().BeginPostedCall();
   if (!begun.ok()) return done(begun);
   auto shared = std::make_shared<Callback>(std::move(done));
   const bool is_posted =
       service.Post([&service, shared, run = std::move(run)]() mutable {
-        service.FinishPostedCall();
+        service.gate().FinishPostedCall();
         run(std::move(*shared));
       });
   if (!is_posted) {
-    service.FinishPostedCall();
+    service.gate().FinishPostedCall();
     (*shared)(service.ClosedError());
   }
 }

@@ -4,14 +4,12 @@
 
 #include <algorithm>
 #include <optional>
-#include <stop_token>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "engine/client/refusals.h"
 #include "engine/types/limits.h"
 #include "engine/types/survival.h"
-#include "io/os/wait_deadline.h"
 #include "io/service/service_log.h"
 #include "io/telemetry/survival_text.h"
 
@@ -90,7 +88,8 @@ std::shared_ptr<LockService> LockService::Create(
 
 LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
                          CallerLimits limits)
-    : driver_(std::move(driver)),
+    : gate_(limits.posted_calls_max),
+      driver_(std::move(driver)),
       watcher_(std::move(watcher)),
       limits_(limits),
       address_(driver_->node().options().address),
@@ -112,76 +111,10 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
 
 void LockService::Stop() {
   driver_->Stop();
-  Set(is_stopped_, true);
+  gate_.NoteStopped();
   on_turn_ended_ = nullptr;
   AbandonCalls();
   AbandonGrants();
-}
-
-absl::Status LockService::ClosedError() const {
-  return is_forked() ? ForkedError()
-                     : absl::FailedPreconditionError("this member was closed");
-}
-
-absl::Status LockService::WaitUntilReady(absl::Duration timeout,
-                                         std::stop_token stop) {
-  if (is_forked()) return ForkedError();
-  const auto is_decided = [&] {
-    return is_ready_ || is_leaving_ || is_stopped_ || stop.stop_requested();
-  };
-  const std::stop_callback on_stop(stop, [this] {
-    const std::lock_guard lock(mutex_);
-    has_changed_.notify_all();
-  });
-  const WaitDeadline deadline = WaitDeadline::After(timeout);
-  std::unique_lock lock(mutex_);
-  while (!is_decided() && !deadline.has_passed()) {
-    // Some part of it: the sum of now and a long time has no representation.
-    const absl::Duration part = std::min(deadline.left(), absl::Hours(1));
-    has_changed_.wait_for(lock, absl::ToChronoNanoseconds(part));
-  }
-  if (is_stopped_) return ClosedError();
-  if (is_leaving_) {
-    return absl::FailedPreconditionError(
-        "this member has left, or is leaving: create another");
-  }
-  if (stop.stop_requested()) {
-    return absl::CancelledError("cancelled by the caller");
-  }
-  if (is_ready_) return absl::OkStatus();
-  return absl::DeadlineExceededError("not ready in time");
-}
-
-void LockService::AwaitCallers() {
-  std::unique_lock lock(mutex_);
-  has_changed_.wait(lock, [this] { return callers_ == 0; });
-}
-
-void LockService::Set(bool& flag, bool value) {
-  const std::lock_guard lock(mutex_);
-  flag = value;
-  has_changed_.notify_all();
-}
-
-CallerScope::CallerScope(std::shared_ptr<LockService> service)
-    : service_(std::move(service)) {
-  const std::lock_guard lock(service_->mutex_);
-  ++service_->callers_;
-}
-
-CallerScope::~CallerScope() {
-  const std::lock_guard lock(service_->mutex_);
-  --service_->callers_;
-  service_->has_changed_.notify_all();
-}
-
-absl::Status LockService::BeginPostedCall() {
-  if (++posted_calls_ <= limits_.posted_calls_max) return absl::OkStatus();
-  --posted_calls_;
-  return absl::ResourceExhaustedError(
-      absl::StrCat("more than ", limits_.posted_calls_max,
-                   " calls wait for this member's thread: wait for answers "
-                   "before asking for more"));
 }
 
 Answer LockService::CheckAcquire(const AcquireRequest& body,
@@ -436,7 +369,7 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
     done({.outcome = Outcome::kOk});
     return;
   }
-  Set(is_leaving_, true);
+  gate_.NoteLeaving();
   leavers_.push_back(std::move(done));
   if (leavers_.size() > 1) {
     // Whoever says so last wants it to leave for good.
@@ -751,9 +684,9 @@ void LockService::OnSession(const AnnounceSession& session) {
 void LockService::OnStanding(const AnnounceStanding& standing) {
   standing_ = standing;
   // Its session ends on the way out, which is no news of its own.
-  if (!is_leaving_) LogStanding(driver_->log(), standing);
-  Set(is_ready_,
-      standing.joined && standing.has_leader && standing.has_session);
+  if (leavers_.empty() && !has_left_) LogStanding(driver_->log(), standing);
+  gate_.NoteReady(standing.joined && standing.has_leader &&
+                  standing.has_session);
   if (watcher_.on_standing != nullptr) watcher_.on_standing(standing);
   if (standing.was_kicked && leavers_.empty()) {
     Leave([](const Answer&) {}, LossReason::kKicked);
@@ -763,7 +696,7 @@ void LockService::OnStanding(const AnnounceStanding& standing) {
 void LockService::OnLeft() {
   has_left_ = true;
   LogLeft(driver_->log());
-  Set(is_leaving_, true);
+  gate_.NoteLeaving();
   for (AnswerCallback& done : std::exchange(leavers_, {})) {
     done({.outcome = Outcome::kOk});
   }

@@ -3,13 +3,10 @@
 
 #include <array>
 #include <atomic>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <mutex>
-#include <stop_token>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,8 +30,8 @@
 #include "engine/types/request.h"
 #include "io/driver/engine_driver.h"
 #include "io/os/event_loop.h"
-#include "io/os/fork_guard.h"
 #include "io/os/process_names.h"
+#include "io/service/call_gate.h"
 #include "io/service/caller_limits.h"
 #include "io/service/grant.h"
 #include "io/service/lock_cache.h"
@@ -107,28 +104,18 @@ class LockService : private EngineDriver::Delegate {
 
   // --- Any thread -----------------------------------------------------------
 
-  // This process is a child, by fork(), of the one that made the service: it
-  // may call only what does not need the driver, that is Post(),
-  // WaitUntilReady(), ClosedError(), address() and name().
-  bool is_forked() const { return fork_guard_.IsForked(); }
+  CallGate& gate() { return gate_; }
+  // A forked child may call only what does not need the driver, that is gate(),
+  // Post(), ClosedError(), address() and name().
+  bool is_forked() const { return gate_.is_forked(); }
   // See EngineDriver::Post().
   bool Post(EngineDriver::Task task) {
     return !is_forked() && driver_->Post(std::move(task));
   }
   // Why Post() returned false. FailedPrecondition.
-  absl::Status ClosedError() const;
-  // Counts a call that is about to be posted; FinishPostedCall() when the
-  // driver's thread has come to it. Errors: ResourceExhausted.
-  absl::Status BeginPostedCall();
-  void FinishPostedCall() { --posted_calls_; }
+  absl::Status ClosedError() const { return gate_.ClosedError(); }
   bool IsOnThread() const { return driver_->IsOnThread(); }
   Now ReadClock() { return driver_->ReadClock(); }
-  // Waits until locks can be taken.
-  // Errors: DeadlineExceeded, Cancelled, FailedPrecondition (leaving, left,
-  // stopped or forked).
-  absl::Status WaitUntilReady(absl::Duration timeout, std::stop_token stop);
-  // Waits until no CallerScope of another thread is left. After Stop().
-  void AwaitCallers();
   // For Acquire(), Watch() and Withdraw().
   RequestId NewRequest() { return RequestId(++last_request_); }
 
@@ -212,8 +199,6 @@ class LockService : private EngineDriver::Delegate {
   }
 
  private:
-  friend class CallerScope;
-
   // An acquire, until it is answered.
   struct Acquisition {
     std::string key;
@@ -253,8 +238,6 @@ class LockService : private EngineDriver::Delegate {
   void Leave(AnswerCallback done, LossReason reason, bool comes_back = false);
   // Leaves as soon as nobody has anything to end before it.
   void LeaveIfDue(FastInstant now);
-  // Sets one of the flags that mutex_ guards, and wakes whoever waits for it.
-  void Set(bool& flag, bool value);
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();
@@ -270,7 +253,7 @@ class LockService : private EngineDriver::Delegate {
   void OnTurnEnded(const Now& now) override;
   FastInstant NextDeadline() const override;
 
-  const ForkGuard fork_guard_;
+  CallGate gate_;
   const std::unique_ptr<EngineDriver> driver_;
   const Watcher watcher_;
   const CallerLimits limits_;
@@ -280,7 +263,6 @@ class LockService : private EngineDriver::Delegate {
   const ProcessNames process_names_;
   const std::string own_client_;  // AcquireRequest::client of this process
   std::atomic<uint64_t> last_request_{0};
-  std::atomic<size_t> posted_calls_{0};
   LockCache cache_;
 
   // Of the driver's thread.
@@ -312,23 +294,17 @@ class LockService : private EngineDriver::Delegate {
   SeedProblems seed_problems_;
   std::string state_dir_;
   std::unique_ptr<ValueRestore> restore_;  // mostly null
-
-  // Of all threads, guarded by mutex_. The standard library's mutex, because a
-  // timed wait of Abseil's goes by the wall clock.
-  std::mutex mutex_;
-  std::condition_variable has_changed_;
-  bool is_ready_ = false;
-  bool is_leaving_ = false;  // or has left
-  bool is_stopped_ = false;
-  int callers_ = 0;
 };
 
 // A thread that is about to wait within a call, and keeps the service alive
 // meanwhile. REQUIRES: not forked.
 class CallerScope {
  public:
-  explicit CallerScope(std::shared_ptr<LockService> service);
-  ~CallerScope();
+  explicit CallerScope(std::shared_ptr<LockService> service)
+      : service_(std::move(service)) {
+    service_->gate().CountCaller(1);
+  }
+  ~CallerScope() { service_->gate().CountCaller(-1); }
   CallerScope(const CallerScope&) = delete;
   CallerScope& operator=(const CallerScope&) = delete;
 

@@ -1,0 +1,70 @@
+#include "io/service/call_gate.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "io/os/wait_deadline.h"
+
+namespace cachalot {
+
+absl::Status CallGate::ClosedError() const {
+  return is_forked() ? ForkedError()
+                     : absl::FailedPreconditionError("this member was closed");
+}
+
+absl::Status CallGate::WaitUntilReady(absl::Duration timeout,
+                                      const std::stop_token& stop) {
+  if (is_forked()) return ForkedError();
+  const auto is_decided = [&] {
+    return is_ready_ || is_leaving_ || is_stopped_ || stop.stop_requested();
+  };
+  const std::stop_callback on_stop(stop, [this] {
+    const std::lock_guard lock(mutex_);
+    has_changed_.notify_all();
+  });
+  const WaitDeadline deadline = WaitDeadline::After(timeout);
+  std::unique_lock lock(mutex_);
+  while (!is_decided() && !deadline.has_passed()) {
+    // Some part of it: the sum of now and a long time has no representation.
+    const absl::Duration part = std::min(deadline.left(), absl::Hours(1));
+    has_changed_.wait_for(lock, absl::ToChronoNanoseconds(part));
+  }
+  if (is_stopped_) return ClosedError();
+  if (is_leaving_) {
+    return absl::FailedPreconditionError(
+        "this member has left, or is leaving: create another");
+  }
+  if (stop.stop_requested()) {
+    return absl::CancelledError("cancelled by the caller");
+  }
+  if (is_ready_) return absl::OkStatus();
+  return absl::DeadlineExceededError("not ready in time");
+}
+
+void CallGate::AwaitCallers() {
+  std::unique_lock lock(mutex_);
+  has_changed_.wait(lock, [this] { return callers_ == 0; });
+}
+
+void CallGate::Set(bool& flag, bool value) {
+  const std::lock_guard lock(mutex_);
+  flag = value;
+  has_changed_.notify_all();
+}
+
+absl::Status CallGate::BeginPostedCall() {
+  if (++posted_calls_ <= posted_calls_max_) return absl::OkStatus();
+  --posted_calls_;
+  return absl::ResourceExhaustedError(
+      absl::StrCat("more than ", posted_calls_max_,
+                   " calls wait for this member's thread: wait for answers "
+                   "before asking for more"));
+}
+
+void CallGate::CountCaller(int change) {
+  const std::lock_guard lock(mutex_);
+  callers_ += change;
+  if (callers_ == 0) has_changed_.notify_all();
+}
+
+}  // namespace cachalot
