@@ -43,33 +43,6 @@ Answer Refusal(const absl::Status& status) {
           .text = std::string(status.message())};
 }
 
-// Why `claim` is not good for `grant`, and what would be.
-std::string HeldByAnother(const Grant& grant, const HeldClaim& claim) {
-  if (grant.scope() != claim.scope) {
-    return grant.scope() == LockScope::kEmbedder
-               ? "held by the program that this member runs in: only its token "
-                 "proves the right to it here"
-               : "held through the local socket: only its token proves the "
-                 "right to it here";
-  }
-  if (grant.owner().empty()) {
-    return absl::StrCat("held in this process without an owner, not by \"",
-                        claim.owner, "\": name the token");
-  }
-  return absl::StrCat("held in this process by owner \"", grant.owner(),
-                      "\", not by \"", claim.owner,
-                      "\": name the token or that owner");
-}
-
-// Where the grant is among those of its key, which are ordered by token, or
-// would be.
-template <typename Grants>
-auto PlaceOf(Grants& grants, FencingToken token) {
-  return std::partition_point(
-      grants.begin(), grants.end(),
-      [token](const auto& grant) { return grant->token() < token; });
-}
-
 void TakeRenewal(Grant& grant, const Answer& answer) {
   if (answer.outcome == Outcome::kOk) grant.ExtendLease(answer.lease_end);
 }
@@ -106,8 +79,7 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
                  .patience = driver_->node().options().lease.request_timeout},
                 [this](RequestId request, Request body) {
                   Submit(request, std::move(body));
-                }),
-      session_end_(std::make_shared<Grant::SessionEnd>(0)) {}
+                }) {}
 
 void LockService::Stop() {
   driver_->Stop();
@@ -144,30 +116,14 @@ Answer LockService::CheckAcquire(const AcquireRequest& body,
                    absl::StrCat("more than ", limits_.acquires_max,
                                 " requests for locks of this process wait"));
   }
-  const size_t* const held =
-      locks_of_owners_[static_cast<size_t>(terms.scope)].Find(body.owner);
-  if (held != nullptr && *held >= limits_.locks_per_owner_max) {
+  const size_t held = grants_.CountOf(terms.scope, body.owner);
+  if (held > 0 && held >= limits_.locks_per_owner_max) {
     return Refused(Outcome::kBusy,
                    absl::StrCat("owner \"", body.owner, "\" holds or asks for ",
                                 limits_.locks_per_owner_max,
                                 " locks here, as many as one owner may"));
   }
   return {.outcome = Outcome::kOk};
-}
-
-void LockService::CountOwner(LockScope scope, const std::string& owner) {
-  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
-  size_t* const locks = owners.Find(owner);
-  if (locks != nullptr) {
-    ++*locks;
-  } else {
-    owners.Put(owner, 1);
-  }
-}
-
-void LockService::UncountOwner(LockScope scope, const std::string& owner) {
-  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
-  if (--*owners.Find(owner) == 0) owners.Erase(owner);
 }
 
 void LockService::Acquire(RequestId request, AcquireRequest body,
@@ -178,7 +134,7 @@ void LockService::Acquire(RequestId request, AcquireRequest body,
     return;
   }
   LogWaiting(driver_->log(), body);
-  CountOwner(terms.scope, body.owner);
+  grants_.CountOwner(terms.scope, body.owner);
   body.releases_itself = terms.releases_itself;
   if (body.client.empty()) body.client = own_client_;
   for (FencingToken& token : body.holding) token = cache_.Resolve(token);
@@ -205,7 +161,7 @@ void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
     done(Refusal(token.status()));
     return;
   }
-  const std::shared_ptr<Grant> grant = FindGrant(claim.key, *token);
+  const std::shared_ptr<Grant> grant = grants_.FindGrant(claim.key, *token);
   Ask(RenewRequest{.key = claim.key, .token = *token, .ttl = ttl},
       [this, grant, key = claim.key, token = *token, ttl,
        done = std::move(done)](Answer answer) mutable {
@@ -236,7 +192,7 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
     return done(Refused(Outcome::kInvalid, std::move(fault)));
   }
   // The engine ends belief, says so in a notice, and then sends the release.
-  const std::shared_ptr<Grant> grant = FindGrant(claim.key, *token);
+  const std::shared_ptr<Grant> grant = grants_.FindGrant(claim.key, *token);
   QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies;
   if (grant != nullptr) {
     schedule_.Remove(grant->request());
@@ -256,7 +212,8 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
   const absl::StatusOr<FencingToken> token = Find(claim);
   if (!token.ok()) return done(Refusal(token.status()));
   // Lists show the token of a cached grant, but it is no caller's.
-  const std::shared_ptr<Grant> named = FindGrant(claim.key, claim.token);
+  const std::shared_ptr<Grant> named =
+      grants_.FindGrant(claim.key, claim.token);
   if (named != nullptr && named->is_cached()) {
     return done({.outcome = Outcome::kNotHeld});
   }
@@ -342,7 +299,7 @@ Answer LockService::StopWithoutLeaving(bool is_forced) {
     return Refused(Outcome::kRefused, std::move(why));
   }
   Answer answer = {.outcome = Outcome::kOk};
-  if (!grants_.empty()) answer.remaining = node.options().lease.session_ttl;
+  if (grants_.size() > 0) answer.remaining = node.options().lease.session_ttl;
   LogStopping(driver_->log(), has_vote, grants_.size());
   watcher_.on_stop();
   return answer;
@@ -385,13 +342,10 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
   const FastInstant now = ReadClock().fast;
   leave_by_ = now + driver_->node().options().lease.leave_timeout;
   // The callbacks may give locks up.
-  const std::vector<RequestId> told(self_releasing_.begin(),
-                                    self_releasing_.end());
-  for (const RequestId request : told) {
-    const std::shared_ptr<Grant>* const found = grants_.Find(request);
-    if (found == nullptr) continue;
-    const std::shared_ptr<Grant> grant = *found;
-    TellToRelease(*grant, leaves_for_, "");
+  for (const RequestId request :
+       absl::btree_set<RequestId>(grants_.self_releasing())) {
+    const std::shared_ptr<Grant> grant = grants_.Find(request);
+    if (grant != nullptr) TellToRelease(*grant, leaves_for_, "");
   }
   LeaveIfDue(now);
 }
@@ -407,32 +361,14 @@ void LockService::TellToRelease(Grant& grant, LossReason reason,
 
 void LockService::LeaveIfDue(FastInstant now) {
   if (leave_by_ == FastInstant::Never()) return;
-  if (!self_releasing_.empty() && now < leave_by_) return;
+  if (!grants_.self_releasing().empty() && now < leave_by_) return;
   leave_by_ = FastInstant::Never();
   driver_->Learn(LeaveRequested{.comes_back = comes_back_});
 }
 
 absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
   if (!claim.token.IsNone()) return cache_.Resolve(claim.token);
-  if (claim.owner.empty()) {
-    return absl::InvalidArgumentError(
-        "only its holder may renew or release a lock: name the token or the "
-        "owner");
-  }
-  const GrantsOfKey* const held = grants_by_key_.Find(claim.key);
-  if (held == nullptr) {
-    return absl::FailedPreconditionError("not held by this process");
-  }
-  for (const std::shared_ptr<Grant>& grant : *held) {
-    if (grant->is_cached()) {
-      return absl::FailedPreconditionError(
-          "a cached lock goes by its token only");
-    }
-    if (grant->owner() == claim.owner && grant->scope() == claim.scope) {
-      return grant->token();
-    }
-  }
-  return absl::PermissionDeniedError(HeldByAnother(*held->front(), claim));
+  return grants_.FindByOwner(claim);
 }
 
 Answer LockService::LocalLocks(const ListLocksRequest& body) {
@@ -500,24 +436,16 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
       cache_.OnChange(change);
     });
   }
-  auto grant = std::make_shared<Grant>(
-      Grant::Identity{.request = request,
-                      .key = std::move(acquisition.key),
-                      .owner = std::move(acquisition.owner),
-                      .scope = terms.scope,
-                      .token = answer.token,
-                      .must_progress = terms.must_progress,
-                      .is_cached = acquisition.is_cached,
-                      .values = answer.values},
-      answer.lease_end, session_end_, std::move(on_change));
-  if (terms.releases_itself) self_releasing_.insert(request);
-  grants_.Put(request, grant);
-  GrantsOfKey* held = grants_by_key_.Find(grant->key());
-  if (held == nullptr) {
-    grants_by_key_.Put(grant->key(), {grant});
-  } else {
-    held->insert(PlaceOf(*held, grant->token()), grant);
-  }
+  std::shared_ptr<Grant> grant = grants_.Add(
+      {.request = request,
+       .key = std::move(acquisition.key),
+       .owner = std::move(acquisition.owner),
+       .scope = terms.scope,
+       .token = answer.token,
+       .must_progress = terms.must_progress,
+       .is_cached = acquisition.is_cached,
+       .values = answer.values},
+      answer.lease_end, std::move(on_change), terms.releases_itself);
   if (!acquisition.is_cached) return grant;
   return cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
 }
@@ -531,7 +459,7 @@ void LockService::RenewDue(FastInstant now) {
 }
 
 void LockService::RenewNow(FastInstant now, const RenewalSchedule::Due& due) {
-  const std::shared_ptr<Grant> grant = *grants_.Find(due.grant);
+  const std::shared_ptr<Grant> grant = grants_.Find(due.grant);
   // Its holder has seen by a later look at the clock that it is lost, and does
   // not believe in it any more, whatever the cluster says.
   if (grant->loss_reason() == LossReason::kExpired) return GiveBack(*grant);
@@ -557,27 +485,6 @@ void LockService::RenewNow(FastInstant now, const RenewalSchedule::Due& due) {
       });
 }
 
-std::shared_ptr<Grant> LockService::FindGrant(absl::string_view key,
-                                              FencingToken token) const {
-  const GrantsOfKey* const held = grants_by_key_.Find(key);
-  if (held == nullptr) return nullptr;
-  const auto place = PlaceOf(*held, token);
-  const bool is_held = place != held->end() && (*place)->token() == token;
-  return is_held ? *place : nullptr;
-}
-
-void LockService::DropGrant(const Grant& grant) {
-  schedule_.Remove(grant.request());
-  self_releasing_.erase(grant.request());
-  UncountOwner(grant.scope(), grant.owner());
-  GrantsOfKey* const held = grants_by_key_.Find(grant.key());
-  if (held == nullptr) return;
-  const auto place = PlaceOf(*held, grant.token());
-  if (place == held->end() || place->get() != &grant) return;
-  held->erase(place);
-  if (held->empty()) grants_by_key_.Erase(grant.key());
-}
-
 void LockService::AbandonCalls() {
   // The callbacks may come back to the service, which now refuses them.
   auto acquisitions = acquisitions_.TakeAll();
@@ -593,7 +500,6 @@ void LockService::AbandonCalls() {
 }
 
 void LockService::AbandonGrants() {
-  grants_by_key_.TakeAll();
   for (const auto& [request, grant] : grants_.TakeAll()) {
     LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
               Belief::kLost, LossReason::kClosed);
@@ -638,26 +544,25 @@ void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (answer.outcome == Outcome::kOk) {
     grant = AddGrant(request, std::move(acquisition), answer);
   } else {
-    UncountOwner(acquisition.terms.scope, acquisition.owner);
+    grants_.UncountOwner(acquisition.terms.scope, acquisition.owner);
   }
   done(std::move(answer), grant);
   // Asked for before this member was told to leave.
   const bool is_late = grant != nullptr && leave_by_ != FastInstant::Never() &&
-                       self_releasing_.contains(request);
+                       grants_.self_releasing().contains(request);
   if (is_late) TellToRelease(*grant, leaves_for_, "");
 }
 
 void LockService::OnHolderNotified(const NotifyHolder& notice) {
-  const std::shared_ptr<Grant>* const found = grants_.Find(notice.request);
-  if (found == nullptr) return;
-  const std::shared_ptr<Grant> grant = *found;
+  const std::shared_ptr<Grant> grant = grants_.Find(notice.request);
+  if (grant == nullptr) return;
   if (notice.is_wanted) {
     if (cache_.Recall(grant->token())) GiveBack(*grant);
     return;
   }
   if (notice.belief == Belief::kLost) {
-    grants_.Erase(notice.request);
-    DropGrant(*grant);
+    schedule_.Remove(notice.request);
+    grants_.DropGrant(*grant);
   } else {
     grant->ExtendLease(notice.lease_end);
     if (notice.lease_moved) return;
@@ -669,16 +574,6 @@ void LockService::OnHolderNotified(const NotifyHolder& notice) {
   LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
             notice.belief, notice.reason, notice.text);
   grant->Change(notice.belief, notice.reason, notice.text);
-}
-
-void LockService::OnSession(const AnnounceSession& session) {
-  const int64_t end = session.belief_end.nanoseconds();
-  if (session.session == session_) {
-    session_end_->store(end);
-    return;
-  }
-  session_ = session.session;
-  session_end_ = std::make_shared<Grant::SessionEnd>(end);
 }
 
 void LockService::OnStanding(const AnnounceStanding& standing) {

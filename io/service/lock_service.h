@@ -1,7 +1,5 @@
 #ifndef IO_SERVICE_LOCK_SERVICE_H_
 #define IO_SERVICE_LOCK_SERVICE_H_
-
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -12,8 +10,6 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
-#include "absl/container/inlined_vector.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -34,6 +30,7 @@
 #include "io/service/call_gate.h"
 #include "io/service/caller_limits.h"
 #include "io/service/grant.h"
+#include "io/service/grant_table.h"
 #include "io/service/lock_cache.h"
 #include "io/service/lock_scope.h"
 #include "io/service/question_queue.h"
@@ -42,16 +39,6 @@
 #include "io/telemetry/agent_status.h"
 
 namespace cachalot {
-
-// Proof that a caller may renew or release a lock: the token of the grant, or
-// the owner under which the lock was taken in the same scope. An empty owner
-// proves nothing.
-struct HeldClaim {
-  std::string key;
-  std::string owner;
-  FencingToken token;  // none: `owner` decides
-  LockScope scope = LockScope::kEmbedder;
-};
 
 // What a caller wants of a grant besides the lock.
 struct HoldTerms {
@@ -219,19 +206,12 @@ class LockService : private EngineDriver::Delegate {
            QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies);
   // Why an acquire is refused before it is asked; kOk if it is not.
   Answer CheckAcquire(const AcquireRequest& body, const HoldTerms& terms) const;
-  void CountOwner(LockScope scope, const std::string& owner);
-  void UncountOwner(LockScope scope, const std::string& owner);
   void GiveBack(const Grant& grant);
   // Renews what keeps itself and is due.
   void RenewDue(FastInstant now);
   void RenewNow(FastInstant now, const RenewalSchedule::Due& due);
   std::shared_ptr<Grant> AddGrant(RequestId request, Acquisition&& acquisition,
                                   const Answer& answer);
-  // The grant of `key` that `token` names, or null.
-  std::shared_ptr<Grant> FindGrant(absl::string_view key,
-                                   FencingToken token) const;
-  // Forgets a grant that is no more in grants_.
-  void DropGrant(const Grant& grant);
   // The grant's holder is to release it: it is not renewed any more.
   void TellToRelease(Grant& grant, LossReason reason, absl::string_view text);
   // Leaves, perhaps to come back; holders are told `reason`.
@@ -247,7 +227,9 @@ class LockService : private EngineDriver::Delegate {
 
   void OnAnswer(RequestId request, Answer&& answer) override;
   void OnHolderNotified(const NotifyHolder& notice) override;
-  void OnSession(const AnnounceSession& session) override;
+  void OnSession(const AnnounceSession& session) override {
+    grants_.OnSession(session);
+  }
   void OnStanding(const AnnounceStanding& standing) override;
   void OnLeft() override;
   void OnTurnEnded(const Now& now) override;
@@ -271,20 +253,9 @@ class LockService : private EngineDriver::Delegate {
   QuestionQueue renewals_;  // those of schedule_
   // The engine limits their number.
   absl::btree_map<RequestId, AnswerCallback> watches_;
-  ShardedMap<RequestId, std::shared_ptr<Grant>> grants_;
-  // By token: of one key several may be held (engine/types/demand.h).
-  using GrantsOfKey = absl::InlinedVector<std::shared_ptr<Grant>, 1>;
-  ShardedMap<std::string, GrantsOfKey> grants_by_key_;
-  // How many each owner holds or asks for, by LockScope.
-  std::array<ShardedMap<std::string, size_t>, 2> locks_of_owners_;
+  GrantTable grants_;
   RenewalSchedule schedule_;
-  // What the grants of this session read. Those of an earlier one keep theirs,
-  // so that it never moves again.
-  SessionId session_;
-  std::shared_ptr<Grant::SessionEnd> session_end_;
   Standing standing_;
-  // Grants with HoldTerms::releases_itself.
-  absl::btree_set<RequestId> self_releasing_;
   std::vector<AnswerCallback> leavers_;
   LossReason leaves_for_ = LossReason::kLeft;
   bool comes_back_ = false;  // LeaveRequested::comes_back

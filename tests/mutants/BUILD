@@ -570,6 +570,11 @@ mutants(
                 "holder_called_after_it_gave_up",
                 "suspicion_does_not_trip",
             ],
+            "//io/service:grant_table.cc": [
+                "claim_across_the_doors",
+                "claim_without_proof",
+                "session_end_not_told_to_grants",
+            ],
             "//io/service:lock_cache.cc": [
                 "cache_serves_after_a_recall",
                 "cache_serves_two_at_once",
@@ -577,13 +582,10 @@ mutants(
             ],
             "//io/service:lock_service.cc": [
                 "belief_outlives_the_engines",
-                "claim_across_the_doors",
-                "claim_without_proof",
                 "released_by_another_and_not_told",
                 "renewal_not_told_to_the_grant",
                 "request_number_used_again",
                 "revocation_without_its_words",
-                "session_end_not_told_to_grants",
                 "stop_does_not_end_belief",
                 "stop_leaves_acquires_unanswered",
             ],

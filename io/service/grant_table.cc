@@ -1,0 +1,126 @@
+#include "io/service/grant_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace cachalot {
+namespace {
+
+// Why `claim` is not good for `grant`, and what would be.
+std::string HeldByAnother(const Grant& grant, const HeldClaim& claim) {
+  if (grant.scope() != claim.scope) {
+    return grant.scope() == LockScope::kEmbedder
+               ? "held by the program that this member runs in: only its token "
+                 "proves the right to it here"
+               : "held through the local socket: only its token proves the "
+                 "right to it here";
+  }
+  if (grant.owner().empty()) {
+    return absl::StrCat("held in this process without an owner, not by \"",
+                        claim.owner, "\": name the token");
+  }
+  return absl::StrCat("held in this process by owner \"", grant.owner(),
+                      "\", not by \"", claim.owner,
+                      "\": name the token or that owner");
+}
+
+// Where the grant is among those of its key, which are ordered by token, or
+// would be.
+template <typename Grants>
+auto PlaceOf(Grants& grants, FencingToken token) {
+  return std::partition_point(
+      grants.begin(), grants.end(),
+      [token](const auto& grant) { return grant->token() < token; });
+}
+
+}  // namespace
+
+std::shared_ptr<Grant> GrantTable::Add(Grant::Identity&& identity,
+                                       FastInstant lease_end,
+                                       ChangeCallback on_change,
+                                       bool releases_itself) {
+  auto grant = std::make_shared<Grant>(std::move(identity), lease_end,
+                                       session_end_, std::move(on_change));
+  if (releases_itself) self_releasing_.insert(grant->request());
+  grants_.Put(grant->request(), grant);
+  GrantsOfKey* held = grants_by_key_.Find(grant->key());
+  if (held == nullptr) {
+    grants_by_key_.Put(grant->key(), {grant});
+  } else {
+    held->insert(PlaceOf(*held, grant->token()), grant);
+  }
+  return grant;
+}
+
+absl::StatusOr<FencingToken> GrantTable::FindByOwner(
+    const HeldClaim& claim) const {
+  if (claim.owner.empty()) {
+    return absl::InvalidArgumentError(
+        "only its holder may renew or release a lock: name the token or the "
+        "owner");
+  }
+  const GrantsOfKey* const held = grants_by_key_.Find(claim.key);
+  if (held == nullptr) {
+    return absl::FailedPreconditionError("not held by this process");
+  }
+  for (const std::shared_ptr<Grant>& grant : *held) {
+    if (grant->is_cached()) {
+      return absl::FailedPreconditionError(
+          "a cached lock goes by its token only");
+    }
+    if (grant->owner() == claim.owner && grant->scope() == claim.scope) {
+      return grant->token();
+    }
+  }
+  return absl::PermissionDeniedError(HeldByAnother(*held->front(), claim));
+}
+
+void GrantTable::CountOwner(LockScope scope, const std::string& owner) {
+  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
+  size_t* const locks = owners.Find(owner);
+  if (locks != nullptr) {
+    ++*locks;
+  } else {
+    owners.Put(owner, 1);
+  }
+}
+
+void GrantTable::UncountOwner(LockScope scope, const std::string& owner) {
+  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
+  if (--*owners.Find(owner) == 0) owners.Erase(owner);
+}
+
+std::shared_ptr<Grant> GrantTable::FindGrant(absl::string_view key,
+                                             FencingToken token) const {
+  const GrantsOfKey* const held = grants_by_key_.Find(key);
+  if (held == nullptr) return nullptr;
+  const auto place = PlaceOf(*held, token);
+  const bool is_held = place != held->end() && (*place)->token() == token;
+  return is_held ? *place : nullptr;
+}
+
+void GrantTable::DropGrant(const Grant& grant) {
+  grants_.Erase(grant.request());
+  self_releasing_.erase(grant.request());
+  UncountOwner(grant.scope(), grant.owner());
+  GrantsOfKey* const held = grants_by_key_.Find(grant.key());
+  if (held == nullptr) return;
+  const auto place = PlaceOf(*held, grant.token());
+  if (place == held->end() || place->get() != &grant) return;
+  held->erase(place);
+  if (held->empty()) grants_by_key_.Erase(grant.key());
+}
+
+void GrantTable::OnSession(const AnnounceSession& session) {
+  const int64_t end = session.belief_end.nanoseconds();
+  if (session.session == session_) {
+    session_end_->store(end);
+    return;
+  }
+  session_ = session.session;
+  session_end_ = std::make_shared<Grant::SessionEnd>(end);
+}
+
+}  // namespace cachalot

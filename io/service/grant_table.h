@@ -1,0 +1,86 @@
+#ifndef IO_SERVICE_GRANT_TABLE_H_
+#define IO_SERVICE_GRANT_TABLE_H_
+
+#include <array>
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "absl/container/btree_set.h"
+#include "absl/container/inlined_vector.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "engine/base/sharded_map.h"
+#include "engine/types/action.h"
+#include "io/service/grant.h"
+
+namespace cachalot {
+
+// Proof that a caller may renew or release a lock: the token of the grant, or
+// the owner under which the lock was taken in the same scope. An empty owner
+// proves nothing.
+struct HeldClaim {
+  std::string key;
+  std::string owner;
+  FencingToken token;  // none: `owner` decides
+  LockScope scope = LockScope::kEmbedder;
+};
+
+// The grants of one process, by request, key and owner. One thread.
+class GrantTable {
+ public:
+  // The grant ends with the present session at the latest.
+  std::shared_ptr<Grant> Add(Grant::Identity&& identity, FastInstant lease_end,
+                             ChangeCallback on_change, bool releases_itself);
+  // Also calls UncountOwner(). REQUIRES: the caller shares ownership of
+  // `grant`.
+  void DropGrant(const Grant& grant);
+  auto TakeAll() {
+    grants_by_key_.TakeAll();
+    return grants_.TakeAll();
+  }
+  void OnSession(const AnnounceSession& session);
+
+  // Null if there is none.
+  std::shared_ptr<Grant> Find(RequestId request) const {
+    const std::shared_ptr<Grant>* const found = grants_.Find(request);
+    return found == nullptr ? nullptr : *found;
+  }
+  // The grant of `key` that `token` names, or null.
+  std::shared_ptr<Grant> FindGrant(absl::string_view key,
+                                   FencingToken token) const;
+  // Errors: those of LockService::Find().
+  absl::StatusOr<FencingToken> FindByOwner(const HeldClaim& claim) const;
+  size_t size() const { return grants_.size(); }
+  const absl::btree_set<RequestId>& self_releasing() const {
+    return self_releasing_;
+  }
+
+  // A lock counts for its owner from when it is requested.
+  void CountOwner(LockScope scope, const std::string& owner);
+  void UncountOwner(LockScope scope, const std::string& owner);
+  size_t CountOf(LockScope scope, const std::string& owner) const {
+    const size_t* const held =
+        locks_of_owners_[static_cast<size_t>(scope)].Find(owner);
+    return held == nullptr ? 0 : *held;
+  }
+
+ private:
+  ShardedMap<RequestId, std::shared_ptr<Grant>> grants_;
+  // By token: of one key several may be held (engine/types/demand.h).
+  using GrantsOfKey = absl::InlinedVector<std::shared_ptr<Grant>, 1>;
+  ShardedMap<std::string, GrantsOfKey> grants_by_key_;
+  // How many each owner holds or asks for, by LockScope.
+  std::array<ShardedMap<std::string, size_t>, 2> locks_of_owners_;
+  // What the grants of this session read. Those of an earlier one keep theirs,
+  // so that it never moves again.
+  SessionId session_;
+  std::shared_ptr<Grant::SessionEnd> session_end_ =
+      std::make_shared<Grant::SessionEnd>(0);
+  // Grants with HoldTerms::releases_itself.
+  absl::btree_set<RequestId> self_releasing_;
+};
+
+}  // namespace cachalot
+
+#endif  // IO_SERVICE_GRANT_TABLE_H_
