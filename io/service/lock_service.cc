@@ -22,9 +22,8 @@ constexpr char kClosed[] = "this member was closed before the answer came";
 // process full of waiters must be able to release.
 constexpr size_t kAcquiresInEngineMax = 7168;
 constexpr size_t kQuestionsInEngineMax = 512;
-constexpr size_t kRenewalsInEngineMax = 512;
 static_assert(kAcquiresInEngineMax + kQuestionsInEngineMax +
-                  kRenewalsInEngineMax <=
+                  Renewer::kInEngineMax <=
               limits::kRequestsPerSessionMax / 2);
 
 Answer Closed(Outcome outcome) { return {.outcome = outcome, .text = kClosed}; }
@@ -41,10 +40,6 @@ Answer Refusal(const absl::Status& status) {
   return {.outcome = absl::IsInvalidArgument(status) ? Outcome::kInvalid
                                                      : Outcome::kNotHeld,
           .text = std::string(status.message())};
-}
-
-void TakeRenewal(Grant& grant, const Answer& answer) {
-  if (answer.outcome == Outcome::kOk) grant.ExtendLease(answer.lease_end);
 }
 
 }  // namespace
@@ -74,12 +69,9 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
                  [this](RequestId request, Request body) {
                    Submit(request, std::move(body));
                  }),
-      renewals_({.in_engine_max = kRenewalsInEngineMax,
-                 .questions_max = kRenewalsInEngineMax,
-                 .patience = driver_->node().options().lease.request_timeout},
-                [this](RequestId request, Request body) {
-                  Submit(request, std::move(body));
-                }) {}
+      renewer_(*driver_, [this](RequestId request, Request body) {
+        Submit(request, std::move(body));
+      }) {}
 
 void LockService::Stop() {
   driver_->Stop();
@@ -166,7 +158,9 @@ void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
       [this, grant, key = claim.key, token = *token, ttl,
        done = std::move(done)](Answer answer) mutable {
         LogRenewed(driver_->log(), key, token, ttl, answer);
-        if (grant != nullptr) TakeRenewal(*grant, answer);
+        if (grant != nullptr && answer.outcome == Outcome::kOk) {
+          grant->ExtendLease(answer.lease_end);
+        }
         done(std::move(answer));
       });
 }
@@ -174,7 +168,7 @@ void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
 void LockService::KeepRenewed(const Grant& grant, FastInstant granted,
                               absl::Duration ttl) {
   if (grants_.Find(grant.request()) == nullptr) return;
-  schedule_.Add(granted, grant.request(), ttl, FastInstant::Never());
+  renewer_.schedule().Add(granted, grant.request(), ttl, FastInstant::Never());
 }
 
 void LockService::Release(const HeldClaim& claim, AnswerCallback done,
@@ -195,7 +189,7 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
   const std::shared_ptr<Grant> grant = grants_.FindGrant(claim.key, *token);
   QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies;
   if (grant != nullptr) {
-    schedule_.Remove(grant->request());
+    renewer_.schedule().Remove(grant->request());
     how.is_lost |= grant->loss_reason() == LossReason::kExpired;
     // One for each grant: as many as there are grants.
     if (grant->BeginRelease()) limit = QuestionQueue::Limit::kNone;
@@ -352,7 +346,7 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
 
 void LockService::TellToRelease(Grant& grant, LossReason reason,
                                 absl::string_view text) {
-  schedule_.Remove(grant.request());
+  renewer_.schedule().Remove(grant.request());
   if (leave_by_ != FastInstant::Never()) grant.EndBy(leave_by_);
   LogBelief(driver_->log(), grant.key(), grant.owner(), grant.token(),
             Belief::kSuspect, reason, text);
@@ -426,8 +420,8 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
                                   ? FastInstant::Never()
                                   : now + terms.max_hold;
     // Who waited has his lease from before the grant.
-    schedule_.Add(std::min(now, answer.lease_end - acquisition.ttl), request,
-                  acquisition.ttl, until);
+    renewer_.schedule().Add(std::min(now, answer.lease_end - acquisition.ttl),
+                            request, acquisition.ttl, until);
   }
   ChangeCallback on_change = std::move(acquisition.terms.on_change);
   ChangeCallback of_first_use;
@@ -448,41 +442,6 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
       answer.lease_end, std::move(on_change), terms.releases_itself);
   if (!acquisition.is_cached) return grant;
   return cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
-}
-
-void LockService::RenewDue(FastInstant now) {
-  while (renewals_.size() < kRenewalsInEngineMax) {
-    const std::optional<RenewalSchedule::Due> due = schedule_.TakeDue(now);
-    if (!due.has_value()) return;
-    RenewNow(now, *due);
-  }
-}
-
-void LockService::RenewNow(FastInstant now, const RenewalSchedule::Due& due) {
-  const std::shared_ptr<Grant> grant = grants_.Find(due.grant);
-  // Its holder has seen by a later look at the clock that it is lost, and does
-  // not believe in it any more, whatever the cluster says.
-  if (grant->loss_reason() == LossReason::kExpired) return GiveBack(*grant);
-  if (grant->is_cached() && cache_.RecallIfIdle(grant->token())) {
-    return GiveBack(*grant);
-  }
-  if (!grant->TakeProgress()) return schedule_.Retry(now, due.grant);
-  renewals_.Ask(
-      [now] { return now; }, NewRequest(),
-      RenewRequest{
-          .key = grant->key(), .token = grant->token(), .ttl = due.ttl},
-      QuestionQueue::Limit::kNone,
-      [this, now, grant, ttl = due.ttl](const Answer& answer) {
-        LogRenewed(driver_->log(), grant->key(), grant->token(), ttl, answer);
-        TakeRenewal(*grant, answer);
-        if (answer.outcome == Outcome::kOk) {
-          schedule_.Schedule(now, grant->request());
-        } else {
-          // What is lost has been removed from the schedule, or will be.
-          schedule_.Retry(ReadClock().fast, grant->request());
-          grant->NoteProgress();
-        }
-      });
 }
 
 void LockService::AbandonCalls() {
@@ -527,7 +486,7 @@ void LockService::AddOutage(Answer& answer) const {
 }
 
 void LockService::OnAnswer(RequestId request, Answer&& answer) {
-  if (renewals_.OnAnswer(request, answer)) return;
+  if (renewer_.OnAnswer(request, answer)) return;
   if (restore_ != nullptr && restore_->OnAnswer(request, answer)) return;
   AddOutage(answer);
   if (questions_.OnAnswer(request, answer)) return;
@@ -561,7 +520,7 @@ void LockService::OnHolderNotified(const NotifyHolder& notice) {
     return;
   }
   if (notice.belief == Belief::kLost) {
-    schedule_.Remove(notice.request);
+    renewer_.schedule().Remove(notice.request);
     grants_.DropGrant(*grant);
   } else {
     grant->ExtendLease(notice.lease_end);
@@ -600,7 +559,10 @@ void LockService::OnLeft() {
 
 void LockService::OnTurnEnded(const Now& now) {
   questions_.OnTime(now.fast);
-  RenewDue(now.fast);
+  for (const std::shared_ptr<Grant>& grant : renewer_.RenewDue(
+           now.fast, grants_, cache_, [this] { return NewRequest(); })) {
+    GiveBack(*grant);
+  }
   LeaveIfDue(now.fast);
   if (restore_ != nullptr) {
     restore_->OnTime(now.fast);
@@ -613,8 +575,7 @@ void LockService::OnTurnEnded(const Now& now) {
 FastInstant LockService::NextDeadline() const {
   FastInstant next = std::min(questions_.NextDeadline(), leave_by_);
   if (restore_ != nullptr) next = std::min(next, restore_->NextDeadline());
-  if (renewals_.size() >= kRenewalsInEngineMax) return next;
-  return std::min(next, schedule_.NextDeadline());
+  return std::min(next, renewer_.NextDeadline());
 }
 
 }  // namespace cachalot

@@ -34,7 +34,7 @@
 #include "io/service/lock_cache.h"
 #include "io/service/lock_scope.h"
 #include "io/service/question_queue.h"
-#include "io/service/renewal_schedule.h"
+#include "io/service/renewer.h"
 #include "io/service/value_restore.h"
 #include "io/telemetry/agent_status.h"
 
@@ -120,7 +120,9 @@ class LockService : private EngineDriver::Delegate {
   // From now on the lock, granted at `granted`, is renewed for `ttl` at a time,
   // as with HoldTerms::renew. Without effect if it is lost.
   void KeepRenewed(const Grant& grant, FastInstant granted, absl::Duration ttl);
-  void StopRenewing(const Grant& grant) { schedule_.Remove(grant.request()); }
+  void StopRenewing(const Grant& grant) {
+    renewer_.schedule().Remove(grant.request());
+  }
   // Whether a seventh or less is left of CallerLimits::acquires_max.
   bool has_few_acquires_left() const {
     return acquisitions_.size() >=
@@ -207,9 +209,6 @@ class LockService : private EngineDriver::Delegate {
   // Why an acquire is refused before it is asked; kOk if it is not.
   Answer CheckAcquire(const AcquireRequest& body, const HoldTerms& terms) const;
   void GiveBack(const Grant& grant);
-  // Renews what keeps itself and is due.
-  void RenewDue(FastInstant now);
-  void RenewNow(FastInstant now, const RenewalSchedule::Due& due);
   std::shared_ptr<Grant> AddGrant(RequestId request, Acquisition&& acquisition,
                                   const Answer& answer);
   // The grant's holder is to release it: it is not renewed any more.
@@ -250,11 +249,10 @@ class LockService : private EngineDriver::Delegate {
   // Of the driver's thread.
   ShardedMap<RequestId, Acquisition> acquisitions_;
   QuestionQueue questions_;
-  QuestionQueue renewals_;  // those of schedule_
   // The engine limits their number.
   absl::btree_map<RequestId, AnswerCallback> watches_;
   GrantTable grants_;
-  RenewalSchedule schedule_;
+  Renewer renewer_;
   Standing standing_;
   std::vector<AnswerCallback> leavers_;
   LossReason leaves_for_ = LossReason::kLeft;
