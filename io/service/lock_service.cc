@@ -69,9 +69,11 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
                  [this](RequestId request, Request body) {
                    Submit(request, std::move(body));
                  }),
-      renewer_(*driver_, [this](RequestId request, Request body) {
-        Submit(request, std::move(body));
-      }) {}
+      renewer_(*driver_,
+               [this](RequestId request, Request body) {
+                 Submit(request, std::move(body));
+               }),
+      shutdown_(*driver_) {}
 
 void LockService::Stop() {
   driver_->Stop();
@@ -83,8 +85,8 @@ void LockService::Stop() {
 
 Answer LockService::CheckAcquire(const AcquireRequest& body,
                                  const HoldTerms& terms) const {
-  if (has_left_) return Left();
-  if (!leavers_.empty()) {
+  if (shutdown_.has_left()) return Left();
+  if (shutdown_.has_begun()) {
     return Refused(Outcome::kLeaving, "this member leaves the cluster");
   }
   if (terms.renew && terms.max_hold < body.ttl) {
@@ -237,7 +239,7 @@ void LockService::Verify(std::string key, FencingToken token,
 
 void LockService::Watch(RequestId request, WatchRequest body,
                         AnswerCallback done) {
-  if (has_left_) return done(Left());
+  if (shutdown_.has_left()) return done(Left());
   watches_[request] = std::move(done);
   Submit(request, std::move(body));
 }
@@ -310,54 +312,24 @@ void LockService::Shutdown(AnswerCallback done) {
 
 void LockService::Leave(AnswerCallback done, LossReason reason,
                         bool comes_back) {
-  if (has_left_ && comes_back_ && !comes_back) {
-    done(Refused(Outcome::kRefused,
-                 "it has ended and keeps its vote: `cachalot kick` it at "
-                 "another member"));
-    return;
-  }
-  if (has_left_) {
-    done({.outcome = Outcome::kOk});
-    return;
-  }
   gate_.NoteLeaving();
-  leavers_.push_back(std::move(done));
-  if (leavers_.size() > 1) {
-    // Whoever says so last wants it to leave for good.
-    if (!comes_back && std::exchange(comes_back_, false) &&
-        leave_by_ == FastInstant::Never()) {
-      driver_->Learn(LeaveRequested{});
-    }
-    return;
-  }
-  leaves_for_ = reason;
-  comes_back_ = comes_back;
-  LogLeaving(driver_->log(), comes_back);
-  const FastInstant now = ReadClock().fast;
-  leave_by_ = now + driver_->node().options().lease.leave_timeout;
+  if (!shutdown_.Begin(std::move(done), reason, comes_back)) return;
   // The callbacks may give locks up.
   for (const RequestId request :
        absl::btree_set<RequestId>(grants_.self_releasing())) {
     const std::shared_ptr<Grant> grant = grants_.Find(request);
-    if (grant != nullptr) TellToRelease(*grant, leaves_for_, "");
+    if (grant != nullptr) TellToRelease(*grant, shutdown_.reason(), "");
   }
-  LeaveIfDue(now);
+  shutdown_.LeaveIfDue(ReadClock().fast, grants_);
 }
 
 void LockService::TellToRelease(Grant& grant, LossReason reason,
                                 absl::string_view text) {
   renewer_.schedule().Remove(grant.request());
-  if (leave_by_ != FastInstant::Never()) grant.EndBy(leave_by_);
+  if (shutdown_.awaits_holders()) grant.EndBy(shutdown_.NextDeadline());
   LogBelief(driver_->log(), grant.key(), grant.owner(), grant.token(),
             Belief::kSuspect, reason, text);
   grant.Change(Belief::kSuspect, reason, text);
-}
-
-void LockService::LeaveIfDue(FastInstant now) {
-  if (leave_by_ == FastInstant::Never()) return;
-  if (!grants_.self_releasing().empty() && now < leave_by_) return;
-  leave_by_ = FastInstant::Never();
-  driver_->Learn(LeaveRequested{.comes_back = comes_back_});
 }
 
 absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
@@ -402,7 +374,7 @@ void LockService::EndRestore(FastInstant now) {
 
 void LockService::Ask(Request body, AnswerCallback done,
                       QuestionQueue::Limit limit) {
-  if (has_left_) {
+  if (shutdown_.has_left()) {
     done(Left());
     return;
   }
@@ -447,7 +419,7 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
 void LockService::AbandonCalls() {
   // The callbacks may come back to the service, which now refuses them.
   auto acquisitions = acquisitions_.TakeAll();
-  auto leavers = std::exchange(leavers_, {});
+  auto leavers = shutdown_.TakeLeavers();
   for (auto& [request, acquisition] : acquisitions) {
     acquisition.done(Closed(Outcome::kUnknown), nullptr);
   }
@@ -507,9 +479,9 @@ void LockService::OnAnswer(RequestId request, Answer&& answer) {
   }
   done(std::move(answer), grant);
   // Asked for before this member was told to leave.
-  const bool is_late = grant != nullptr && leave_by_ != FastInstant::Never() &&
+  const bool is_late = grant != nullptr && shutdown_.awaits_holders() &&
                        grants_.self_releasing().contains(request);
-  if (is_late) TellToRelease(*grant, leaves_for_, "");
+  if (is_late) TellToRelease(*grant, shutdown_.reason(), "");
 }
 
 void LockService::OnHolderNotified(const NotifyHolder& notice) {
@@ -538,22 +510,18 @@ void LockService::OnHolderNotified(const NotifyHolder& notice) {
 void LockService::OnStanding(const AnnounceStanding& standing) {
   standing_ = standing;
   // Its session ends on the way out, which is no news of its own.
-  if (leavers_.empty() && !has_left_) LogStanding(driver_->log(), standing);
+  if (!shutdown_.has_begun()) LogStanding(driver_->log(), standing);
   gate_.NoteReady(standing.joined && standing.has_leader &&
                   standing.has_session);
   if (watcher_.on_standing != nullptr) watcher_.on_standing(standing);
-  if (standing.was_kicked && leavers_.empty()) {
+  if (standing.was_kicked && !shutdown_.has_begun()) {
     Leave([](const Answer&) {}, LossReason::kKicked);
   }
 }
 
 void LockService::OnLeft() {
-  has_left_ = true;
-  LogLeft(driver_->log());
   gate_.NoteLeaving();
-  for (AnswerCallback& done : std::exchange(leavers_, {})) {
-    done({.outcome = Outcome::kOk});
-  }
+  shutdown_.OnLeft();
   if (watcher_.on_left != nullptr) watcher_.on_left();
 }
 
@@ -563,17 +531,17 @@ void LockService::OnTurnEnded(const Now& now) {
            now.fast, grants_, cache_, [this] { return NewRequest(); })) {
     GiveBack(*grant);
   }
-  LeaveIfDue(now.fast);
+  shutdown_.LeaveIfDue(now.fast, grants_);
   if (restore_ != nullptr) {
     restore_->OnTime(now.fast);
-    if (restore_->is_done() || !leavers_.empty() || has_left_)
-      EndRestore(now.fast);
+    if (restore_->is_done() || shutdown_.has_begun()) EndRestore(now.fast);
   }
   if (on_turn_ended_ != nullptr) on_turn_ended_();
 }
 
 FastInstant LockService::NextDeadline() const {
-  FastInstant next = std::min(questions_.NextDeadline(), leave_by_);
+  FastInstant next =
+      std::min(questions_.NextDeadline(), shutdown_.NextDeadline());
   if (restore_ != nullptr) next = std::min(next, restore_->NextDeadline());
   return std::min(next, renewer_.NextDeadline());
 }

@@ -35,6 +35,7 @@
 #include "io/service/lock_scope.h"
 #include "io/service/question_queue.h"
 #include "io/service/renewer.h"
+#include "io/service/shutdown_sequence.h"
 #include "io/service/value_restore.h"
 #include "io/telemetry/agent_status.h"
 
@@ -215,8 +216,6 @@ class LockService : private EngineDriver::Delegate {
   void TellToRelease(Grant& grant, LossReason reason, absl::string_view text);
   // Leaves, perhaps to come back; holders are told `reason`.
   void Leave(AnswerCallback done, LossReason reason, bool comes_back = false);
-  // Leaves as soon as nobody has anything to end before it.
-  void LeaveIfDue(FastInstant now);
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();
@@ -254,12 +253,7 @@ class LockService : private EngineDriver::Delegate {
   GrantTable grants_;
   Renewer renewer_;
   Standing standing_;
-  std::vector<AnswerCallback> leavers_;
-  LossReason leaves_for_ = LossReason::kLeft;
-  bool comes_back_ = false;  // LeaveRequested::comes_back
-  // Until when Leave() waits for those; Never(): it does not.
-  FastInstant leave_by_ = FastInstant::Never();
-  bool has_left_ = false;
+  ShutdownSequence shutdown_;
   SeedProblems seed_problems_;
   std::string state_dir_;
   std::unique_ptr<ValueRestore> restore_;  // mostly null

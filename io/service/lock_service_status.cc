@@ -46,7 +46,7 @@ AgentStatus LockService::Status() const {
       .cluster_name = node.options().cluster,
       .token_base = node.identity().token_base,
       .standing = standing_,
-      .is_leaving = !leavers_.empty() || has_left_,
+      .is_leaving = shutdown_.has_begun(),
       .term = node.consensus().term(),
       .leader = node.leader(),
       .commit = node.consensus().commit(),

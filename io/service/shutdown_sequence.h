@@ -1,0 +1,48 @@
+#ifndef IO_SERVICE_SHUTDOWN_SEQUENCE_H_
+#define IO_SERVICE_SHUTDOWN_SEQUENCE_H_
+
+#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "engine/types/request.h"
+#include "io/driver/engine_driver.h"
+#include "io/service/grant_table.h"
+
+namespace cachalot {
+
+// How a member leaves: it waits for the holders that release their locks
+// themselves, tells the engine, and answers all who asked. One thread.
+class ShutdownSequence {
+ public:
+  using Done = absl::AnyInvocable<void(Answer&&)>;
+
+  // `driver` is not owned and outlives this object.
+  explicit ShutdownSequence(EngineDriver& driver) : driver_(driver) {}
+
+  // True for the first call: holders are to be told `reason` then.
+  bool Begin(Done done, LossReason reason, bool comes_back);
+  // Leaves as soon as nobody has anything to end before it.
+  void LeaveIfDue(FastInstant now, const GrantTable& grants);
+  void OnLeft();
+  std::vector<Done> TakeLeavers() { return std::exchange(leavers_, {}); }
+
+  bool has_begun() const { return !leavers_.empty() || has_left_; }
+  bool awaits_holders() const { return leave_by_ != FastInstant::Never(); }
+  bool has_left() const { return has_left_; }
+  LossReason reason() const { return leaves_for_; }
+  FastInstant NextDeadline() const { return leave_by_; }
+
+ private:
+  EngineDriver& driver_;
+  std::vector<Done> leavers_;
+  LossReason leaves_for_ = LossReason::kLeft;
+  bool comes_back_ = false;  // LeaveRequested::comes_back
+  // Until when it waits for holders; Never(): it does not.
+  FastInstant leave_by_ = FastInstant::Never();
+  bool has_left_ = false;
+};
+
+}  // namespace cachalot
+
+#endif  // IO_SERVICE_SHUTDOWN_SEQUENCE_H_
