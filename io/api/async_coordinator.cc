@@ -132,7 +132,7 @@ absl::StatusOr<std::vector<LockInfo>> ReadLocalPages(LockService& service,
   std::vector<LockInfo> locks;
   ListLocksRequest request = {.prefix = std::string(prefix)};
   for (;;) {
-    Answer page = service.LocalLocks(request);
+    Answer page = service.driver().ReadLocally(request);
     if (page.outcome != Outcome::kOk) {
       return absl::FailedPreconditionError(page.text);
     }
@@ -354,8 +354,9 @@ void AsyncCoordinator::FindLocksAsync(LockFilter filter, LocksCallback done) {
   auto ask = [service = service().get(), prefix = filter.prefix](
                  const LockInfo& last, size_t,
                  LockService::AnswerCallback answer) {
-    service->ListLocks(
-        {.prefix = prefix, .after = last.key, .after_token = last.token},
+    service->Ask(
+        ListLocksRequest{
+            .prefix = prefix, .after = last.key, .after_token = last.token},
         std::move(answer));
   };
   PageReader<LockInfo>::Source source = {
@@ -374,9 +375,9 @@ void AsyncCoordinator::GetAsync(absl::string_view key, GetOptions options,
   PostCall(*service(), std::move(done),
            [service = service().get(), key = std::string(key),
             options](StateCallback done) {
-             service->Get({.key = key, .with_events = options.with_events},
-                          options.local,
-                          AnswerWith(std::move(done), LockState::From));
+             service->Read(
+                 GetRequest{.key = key, .with_events = options.with_events},
+                 options.local, AnswerWith(std::move(done), LockState::From));
            });
 }
 
@@ -409,21 +410,23 @@ void AsyncCoordinator::WatchAsync(absl::string_view key, WatchOptions options,
 
 void AsyncCoordinator::GetWaitersAsync(absl::string_view key,
                                        WaitersCallback done) {
-  PostCall(*service(), std::move(done),
-           [service = service().get(),
-            key = std::string(key)](WaitersCallback done) {
-             PageReader<WaiterInfo>::Read(
-                 {.ask =
-                      [service, key](const WaiterInfo&, size_t count,
-                                     LockService::AnswerCallback answer) {
-                        service->ListWaiters(
-                            {.key = key, .skip = static_cast<uint32_t>(count)},
-                            std::move(answer));
-                      },
-                  .page = &Answer::waiters,
-                  .items_max = limits::kWaitersPerLockMax},
-                 std::move(done));
-           });
+  PostCall(
+      *service(), std::move(done),
+      [service = service().get(),
+       key = std::string(key)](WaitersCallback done) {
+        PageReader<WaiterInfo>::Read(
+            {.ask =
+                 [service, key](const WaiterInfo&, size_t count,
+                                LockService::AnswerCallback answer) {
+                   service->Ask(
+                       ListWaitersRequest{.key = key,
+                                          .skip = static_cast<uint32_t>(count)},
+                       std::move(answer));
+                 },
+             .page = &Answer::waiters,
+             .items_max = limits::kWaitersPerLockMax},
+            std::move(done));
+      });
 }
 
 void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
@@ -437,8 +440,8 @@ void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
                             .token = token,
                             .reason = std::string(reason)}](
           LockInfoCallback done) mutable {
-        service->Revoke(std::move(body), [done = std::move(done)](
-                                             const Answer& answer) mutable {
+        service->Ask(std::move(body), [done = std::move(done)](
+                                          const Answer& answer) mutable {
           if (answer.outcome == Outcome::kOk && answer.holder.has_value()) {
             done(*answer.holder);
           } else {
@@ -451,9 +454,10 @@ void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
 void AsyncCoordinator::GetMembersAsync(MembersCallback done) {
   PostCall(*service(), std::move(done),
            [service = service().get()](MembersCallback done) {
-             service->ListMembers(AnswerWith(
-                 std::move(done),
-                 [](Answer answer) { return std::move(answer.members); }));
+             service->Ask(ListMembersRequest{},
+                          AnswerWith(std::move(done), [](Answer answer) {
+                            return std::move(answer.members);
+                          }));
            });
 }
 
@@ -504,8 +508,9 @@ absl::StatusOr<std::vector<LockInfo>> AsyncCoordinator::GetLocksLocal(
 }
 
 absl::StatusOr<std::vector<MemberInfo>> AsyncCoordinator::GetMembersLocal() {
-  return ReadOnThread<std::vector<MemberInfo>>(
-      service(), [this] { return service()->LocalMembers(); });
+  return ReadOnThread<std::vector<MemberInfo>>(service(), [this] {
+    return service()->driver().ReadLocally(ListMembersRequest{}).members;
+  });
 }
 
 absl::StatusOr<AgentStatus> AsyncCoordinator::GetStatus() {

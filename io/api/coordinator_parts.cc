@@ -311,8 +311,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
       Driver::Create(std::move(driver_options));
   if (!created.ok()) return created.status();
   Driver* const driver = created->get();
-  const bool is_founder =
-      IsFounder(driver->node().options(), remembers_cluster);
+  const bool is_founder = IsFounder(driver->options(), remembers_cluster);
   const bool may_found = options.founders.empty() && !is_founder &&
                          !remembers_cluster && options.bootstrap_expect != 0;
   absl::StatusOr<std::unique_ptr<CoordinatorParts>> parts = CreatePartsOver(

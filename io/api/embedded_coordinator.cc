@@ -50,7 +50,7 @@ absl::Status EmbeddedCoordinator::SetSeeds(
       SortSeeds(found, parts().seeds->own(), SystemNetwork());
   const bool is_posted =
       service()->Post([service = service().get(), others = sorted.others] {
-        service->Learn(SeedsResolved{.seeds = others});
+        service->driver().Learn(SeedsResolved{.seeds = others});
       });
   return is_posted ? absl::OkStatus() : service()->ClosedError();
 }

@@ -24,7 +24,7 @@
 #include "engine/types/saved_state.h"
 #include "io/disk/save_queue.h"
 #include "io/disk/save_writer.h"
-#include "io/driver/engine_driver.h"
+#include "io/driver/node_driver.h"
 #include "io/net/peer_watch.h"
 #include "io/net/transport.h"
 #include "io/os/clock.h"
@@ -68,7 +68,7 @@ struct DriverOptions {
 // for each peer. What goes to a disk does so on a thread of its own: all orders
 // to save if the node keeps its log, else memories only; the others are
 // answered at once, or after one of those.
-class Driver : public EngineDriver, private Transport::Receiver {
+class Driver : public NodeDriver, private Transport::Receiver {
  public:
   // How long Stop() waits for a disk.
   static constexpr absl::Duration kLastSaveMax = absl::Seconds(2);

@@ -1,26 +1,21 @@
 #ifndef IO_DRIVER_ENGINE_DRIVER_H_
 #define IO_DRIVER_ENGINE_DRIVER_H_
 
-#include <string>
-#include <vector>
-
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
-#include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
-#include "io/net/transport.h"
+#include "engine/types/options.h"
 #include "io/os/event_loop.h"
+#include "io/telemetry/agent_status.h"
 #include "io/telemetry/log.h"
-#include "io/telemetry/measures.h"
-#include "io/telemetry/save_times.h"
 
 namespace cachalot {
 
-// What LockService needs of whatever runs the engine: Driver on a real machine,
-// a script in tests.
+// What LockService needs of whatever runs the engine. It exposes no Node, so a
+// connection to an agent could implement it too.
 class EngineDriver {
  public:
   // Called on the driver's thread, within a turn. Must not block.
@@ -63,16 +58,20 @@ class EngineDriver {
   // Hands `event` to the node within this turn or the next.
   virtual void Learn(Event event) = 0;
 
-  // Read for lists and status only: what holders must know, actions tell.
-  virtual const Node& node() const = 0;
-  virtual const TransportStats& transport_stats() const = 0;
-  // What is wrong at present between this node and its peers, a sentence each.
-  virtual std::vector<std::string> Problems() const { return {}; }
-  // Why the node cannot save what it would promise. OK: it can, or saves
-  // nothing.
-  virtual absl::Status DiskProblem() const { return absl::OkStatus(); }
-  virtual SaveTimes save_times() const { return {}; }
-  virtual Measures measures() const { return {}; }
+  virtual const NodeOptions& options() const = 0;
+  // Answers a GetRequest, ListLocksRequest or ListMembersRequest from this
+  // member's own state, which may lag.
+  virtual Answer ReadLocally(const Request& request) = 0;
+  // Without the standing, which the delegate is told.
+  virtual AgentStatus Status() = 0;
+  // Adds why no leader is known to the text of what was not done for that.
+  virtual void AddOutage(Answer& answer) const = 0;
+  // For a cluster whose majority will never come back (engine/birth/README.md,
+  // B13). Answer::text says what is lost, and what becomes of the members; only
+  // if `is_confirmed` is it done. Answer::remaining: after so long the new
+  // cluster grants locks. kRefused, with the reason, while nothing is known to
+  // be lost.
+  virtual Answer Recover(bool is_confirmed) = 0;
   virtual EventLoop* loop() = 0;
   virtual Logger* log() const = 0;  // may be null
 };

@@ -80,8 +80,6 @@ class LocalServer::Connection
   void AwaitLoss(const LocalRequest& request);
   void AwaitRevocation(const LocalRequest& request);
   void Await(Taken& taken, Watcher watcher);
-  void ListLocks(const LocalRequest& request);
-  void ListMembers(const LocalRequest& request);
   void TellStatus(uint64_t id);
   // `request` names no lock that was taken here, or one that is lost.
   void ReplyNotHeld(uint64_t id, const LockLoss& loss = {});

@@ -41,8 +41,7 @@ enum class LocalOperation : uint8_t {
   kTransferLeader,
   kKick,
   kStop,      // LockService::StopWithoutLeaving()
-  kRecover,   // Recover() of io/service/administration.h; Answer::text is its
-              // plan
+  kRecover,   // EngineDriver::Recover(); Answer::text is its plan
   kSetValue,  // names its lock as kRenew does
   kGet,
   kVerify,

@@ -162,9 +162,9 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
       return service()->SetValue(claim(), std::move(request.value),
                                  request.stays, PassOn(id));
     case LocalOperation::kGet:
-      return service()->Get(
-          {.key = std::move(request.key), .with_events = request.with_events},
-          request.is_local, PassOn(id));
+      return service()->Read(GetRequest{.key = std::move(request.key),
+                                        .with_events = request.with_events},
+                             request.is_local, PassOn(id));
     case LocalOperation::kVerify:
       return service()->Verify(std::move(request.key), request.token,
                                PassOn(id));
@@ -173,9 +173,11 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kWithdraw:
       return Withdraw(request);
     case LocalOperation::kListLocks:
-      return ListLocks(request);
+      return service()->Read(std::move(request.list), request.is_local,
+                             PassOn(id));
     case LocalOperation::kListMembers:
-      return ListMembers(request);
+      return service()->Read(ListMembersRequest{}, request.is_local,
+                             PassOn(id));
     case LocalOperation::kStatus:
       return TellStatus(id);
     case LocalOperation::kLeave:
@@ -189,15 +191,15 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kAwaitRevocation:
       return AwaitRevocation(request);
     case LocalOperation::kRevoke:
-      return service()->Revoke({.key = std::move(request.key),
-                                .token = request.token,
-                                .reason = std::move(request.reason)},
-                               PassOn(id));
+      return service()->Ask(RevokeRequest{.key = std::move(request.key),
+                                          .token = request.token,
+                                          .reason = std::move(request.reason)},
+                            PassOn(id));
     case LocalOperation::kListWaiters:
-      return service()->ListWaiters({.key = std::move(request.key),
-                                     .skip = request.skip,
-                                     .limit = request.list.limit},
-                                    PassOn(id));
+      return service()->Ask(ListWaitersRequest{.key = std::move(request.key),
+                                               .skip = request.skip,
+                                               .limit = request.list.limit},
+                            PassOn(id));
     case LocalOperation::kTransferLeader:
       return TransferLeader(*service(), std::move(request.member), PassOn(id));
     case LocalOperation::kKick:
@@ -205,7 +207,7 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kStop:
       return Reply(id, service()->StopWithoutLeaving(request.is_forced));
     case LocalOperation::kRecover:
-      return Reply(id, Recover(*service(), request.is_forced));
+      return Reply(id, service()->driver().Recover(request.is_forced));
   }
 }
 
@@ -397,23 +399,6 @@ void LocalServer::Connection::ReplyRevoked(uint64_t id, Taken& taken) {
          .loss = why.reason});
 }
 
-void LocalServer::Connection::ListLocks(const LocalRequest& request) {
-  if (request.is_local) {
-    Reply(request.id, service()->LocalLocks(request.list));
-  } else {
-    service()->ListLocks(request.list, PassOn(request.id));
-  }
-}
-
-void LocalServer::Connection::ListMembers(const LocalRequest& request) {
-  if (request.is_local) {
-    Reply(request.id,
-          {.outcome = Outcome::kOk, .members = service()->LocalMembers()});
-  } else {
-    service()->ListMembers(PassOn(request.id));
-  }
-}
-
 void LocalServer::Connection::TellStatus(uint64_t id) {
   LocalReply reply = {.id = id,
                       .answer = {.outcome = Outcome::kOk},
@@ -481,7 +466,7 @@ void LocalServer::Connection::Flush() {
 void LocalServer::Connection::Watch(uint32_t events) {
   if (watched_ == events) return;
   watched_ = events;
-  service()->loop()->Modify(socket_.get(), events);
+  service()->driver().loop()->Modify(socket_.get(), events);
 }
 
 // What waits for a lock leaves the queue in any case: nobody would hear of the
@@ -509,7 +494,7 @@ void LocalServer::Connection::Close() {
     }
   }
   grants_.clear();
-  service()->loop()->Remove(socket_.get());
+  service()->driver().loop()->Remove(socket_.get());
   socket_.Close();
   writer_.Clear();
   server_->Forget(this);
@@ -525,8 +510,8 @@ absl::StatusOr<std::unique_ptr<LocalServer>> LocalServer::Create(
       new LocalServer(std::move(options), *std::move(listener), service));
   absl::Status status = server->ListenToOtherMachines();
   if (status.ok() && server->listener_.is_open()) {
-    status =
-        service->loop()->Add(server->listener_.get(), EPOLLIN, server.get());
+    status = service->driver().loop()->Add(server->listener_.get(), EPOLLIN,
+                                           server.get());
   }
   if (!status.ok()) return status;
   return server;
@@ -552,10 +537,10 @@ LocalServer::~LocalServer() {
   service_->set_on_turn_ended(nullptr);
   Flush();
   for (const std::shared_ptr<Connection>& connection : connections_) {
-    service_->loop()->Remove(connection->fd());
+    service_->driver().loop()->Remove(connection->fd());
   }
   if (!listener_.is_open()) return;
-  service_->loop()->Remove(listener_.get());
+  service_->driver().loop()->Remove(listener_.get());
   if (FileAt(options_.path) == file_) unlink(options_.path.c_str());
 }
 
@@ -600,7 +585,8 @@ void LocalServer::NoteFull() {
 }
 
 bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
-  if (!service_->loop()
+  if (!service_->driver()
+           .loop()
            ->Add(connection->fd(), EPOLLIN, connection.get())
            .ok()) {
     return false;
@@ -622,7 +608,7 @@ bool LocalServer::IsWelcome(const Peer& peer) const {
 void LocalServer::Watch(uint32_t events) {
   if (watched_ == events) return;
   watched_ = events;
-  service_->loop()->Modify(listener_.get(), events);
+  service_->driver().loop()->Modify(listener_.get(), events);
 }
 
 void LocalServer::RestoreFile() {
@@ -634,10 +620,10 @@ void LocalServer::RestoreFile() {
       ListenAt(options_.path, options_.group);
   if (!socket.ok()) return;  // its folder may come back later
   // The acceptor keeps the number of the descriptor.
-  service_->loop()->Remove(listener_.get());
+  service_->driver().loop()->Remove(listener_.get());
   dup3(socket->get(), listener_.get(), O_CLOEXEC);
   CloseInChildren(listener_.get());
-  service_->loop()->Add(listener_.get(), watched_, this).IgnoreError();
+  service_->driver().loop()->Add(listener_.get(), watched_, this).IgnoreError();
   file_ = FileAt(options_.path);
   LogTo(options_.log, LogEvent::kFilesRestored, [&] {
     return LogText{absl::StrCat("the socket ", Escape(options_.path),

@@ -34,7 +34,7 @@ constexpr size_t kAllUnreadBytesMax = size_t{64} << 20;
 
 absl::Status LocalServer::ListenToOtherMachines() {
   if (options_.remote.IsNone()) return absl::OkStatus();
-  if (service_->node().options().lease.leave_timeout < absl::Seconds(1)) {
+  if (service_->driver().options().lease.leave_timeout < absl::Seconds(1)) {
     return absl::InvalidArgumentError(
         "--clients needs a --leave-timeout of at least 1s: they believe in "
         "their locks for less than that");
@@ -45,7 +45,7 @@ absl::Status LocalServer::ListenToOtherMachines() {
   auto listener = RemoteListener::Create(
       {.address = options_.remote,
        .security = &options_.security,
-       .loop = service_->loop(),
+       .loop = service_->driver().loop(),
        .log = options_.log,
        .handshakes_max = handshakes,
        .on_client =
@@ -103,7 +103,7 @@ absl::Duration LocalServer::Promise(Taken& taken) {
   if (!taken.taker->is_remote()) return left;
   // A member that leaves waits for its holders for leave_timeout, on a clock
   // that may be slewed by a tenth.
-  const LeaseOptions& lease = service_->node().options().lease;
+  const LeaseOptions& lease = service_->driver().options().lease;
   left = std::min(left, lease.leave_timeout * 4 / 5);
   if (taken.is_ending) {
     left =

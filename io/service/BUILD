@@ -5,7 +5,6 @@ room(
     deps = [
         "//engine/base",
         "//engine/client",
-        "//engine/node",
         "//engine/storage",
         "//engine/types",
         "//io/discovery",

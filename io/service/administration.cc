@@ -8,12 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "absl/time/time.h"
-#include "engine/node/node.h"
-#include "engine/types/event.h"
 #include "engine/types/request.h"
-#include "engine/types/survival.h"
-#include "io/telemetry/survival_text.h"
 
 namespace cachalot {
 namespace {
@@ -91,96 +86,41 @@ absl::StatusOr<MemberInfo> FindMember(const std::vector<MemberInfo>& members,
 
 void TransferLeader(LockService& service, std::string who,
                     LockService::AnswerCallback done) {
-  service.ListMembers([&service, who = std::move(who),
-                       done = std::move(done)](Answer list) mutable {
-    if (list.outcome != Outcome::kOk) return done(std::move(list));
-    TransferLeaderRequest order;
-    for (const MemberInfo& member : list.members) {
-      if (member.role == MemberRole::kLeader) order.from = member.id;
-    }
-    if (!who.empty()) {
-      const absl::StatusOr<MemberInfo> heir = FindMember(list.members, who);
-      if (!heir.ok()) return done(Refused(heir.status().message()));
-      if (heir->id == order.from) {
-        return done(Refused(absl::StrCat(who, " leads already")));
-      }
-      order.to = heir->id;
-    }
-    service.Transfer(order, std::move(done));
-  });
+  service.Ask(
+      ListMembersRequest{}, [&service, who = std::move(who),
+                             done = std::move(done)](Answer list) mutable {
+        if (list.outcome != Outcome::kOk) return done(std::move(list));
+        TransferLeaderRequest order;
+        for (const MemberInfo& member : list.members) {
+          if (member.role == MemberRole::kLeader) order.from = member.id;
+        }
+        if (!who.empty()) {
+          const absl::StatusOr<MemberInfo> heir = FindMember(list.members, who);
+          if (!heir.ok()) return done(Refused(heir.status().message()));
+          if (heir->id == order.from) {
+            return done(Refused(absl::StrCat(who, " leads already")));
+          }
+          order.to = heir->id;
+        }
+        service.Ask(order, std::move(done));
+      });
 }
 
 void KickMember(LockService& service, std::string who,
                 LockService::AnswerCallback done) {
-  service.ListMembers([&service, who = std::move(who),
-                       done = std::move(done)](Answer list) mutable {
+  service.Ask(ListMembersRequest{}, [&service, who = std::move(who),
+                                     done =
+                                         std::move(done)](Answer list) mutable {
     if (list.outcome != Outcome::kOk) return done(std::move(list));
     const absl::StatusOr<MemberInfo> member = FindMember(list.members, who);
     if (!member.ok()) return done(Refused(member.status().message()));
     // It could not be answered: it would be on its way out.
-    if (member->id == service.node().id()) {
+    if (member->id == service.Status().id) {
       return done(Refused(absl::StrCat(
           who, " is the member that you ask: have it leave, or ask another")));
     }
-    service.Kick({.member = member->id}, std::move(done));
+    service.Ask(KickRequest{.member = member->id}, std::move(done));
   });
-}
-
-namespace {
-
-// Why this member may give its cluster up.
-std::string DescribeLoss(const Node& node) {
-  const Outage outage = node.FindOutage();
-  if (outage.kind == Outage::Kind::kMajorityLost) return DescribeOutage(outage);
-  const ClusterId own = node.identity().cluster;
-  if (!own.IsNone()) {
-    return absl::StrCat("This member hears of no leader of its cluster ",
-                        own.ToShortString(),
-                        ", and has not been told who votes there.");
-  }
-  return absl::StrCat("This member looks for cluster ",
-                      node.memory().cluster.ToShortString(),
-                      ", which it remembers, and finds no member of it.");
-}
-
-}  // namespace
-
-Answer Recover(LockService& service, bool is_confirmed) {
-  const Node& node = service.node();
-  switch (node.FindRecovery()) {
-    case Recovery::kPossible:
-      break;
-    case Recovery::kHasLeader:
-      return Refused("the cluster has a leader: nothing is lost");
-    case Recovery::kMayElect:
-      return Refused(
-          "a majority of the voters may answer yet: ask again when `cachalot "
-          "status` says that it is lost");
-    case Recovery::kNothingLost:
-      return Refused(
-          "this member has been in no cluster: have it join one, or found one "
-          "(--bootstrap)");
-    case Recovery::kFounding:
-      return Refused(
-          "the founders are founding another cluster now, with this member: "
-          "`cachalot status` shows it in some seconds");
-    case Recovery::kLeaving:
-      return Refused("this member is leaving");
-  }
-  const absl::Duration wait =
-      node.options().birth_delay + node.FindSessionTtlMax();
-  Answer answer = {.outcome = Outcome::kOk, .remaining = wait};
-  answer.text = absl::StrCat(
-      is_confirmed ? "" : DescribeLoss(node), is_confirmed ? "" : "\n",
-      "This member ", is_confirmed ? "gives" : "would give",
-      " that cluster up, with its ", node.table().lock_count(), " locks, and ",
-      is_confirmed ? "founds" : "would found",
-      " another, which grants locks after ",
-      absl::FormatDuration(absl::Trunc(wait, absl::Milliseconds(100))),
-      ". The other members join it, also those that come back; if one has a "
-      "cluster with a leader already, this member joins that one.");
-  if (is_confirmed) service.Learn(RecoveryOrdered{});
-  return answer;
 }
 
 }  // namespace cachalot

@@ -34,13 +34,6 @@ void TransferLeader(LockService& service, std::string who,
 void KickMember(LockService& service, std::string who,
                 LockService::AnswerCallback done);
 
-// For a cluster whose majority will never come back (engine/birth/README.md,
-// B13). Answer::text says what is lost, and what becomes of the members; only
-// if `is_confirmed` is it done. Answer::remaining: after so long the new
-// cluster grants locks. kRefused, with the reason, while nothing is known to be
-// lost.
-Answer Recover(LockService& service, bool is_confirmed);
-
 }  // namespace cachalot
 
 #endif  // IO_SERVICE_ADMINISTRATION_H_

@@ -6,12 +6,12 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/client/refusals.h"
 #include "engine/types/limits.h"
 #include "engine/types/survival.h"
 #include "io/service/service_log.h"
-#include "io/telemetry/survival_text.h"
 
 namespace cachalot {
 namespace {
@@ -60,12 +60,12 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
       driver_(std::move(driver)),
       watcher_(std::move(watcher)),
       limits_(limits),
-      address_(driver_->node().options().address),
-      name_(driver_->node().options().name),
+      address_(driver_->options().address),
+      name_(driver_->options().name),
       own_client_(process_names_.Describe(geteuid(), getpid())),
       questions_({.in_engine_max = kQuestionsInEngineMax,
                   .questions_max = limits.calls_max,
-                  .patience = driver_->node().options().lease.request_timeout},
+                  .patience = driver_->options().lease.request_timeout},
                  [this](RequestId request, Request body) {
                    Submit(request, std::move(body));
                  }),
@@ -217,11 +217,6 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
       std::move(done));
 }
 
-void LockService::Get(GetRequest body, bool is_local, AnswerCallback done) {
-  if (is_local) return done(node().LocalLock(body, ReadClock()));
-  Ask(std::move(body), std::move(done));
-}
-
 void LockService::Verify(std::string key, FencingToken token,
                          AnswerCallback done) {
   if (token.IsNone()) {
@@ -244,44 +239,22 @@ void LockService::Watch(RequestId request, WatchRequest body,
   Submit(request, std::move(body));
 }
 
-void LockService::Revoke(RevokeRequest body, AnswerCallback done) {
-  Ask(std::move(body), std::move(done));
-}
-
-void LockService::ListWaiters(ListWaitersRequest body, AnswerCallback done) {
-  Ask(std::move(body), std::move(done));
-}
-
-void LockService::ListLocks(ListLocksRequest body, AnswerCallback done) {
-  Ask(std::move(body), std::move(done));
-}
-
-void LockService::ListMembers(AnswerCallback done) {
-  Ask(ListMembersRequest{}, std::move(done));
-}
-
-void LockService::Transfer(TransferLeaderRequest body, AnswerCallback done) {
-  Ask(body, std::move(done));
-}
-
-void LockService::Kick(KickRequest body, AnswerCallback done) {
-  Ask(body, std::move(done));
-}
-
 Answer LockService::StopWithoutLeaving(bool is_forced) {
   if (watcher_.on_stop == nullptr) {
     return Refused(Outcome::kRefused,
                    "the program that this member runs in does not end for "
                    "others");
   }
-  const Node& node = driver_->node();
-  const Survival survival = node.FindSurvival();
-  const bool has_vote = node.consensus().IsVoter(node.id());
+  const AgentStatus status = driver_->Status();
+  const Survival& survival = status.survival;
+  const bool has_vote = absl::c_any_of(
+      survival.voters,
+      [&](const Survival::Voter& voter) { return voter.id == status.id; });
   if (has_vote && survival.deaths == 0 && !is_forced) {
     std::string why =
         "its vote is needed: without it the majority is lost, and the cluster "
         "ends";
-    if (node.options().keeps_log) {
+    if (driver_->options().keeps_log) {
       why =
           "its vote is needed: without it nothing is granted until it is "
           "started again";
@@ -295,7 +268,8 @@ Answer LockService::StopWithoutLeaving(bool is_forced) {
     return Refused(Outcome::kRefused, std::move(why));
   }
   Answer answer = {.outcome = Outcome::kOk};
-  if (grants_.size() > 0) answer.remaining = node.options().lease.session_ttl;
+  if (grants_.size() > 0)
+    answer.remaining = driver_->options().lease.session_ttl;
   LogStopping(driver_->log(), has_vote, grants_.size());
   watcher_.on_stop();
   return answer;
@@ -306,8 +280,7 @@ void LockService::Leave(AnswerCallback done) {
 }
 
 void LockService::Shutdown(AnswerCallback done) {
-  Leave(std::move(done), LossReason::kLeft,
-        driver_->node().options().keeps_log);
+  Leave(std::move(done), LossReason::kLeft, driver_->options().keeps_log);
 }
 
 void LockService::Leave(AnswerCallback done, LossReason reason,
@@ -337,12 +310,18 @@ absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
   return grants_.FindByOwner(claim);
 }
 
-Answer LockService::LocalLocks(const ListLocksRequest& body) {
-  return driver_->node().LocalLocks(body, driver_->ReadClock());
-}
-
-std::vector<MemberInfo> LockService::LocalMembers() const {
-  return driver_->node().Members();
+AgentStatus LockService::Status() const {
+  AgentStatus status = driver_->Status();
+  status.standing = standing_;
+  status.is_leaving = shutdown_.has_begun();
+  status.memory.state_dir = state_dir_;
+  if (restore_ != nullptr) status.problems.push_back(ValueRestore::Describe());
+  status.problems.insert(status.problems.end(), seed_problems_.always.begin(),
+                         seed_problems_.always.end());
+  if (status.cluster.IsNone() && !seed_problems_.without_cluster.empty()) {
+    status.problems.push_back(seed_problems_.without_cluster);
+  }
+  return status;
 }
 
 void LockService::Submit(RequestId request, Request body) {
@@ -365,7 +344,7 @@ void LockService::RestoreValues(ValueRestore::Options options) {
               [this](RequestId request, Answer answer) {
                 OnAnswer(request, std::move(answer));
               },
-          .request_timeout = node().options().lease.request_timeout});
+          .request_timeout = driver_->options().lease.request_timeout});
 }
 
 void LockService::EndRestore(FastInstant now) {
@@ -438,29 +417,10 @@ void LockService::AbandonGrants() {
   }
 }
 
-void LockService::AddOutage(Answer& answer) const {
-  const bool may_be_outage = answer.outcome == Outcome::kUnavailable ||
-                             answer.outcome == Outcome::kTimedOut ||
-                             answer.outcome == Outcome::kUnknown;
-  if (!may_be_outage) return;
-  const auto add = [&answer](absl::string_view text) {
-    absl::StrAppend(&answer.text, answer.text.empty() ? "" : "; ", text);
-  };
-  const absl::Status disk = driver_->DiskProblem();
-  if (!disk.ok()) add(disk.message());
-  const Outage outage = driver_->node().FindOutage();
-  if (outage.kind == Outage::Kind::kMajorityLost) add(DescribeOutage(outage));
-  // There has to be room first: to try again at once is of no use.
-  if (answer.outcome == Outcome::kUnavailable &&
-      absl::IsResourceExhausted(disk)) {
-    answer.outcome = Outcome::kBusy;
-  }
-}
-
 void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (renewer_.OnAnswer(request, answer)) return;
   if (restore_ != nullptr && restore_->OnAnswer(request, answer)) return;
-  AddOutage(answer);
+  driver_->AddOutage(answer);
   if (questions_.OnAnswer(request, answer)) return;
   if (auto watch = watches_.extract(request); !watch.empty()) {
     return watch.mapped()(std::move(answer));

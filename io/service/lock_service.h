@@ -16,16 +16,12 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/sharded_map.h"
-#include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/address.h"
-#include "engine/types/event.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
-#include "engine/types/member.h"
 #include "engine/types/request.h"
 #include "io/driver/engine_driver.h"
-#include "io/os/event_loop.h"
 #include "io/os/process_names.h"
 #include "io/service/call_gate.h"
 #include "io/service/caller_limits.h"
@@ -135,17 +131,17 @@ class LockService : private EngineDriver::Delegate {
                ReleaseRequest how = {});
   void SetValue(const HeldClaim& claim, std::string value, bool stays,
                 AnswerCallback done);
-  // `is_local`: from this member's copy of the table.
-  void Get(GetRequest body, bool is_local, AnswerCallback done);
+  // Any request that concerns no grant of this process.
+  void Ask(Request body, AnswerCallback done,
+           QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies);
+  // `is_local`: see EngineDriver::ReadLocally().
+  void Read(Request body, bool is_local, AnswerCallback done) {
+    if (is_local) return done(driver_->ReadLocally(body));
+    Ask(std::move(body), std::move(done));
+  }
   // kNotHeld unless `token` holds `key` at the leader.
   void Verify(std::string key, FencingToken token, AnswerCallback done);
   void Watch(RequestId request, WatchRequest body, AnswerCallback done);
-  void Revoke(RevokeRequest body, AnswerCallback done);
-  void ListLocks(ListLocksRequest body, AnswerCallback done);
-  void ListWaiters(ListWaitersRequest body, AnswerCallback done);
-  void ListMembers(AnswerCallback done);
-  void Transfer(TransferLeaderRequest body, AnswerCallback done);
-  void Kick(KickRequest body, AnswerCallback done);
   // First waits for up to LeaseOptions::leave_timeout for those holders that
   // release their locks themselves.
   void Leave(AnswerCallback done);
@@ -165,11 +161,8 @@ class LockService : private EngineDriver::Delegate {
   // held here), PermissionDenied (held by another owner or in another scope).
   absl::StatusOr<FencingToken> Find(const HeldClaim& claim);
 
-  Answer LocalLocks(const ListLocksRequest& body);
-  std::vector<MemberInfo> LocalMembers() const;
   AgentStatus Status() const;
-  const Node& node() const { return driver_->node(); }
-  void Learn(Event event) { driver_->Learn(std::move(event)); }
+  EngineDriver& driver() { return *driver_; }
   // What is wrong with the seeds' names at present, for Status().
   void SetSeedProblems(SeedProblems problems) {
     seed_problems_ = std::move(problems);
@@ -181,8 +174,6 @@ class LockService : private EngineDriver::Delegate {
 
   // Before Start().
   void RestoreValues(ValueRestore::Options options);
-
-  EventLoop* loop() { return driver_->loop(); }
   // Called when each turn has ended, until the service stops; null: nobody.
   void set_on_turn_ended(absl::AnyInvocable<void()> callback) {
     on_turn_ended_ = std::move(callback);
@@ -205,8 +196,6 @@ class LockService : private EngineDriver::Delegate {
   void Submit(RequestId request, Request body);
   // Submits what has waited for the values of a backup.
   void EndRestore(FastInstant now);
-  void Ask(Request body, AnswerCallback done,
-           QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies);
   // Why an acquire is refused before it is asked; kOk if it is not.
   Answer CheckAcquire(const AcquireRequest& body, const HoldTerms& terms) const;
   void GiveBack(const Grant& grant);
@@ -219,9 +208,6 @@ class LockService : private EngineDriver::Delegate {
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();
-
-  // Adds why no leader is known to the text of what was not done for that.
-  void AddOutage(Answer& answer) const;
 
   void OnAnswer(RequestId request, Answer&& answer) override;
   void OnHolderNotified(const NotifyHolder& notice) override;

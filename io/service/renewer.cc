@@ -11,7 +11,7 @@ Renewer::Renewer(EngineDriver& driver, QuestionQueue::Submit submit)
     : driver_(driver),
       renewals_({.in_engine_max = kInEngineMax,
                  .questions_max = kInEngineMax,
-                 .patience = driver.node().options().lease.request_timeout},
+                 .patience = driver.options().lease.request_timeout},
                 std::move(submit)) {}
 
 std::vector<std::shared_ptr<Grant>> Renewer::RenewDue(

@@ -6,7 +6,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "engine/node/node.h"
 #include "engine/types/event.h"
 #include "io/os/escape.h"
 #include "io/telemetry/log_event.h"
@@ -19,14 +18,6 @@ std::string Join(const std::vector<Address>& addresses) {
                        [](std::string* text, const Address& address) {
                          absl::StrAppend(text, address.ToString());
                        });
-}
-
-bool HasAlive(const absl::btree_map<NodeId, MemberFact>& members,
-              const Address& address) {
-  return absl::c_any_of(members, [&](const auto& member) {
-    return member.second.address == address &&
-           member.second.state == MemberState::kAlive;
-  });
 }
 
 }  // namespace
@@ -169,7 +160,7 @@ void SeedWatch::TellNode(const std::vector<Address>& seeds, bool founds,
   if (ordered != node_seeds_ || is_told) {
     node_seeds_ = std::move(ordered);
     is_told_to_found_ = is_told_to_found_ || is_told;
-    target_.service->Learn(
+    target_.service->driver().Learn(
         SeedsResolved{.seeds = seeds, .is_self_only = is_told});
   }
   target_.service->SetSeedProblems(std::move(problems));
@@ -178,15 +169,16 @@ void SeedWatch::TellNode(const std::vector<Address>& seeds, bool founds,
 
 void SeedWatch::ChoosePace(const std::vector<Address>& seeds) {
   using Pace = SeedResolver::Pace;
-  const Node& node = target_.service->node();
-  const bool has_cluster =
-      !node.identity().cluster.IsNone() && !node.consensus().leader().IsNone();
-  const auto& others = node.membership().others();
-  const bool is_alone = absl::c_none_of(others, [](const auto& member) {
-    return member.second.state == MemberState::kAlive;
+  const AgentStatus status = target_.service->Status();
+  const bool has_cluster = !status.leader.IsNone();
+  const bool is_alone = status.members_alive <= 1;
+  const std::vector<MemberInfo> members =
+      target_.service->driver().ReadLocally(ListMembersRequest{}).members;
+  const bool has_all = absl::c_all_of(seeds, [&](const Address& seed) {
+    return absl::c_any_of(members, [&](const MemberInfo& member) {
+      return member.address == seed && member.state == MemberState::kAlive;
+    });
   });
-  const bool has_all = absl::c_all_of(
-      seeds, [&](const Address& seed) { return HasAlive(others, seed); });
   // One that is alone may be the half of a cluster that others do not find.
   resolver_->SetPace(!has_cluster           ? Pace::kSeeking
                      : has_all && !is_alone ? Pace::kSettled

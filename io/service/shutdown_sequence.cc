@@ -27,8 +27,7 @@ bool ShutdownSequence::Begin(Done done, LossReason reason, bool comes_back) {
   leaves_for_ = reason;
   comes_back_ = comes_back;
   LogLeaving(driver_.log(), comes_back);
-  leave_by_ =
-      driver_.ReadClock().fast + driver_.node().options().lease.leave_timeout;
+  leave_by_ = driver_.ReadClock().fast + driver_.options().lease.leave_timeout;
   return true;
 }
 

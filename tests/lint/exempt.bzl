@@ -280,7 +280,7 @@ EXEMPT = {
     "io/lock_scope.h": "io/service/lock_scope.h",
     "io/lock_service.cc": "io/service/lock_service.cc",
     "io/lock_service.h": "io/service/lock_service.h",
-    "io/lock_service_status.cc": "io/service/lock_service_status.cc",
+    "io/lock_service_status.cc": "deleted",
     "io/log.cc": "io/telemetry/log.cc",
     "io/log.h": "io/telemetry/log.h",
     "io/log_event.cc": "io/telemetry/log_event.cc",

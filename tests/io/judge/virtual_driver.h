@@ -15,7 +15,7 @@
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/types/options.h"
-#include "io/driver/engine_driver.h"
+#include "io/driver/node_driver.h"
 #include "io/net/transport.h"
 #include "io/os/event_loop.h"
 #include "sim/world/chance.h"
@@ -41,7 +41,7 @@ class DriverWatcher {
 //
 // A turn may come late, take in some of what has arrived, and go on with clocks
 // that it read some time ago.
-class VirtualDriver : public EngineDriver {
+class VirtualDriver : public NodeDriver {
  public:
   struct Options {
     NodeOptions node;

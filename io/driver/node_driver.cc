@@ -1,0 +1,209 @@
+#include "io/driver/node_driver.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "io/os/escape.h"
+#include "io/telemetry/split_text.h"
+#include "io/telemetry/survival_text.h"
+
+namespace cachalot {
+namespace {
+
+// Because it remembers one.
+bool FoundsNoOther(const Node& node) {
+  return node.memory().remembers_cluster();
+}
+
+// Of a node that may bootstrap a cluster with others; empty if none is missing.
+std::string DescribeMissingFounders(const Node& node) {
+  if (!node.identity().cluster.IsNone() || FoundsNoOther(node)) return "";
+  std::vector<std::string> missing = node.options().founders;
+  for (const MemberInfo& member : node.Members()) {
+    if (member.state == MemberState::kAlive) std::erase(missing, member.name);
+  }
+  if (missing.empty()) return "";
+  return absl::StrCat(
+      "no cluster is bootstrapped until all founders have met; missing: ",
+      Escape(absl::StrJoin(missing, ", ")));
+}
+
+// Why this member may give its cluster up.
+std::string DescribeLoss(const Node& node) {
+  const Outage outage = node.FindOutage();
+  if (outage.kind == Outage::Kind::kMajorityLost) return DescribeOutage(outage);
+  const ClusterId own = node.identity().cluster;
+  if (!own.IsNone()) {
+    return absl::StrCat("This member hears of no leader of its cluster ",
+                        own.ToShortString(),
+                        ", and has not been told who votes there.");
+  }
+  return absl::StrCat("This member looks for cluster ",
+                      node.memory().cluster.ToShortString(),
+                      ", which it remembers, and finds no member of it.");
+}
+
+Answer CannotRecover(const char* why) {
+  return {.outcome = Outcome::kRefused, .text = why};
+}
+
+}  // namespace
+
+Answer NodeDriver::ReadLocally(const Request& request) {
+  if (const auto* get = std::get_if<GetRequest>(&request)) {
+    return node().LocalLock(*get, ReadClock());
+  }
+  if (const auto* list = std::get_if<ListLocksRequest>(&request)) {
+    return node().LocalLocks(*list, ReadClock());
+  }
+  return {.outcome = Outcome::kOk, .members = node().Members()};
+}
+
+AgentStatus NodeDriver::Status() {
+  const Node& node = this->node();
+  const TransportStats& transport = transport_stats();
+  AgentStatus status = {
+      .id = node.id(),
+      .name = node.options().name,
+      .address = node.options().address,
+      .cluster = node.identity().cluster,
+      .cluster_name = node.options().cluster,
+      .token_base = node.identity().token_base,
+      .term = node.consensus().term(),
+      .leader = node.leader(),
+      .commit = node.consensus().commit(),
+      .applied = node.consensus().applied(),
+      .memory = {.cluster =
+                     FoundsNoOther(node) ? node.memory().cluster : ClusterId(),
+                 .has_left = node.memory().has_left,
+                 .awaited_voters = node.identity().cluster.IsNone()
+                                       ? node.FindLoss().missing
+                                       : 0},
+      .seeds = node.options().seeds,
+      .session_ttl_max = node.FindSessionTtlMax(),
+      .survival = node.FindSurvival(),
+      .outage = node.FindOutage(),
+      .locks = node.table().lock_count(),
+      .elections_won = node.consensus().counters().elections_won,
+      .snapshots_sent = node.consensus().counters().snapshots_sent,
+      .snapshots_installed = node.consensus().counters().snapshots_installed,
+      .undecodable = node.stats().undecodable,
+      .other_version = node.stats().other_version,
+      .other_cluster = node.stats().other_cluster,
+      .other_name = node.stats().other_name,
+      .misaddressed = node.stats().misaddressed,
+      .impersonations = node.stats().impersonations,
+      .unasked = node.stats().unasked,
+      .streams_malformed = transport.streams_malformed,
+      .without_key = transport.streams_unproven + transport.datagrams_unproven,
+      .strangers_refused = node.stats().lists_in_datagrams +
+                           node.stats().strangers + node.stats().implausible +
+                           node.stats().misadvertised,
+      .members_refused = node.membership().stats().implausible +
+                         node.membership().stats().refused +
+                         node.membership().stats().misplaced +
+                         node.membership().stats().invented,
+      .streams_closed = transport.streams_evicted + transport.streams_stalled +
+                        transport.streams_greedy,
+      .streams_refused = transport.streams_refused,
+      .links_stuck = transport.links.stuck,
+      .frames_received = transport.frames_received,
+      .datagrams_received = transport.datagrams_received,
+      .longest_turn =
+          loop() == nullptr ? absl::ZeroDuration() : loop()->longest_turn(),
+      .busiest_turn =
+          loop() == nullptr ? absl::ZeroDuration() : loop()->busiest_turn(),
+      .saves = save_times(),
+      .limits = node.ListLimits(),
+      .measures = measures(),
+  };
+  // Over as soon as there is a session.
+  if (!node.client().has_session()) {
+    status.quarantine =
+        std::max(absl::ZeroDuration(),
+                 node.client().quarantine_end() - ReadClock().fast);
+  }
+  for (const auto& [cluster, contact] : node.other_clusters()) {
+    status.problems.push_back(
+        DescribeSplit({.ours = status.cluster,
+                       .other = cluster,
+                       .address = contact.address,
+                       .merges = node.options().on_split == OnSplit::kMerge}));
+  }
+  if (std::string missing = DescribeMissingFounders(node); !missing.empty()) {
+    status.problems.push_back(std::move(missing));
+  }
+  if (status.survival.lacking_log_count() > 0) {
+    status.problems.push_back(DescribeDurability(status.survival));
+  }
+  for (std::string& problem : Problems()) {
+    status.problems.push_back(std::move(problem));
+  }
+  for (const MemberInfo& member : node.Members()) {
+    if (member.id == status.id) status.role = member.role;
+    if (member.state == MemberState::kAlive) ++status.members_alive;
+  }
+  return status;
+}
+
+void NodeDriver::AddOutage(Answer& answer) const {
+  const bool may_be_outage = answer.outcome == Outcome::kUnavailable ||
+                             answer.outcome == Outcome::kTimedOut ||
+                             answer.outcome == Outcome::kUnknown;
+  if (!may_be_outage) return;
+  const auto add = [&answer](absl::string_view text) {
+    absl::StrAppend(&answer.text, answer.text.empty() ? "" : "; ", text);
+  };
+  const absl::Status disk = DiskProblem();
+  if (!disk.ok()) add(disk.message());
+  const Outage outage = node().FindOutage();
+  if (outage.kind == Outage::Kind::kMajorityLost) add(DescribeOutage(outage));
+  // There has to be room first: to try again at once is of no use.
+  if (answer.outcome == Outcome::kUnavailable &&
+      absl::IsResourceExhausted(disk)) {
+    answer.outcome = Outcome::kBusy;
+  }
+}
+
+Answer NodeDriver::Recover(bool is_confirmed) {
+  const Node& node = this->node();
+  switch (node.FindRecovery()) {
+    case Recovery::kPossible:
+      break;
+    case Recovery::kHasLeader:
+      return CannotRecover("the cluster has a leader: nothing is lost");
+    case Recovery::kMayElect:
+      return CannotRecover(
+          "a majority of the voters may answer yet: ask again when `cachalot "
+          "status` says that it is lost");
+    case Recovery::kNothingLost:
+      return CannotRecover(
+          "this member has been in no cluster: have it join one, or found one "
+          "(--bootstrap)");
+    case Recovery::kFounding:
+      return CannotRecover(
+          "the founders are founding another cluster now, with this member: "
+          "`cachalot status` shows it in some seconds");
+    case Recovery::kLeaving:
+      return CannotRecover("this member is leaving");
+  }
+  const absl::Duration wait =
+      node.options().birth_delay + node.FindSessionTtlMax();
+  Answer answer = {.outcome = Outcome::kOk, .remaining = wait};
+  answer.text = absl::StrCat(
+      is_confirmed ? "" : DescribeLoss(node), is_confirmed ? "" : "\n",
+      "This member ", is_confirmed ? "gives" : "would give",
+      " that cluster up, with its ", node.table().lock_count(), " locks, and ",
+      is_confirmed ? "founds" : "would found",
+      " another, which grants locks after ",
+      absl::FormatDuration(absl::Trunc(wait, absl::Milliseconds(100))),
+      ". The other members join it, also those that come back; if one has a "
+      "cluster with a leader already, this member joins that one.");
+  if (is_confirmed) Learn(RecoveryOrdered{});
+  return answer;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,41 @@
+#ifndef IO_DRIVER_NODE_DRIVER_H_
+#define IO_DRIVER_NODE_DRIVER_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "engine/node/node.h"
+#include "io/driver/engine_driver.h"
+#include "io/net/transport.h"
+#include "io/telemetry/measures.h"
+#include "io/telemetry/save_times.h"
+
+namespace cachalot {
+
+// An EngineDriver whose engine is a Node of this process: Driver on a real
+// machine, a script in tests. Answers the questions that read the node.
+class NodeDriver : public EngineDriver {
+ public:
+  const NodeOptions& options() const override { return node().options(); }
+  Answer ReadLocally(const Request& request) override;
+  AgentStatus Status() override;
+  void AddOutage(Answer& answer) const override;
+  Answer Recover(bool is_confirmed) override;
+
+ protected:
+  // Read for lists and status only: what holders must know, actions tell.
+  virtual const Node& node() const = 0;
+  virtual const TransportStats& transport_stats() const = 0;
+  // What is wrong at present between this node and its peers, a sentence each.
+  virtual std::vector<std::string> Problems() const { return {}; }
+  // Why the node cannot save what it would promise. OK: it can, or saves
+  // nothing.
+  virtual absl::Status DiskProblem() const { return absl::OkStatus(); }
+  virtual SaveTimes save_times() const { return {}; }
+  virtual Measures measures() const { return {}; }
+};
+
+}  // namespace cachalot
+
+#endif  // IO_DRIVER_NODE_DRIVER_H_
