@@ -92,8 +92,8 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
     case kAcquire:
     case kRenew:
     case kSetValue: {
-      std::vector<Need> needs = {{Right::kAcquire, {request.key}}};
-      for (const KeyDemand& other : request.also) {
+      std::vector<Need> needs = {{Right::kAcquire, {request.lock.key}}};
+      for (const KeyDemand& other : request.lock.also) {
         needs.push_back({Right::kAcquire, {other.key}});
       }
       return needs;
@@ -101,13 +101,13 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
     case kGet:
     case kVerify:
     case kListWaiters:
-      return {{Right::kRead, {request.key}}};
+      return {{Right::kRead, {request.lock.key}}};
     case kWatch:
-      return {{Right::kRead, {request.key, request.is_prefix}}};
+      return {{Right::kRead, {request.lock.key, request.is_prefix}}};
     case kListLocks:
       return {{Right::kRead, {request.list.prefix, true}}};
     case kRevoke:
-      return {{Right::kForce, {request.key}}};
+      return {{Right::kForce, {request.lock.key}}};
     case kRelease:
     case kKeep:
     case kCheck:

@@ -80,7 +80,7 @@ constexpr size_t kValueReadBytesMax = 64 * limits::kValueBytesMax;
 
 // What no message between members can say. Empty: nothing.
 std::string WhyRefused(const LocalRequest& request) {
-  const Demand& demand = request.demand;
+  const Demand& demand = request.lock.demand;
   if (!demand.IsValid()) {
     return demand.permits == 0 && demand.takes == 0
                ? "there is no such mode"
@@ -92,8 +92,8 @@ std::string WhyRefused(const LocalRequest& request) {
     return "a lock that the agent renews must end with its program: ask for "
            "release_on_disconnect, too";
   }
-  if (request.holding.size() > limits::kHoldingMax) {
-    return absl::StrCat("names ", request.holding.size(),
+  if (request.lock.holding.size() > limits::kHoldingMax) {
+    return absl::StrCat("names ", request.lock.holding.size(),
                         " locks that the caller holds, and ",
                         limits::kHoldingMax, " are the most");
   }
@@ -369,37 +369,38 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
                                    std::string& into) {
     if (text != nullptr) into = reader.Text(text, size_max, field);
   };
-  read_bytes(body->key(), "key", request.key);
-  read_text(body->owner(), kOwnerBytesMax, "owner", request.owner);
+  read_bytes(body->key(), "key", request.lock.key);
+  read_text(body->owner(), kOwnerBytesMax, "owner", request.lock.owner);
   request.token = ToToken(reader, body->token());
   read_text(body->reason(), kTextBytesMax, "reason", request.reason);
   read_bytes(body->prefix(), "prefix", request.list.prefix);
   read_bytes(body->after(), "after", request.list.after);
-  request.ttl = absl::Nanoseconds(body->ttl_ns());
-  request.wait = absl::Nanoseconds(std::clamp<int64_t>(
+  request.lock.ttl = absl::Nanoseconds(body->ttl_ns());
+  request.lock.wait = absl::Nanoseconds(std::clamp<int64_t>(
       body->wait_ns(), 0, absl::ToInt64Nanoseconds(limits::WaitMax())));
   request.release_on_disconnect = body->release_on_disconnect();
   request.keep_renewed = body->keep_renewed();
-  request.releases_itself = body->releases_itself();
+  request.lock.releases_itself = body->releases_itself();
   request.withdrawn = body->withdrawn();
   request.list.limit = body->limit();
   request.skip = body->skip();
   request.is_local = body->is_local();
   read_text(body->member(), kKeyBytesMax, "member", request.member);
   request.is_forced = body->is_forced();
-  request.demand = ToDemand(body->demand());
+  request.lock.demand = ToDemand(body->demand());
   request.list.after_token = ToToken(reader, body->after_token());
-  request.holding = ToList(reader, body->holding(), kHoldingReadMax, "holding",
-                           [&](const local::wire::Token& token) {
-                             return ToToken(reader, token.number());
-                           });
-  request.also = reader.Items(
+  request.lock.holding =
+      ToList(reader, body->holding(), kHoldingReadMax, "holding",
+             [&](const local::wire::Token& token) {
+               return ToToken(reader, token.number());
+             });
+  request.lock.also = reader.Items(
       body->also(), kKeysReadMax, "also",
       [&](const local::wire::KeyDemand& wanted) {
         return KeyDemand{reader.Bytes(wanted.key(), kKeyBytesMax, "key"),
                          ToDemand(wanted.demand())};
       });
-  request.delay = absl::Nanoseconds(body->delay_ns());
+  request.lock.delay = absl::Nanoseconds(body->delay_ns());
   request.value = reader.Bytes(body->value(), kValueReadBytesMax, "value");
   request.stays = body->stays();
   request.with_events = body->with_events();

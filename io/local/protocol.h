@@ -10,7 +10,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
 #include "io/telemetry/agent_status.h"
@@ -33,7 +32,7 @@ enum class LocalOperation : uint8_t {
   kAwaitLoss,  // answered with kNotHeld when it is lost: LocalReply::loss
   kRevoke,
   kListWaiters,
-  // Of a lock that was taken with LocalRequest::releases_itself. Answered with
+  // Of a lock that was taken with `releases_itself`. Answered with
   // kOk when the program must release it: LocalReply::loss says why, and
   // `belief` for how long it has the lock yet. With kNotHeld when it is lost.
   kAwaitRevocation,
@@ -55,16 +54,15 @@ struct LocalRequest {
   uint64_t id = 0;
   LocalOperation operation = LocalOperation::kStatus;
 
-  // kAcquire, kRenew, kRelease, kRevoke, kListWaiters. Renew and release name
-  // the lock by its token; without one, the lock must have been taken through
-  // this agent under the same `owner`.
-  std::string key;
-  std::string owner;
+  // kAcquire passes it to the engine, with `client` set by the agent. With
+  // `releases_itself`, the program awaits kAwaitRevocation. Other operations
+  // use its key, kRenew its ttl, and kWatch its wait. Without a token, kRenew,
+  // kRelease and kSetValue name the lock by the owner under which it was taken
+  // through this agent.
+  AcquireRequest lock;
   // Of kRevoke: only this grant; none: whoever holds the lock.
   FencingToken token;
-  std::string reason;   // kRevoke
-  absl::Duration ttl;   // kAcquire, kRenew
-  absl::Duration wait;  // kAcquire, kWatch
+  std::string reason;  // kRevoke
   // kAcquire: the lock, or the place in the queue, is given up when the
   // connection ends. Otherwise the agent keeps it until it is released, or its
   // lease ends.
@@ -74,19 +72,11 @@ struct LocalRequest {
   // kAwaitRevocation names the token. Before that the program may not have read
   // that it has the lock: if it is stopped, the lease ends.
   bool keep_renewed = false;
-  // kAcquire: the program has something to end before it gives the lock back.
-  // It awaits kAwaitRevocation, and then has until the lock's lease ends, or
-  // the agent leaves; otherwise a lock that is revoked is lost at once.
-  bool releases_itself = false;
-  Demand demand;                      // kAcquire
-  std::vector<FencingToken> holding;  // kAcquire
-  std::vector<KeyDemand> also;        // kAcquire
-  absl::Duration delay;               // kAcquire
-  std::string value;                  // kSetValue
-  bool stays = false;                 // kSetValue
-  bool with_events = false;           // kGet
-  bool is_prefix = false;             // kWatch: `key` is
-  EventCursor from;                   // kWatch
+  std::string value;         // kSetValue
+  bool stays = false;        // kSetValue
+  bool with_events = false;  // kGet
+  bool is_prefix = false;    // kWatch: the key is
+  EventCursor from;          // kWatch
 
   uint64_t withdrawn = 0;  // kWithdraw: the kAcquire of this connection
   ListLocksRequest list;   // kListLocks: one page; `limit` of kListWaiters too

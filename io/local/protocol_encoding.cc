@@ -160,7 +160,8 @@ auto ListToWire(FlatBufferBuilder& builder, const std::vector<Item>& items) {
 
 local::wire::Operation OperationOf(const LocalRequest& request) {
   if (request.operation == LocalOperation::kAcquire &&
-      (!request.also.empty() || request.delay != absl::ZeroDuration())) {
+      (!request.lock.also.empty() ||
+       request.lock.delay != absl::ZeroDuration())) {
     return local::wire::Operation::AcquireWithTerms;
   }
   if (request.operation == LocalOperation::kRelease &&
@@ -296,20 +297,20 @@ absl::string_view Finish(FlatBufferBuilder& builder, local::wire::Body kind,
 std::string EncodeLocal(const LocalRequest& request) {
   StackMemory memory;
   FlatBufferBuilder builder(StackMemory::kSize, &memory);
-  const auto key = ToWire(builder, request.key);
-  const auto owner = TextToWire(builder, request.owner);
+  const auto key = ToWire(builder, request.lock.key);
+  const auto owner = TextToWire(builder, request.lock.owner);
   const auto prefix = ToWire(builder, request.list.prefix);
   const auto after = ToWire(builder, request.list.after);
   const auto reason = TextToWire(builder, request.reason);
   const auto member = TextToWire(builder, request.member);
-  const local::wire::Demand demand = ToWire(request.demand);
+  const local::wire::Demand demand = ToWire(request.lock.demand);
   std::vector<local::wire::Token> tokens;
-  for (const FencingToken& token : request.holding) {
+  for (const FencingToken& token : request.lock.holding) {
     tokens.emplace_back(token.number());
   }
   const auto holding =
       tokens.empty() ? 0 : builder.CreateVectorOfStructs(tokens);
-  const auto also = ListToWire(builder, request.also);
+  const auto also = ListToWire(builder, request.lock.also);
   const auto value = ToWire(builder, request.value);
   const local::wire::Cursor from = ToWire(request.from);
   local::wire::RequestBuilder body(builder);
@@ -317,8 +318,8 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_operation(OperationOf(request));
   body.add_key(key);
   body.add_owner(owner);
-  body.add_ttl_ns(absl::ToInt64Nanoseconds(request.ttl));
-  body.add_wait_ns(absl::ToInt64Nanoseconds(request.wait));
+  body.add_ttl_ns(absl::ToInt64Nanoseconds(request.lock.ttl));
+  body.add_wait_ns(absl::ToInt64Nanoseconds(request.lock.wait));
   body.add_token(request.token.number());
   body.add_release_on_disconnect(request.release_on_disconnect);
   body.add_is_local(request.is_local);
@@ -327,16 +328,16 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_limit(request.list.limit);
   body.add_withdrawn(request.withdrawn);
   body.add_keep_renewed(request.keep_renewed);
-  body.add_releases_itself(request.releases_itself);
+  body.add_releases_itself(request.lock.releases_itself);
   body.add_reason(reason);
   body.add_skip(request.skip);
   body.add_member(member);
   body.add_is_forced(request.is_forced);
-  if (!request.demand.IsPlain()) body.add_demand(&demand);
+  if (!request.lock.demand.IsPlain()) body.add_demand(&demand);
   body.add_after_token(request.list.after_token.number());
   body.add_holding(holding);
   body.add_also(also);
-  body.add_delay_ns(absl::ToInt64Nanoseconds(request.delay));
+  body.add_delay_ns(absl::ToInt64Nanoseconds(request.lock.delay));
   body.add_value(value);
   body.add_stays(request.stays);
   body.add_with_events(request.with_events);

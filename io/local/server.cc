@@ -140,8 +140,8 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
                  {.outcome = Outcome::kBusy, .text = server_->DescribeFull()});
   }
   const auto claim = [&request]() -> HeldClaim {
-    return {.key = std::move(request.key),
-            .owner = std::move(request.owner),
+    return {.key = std::move(request.lock.key),
+            .owner = std::move(request.lock.owner),
             .token = request.token,
             .scope = LockScope::kLocalSocket};
   };
@@ -149,7 +149,7 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kAcquire:
       return Acquire(std::move(request));
     case LocalOperation::kRenew:
-      return service()->Renew(claim(), request.ttl, PassOn(id));
+      return service()->Renew(claim(), request.lock.ttl, PassOn(id));
     case LocalOperation::kRelease:
       if (server_->LacksSecret(request)) {
         return Reply(id, {.outcome = Outcome::kNotHeld,
@@ -162,11 +162,11 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
       return service()->SetValue(claim(), std::move(request.value),
                                  request.stays, PassOn(id));
     case LocalOperation::kGet:
-      return service()->Read(GetRequest{.key = std::move(request.key),
+      return service()->Read(GetRequest{.key = std::move(request.lock.key),
                                         .with_events = request.with_events},
                              request.is_local, PassOn(id));
     case LocalOperation::kVerify:
-      return service()->Verify(std::move(request.key), request.token,
+      return service()->Verify(std::move(request.lock.key), request.token,
                                PassOn(id));
     case LocalOperation::kWatch:
       return AwaitEvents(std::move(request));
@@ -191,15 +191,16 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kAwaitRevocation:
       return AwaitRevocation(request);
     case LocalOperation::kRevoke:
-      return service()->Ask(RevokeRequest{.key = std::move(request.key),
+      return service()->Ask(RevokeRequest{.key = std::move(request.lock.key),
                                           .token = request.token,
                                           .reason = std::move(request.reason)},
                             PassOn(id));
     case LocalOperation::kListWaiters:
-      return service()->Ask(ListWaitersRequest{.key = std::move(request.key),
-                                               .skip = request.skip,
-                                               .limit = request.list.limit},
-                            PassOn(id));
+      return service()->Ask(
+          ListWaitersRequest{.key = std::move(request.lock.key),
+                             .skip = request.skip,
+                             .limit = request.list.limit},
+          PassOn(id));
     case LocalOperation::kTransferLeader:
       return TransferLeader(*service(), std::move(request.member), PassOn(id));
     case LocalOperation::kKick:
@@ -222,26 +223,20 @@ void LocalServer::Connection::Acquire(LocalRequest&& request) {
   }
   const RequestId number = service()->NewRequest();
   if (!BeginWait(request.id, number)) return;
+  request.lock.client = caller_->description;
+  const bool releases_itself = request.lock.releases_itself;
+  const absl::Duration renew_for =
+      request.keep_renewed ? request.lock.ttl : absl::ZeroDuration();
   service()->Acquire(
-      number,
-      {.key = std::move(request.key),
-       .ttl = request.ttl,
-       .wait = request.wait,
-       .owner = std::move(request.owner),
-       .demand = request.demand,
-       .holding = std::move(request.holding),
-       .also = std::move(request.also),
-       .delay = request.delay,
-       .client = caller_->description},
+      number, std::move(request.lock),
       {.scope = LockScope::kLocalSocket,
        .on_change = [server = server_](
                         const LockChange& change) { server->OnChange(change); },
-       .releases_itself = request.releases_itself || is_remote()},
+       .releases_itself = releases_itself || is_remote()},
       [self = shared_from_this(), id = request.id,
-       release_on_disconnect = request.release_on_disconnect,
-       releases_itself = request.releases_itself, secret = request.secret,
-       renew_for = request.keep_renewed ? request.ttl : absl::ZeroDuration()](
-          Answer&& answer, std::shared_ptr<Grant> grant) {
+       release_on_disconnect = request.release_on_disconnect, releases_itself,
+       secret = request.secret,
+       renew_for](Answer&& answer, std::shared_ptr<Grant> grant) {
         self->OnAcquired(id, std::move(answer), std::move(grant),
                          release_on_disconnect, releases_itself, renew_for,
                          secret);
@@ -287,7 +282,8 @@ void LocalServer::Connection::AwaitEvents(LocalRequest&& request) {
   if (!BeginWait(request.id, number)) return;
   service()->Watch(
       number,
-      {std::move(request.key), request.is_prefix, request.from, request.wait},
+      {std::move(request.lock.key), request.is_prefix, request.from,
+       request.lock.wait},
       [self = shared_from_this(), id = request.id](Answer&& answer) {
         self->acquires_.erase(id);
         self->Reply(id, std::move(answer));
@@ -315,7 +311,8 @@ void LocalServer::Connection::Withdraw(const LocalRequest& request) {
 void LocalServer::Connection::Keep(const LocalRequest& request) {
   const auto grant =
       std::find_if(grants_.begin(), grants_.end(), [&](const auto& grant) {
-        return grant->key() == request.key && grant->token() == request.token;
+        return grant->key() == request.lock.key &&
+               grant->token() == request.token;
       });
   if (grant == grants_.end()) {
     return ReplyNotHeld(request.id);
@@ -331,7 +328,7 @@ void LocalServer::Connection::Keep(const LocalRequest& request) {
 }
 
 void LocalServer::Connection::Check(const LocalRequest& request) {
-  Taken* taken = server_->FindTaken(request.key, request.token);
+  Taken* taken = server_->FindTaken(request.lock.key, request.token);
   if (taken == nullptr) return ReplyNotHeld(request.id);
   Grant& grant = *taken->grant;
   if (std::exchange(taken->is_orphan, false)) KeepUntilClosed(taken->grant);
@@ -344,13 +341,13 @@ void LocalServer::Connection::Check(const LocalRequest& request) {
 }
 
 void LocalServer::Connection::AwaitLoss(const LocalRequest& request) {
-  Taken* taken = server_->FindTaken(request.key, request.token);
+  Taken* taken = server_->FindTaken(request.lock.key, request.token);
   if (taken == nullptr) return ReplyNotHeld(request.id);
   Await(*taken, {.connection = shared_from_this(), .request = request.id});
 }
 
 void LocalServer::Connection::AwaitRevocation(const LocalRequest& request) {
-  Taken* taken = server_->FindTaken(request.key, request.token);
+  Taken* taken = server_->FindTaken(request.lock.key, request.token);
   if (taken == nullptr) return ReplyNotHeld(request.id);
   if (taken->revocation.reason != LossReason::kNone) {
     return ReplyRevoked(request.id, *taken);

@@ -44,10 +44,11 @@ std::optional<Answer> LocalServer::FindDenial(const Caller& caller,
   const auto is_own = [&](FencingToken token) {
     return IsTakenBy(caller, token);
   };
-  bool are_own = absl::c_all_of(request.holding, is_own);
+  bool are_own = absl::c_all_of(request.lock.holding, is_own);
   if (IsForTaker(request.operation)) {
-    const absl::StatusOr<FencingToken> token = service_->Find(
-        {request.key, request.owner, request.token, LockScope::kLocalSocket});
+    const absl::StatusOr<FencingToken> token =
+        service_->Find({request.lock.key, request.lock.owner, request.token,
+                        LockScope::kLocalSocket});
     // The refusal of the service would name the holder.
     are_own &= absl::IsInvalidArgument(token.status()) ||
                is_own(token.value_or(FencingToken()));
@@ -67,8 +68,9 @@ std::optional<Answer> LocalServer::FindDenial(const Caller& caller,
 }
 
 bool LocalServer::LacksSecret(const LocalRequest& release) {
-  const absl::StatusOr<FencingToken> token = service_->Find(
-      {release.key, release.owner, release.token, LockScope::kLocalSocket});
+  const absl::StatusOr<FencingToken> token =
+      service_->Find({release.lock.key, release.lock.owner, release.token,
+                      LockScope::kLocalSocket});
   const Taken* const taken = token.ok() ? taken_.Find(*token) : nullptr;
   return taken != nullptr && taken->secret != 0 &&
          taken->secret != release.secret;

@@ -104,12 +104,13 @@ std::optional<FencingToken> RecordedClient::Acquire(const std::string& key) {
   const std::optional<Answer> answer = Ask(
       {.kind = waits ? OperationKind::kLock : OperationKind::kTry, .key = key},
       {.operation = LocalOperation::kAcquire,
-       .key = key,
-       .ttl = random_.Between(absl::Milliseconds(500), absl::Seconds(10)),
-       .wait = wait,
+       .lock = {.key = key,
+                .ttl =
+                    random_.Between(absl::Milliseconds(500), absl::Seconds(10)),
+                .wait = wait,
+                .releases_itself = true},
        .release_on_disconnect = true,
-       .keep_renewed = random_.Chance(1, 2),
-       .releases_itself = true});
+       .keep_renewed = random_.Chance(1, 2)});
   if (!answer.has_value() || answer->outcome != Outcome::kOk) return {};
   ++grants_;
   return answer->token;
@@ -129,14 +130,16 @@ void RecordedClient::Hold(BeliefWatch& watch, absl::Duration time) {
 void RecordedClient::Renew(const std::string& key, FencingToken token) {
   Ask({.kind = OperationKind::kRenew, .key = key, .token = token},
       {.operation = LocalOperation::kRenew,
-       .key = key,
-       .token = token,
-       .ttl = random_.Between(absl::Seconds(1), absl::Seconds(10))});
+       .lock = {.key = key,
+                .ttl = random_.Between(absl::Seconds(1), absl::Seconds(10))},
+       .token = token});
 }
 
 void RecordedClient::Release(const std::string& key, FencingToken token) {
   Ask({.kind = OperationKind::kRelease, .key = key, .token = token},
-      {.operation = LocalOperation::kRelease, .key = key, .token = token});
+      {.operation = LocalOperation::kRelease,
+       .lock = {.key = key},
+       .token = token});
 }
 
 void RecordedClient::Abandon(const std::string& key, FencingToken token) {

@@ -30,10 +30,10 @@ void TakeInput(const std::string& input) {
 std::vector<std::string> Corpus() {
   return WithMutations(
       {EncodeLocal(LocalRequest{.operation = LocalOperation::kAcquire,
-                                .key = "key",
-                                .owner = "owner",
-                                .holding = {FencingToken(1)},
-                                .also = {{"other"}}}),
+                                .lock = {.key = "key",
+                                         .owner = "owner",
+                                         .holding = {FencingToken(1)},
+                                         .also = {{"other"}}}}),
        EncodeLocal(LocalRequest{.operation = LocalOperation::kListLocks,
                                 .list = {"a", "b"}}),
        EncodeLocal(LocalReply{.answer = {.locks = {{"key"}},

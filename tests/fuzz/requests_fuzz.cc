@@ -61,8 +61,9 @@ class Machine {
   explicit Machine(const Files& files) : files_(files) {
     Start();
     keeper_ = ConnectOverTls(files.keeper);
-    const Answer grant = AskAsKeeper(
-        {.operation = kAcquire, .ttl = absl::Hours(1), .wait = kPatience});
+    const Answer grant =
+        AskAsKeeper({.operation = kAcquire,
+                     .lock = {.ttl = absl::Hours(1), .wait = kPatience}});
     CHECK(grant.outcome == Outcome::kOk) << grant.text;
     secret_token_ = grant.token;
     CHECK(AskAsKeeper({.operation = kSetValue, .value = kSecret}).outcome ==
@@ -92,8 +93,8 @@ class Machine {
       program.unanswered.insert(id);
       TurnUntil([&] { return !program.unanswered.contains(id); });
     }
-    CHECK(AskAsKeeper({.operation = kRenew, .ttl = absl::Hours(1)}).outcome ==
-          Outcome::kOk);
+    CHECK(AskAsKeeper({.operation = kRenew, .lock = {.ttl = absl::Hours(1)}})
+              .outcome == Outcome::kOk);
     const Answer state = AskAsKeeper({.operation = kGet});
     CHECK(state.values == std::vector<std::string>{kSecret});
     CHECK(state.waiters.empty());
@@ -169,17 +170,17 @@ class Machine {
         .operation = tape.Below(3) == 0
                          ? kAcquire
                          : static_cast<LocalOperation>(tape.Below(kOperations)),
-        .key = DrawKey(tape),
-        .owner = tape.Pick<std::string>({"", "me", kSecret}),
+        .lock = {.key = DrawKey(tape),
+                 .ttl = DrawDuration(tape, absl::Minutes(1)),
+                 .wait = DrawDuration(tape, absl::Minutes(tape.Below(2))),
+                 .owner = tape.Pick<std::string>({"", "me", kSecret}),
+                 .releases_itself = tape.Flip(),
+                 .demand = DrawDemand(tape),
+                 .delay = DrawDuration(tape, absl::ZeroDuration())},
         .token = DrawToken(tape),
         .reason = Draw<std::string>(tape, {"why"}, {""}),
-        .ttl = DrawDuration(tape, absl::Minutes(1)),
-        .wait = DrawDuration(tape, absl::Minutes(tape.Below(2))),
         .release_on_disconnect = tape.Flip(),
         .keep_renewed = tape.Below(4) == 3,
-        .releases_itself = tape.Flip(),
-        .demand = DrawDemand(tape),
-        .delay = DrawDuration(tape, absl::ZeroDuration()),
         .value = std::string(Draw<size_t>(tape, {0, 1}, {4096, 4097}), 'v'),
         .stays = tape.Flip(),
         .with_events = tape.Flip(),
@@ -193,12 +194,13 @@ class Machine {
         .is_local = tape.Flip(),
         .member = Draw<std::string>(tape, {""}, {"n1", "me", "nobody"}),
         .is_forced = tape.Flip()};
-    if (request.key == kSecret && tape.Flip()) request.token = secret_token_;
+    if (request.lock.key == kSecret && tape.Flip())
+      request.token = secret_token_;
     for (int i = 0; i < 20 && tape.Below(6) == 5; ++i) {
-      request.holding.push_back(DrawToken(tape));
+      request.lock.holding.push_back(DrawToken(tape));
     }
     for (int i = 0; i < 20 && tape.Below(4) == 3; ++i) {
-      request.also.push_back({DrawKey(tape), DrawDemand(tape)});
+      request.lock.also.push_back({DrawKey(tape), DrawDemand(tape)});
     }
     return request;
   }
@@ -242,7 +244,7 @@ class Machine {
   }
 
   Answer AskAsKeeper(LocalRequest request) {
-    request.key = request.owner = kSecret;
+    request.lock.key = request.lock.owner = kSecret;
     request.token = secret_token_;
     keeper_->Send(std::move(request));
     absl::StatusOr<LocalReply> reply;

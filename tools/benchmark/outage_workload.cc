@@ -68,8 +68,7 @@ class Client {
       }
       const absl::StatusOr<LocalReply> granted =
           agent->Call({.operation = LocalOperation::kAcquire,
-                       .key = key,
-                       .ttl = absl::Minutes(1),
+                       .lock = {.key = key, .ttl = absl::Minutes(1)},
                        .release_on_disconnect = true},
                       CallTimeout());
       if (!granted.ok()) {
@@ -78,7 +77,7 @@ class Client {
         Note(Clock::now());
         const absl::StatusOr<LocalReply> released =
             agent->Call({.operation = LocalOperation::kRelease,
-                         .key = key,
+                         .lock = {.key = key},
                          .token = granted->answer.token},
                         CallTimeout());
         if (!released.ok()) agent.reset();

@@ -130,10 +130,10 @@ void Load::Begin(size_t client, Clock::time_point due) {
   if (std::max(due, Clock::now()) >= schedule_.end) return;
   clients_[client].begun = due;
   Send(client, {.operation = LocalOperation::kAcquire,
-                .key = clients_[client].key,
-                .ttl = Ttl(),
-                .wait = ReplyTimeout(),
-                .demand = clients_[client].demand});
+                .lock = {.key = clients_[client].key,
+                         .ttl = Ttl(),
+                         .wait = ReplyTimeout(),
+                         .demand = clients_[client].demand}});
 }
 
 absl::Status Load::Take(const LocalReply& reply) {
@@ -155,7 +155,7 @@ absl::Status Load::Take(const LocalReply& reply) {
   if (it.holds) {
     if (counts) waits_.Record(absl::FromChrono(now - it.begun));
     Send(client, {.operation = LocalOperation::kRelease,
-                  .key = it.key,
+                  .lock = {.key = it.key},
                   .token = reply.answer.token});
     return absl::OkStatus();
   }

@@ -40,9 +40,9 @@ absl::StatusOr<absl::Duration> MeasureReconnect(const AgentCluster& cluster,
     if (!client.ok()) return;
     const absl::StatusOr<LocalReply> reply =
         (*client)->Call({.operation = LocalOperation::kAcquire,
-                         .key = absl::StrCat("reconnect-", i),
-                         .ttl = kPatience,
-                         .wait = kPatience,
+                         .lock = {.key = absl::StrCat("reconnect-", i),
+                                  .ttl = kPatience,
+                                  .wait = kPatience},
                          .release_on_disconnect = true},
                         kPatience);
     if (!reply.ok()) {

@@ -81,7 +81,7 @@ void AddKey(CLI::App& command, LockArguments& lock) {
       ->required()
       ->type_name("");
   AddEscaped(command, {&lock.key, &lock.owner, &lock.heir}, "KEY and LABEL are",
-             {&lock.also, &lock.also_shared});
+             {&lock.also_exclusive, &lock.also_shared});
 }
 
 CLI::Option* AddOwner(CLI::App& command, LockArguments& lock,
@@ -113,7 +113,7 @@ void AddProof(CLI::App& command, LockArguments& lock) {
 }
 
 void AddDemand(CLI::App& command, LockArguments& lock) {
-  AddChoice<LockMode>(command, "--mode", lock.mode,
+  AddChoice<LockMode>(command, "--mode", lock.demand.mode,
                       {{"exclusive", LockMode::kExclusive},
                        {"shared", LockMode::kShared},
                        {"protected-write", LockMode::kProtectedWrite},
@@ -123,7 +123,7 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
                       "exclusive, shared, protected-write, concurrent-write, "
                       "concurrent-read or null [exclusive]");
   command
-      .add_option("--permits", lock.permits,
+      .add_option("--permits", lock.demand.permits,
                   "make the lock a semaphore with N permits; all clients must "
                   "give the same number")
       ->check(CLI::Range(1, static_cast<int>(kPermitsMax)))
@@ -134,7 +134,7 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
       ->type_name("N")
       ->needs("--permits");
   command
-      .add_option("--holding", lock.holding,
+      .add_option("--holding", lock.typed_holding,
                   "tokens of locks that the caller keeps while it waits, for "
                   "conversion and deadlock detection")
       ->check([](const std::string& text) {
@@ -150,7 +150,7 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
         ->type_name("KEY")
         ->allow_extra_args(false);
   };
-  add_keys("--also", lock.also,
+  add_keys("--also", lock.also_exclusive,
            "acquire this key too, exclusively and atomically with the first; "
            "can be repeated");
   add_keys("--also-shared", lock.also_shared, "like --also, in shared mode");

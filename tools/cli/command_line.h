@@ -37,9 +37,9 @@ struct CommandLine {
   absl::Duration wait = absl::Seconds(30);  // of `lock` alone
   bool hold = false;                        // of `lock` alone
   RunArguments run;
-  RunArguments lead = {
-      .lock = {.ttl = absl::Seconds(15), .wait = limits::WaitMax()},
-      .leftovers = Leftovers::kEnd};  // of `elect` and `cron`
+  RunArguments lead = {.lock = {/*default_ttl=*/absl::Seconds(15),
+                                /*default_wait=*/limits::WaitMax()},
+                       .leftovers = Leftovers::kEnd};  // of `elect` and `cron`
   CronArguments cron;
   InspectArguments inspect;
   std::string value;  // of `value` and `elect`

@@ -70,24 +70,21 @@ class OwnershipTest : public testing::Test {
 
   Answer AskToRelease(std::string owner, FencingToken token = {}) {
     return Ask({.operation = LocalOperation::kRelease,
-                .key = "key",
-                .owner = std::move(owner),
+                .lock = {.key = "key", .owner = std::move(owner)},
                 .token = token});
   }
 
   Answer AskToRenew(std::string owner, FencingToken token = {}) {
-    return Ask({.operation = LocalOperation::kRenew,
-                .key = "key",
-                .owner = std::move(owner),
-                .token = token,
-                .ttl = LongTtl()});
+    return Ask(
+        {.operation = LocalOperation::kRenew,
+         .lock = {.key = "key", .ttl = LongTtl(), .owner = std::move(owner)},
+         .token = token});
   }
 
   Answer AskToLock(std::string owner) {
-    return Ask({.operation = LocalOperation::kAcquire,
-                .key = "key",
-                .owner = std::move(owner),
-                .ttl = LongTtl()});
+    return Ask(
+        {.operation = LocalOperation::kAcquire,
+         .lock = {.key = "key", .ttl = LongTtl(), .owner = std::move(owner)}});
   }
 
   const std::string path_;

@@ -177,16 +177,16 @@ void LocalProgram::Acquire(uint64_t id) {
   LocalRequest request;
   request.id = id;
   request.operation = LocalOperation::kAcquire;
-  request.key = chance_.Pick(keys_);
-  request.owner = std::move(owner);
-  request.ttl = DrawTtl();
-  request.wait = is_try
-                     ? absl::ZeroDuration()
-                     : chance_.Between(absl::Milliseconds(1), absl::Seconds(6));
+  request.lock.key = chance_.Pick(keys_);
+  request.lock.owner = std::move(owner);
+  request.lock.ttl = DrawTtl();
+  request.lock.wait =
+      is_try ? absl::ZeroDuration()
+             : chance_.Between(absl::Milliseconds(1), absl::Seconds(6));
   request.release_on_disconnect = chance_.Happens(Rate::Percent(60));
   request.keep_renewed =
       request.release_on_disconnect && chance_.Happens(Rate::Percent(40));
-  request.releases_itself = chance_.Happens(Rate::Percent(40));
+  request.lock.releases_itself = chance_.Happens(Rate::Percent(40));
   Send(request, "acquires");
 }
 
@@ -203,16 +203,17 @@ void LocalProgram::Claim(LocalOperation operation) {
   LocalRequest request;
   request.id = ++last_id_;
   request.operation = operation;
-  request.ttl = DrawTtl();
+  request.lock.ttl = DrawTtl();
   if (locks_.empty() || chance_.Happens(Rate::Percent(25))) {
-    request.key = chance_.Pick(keys_);
-    request.owner = chance_.Pick(std::vector<std::string>{"", "ann", "bob"});
+    request.lock.key = chance_.Pick(keys_);
+    request.lock.owner =
+        chance_.Pick(std::vector<std::string>{"", "ann", "bob"});
     Send(request, "claims by owner");
     return;
   }
   const Lock& lock = chance_.Pick(locks_);
-  request.key = lock.key;
-  request.owner = lock.owner;
+  request.lock.key = lock.key;
+  request.lock.owner = lock.owner;
   if (lock.owner.empty() || chance_.Happens(Rate::Percent(60))) {
     request.token = lock.token;
   }
@@ -227,9 +228,9 @@ void LocalProgram::ClaimStrangers(LocalOperation operation) {
   LocalRequest request;
   request.id = ++last_id_;
   request.operation = operation;
-  request.key = known.key;
+  request.lock.key = known.key;
   request.token = known.token;
-  request.ttl = DrawTtl();
+  request.lock.ttl = DrawTtl();
   Send(request, "claims a stranger's");
 }
 
@@ -240,7 +241,7 @@ void LocalProgram::AskAbout(LocalOperation operation) {
   LocalRequest request;
   request.id = ++last_id_;
   request.operation = operation;
-  request.key = lock.key;
+  request.lock.key = lock.key;
   request.token = lock.token;
   Send(request, operation == LocalOperation::kKeep    ? "keeps"
                 : operation == LocalOperation::kCheck ? "checks"
@@ -274,8 +275,8 @@ void LocalProgram::SendGarbage() {
 void LocalProgram::Send(const LocalRequest& request, absl::string_view what) {
   const CallId call =
       judge_->Ask(process_, Door::kLocalSocket,
-                  absl::StrCat("program ", number_, " ", what, " ", request.key,
-                               ", request ", request.id));
+                  absl::StrCat("program ", number_, " ", what, " ",
+                               request.lock.key, ", request ", request.id));
   if (request.operation == LocalOperation::kAwaitLoss ||
       request.operation == LocalOperation::kAwaitRevocation) {
     judge_->AwaitsLoss(call, request.token);
@@ -283,15 +284,15 @@ void LocalProgram::Send(const LocalRequest& request, absl::string_view what) {
   const bool is_claim = request.operation == LocalOperation::kRenew ||
                         request.operation == LocalOperation::kRelease;
   if (is_claim && request.token.IsNone()) {
-    judge_->PermitOwner(call, request.key, request.owner);
+    judge_->PermitOwner(call, request.lock.key, request.lock.owner);
   } else if (is_claim) {
     judge_->Permit(request.token);
   }
   pending_[request.id].push_back(
       {.call = call,
        .operation = request.operation,
-       .key = request.key,
-       .owner = request.owner,
+       .key = request.lock.key,
+       .owner = request.lock.owner,
        .release_on_disconnect = request.release_on_disconnect,
        .keep_renewed = request.keep_renewed,
        .token = request.token,

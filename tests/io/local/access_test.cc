@@ -105,14 +105,13 @@ class RemoteTest : public testing::Test {
         .value();
   }
   Answer Ask(LocalRequest request) {
-    request.ttl = absl::Hours(1);
+    request.lock.ttl = absl::Hours(1);
     return web_->Call(request, kPatience).value().answer;
   }
   // Takes jobs/a. Until when it may believe in that.
   WaitDeadline Hold() {
     token_ = Ask({.operation = kAcquire,
-                  .key = "jobs/a",
-                  .owner = "me",
+                  .lock = {.key = "jobs/a", .owner = "me"},
                   .release_on_disconnect = true,
                   .keep_renewed = true})
                  .token;
@@ -122,12 +121,13 @@ class RemoteTest : public testing::Test {
   }
   WaitDeadline Check(LocalClient& client) {
     const WaitDeadline timer = WaitDeadline::After(kPatience);
-    const absl::Duration belief =
-        client
-            .Call({.operation = kCheck, .key = "jobs/a", .token = token_},
-                  kPatience)
-            .value()
-            .belief;
+    const absl::Duration belief = client
+                                      .Call({.operation = kCheck,
+                                             .lock = {.key = "jobs/a"},
+                                             .token = token_},
+                                            kPatience)
+                                      .value()
+                                      .belief;
     return WaitDeadline::After(belief - (kPatience - timer.left()));
   }
   void ExpectFreeAfter(const WaitDeadline& belief) {
@@ -146,15 +146,15 @@ class RemoteTest : public testing::Test {
 
 TEST_F(RemoteTest, EachRequestNeedsItsRule) {
   const std::vector<LocalRequest> denied = {
-      {.operation = kAcquire, .key = "jobs"},
-      {.operation = kAcquire, .key = "a b"},
-      {.operation = kAcquire, .key = "jobs/a", .also = {{"other"}}},
-      {.operation = kGet, .key = "other"},
-      {.operation = kVerify, .key = "other"},
-      {.operation = kListWaiters, .key = "other"},
-      {.operation = kListLocks, .key = "jobs/"},
-      {.operation = kWatch, .key = "a b", .is_prefix = true},
-      {.operation = kRevoke, .key = "jobs/a", .reason = "why"},
+      {.operation = kAcquire, .lock = {.key = "jobs"}},
+      {.operation = kAcquire, .lock = {.key = "a b"}},
+      {.operation = kAcquire, .lock = {.key = "jobs/a", .also = {{"other"}}}},
+      {.operation = kGet, .lock = {.key = "other"}},
+      {.operation = kVerify, .lock = {.key = "other"}},
+      {.operation = kListWaiters, .lock = {.key = "other"}},
+      {.operation = kListLocks, .lock = {.key = "jobs/"}},
+      {.operation = kWatch, .lock = {.key = "a b"}, .is_prefix = true},
+      {.operation = kRevoke, .lock = {.key = "jobs/a"}, .reason = "why"},
       {.operation = kTransferLeader},
       {.operation = kKick},
       {.operation = kStop},
@@ -164,7 +164,8 @@ TEST_F(RemoteTest, EachRequestNeedsItsRule) {
     EXPECT_THAT(Ask(request).text, HasSubstr("no rule such as \"cert:web-1 "))
         << &request - denied.data();
   }
-  EXPECT_EQ(Ask({.operation = kGet, .key = "a b"}).outcome, Outcome::kOk);
+  EXPECT_EQ(Ask({.operation = kGet, .lock = {.key = "a b"}}).outcome,
+            Outcome::kOk);
   EXPECT_EQ(Ask({.operation = kListLocks, .list = {"jobs/"}}).outcome,
             Outcome::kOk);
   EXPECT_EQ(web_->Call({}, kPatience)->status->measures.denied,
@@ -176,19 +177,21 @@ TEST_F(RemoteTest, ATokenIsNoProofForAnother) {
   const HeldLock embedded = member_->Lock("jobs/b", absl::Hours(1)).value();
   const auto first = std::exchange(web_, Connect("web-2"));
   for (const LocalRequest& request : std::vector<LocalRequest>{
-           {.operation = kAcquire, .key = "jobs/a", .holding = {token_}},
-           {.operation = kRenew, .key = "jobs/a", .token = token_},
-           {.operation = kSetValue, .key = "jobs/a", .token = token_},
-           {.operation = kRelease, .key = "jobs/a", .token = token_},
-           {.operation = kRelease, .key = "jobs/a", .owner = "me"},
+           {.operation = kAcquire,
+         .lock = {.key = "jobs/a", .holding = {token_}}},
+           {.operation = kRenew, .lock = {.key = "jobs/a"}, .token = token_},
+           {.operation = kSetValue, .lock = {.key = "jobs/a"}, .token = token_},
+           {.operation = kRelease, .lock = {.key = "jobs/a"}, .token = token_},
+           {.operation = kRelease, .lock = {.key = "jobs/a", .owner = "me"}},
            {.operation = kRelease,
-           .key = "jobs/b",
+           .lock = {.key = "jobs/b"},
            .token = embedded.token()}}) {
     EXPECT_EQ(Ask(request).outcome, Outcome::kNotHeld);
   }
   web_ = Connect("web-1", absl::ZeroDuration());
   EXPECT_EQ(
-      Ask({.operation = kRelease, .key = "jobs/a", .owner = "me"}).outcome,
+      Ask({.operation = kRelease, .lock = {.key = "jobs/a", .owner = "me"}})
+          .outcome,
       Outcome::kOk);
 }
 
@@ -201,7 +204,8 @@ TEST_F(RemoteTest, ABrokenConnectionFreesALockAfterItsPromise) {
 TEST_F(RemoteTest, AnEndingLockIsPromisedNoLonger) {
   const auto watchdog = Connect("web-1");
   WaitDeadline belief = Hold();
-  watchdog->Send({.operation = kAwaitLoss, .key = "jobs/a", .token = token_});
+  watchdog->Send(
+      {.operation = kAwaitLoss, .lock = {.key = "jobs/a"}, .token = token_});
   web_.reset();
   const WaitDeadline end = WaitDeadline::After(kPatience);
   for (WaitDeadline next = belief; !next.has_passed() && !end.has_passed();
@@ -218,7 +222,7 @@ TEST_F(RemoteTest, ClientsThatDoNotReadAreBoundedTogether) {
   Hold();
   for (int i = 0; i < 12; ++i) {
     ASSERT_EQ(Ask({.operation = kSetValue,
-                   .key = "jobs/a",
+                   .lock = {.key = "jobs/a"},
                    .token = token_,
                    .value = std::string(4000, 'v')})
                   .outcome,
@@ -230,7 +234,7 @@ TEST_F(RemoteTest, ClientsThatDoNotReadAreBoundedTogether) {
   for (const auto& client : greedy) {
     for (int i = 0; i < 300; ++i) {
       client->Send({.operation = kGet,
-                    .key = "jobs/a",
+                    .lock = {.key = "jobs/a"},
                     .with_events = true,
                     .is_local = true});
     }
@@ -249,7 +253,8 @@ TEST_F(RemoteTest, ForceWaitsForThePromise) {
   ASSERT_TRUE(member_->ReloadKeys().ok());
   const auto holder = std::exchange(web_, Connect("admin"));
   EXPECT_EQ(
-      Ask({.operation = kRevoke, .key = "jobs/a", .reason = "why"}).outcome,
+      Ask({.operation = kRevoke, .lock = {.key = "jobs/a"}, .reason = "why"})
+          .outcome,
       Outcome::kOk);
   ExpectFreeAfter(belief);
 }
@@ -272,7 +277,7 @@ TEST_F(RemoteTest, BadRulesLeaveTheOldOnes) {
   EXPECT_FALSE(member_->ReloadKeys().ok());
   EXPECT_THAT(member_->GetStatus()->problems,
               testing::Contains(HasSubstr(rules_)));
-  EXPECT_EQ(Ask({.operation = kAcquire, .key = "other"}).outcome,
+  EXPECT_EQ(Ask({.operation = kAcquire, .lock = {.key = "other"}}).outcome,
             Outcome::kInvalid);
   Hold();
 }

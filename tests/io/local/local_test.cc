@@ -59,11 +59,12 @@ CoordinatorOptions Agent(const std::string& path) {
 }
 
 LocalRequest AcquireOf(const std::string& key) {
-  return {.operation = LocalOperation::kAcquire, .key = key, .ttl = LongTtl()};
+  return {.operation = LocalOperation::kAcquire,
+          .lock = {.key = key, .ttl = LongTtl()}};
 }
 
 LocalRequest ReleaseOf(const std::string& key) {
-  return {.operation = LocalOperation::kRelease, .key = key};
+  return {.operation = LocalOperation::kRelease, .lock = {.key = key}};
 }
 
 // One agent, founder of its cluster.
@@ -111,7 +112,7 @@ class LocalTest : public testing::Test {
 TEST_F(LocalTest, TakesRenewsListsAndReleases) {
   const auto client = Connect();
   LocalRequest acquire = AcquireOf("key");
-  acquire.owner = "script";
+  acquire.lock.owner = "script";
   const LocalReply granted = Call(*client, acquire);
   ASSERT_EQ(granted.answer.outcome, Outcome::kOk);
   EXPECT_FALSE(granted.answer.token.IsNone());
@@ -124,10 +125,9 @@ TEST_F(LocalTest, TakesRenewsListsAndReleases) {
   EXPECT_EQ(list.answer.locks[0].holder_name, agent_->name());
   EXPECT_EQ(list.answer.locks[0].token, granted.answer.token);
 
-  EXPECT_EQ(Call(*client, {.operation = LocalOperation::kRenew,
-                           .key = "key",
-                           .owner = "script",
-                           .ttl = LongTtl()})
+  EXPECT_EQ(Call(*client,
+                 {.operation = LocalOperation::kRenew,
+                  .lock = {.key = "key", .ttl = LongTtl(), .owner = "script"}})
                 .answer.outcome,
             Outcome::kOk);
   LocalRequest release = ReleaseOf("key");
@@ -139,12 +139,12 @@ TEST_F(LocalTest, TakesRenewsListsAndReleases) {
 TEST_F(LocalTest, ALockWithASecretIsReleasedOnlyWithIt) {
   const auto client = Connect();
   LocalRequest acquire = AcquireOf("key");
-  acquire.owner = "db1";
+  acquire.lock.owner = "db1";
   acquire.secret = 7;
   LocalRequest by_token = ReleaseOf("key");
   by_token.token = Call(*client, acquire).answer.token;
   LocalRequest by_owner = ReleaseOf("key");
-  by_owner.owner = "db1";
+  by_owner.lock.owner = "db1";
   for (LocalRequest release : {by_token, by_owner}) {
     EXPECT_EQ(Call(*client, release).answer.outcome, Outcome::kNotHeld);
     release.secret = 8;
@@ -157,10 +157,10 @@ TEST_F(LocalTest, ALockWithASecretIsReleasedOnlyWithIt) {
 TEST_F(LocalTest, AnotherOwnerIsRefusedAndToldWhy) {
   const auto client = Connect();
   LocalRequest acquire = AcquireOf("key");
-  acquire.owner = "mine";
+  acquire.lock.owner = "mine";
   ASSERT_EQ(Call(*client, acquire).answer.outcome, Outcome::kOk);
   LocalRequest release = ReleaseOf("key");
-  release.owner = "yours";
+  release.lock.owner = "yours";
   const LocalReply refused = Call(*client, release);
   EXPECT_EQ(refused.answer.outcome, Outcome::kNotHeld);
   EXPECT_TRUE(absl::StrContains(refused.answer.text, "mine"))
@@ -187,7 +187,7 @@ TEST_F(LocalTest, TheAgentKeepsALockUnlessToldToReleaseItOnDisconnect) {
   }
   const auto client = Connect();
   LocalRequest acquire = AcquireOf("freed");
-  acquire.wait = LongWait();
+  acquire.lock.wait = LongWait();
   EXPECT_EQ(Call(*client, acquire).answer.outcome, Outcome::kOk);
   EXPECT_EQ(Call(*client, AcquireOf("kept")).answer.outcome, Outcome::kHeld);
 }
@@ -198,8 +198,9 @@ TEST_F(LocalTest, ALockThatIsKeptOutlivesItsConnection) {
     LocalRequest acquire = AcquireOf("key");
     acquire.release_on_disconnect = true;
     const FencingToken token = Call(*client, acquire).answer.token;
-    const LocalRequest keep = {
-        .operation = LocalOperation::kKeep, .key = "key", .token = token};
+    const LocalRequest keep = {.operation = LocalOperation::kKeep,
+                               .lock = {.key = "key"},
+                               .token = token};
     EXPECT_EQ(Call(*Connect(), keep).answer.outcome, Outcome::kNotHeld)
         << "it hangs on another connection";
     EXPECT_EQ(Call(*client, keep).answer.outcome, Outcome::kOk);
@@ -212,20 +213,21 @@ TEST_F(LocalTest, ALockThatIsKeptIsRenewedNoMore) {
   {
     const auto client = Connect();
     LocalRequest acquire = AcquireOf("key");
-    acquire.ttl = absl::Milliseconds(200);
+    acquire.lock.ttl = absl::Milliseconds(200);
     acquire.release_on_disconnect = true;
     acquire.keep_renewed = true;
     const FencingToken token = Call(*client, acquire).answer.token;
     for (const LocalOperation operation :
          {LocalOperation::kCheck, LocalOperation::kKeep}) {
       EXPECT_EQ(
-          Call(*client, {.operation = operation, .key = "key", .token = token})
+          Call(*client,
+               {.operation = operation, .lock = {.key = "key"}, .token = token})
               .answer.outcome,
           Outcome::kOk);
     }
   }
   LocalRequest acquire = AcquireOf("key");
-  acquire.wait = LongWait();
+  acquire.lock.wait = LongWait();
   EXPECT_EQ(Call(*Connect(), acquire).answer.outcome, Outcome::kOk);
 }
 
@@ -263,12 +265,13 @@ TEST_F(LocalTest, WhatCannotBeIsRefusedInWordsAndEndsNoConnection) {
     return answer.text;
   };
   LocalRequest request = AcquireOf("key");
-  request.demand = {.permits = 2, .takes = 3};
+  request.lock.demand = {.permits = 2, .takes = 3};
   EXPECT_TRUE(absl::StrContains(refusal(request), "takes 3 of 2 permits"));
-  request.demand = {.mode = static_cast<LockMode>(77)};
+  request.lock.demand = {.mode = static_cast<LockMode>(77)};
   EXPECT_TRUE(absl::StrContains(refusal(request), "no such mode"));
   request = AcquireOf("key");
-  for (uint64_t i = 1; i <= 17; ++i) request.holding.push_back(FencingToken(i));
+  for (uint64_t i = 1; i <= 17; ++i)
+    request.lock.holding.push_back(FencingToken(i));
   EXPECT_TRUE(absl::StrContains(refusal(request), "16 are the most"));
   request = {.operation = LocalOperation::kListLocks};
   request.list.prefix = std::string(1025, 'p');
@@ -279,7 +282,7 @@ TEST_F(LocalTest, WhatCannotBeIsRefusedInWordsAndEndsNoConnection) {
 TEST_F(LocalTest, AnOwnerThatIsTooLongIsRefusedInWords) {
   const auto client = Connect();
   LocalRequest release = ReleaseOf("key");
-  release.owner = std::string(4030, 'x');
+  release.lock.owner = std::string(4030, 'x');
   EXPECT_EQ(Call(*client, release).answer.outcome, Outcome::kNotHeld);
 }
 
@@ -287,19 +290,19 @@ TEST_F(LocalTest, AnOwnerThatIsTooLongIsRefusedInWords) {
 TEST_F(LocalTest, ALockWhoseGrantIsNotReadIsNotRenewed) {
   const auto unread = Connect();
   LocalRequest acquire = AcquireOf("key");
-  acquire.ttl = absl::Milliseconds(200);
+  acquire.lock.ttl = absl::Milliseconds(200);
   acquire.release_on_disconnect = true;
   acquire.keep_renewed = true;
   unread->Send(acquire);
   ASSERT_TRUE(unread->Flush().ok());
   const auto next = Connect();
-  acquire.wait = LongWait();
+  acquire.lock.wait = LongWait();
   EXPECT_EQ(Call(*next, acquire).answer.outcome, Outcome::kOk);
   const absl::StatusOr<LocalReply> late = unread->Receive(LongWait());
   ASSERT_TRUE(late.ok()) << late.status();
   EXPECT_EQ(late->answer.outcome, Outcome::kOk);
   EXPECT_EQ(Call(*unread, {.operation = LocalOperation::kCheck,
-                           .key = "key",
+                           .lock = {.key = "key"},
                            .token = late->answer.token})
                 .answer.outcome,
             Outcome::kNotHeld);
@@ -309,15 +312,16 @@ TEST_F(LocalTest, ALockIsRenewedOnceItsProgramNamesTheToken) {
   const auto holder = Connect();
   const auto next = Connect();
   LocalRequest acquire = AcquireOf("key");
-  acquire.ttl = absl::Milliseconds(200);
+  acquire.lock.ttl = absl::Milliseconds(200);
   acquire.release_on_disconnect = true;
   acquire.keep_renewed = true;
   const FencingToken token = Call(*holder, acquire).answer.token;
-  const LocalRequest check = {
-      .operation = LocalOperation::kCheck, .key = "key", .token = token};
+  const LocalRequest check = {.operation = LocalOperation::kCheck,
+                              .lock = {.key = "key"},
+                              .token = token};
   ASSERT_EQ(Call(*holder, check).answer.outcome, Outcome::kOk);
   // For several leases.
-  acquire.wait = absl::Milliseconds(900);
+  acquire.lock.wait = absl::Milliseconds(900);
   EXPECT_EQ(Call(*next, acquire).answer.outcome, Outcome::kTimedOut);
   EXPECT_EQ(Call(*holder, check).answer.outcome, Outcome::kOk);
 }
@@ -325,15 +329,16 @@ TEST_F(LocalTest, ALockIsRenewedOnceItsProgramNamesTheToken) {
 TEST_F(LocalTest, SaysForHowLongALockMayBeBelievedIn) {
   const auto client = Connect();
   const FencingToken token = Call(*client, AcquireOf("key")).answer.token;
-  LocalRequest check = {
-      .operation = LocalOperation::kCheck, .key = "key", .token = token};
+  LocalRequest check = {.operation = LocalOperation::kCheck,
+                        .lock = {.key = "key"},
+                        .token = token};
   const LocalReply reply = Call(*Connect(), check);
   EXPECT_EQ(reply.answer.outcome, Outcome::kOk);
   EXPECT_GT(reply.belief, absl::ZeroDuration());
   EXPECT_LT(reply.belief, LeaseOptions().session_ttl);
-  check.key = "another";
+  check.lock.key = "another";
   EXPECT_EQ(Call(*client, check).answer.outcome, Outcome::kNotHeld);
-  check.key = "key";
+  check.lock.key = "key";
   check.token = FencingToken(check.token.number() + 1);
   EXPECT_EQ(Call(*client, check).answer.outcome, Outcome::kNotHeld);
 }
@@ -342,8 +347,9 @@ TEST_F(LocalTest, TellsThoseWhoWaitForItThatALockIsLost) {
   const auto holder = Connect();
   const auto watcher = Connect();
   const FencingToken token = Call(*holder, AcquireOf("key")).answer.token;
-  LocalRequest await = {
-      .operation = LocalOperation::kAwaitLoss, .key = "key", .token = token};
+  LocalRequest await = {.operation = LocalOperation::kAwaitLoss,
+                        .lock = {.key = "key"},
+                        .token = token};
   {
     const auto gone = Connect();
     gone->Send(await);
@@ -380,7 +386,7 @@ TEST_F(LocalTest, AWaiterThatDisconnectsLeavesTheQueue) {
   {
     const auto waiter = Connect();
     LocalRequest acquire = AcquireOf("key");
-    acquire.wait = LongWait();
+    acquire.lock.wait = LongWait();
     waiter->Send(acquire);
     ASSERT_TRUE(waiter->Flush().ok());
     while (waiters() != 1) ASSERT_LT(absl::Now(), deadline);
@@ -393,7 +399,7 @@ TEST_F(LocalTest, WithdrawsAWaiter) {
   ASSERT_EQ(Call(*holder, AcquireOf("key")).answer.outcome, Outcome::kOk);
   const auto client = Connect();
   LocalRequest acquire = AcquireOf("key");
-  acquire.wait = LongWait();
+  acquire.lock.wait = LongWait();
   const uint64_t id = client->Send(acquire);
   EXPECT_EQ(
       Call(*client, {.operation = LocalOperation::kWithdraw, .withdrawn = id})
@@ -448,7 +454,7 @@ TEST_F(LocalTest, SaysWhenARequestBreaksALimit) {
   EXPECT_EQ(Call(*client, AcquireOf(std::string(1025, 'x'))).answer.outcome,
             Outcome::kInvalid);
   LocalRequest acquire = AcquireOf("key");
-  acquire.ttl = absl::InfiniteDuration();
+  acquire.lock.ttl = absl::InfiniteDuration();
   EXPECT_EQ(Call(*client, acquire).answer.outcome, Outcome::kInvalid);
 }
 
@@ -649,11 +655,11 @@ TEST(LocalServerTest, WhoWaitsForThousandsLeavesRoomForOthers) {
       LocalClient::Connect(path).value();
   for (int i = 0; i < 100; ++i) {
     LocalRequest acquire = AcquireOf("key");
-    acquire.wait = LongWait();
+    acquire.lock.wait = LongWait();
     greedy->Send(acquire);
   }
   LocalRequest last = AcquireOf("key");
-  last.wait = LongWait();
+  last.lock.wait = LongWait();
   EXPECT_EQ(greedy->Call(last, LongWait())->answer.outcome, Outcome::kBusy);
   const std::unique_ptr<LocalClient> other = LocalClient::Connect(path).value();
   EXPECT_EQ(other->Call(AcquireOf("other"), LongWait())->answer.outcome,
@@ -779,14 +785,14 @@ TEST(LocalProtocolTest, RequestsSurviveTheTrip) {
   const LocalRequest request = {
       .id = 1,
       .operation = LocalOperation::kAcquire,
-      .key = std::string("k\0y", 3),
-      .owner = "owner",
+      .lock = {.key = std::string("k\0y", 3),
+               .ttl = absl::Seconds(3),
+               .wait = absl::Seconds(4),
+               .owner = "owner",
+               .releases_itself = true},
       .token = FencingToken(789),
-      .ttl = absl::Seconds(3),
-      .wait = absl::Seconds(4),
       .release_on_disconnect = true,
       .keep_renewed = true,
-      .releases_itself = true,
       .withdrawn = 5,
       .list = {.prefix = "p", .after = "a", .limit = 6},
       .is_local = true};
@@ -795,14 +801,14 @@ TEST(LocalProtocolTest, RequestsSurviveTheTrip) {
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_EQ(read->id, request.id);
   EXPECT_EQ(read->operation, request.operation);
-  EXPECT_EQ(read->key, request.key);
-  EXPECT_EQ(read->owner, request.owner);
+  EXPECT_EQ(read->lock.key, request.lock.key);
+  EXPECT_EQ(read->lock.owner, request.lock.owner);
   EXPECT_EQ(read->token, request.token);
-  EXPECT_EQ(read->ttl, request.ttl);
-  EXPECT_EQ(read->wait, request.wait);
+  EXPECT_EQ(read->lock.ttl, request.lock.ttl);
+  EXPECT_EQ(read->lock.wait, request.lock.wait);
   EXPECT_EQ(read->release_on_disconnect, request.release_on_disconnect);
   EXPECT_EQ(read->keep_renewed, request.keep_renewed);
-  EXPECT_EQ(read->releases_itself, request.releases_itself);
+  EXPECT_EQ(read->lock.releases_itself, request.lock.releases_itself);
   EXPECT_EQ(read->withdrawn, request.withdrawn);
   EXPECT_EQ(read->list.prefix, request.list.prefix);
   EXPECT_EQ(read->list.after, request.list.after);

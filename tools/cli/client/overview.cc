@@ -162,7 +162,7 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
   }
   if (!key.empty()) {
     if (auto reply = Ask({.operation = kGet,
-                          .key = key,
+                          .lock = {.key = key},
                           .with_events = true,
                           .is_local = is_local},
                          view)) {
@@ -178,8 +178,9 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
 // Looks back over more and more entries, until there are enough events, or the
 // leader does not have them.
 void OverviewReader::ReadEvents(const std::string& prefix, Overview& view) {
-  LocalRequest watch = {
-      .operation = LocalOperation::kWatch, .key = prefix, .is_prefix = true};
+  LocalRequest watch = {.operation = LocalOperation::kWatch,
+                        .lock = {.key = prefix},
+                        .is_prefix = true};
   std::optional<LocalReply> reply = Ask(watch, view);
   if (!reply.has_value()) return;
   watch.from = reply->answer.news.next;

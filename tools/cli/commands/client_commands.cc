@@ -208,7 +208,7 @@ std::string UnheldInWords(const std::vector<LockInfo>& locks) {
 // All pages of the queue of a key, with who holds it.
 Asked AskForWaiters(const ClientOptions& options, const std::string& key) {
   LocalRequest request = {.operation = LocalOperation::kListWaiters,
-                          .key = key};
+                          .lock = {.key = key}};
   std::vector<WaiterInfo> waiters;
   while (true) {
     Asked page = AskOrRefuse(options, request, "waiters");

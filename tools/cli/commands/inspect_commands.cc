@@ -99,7 +99,7 @@ Asked Get(const ClientOptions& options, const std::string& key,
           GetOptions how) {
   return AskOrRefuse(options,
                      {.operation = LocalOperation::kGet,
-                      .key = key,
+                      .lock = {.key = key},
                       .with_events = how.with_events,
                       .is_local = how.local},
                      absl::StrCat("not read ", Escape(key)));
@@ -194,13 +194,12 @@ ExitCode Follow(
   auto client = ConnectToAgent(options, WaitDeadline::After(options.timeout));
   if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
   LocalRequest request = {.operation = LocalOperation::kWatch,
-                          .key = arguments.key,
-                          .wait = WatchRound(),
+                          .lock = {.key = arguments.key, .wait = WatchRound()},
                           .is_prefix = arguments.prefix};
   bool is_waiting = false;
   while (true) {
     const absl::StatusOr<LocalReply> reply =
-        (*client)->Call(request, request.wait + options.timeout);
+        (*client)->Call(request, request.lock.wait + options.timeout);
     if (!reply.ok()) {
       if (ReconnectIfRenewed(options, *client)) continue;
       return Refuse(options, doing,

@@ -84,29 +84,6 @@ void SayWhatReleasesIt(const ClientOptions& options,
   std::fputs(command.c_str(), stderr);
 }
 
-Demand DemandOf(const LockArguments& arguments) {
-  if (arguments.permits == 0) return {.mode = arguments.mode};
-  return {.permits = arguments.permits, .takes = arguments.takes};
-}
-
-std::vector<KeyDemand> OtherKeysOf(const LockArguments& arguments) {
-  std::vector<KeyDemand> also;
-  for (const std::string& key : arguments.also) also.push_back({key});
-  for (const std::string& key : arguments.also_shared) {
-    also.push_back({key, {.mode = LockMode::kShared}});
-  }
-  return also;
-}
-
-// REQUIRES: they are tokens.
-std::vector<FencingToken> TokensOf(const std::vector<std::string>& texts) {
-  std::vector<FencingToken> tokens;
-  for (const std::string& text : texts) {
-    tokens.push_back(FencingToken::Parse(text).value());
-  }
-  return tokens;
-}
-
 // Takes back an acquire that nobody waits for any more. Its answer, which may
 // yet be the grant, or why there is none: then the lock is not taken either,
 // since it hangs on the connection.
@@ -133,7 +110,7 @@ Answer Keep(LocalClient& client, const LockArguments& arguments,
             const FencingToken& token, const WaitDeadline& deadline) {
   const absl::StatusOr<LocalReply> reply =
       client.Call({.operation = LocalOperation::kKeep,
-                   .key = arguments.key,
+                   .lock = {.key = arguments.key},
                    .token = token},
                   deadline.left());
   if (reply.ok()) return reply->answer;
@@ -141,7 +118,7 @@ Answer Keep(LocalClient& client, const LockArguments& arguments,
   // the connection ends. It finds the release behind that request.
   const absl::StatusOr<LocalReply> released =
       client.Call({.operation = LocalOperation::kRelease,
-                   .key = arguments.key,
+                   .lock = {.key = arguments.key},
                    .token = token},
                   GiveBackTimeout());
   return {.outcome = Outcome::kUnavailable,
@@ -260,7 +237,7 @@ absl::Status WriteDone(const ClientOptions& options, absl::string_view done,
 
 static Answer AskForLock(const ClientOptions& options, LocalClient& client,
                          LocalRequest request, const WaitDeadline& deadline) {
-  const absl::Duration wait = request.wait;
+  const absl::Duration wait = request.lock.wait;
   const uint64_t id = client.Send(std::move(request));
   const absl::Status flushed = client.Flush(deadline.left());
   if (!flushed.ok()) return NoAnswer(flushed);
@@ -289,24 +266,28 @@ Answer TakeLock(const ClientOptions& options,
     if (answer.outcome != Outcome::kUnavailable ||
         !ReconnectIfRenewed(options, client))
       return answer;
-    request.wait = std::clamp(deadline.left() - options.timeout,
-                              absl::ZeroDuration(), request.wait);
+    request.lock.wait = std::clamp(deadline.left() - options.timeout,
+                                   absl::ZeroDuration(), request.lock.wait);
   }
 }
 
 LocalRequest HoldRequest(const LockArguments& arguments) {
+  AcquireRequest lock = arguments;
+  if (lock.owner.empty()) lock.owner = Environment("CACHALOT_OWNER");
+  if (lock.demand.permits != 0) lock.demand.takes = arguments.takes;
+  for (const std::string& text : arguments.typed_holding) {
+    lock.holding.push_back(FencingToken::Parse(text).value());
+  }
+  for (const std::string& key : arguments.also_exclusive) {
+    lock.also.push_back({key});
+  }
+  for (const std::string& key : arguments.also_shared) {
+    lock.also.push_back({key, {.mode = LockMode::kShared}});
+  }
   return {.operation = LocalOperation::kAcquire,
-          .key = arguments.key,
-          .owner = arguments.owner.empty() ? Environment("CACHALOT_OWNER")
-                                           : arguments.owner,
-          .ttl = arguments.ttl,
-          .wait = arguments.wait,
+          .lock = std::move(lock),
           .release_on_disconnect = true,
-          .keep_renewed = true,
-          .demand = DemandOf(arguments),
-          .holding = TokensOf(arguments.holding),
-          .also = OtherKeysOf(arguments),
-          .delay = arguments.delay};
+          .keep_renewed = true};
 }
 
 ExitCode RefuseHold(const ClientOptions& options,
@@ -357,7 +338,7 @@ ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
   if (!written.ok()) {
     // Waited for, so that the next who tries finds it free.
     static_cast<void>((*client)->Call({.operation = LocalOperation::kRelease,
-                                       .key = arguments.key,
+                                       .lock = {.key = arguments.key},
                                        .token = answer.token},
                                       GiveBackTimeout()));
     Complain(absl::StrCat(doing, ": ", written.message(),
@@ -380,10 +361,10 @@ ExitCode Renew(const ClientOptions& options, const LockArguments& arguments) {
   const Asked asked =
       AskOrRefuse(options,
                   {.operation = LocalOperation::kRenew,
-                   .key = arguments.key,
-                   .owner = proof->owner,
-                   .token = proof->token,
-                   .ttl = arguments.ttl},
+                   .lock = {.key = arguments.key,
+                            .ttl = arguments.ttl,
+                            .owner = proof->owner},
+                   .token = proof->token},
                   absl::StrCat("not renewed ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(
@@ -398,8 +379,7 @@ ExitCode Release(const ClientOptions& options, const LockArguments& arguments) {
   const Asked asked =
       AskOrRefuse(options,
                   {.operation = LocalOperation::kRelease,
-                   .key = arguments.key,
-                   .owner = proof->owner,
+                   .lock = {.key = arguments.key, .owner = proof->owner},
                    .token = proof->token,
                    .member = arguments.heir,
                    .secret = secret},
@@ -423,8 +403,7 @@ ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
   const Asked asked =
       AskOrRefuse(options,
                   {.operation = LocalOperation::kSetValue,
-                   .key = arguments.key,
-                   .owner = proof->owner,
+                   .lock = {.key = arguments.key, .owner = proof->owner},
                    .token = proof->token,
                    .value = value,
                    .stays = stays},
@@ -440,7 +419,7 @@ ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
   const Asked asked =
       AskOrRefuse(options,
                   {.operation = LocalOperation::kVerify,
-                   .key = arguments.key,
+                   .lock = {.key = arguments.key},
                    .token = *token},
                   absl::StrCat("not verified ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
@@ -450,7 +429,7 @@ ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
 ExitCode Revoke(const ClientOptions& options,
                 const RevokeArguments& arguments) {
   LocalRequest request = {.operation = LocalOperation::kRevoke,
-                          .key = arguments.key,
+                          .lock = {.key = arguments.key},
                           .reason = arguments.reason};
   if (!arguments.token.empty()) {
     const std::optional<FencingToken> token =

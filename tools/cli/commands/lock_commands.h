@@ -25,23 +25,19 @@ namespace cachalot::tools {
 // Has the LocalRequest::secret of its lock in the environment of a job.
 inline constexpr char kJobSecretVariable[] = "CACHALOT_JOB_SECRET";
 
-struct LockArguments {
-  std::string key;
-  absl::Duration ttl = absl::Seconds(30);
-  absl::Duration wait;  // zero: try
-  std::string owner;    // empty: $CACHALOT_OWNER
-  LockMode mode = LockMode::kExclusive;
-  uint16_t permits = 0;  // 0: no semaphore
-  uint16_t takes = 1;    // of `permits`
-  // Tokens of what the caller has and keeps while it waits.
-  std::vector<std::string> holding;
+// The request as the flags give it, and what HoldRequest() has yet to convert.
+struct LockArguments : AcquireRequest {
+  LockArguments() { ttl = absl::Seconds(30); }
+  LockArguments(absl::Duration default_ttl, absl::Duration default_wait)
+      : AcquireRequest{.ttl = default_ttl, .wait = default_wait} {}
+
+  uint16_t takes = 1;  // of demand.permits
+  std::vector<std::string> typed_holding;
+  std::vector<std::string> also_exclusive;
+  std::vector<std::string> also_shared;
   std::string token;         // of renew and release; empty: see Renew()
   bool print_token = false;  // on success print the token and nothing else
-  // More keys, to be granted with `key`: for this caller alone, and shared.
-  std::vector<std::string> also;
-  std::vector<std::string> also_shared;
-  absl::Duration delay;
-  std::string heir;  // of release
+  std::string heir;          // of release
 };
 
 struct RevokeArguments {

@@ -72,8 +72,8 @@ absl::StatusOr<KeptValues> ReadStayingValues(const ClientOptions& options) {
   std::map<uint64_t, std::string> asked;
   for (auto next = keys->begin(); next != keys->end() || !asked.empty();) {
     for (; next != keys->end() && asked.size() < kValuesAtATime; ++next) {
-      asked[client.Send({.operation = LocalOperation::kGet, .key = *next})] =
-          *next;
+      asked[client.Send(
+          {.operation = LocalOperation::kGet, .lock = {.key = *next}})] = *next;
     }
     if (absl::Status sent = client.Flush(options.timeout); !sent.ok())
       return sent;
@@ -113,9 +113,10 @@ ExitCode SaveSnapshot(const ClientOptions& options,
   const Asked lock = AskOrRefuse(
       options,
       {.operation = LocalOperation::kAcquire,
-       .key = absl::StrCat("cachalot snapshot ",
-                           status.reply->status->id.ToString(), " ", getpid()),
-       .ttl = absl::Seconds(1),
+       .lock = {.key = absl::StrCat("cachalot snapshot ",
+                                    status.reply->status->id.ToString(), " ",
+                                    getpid()),
+                .ttl = absl::Seconds(1)},
        .release_on_disconnect = true},
       "no snapshot");
   if (!lock.reply.has_value()) return lock.exit_code;

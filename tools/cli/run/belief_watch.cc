@@ -28,7 +28,7 @@ absl::Duration Cautious(absl::Duration belief) {
 
 LocalRequest Question(LocalOperation operation, const std::string& key,
                       FencingToken token) {
-  return {.operation = operation, .key = key, .token = token};
+  return {.operation = operation, .lock = {.key = key}, .token = token};
 }
 
 BeliefLine Listen(std::unique_ptr<LocalClient> client, const std::string& key,

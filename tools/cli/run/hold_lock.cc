@@ -109,7 +109,7 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
     return RefuseHold(options, arguments, answer);
   }
   const LocalRequest release = {.operation = LocalOperation::kRelease,
-                                .key = arguments.key,
+                                .lock = {.key = arguments.key},
                                 .token = answer.token};
   const absl::StatusOr<std::unique_ptr<BeliefWatch>> belief =
       StartBeliefWatch(options, arguments.key, answer.token);

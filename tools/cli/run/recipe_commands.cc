@@ -39,7 +39,7 @@ ExitCode Write(const ClientOptions& options, const std::string& key,
                FencingToken token, std::string value, bool stays) {
   return AskOrRefuse(options,
                      {.operation = LocalOperation::kSetValue,
-                      .key = key,
+                      .lock = {.key = key},
                       .token = token,
                       .value = std::move(value),
                       .stays = stays},
@@ -157,7 +157,8 @@ ExitCode ObserveElection(const ClientOptions& options,
   std::optional<Leadership> told;
   const auto look = [&](const LockEvents&) -> std::optional<ExitCode> {
     const Asked asked = AskOrRefuse(
-        options, {.operation = LocalOperation::kGet, .key = key}, "not read");
+        options, {.operation = LocalOperation::kGet, .lock = {.key = key}},
+        "not read");
     if (!asked.reply.has_value()) return std::nullopt;  // in the next round
     const Leadership now = Leadership::Of(LockState::From(asked.reply->answer));
     if (std::exchange(told, now) == now) return std::nullopt;
@@ -196,7 +197,7 @@ int Cron(const ClientOptions& options, RunArguments run,
         ExitCode code =
             AskOrRefuse(options,
                         {.operation = LocalOperation::kVerify,
-                         .key = run.lock.key,
+                         .lock = {.key = run.lock.key},
                          .token = grant.token},
                         absl::StrCat("not verified ", Escape(run.lock.key)))
                 .exit_code;

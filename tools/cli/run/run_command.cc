@@ -311,7 +311,7 @@ Watchdog::Options Command::WatchdogOptions() const {
           .grace = arguments_.grace,
           .client = &client_,
           .release = {.operation = LocalOperation::kRelease,
-                      .key = arguments_.lock.key,
+                      .lock = {.key = arguments_.lock.key},
                       .token = grant_.token,
                       .secret = secret_},
           .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration()};
@@ -469,7 +469,7 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   }
   LocalRequest request = HoldRequest(lock);
   // Given back when the command has ended, unless nothing ends it.
-  request.releases_itself = arguments.on_lost != OnLost::kWarn;
+  request.lock.releases_itself = arguments.on_lost != OnLost::kWarn;
   uint64_t secret = 0;
   CHECK(getentropy(&secret, sizeof secret) == 0) << errno;
   request.secret = secret;

@@ -14,7 +14,8 @@ namespace cachalot::tools {
 
 // `cachalot run KEY -- COMMAND`: runs a command while it holds a lock.
 struct RunArguments {
-  LockArguments lock = {.ttl = absl::Seconds(15), .wait = absl::Seconds(30)};
+  LockArguments lock = {/*default_ttl=*/absl::Seconds(15),
+                        /*default_wait=*/absl::Seconds(30)};
   OnLost on_lost = OnLost::kTerminate;
   Leftovers leftovers = Leftovers::kWait;
   absl::Duration grace = absl::Seconds(5);

@@ -83,7 +83,7 @@ void Watchdog::Turn() {
   }
   if (state_->has_killed || HasPassed(kill_at_)) Kill();
   if (HasPassed(over_at_) && !state_->is_over) {
-    const std::string key = Escape(options_.release.key);
+    const std::string key = Escape(options_.release.lock.key);
     SayAtOnce(state_->has_killed
                   ? absl::StrCat("SIGKILL has not ended all processes under ",
                                  key, "; they may belong to another user")
@@ -222,7 +222,7 @@ void Watchdog::Finish() {
     if (is_late &&
         (!released.ok() || released->answer.outcome == Outcome::kNotHeld)) {
       state_->is_lost = true;
-      SayAtOnce(absl::StrCat(Escape(options_.release.key),
+      SayAtOnce(absl::StrCat(Escape(options_.release.lock.key),
                              " was lost before the command ended"));
     }
   }
@@ -253,11 +253,12 @@ void Watchdog::SayLost(absl::string_view action) const {
       loss.has_value() ? loss : belief_->revocation();
   const bool is_gone = loss.has_value() || (!cause.has_value() &&
                                             TimeLeft() <= absl::ZeroDuration());
-  SayAtOnce(absl::StrCat(
-      is_gone ? "lost " : "about to lose ", Escape(options_.release.key), ": ",
-      cause.has_value() ? Escape(cause->text)
-                        : "no agent has confirmed the lock for too long",
-      "; ", action));
+  SayAtOnce(absl::StrCat(is_gone ? "lost " : "about to lose ",
+                         Escape(options_.release.lock.key), ": ",
+                         cause.has_value()
+                             ? Escape(cause->text)
+                             : "no agent has confirmed the lock for too long",
+                         "; ", action));
 }
 
 }  // namespace cachalot::tools
