@@ -2,6 +2,7 @@ load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
     name = "tests",
+    helpers = ["part_test.h"],
     deps = [
         "//engine/base:random",
         "//engine/birth",

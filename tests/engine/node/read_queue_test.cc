@@ -1,0 +1,39 @@
+#include "engine/node/read_queue.h"
+
+#include "engine/record/fingerprint.h"
+#include "gtest/gtest.h"
+#include "tests/engine/node/part_test.h"
+
+namespace cachalot {
+namespace {
+
+class ReadQueueTest : public PartTest {
+ protected:
+  ReadQueue queue_;
+};
+
+TEST_F(ReadQueueTest, AnswersARepeatedReadOnceAndOnlyWhenConfirmed) {
+  Lead();
+  queue_.AddRead(core_, kOther, {.number = 5, .what = ListMembersRequest()});
+  queue_.AddRead(core_, kOther, {.number = 5, .what = ListMembersRequest()});
+  queue_.AnswerReads(core_);
+  EXPECT_TRUE(TakeSent<Replies>().empty());
+  Commit();
+  queue_.AnswerReads(core_);
+  const std::vector<Replies> sent = TakeSent<Replies>();
+  ASSERT_EQ(sent.size(), 1);
+  EXPECT_EQ(sent[0].reads.at(0).number, 5);
+  EXPECT_EQ(queue_.size(), 0);
+}
+
+TEST_F(ReadQueueTest, TheFingerprintCoversAWaitingRead) {
+  Lead();
+  ReadQueue other;
+  queue_.AddRead(core_, kOther, {.what = GetRequest{.key = "a"}});
+  other.AddRead(core_, kOther, {.what = GetRequest{.key = "b"}});
+  EXPECT_NE(FingerprintOf(queue_), FingerprintOf(other));
+  EXPECT_EQ(FingerprintOf(queue_), FingerprintOf(ReadQueue(queue_)));
+}
+
+}  // namespace
+}  // namespace cachalot
