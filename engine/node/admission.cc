@@ -7,7 +7,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/time/time.h"
-#include "engine/node/sender.h"
 #include "engine/wire/outbox.h"
 
 namespace cachalot {

@@ -10,7 +10,6 @@
 #include "engine/base/random.h"
 #include "engine/membership/membership.h"
 #include "engine/node/roster.h"
-#include "engine/node/sender.h"
 #include "engine/types/limits.h"
 #include "engine/types/options.h"
 #include "engine/wire/codec.h"

@@ -6,7 +6,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
-#include "engine/node/sender.h"
 
 namespace cachalot {
 namespace {

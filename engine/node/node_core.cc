@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/node/sender.h"
-
 namespace cachalot {
 
 NodeCore::NodeCore(NodeOptions given, const Now& start, const Identity& self)

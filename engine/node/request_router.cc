@@ -9,7 +9,6 @@
 
 #include "absl/time/time.h"
 #include "absl/types/span.h"
-#include "engine/node/sender.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 

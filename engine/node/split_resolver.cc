@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/overloaded.h"
-#include "engine/node/sender.h"
 #include "engine/types/limits.h"
 #include "engine/wire/outbox.h"
 
