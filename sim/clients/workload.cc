@@ -147,6 +147,12 @@ void Workload::Handle(World& world, const Slot& slot) {
   });
 }
 
+void Workload::Handle(World& world, const Write& write) {
+  const auto [host, process] = write.process;
+  if (!IsGone(host, process) && !world.IsPaused(host))
+    world.Submit(host, write.request);
+}
+
 // Whether the client acts in this slot, if it can.
 bool Workload::Decides(Client& client) {
   switch (client.state) {
@@ -335,6 +341,13 @@ void Workload::RenewOrRelease(World& world, const ClientKey& key,
         SetValueRequest{held.key, held.token,
                         erases ? "" : absl::StrCat("v", history_.size()),
                         client.chance.Happens(Rate::Percent(70))});
+    RealInstant at = world.now();
+    for (uint64_t i = 0; i < options_.more_writes; ++i) {
+      at = at + client.chance.Between(absl::ZeroDuration(), SlotLength());
+      agenda_.Add(at, Write{{key.first, resources_.process(key.first)},
+                            {held.key, held.token,
+                             absl::StrCat("v", history_.size(), ".", i)}});
+    }
   }
   Operation operation = {
       .kind = OperationKind::kRenew, .key = held.lock, .token = held.token};

@@ -52,6 +52,9 @@ struct WorkloadOptions {
   // How often clients use each of these: several keys, a delay, the cache, a
   // value, a hand-over, a watch.
   Rate extras = Rate::Never();
+  // A holder that writes a value writes so many more, milliseconds apart, so
+  // that one write can overtake another.
+  uint64_t more_writes = 0;
   // Clients name themselves, and sometimes disagree on the number of permits.
   bool has_features = false;
   ResourceOptions resources;
@@ -154,8 +157,13 @@ class Workload : public Watcher {
     uint64_t process;
     RequestId withdrawn;
   };
+  struct Write {
+    Slot process;
+    SetValueRequest request;
+  };
 
   // What clients do.
+  void Handle(World& world, const Write& write);
   void Handle(World& world, const Slot& slot);
   void Handle(World& world, const Due& due);
   bool Decides(Client& client);
@@ -196,7 +204,7 @@ class Workload : public Watcher {
   WorkloadOptions options_;
   ChoiceSource* choices_;
   bool is_stopped_ = false;
-  Agenda<std::variant<Slot, Due>> agenda_;
+  Agenda<std::variant<Slot, Due, Write>> agenda_;
   Resources resources_;
   std::map<ClientKey, Client> clients_;
   std::map<HostId, Seen> seen_;

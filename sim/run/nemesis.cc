@@ -89,6 +89,21 @@ Nemesis::Nemesis(NemesisOptions options, ChoiceSource* choices,
   if (options_.disaster.has_value()) {
     agenda_.Add(begin + *options_.disaster, FaultDue{Fault::kDisaster});
   }
+  if (options_.split.has_value()) {
+    agenda_.Add(begin + *options_.split, Mend{Fault::kSplit, 0});
+  }
+}
+
+void Nemesis::Prepare(World& world) {
+  if (!options_.split.has_value()) return;
+  world.fault_counts().AddAttempted(Fault::kSplit);
+  world.fault_counts().AddApplied(Fault::kSplit);
+  for (const HostId a : world.hosts()) {
+    for (const HostId b : world.hosts()) {
+      if (a.value() % kSplitGroups == b.value() % kSplitGroups) continue;
+      world.network().Cut(HostAddress(a), HostAddress(b));
+    }
+  }
 }
 
 void Nemesis::RunNext(World& world) {

@@ -64,6 +64,9 @@ struct NemesisOptions {
   std::optional<absl::Duration> power_failure;
   // If set, most voters die for good, so long after the first slot.
   std::optional<absl::Duration> disaster;
+  // If set, the machines start in groups that are cut off from each other,
+  // until so long after the first slot.
+  std::optional<absl::Duration> split;
   // The range of clock rates, relative to real time (sim/world/clock.h).
   int64_t slow_ppm_min = -1000;
   int64_t slow_ppm_max = 1000;
@@ -78,9 +81,13 @@ struct NemesisOptions {
 // counts the faults.
 class Nemesis {
  public:
+  static constexpr uint64_t kSplitGroups = 3;
+
   // `choices` is not owned and outlives the nemesis.
   Nemesis(NemesisOptions options, ChoiceSource* choices, RealInstant begin);
 
+  // To be called before the machines start.
+  void Prepare(World& world);
   RealInstant NextDue() const { return agenda_.NextDue(); }
   void RunNext(World& world);
 

@@ -504,6 +504,47 @@ void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
   plan.ends_by_leaving = false;
 }
 
+// Streams break all the time, their tails arrive after the next stream has
+// begun, and holders write many values in a row.
+void DrawReordering(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-reordering");
+  if (!chance.Happens(Rate::Percent(8)) || plan.only_leaves) return;
+  NetworkOptions& network = plan.world.network;
+  network.reset = Rate{
+      static_cast<uint32_t>(chance.Between(uint64_t{2000}, uint64_t{30000}))};
+  network.frame_corruption = network.reset;
+  network.straggling = Rate::Percent(100);
+  network.straggle_max = absl::Milliseconds(100);
+  plan.workload.extras = Rate::Percent(40);
+  plan.workload.renews = Rate::Percent(70);
+  plan.workload.more_writes = 1 + chance.Below(6);
+}
+
+// Three groups of machines bootstrap a cluster each, and then all meet at once.
+void DrawSplit(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-split");
+  const bool is_plain =
+      plan.hosts.size() >= Nemesis::kSplitGroups &&
+      plan.hosts[0].node.founders.empty() && !plan.hosts[0].keeps_memory &&
+      plan.latecomers.empty() && !plan.only_leaves && !plan.founds_again &&
+      !plan.hosts.back().node.is_agent && !plan.hosts.back().is_worker;
+  if (!chance.Happens(Rate::Percent(50)) || !is_plain) return;
+  plan.nemesis.split = chance.Between(absl::Seconds(1), absl::Seconds(4));
+  plan.nemesis.disaster.reset();
+  plan.recovers = false;
+  plan.world.network.datagrams_pass_cuts = false;
+  plan.judge.one_birth = false;
+  plan.judge.clusters_apart = true;
+  for (uint64_t i = 0; i < plan.hosts.size(); ++i) {
+    NodeOptions& node = plan.hosts[i].node;
+    node.bootstrap = i < Nemesis::kSplitGroups;
+    node.seeds.clear();
+    for (uint64_t j = 0; j < plan.hosts.size(); ++j) {
+      if (j != i) node.seeds.push_back(HostAddress(HostId(j + 1)));
+    }
+  }
+}
+
 std::optional<HostId> DrawVictim(const Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-mortal");
   if (!chance.Happens(Rate::Percent(15))) return std::nullopt;
@@ -568,6 +609,8 @@ Plan Plan::Draw(ChoiceSource* choices) {
   DrawWorkers(plan, choices);
   DrawFeatures(plan, choices);
   DrawUpgrade(plan, choices);
+  DrawReordering(plan, choices);
+  DrawSplit(plan, choices);
   return plan;
 }
 
@@ -583,6 +626,7 @@ std::string Plan::Describe() const {
           ? ", during an upgrade"
           : "",
       founds_again ? ", founding again and again" : "",
+      nemesis.split.has_value() ? ", which begin as three clusters" : "",
       nemesis.power_failure.has_value() ? ", whose power fails once" : "",
       nemesis.disaster.has_value() ? ", most of which die for good" : "",
       recovers_by_itself ? ", which found again without an order" : "",

@@ -195,6 +195,7 @@ RunResult Runner::Run() {
 
 void Runner::StartHosts() {
   for (const HostOptions& options : plan_.hosts) world_.AddHost(options);
+  nemesis_.Prepare(world_);
   for (const HostId host : world_.hosts()) {
     if (!IsLatecomer(host)) world_.Start(host);
   }

@@ -150,7 +150,8 @@ size_t Disk::CrashInWrite() {
   Random random(seed, "crash");
   files_.Crash(random);
   const bool is_whole = Recover(last.file) >= last.offset + last.bytes.size();
-  has_rotted_ = chance_.Happens(rot_) && Rot(random);
+  has_rotted_ =
+      chance_.Happens(rot_) && (MisplaceRecord(random) || Rot(random));
   if (has_rotted_) return given;
   return is_whole ? given - waiting.size() : given;
 }
@@ -208,6 +209,32 @@ bool Disk::Rot(Random& random) {
   CHECK(absl::IsDataLoss(status)) << status << " after damage at " << place;
   GiveUpLog();
   return true;
+}
+
+// One time in three, a synced record is replaced by an earlier one of its size.
+bool Disk::MisplaceRecord(Random& random) {
+  if (files_.files().empty() || Random(random).Below(3) != 0) return false;
+  auto& [number, file] = *files_.files().rbegin();
+  std::vector<JournalRecord> records;
+  CHECK(ReadJournalFile(
+            kClusterName, number, file.synced,
+            [&](const JournalRecord& record) { records.push_back(record); })
+            .ok());
+  if (records.empty()) return false;
+  const JournalRecord& lost = records[random.Below(records.size())];
+  if (lost.offset >= records.back().synced) return false;
+  for (const JournalRecord& other : records) {
+    if (other.offset >= lost.offset || other.size != lost.size) continue;
+    file.synced.replace(lost.offset, lost.size,
+                        file.synced.substr(other.offset, other.size));
+    const absl::Status status =
+        ReadJournalFile(kClusterName, number, file.synced, nullptr).status();
+    CHECK(absl::IsDataLoss(status))
+        << status << " after a misplaced record at " << lost.offset;
+    GiveUpLog();
+    return true;
+  }
+  return false;
 }
 
 // As OpenMemory() does in io/disk/kept_memory.cc.

@@ -80,7 +80,8 @@ class Disk {
   // No save that is ordered from now on is done before `until`.
   void Fill(RealInstant until) { full_until_ = until; }
   // How often the disk returns other bytes than it was given, after a crash:
-  // with a bit that differs, or a sector of zeros or from elsewhere.
+  // with a bit that differs, a sector of zeros or from elsewhere, or a whole
+  // record in the wrong place.
   void set_rot(Rate rate) { rot_ = rate; }
   // Whether it did at the last crash.
   bool has_rotted() const { return has_rotted_; }
@@ -101,6 +102,7 @@ class Disk {
   uint64_t Recover(uint64_t file);
   // False if there was nothing on which others rely.
   bool Rot(Random& random);
+  bool MisplaceRecord(Random& random);
 
   Delay delay_;
   Chance chance_;

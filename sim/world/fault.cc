@@ -47,7 +47,8 @@ const char* FaultName(Fault fault) {
       "rollback",
       "clone",
       "deployment",
-      "upgrade"};
+      "upgrade",
+      "split"};
   return kNames[static_cast<size_t>(fault)];
 }
 

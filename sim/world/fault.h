@@ -56,9 +56,10 @@ enum class Fault : uint8_t {
   kClone,         // or with one of another machine, which runs on
   kDeployment,    // all workers are killed at once, and start again
   kUpgrade,       // a machine that ran release 0.9.0 starts this one
+  kSplit,         // three groups bootstrap a cluster each before they meet
 };
 inline constexpr size_t kNemesisFaultCount = 21;
-inline constexpr size_t kFaultCount = 44;
+inline constexpr size_t kFaultCount = 45;
 
 const char* FaultName(Fault fault);
 

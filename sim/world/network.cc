@@ -318,7 +318,8 @@ Network::Stream Network::TakeStragglers(const Stream& broken) {
   fault_counts_.AddApplied(Fault::kStraggler);
   const uint64_t count = 1 + chance.Below(broken.frames.size());
   const absl::Duration late =
-      chance.Between(absl::ZeroDuration(), options_.give_up_max);
+      chance.Between(absl::ZeroDuration(),
+                     std::min(options_.give_up_max, options_.straggle_max));
   for (size_t i = 0; i < count; ++i) {
     rest.frames.push_back(broken.frames[i]);
     rest.frames.back().at = broken.frames[i].at + late;

@@ -40,6 +40,8 @@ struct NetworkOptions {
   Rate frame_corruption;  // of frames: errors that TCP's checksum misses
   Rate reset;             // of a stream, for each frame sent on it
   Rate straggling;        // of frames in flight when a stream breaks
+  // How late they are at most, if that is less than give_up_max.
+  absl::Duration straggle_max = absl::InfiniteDuration();
   // How long TCP retransmits before it gives up on a silent peer.
   absl::Duration give_up_min = absl::Milliseconds(300);
   absl::Duration give_up_max = absl::Seconds(3);
