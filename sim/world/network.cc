@@ -492,7 +492,13 @@ void Network::MendAll(RealInstant now) {
   }
 }
 
+void Network::Partition(RealInstant now, absl::btree_set<Address> side) {
+  side_ = std::move(side);
+  ResumeStreams(now);
+}
+
 bool Network::IsCut(const Address& from, const Address& to) const {
+  if (!side_.empty() && side_.contains(from) != side_.contains(to)) return true;
   return !cuts_.empty() && cuts_.contains({from, to});
 }
 

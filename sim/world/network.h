@@ -110,6 +110,9 @@ class Network {
   void Cut(const Address& from, const Address& to);
   void Mend(RealInstant now, const Address& from, const Address& to);
   void MendAll(RealInstant now);
+  // Cuts every link between `side` and the other addresses, without listing the
+  // links in cuts(). Replaces the last partition; an empty side mends it.
+  void Partition(RealInstant now, absl::btree_set<Address> side);
   bool IsCut(const Address& from, const Address& to) const;
   bool HasCuts() const { return !cuts_.empty(); }
   // From, to.
@@ -242,6 +245,7 @@ class Network {
   absl::btree_set<Address> listening_;
   absl::btree_set<Address> ever_listened_;
   absl::btree_set<Link> cuts_;
+  absl::btree_set<Address> side_;  // Partition()
   // Clogged links, each with the datagrams that it holds back.
   absl::btree_map<Link, std::vector<DatagramDue>> clogs_;
   absl::btree_map<StreamId, Stream> streams_;

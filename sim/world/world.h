@@ -214,6 +214,8 @@ class World {
   // And what they showed.
   const Now& reading() const { return reading_; }
   Now Read(HostId host) const { return At(host).options.clock.At(now_); }
+  // The machine with this address, if any.
+  std::optional<HostId> HostAt(const Address& address) const;
   // "n2", or the address if no machine has it.
   std::string NameOf(const Address& address) const;
   const Network& network() const { return network_; }
@@ -277,8 +279,6 @@ class World {
   };
   using Due = std::variant<TurnDue, WakeDue, SaveDue, CrashDue>;
 
-  // The machine with this address, if any.
-  std::optional<HostId> HostAt(const Address& address) const;
   Host& At(HostId host);
   const Host& At(HostId host) const;
 

@@ -26,6 +26,7 @@
 #include "sim/clients/history.h"
 #include "sim/clients/resource.h"
 #include "sim/report/heading.h"
+#include "sim/run/large_world.h"
 #include "sim/run/plan.h"
 #include "sim/run/runner.h"
 #include "sim/run/verify.h"
@@ -53,6 +54,7 @@ struct Arguments {
   bool stops_at_first = false;
   bool as_json = false;
   bool tells_faults = false;
+  uint64_t members = 0;  // of a large world
 
   std::optional<uint64_t> seed;
   std::string choices;  // a file
@@ -324,6 +326,21 @@ int RunMany(const Arguments& arguments, const sim::RunOptions& options) {
   return result.failed == 0 && gaps.empty() ? kPassed : kFailed;
 }
 
+int RunLarge(uint64_t members, uint64_t seed) {
+  const sim::LargeWorldResult result = sim::RunLargeWorld(members, seed);
+  std::cout << "stage          all know after  healthy members called failed\n";
+  for (const sim::LargeWorldResult::Stage& stage : result.stages) {
+    std::cout << absl::StrFormat("%-14s %12.1f s  %d\n", stage.name,
+                                 absl::ToDoubleSeconds(stage.settled_after),
+                                 stage.falsely_failed);
+  }
+  std::cout << absl::StrFormat("%d events, %d grants, hash %016x\n",
+                               result.steps, result.grants, result.hash);
+  if (!result.violation.has_value()) return kPassed;
+  std::cout << "FAILED: " << result.violation->sentence << "\n";
+  return kFailed;
+}
+
 int RunSingle(const Arguments& arguments, const sim::RunOptions& options) {
   const absl::StatusOr<Origin> origin = FindOrigin(arguments);
   if (!origin.ok()) return Complain(origin.status().message());
@@ -385,6 +402,14 @@ int Main(int argc, char** argv) {
                      "With --shrink: write it as a scenario into this file"),
       app.add_option("--checkpoints", arguments.checkpoints,
                      "Print the trace hash at FIRST..LAST/EVERY[/lines]")};
+  CLI::Option* members =
+      app.add_option("--members", arguments.members,
+                     "With --seed: run a cluster of this size through crashes, "
+                     "churn and a partition")
+          ->check(CLI::Range(sim::kLargeWorldMin, sim::kLargeWorldMax))
+          ->needs(seed)
+          ->excludes("--harm");
+  for (CLI::Option* option : single) members->excludes(option);
   app.set_version_flag("--version", VersionLine("simulate"));
   AddPageFlags(app, "simulate", VersionLine("simulate"));
   try {
@@ -393,6 +418,7 @@ int Main(int argc, char** argv) {
     return static_cast<int>(EndParsing(app, error, "simulate"));
   }
 
+  if (members->count() > 0) return RunLarge(arguments.members, *arguments.seed);
   sim::RunOptions options;
   if (!arguments.harm.empty() &&
       !absl::ParseDuration(arguments.harm, &options.harm_max)) {
