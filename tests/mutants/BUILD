@@ -83,7 +83,9 @@ mutants(
                 "value_encoded_after_it_has_changed",
             ],
             "//engine/locks:lock_history.cc": ["forgotten_event_not_missed"],
+            "//engine/storage:journal.cc": ["misplaced_record_is_read"],
             "//engine/locks:lock_table.cc": [
+                "late_write_wins",
                 "grant_repeated_without_its_value",
                 "lock_expired_unconditionally",
                 "release_forgets_the_waiters",
@@ -289,7 +291,6 @@ mutants(
             "//engine/locks:deadlock.cc": ["deadlock_through_a_kept_key_missed"],
             "//engine/locks:lock_table.cc": [
                 "delay_ends_with_any_expiry",
-                "late_write_wins",
                 "only_the_first_key_renewed",
                 "reader_writes_the_value",
                 "same_key_twice_taken",
