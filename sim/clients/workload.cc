@@ -215,6 +215,11 @@ void Workload::BeginOperation(World& world, const ClientKey& key,
 
 void Workload::LookUp(World& world, const ClientKey& key, Client& client) {
   client.key = DrawKey(client);
+  if (UsesRarity(client)) {
+    world.Submit(key.first, ListWaitersRequest{.key = client.key});
+    world.Submit(key.first, ListMembersRequest());
+    world.Submit(key.first, GetRequest{.key = client.key, .with_events = true});
+  }
   if (client.chance.Happens(options_.revokes)) {
     Ask(world, key, client, {.kind = OperationKind::kRevoke},
         RevokeRequest{.key = client.key,
@@ -240,6 +245,7 @@ void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
   request.holding = client.Tokens();
   if (options_.has_features) request.client = client.name;
   DrawExtras(client, request);
+  request.releases_itself = UsesRarity(client);
   client.also = request.also;
   Operation asked = {.kind = wait > absl::ZeroDuration() ? OperationKind::kLock
                                                          : OperationKind::kTry,
@@ -261,6 +267,11 @@ std::string Workload::DrawKey(Client& client) const {
 bool Workload::UsesExtra(Client& client) const {
   return !is_stopped_ && options_.extras != Rate::Never() &&
          client.chance.Happens(options_.extras);
+}
+
+bool Workload::UsesRarity(Client& client) const {
+  return options_.rarities != Rate::Never() &&
+         client.chance.Happens(options_.rarities);
 }
 
 void Workload::DrawExtras(Client& client, AcquireRequest& request) {
@@ -292,6 +303,7 @@ void Workload::Watch(World& world, HostId host, Client& client) {
   }
   watch.wait = client.chance.Draw(options_.wait);
   client.watching = world.Submit(host, watch);
+  if (UsesRarity(client)) world.Withdraw(host, client.watching);
 }
 
 // A history has one key for each operation. To the other locks of a request its
@@ -364,6 +376,7 @@ void Workload::RenewOrRelease(World& world, const ClientKey& key,
   ReleaseRequest release = {held.key, held.token};
   if (UsesExtra(client)) {
     release.heir = HostName(HostId(1 + client.chance.Below(seen_.size())));
+    if (UsesRarity(client)) release.heir += ".1/0";  // a client's name
   }
   Ask(world, key, client, std::move(operation), std::move(release));
   client.state = State::kReleasing;
@@ -426,6 +439,16 @@ void Workload::HearAnswer(const World& world, const AnswerRequest& answer) {
   if (operation.outcome == Outcome::kHeld && options_.extras != Rate::Never() &&
       (!holder.has_value() || holder->key != client.key)) {
     operation.outcome = Outcome::kRefused;
+  }
+  // A revoked lock cannot be renewed, but stays with a holder that releases it
+  // itself.
+  if (operation.kind == OperationKind::kRenew &&
+      operation.outcome == Outcome::kNotHeld &&
+      options_.rarities != Rate::Never()) {
+    for (const auto& held : world.node(key.first)->client().held()) {
+      if (held.token == operation.token && held.belief == Belief::kSuspect)
+        operation.outcome = Outcome::kRefused;
+    }
   }
   if (operation.Grants() || operation.kind == OperationKind::kRenew) {
     Hold(world, key, client);

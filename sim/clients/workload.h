@@ -55,6 +55,10 @@ struct WorkloadOptions {
   // A holder that writes a value writes so many more, milliseconds apart, so
   // that one write can overtake another.
   uint64_t more_writes = 0;
+  // How often clients use each of these: a lock that its holder releases when
+  // it is revoked, a successor named by owner, the other lists, and a watch
+  // that is withdrawn.
+  Rate rarities = Rate::Never();
   // Clients name themselves, and sometimes disagree on the number of permits.
   bool has_features = false;
   ResourceOptions resources;
@@ -175,6 +179,7 @@ class Workload : public Watcher {
   std::string DrawKey(Client& client) const;
   Demand DrawDemand(Client& client, const std::string& key);
   bool UsesExtra(Client& client) const;
+  bool UsesRarity(Client& client) const;
   void DrawExtras(Client& client, AcquireRequest& request);
   void Watch(World& world, HostId host, Client& client);
   void RenewOrRelease(World& world, const ClientKey& key, Client& client);

@@ -565,7 +565,11 @@ void Judge::NoteDeparture(const Step& step) {
       cluster != clusters_.end() &&
       cluster->second.configurations.last().HasKicked(process.node);
   step.process.fate = FateOf(departure);
-  if (!process.is_outdated) Check(step, CheckDeparture(departure));
+  // A cluster that has ended for another closes no session and changes no vote.
+  const bool has_ended = cluster != clusters_.end() &&
+                         cluster->second.table.succession().end.has_value();
+  if (!process.is_outdated && !has_ended)
+    Check(step, CheckDeparture(departure));
 }
 
 // --- The majority ------------------------------------------------------------

@@ -520,17 +520,37 @@ void DrawReordering(Plan& plan, ChoiceSource* choices) {
   plan.workload.more_writes = 1 + chance.Below(6);
 }
 
+// Options and requests that few deployments use.
+void DrawRarities(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-rarities");
+  if (!chance.Happens(Rate::Percent(12))) return;
+  plan.workload.rarities = Rate::Percent(30);
+  plan.workload.lists = Rate::Percent(20);
+  const uint64_t compact_after_bytes =
+      chance.Pick(std::vector<uint64_t>{65536, 4096});
+  const absl::Duration reap_after =
+      chance.Between(absl::Seconds(15), absl::Seconds(30));
+  const HostId preferred(1 + chance.Below(plan.hosts.size()));
+  for (HostOptions& host : plan.hosts) {
+    host.node.consensus.compact_after_bytes = compact_after_bytes;
+    host.node.membership.reap_after = reap_after;
+  }
+  HostOptions& host = plan.hosts[preferred.value() - 1];
+  if (!host.is_worker && !host.is_old) host.node.vote = VotePolicy::kPrefer;
+}
+
 // Three groups of machines bootstrap a cluster each, and then all meet at once.
 void DrawSplit(Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-split");
   const bool is_plain =
       plan.hosts.size() >= Nemesis::kSplitGroups &&
-      plan.hosts[0].node.founders.empty() && !plan.hosts[0].keeps_memory &&
-      plan.latecomers.empty() && !plan.only_leaves && !plan.founds_again &&
+      plan.hosts[0].node.founders.empty() && plan.latecomers.empty() &&
+      !plan.only_leaves && !plan.founds_again &&
       !plan.hosts.back().node.is_agent && !plan.hosts.back().is_worker;
-  if (!chance.Happens(Rate::Percent(50)) || !is_plain) return;
+  if (!chance.Happens(Rate::Percent(20)) || !is_plain) return;
   plan.nemesis.split = chance.Between(absl::Seconds(1), absl::Seconds(4));
   plan.nemesis.disaster.reset();
+  plan.nemesis.backups = Rate::Never();
   plan.recovers = false;
   plan.world.network.datagrams_pass_cuts = false;
   plan.judge.one_birth = false;
@@ -610,6 +630,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
   DrawFeatures(plan, choices);
   DrawUpgrade(plan, choices);
   DrawReordering(plan, choices);
+  DrawRarities(plan, choices);
   DrawSplit(plan, choices);
   return plan;
 }

@@ -332,6 +332,7 @@ bool Runner::MustKeepItsLog() const {
   // Founders may give up a cluster that has served nobody yet
   // (engine/birth/README.md, B4).
   return plan_.hosts[0].keeps_disk && !plan_.recovers_by_itself &&
+         !plan_.nemesis.split.has_value() &&
          judge_.counters().sessions_opened > 0;
 }
 
