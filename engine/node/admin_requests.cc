@@ -71,11 +71,12 @@ void AdminRequests::FireOrders(NodeCore& core) {
         core.now.slow - order->came >= core.options.lease.request_timeout;
     std::optional<ReadResult> result;
     if (!is_late) result = CarryOut(core, *order);
+    const bool is_over = is_late || result.has_value();
     if (result.has_value()) {
       result->number = order->read.number;
       core.AnswerRead(order->from, *std::move(result));
     }
-    order = is_late || result.has_value() ? orders_.erase(order) : order + 1;
+    order = is_over ? orders_.erase(order) : order + 1;
   }
 }
 

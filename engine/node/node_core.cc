@@ -105,7 +105,7 @@ void NodeCore::SendRedirect(NodeId to, bool busy) {
     redirect.leader = leader();
     redirect.address = AddressOf(leader()).value_or(Address());
   }
-  out.Send({.to = to, .message = std::move(redirect)});
+  out.Send({.to = to, .message = redirect});
 }
 
 void NodeCore::TellKicked(NodeId id) {

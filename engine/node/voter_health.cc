@@ -46,6 +46,7 @@ std::vector<Voter> ChooseLearners(NodeCore& core) {
     bool is_newcomer;  // not a learner now
     SlowInstant since;
     Voter voter;
+    // NOLINTNEXTLINE(modernize-use-nullptr): it means the 0 of `<=>`.
     auto operator<=>(const Candidate&) const = default;
   };
   // A learner that does not answer appends is replaced by another member.

@@ -102,9 +102,9 @@ std::shared_ptr<Grant> GrantTable::FindGrant(absl::string_view key,
 }
 
 void GrantTable::DropGrant(const Grant& grant) {
+  UncountOwner(grant.scope(), grant.owner());
   grants_.Erase(grant.request());
   self_releasing_.erase(grant.request());
-  UncountOwner(grant.scope(), grant.owner());
   GrantsOfKey* const held = grants_by_key_.Find(grant.key());
   if (held == nullptr) return;
   const auto place = PlaceOf(*held, grant.token());
