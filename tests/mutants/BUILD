@@ -316,7 +316,6 @@ mutants(
             "//engine/birth:birth.cc": ["quarantine_by_minority"],
             "//engine/client:client.cc": ["session_without_its_token_floor"],
             "//engine/locks:lock_table.cc": ["no_quarantine"],
-            "//engine/node:admission.cc": ["neighbour_taken_for_a_lost_log"],
             "//engine/node:bootstrap.cc": [
                 "birth_agreed_to_before_it_is_saved",
                 "birth_never_given_up",
@@ -347,7 +346,10 @@ mutants(
                 "vote_got_before_its_id_is_remembered",
                 "votes_remembered_too_late",
             ],
-            "//engine/node:node_events.cc": ["only_the_last_cluster_told"],
+            "//engine/node:node_events.cc": [
+                "neighbour_taken_for_a_lost_log",
+                "only_the_last_cluster_told",
+            ],
             "//engine/node:request_router.cc": [
                 "commands_before_the_first_commit",
                 "commands_before_the_terms_first_commit",
@@ -444,8 +446,8 @@ mutants(
                 "list_in_a_datagram_answered",
                 "member_speaks_under_any_id",
                 "member_takes_any_name",
-                "tokens_from_a_stranger",
             ],
+            "//engine/node:node_events.cc": ["tokens_from_a_stranger"],
             "//engine/node:split_resolver.cc": ["cluster_given_up_for_a_stranger"],
             "//engine/node:voter_health.cc": ["learners_by_id"],
         },

@@ -212,6 +212,7 @@ TEST_F(RemoteTest, AnEndingLockIsPromisedNoLonger) {
        next = Check(*watchdog)) {
     belief = next;
   }
+  ASSERT_FALSE(end.has_passed());
   ExpectFreeAfter(belief);
   // Who hears of a release stops watching, and lets his command run.
   EXPECT_EQ(watchdog->Receive(kPatience)->loss, LossReason::kExpired);
