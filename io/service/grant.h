@@ -139,7 +139,7 @@ class Grant {
 
  private:
   const Identity& granted() const {
-    return is_use() ? cached_->identity_ : identity_;
+    return is_use() ? cached_->identity_ : identity_;  // NOLINT(*UndefReturn)
   }
   // Returns the reason that stands.
   LockLoss LoseBecause(LossReason reason, absl::string_view text)

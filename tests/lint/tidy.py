@@ -37,11 +37,6 @@ def tidy(files, scratch):
         return match[0]
 
     findings = re.sub(re.escape(str(unit)) + r":(\d+)", original_place, result.stdout)
-    # The analyzer follows calls into exempt headers and ignores the header filter.
-    places = re.findall(r"^\./(\S+\.h):\d+:\d+: error: .*\[clang-analyzer", findings, re.MULTILINE)
-    exempt = sum(place not in files for place in places)
-    if exempt and exempt == findings.count(": error: "):
-        return 0, findings
     return result.returncode, findings
 
 
