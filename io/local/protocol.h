@@ -96,6 +96,17 @@ struct LocalRequest {
   // Tokens and owners cannot serve for that, because every list shows them.
   // Agents of 0.9.0 ignore it.
   uint64_t secret = 0;
+  // kAcquire: asks for a lock that outlives this agent (tools/docs/leases.md).
+  // Other operations: the lock may have been taken at another agent, by the
+  // same caller with the same `secret`. kRenew then moves it here, and takes
+  // `release_on_disconnect` and `keep_renewed` as kAcquire does; its ttl may be
+  // zero, for that of the grant. kRelease works at any agent. The rest answer
+  // kUnavailable until the lock has moved. Agents of 0.9.0 ignore it.
+  bool is_portable = false;
+  // A portable kAcquire that repeats the text of an earlier one, while that one
+  // waits or holds the lock, replaces it or gets its grant.
+  std::string idempotency_key;
+  bool is_lost = false;  // kRelease: ReleaseRequest::is_lost
 };
 
 // Exactly one for each request, in any order.
@@ -111,10 +122,16 @@ struct LocalReply {
   // Of kKeep, kCheck, kAwaitLoss and kAwaitRevocation; Answer::text has it in
   // words.
   LossReason loss = LossReason::kNone;
+  // Of a kAcquire or kRenew with LocalRequest::is_portable: the lock outlives
+  // this agent. Portable or not, these replies have a `belief`. A kCheck that
+  // is kOk has a `loss` if the lock must be released.
+  bool is_portable = false;
+  bool is_denied = false;  // kInvalid because of the access rules
 };
 
 // The longest message either way.
 inline constexpr size_t kLocalFrameBytesMax = size_t{4} << 20;
+inline constexpr size_t kIdempotencyKeyBytesMax = 256;
 // Longer texts are for nobody.
 inline constexpr size_t kLocalTextBytesMax = 4096;
 
