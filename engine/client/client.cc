@@ -144,7 +144,7 @@ void Client::SendSession(FastInstant now) {
 // Belief ends before the close is sent (lemma 5).
 void Client::Leave(FastInstant now, LossReason reason) {
   if (state_ == State::kClosing || state_ == State::kClosed) return;
-  AnswerAllAsLeaving();
+  AnswerAllAsLeaving(now);
   const bool never_asked =
       state_ == State::kOpening && session_first_sent_ == FastInstant::Never();
   if (state_ == State::kNone || never_asked) {
@@ -165,6 +165,7 @@ void Client::FinishClosing() {
 void Client::Dissolve(FastInstant now, NodeId self) {
   LoseAll(LossReason::kDissolved);
   self_ = self;
+  features_ = 0;
   leader_ = NodeId();
   if (state_ != State::kClosing && state_ != State::kClosed) {
     state_ = State::kNone;
@@ -221,6 +222,13 @@ void Client::OnSessionGone(FastInstant now) {
   undecided_.clear();
   by_request_.clear();
   for (auto& [sequence, operation] : old) {
+    const auto* const release = std::get_if<Release>(&operation.command);
+    if (release != nullptr && release->holder != 0) {
+      // A portable grant has not ended with the session.
+      Begin(now, operation.request, std::move(operation.command),
+            operation.answer_by);
+      continue;
+    }
     if (operation.request == RequestId()) continue;
     if (auto* acquire = std::get_if<Acquire>(&operation.command)) {
       TryAgain(now, operation.request, std::move(*acquire),
@@ -387,8 +395,28 @@ FastInstant Client::NextLook(FastInstant now,
   return now + LookTogether() < before_end ? std::min(next, before_end) : next;
 }
 
+bool Client::LacksFeatureFor(const LockCommand& command) const {
+  if (HasPortableGrants()) return false;
+  const auto* const acquire = std::get_if<Acquire>(&command);
+  const auto* const release = std::get_if<Release>(&command);
+  return (acquire != nullptr && !acquire->portable.resumes.IsNone()) ||
+         (release != nullptr && release->holder != 0);
+}
+
 void Client::SendOperation(FastInstant now, Sequence sequence,
                            Operation& operation) {
+  if (LacksFeatureFor(operation.command)) {
+    // OnDeadline() refuses it.
+    operation.next_send = FastInstant::Never();
+    operation.answer_by = now + absl::Nanoseconds(1);
+    next_answer_by_ = std::min(next_answer_by_, operation.answer_by);
+    return;
+  }
+  if (auto* const acquire = std::get_if<Acquire>(&operation.command);
+      acquire != nullptr && !HasPortableGrants()) {
+    acquire->portable = {};
+    acquire->promise = absl::ZeroDuration();
+  }
   if (operation.first_sent == FastInstant::Never()) operation.first_sent = now;
   operation.last_sent = now;
   operation.next_send = now + operation.backoff;
@@ -412,6 +440,7 @@ void Client::SendOperation(FastInstant now, Sequence sequence,
 
 void Client::Receive(FastInstant now, const Reply& reply) {
   if (reply.session != session_) return;  // of a session that is over
+  features_ |= reply.features;
   switch (reply.kind) {
     case Reply::Kind::kOpened:
       if (state_ != State::kOpening) return;
@@ -564,6 +593,13 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
         return;
       }
       case Outcome::kNotHeld:
+        if (acquire->portable.is_set() && acquire->portable.resumes.IsNone() &&
+            acquire->holding.empty()) {
+          Answer(request, Outcome::kUnavailable,
+                 "a retry has replaced this request, or its grant was revoked");
+          return Finish(reply.sequence);
+        }
+        [[fallthrough]];
       case Outcome::kTimedOut:
       case Outcome::kUnavailable:
       case Outcome::kUnknown:
@@ -629,7 +665,8 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
       // A caller that still waits learns the lease's end from the answer.
       if (grant != nullptr && request == RequestId()) TellLeaseMoved(*grant);
     } else if (grant != nullptr && reply.outcome == Outcome::kNotHeld &&
-               self_releasing_.contains(grant->request)) {
+               self_releasing_.contains(grant->request) &&
+               !grant->is_portable) {
       // The reason may have been lost. Its holder counts on its lease.
       TellRevoked(now, SequenceOf(*grant), "its renewal was refused");
       grant = FindGrant(renew->key, renew->token);

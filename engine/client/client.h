@@ -1,6 +1,7 @@
 #ifndef ENGINE_CLIENT_CLIENT_H_
 #define ENGINE_CLIENT_CLIENT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -30,6 +31,11 @@ namespace cachalot {
 // its belief ends before any leader's log can end the lease. README.md of this
 // folder has the proof.
 absl::Duration BeliefSpan(absl::Duration ttl, const LeaseOptions& options);
+
+// Until when the holder of a portable grant may believe in it, whatever becomes
+// of this node. The arguments are the ends of this node's own belief.
+FastInstant PromiseEnd(FastInstant lease_end, FastInstant session_end,
+                       const LeaseOptions& options);
 
 // This node's own callers: its session with the cluster, their requests until
 // each is answered, once, and what it believes of the locks it was granted.
@@ -64,6 +70,8 @@ class Client {
     FastInstant lease_end;   // of belief in the lock's own lease
     FastInstant belief_end;  // min(lease_end, session_belief_end())
     Belief belief = Belief::kHeld;
+    // Its holder may have moved or released it through another member.
+    bool is_portable = false;
   };
 
   // The results of a step, each list in order.
@@ -205,7 +213,8 @@ class Client {
     std::string key;
     FencingToken token;
     bool is_shared = false;  // others may have the lock, too; shared_
-    absl::Duration ttl;      // of the grant, or of its last answered renewal
+    bool is_portable = false;
+    absl::Duration ttl;  // of the grant, or of its last answered renewal
     // When belief in the lock's own lease ends. Never moves to an earlier time:
     // an answer to a renewal moves it. Belief in the lock ends here or with the
     // session's, whichever is earlier.
@@ -245,7 +254,7 @@ class Client {
   Sequence Begin(FastInstant now, RequestId request, LockCommand command,
                  FastInstant answer_by);
   void Answer(RequestId request, Outcome outcome, std::string text = {});
-  void AnswerAllAsLeaving();
+  void AnswerAllAsLeaving(FastInstant now);
   void Abandon(FastInstant now, Sequence sequence);
   // `is_lost`: a caller has had the grant, and did not release it.
   void GiveBack(FastInstant now, const std::string& key, FencingToken token,
@@ -277,6 +286,14 @@ class Client {
   // the next one follows.
   bool IsServed() const {
     return state_ == State::kOpen && !ending_.has_value();
+  }
+  bool HasPortableGrants() const {
+    return (features_ & kFeaturePortableGrants) != 0;
+  }
+  // Whether it names a portable grant in a cluster that has none.
+  bool LacksFeatureFor(const LockCommand& command) const;
+  absl::Duration PromiseOf(absl::Duration ttl) const {
+    return std::min(ttl, options_.promise_max);
   }
   void SendDue(FastInstant now);
   void SendOperation(FastInstant now, Sequence sequence, Operation& operation);
@@ -362,6 +379,8 @@ class Client {
   // The highest token of any cluster that this node has heard of. Never falls;
   // each OpenSession carries it.
   FencingToken tokens_seen_;
+  // Reply::features of the present cluster, as far as they are known.
+  uint32_t features_ = 0;
 
   // --- The session ----------------------------------------------------------
 

@@ -30,6 +30,15 @@ absl::Duration BeliefSpan(absl::Duration ttl, const LeaseOptions& options) {
          options.slack;
 }
 
+FastInstant PromiseEnd(FastInstant lease_end, FastInstant session_end,
+                       const LeaseOptions& options) {
+  const absl::Duration beyond_session =
+      BeliefSpan(options.promise_max, options) -
+      BeliefSpan(options.session_ttl, options);
+  return std::min(lease_end,
+                  session_end + std::max(beyond_session, absl::ZeroDuration()));
+}
+
 // The latest moment of which it is known that it precedes the entry `grant`:
 // the request was sent before that entry, and so was each keep-alive that was
 // applied at a lower index (engine/client/README.md, lemma 4).
@@ -70,6 +79,7 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
   renew.key = acquire.key;
   renew.token = token;
   renew.ttl = acquire.ttl;
+  renew.promise = acquire.promise;
   const Sequence renewal = Begin(now, request, std::move(renew), answer_by);
   operations_.at(renewal).confirms = acquire;
   operations_.at(renewal).values = reply.values;
@@ -103,15 +113,19 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
                   FencingToken token, FastInstant lease_end,
                   const std::vector<SharedBytes>& values) {
   // Or this node has the lock already, in another way; or it has several keys.
-  const bool is_shared = !acquire.demand.IsPlain() ||
+  // An Acquire that moves a grant need not repeat its demand.
+  const bool is_portable = acquire.portable.is_set();
+  const bool is_shared = !acquire.demand.IsPlain() || is_portable ||
                          !acquire.holding.empty() || !acquire.also.empty();
-  const Sequence* const other = is_shared ? nullptr : by_key_.Find(acquire.key);
+  const Sequence* const other =
+      is_shared ? shared_.Find(token) : by_key_.Find(acquire.key);
   // The cluster took the old grant away; our belief in it was about to end.
   if (other != nullptr) Lose(*other, LossReason::kRevoked);
   NoteSessionBelief(now);
   Answer(request, Outcome::kOk);
   output_.answers.back().answer.token = token;
   output_.answers.back().answer.lease_end = lease_end;
+  output_.answers.back().answer.is_portable = is_portable;
   for (const SharedBytes& value : values) {
     output_.answers.back().answer.values.emplace_back(value.view());
   }
@@ -126,6 +140,9 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   grant.key = acquire.key;
   grant.token = token;
   grant.is_shared = is_shared;
+  grant.is_portable = is_portable;
+  // Its holder must be able to release it after a revocation.
+  if (is_portable) self_releasing_.insert(request);
   grant.ttl = acquire.ttl;
   grant.lease_end = lease_end;
   grant.belief = Belief::kHeld;
@@ -366,7 +383,8 @@ Client::Held Client::Describe(const Grant& grant) const {
               .token = grant.token,
               .lease_end = grant.lease_end,
               .belief_end = BeliefEnd(grant),
-              .belief = grant.belief};
+              .belief = grant.belief,
+              .is_portable = grant.is_portable};
 }
 
 std::vector<Client::Held> Client::held() const {

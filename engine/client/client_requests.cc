@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -77,6 +78,8 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
       absl::ToInt64Milliseconds(body.delay + absl::Nanoseconds(999'999)));
   acquire.is_cached = body.is_cached;
   acquire.client = body.client.substr(0, limits::kClientBytesMax);
+  acquire.portable = body.portable;
+  if (body.portable.is_set()) acquire.promise = PromiseOf(body.ttl);
   if (body.releases_itself) self_releasing_.insert(request);
   TryAgain(now, request, std::move(acquire), now + patience);
 }
@@ -89,11 +92,13 @@ void Client::TryAgain(FastInstant now, RequestId request, Acquire&& acquire,
 
 void Client::SubmitRenew(FastInstant now, RequestId request,
                          const RenewRequest& body) {
-  if (FindGrant(body.key, body.token) == nullptr) {
+  const Grant* const grant = FindGrant(body.key, body.token);
+  if (grant == nullptr) {
     Answer(request, Outcome::kNotHeld);
     return;
   }
   Renew renew;
+  if (grant->is_portable) renew.promise = PromiseOf(body.ttl);
   renew.key = body.key;
   renew.token = body.token;
   renew.ttl = body.ttl;
@@ -103,13 +108,18 @@ void Client::SubmitRenew(FastInstant now, RequestId request,
 void Client::SubmitRelease(FastInstant now, RequestId request,
                            const ReleaseRequest& body) {
   const Grant* const grant = FindGrant(body.key, body.token);
-  if (grant == nullptr) {
+  const bool is_portable = grant == nullptr || grant->is_portable;
+  if (is_portable != (body.holder != 0)) {
+    // Only its holder knows when belief in a portable grant has ended.
+    if (grant != nullptr && is_portable)
+      Lose(SequenceOf(*grant), LossReason::kClosed);
     Answer(request, Outcome::kNotHeld);
     return;
   }
   // Belief ends before the release is sent (lemma 5).
-  Lose(SequenceOf(*grant), LossReason::kReleased);
+  if (grant != nullptr) Lose(SequenceOf(*grant), LossReason::kReleased);
   Release release;
+  release.holder = body.holder;
   release.key = body.key;
   release.token = body.token;
   release.heir = body.heir;
@@ -188,7 +198,7 @@ void Client::Answer(RequestId request, Outcome outcome, std::string text) {
 }
 
 // What was ordered may happen although nobody here will hear of it.
-void Client::AnswerAllAsLeaving() {
+void Client::AnswerAllAsLeaving(FastInstant now) {
   const auto answer = [this](RequestId request, bool is_ordered) {
     if (is_ordered) {
       Answer(request, Outcome::kUnknown,
@@ -198,12 +208,26 @@ void Client::AnswerAllAsLeaving() {
       Answer(request, Outcome::kLeaving, "this node leaves the cluster");
     }
   };
+  std::vector<Sequence> portable;
   for (auto& [sequence, operation] : operations_) {
+    const auto* const release = std::get_if<Release>(&operation.command);
     answer(operation.request,
            (std::holds_alternative<Revoke>(operation.command) ||
-            std::holds_alternative<SetValue>(operation.command)) &&
+            std::holds_alternative<SetValue>(operation.command) ||
+            (release != nullptr && release->holder != 0)) &&
                operation.first_sent != FastInstant::Never());
+    const Acquire* const acquire =
+        operation.confirms.has_value()
+            ? &*operation.confirms
+            : std::get_if<Acquire>(&operation.command);
+    if (acquire != nullptr && acquire->portable.is_set() &&
+        !operation.abandoned) {
+      portable.push_back(sequence);
+    }
   }
+  // The close of the session would not undo these. Each is withdrawn once: if
+  // that message is lost, a grant that nobody knows of lasts for its lease.
+  for (const Sequence sequence : portable) Abandon(now, sequence);
   for (auto& [number, pending] : reads_) {
     answer(pending.request, pending.read.IsOrder() && pending.was_sent);
   }
@@ -261,6 +285,12 @@ void Client::OnDeadline(FastInstant now, Sequence sequence) {
   Operation& operation = operations_.at(sequence);
   operation.answer_by = FastInstant::Never();
   const RequestId request = operation.request;
+  if (IsServed() && LacksFeatureFor(operation.command)) {
+    Answer(request, Outcome::kNotHeld,
+           "not held at this member; locks move between members only once all "
+           "voters and learners are upgraded");
+    return Finish(sequence);
+  }
   const bool was_sent = operation.first_sent != FastInstant::Never();
   const bool is_acquire = std::holds_alternative<Acquire>(operation.command);
   if (is_acquire || operation.confirms.has_value()) {

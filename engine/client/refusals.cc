@@ -92,6 +92,10 @@ std::string Check(const AcquireRequest& request) {
   if (request.is_cached && !is_plain) {
     return "only one exclusive lock can be cached, without holding and delay";
   }
+  if (request.portable != Portable() &&
+      (request.is_cached || !request.portable.is_set())) {
+    return "a portable lock needs a holder, and cannot be cached";
+  }
   return CheckOtherKeys(request);
 }
 
@@ -101,7 +105,10 @@ std::string Check(const RenewRequest& request) {
 }
 
 std::string Check(const ReleaseRequest& request) {
-  return CheckSize("heir's name", request.heir, limits::kNameBytesMax);
+  const std::string wrong = request.holder == 0 ? "" : CheckKey(request.key);
+  return wrong.empty()
+             ? CheckSize("heir's name", request.heir, limits::kNameBytesMax)
+             : wrong;
 }
 
 std::string Check(const SetValueRequest& request) {
@@ -207,6 +214,9 @@ std::string RefusalText(const Acquire& acquire, const Reply& reply) {
   const bool has_holder = !reply.holder.IsNone();
   if (reply.outcome == Outcome::kDeadlock) return reply.text;
   if (reply.outcome == Outcome::kNotHeld) {
+    if (!acquire.portable.resumes.IsNone()) {
+      return "the lock has ended, was revoked, or belongs to another client";
+    }
     return "a lock that the caller was to hold meanwhile has ended";
   }
   if (reply.outcome == Outcome::kInvalid) {

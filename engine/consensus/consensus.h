@@ -235,6 +235,9 @@ class Consensus {
   bool WasKicked(NodeId id) const {
     return log_.ConfigurationAt(commit_).HasKicked(id);
   }
+  uint32_t committed_features() const {
+    return log_.ConfigurationAt(commit_).features;
+  }
   // Cluster time now, as a leader would stamp it.
   ClusterTime TimeAt(SlowInstant now) const;
   ClusterTime applied_time() const { return applied_time_; }

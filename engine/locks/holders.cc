@@ -141,6 +141,17 @@ void Holders::Add(Holder holder) {
   others_->Add(std::move(holder));
 }
 
+void Holders::Move(FencingToken token, SessionSlot session, Sequence acquire) {
+  Claim& claim = Find(token)->claim;
+  if (token != first_.token) {
+    others_->by_acquire.erase({claim.session, claim.acquire});
+    others_->by_acquire.emplace(std::make_pair(session, acquire), token);
+  }
+  claim.session = session;
+  claim.acquire = acquire;
+  claim.has_moved = true;
+}
+
 void Holders::Remove(FencingToken token) {
   if (others_ == nullptr) {
     CHECK(!token.IsNone() && first_.token == token) << token;

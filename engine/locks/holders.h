@@ -29,11 +29,16 @@ struct Claim {
   Sequence acquire;       // its number in that session
   Demand demand;
   bool is_cached = false;  // Acquire::is_cached
-  Label owner;             // given with the request; may be empty
-  Label client;            // Acquire::client
+  // A later Acquire has taken the grant over: `session` and `acquire` are its.
+  bool has_moved = false;
+  Label owner;   // given with the request; may be empty
+  Label client;  // Acquire::client
   // When it was granted, or began to wait. Zero without a client.
   ClusterTime since;
+  uint64_t holder = 0;   // Portable::holder
+  uint64_t attempt = 0;  // Portable::attempt
 
+  bool is_portable() const { return holder != 0; }
   // Whether it asks for more than one lock under its demand.
   bool HasTerms() const { return parts > 1 || delay_ms > 0 || is_cached; }
 };
@@ -42,7 +47,7 @@ struct Claim {
 struct Holder {
   // Above that of every earlier grant of the cluster.
   FencingToken token;
-  LogIndex granted_at;  // the entry that made the grant
+  LogIndex granted_at;  // the entry that made the grant, or last moved it
   // From this cluster time on an Expire that names `token` ends the grant. Set
   // by the grant to its time + ttl; a Renew moves it, never to an earlier time.
   ClusterTime deadline;
@@ -83,6 +88,8 @@ class Holders {
   void Add(Holder holder);
   // REQUIRES: Find(token).
   void Remove(FencingToken token);
+  // Gives the grant to another Acquire. REQUIRES: Find(token).
+  void Move(FencingToken token, SessionSlot session, Sequence acquire);
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -32,7 +32,7 @@ void Prefetch(const std::vector<const Lock*>& locks, size_t visited) {
 
 uint64_t BytesOf(const Claim& claim) {
   return (claim.demand.IsPlain() ? 24 : 36) + (claim.HasTerms() ? 12 : 0) +
-         claim.owner.size() +
+         claim.owner.size() + (claim.is_portable() ? 24 : 0) +
          (claim.client.empty() ? 0 : 16 + claim.client.size());
 }
 
@@ -136,6 +136,8 @@ Locks::Locks(const Locks& other)
       waiting_parts_(other.waiting_parts_),
       unserved_(other.unserved_),
       keepers_(other.keepers_),
+      attempts_(other.attempts_),
+      portable_grants_(other.portable_grants_),
       last_ticket_(other.last_ticket_),
       frozen_(other.frozen_) {
   for (const auto& [key, slot] : other.by_key_) {
@@ -208,6 +210,8 @@ void Locks::Add(LockSlot slot, Holder holder) {
     // Most often the latest of all.
     deadlines_.insert(deadlines_.end(), DeadlineOf(slot, holder));
   }
+  AddAttempt(slot, holder.claim, {.token = holder.token});
+  if (holder.claim.is_portable()) ++portable_grants_;
   bytes_ += BytesOf(holder.claim) + holder.revoke_reason.size();
   bytes_ -= BytesOfOthers(holders);
   holders.Add(std::move(holder));
@@ -222,6 +226,8 @@ void Locks::End(LockSlot slot, FencingToken token) {
   if (holder.claim.part == 0) {
     deadlines_.erase(deadlines_.find(DeadlineOf(slot, holder)));
   }
+  RemoveAttempt(slot, holder.claim);
+  if (holder.claim.is_portable()) --portable_grants_;
   bytes_ -= BytesOf(holder.claim) + holder.revoke_reason.size();
   bytes_ -= BytesOfOthers(holders);
   holders.Remove(token);
@@ -245,6 +251,38 @@ void Locks::Revoke(LockSlot slot, FencingToken token,
   holder.revoke_reason = Label(reason);
 }
 
+void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,
+                 Sequence acquire, LogIndex index) {
+  KeepFrozen(slot);
+  Lock& lock = locks_[slot];
+  Holder& holder = *lock.holders.Find(token);
+  if (holder.claim.parts > 1) parts_.erase(KeyOf(holder.claim));
+  lock.holders.Move(token, session, acquire);
+  if (holder.claim.parts > 1) parts_[KeyOf(holder.claim)] = {.lock = slot};
+  holder.granted_at = index;
+  // From here on the numbers of the new session order the writes.
+  if (lock.extras != nullptr && lock.extras->value.writer == token) {
+    lock.extras->value.write = acquire;
+  }
+}
+
+Locks::Attempt Locks::FindAttempt(LockSlot slot,
+                                  const Portable& portable) const {
+  const auto found =
+      attempts_.find(AttemptKey(slot, portable.holder, portable.attempt));
+  return found == attempts_.end() ? Attempt() : found->second;
+}
+
+void Locks::AddAttempt(LockSlot slot, const Claim& claim, Attempt attempt) {
+  if (claim.attempt == 0 || claim.part > 0) return;
+  attempts_[AttemptKey(slot, claim.holder, claim.attempt)] = attempt;
+}
+
+void Locks::RemoveAttempt(LockSlot slot, const Claim& claim) {
+  if (claim.attempt == 0 || claim.part > 0) return;
+  attempts_.erase(AttemptKey(slot, claim.holder, claim.attempt));
+}
+
 Ticket Locks::Enqueue(LockSlot slot, Waiter waiter) {
   KeepFrozen(slot);
   Lock& lock = locks_[slot];
@@ -258,6 +296,7 @@ Ticket Locks::Enqueue(LockSlot slot, Waiter waiter) {
     MarkUnserved(slot, false);
   }
   bytes_ += BytesOf(waiter);
+  AddAttempt(slot, waiter.claim, {.ticket = ticket});
   if (waiter.claim.parts > 1) {
     parts_[KeyOf(waiter.claim)] = {slot, ticket};
     waiting_parts_.insert({slot, ticket});
@@ -279,6 +318,7 @@ Waiter Locks::Dequeue(LockSlot slot, Ticket ticket) {
   Waiter waiter = std::move(place->second);
   queue.erase(place);
   bytes_ -= BytesOf(waiter);
+  RemoveAttempt(slot, waiter.claim);
   if (waiter.claim.parts > 1) {
     parts_.erase(KeyOf(waiter.claim));
     waiting_parts_.erase({slot, ticket});
@@ -405,7 +445,8 @@ bool Locks::DestroyMore(size_t limit) {
   const bool has_keepers = !cachalot::DestroyMore(keepers_, limit);
   const bool has_delays = !cachalot::DestroyMore(delays_, limit);
   const bool has_parts = !cachalot::DestroyMore(parts_, limit) ||
-                         !cachalot::DestroyMore(waiting_parts_, limit);
+                         !cachalot::DestroyMore(waiting_parts_, limit) ||
+                         !cachalot::DestroyMore(attempts_, limit);
   const bool has_changed =
       frozen_.has_value() && !cachalot::DestroyMore(frozen_->changed, limit);
   return locks_.DestroyMore(limit) && !has_deadlines && !has_keepers &&

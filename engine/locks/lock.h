@@ -23,6 +23,7 @@
 #include "engine/locks/slots.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/ids.h"
+#include "engine/types/portable.h"
 
 namespace cachalot {
 
@@ -145,8 +146,8 @@ class Locks {
   // for each holder and waiter and the bytes of its owner; 12 more if it wants
   // anything but the lock for itself, and 12 if it HasTerms(); 32 for each
   // holder but the first; 16 for each grant that a waiter holds; 4 if it
-  // keeps its turn; 16 and its bytes for each client; and the bytes of each
-  // reason.
+  // keeps its turn; 16 and its bytes for each client; 24 if it is portable; and
+  // the bytes of each reason.
   uint64_t bytes() const { return bytes_; }
   size_t values() const { return values_; }
   size_t value_bytes() const { return value_bytes_; }
@@ -188,6 +189,18 @@ class Locks {
   // Moves the deadline, never to an earlier time.
   void Extend(LockSlot slot, FencingToken token, ClusterTime deadline);
   void Revoke(LockSlot slot, FencingToken token, absl::string_view reason);
+  // Gives the grant to `acquire` of `session`, in the entry `index`.
+  void Move(LockSlot slot, FencingToken token, SessionSlot session,
+            Sequence acquire, LogIndex index);
+
+  // A portable claim, which has either a grant or a place in the queue.
+  struct Attempt {
+    FencingToken token;
+    Ticket ticket;
+  };
+  // Of the claims whose first key is this lock. Empty if there is none.
+  Attempt FindAttempt(LockSlot slot, const Portable& portable) const;
+  bool has_portable_grants() const { return portable_grants_ > 0; }
 
   // To the end of the queue; but whoever has the lock already comes before
   // those who do not, unless it keeps its turn.
@@ -255,6 +268,11 @@ class Locks {
   static PartKey KeyOf(const Claim& claim) {
     return {claim.session, claim.acquire, claim.part};
   }
+  // Lock, holder and attempt.
+  using AttemptKey = std::tuple<LockSlot, uint64_t, uint64_t>;
+
+  void AddAttempt(LockSlot slot, const Claim& claim, Attempt attempt);
+  void RemoveAttempt(LockSlot slot, const Claim& claim);
   Places PlacesOfSeveral(const Claim& claim) const;
   // Of all locks for which the first waiter of this one waits.
   void MarkUnserved(LockSlot slot, bool is_unserved);
@@ -277,6 +295,8 @@ class Locks {
   absl::btree_set<Place> waiting_parts_;
   absl::btree_set<std::string> unserved_;
   Keepers keepers_;
+  absl::btree_map<AttemptKey, Attempt> attempts_;  // never walked
+  size_t portable_grants_ = 0;                     // each key counts
   // The last ticket of any lock; rises. It differs between equal tables, so
   // nothing that the table says or decides may depend on it.
   Ticket last_ticket_;

@@ -33,8 +33,11 @@ bool IsKey(const std::string& key) {
 bool HasValidTerms(const Acquire& command) {
   if (command.is_cached) {
     return command.demand.IsPlain() && command.also.empty() &&
-           command.holding.empty() && command.delay_ms == 0;
+           command.holding.empty() && command.delay_ms == 0 &&
+           command.portable == Portable();
   }
+  if (!command.portable.is_set() && command.portable != Portable())
+    return false;
   const std::vector<KeyDemand>& also = command.also;
   if (also.size() >= limits::kKeysPerClaimMax) return false;
   for (auto other = also.begin(); other != also.end(); ++other) {
@@ -292,12 +295,14 @@ void LockTable::Do(const Renew& command, Turn& turn) {
 void LockTable::Do(const Release& command, Turn& turn) {
   const std::optional<SessionSlot> session = Admit(command, turn);
   if (!session.has_value()) return;
-  const std::optional<LockSlot> lock =
-      FindHeld(*session, command.key, command.token);
+  const std::optional<LockSlot> lock = FindReleased(*session, command);
   if (!lock.has_value()) {
     return Decide(*session, command.sequence, {.outcome = Outcome::kNotHeld},
                   turn);
   }
+  const SessionSlot keeper =
+      locks_[*lock].holders.Find(command.token)->claim.session;
+  if (keeper != *session) TellTaken(keeper, *lock, command.token, turn);
   Places freed = EndGrant(
       *lock, command.token,
       command.is_lost ? LockEvent::Kind::kLost : LockEvent::Kind::kReleased,
@@ -381,7 +386,8 @@ void LockTable::Do(const Withdraw& command, Turn& turn) {
   if (!lock.has_value()) return;
   const Holder* holder =
       locks_[*lock].holders.FindGrantOf(*session, command.acquire);
-  if (holder == nullptr) return;
+  // The holder may have heard of a grant that has moved from another member.
+  if (holder == nullptr || holder->claim.has_moved) return;
   PassOn(*lock, holder->token, LockEvent::Kind::kReleased, turn);
 }
 
@@ -447,6 +453,7 @@ void LockTable::ExpireSession(const Expire::OfSession& part, Turn& turn) {
   const Session& session = sessions_[*slot];
   if (session.renewal != part.renewal) return;
   if (turn.time < session.deadline || turn.frees == 0) return;
+  if (session.is_parked) return;
   if (session.is_over) return FreeLocksOf(*slot, turn);
   turn.Tell(Reply::Kind::kSessionGone, part.session);
   End(*slot, turn);
@@ -470,11 +477,7 @@ void LockTable::ExpireLock(const Expire::OfLock& part, Turn& turn) {
   const Holder* holder = locks_[*slot].holders.Find(part.token);
   if (holder == nullptr || turn.time < holder->deadline) return;
   if (holder->claim.part > 0) return;  // the first key names a grant
-  const SessionId& session = sessions_[holder->claim.session].id;
-  if (Reply* reply = turn.Tell(Reply::Kind::kRevoked, session)) {
-    reply->token = part.token;
-    reply->key = part.key;
-  }
+  TellTaken(holder->claim.session, *slot, part.token, turn);
   PassOn(*slot, part.token, LockEvent::Kind::kExpired, turn);
 }
 
@@ -539,6 +542,29 @@ std::optional<LockSlot> LockTable::FindHeld(SessionSlot session,
   return found->second;
 }
 
+std::optional<LockSlot> LockTable::FindReleased(SessionSlot session,
+                                                const Release& command) const {
+  const std::optional<LockSlot> lock =
+      command.holder == 0 ? FindHeld(session, command.key, command.token)
+                          : locks_.Find(command.key);
+  const Holder* const holder =
+      lock.has_value() ? locks_[*lock].holders.Find(command.token) : nullptr;
+  if (holder == nullptr || holder->claim.part > 0) return std::nullopt;
+  const Claim& claim = holder->claim;
+  const bool is_unknown_to_holder =
+      command.holder == 0 && !command.is_lost && !claim.has_moved;
+  return command.holder == claim.holder || is_unknown_to_holder ? lock
+                                                                : std::nullopt;
+}
+
+void LockTable::TellTaken(SessionSlot session, LockSlot lock,
+                          FencingToken token, Turn& turn) const {
+  if (Reply* reply = turn.Tell(Reply::Kind::kRevoked, sessions_[session].id)) {
+    reply->token = token;
+    reply->key = locks_[lock].key;
+  }
+}
+
 void LockTable::LeaveQueues(SessionSlot session, Turn& turn) {
   const Memos& memos = sessions_[session].memos;
   Places left;
@@ -567,13 +593,23 @@ void LockTable::End(SessionSlot session, Turn& turn) {
 
 void LockTable::FreeLocksOf(SessionSlot session, Turn& turn) {
   const auto& held = sessions_[session].held;
-  while (!held.empty() && turn.frees > 0) {
-    const auto [token, lock] = *held.begin();
-    const size_t keys = locks_[lock].holders.Find(token)->claim.parts;
-    turn.frees -= std::min(turn.frees, keys);
+  for (auto next = held.begin(); next != held.end();) {
+    const auto [token, lock] = *next++;
+    const Claim& claim = locks_[lock].holders.Find(token)->claim;
+    if (claim.is_portable()) continue;
+    if (turn.frees == 0) return;
+    turn.frees -= std::min<size_t>(turn.frees, claim.parts);
     PassOn(lock, token, LockEvent::Kind::kSessionEnded, turn);
+    next = held.upper_bound(token);
   }
-  if (held.empty()) sessions_.Remove(session);
+  sessions_.Park(session);
+  RemoveIfDeserted(session);
+}
+
+void LockTable::RemoveIfDeserted(SessionSlot session) {
+  if (sessions_[session].is_parked && sessions_[session].held.empty()) {
+    sessions_.Remove(session);
+  }
 }
 
 void LockTable::Decide(SessionSlot session, Sequence sequence,

@@ -68,6 +68,8 @@ namespace cachalot {
 //  - A session that is over does not come back. Its places in queues end with
 //    it, and so do its locks; if they are many, some of them a few entries
 //    later (BeginTerm::frees_per_entry).
+//  - A portable grant does not end with its session. An Acquire of its holder
+//    moves it to another session, with its token, and renews it.
 //  - A lock that is revoked stays with its holder until the holder releases it,
 //    or its deadline or session ends as usual: the holder may believe in it
 //    until it is told. But it can no longer be renewed. The holder's node is
@@ -160,6 +162,7 @@ class LockTable {
     return sessions_.LastDeadlineOf(node);
   }
   size_t lock_count() const { return locks_.size(); }
+  bool has_portable_grants() const { return locks_.has_portable_grants(); }
 
   // Begins to encode the table as it is now, and does so piece by piece while
   // commands are applied: no step of a node takes long, however many locks
@@ -263,6 +266,9 @@ class LockTable {
   // The lock of `key` if `token` holds it for `session`.
   std::optional<LockSlot> FindHeld(SessionSlot session, absl::string_view key,
                                    FencingToken token) const;
+  // The lock whose grant `command` of `session` may end.
+  std::optional<LockSlot> FindReleased(SessionSlot session,
+                                       const Release& command) const;
 
   // Takes the session's requests out of the queues they wait in.
   void LeaveQueues(SessionSlot session, Turn& turn);
@@ -289,6 +295,15 @@ class LockTable {
 
   // Grants, queues or refuses a new request that is well-formed.
   void TakeClaim(SessionSlot session, const Acquire& command, Turn& turn);
+  // Carries out an Acquire that resumes a portable grant or repeats an attempt.
+  // False if it is to be taken as a new claim.
+  bool TakeOver(SessionSlot session, const Acquire& command, Turn& turn);
+  void MoveGrant(LockSlot lock, FencingToken token, SessionSlot session,
+                 const Acquire& command, Turn& turn);
+  // Tells the node of `session` that it no longer has the grant.
+  void TellTaken(SessionSlot session, LockSlot lock, FencingToken token,
+                 Turn& turn) const;
+  void RemoveIfDeserted(SessionSlot session);
   // Whether the session has been granted all of them, and none is revoked.
   bool HoldsAll(SessionSlot session,
                 const std::vector<FencingToken>& tokens) const;
@@ -337,6 +352,8 @@ class LockTable {
 
   // --- What is shown: lock_table_views.cc -----------------------------------
 
+  // When the grant ends for want of keep-alives.
+  ClusterTime SessionDeadlineOf(const Holder& holder) const;
   HolderSeen See(const Holder& holder, ClusterTime time) const;
   // What is in the way of `waiter`.
   HolderSeen SeeObstacle(const Lock& lock, const Waiter& waiter,

@@ -111,7 +111,8 @@ absl::Status LockTable::AuditParts(const Claim& claim,
     return std::tuple(
         holder.token, holder.granted_at, holder.deadline,
         holder.revoke_reason.ToString(), holder.claim.parts,
-        holder.claim.delay_ms, holder.claim.ttl,
+        holder.claim.delay_ms, holder.claim.ttl, holder.claim.holder,
+        holder.claim.attempt, holder.claim.has_moved,
         waits ? locks_.WaiterAt(part).holding : std::vector<FencingToken>());
   };
   const auto terms = terms_at(place);
@@ -136,6 +137,9 @@ absl::Status LockTable::AuditHolder(LockSlot slot, const Holder& holder) const {
   const auto held = session.held.find(holder.token);
   if (held == session.held.end() || held->second != slot) {
     return absl::InternalError("a holder that does not list its lock");
+  }
+  if (session.is_parked && !holder.claim.is_portable()) {
+    return absl::InternalError("a grant that outlives its session");
   }
   if (session.revoked.contains(holder.token) == holder.revoke_reason.empty()) {
     return absl::InternalError("a revoked lock that its session does not list");

@@ -36,6 +36,7 @@ void LockTable::TakeClaim(SessionSlot session, const Acquire& command,
   const auto decide = [&](Decided&& decided) {
     Decide(session, command.sequence, std::move(decided), turn);
   };
+  if (command.portable.is_set() && TakeOver(session, command, turn)) return;
   if (!command.holding.empty() && !HoldsAll(session, command.holding)) {
     return decide({.outcome = Outcome::kNotHeld});
   }
@@ -55,6 +56,56 @@ void LockTable::TakeClaim(SessionSlot session, const Acquire& command,
     TellWanted(part.lock, turn);
     RemoveIfUnused(part.lock, turn);
   }
+}
+
+bool LockTable::TakeOver(SessionSlot session, const Acquire& command,
+                         Turn& turn) {
+  const std::optional<LockSlot> lock = locks_.Find(command.key);
+  Locks::Attempt earlier = {.token = command.portable.resumes};
+  if (earlier.token.IsNone() && lock.has_value()) {
+    earlier = locks_.FindAttempt(*lock, command.portable);
+  }
+  if (lock.has_value() && earlier.ticket != Ticket()) {
+    Places left;
+    const Claim claim = EndWait({*lock, earlier.ticket}, left, turn);
+    Decide(claim.session, claim.acquire, {.outcome = Outcome::kNotHeld}, turn);
+    Serve(std::move(left), turn);
+  }
+  if (earlier.token.IsNone()) return false;
+  const Holder* const holder =
+      lock.has_value() ? locks_[*lock].holders.Find(earlier.token) : nullptr;
+  if (holder != nullptr && holder->claim.holder == command.portable.holder &&
+      holder->claim.part == 0 && holder->revoke_reason.empty()) {
+    MoveGrant(*lock, earlier.token, session, command, turn);
+  } else {
+    Decide(session, command.sequence, {.outcome = Outcome::kNotHeld}, turn);
+  }
+  return true;
+}
+
+void LockTable::MoveGrant(LockSlot lock, FencingToken token,
+                          SessionSlot session, const Acquire& command,
+                          Turn& turn) {
+  const Claim& claim = locks_[lock].holders.Find(token)->claim;
+  const SessionSlot from = claim.session;
+  Places places = locks_.PlacesOf(claim, {lock});
+  turn.other_work += places.size() - 1;
+  for (const Place& place : places) {
+    locks_.Move(place.lock, token, session, command.sequence, turn.index);
+    locks_.Extend(place.lock, token, turn.time + command.ttl);
+  }
+  sessions_.held(from).erase(token);
+  sessions_.more_keys(from) -= places.size() - 1;
+  sessions_.held(session).emplace(token, lock);
+  sessions_.more_keys(session) += places.size() - 1;
+  Decide(session, command.sequence,
+         {.outcome = Outcome::kOk, .token = token, .granted_at = turn.index},
+         turn);
+  if (from == session) return;
+  TellTaken(from, lock, token, turn);
+  RemoveIfDeserted(from);
+  // A waiter can only hold grants of its own session.
+  ServeAfter(token, std::move(places), turn);
 }
 
 bool LockTable::HoldsAll(SessionSlot session,
@@ -99,7 +150,9 @@ LockTable::Parts LockTable::MakeParts(SessionSlot session,
         .is_cached = command.is_cached,
         .owner = Label(command.owner),
         .client = Label(command.client),
-        .since = command.client.empty() ? ClusterTime() : time};
+        .since = command.client.empty() ? ClusterTime() : time,
+        .holder = command.portable.holder,
+        .attempt = command.portable.attempt};
     part.waiter.holding = command.holding;
     part.waiter.keeps_turn =
         command.is_fair && locks_[part.lock].CanKeepTurn(part.waiter);
@@ -337,6 +390,7 @@ Places LockTable::EndGrant(LockSlot lock, FencingToken token,
     if (delays) BeginDelay(place.lock, part, turn.time);
     locks_.End(place.lock, token);
   }
+  RemoveIfDeserted(session);
   return freed;
 }
 

@@ -219,6 +219,7 @@ struct LockTableDecoder::PageRest {
   Sparse<saved::Extras> extras;
   Sparse<saved::ClaimClient> clients;
   Sparse<saved::InTurn> in_turn;
+  Sparse<saved::PortableClaim> portables;
   size_t claims_read = 0;
   absl::string_view texts;
 
@@ -260,6 +261,13 @@ struct LockTableDecoder::PageRest {
       claim.delay_ms = more->delay_ms();
       claim.is_cached = more->is_cached();
       if (!HasValidTerms(claim)) return std::nullopt;
+    }
+    if (const auto* portable =
+            portables.Take(&saved::PortableClaim::claim, place)) {
+      claim.holder = portable->holder();
+      claim.attempt = portable->attempt();
+      claim.has_moved = portable->has_moved();
+      if (!claim.is_portable() || claim.is_cached) return std::nullopt;
     }
     if (!IsStoredTtl(claim.ttl) || !claim.demand.IsValid()) return std::nullopt;
     return claim;
@@ -379,14 +387,16 @@ absl::Status LockTableDecoder::LoadSession(const saved::Session& saved) {
                   .renewal = saved.renewal(),
                   .deadline = ClusterTime(saved.deadline_ns()),
                   .grace_used = saved.grace_used(),
-                  .is_over = saved.is_over()};
+                  .is_over = saved.is_over(),
+                  .is_parked = saved.is_parked()};
   const auto& by_id = table_.sessions_.by_id();
   if (session.id.IsNone() ||
       (!by_id.empty() && session.id <= by_id.rbegin()->first)) {
     return Bad("sessions out of order");
   }
   if (session.name.size() > limits::kNameBytesMax ||
-      !IsStoredTtl(session.ttl)) {
+      !IsStoredTtl(session.ttl) ||
+      (session.is_parked && !(session.is_over && session.grace_used))) {
     return Bad("a session beyond the limits");
   }
   const absl::Status status = LoadMemos(saved, session.memos);
@@ -423,7 +433,7 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
       !IsAligned(saved.other_holders()) || !IsAligned(saved.demands()) ||
       !IsAligned(saved.kept()) || !IsAligned(saved.terms()) ||
       !IsAligned(saved.extras()) || !IsAligned(saved.clients()) ||
-      !IsAligned(saved.in_turn())) {
+      !IsAligned(saved.in_turn()) || !IsAligned(saved.portables())) {
     return Bad("locks are not aligned");
   }
   PageRest page{.places = places_,
@@ -434,7 +444,8 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
                 .terms = {saved.terms()},
                 .extras = {saved.extras()},
                 .clients = {saved.clients()},
-                .in_turn = {saved.in_turn()}};
+                .in_turn = {saved.in_turn()},
+                .portables = {saved.portables()}};
   if (saved.texts() != nullptr) {
     page.texts =
         absl::string_view(reinterpret_cast<const char*>(saved.texts()->data()),
@@ -452,7 +463,8 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
   if (!page.others.empty()) {
     return Bad("more holders than its locks have");
   }
-  if (!page.demands.empty() || !page.terms.empty() || !page.clients.empty()) {
+  if (!page.demands.empty() || !page.terms.empty() || !page.clients.empty() ||
+      !page.portables.empty()) {
     return Bad("more demands than its claims have");
   }
   if (!page.extras.empty()) return Bad("more values than its locks have");
@@ -599,9 +611,11 @@ bool LockTableDecoder::CanBeHeldTogether(const Holders& holders) const {
        holder = holders.After(holder->token)) {
     const Demand& demand = holder->claim.demand;
     const auto mode = static_cast<size_t>(demand.mode);
+    taken += demand.takes;
+    // The grants of one caller may have moved to different sessions.
+    if (holder->claim.is_portable()) continue;
     ++all[mode];
     ++by_session[holder->claim.session][mode];
-    taken += demand.takes;
   }
   const size_t permits = holders.first().claim.demand.permits;
   if (permits > 0) return taken <= permits;

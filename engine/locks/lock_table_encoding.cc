@@ -66,7 +66,8 @@ class SessionEncoder {
     return saved::CreateSession(
         builder_, &id, name, absl::ToInt64Nanoseconds(session.ttl),
         session.renewal, session.deadline.nanoseconds(), session.grace_used,
-        all.first().value(), saved_memos, saved_holders, session.is_over);
+        all.first().value(), saved_memos, saved_holders, session.is_over,
+        session.is_parked);
   }
 
  private:
@@ -155,9 +156,10 @@ class LocksEncoder {
     const auto extras = if_any(extras_);
     const auto clients = if_any(clients_);
     const auto in_turn = if_any(in_turn_);
+    const auto portables = if_any(portables_);
     builder.FinishSizePrefixed(
         saved::CreateLocks(builder, locks, waiters, texts, others, demands,
-                           kept, terms, extras, clients, in_turn));
+                           kept, terms, extras, clients, in_turn, portables));
     AppendPage(builder, bytes);
   }
 
@@ -176,6 +178,10 @@ class LocksEncoder {
     if (claim.HasTerms()) {
       terms_.emplace_back(claims_, claim.delay_ms, claim.part, claim.parts,
                           claim.is_cached);
+    }
+    if (claim.is_portable()) {
+      portables_.emplace_back(claim.holder, claim.attempt, claims_,
+                              claim.has_moved);
     }
     ++claims_;
     return {claim.acquire.value(), absl::ToInt64Nanoseconds(claim.ttl),
@@ -213,6 +219,7 @@ class LocksEncoder {
   std::vector<saved::Extras> extras_;
   std::vector<saved::ClaimClient> clients_;
   std::vector<saved::InTurn> in_turn_;
+  std::vector<saved::PortableClaim> portables_;
   uint32_t claims_ = 0;  // so far
   std::string texts_;
 };

@@ -90,7 +90,7 @@ class LockTable::Hasher {
     Add(session.renewal);
     Add(session.deadline);
     Add(uint64_t{session.grace_used});
-    Add(uint64_t{session.is_over});
+    Add(uint64_t{session.is_parked} << 1 | session.is_over);
     const Memos& all = session.memos;
     Add(all.first().value());
     for (Sequence next = all.first(); next < all.end(); next = next.Next()) {
@@ -158,6 +158,11 @@ class LockTable::Hasher {
     if (!claim.client.empty()) {
       Add(claim.client.view());
       Add(claim.since);
+    }
+    if (claim.is_portable()) {
+      Add(claim.holder);
+      Add(claim.attempt);
+      Add(uint64_t{claim.has_moved});
     }
     if (!claim.HasTerms()) return;
     Add(uint64_t{claim.delay_ms} << 24 | uint64_t{claim.parts} << 16 |

@@ -103,7 +103,8 @@ Answer LockTable::Get(const GetRequest& request, ClusterTime time) const {
   const Lock& lock = locks_[*slot];
   if (!request.token.IsNone()) {
     const Holder* const holder = lock.holders.FindCovering(request.token);
-    if (holder != nullptr && !sessions_[holder->claim.session].is_over) {
+    if (holder != nullptr && (holder->claim.is_portable() ||
+                              !sessions_[holder->claim.session].is_over)) {
       answer.locks.push_back(Describe(lock, holder, time));
     }
     return answer;
@@ -151,6 +152,11 @@ std::vector<LimitUse> LockTable::ListLimits(const SessionId& session) const {
            limits::kWaitersPerSessionMax}};
 }
 
+ClusterTime LockTable::SessionDeadlineOf(const Holder& holder) const {
+  return holder.claim.is_portable() ? holder.deadline
+                                    : sessions_[holder.claim.session].deadline;
+}
+
 HolderSeen LockTable::See(const Holder& holder, ClusterTime time) const {
   const Session& session = sessions_[holder.claim.session];
   return {.session = session.id,
@@ -158,7 +164,7 @@ HolderSeen LockTable::See(const Holder& holder, ClusterTime time) const {
           .owner = holder.claim.owner.ToString(),
           .token = holder.token,
           .lease_remaining = holder.deadline - time,
-          .session_remaining = session.deadline - time,
+          .session_remaining = SessionDeadlineOf(holder) - time,
           .demand = holder.claim.demand,
           .is_cached = holder.claim.is_cached};
 }
@@ -186,14 +192,16 @@ LockInfo LockTable::Describe(const Lock& lock, const Holder* holder,
   info.holder = session.id;
   info.holder_name = session.name;
   info.owner = holder->claim.owner.ToString();
-  info.remaining = std::min(holder->deadline, session.deadline) - time;
+  info.remaining =
+      std::min(holder->deadline, SessionDeadlineOf(*holder)) - time;
   info.lease_remaining = holder->deadline - time;
-  info.session_remaining = session.deadline - time;
+  info.session_remaining = SessionDeadlineOf(*holder) - time;
   info.revoke_reason = holder->revoke_reason.ToString();
   info.demand = holder->claim.demand;
   info.is_cached = holder->claim.is_cached;
   info.client = holder->claim.client.ToString();
   info.held_for = AgeOf(holder->claim, time);
+  if (holder->claim.is_portable()) info.portable_ttl = holder->claim.ttl;
   return info;
 }
 

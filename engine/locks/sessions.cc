@@ -21,7 +21,7 @@ size_t Sessions::CountOf(NodeId node, size_t limit) const {
   size_t count = 0;
   for (auto it = by_id_.lower_bound(SessionId{node, 0});
        it != by_id_.end() && it->first.node == node && count < limit; ++it) {
-    ++count;
+    if (!sessions_[it->second].is_parked) ++count;
   }
   return count;
 }
@@ -45,7 +45,7 @@ SessionSlot Sessions::Add(Session session) {
   const bool added = by_id_.emplace(id, slot).second;
   CHECK(added) << id << " is open already";
   slots_.emplace(id, slot);
-  deadlines_.emplace(deadline, id);
+  if (!sessions_[slot].is_parked) deadlines_.emplace(deadline, id);
   return slot;
 }
 
@@ -58,6 +58,13 @@ void Sessions::End(SessionSlot slot, ClusterTime time) {
   session.grace_used = true;
   Move(slot, time);
   session.memos.ForgetAll();
+}
+
+void Sessions::Park(SessionSlot slot) {
+  Session& session = sessions_[slot];
+  CHECK(session.is_over) << session.id << " is open";
+  session.is_parked = true;
+  deadlines_.erase({session.deadline, session.id});
 }
 
 void Sessions::Remove(SessionSlot slot) {
@@ -116,19 +123,21 @@ bool Sessions::DestroyMore(size_t limit) {
 }
 
 absl::Status Sessions::Audit() const {
-  if (deadlines_.size() != by_id_.size()) {
-    return absl::InternalError("not as many deadlines as sessions");
-  }
   size_t over = 0;
+  size_t parked = 0;
   for (const auto& [id, slot] : by_id_) {
     const Session& session = sessions_[slot];
     if (session.is_over) ++over;
+    if (session.is_parked) ++parked;
     if (session.id != id || Find(id) != slot) {
       return absl::InternalError("a session under another id");
     }
-    if (!deadlines_.contains({session.deadline, id})) {
+    if (deadlines_.contains({session.deadline, id}) == session.is_parked) {
       return absl::InternalError("a session without its deadline");
     }
+  }
+  if (deadlines_.size() + parked != by_id_.size()) {
+    return absl::InternalError("not as many deadlines as sessions");
   }
   if (over != over_count_) {
     return absl::InternalError("another number of sessions is over");

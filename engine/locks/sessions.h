@@ -39,6 +39,9 @@ struct Session {
   // yet: each Expire that names it frees some more. `deadline` is when it
   // ended.
   bool is_over = false;
+  // It is over and holds only portable grants, which end or move one by one. No
+  // Expire is due for it, and it does not count among the sessions of its node.
+  bool is_parked = false;
   // What it holds, in the order of the grants. At most
   // limits::kLocksPerSessionMax unless queues grant it more.
   absl::btree_map<FencingToken, LockSlot> held;
@@ -83,6 +86,8 @@ class Sessions {
   // Ends it; what it holds stays with it. Forgets its requests.
   // REQUIRES: it is open, and waits for nothing.
   void End(SessionSlot slot, ClusterTime time);
+  // REQUIRES: it is over.
+  void Park(SessionSlot slot);
   // REQUIRES: it is over, and holds nothing.
   void Remove(SessionSlot slot);
 

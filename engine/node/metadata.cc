@@ -191,8 +191,9 @@ void Metadata::RememberLeaving(NodeCore& core) {
                       core.consensus.HasAppliedAll() &&
                       core.table().session_count() == 0 && core.HasOnlyVote();
     // Before the quarantine is over there may be holders of the cluster before:
-    // the next one has to wait for them, too.
+    // the next one has to wait for them, and for holders of portable grants.
     const bool is_free =
+        !core.table().has_portable_grants() &&
         core.consensus.TimeAt(core.now.slow) >= core.table().opens_at();
     memory_.is_over = ends && is_free;
     memory_.is_lost = ends && !is_free;
@@ -229,6 +230,14 @@ void Metadata::JoinSession(NodeCore& core) {
 }
 
 absl::Duration Metadata::FindSessionTtlMax(const NodeCore& core) const {
+  // A member that never had the log does not know what was promised.
+  const bool is_unknown = !memory_.cluster.IsNone() &&
+                          memory_.session_ttl_max == absl::ZeroDuration() &&
+                          (core.options.features & kFeaturePortableGrants) != 0;
+  if (is_unknown) {
+    return std::max(core.options.lease.session_ttl,
+                    core.options.lease.promise_max);
+  }
   return std::max(core.options.lease.session_ttl, memory_.session_ttl_max);
 }
 

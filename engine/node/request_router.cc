@@ -80,6 +80,19 @@ std::optional<SessionId> SessionOf(const LockCommand& command) {
       command);
 }
 
+// How long somebody may believe in a lock because of `command`, after the
+// cluster is lost.
+absl::Duration LongestBelief(const LockCommand& command) {
+  if (const auto* acquire = std::get_if<Acquire>(&command))
+    return acquire->promise;
+  if (const auto* renew = std::get_if<Renew>(&command)) return renew->promise;
+  const auto* open = std::get_if<OpenSession>(&command);
+  // The table refuses what is beyond the limit.
+  return open != nullptr && open->ttl <= limits::TtlMax()
+             ? open->ttl
+             : absl::ZeroDuration();
+}
+
 template <typename Command>
 constexpr bool kGivesBack =
     std::is_same_v<Command, CloseSession> || std::is_same_v<Command, Release> ||
@@ -175,6 +188,10 @@ bool RequestRouter::OnForward(NodeCore& core, NodeId from, Forward& forward) {
 
 void RequestRouter::Deliver(NodeCore& core, std::vector<Reply> replies) {
   for (Reply& reply : replies) {
+    if (reply.kind == Reply::Kind::kOpened ||
+        reply.kind == Reply::Kind::kKept) {
+      reply.features = core.consensus.committed_features();
+    }
     if (reply.session.node == core.id()) {
       core.client.Receive(core.now.fast, reply);
     } else {
@@ -324,14 +341,12 @@ void RequestRouter::DropCommandsOfKicked(const NodeCore& core) {
 // Before a session opens that is longer than any before it, the log says so: a
 // majority remembers it when the session is granted something, and a cluster
 // that is founded after this one is quarantined for as long
-// (engine/birth/README.md, B5).
+// (engine/birth/README.md, B5). The same holds for the promise of a portable
+// grant.
 void RequestRouter::AdmitLongSessions(NodeCore& core) {
   const absl::Duration allowed = core.consensus.configuration().session_ttl_max;
   const auto is_too_long = [allowed](const LockCommand& command) {
-    const auto* open = std::get_if<OpenSession>(&command);
-    // The table refuses what is beyond the limit.
-    return open != nullptr && open->ttl > allowed &&
-           open->ttl <= limits::TtlMax();
+    return LongestBelief(command) > allowed;
   };
   if (std::none_of(proposals_.begin(), proposals_.end(), is_too_long)) return;
   if (!core.consensus.CanChangeVoters()) {
@@ -340,8 +355,7 @@ void RequestRouter::AdmitLongSessions(NodeCore& core) {
   }
   absl::Duration longest;
   for (const LockCommand& command : proposals_) {
-    if (!is_too_long(command)) continue;
-    longest = std::max(longest, std::get<OpenSession>(command).ttl);
+    longest = std::max(longest, LongestBelief(command));
   }
   core.consensus.AllowSessions(core.now.slow, longest);
 }

@@ -20,6 +20,7 @@ room(
         "ids.h",
         "limits.h",
         "lock_event.h",
+        "portable.h",
         "request.h",
     ],
     deps = [

@@ -13,6 +13,7 @@
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/limits.h"
+#include "engine/types/portable.h"
 #include "engine/types/request.h"
 
 namespace cachalot {
@@ -42,7 +43,7 @@ struct KeepAlive {
   friend bool operator==(const KeepAlive&, const KeepAlive&) = default;
 };
 
-// Releases all that the session owns.
+// Releases all that the session owns, except portable grants.
 struct CloseSession {
   SessionId session;
 
@@ -53,7 +54,10 @@ struct CloseSession {
 // An Acquire may name its client, and follows the rules of "Fair claims" in
 // engine/locks/README.md.
 inline constexpr uint32_t kFeatureFairClaims = 1;
-inline constexpr uint32_t kAllFeatures = kFeatureFairClaims;
+// An Acquire may be Portable.
+inline constexpr uint32_t kFeaturePortableGrants = 2;
+inline constexpr uint32_t kAllFeatures =
+    kFeatureFairClaims | kFeaturePortableGrants;
 
 // Takes the lock, or queues for it if `waits`.
 struct Acquire {
@@ -81,6 +85,10 @@ struct Acquire {
   // clears `client`.
   bool is_fair = false;
   std::string client;
+  Portable portable;
+  // How long the holder of a portable grant may believe in it without the
+  // cluster. The leader raises Configuration::session_ttl_max to it first.
+  absl::Duration promise;
 
   friend bool operator==(const Acquire&, const Acquire&) = default;
 };
@@ -93,6 +101,7 @@ struct Renew {
   std::string key;
   FencingToken token;
   absl::Duration ttl;
+  absl::Duration promise;  // as in Acquire
 
   friend bool operator==(const Renew&, const Renew&) = default;
 };
@@ -110,6 +119,10 @@ struct Release {
   // queue is served as usual.
   std::string heir;
   bool is_lost = false;  // the delay of the grant begins
+  // A portable grant ends by a Release of any session that has its
+  // Portable::holder here. Without one, it ends only if it has never moved and
+  // `is_lost` is false, which says that no caller has been told of it.
+  uint64_t holder = 0;
 
   friend bool operator==(const Release&, const Release&) = default;
 };
@@ -129,8 +142,8 @@ struct SetValue {
 };
 
 // Takes back the Acquire numbered `acquire`: it leaves the queue if it waits,
-// its lock is released if it was granted, and it is never granted if it has not
-// arrived yet.
+// its lock is released if it was granted and has never moved, and it is never
+// granted if it has not arrived yet.
 struct Withdraw {
   SessionId session;
   Sequence sequence;
@@ -293,6 +306,9 @@ struct Reply {
   // Which key of the Acquire is shown: 0 is `key`, 1 the first of `also`.
   uint8_t part = 0;
   std::vector<SharedBytes> values;  // with a grant: as Answer::values
+  // With kOpened and kKept: the committed Configuration::features. The leader
+  // adds them to the reply of the table.
+  uint32_t features = 0;
 
   friend bool operator==(const Reply&, const Reply&) = default;
 };

@@ -160,6 +160,8 @@ absl::Status Validate(const LeaseOptions& options) {
   return Rules("lease")
       .Range("session_ttl", options.session_ttl, absl::Seconds(1),
              limits::TtlMax())
+      .Range("promise_max", options.promise_max, absl::ZeroDuration(),
+             limits::TtlMax())
       .Range("rate_bound_ppm", options.rate_bound_ppm, int64_t{0},
              int64_t{100'000})
       .Range("slack", options.slack, absl::ZeroDuration(), limits::TtlMin() / 2)

@@ -148,6 +148,10 @@ struct LeaseOptions {
   // it has more, its session is closed instead of releasing each. For tests.
   // [1, 512]
   uint32_t losses_per_step = 512;
+  // The holder of a portable grant believes in it for at most this long after
+  // the cluster last answered, or for session_ttl if that is longer. It bounds
+  // the quarantine that portable grants cause. [0, 24 h]
+  absl::Duration promise_max = absl::Minutes(1);
 };
 
 // The cluster's name for those who do not choose one.

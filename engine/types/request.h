@@ -14,6 +14,7 @@
 #include "engine/types/instant.h"
 #include "engine/types/lock_event.h"
 #include "engine/types/member.h"
+#include "engine/types/portable.h"
 
 namespace cachalot {
 
@@ -54,6 +55,9 @@ struct AcquireRequest {
   bool is_cached = false;
   // Who asks, for LockInfo::client. Cut to limits::kClientBytesMax bytes.
   std::string client;
+  // Ignored until every member with a copy of the log supports it, except that
+  // a request that resumes a grant gets kNotHeld. Not with `is_cached`.
+  Portable portable;
 };
 
 // Extends the lease that `token` names to `ttl` from now. Never shortens it.
@@ -73,6 +77,9 @@ struct ReleaseRequest {
   std::string heir;
   // Not the holder's own decision: AcquireRequest::delay applies.
   bool is_lost = false;
+  // Portable::holder. A portable grant is released only with it, at any member.
+  // Without it, this node only stops following the grant.
+  uint64_t holder = 0;
 };
 
 // Writes the value of a lock that `token` holds, exclusively or as
@@ -245,6 +252,9 @@ struct LockInfo {
   // and for locks from before the cluster was upgraded from 0.9.0.
   std::string client;
   absl::Duration held_for;
+  // The ttl with which a portable grant was acquired; zero for other grants. A
+  // portable grant shows its own lease as `session_remaining`, too.
+  absl::Duration portable_ttl;
 
   friend bool operator==(const LockInfo&, const LockInfo&) = default;
 };
@@ -290,7 +300,8 @@ struct Answer {
   // Of a grant: the value of each of its keys, in their order; empty if none
   // has a value. The same of GetRequest.
   std::vector<std::string> values;
-  LockEvents news;  // of WatchRequest and GetRequest
+  LockEvents news;           // of WatchRequest and GetRequest
+  bool is_portable = false;  // of a grant
 };
 
 // How much of one limit (engine/types/limits.h) is used.

@@ -134,7 +134,8 @@ Offset<wire::LockInfo> ToTable(Writer& writer, const LockInfo& lock) {
       UnlessNone(lock.demand, ToWire(lock.demand)), lock.is_cached,
       lock.has_value, lock.value_stays,
       absl::ToInt64Nanoseconds(lock.delay_remaining), waits_for, client,
-      absl::ToInt64Nanoseconds(lock.held_for));
+      absl::ToInt64Nanoseconds(lock.held_for),
+      absl::ToInt64Nanoseconds(lock.portable_ttl));
 }
 
 LockInfo FromTable(Reader& reader, const wire::LockInfo& lock) {
@@ -162,7 +163,8 @@ LockInfo FromTable(Reader& reader, const wire::LockInfo& lock) {
       .waits_for =
           reader.Bytes(lock.waits_for(), limits::kKeyBytesMax, "waits_for"),
       .client = reader.Text(lock.client(), limits::kClientBytesMax, "client"),
-      .held_for = absl::Nanoseconds(lock.held_for_ns())};
+      .held_for = absl::Nanoseconds(lock.held_for_ns()),
+      .portable_ttl = ReadRemaining(reader, lock.portable_ttl_ns())};
 }
 
 Offset<wire::WaiterInfo> ToTable(Writer& writer, const WaiterInfo& waiter) {
@@ -314,7 +316,7 @@ Offset<wire::Reply> ToTable(Writer& writer, const Reply& reply) {
       static_cast<wire::Outcome>(reply.outcome),
       static_cast<wire::Limit>(reply.limit), text,
       UnlessNone(reply.demand, ToWire(reply.demand)), reply.is_cached,
-      reply.part, values);
+      reply.part, values, reply.features);
 }
 
 Reply FromTable(Reader& reader, const wire::Reply& reply) {
@@ -342,7 +344,8 @@ Reply FromTable(Reader& reader, const wire::Reply& reply) {
       .is_cached = reply.is_cached(),
       .part = reply.part(),
       .values =
-          reader.Tables(reply.values(), limits::kKeysPerClaimMax, "values")};
+          reader.Tables(reply.values(), limits::kKeysPerClaimMax, "values"),
+      .features = reply.features()};
 }
 
 Offset<wire::Replies> ToTable(Writer& writer, const Replies& replies) {

@@ -377,7 +377,11 @@ size_t EncodedSizeMax(const LockCommand& command) {
             for (const KeyDemand& other : acquire.also) also += with_key(other);
             return with_key(acquire) + also + acquire.owner.size() +
                    acquire.client.size() +
-                   (acquire.holding.size() + (acquire.client.empty() ? 2 : 4)) *
+                   (acquire.holding.size() + (acquire.client.empty() ? 2 : 4) +
+                    (acquire.portable == Portable() &&
+                             acquire.promise == absl::ZeroDuration()
+                         ? 0
+                         : 6)) *
                        sizeof(wire::Token);
           },
           [&](const Renew& renew) { return with_key(renew); },

@@ -30,6 +30,11 @@ KeyDemand FromTable(Reader& reader, const wire::KeyDemand& wanted) {
 
 namespace {
 
+absl::Duration ReadPromise(Reader& reader, int64_t value) {
+  return reader.Nanoseconds(value, absl::ZeroDuration(), limits::TtlMax(),
+                            "promise");
+}
+
 Offset<wire::OpenSession> ToTable(Writer& writer, const OpenSession& open) {
   const auto name = writer.Text(open.name);
   return wire::CreateOpenSession(
@@ -79,7 +84,10 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
       acquire.sequence.value(), acquire.first_outstanding.value(),
       absl::ToInt64Nanoseconds(acquire.ttl), key, owner, acquire.waits,
       UnlessNone(acquire.demand, ToWire(acquire.demand)), holding, also,
-      acquire.delay_ms, acquire.is_cached, acquire.is_fair, client);
+      acquire.delay_ms, acquire.is_cached, acquire.is_fair, client,
+      acquire.portable.holder, acquire.portable.attempt,
+      acquire.portable.resumes.number(),
+      absl::ToInt64Nanoseconds(acquire.promise));
 }
 
 Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
@@ -104,7 +112,11 @@ Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
       .is_cached = acquire.is_cached(),
       .is_fair = acquire.is_fair(),
       .client =
-          reader.Text(acquire.client(), limits::kClientBytesMax, "client")};
+          reader.Text(acquire.client(), limits::kClientBytesMax, "client"),
+      .portable = {.holder = acquire.holder(),
+                   .attempt = acquire.attempt(),
+                   .resumes = reader.Token(acquire.resumes())},
+      .promise = ReadPromise(reader, acquire.promise_ns())};
 }
 
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
@@ -112,7 +124,8 @@ Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
   return wire::CreateRenew(
       writer.builder(), UnlessNone(renew.session, ToWire(renew.session)),
       renew.sequence.value(), renew.first_outstanding.value(),
-      renew.token.number(), absl::ToInt64Nanoseconds(renew.ttl), key);
+      renew.token.number(), absl::ToInt64Nanoseconds(renew.ttl), key,
+      absl::ToInt64Nanoseconds(renew.promise));
 }
 
 Renew FromTable(Reader& reader, const wire::Renew& renew) {
@@ -122,7 +135,8 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
       .first_outstanding = reader.Ordinal<Sequence>(renew.first_outstanding()),
       .key = reader.Key(renew.key()),
       .token = reader.Token(renew.token()),
-      .ttl = reader.Ttl(renew.ttl_ns())};
+      .ttl = reader.Ttl(renew.ttl_ns()),
+      .promise = ReadPromise(reader, renew.promise_ns())};
 }
 
 Offset<wire::Release> ToTable(Writer& writer, const Release& release) {
@@ -131,7 +145,7 @@ Offset<wire::Release> ToTable(Writer& writer, const Release& release) {
   return wire::CreateRelease(
       writer.builder(), UnlessNone(release.session, ToWire(release.session)),
       release.sequence.value(), release.first_outstanding.value(),
-      release.token.number(), key, heir, release.is_lost);
+      release.token.number(), key, heir, release.is_lost, release.holder);
 }
 
 Release FromTable(Reader& reader, const wire::Release& release) {
@@ -142,7 +156,8 @@ Release FromTable(Reader& reader, const wire::Release& release) {
           .key = reader.Key(release.key()),
           .token = reader.Token(release.token()),
           .heir = reader.Text(release.heir(), limits::kNameBytesMax, "heir"),
-          .is_lost = release.is_lost()};
+          .is_lost = release.is_lost(),
+          .holder = release.holder()};
 }
 
 Offset<wire::SetValue> ToTable(Writer& writer, const SetValue& set) {

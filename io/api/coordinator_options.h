@@ -2,6 +2,7 @@
 #define IO_API_COORDINATOR_OPTIONS_H_
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -23,6 +24,11 @@
 #include "io/telemetry/log_event.h"
 
 namespace cachalot {
+
+class ClientCodec;
+
+// For CoordinatorOptions::agent: $CACHALOT_AGENT, or the agent of this machine.
+inline constexpr char kDefaultAgent[] = "default";
 
 struct CoordinatorOptions {
   // Where to listen: "HOST:PORT", "[V6]:PORT", or ":PORT" for all addresses.
@@ -159,6 +165,18 @@ struct CoordinatorOptions {
   // and found it together. Each member's name must then be empty, or its host
   // in `seeds`.
   std::optional<int> bootstrap_expect;
+  // A second protocol for `local_socket` and `clients`; `cachalot agent` passes
+  // HTTP. Null: none.
+  std::function<std::unique_ptr<ClientCodec>()> client_codec;
+  // Makes this process a client of an agent instead of a member: a socket's
+  // path or the HOST:PORT of its --clients, or several with commas between
+  // them. kDefaultAgent: as `cachalot` finds its agent. Of the other options
+  // only `certificates`, `agent_user`, `name`, `limits`,
+  // `lease.request_timeout`, the log and `on_standing` apply
+  // (tools/docs/cpp.md).
+  std::string agent;
+  // The user whose agent is trusted, besides root and this process's own.
+  std::string agent_user;
 };
 
 struct LockOptions {

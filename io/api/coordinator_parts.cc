@@ -95,6 +95,10 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
       .consensus = options.consensus,
       .lease = options.lease,
       .observer = options.observer};
+  // A founder without a memory quarantines for its own session_ttl only.
+  if (!driver.node.memory.has_value()) {
+    driver.node.lease.promise_max = absl::ZeroDuration();
+  }
   driver.transport.bind = endpoints.bind;
   driver.transport.seed = seed;
   driver.saved = std::move(kept.saved);
@@ -161,6 +165,7 @@ absl::StatusOr<std::unique_ptr<LocalServer>> CreateLocalServer(
           "--ca)");
     }
   }
+  local.make_codec = options.client_codec;
   if (!options.local_socket_group.empty()) {
     const absl::StatusOr<gid_t> group = FindGroup(options.local_socket_group);
     if (!group.ok()) return group.status();

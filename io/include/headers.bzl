@@ -48,6 +48,7 @@ ENGINE_HEADERS = [
     "//engine/types:memory.h",
     "//engine/types:observer.h",
     "//engine/types:options.h",
+    "//engine/types:portable.h",
     "//engine/types:request.h",
     "//engine/types:saved_state.h",
     "//engine/types:survival.h",

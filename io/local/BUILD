@@ -14,11 +14,13 @@ room(
         "//engine/base",
         "//engine/storage",
         "//engine/types",
+        "//io/discovery",
         "//io/os",
         "//io/secure",
         "//io/service",
         "//io/telemetry",
         "@com_github_google_flatbuffers//:runtime_cc",
+        "@openssl//:crypto",
     ],
 )
 

@@ -1,5 +1,8 @@
 #include "io/local/access_rules.h"
 
+#include <openssl/evp.h>
+#include <openssl/sha.h>
+
 #include <array>
 #include <utility>
 
@@ -12,6 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "engine/base/check.h"
 #include "io/os/escape.h"
 #include "io/os/file_bytes.h"
 
@@ -61,6 +65,16 @@ Caller Caller::OfCertificate(absl::string_view name) {
 }
 
 bool Caller::is_remote() const { return absl::StartsWith(name(), "cert:"); }
+
+uint64_t Caller::HolderId(uint64_t secret) const {
+  const std::string text = absl::StrCat(secret, " ", name());
+  unsigned char digest[SHA256_DIGEST_LENGTH];
+  CHECK(EVP_Digest(text.data(), text.size(), digest, nullptr, EVP_sha256(),
+                   nullptr) == 1);
+  uint64_t id = 0;
+  for (size_t i = 0; i < sizeof id; ++i) id = id << 8 | digest[i];
+  return id | 1;
+}
 
 std::optional<Right> ParseRight(absl::string_view word) {
   const auto found = absl::c_find(kRightNames, absl::AsciiStrToLower(word));

@@ -23,6 +23,9 @@ struct Caller {
   static Caller OfCertificate(absl::string_view name);
   const std::string& name() const { return names.front(); }
   bool is_remote() const;
+  // Portable::holder for the locks that it takes with `secret`. No other caller
+  // can choose a secret that gives the same number.
+  uint64_t HolderId(uint64_t secret) const;
 };
 
 // kAcquire includes kRead; no other right includes one.

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "absl/time/time.h"
 #include "io/local/protocol.h"
 #include "io/local/server.h"
+#include "io/local/translator.h"
 #include "io/os/frame_reader.h"
 #include "io/os/frame_writer.h"
 
@@ -49,12 +51,17 @@ class LocalServer::Connection
   // Closes it if its certificate is no longer good. False if it is closed.
   bool CheckTrust();
   void TakeBytes(absl::string_view bytes);
-  void Close();
+  // `by_peer`: the program has closed it. Otherwise the program may go on
+  // believing in its portable locks.
+  void Close(bool by_peer = false);
+  void RefuseIfSlow(FastInstant now);
   void OnReady(uint32_t events) override;
   // Writes the replies of the turn.
   void Flush();
   // A lock that this connection watches is lost.
-  void OnLost(uint64_t id, FencingToken token, const LockLoss& loss);
+  // `may_live`: it is portable, and only this agent may have lost it.
+  void OnLost(uint64_t id, FencingToken token, const LockLoss& loss,
+              bool may_live);
   // A lock that this connection watches is to be released.
   void OnRevoked(uint64_t id, Taken& taken);
 
@@ -62,14 +69,41 @@ class LocalServer::Connection
   // The largest request within the limits has less than 32 KiB.
   static constexpr size_t kRemoteRequestBytesMax = size_t{64} << 10;
 
+  // What an acquire has asked for besides the lock.
+  struct Terms {
+    uint64_t id = 0;
+    absl::Duration ttl;
+    uint64_t secret = 0;
+    uint64_t holder = 0;  // zero unless LocalRequest::is_portable
+    bool release_on_disconnect = false;
+    bool releases_itself = false;
+    bool keep_renewed = false;
+    // The program may learn of the grant through another request.
+    bool may_be_known = false;
+  };
+
   void Read();
+  void Translate(absl::string_view bytes);
+  // Tells the server if the translator has a new deadline.
+  void TimeRequest(FastInstant earlier_deadline);
+  // Carries out the requests that the translator has.
+  void CarryTranslated();
+  void FlushAtEndOfTurn();
   bool Take(absl::string_view frame);
   void Carry(LocalRequest&& request);
-  void Acquire(LocalRequest&& request);
-  // `renew_for`: zero, if the program renews the lock itself.
-  void OnAcquired(uint64_t id, Answer&& answer, std::shared_ptr<Grant> grant,
-                  bool release_on_disconnect, bool releases_itself,
-                  absl::Duration renew_for, uint64_t secret);
+  // `resumes`: see Portable.
+  void Acquire(LocalRequest&& request, FencingToken resumes = {});
+  void OnAcquired(const Terms& terms, Answer&& answer,
+                  std::shared_ptr<Grant> grant);
+  // Of LocalRequest::is_portable.
+  void RenewOrMove(LocalRequest&& request);
+  void Move(LocalRequest&& request);
+  void Release(LocalRequest&& request);
+  // Answers a request for a portable lock that this agent does not have.
+  void ReplyElsewhere(LocalRequest&& request);
+  // Answers with the time for which the program may believe in the lock.
+  void ReplyHeld(uint64_t id, Answer&& answer, Taken& taken);
+  uint64_t HolderId(uint64_t secret);
   void AwaitEvents(LocalRequest&& request);
   // Notes a request that can be withdrawn. Refuses it if its number is in use.
   bool BeginWait(uint64_t id, RequestId number);
@@ -103,12 +137,20 @@ class LocalServer::Connection
   const std::unique_ptr<SecureStream> secure_;
   const Address from_;
   bool is_closed_ = false;
+  bool has_program_ended_ = false;  // it has closed its Unix socket
   bool is_spare_ = false;
   bool is_flush_due_ = false;
   uint32_t watched_ = EPOLLIN;
   FrameReader reader_;
   FrameWriter writer_;
-  uint64_t spoke_at_ = ++server_->spoken_;
+  // The first bytes, until there are enough to tell the protocol.
+  std::string first_bytes_;
+  bool knows_protocol_ = false;
+  std::unique_ptr<Translator> translator_;  // null: the local protocol
+  const uint64_t number_ = ++server_->spoken_;
+  uint64_t spoke_at_ = number_;
+  // The last secret and its HolderId().
+  std::pair<uint64_t, uint64_t> holder_;
   size_t in_flight_ = 0;
   // Acquires and watches that wait for their answer, by the program's number.
   absl::btree_map<uint64_t, RequestId> acquires_;

@@ -178,7 +178,8 @@ LockInfo ToLock(FieldReader& reader, const local::wire::Lock& lock) {
           .delay_remaining = absl::Nanoseconds(lock.delay_remaining_ns()),
           .waits_for = reader.Bytes(lock.waits_for(), kKeyBytesMax, "key"),
           .client = reader.Text(lock.client(), kTextBytesMax, "client"),
-          .held_for = absl::Nanoseconds(lock.held_for_ns())};
+          .held_for = absl::Nanoseconds(lock.held_for_ns()),
+          .portable_ttl = absl::Nanoseconds(lock.portable_ttl_ns())};
 }
 
 WaiterInfo ToWaiter(FieldReader& reader, const local::wire::Waiter& waiter) {
@@ -406,6 +407,10 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
   request.with_events = body->with_events();
   request.is_prefix = body->is_prefix();
   request.secret = body->secret();
+  request.is_portable = body->is_portable();
+  read_text(body->idempotency_key(), kIdempotencyKeyBytesMax, "idempotency key",
+            request.idempotency_key);
+  request.is_lost = body->is_lost();
   request.from = ToCursor(body->from());
   request.refusal = WhyRefused(request);
   return reader.status();
@@ -468,6 +473,8 @@ absl::StatusOr<LocalReply> DecodeLocalReply(absl::string_view bytes) {
   answer.news.next = ToCursor(body->next());
   reply.belief = absl::Nanoseconds(body->belief_ns());
   reply.loss = reader.Value(body->loss(), LossReason::kKicked, "loss");
+  reply.is_portable = body->is_portable();
+  reply.is_denied = body->is_denied();
   answer.term = Term(body->term());
   answer.remaining = absl::Nanoseconds(body->remaining_ns());
   const absl::Status status = reader.status();

@@ -94,7 +94,8 @@ Offset<local::wire::Lock> ToWire(FlatBufferBuilder& builder,
       absl::ToInt64Nanoseconds(lock.session_remaining), lock.waiters, reason,
       lock.demand.IsPlain() ? nullptr : &demand, lock.is_cached, lock.has_value,
       lock.value_stays, absl::ToInt64Nanoseconds(lock.delay_remaining),
-      waits_for, client, absl::ToInt64Nanoseconds(lock.held_for));
+      waits_for, client, absl::ToInt64Nanoseconds(lock.held_for),
+      absl::ToInt64Nanoseconds(lock.portable_ttl));
 }
 
 Offset<local::wire::Waiter> ToWire(FlatBufferBuilder& builder,
@@ -313,6 +314,7 @@ std::string EncodeLocal(const LocalRequest& request) {
   const auto also = ListToWire(builder, request.lock.also);
   const auto value = ToWire(builder, request.value);
   const local::wire::Cursor from = ToWire(request.from);
+  const auto idempotency_key = TextToWire(builder, request.idempotency_key);
   local::wire::RequestBuilder body(builder);
   body.add_id(request.id);
   body.add_operation(OperationOf(request));
@@ -344,6 +346,9 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_is_prefix(request.is_prefix);
   if (request.from != EventCursor()) body.add_from(&from);
   body.add_secret(request.secret);
+  body.add_is_portable(request.is_portable);
+  body.add_idempotency_key(idempotency_key);
+  body.add_is_lost(request.is_lost);
   return std::string(
       Finish(builder, local::wire::Body::Request, body.Finish()));
 }
@@ -393,6 +398,8 @@ void EncodeLocal(const LocalReply& reply,
   body.add_values(values);
   body.add_events(events);
   body.add_missed(answer.news.missed);
+  body.add_is_portable(reply.is_portable);
+  body.add_is_denied(reply.is_denied);
   if (answer.news.next != EventCursor()) body.add_next(&next);
   take(Finish(builder, local::wire::Body::Reply, body.Finish()));
 }

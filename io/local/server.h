@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,6 +20,7 @@
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "io/local/access_rules.h"
+#include "io/local/client_codec.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 #include "io/local/remote_listener.h"
@@ -44,7 +46,8 @@ struct LocalServerOptions {
   // Where clients from other machines connect, with `security`; none: nowhere.
   Address remote;
   std::shared_ptr<const StreamSecurity> security;
-  Logger* log = nullptr;  // not owned, may be null, outlives the server
+  Logger* log = nullptr;          // not owned, may be null, outlives the server
+  ClientCodecFactory make_codec;  // null: only the local protocol is spoken
 };
 
 // Serves the programs on this machine: a Unix socket on which they send
@@ -107,6 +110,13 @@ class LocalServer : private EventLoop::Handler {
     // unless its taker checks it first with a valid certificate.
     bool is_orphan = false;
     bool is_given_back = false;
+    // Portable::holder if the grant is portable, else zero.
+    uint64_t holder = 0;
+    absl::Duration ttl;  // with which it was taken
+    // The number of the connection with which it ends; zero: none.
+    uint64_t bound_to = 0;
+    // Its taker asked for a portable lock, and may not await a revocation.
+    bool polls = false;
   };
 
   LocalServer(LocalServerOptions options, FileDescriptor listener,
@@ -135,6 +145,7 @@ class LocalServer : private EventLoop::Handler {
   // or is lost. Whoever names the token has read the grant.
   Taken* FindTaken(const std::string& key, FencingToken token);
   void BeginRenewal(Taken& taken);
+  void RefuseSlowSenders();
 
   // The refusal, if `caller` may not ask for this.
   std::optional<Answer> FindDenial(const Caller& caller, const Address& from,
@@ -172,6 +183,10 @@ class LocalServer : private EventLoop::Handler {
   std::vector<std::string> frames_;
   std::vector<std::string> spare_frames_;  // empty, with memory for the next
   uint64_t malformed_ = 0;
+  // By Translator::deadline(), which may have moved since.
+  std::deque<std::pair<FastInstant, std::weak_ptr<Connection>>> receiving_;
+  // Makes the Portable::attempt of an acquire that has no idempotency key.
+  const uint64_t salt_;
 
   const AccessRules default_rules_ = AccessRules::Default();
   RateLimitedLog denials_{options_.log};

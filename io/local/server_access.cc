@@ -3,6 +3,7 @@
 #include <array>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
@@ -30,7 +31,13 @@ std::optional<Answer> LocalServer::FindDenial(const Caller& caller,
   if (options_.rules == nullptr && remote_ == nullptr) return std::nullopt;
   const AccessRules& rules =
       options_.rules == nullptr ? default_rules_ : *options_.rules;
-  for (const Need& need : NeedsOf(request)) {
+  // The lock table decides whether it is the caller's.
+  const bool is_elsewhere = request.is_portable && !request.token.IsNone() &&
+                            taken_.Find(request.token) == nullptr;
+  std::vector<Need> needs = NeedsOf(request);
+  if (is_elsewhere && needs.empty())
+    needs = {{Right::kAcquire, {request.lock.key}}};
+  for (const Need& need : needs) {
     const absl::Status status = rules.Check(caller, need).status();
     if (status.ok()) continue;
     ++denied_;
@@ -45,7 +52,7 @@ std::optional<Answer> LocalServer::FindDenial(const Caller& caller,
     return IsTakenBy(caller, token);
   };
   bool are_own = absl::c_all_of(request.lock.holding, is_own);
-  if (IsForTaker(request.operation)) {
+  if (IsForTaker(request.operation) && !is_elsewhere) {
     const absl::StatusOr<FencingToken> token =
         service_->Find({request.lock.key, request.lock.owner, request.token,
                         LockScope::kLocalSocket});

@@ -3,7 +3,9 @@
 // When a Unix socket closes, its process is gone. When a TCP connection breaks,
 // its process may work on, and hear nothing. So such a program holds a short
 // lease from this member (Promise()), as this member holds one from the
-// cluster, and its lock is not given back before that lease has run out.
+// cluster, and its lock is not given back before that lease has run out. A
+// portable lock is never given back for it: this member only stops following
+// it.
 
 #include <algorithm>
 #include <map>
@@ -99,11 +101,13 @@ void LocalServer::Connection::OrphanGrants() {
 
 absl::Duration LocalServer::Promise(Taken& taken) {
   const Now now = service_->ReadClock();
+  const LeaseOptions& lease = service_->driver().options().lease;
+  // No agent can end a portable grant before its lease.
+  if (taken.holder != 0) return taken.grant->PromiseRemaining(now.fast, lease);
   absl::Duration left = taken.grant->Remaining(now.fast);
-  if (!taken.taker->is_remote()) return left;
+  if (!taken.taker->is_remote() && !taken.polls) return left;
   // A member that leaves waits for its holders for leave_timeout, on a clock
   // that may be slewed by a tenth.
-  const LeaseOptions& lease = service_->driver().options().lease;
   left = std::min(left, lease.leave_timeout * 4 / 5);
   if (taken.is_ending) {
     left =

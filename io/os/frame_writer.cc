@@ -41,12 +41,18 @@ void FrameWriter::Copy(absl::string_view frame) {
 
 std::string& FrameWriter::BeginFrame(size_t length) {
   const std::array<char, 4> bytes = EncodeLength(length);
-  bytes_ += bytes.size() + length;
+  AddUnframed({bytes.data(), bytes.size()});
+  bytes_ += length;
+  return chunks_.back();
+}
+
+void FrameWriter::AddUnframed(absl::string_view bytes) {
+  bytes_ += bytes.size();
   if (!tail_is_open_ || chunks_.back().size() > kOpenChunkBytesMax) {
     chunks_.emplace_back();
     tail_is_open_ = true;
   }
-  return chunks_.back().append(bytes.data(), bytes.size());
+  chunks_.back().append(bytes.data(), bytes.size());
 }
 
 FrameWriter::Progress FrameWriter::WriteTo(int socket) {

@@ -23,6 +23,8 @@ class FrameWriter {
   void Add(std::string frame);
   // The same, from memory that is not kept.
   void Copy(absl::string_view frame);
+  // Adds bytes of another protocol, without a length.
+  void AddUnframed(absl::string_view bytes);
   // Writes as much as `socket` takes. Raises no SIGPIPE.
   [[nodiscard]] Progress WriteTo(int socket);
   void Clear();

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/client/client.h"
+
 namespace cachalot {
 
 Grant::Grant(std::shared_ptr<Grant> cached, FencingToken token,
@@ -34,6 +36,16 @@ absl::Duration Grant::LeaseRemaining(FastInstant now) {
   const absl::Duration left =
       FastInstant::FromNanoseconds(lease_end_.load()) - now;
   return std::max(left, absl::ZeroDuration());
+}
+
+absl::Duration Grant::PromiseRemaining(FastInstant now,
+                                       const LeaseOptions& options) {
+  if (Remaining(now) == absl::ZeroDuration()) return absl::ZeroDuration();
+  const int64_t lease_end = std::min(lease_end_.load(), end_by_.load());
+  return PromiseEnd(FastInstant::FromNanoseconds(lease_end),
+                    FastInstant::FromNanoseconds(session_end_->load()),
+                    options) -
+         now;
 }
 
 Belief Grant::BeliefAt(FastInstant now) {

@@ -18,6 +18,7 @@
 #include "absl/time/time.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/options.h"
 #include "engine/types/request.h"
 #include "io/service/lock_scope.h"
 
@@ -58,6 +59,7 @@ class Grant {
     bool must_progress = false;
     bool is_cached = false;  // it is in the LockCache, and callers get its uses
     std::vector<std::string> values;  // Answer::values
+    bool is_portable = false;
   };
 
   // The end of belief in the session's lease, in nanoseconds: one for all
@@ -83,6 +85,7 @@ class Grant {
   FencingToken token() const { return identity_.token; }
   const std::vector<std::string>& values() const { return granted().values; }
   bool is_cached() const { return identity_.is_cached; }
+  bool is_portable() const { return identity_.is_portable; }
   bool is_use() const { return cached_ != nullptr; }
 
   // For how much longer nobody else can hold the lock; zero if it is lost.
@@ -91,6 +94,8 @@ class Grant {
   absl::Duration Remaining(FastInstant now);
   // The same of the lock's own lease, without the session's.
   absl::Duration LeaseRemaining(FastInstant now);
+  // What the holder of a portable grant may count on, even if this member ends.
+  absl::Duration PromiseRemaining(FastInstant now, const LeaseOptions& options);
   // kLost as soon as nothing remains, though the news may not be out yet.
   Belief BeliefAt(FastInstant now);
   // kNone while it is not lost.

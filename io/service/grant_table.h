@@ -55,6 +55,8 @@ class GrantTable {
   const absl::btree_set<RequestId>& self_releasing() const {
     return self_releasing_;
   }
+  // The member may end without waiting for this grant.
+  void Excuse(RequestId request) { self_releasing_.erase(request); }
 
   // A lock counts for its owner from when it is requested.
   void CountOwner(LockScope scope, const std::string& owner);

@@ -189,6 +189,9 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
   }
   // The engine ends belief, says so in a notice, and then sends the release.
   const std::shared_ptr<Grant> grant = grants_.FindGrant(claim.key, *token);
+  if (grant != nullptr && how.holder != 0 && !grant->is_portable()) {
+    return done({.outcome = Outcome::kNotHeld});
+  }
   QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies;
   if (grant != nullptr) {
     renewer_.schedule().Remove(grant->request());
@@ -280,20 +283,39 @@ void LockService::Leave(AnswerCallback done) {
 }
 
 void LockService::Shutdown(AnswerCallback done) {
-  Leave(std::move(done), LossReason::kLeft, driver_->options().keeps_log);
+  const bool keeps_log = driver_->options().keeps_log;
+  const bool cluster_goes_on = keeps_log || driver_->Status().members_alive > 1;
+  Leave(std::move(done), LossReason::kLeft, keeps_log, cluster_goes_on);
 }
 
-void LockService::Leave(AnswerCallback done, LossReason reason,
-                        bool comes_back) {
+void LockService::Leave(AnswerCallback done, LossReason reason, bool comes_back,
+                        bool hands_over) {
   gate_.NoteLeaving();
-  if (!shutdown_.Begin(std::move(done), reason, comes_back)) return;
+  if (!shutdown_.Begin(std::move(done), reason, comes_back, hands_over)) return;
   // The callbacks may give locks up.
   for (const RequestId request :
        absl::btree_set<RequestId>(grants_.self_releasing())) {
     const std::shared_ptr<Grant> grant = grants_.Find(request);
-    if (grant != nullptr) TellToRelease(*grant, shutdown_.reason(), "");
+    if (grant != nullptr) TellOfLeaving(*grant);
   }
   shutdown_.LeaveIfDue(ReadClock().fast, grants_);
+}
+
+void LockService::TellOfLeaving(Grant& grant) {
+  if (grant.is_portable() && shutdown_.hands_over()) {
+    return grants_.Excuse(grant.request());
+  }
+  TellToRelease(grant, shutdown_.reason(), "");
+}
+
+void LockService::RevokeUnreleased() {
+  for (const RequestId request : grants_.self_releasing()) {
+    const std::shared_ptr<Grant> grant = grants_.Find(request);
+    if (!grant->is_portable()) continue;
+    Submit(NewRequest(), RevokeRequest{.key = grant->key(),
+                                       .token = grant->token(),
+                                       .reason = "its agent left the cluster"});
+  }
 }
 
 void LockService::TellToRelease(Grant& grant, LossReason reason,
@@ -389,7 +411,8 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
        .token = answer.token,
        .must_progress = terms.must_progress,
        .is_cached = acquisition.is_cached,
-       .values = answer.values},
+       .values = answer.values,
+       .is_portable = answer.is_portable},
       answer.lease_end, std::move(on_change), terms.releases_itself);
   if (!acquisition.is_cached) return grant;
   return cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
@@ -441,7 +464,7 @@ void LockService::OnAnswer(RequestId request, Answer&& answer) {
   // Asked for before this member was told to leave.
   const bool is_late = grant != nullptr && shutdown_.awaits_holders() &&
                        grants_.self_releasing().contains(request);
-  if (is_late) TellToRelease(*grant, shutdown_.reason(), "");
+  if (is_late) TellOfLeaving(*grant);
 }
 
 void LockService::OnHolderNotified(const NotifyHolder& notice) {
@@ -462,8 +485,10 @@ void LockService::OnHolderNotified(const NotifyHolder& notice) {
     TellToRelease(*grant, notice.reason, notice.text);
     return;
   }
-  LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
-            notice.belief, notice.reason, notice.text);
+  if (!grant->is_portable() || !shutdown_.hands_over()) {
+    LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
+              notice.belief, notice.reason, notice.text);
+  }
   grant->Change(notice.belief, notice.reason, notice.text);
 }
 
@@ -491,6 +516,7 @@ void LockService::OnTurnEnded(const Now& now) {
            now.fast, grants_, cache_, [this] { return NewRequest(); })) {
     GiveBack(*grant);
   }
+  if (shutdown_.NextDeadline() <= now.fast) RevokeUnreleased();
   shutdown_.LeaveIfDue(now.fast, grants_);
   if (restore_ != nullptr) {
     restore_->OnTime(now.fast);

@@ -146,7 +146,8 @@ class LockService : private EngineDriver::Delegate {
   // release their locks themselves.
   void Leave(AnswerCallback done);
   // The same for a process that ends: one that keeps its log stays a member,
-  // and its next process goes on.
+  // and its next process goes on. Portable grants stay with their holders,
+  // unless the cluster ends with this process.
   void Shutdown(AnswerCallback done);
   // Asks whoever runs this member to end it without leaving, if it has a
   // Watcher::on_stop: to the others it has died. Answer::remaining says for how
@@ -204,7 +205,13 @@ class LockService : private EngineDriver::Delegate {
   // The grant's holder is to release it: it is not renewed any more.
   void TellToRelease(Grant& grant, LossReason reason, absl::string_view text);
   // Leaves, perhaps to come back; holders are told `reason`.
-  void Leave(AnswerCallback done, LossReason reason, bool comes_back = false);
+  void Leave(AnswerCallback done, LossReason reason, bool comes_back = false,
+             bool hands_over = false);
+  // Tells the holder that this member leaves, unless it may keep the grant.
+  void TellOfLeaving(Grant& grant);
+  // Keeps the portable grants that were not released in time from being renewed
+  // at another member.
+  void RevokeUnreleased();
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();

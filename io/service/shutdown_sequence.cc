@@ -4,7 +4,8 @@
 
 namespace cachalot {
 
-bool ShutdownSequence::Begin(Done done, LossReason reason, bool comes_back) {
+bool ShutdownSequence::Begin(Done done, LossReason reason, bool comes_back,
+                             bool hands_over) {
   if (has_left_ && comes_back_ && !comes_back) {
     done({.outcome = Outcome::kRefused,
           .text = "it has ended and keeps its vote: `cachalot kick` it at "
@@ -26,6 +27,7 @@ bool ShutdownSequence::Begin(Done done, LossReason reason, bool comes_back) {
   }
   leaves_for_ = reason;
   comes_back_ = comes_back;
+  hands_over_ = hands_over;
   LogLeaving(driver_.log(), comes_back);
   leave_by_ = driver_.ReadClock().fast + driver_.options().lease.leave_timeout;
   return true;

@@ -21,7 +21,8 @@ class ShutdownSequence {
   explicit ShutdownSequence(EngineDriver& driver) : driver_(driver) {}
 
   // True for the first call: holders are to be told `reason` then.
-  bool Begin(Done done, LossReason reason, bool comes_back);
+  // `hands_over`: portable grants stay with their holders.
+  bool Begin(Done done, LossReason reason, bool comes_back, bool hands_over);
   // Leaves as soon as nobody has anything to end before it.
   void LeaveIfDue(FastInstant now, const GrantTable& grants);
   void OnLeft();
@@ -29,6 +30,7 @@ class ShutdownSequence {
 
   bool has_begun() const { return !leavers_.empty() || has_left_; }
   bool awaits_holders() const { return leave_by_ != FastInstant::Never(); }
+  bool hands_over() const { return hands_over_; }
   bool has_left() const { return has_left_; }
   LossReason reason() const { return leaves_for_; }
   FastInstant NextDeadline() const { return leave_by_; }
@@ -38,6 +40,7 @@ class ShutdownSequence {
   std::vector<Done> leavers_;
   LossReason leaves_for_ = LossReason::kLeft;
   bool comes_back_ = false;  // LeaveRequested::comes_back
+  bool hands_over_ = false;
   // Until when it waits for holders; Never(): it does not.
   FastInstant leave_by_ = FastInstant::Never();
   bool has_left_ = false;

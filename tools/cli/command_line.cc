@@ -287,7 +287,8 @@ void AddAgentOptions(CLI::App& command, ClientOptions& options) {
   CLI::Option* agent =
       command
           .add_option("--agent", options.socket,
-                      "the agent's socket, or the HOST:PORT of its --clients "
+                      "the agent's socket or the HOST:PORT of its --clients; "
+                      "several, with commas, for failover "
                       "[$CACHALOT_AGENT, else your own agent, else root's]")
           ->type_name("PATH")
           ->group(group);

@@ -5,24 +5,13 @@
 #include <sys/types.h>
 #include <unistd.h>
 
-#include <chrono>
 #include <cstdio>
-#include <filesystem>
-#include <future>
-#include <map>
-#include <thread>
 #include <utility>
-#include <vector>
 
 #include "absl/numeric/int128.h"
 #include "absl/status/status.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "io/discovery/resolver.h"
-#include "io/local/path.h"
 #include "io/os/escape.h"
-#include "io/os/quiet_thread.h"
-#include "io/secure/certificates.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
@@ -30,6 +19,8 @@
 namespace cachalot::tools {
 
 namespace {
+
+constexpr absl::Duration kReconnectPause = absl::Milliseconds(50);
 
 Json HolderToJson(const LockInfo& lock) {
   Json body;
@@ -80,6 +71,16 @@ bool IsRead(LocalOperation operation) {
          operation == LocalOperation::kStatus;
 }
 
+// Whether another agent of the list may have the lock that `request` names.
+bool MayBeElsewhere(const LocalRequest& request, const Answer& answer) {
+  const bool names_lock = request.operation == LocalOperation::kRenew ||
+                          request.operation == LocalOperation::kRelease ||
+                          request.operation == LocalOperation::kSetValue;
+  return names_lock && !request.token.IsNone() &&
+         (answer.outcome == Outcome::kNotHeld ||
+          answer.outcome == Outcome::kUnavailable);
+}
+
 bool EndsAgent(LocalOperation operation) {
   return operation == LocalOperation::kLeave ||
          operation == LocalOperation::kStop;
@@ -106,90 +107,6 @@ absl::StatusOr<LocalReply> Ask(const ClientOptions& options,
                        Words(options.timeout));
   }
   return is_read ? absl::UnavailableError(why) : absl::UnknownError(why);
-}
-
-constexpr std::pair<const char*, std::string CertificateFiles::*>
-    kFileVariables[] = {{"CACHALOT_CLIENT_CERT", &CertificateFiles::cert},
-                        {"CACHALOT_CLIENT_KEY", &CertificateFiles::key},
-                        {"CACHALOT_CLIENT_CA", &CertificateFiles::ca},
-                        {"CACHALOT_CLIENT_CRL", &CertificateFiles::crl}};
-
-CertificateFiles FindFiles(const ClientOptions& options) {
-  CertificateFiles files = options.certificates;
-  for (const auto& [variable, file] : kFileVariables) {
-    if ((files.*file).empty()) files.*file = Environment(variable);
-  }
-  return files;
-}
-
-using LoadedCertificates = absl::StatusOr<std::shared_ptr<const Certificates>>;
-
-// Reads them in another thread, and gives up after a moment: a watchdog must
-// not wait for a disk. `loading` keeps an unfinished read for the next call.
-LoadedCertificates LoadWithoutWaiting(
-    const CertificateFiles& files, std::future<LoadedCertificates>& loading) {
-  const absl::Status late =
-      absl::UnavailableError("the certificate was not read in time");
-  if (!loading.valid()) {
-    const auto loaded = std::make_shared<std::promise<LoadedCertificates>>();
-    std::future<LoadedCertificates> result = loaded->get_future();
-    absl::StatusOr<std::thread> thread = StartQuietThread([files, loaded] {
-      loaded->set_value(Certificates::Load(files, CertificateRole::kClient));
-    });
-    if (!thread.ok()) return late;
-    thread->detach();
-    loading = std::move(result);
-  }
-  if (loading.wait_for(std::chrono::milliseconds(20)) !=
-      std::future_status::ready)
-    return late;
-  return loading.get();
-}
-
-// A name keeps the address at which an agent has answered, for as long as the
-// process lives: a lock is known only at the agent that took it, and a watchdog
-// must not wait for a name server.
-absl::StatusOr<std::unique_ptr<LocalClient>> ConnectOverTls(
-    const std::string& agent, const CertificateFiles& files,
-    LocalClient::ConnectOptions how) {
-  struct Reached {
-    std::vector<Address> addresses;
-    std::shared_ptr<const StreamSecurity> security;
-    std::future<LoadedCertificates> loading;
-  };
-  thread_local std::map<std::pair<std::string, std::string>, Reached> known;
-  Reached& reached = known[{agent, files.cert}];
-  const bool may_wait =
-      reached.security == nullptr || how.timeout > absl::ZeroDuration();
-  LoadedCertificates loaded =
-      may_wait ? Certificates::Load(files, CertificateRole::kClient)
-               : LoadWithoutWaiting(files, reached.loading);
-  if (loaded.ok()) {
-    reached.security = std::make_shared<StreamSecurity>(*std::move(loaded),
-                                                        StreamUse::kClients);
-  } else if (reached.security == nullptr) {
-    return absl::InvalidArgumentError(loaded.status().message());
-  }
-  const auto addresses = reached.addresses.empty()
-                             ? Resolve(agent, EmptyHost::kThisMachine)
-                             : reached.addresses;
-  if (!addresses.ok()) return addresses.status();
-  how.timeout /= static_cast<int64_t>(addresses->size());
-  absl::StatusOr<std::unique_ptr<LocalClient>> client;
-  for (const Address& address : *addresses) {
-    client = LocalClient::ConnectRemote(address, reached.security, how);
-    if (client.ok()) reached.addresses = {address};
-    if (!absl::IsUnavailable(client.status())) break;
-  }
-  // To try later does not help.
-  if (!absl::IsPermissionDenied(client.status())) return client;
-  return absl::InvalidArgumentError(client.status().message());
-}
-
-void ExportPath(const char* variable, const std::string& path) {
-  std::error_code error;
-  const std::filesystem::path whole = std::filesystem::absolute(path, error);
-  setenv(variable, error ? path.c_str() : whole.c_str(), 1);
 }
 
 }  // namespace
@@ -249,68 +166,38 @@ ExitCode ExitCodeOf(Outcome outcome) {
   return ExitCode::kUnknown;
 }
 
-// The first answer counts for as long as the process lives: a watchdog must not
-// wait for a directory server when the network is gone.
-static absl::StatusOr<uid_t> FindUserOnce(const std::string& name) {
-  static auto* const known = new std::map<std::string, uid_t>;
-  const auto found = known->find(name);
-  if (found != known->end()) return found->second;
-  const absl::StatusOr<uid_t> user = FindUser(name);
-  if (user.ok()) known->emplace(name, *user);
-  return user;
+Agents AgentsOf(const ClientOptions& options) {
+  return Agents({.list = options.socket,
+                 .port = options.port,
+                 .user = options.agent_user,
+                 .certificates = options.certificates});
 }
 
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
-    const ClientOptions& options, const WaitDeadline& deadline) {
-  LocalClient::ConnectOptions how = {.timeout = deadline.left(),
-                                     .is_interrupted = Interrupted};
-  std::string socket = options.socket;
-  std::string trusted = options.agent_user;
-  if (socket.empty() && !options.port.has_value()) {
-    socket = Environment("CACHALOT_AGENT");
-    // Both are from `run`: whom it trusts at this socket, its command does,
-    // too.
-    if (trusted.empty()) trusted = Environment("CACHALOT_AGENT_USER");
-  }
-  if (!absl::StrContains(socket, '/') && absl::StrContains(socket, ':')) {
-    return ConnectOverTls(socket, FindFiles(options), how);
-  }
-  if (!trusted.empty()) {
-    const absl::StatusOr<uid_t> user = FindUserOnce(trusted);
-    if (!user.ok()) return user.status();
-    how.trusted_user = *user;
-  }
-  if (!socket.empty()) return LocalClient::Connect(socket, how);
-  return LocalClient::ConnectToAny(LocalSocketPlaces::OfThisUser().Candidates(
-                                       options.port.value_or(kDefaultPort)),
-                                   how);
+    const ClientOptions& options, const WaitDeadline& deadline, size_t* place) {
+  size_t first = 0;
+  return AgentsOf(options).Connect(
+      {.timeout = deadline.left(), .is_interrupted = Interrupted},
+      place == nullptr ? &first : place);
 }
 
-bool ReconnectIfRenewed(const ClientOptions& options,
-                        std::unique_ptr<LocalClient>& client) {
-  if (!client->is_remote() || !client->IsClosed()) return false;
-  const LoadedCertificates present =
-      Certificates::Load(FindFiles(options), CertificateRole::kClient);
-  if (!present.ok() || (*present)->own().end <= client->certificate_end())
-    return false;
-  auto again = ConnectToAgent(options, WaitDeadline::After(options.timeout));
-  if (again.ok()) client = *std::move(again);
-  return again.ok();
-}
-
-void ExportAgent(const ClientOptions& options, const LocalClient& client) {
-  if (client.is_remote()) {
-    setenv("CACHALOT_AGENT", client.path().c_str(), 1);
-    const CertificateFiles files = FindFiles(options);
-    for (const auto& [variable, file] : kFileVariables) {
-      ExportPath(variable, files.*file);
+bool Reconnector::Reconnect(std::unique_ptr<LocalClient>& client, size_t& place,
+                            const WaitDeadline& deadline) {
+  // A connection that fails at once does not end the outage.
+  if (settled_.has_passed()) patience_ = WaitDeadline::After(options_.timeout);
+  while (!patience_.has_passed() && !deadline.has_passed()) {
+    WaitUntilReadable(-1, WaitDeadline::After(kReconnectPause));
+    if (Interrupted()) return false;
+    ++place;
+    auto again = ConnectToAgent(options_, patience_, &place);
+    if (again.ok()) {
+      client = *std::move(again);
+      settled_ = WaitDeadline::After(absl::Seconds(1));
+      return true;
     }
-    return;
+    if (!absl::IsUnavailable(again.status())) return false;
   }
-  ExportPath("CACHALOT_AGENT", client.path());
-  if (!options.agent_user.empty()) {
-    setenv("CACHALOT_AGENT_USER", options.agent_user.c_str(), 1);
-  }
+  return false;
 }
 
 absl::StatusOr<std::optional<LocalReply>> Await(LocalClient& client,
@@ -367,16 +254,33 @@ Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
     return Asked{.exit_code = Refuse(options, doing, answer)};
   };
   const WaitDeadline deadline = WaitDeadline::After(options.timeout);
+  size_t place = 0;
   const absl::StatusOr<std::unique_ptr<LocalClient>> client =
-      ConnectToAgent(options, deadline);
+      ConnectToAgent(options, deadline, &place);
   if (!client.ok()) return refuse(NoAnswer(client.status()));
   FileDescriptor process;
   if (EndsAgent(request.operation) && !(*client)->is_remote()) {
     process = FileDescriptor(static_cast<int>(
         syscall(SYS_pidfd_open, (*client)->agent().process, 0)));
   }
-  absl::StatusOr<LocalReply> reply =
-      Ask(options, **client, std::move(request), deadline);
+  // The lock of a job may be on its way to another agent.
+  request.is_portable =
+      request.operation == LocalOperation::kSetValue &&
+      !Environment(kJobSecretVariable).empty() &&
+      request.token.ToString() == Environment("CACHALOT_TOKEN");
+  absl::StatusOr<LocalReply> reply = Ask(options, **client, request, deadline);
+  const Agents agents = AgentsOf(options);
+  for (size_t i = 1; i < agents.size() && reply.ok() &&
+                     MayBeElsewhere(request, reply->answer);
+       ++i) {
+    const auto other = agents.ConnectTo(
+        (place + i) % agents.size(),
+        {.timeout = deadline.left(), .is_interrupted = Interrupted});
+    if (!other.ok()) continue;
+    absl::StatusOr<LocalReply> again = Ask(options, **other, request, deadline);
+    if (!again.ok() || !MayBeElsewhere(request, again->answer))
+      reply = std::move(again);
+  }
   if (!reply.ok()) return refuse(NoAnswer(reply.status()));
   if (reply->answer.outcome != Outcome::kOk) return refuse(reply->answer);
   return {.reply = *std::move(reply), .process = std::move(process)};

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
+#include "io/local/agents.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "io/os/socket.h"
@@ -25,7 +26,7 @@ namespace cachalot::tools {
 // asked, and how its answer is printed.
 
 struct ClientOptions {
-  std::string socket;  // a path, or HOST:PORT; empty: see `port`
+  std::string socket;  // Agents::Options::list; empty: see `port`
   // Of an agent that listens where it does by default. Unset: see
   // $CACHALOT_AGENT, else kDefaultPort.
   std::optional<uint16_t> port;
@@ -36,8 +37,9 @@ struct ClientOptions {
   absl::Duration timeout = absl::Seconds(10);
 };
 
-inline constexpr uint16_t kDefaultPort = 7946;
 inline constexpr char kProgram[] = "cachalot";
+// Has the LocalRequest::secret of its lock in the environment of a job.
+inline constexpr char kJobSecretVariable[] = "CACHALOT_JOB_SECRET";
 
 // Writes one line to standard output. Text that may hold any bytes (keys,
 // owners, names) is to be added with AddText().
@@ -56,18 +58,30 @@ std::string Environment(const char* name);
 
 ExitCode ExitCodeOf(Outcome outcome);
 
+Agents AgentsOf(const ClientOptions& options);
+// `place`, unless it is null, is that of Agents::Connect().
 // Errors: those of LocalClient::Connect(), with Cancelled on an interrupt.
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
-    const ClientOptions& options, const WaitDeadline& deadline);
+    const ClientOptions& options, const WaitDeadline& deadline,
+    size_t* place = nullptr);
 
-// Replaces a TLS connection that the agent has closed, if the certificate has
-// been renewed since it was opened. True if it did.
-bool ReconnectIfRenewed(const ClientOptions& options,
-                        std::unique_ptr<LocalClient>& client);
+// Lets a command that waits go on when its agent restarts. One outage may last
+// for ClientOptions::timeout.
+class Reconnector {
+ public:
+  // `options` outlive this object.
+  explicit Reconnector(const ClientOptions& options) : options_(options) {}
 
-// Sets the environment so that the commands of a child reach the same agent,
-// wherever it goes.
-void ExportAgent(const ClientOptions& options, const LocalClient& client);
+  // Replaces `client`, which is connected to the agent at `place`, and prefers
+  // the next agent. False if none was reached in time, or on an interrupt.
+  bool Reconnect(std::unique_ptr<LocalClient>& client, size_t& place,
+                 const WaitDeadline& deadline);
+
+ private:
+  const ClientOptions& options_;
+  WaitDeadline patience_ = WaitDeadline::Never();
+  WaitDeadline settled_ = WaitDeadline::After(absl::ZeroDuration());
+};
 
 // The reply to `id`; nothing if it has not come by `deadline` or an interrupt
 // came first.

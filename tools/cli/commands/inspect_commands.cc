@@ -191,7 +191,10 @@ ExitCode Follow(
     absl::FunctionRef<std::optional<ExitCode>(const LockEvents&)> take) {
   const std::string doing =
       absl::StrCat("not watching ", Escape(arguments.key));
-  auto client = ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  size_t place = 0;
+  Reconnector reconnector(options);
+  auto client =
+      ConnectToAgent(options, WaitDeadline::After(options.timeout), &place);
   if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
   LocalRequest request = {.operation = LocalOperation::kWatch,
                           .lock = {.key = arguments.key, .wait = WatchRound()},
@@ -200,8 +203,11 @@ ExitCode Follow(
   while (true) {
     const absl::StatusOr<LocalReply> reply =
         (*client)->Call(request, request.lock.wait + options.timeout);
+    const bool is_gone =
+        !reply.ok() || reply->answer.outcome == Outcome::kLeaving;
+    if (is_gone && reconnector.Reconnect(*client, place, WaitDeadline::Never()))
+      continue;
     if (!reply.ok()) {
-      if (ReconnectIfRenewed(options, *client)) continue;
       return Refuse(options, doing,
                     NoAnswer(absl::UnavailableError(reply.status().message())));
     }
@@ -212,6 +218,8 @@ ExitCode Follow(
       if (!was_waiting) {
         Complain(absl::StrCat("waiting: ", Escape(answer.text)));
       }
+      if (AgentsOf(options).size() > 1)
+        reconnector.Reconnect(*client, place, WaitDeadline::Never());
       continue;
     }
     if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);

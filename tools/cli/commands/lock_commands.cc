@@ -1,5 +1,8 @@
 #include "tools/cli/commands/lock_commands.h"
 
+#include <errno.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -11,6 +14,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/check.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
 #include "engine/types/survival.h"
@@ -131,9 +135,11 @@ Answer Keep(LocalClient& client, const LockArguments& arguments,
 
 // Waits for the reply to `id`, as Await() does. If it takes long, asks where
 // the agent stands, and says once on stderr that the majority is lost: nothing
-// is granted for as long as that lasts.
+// is granted for as long as that lasts. If `has_others`, an agent that is
+// silent or has no leader is given up for another: Aborted.
 absl::StatusOr<std::optional<LocalReply>> AwaitGrant(
-    LocalClient& client, uint64_t id, const WaitDeadline& deadline) {
+    LocalClient& client, uint64_t id, const WaitDeadline& deadline,
+    bool has_others) {
   WaitDeadline next_look = WaitDeadline::After(LookInterval());
   uint64_t status_id = 0;
   bool awaits_status = false;
@@ -154,6 +160,7 @@ absl::StatusOr<std::optional<LocalReply>> AwaitGrant(
       if (!reply->status.has_value()) continue;
       const Outage& outage = reply->status->outage;
       if (outage.kind != Outage::Kind::kMajorityLost || is_told) continue;
+      if (has_others) return absl::AbortedError(DescribeOutage(outage));
       is_told = true;
       Complain(absl::StrCat("waiting: ", DescribeOutage(outage)));
       continue;
@@ -167,6 +174,8 @@ absl::StatusOr<std::optional<LocalReply>> AwaitGrant(
     if (Interrupted() || deadline.has_passed()) return std::nullopt;
     if (!next_look.has_passed()) continue;
     next_look = WaitDeadline::After(LookInterval());
+    if (awaits_status && has_others)
+      return absl::AbortedError("the agent does not answer");
     if (awaits_status || is_told) continue;
     status_id = client.Send({.operation = LocalOperation::kStatus});
     awaits_status = true;
@@ -235,40 +244,79 @@ absl::Status WriteDone(const ClientOptions& options, absl::string_view done,
   return WriteOutput(absl::StrCat(words, "\n"), deadline);
 }
 
-static Answer AskForLock(const ClientOptions& options, LocalClient& client,
-                         LocalRequest request, const WaitDeadline& deadline) {
-  const absl::Duration wait = request.lock.wait;
-  const uint64_t id = client.Send(std::move(request));
-  const absl::Status flushed = client.Flush(deadline.left());
-  if (!flushed.ok()) return NoAnswer(flushed);
-  absl::StatusOr<std::optional<LocalReply>> reply =
-      AwaitGrant(client, id, deadline);
-  if (!reply.ok()) {
-    return {.outcome = Outcome::kUnavailable,
-            .text = absl::StrCat(reply.status().message(),
-                                 ", which gives the lock back")};
-  }
-  if (reply->has_value()) return (*reply)->answer;
-  if (Interrupted()) {
-    return Withdraw(client, id, absl::CancelledError("interrupted"));
-  }
-  return Withdraw(
-      client, id,
-      absl::UnavailableError(absl::StrCat("no answer from the agent within ",
-                                          Words(wait + options.timeout))));
+static uint64_t DrawNumber() {
+  uint64_t number = 0;
+  CHECK(getentropy(&number, sizeof number) == 0) << errno;
+  return number;
 }
 
-Answer TakeLock(const ClientOptions& options,
-                std::unique_ptr<LocalClient>& client, LocalRequest request,
-                const WaitDeadline& deadline) {
-  while (true) {
-    Answer answer = AskForLock(options, *client, request, deadline);
-    if (answer.outcome != Outcome::kUnavailable ||
-        !ReconnectIfRenewed(options, client))
-      return answer;
-    request.lock.wait = std::clamp(deadline.left() - options.timeout,
-                                   absl::ZeroDuration(), request.lock.wait);
+// Errors: Aborted (see AwaitGrant()), Unavailable (the agent went away).
+static absl::StatusOr<LocalReply> AskForLock(const ClientOptions& options,
+                                             LocalClient& client,
+                                             const LocalRequest& request,
+                                             const WaitDeadline& deadline) {
+  const uint64_t id = client.Send(request);
+  const absl::Status flushed = client.Flush(deadline.left());
+  if (!flushed.ok()) return flushed;
+  absl::StatusOr<std::optional<LocalReply>> reply =
+      AwaitGrant(client, id, deadline, AgentsOf(options).size() > 1);
+  if (absl::IsAborted(reply.status())) return reply.status();
+  if (!reply.ok()) {
+    return absl::UnavailableError(
+        absl::StrCat(reply.status().message(), ", which gives the lock back"));
   }
+  if (reply->has_value()) return **std::move(reply);
+  if (Interrupted()) {
+    return LocalReply{
+        .answer = Withdraw(client, id, absl::CancelledError("interrupted"))};
+  }
+  return LocalReply{
+      .answer = Withdraw(client, id,
+                         absl::UnavailableError(absl::StrCat(
+                             "no answer from the agent within ",
+                             Words(request.lock.wait + options.timeout))))};
+}
+
+TakenLock TakeLock(const ClientOptions& options, LocalRequest request) {
+  const WaitDeadline deadline =
+      WaitDeadline::After(options.timeout + request.lock.wait);
+  const WaitDeadline wait_end = WaitDeadline::After(request.lock.wait);
+  const bool has_others = AgentsOf(options).size() > 1;
+  TakenLock taken;
+  auto client = ConnectToAgent(options, deadline, &taken.place);
+  if (!client.ok()) return {.answer = NoAnswer(client.status())};
+  taken.client = *std::move(client);
+  if (request.is_portable) request.idempotency_key = absl::StrCat(DrawNumber());
+  Reconnector reconnector(options);
+  absl::StatusOr<LocalReply> reply;
+  while (true) {
+    reply = AskForLock(options, *taken.client, request, deadline);
+    if (reply.ok() && reply->answer.outcome != Outcome::kLeaving) break;
+    // That agent may release the grant of this attempt when it sees the
+    // connection close, so no other agent must hand the same grant out.
+    if (absl::IsAborted(reply.status()) && request.is_portable) {
+      request.idempotency_key = absl::StrCat(DrawNumber());
+    }
+    if (!reconnector.Reconnect(taken.client, taken.place,
+                               has_others ? deadline : wait_end))
+      break;
+    request.lock.wait = std::max(wait_end.left(), absl::ZeroDuration());
+  }
+  if (Interrupted() &&
+      (!reply.ok() || reply->answer.outcome == Outcome::kLeaving)) {
+    reply = absl::CancelledError("interrupted");
+  }
+  taken.answer = reply.ok() ? reply->answer : NoAnswer(reply.status());
+  if (reply.ok() && reply->is_portable) {
+    taken.renewal = {.operation = LocalOperation::kRenew,
+                     .lock = {.key = request.lock.key,
+                              .owner = request.lock.owner,
+                              .releases_itself = request.lock.releases_itself},
+                     .token = taken.answer.token,
+                     .secret = request.secret,
+                     .is_portable = true};
+  }
+  return taken;
 }
 
 LocalRequest HoldRequest(const LockArguments& arguments) {
@@ -287,7 +335,8 @@ LocalRequest HoldRequest(const LockArguments& arguments) {
   return {.operation = LocalOperation::kAcquire,
           .lock = std::move(lock),
           .release_on_disconnect = true,
-          .keep_renewed = true};
+          .keep_renewed = true,
+          .is_portable = true};
 }
 
 ExitCode RefuseHold(const ClientOptions& options,
@@ -323,29 +372,25 @@ ExitCode RefuseUnwatched(const ClientOptions& options,
 ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
   CatchInterrupts();
   const std::string doing = absl::StrCat("not locked ", Escape(arguments.key));
-  const WaitDeadline deadline =
-      WaitDeadline::After(options.timeout + arguments.wait);
-  absl::StatusOr<std::unique_ptr<LocalClient>> client =
-      ConnectToAgent(options, deadline);
-  if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
   LocalRequest request = HoldRequest(arguments);
-  request.keep_renewed = false;
-  const Answer answer =
-      TakeLock(options, *client, std::move(request), deadline);
+  // No process would be left to move it to another agent.
+  request.keep_renewed = request.is_portable = false;
+  const TakenLock taken = TakeLock(options, std::move(request));
+  const Answer& answer = taken.answer;
   if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
     // Waited for, so that the next who tries finds it free.
-    static_cast<void>((*client)->Call({.operation = LocalOperation::kRelease,
-                                       .lock = {.key = arguments.key},
-                                       .token = answer.token},
-                                      GiveBackTimeout()));
+    static_cast<void>(taken.client->Call({.operation = LocalOperation::kRelease,
+                                          .lock = {.key = arguments.key},
+                                          .token = answer.token},
+                                         GiveBackTimeout()));
     Complain(absl::StrCat(doing, ": ", written.message(),
                           "; the lock is given back"));
     return ExitCodeOf(written);
   }
-  const Answer kept = Keep(**client, arguments, answer.token,
+  const Answer kept = Keep(*taken.client, arguments, answer.token,
                            WaitDeadline::After(options.timeout));
   if (kept.outcome != Outcome::kOk) {
     Complain(absl::StrCat("lost ", Escape(arguments.key), ": ", kept.text));

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -21,9 +22,6 @@ namespace cachalot::tools {
 
 // The commands that take, renew and release one lock. Each prints its answer on
 // stdout, in words or as one line of JSON, and what went wrong on stderr.
-
-// Has the LocalRequest::secret of its lock in the environment of a job.
-inline constexpr char kJobSecretVariable[] = "CACHALOT_JOB_SECRET";
 
 // The request as the flags give it, and what HoldRequest() has yet to convert.
 struct LockArguments : AcquireRequest {
@@ -66,12 +64,18 @@ ExitCode Revoke(const ClientOptions& options, const RevokeArguments& arguments);
 
 // --- Parts that `run` and `lock --hold` share --------------------------------
 
-// Asks for the lock, which hangs on `client`'s connection. The answer; without
-// one, or interrupted, why nothing was taken. May call ReconnectIfRenewed().
-Answer TakeLock(const ClientOptions& options,
-                std::unique_ptr<LocalClient>& client, LocalRequest request,
-                const WaitDeadline& deadline);
-// For a lock that lasts as long as its connection and is kept renewed.
+struct TakenLock {
+  // Without an answer, or interrupted, why nothing was taken.
+  Answer answer;
+  // The connection on which the lock hangs, and its agent's place in the list.
+  std::unique_ptr<LocalClient> client;
+  size_t place = 0;
+  // If the lock is portable: the request that renews it at any agent.
+  std::optional<LocalRequest> renewal;
+};
+// Connects and asks for the lock. A wait goes on if the agent restarts.
+TakenLock TakeLock(const ClientOptions& options, LocalRequest request);
+// For a portable lock that ends with this process and is kept renewed.
 LocalRequest HoldRequest(const LockArguments& arguments);
 // Prints that the lock was not taken, and says how `run` ends then.
 ExitCode RefuseHold(const ClientOptions& options,

@@ -7,8 +7,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/clock.h"
 #include "engine/base/check.h"
 #include "io/os/wait_deadline.h"
+#include "tools/base/interrupt.h"
 
 namespace cachalot::tools {
 
@@ -26,19 +28,13 @@ absl::Duration Cautious(absl::Duration belief) {
   return belief - belief / 1000 - absl::Milliseconds(2);
 }
 
-LocalRequest Question(LocalOperation operation, const std::string& key,
-                      FencingToken token) {
-  return {.operation = operation, .lock = {.key = key}, .token = token};
-}
+// How often a portable lock is offered to an agent while it has none.
+constexpr absl::Duration kMovePause = absl::Milliseconds(50);
+// How long one agent of several may take to answer.
+constexpr absl::Duration kPatienceMax = absl::Seconds(1);
 
-BeliefLine Listen(std::unique_ptr<LocalClient> client, const std::string& key,
-                  FencingToken token) {
-  BeliefLine line = {.client = std::move(client)};
-  line.loss_request =
-      line.client->Send(Question(LocalOperation::kAwaitLoss, key, token));
-  line.revocation_request =
-      line.client->Send(Question(LocalOperation::kAwaitRevocation, key, token));
-  return line;
+bool IsDue(const std::optional<BeliefInstant>& instant) {
+  return instant.has_value() && instant->Until() <= absl::ZeroDuration();
 }
 
 }  // namespace
@@ -52,35 +48,62 @@ absl::Duration BeliefInstant::Until() const {
   return absl::Nanoseconds(std::min(boottime - now.boottime, raw - now.raw));
 }
 
-BeliefWatch::BeliefWatch(ClientOptions options, std::string key,
+BeliefWatch::BeliefWatch(const ClientOptions& options, std::string key,
                          FencingToken token, BeliefInstant end,
-                         absl::Duration span, BeliefLine line)
-    : options_(std::move(options)),
+                         absl::Duration span, size_t place,
+                         std::optional<LocalRequest> renewal)
+    : agents_(AgentsOf(options)),
       key_(std::move(key)),
       token_(token),
+      renewal_(std::move(renewal)),
       end_(end),
       span_(span),
-      line_(std::move(line)),
-      next_turn_(BeliefInstant::Now()) {}
+      lines_(agents_.size()),
+      place_(place) {
+  // It replaces a watch that may have moved the lock.
+  if (span_ > absl::ZeroDuration()) Move(/*to_next=*/false);
+}
+
+absl::Status BeliefWatch::Begin(absl::Duration timeout) {
+  const WaitDeadline deadline = WaitDeadline::After(timeout);
+  const absl::Status connected =
+      Connect(agents_.size() == 1 ? timeout : kPatienceMax);
+  if (!connected.ok() && !is_portable())
+    return absl::UnavailableError(connected.message());
+  while (true) {
+    Turn();
+    if (span_ > absl::ZeroDuration()) return absl::OkStatus();
+    if (loss_.has_value()) return absl::FailedPreconditionError(loss_->text);
+    if (deadline.has_passed() || Interrupted() ||
+        (fd() < 0 && !is_portable())) {
+      return absl::UnavailableError("the agent did not confirm the lock");
+    }
+    WaitUntilReadable(
+        fd(), WaitDeadline::After(std::min(UntilTurn(), deadline.left())));
+  }
+}
 
 void BeliefWatch::Turn() {
   if (loss_.has_value()) return;
   if (next_turn_.Until() <= absl::ZeroDuration()) {
+    if (IsFailing()) Move(/*to_next=*/true);
     next_turn_ = BeliefInstant::Now() + Interval();
-    if (line_.client == nullptr) Connect();
-    if (line_.client != nullptr && question_ == 0) Ask();
+    if (line().client == nullptr && !Connect(absl::ZeroDuration()).ok()) {
+      return Move(/*to_next=*/true);
+    }
+    if (line().question == 0) Ask();
   }
-  while (line_.client != nullptr && !loss_.has_value()) {
+  while (line().client != nullptr && !loss_.has_value()) {
     const absl::StatusOr<LocalReply> reply =
-        line_.client->Receive(absl::ZeroDuration());
+        line().client->Receive(absl::ZeroDuration());
+    if (absl::IsDeadlineExceeded(reply.status())) break;
     if (reply.ok()) {
       Take(*reply);
     } else {
-      if (!absl::IsDeadlineExceeded(reply.status())) line_.client = nullptr;
-      break;
+      line() = Line();
+      return Move(/*to_next=*/true);
     }
   }
-  if (line_.client == nullptr) question_ = 0;
 }
 
 absl::Duration BeliefWatch::UntilTurn() const {
@@ -88,36 +111,126 @@ absl::Duration BeliefWatch::UntilTurn() const {
   return std::max(next_turn_.Until(), absl::ZeroDuration());
 }
 
-void BeliefWatch::Connect() {
-  absl::StatusOr<std::unique_ptr<LocalClient>> client =
-      ConnectToAgent(options_, WaitDeadline::After(absl::ZeroDuration()));
-  if (client.ok()) line_ = Listen(*std::move(client), key_, token_);
+absl::StatusOr<LocalReply> BeliefWatch::Release(LocalClient& taker,
+                                                LocalRequest release,
+                                                absl::Duration timeout) {
+  if (!is_portable()) {
+    // The agent closes a connection whose certificate has expired.
+    const bool is_replaced =
+        taker.is_remote() && taker.IsClosed() && line().client != nullptr;
+    return (is_replaced ? *line().client : taker).Call(release, timeout);
+  }
+  release.is_portable = true;
+  const WaitDeadline deadline = WaitDeadline::After(timeout);
+  bool was_sent = false;
+  while (true) {
+    const absl::Duration patience =
+        std::min(deadline.left(), agents_.size() == 1 ? timeout : timeout / 3);
+    const absl::Status connected =
+        line().client == nullptr ? Connect(patience) : absl::OkStatus();
+    absl::StatusOr<LocalReply> reply =
+        connected.ok() ? line().client->Call(release, patience) : connected;
+    const Outcome outcome =
+        reply.ok() ? reply->answer.outcome : Outcome::kUnknown;
+    if (outcome == Outcome::kOk || outcome == Outcome::kNotHeld ||
+        deadline.left() < kMovePause) {
+      // An earlier copy may have released it.
+      if (outcome == Outcome::kNotHeld && was_sent)
+        reply->answer = {.outcome = Outcome::kOk};
+      return reply;
+    }
+    was_sent |= connected.ok() && end_.Until() > absl::ZeroDuration();
+    line() = Line();
+    place_ = (place_ + 1) % agents_.size();
+    absl::SleepFor(kMovePause);
+  }
+}
+
+absl::Status BeliefWatch::Connect(absl::Duration timeout) {
+  absl::StatusOr<std::unique_ptr<LocalClient>> client = agents_.ConnectTo(
+      place_, {.timeout = timeout, .is_interrupted = Interrupted});
+  if (client.ok()) line() = {.client = *std::move(client)};
+  return client.status();
+}
+
+void BeliefWatch::Listen() {
+  if (line().loss_request != 0) return;
+  LocalRequest request = {.operation = LocalOperation::kAwaitLoss,
+                          .lock = {.key = key_},
+                          .token = token_,
+                          .is_portable = is_portable()};
+  line().loss_request = line().client->Send(request);
+  request.operation = LocalOperation::kAwaitRevocation;
+  line().revocation_request = line().client->Send(request);
 }
 
 void BeliefWatch::Ask() {
-  asked_at_ = BeliefInstant::Now();
-  question_ =
-      line_.client->Send(Question(LocalOperation::kCheck, key_, token_));
-  if (!line_.client->Flush(absl::ZeroDuration()).ok()) line_.client = nullptr;
+  line().asked_at = BeliefInstant::Now();
+  line().asks_renewal = IsDue(next_renewal_) && !revocation_.has_value();
+  if (line().asks_renewal) {
+    line().question = line().client->Send(renewal_.value_or(LocalRequest()));
+  } else {
+    Listen();
+    line().question = line().client->Send({.operation = LocalOperation::kCheck,
+                                           .lock = {.key = key_},
+                                           .token = token_,
+                                           .is_portable = is_portable()});
+  }
+  if (!line().client->Flush(absl::ZeroDuration()).ok()) {
+    line() = Line();
+    Move(/*to_next=*/true);
+  }
 }
 
 void BeliefWatch::Take(const LocalReply& reply) {
-  const bool is_answer = reply.id == question_;
-  if (is_answer) question_ = 0;
+  const bool is_answer = reply.id == line().question;
+  const bool is_renewal = is_answer && line().asks_renewal;
+  if (is_answer) line().question = 0;
+  if (reply.id == line().loss_request) line().loss_request = 0;
   if (reply.answer.outcome == Outcome::kNotHeld) {
+    // A lock that may not be renewed is held until its end all the same.
+    if (is_renewal && reply.loss != LossReason::kNone) {
+      revocation_ = Loss{.reason = reply.loss, .text = reply.answer.text};
+      return;
+    }
     loss_ = Loss{.reason = reply.loss, .text = reply.answer.text};
-    line_.client = nullptr;
+    line().client = nullptr;
     return;
   }
-  if (reply.answer.outcome != Outcome::kOk) return;
-  if (reply.id == line_.revocation_request) return TakeRevocation(reply);
+  if (reply.answer.outcome != Outcome::kOk) return Move(/*to_next=*/is_renewal);
+  if (reply.id == line().revocation_request) return TakeRevocation(reply);
   if (!is_answer) return;
   span_ = std::max(span_, reply.belief);
-  const BeliefInstant end = asked_at_ + Cautious(reply.belief);
+  if (is_renewal) {
+    next_renewal_ = line().asked_at + span_ / 4;
+    next_turn_ = BeliefInstant::Now();  // to listen
+  }
+  const BeliefInstant end = line().asked_at + Cautious(reply.belief);
   // A lock that is revoked is not renewed: its end is the earliest that we know
   // of.
   const bool is_later = end.Until() > end_.Until();
   if (is_later != revocation_.has_value()) end_ = end;
+}
+
+void BeliefWatch::Move(bool to_next) {
+  if (!is_portable() || revocation_.has_value()) return;
+  const BeliefInstant now = BeliefInstant::Now();
+  next_renewal_ = now;
+  next_turn_ = to_next ? now + kMovePause : now;
+  if (!to_next) return;
+  place_ = (place_ + 1) % agents_.size();
+  arrived_at_ = now;
+}
+
+bool BeliefWatch::IsFailing() const {
+  if (agents_.size() == 1) return false;
+  const Line& line = lines_[place_];
+  const absl::Duration patience =
+      span_ == absl::ZeroDuration() ? kPatienceMax : Interval();
+  const bool is_silent = line.question != 0 && IsDue(line.asked_at + patience);
+  const bool runs_out =
+      span_ > absl::ZeroDuration() && end_.Until() < span_ * 0.55;
+  return (is_silent || runs_out) && IsDue(arrived_at_ + patience);
 }
 
 void BeliefWatch::TakeRevocation(const LocalReply& reply) {
@@ -133,21 +246,14 @@ absl::Duration BeliefWatch::Interval() const {
 }
 
 absl::StatusOr<std::unique_ptr<BeliefWatch>> StartBeliefWatch(
-    const ClientOptions& options, const std::string& key, FencingToken token) {
-  absl::StatusOr<std::unique_ptr<LocalClient>> client =
-      ConnectToAgent(options, WaitDeadline::After(options.timeout));
-  if (!client.ok()) return absl::UnavailableError(client.status().message());
-  BeliefLine line = Listen(*std::move(client), key, token);
-  const BeliefInstant asked_at = BeliefInstant::Now();
-  const absl::StatusOr<LocalReply> reply = line.client->Call(
-      Question(LocalOperation::kCheck, key, token), options.timeout);
-  if (!reply.ok()) return absl::UnavailableError(reply.status().message());
-  if (reply->answer.outcome != Outcome::kOk) {
-    return absl::FailedPreconditionError(reply->answer.text);
-  }
-  return std::make_unique<BeliefWatch>(options, key, token,
-                                       asked_at + Cautious(reply->belief),
-                                       reply->belief, std::move(line));
+    const ClientOptions& options, const std::string& key, FencingToken token,
+    size_t place, std::optional<LocalRequest> renewal) {
+  auto watch = std::make_unique<BeliefWatch>(
+      options, key, token, BeliefInstant::Now(), absl::ZeroDuration(), place,
+      std::move(renewal));
+  const absl::Status begun = watch->Begin(options.timeout);
+  if (!begun.ok()) return begun;
+  return watch;
 }
 
 }  // namespace cachalot::tools

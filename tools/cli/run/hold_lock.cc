@@ -96,32 +96,25 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   CatchInterrupts();
   RefuseToBeStopped();
   const std::string key = Escape(arguments.key);
-  const WaitDeadline deadline =
-      WaitDeadline::After(options.timeout + arguments.wait);
-  absl::StatusOr<std::unique_ptr<LocalClient>> connected =
-      ConnectToAgent(options, deadline);
-  if (!connected.ok()) {
-    return RefuseHold(options, arguments, NoAnswer(connected.status()));
-  }
-  const Answer answer =
-      TakeLock(options, *connected, HoldRequest(arguments), deadline);
+  TakenLock taken = TakeLock(options, HoldRequest(arguments));
+  const Answer& answer = taken.answer;
   if (answer.outcome != Outcome::kOk) {
     return RefuseHold(options, arguments, answer);
   }
   const LocalRequest release = {.operation = LocalOperation::kRelease,
                                 .lock = {.key = arguments.key},
                                 .token = answer.token};
-  const absl::StatusOr<std::unique_ptr<BeliefWatch>> belief =
-      StartBeliefWatch(options, arguments.key, answer.token);
+  if (taken.renewal.has_value()) taken.renewal->release_on_disconnect = true;
+  const absl::StatusOr<std::unique_ptr<BeliefWatch>> belief = StartBeliefWatch(
+      options, arguments.key, answer.token, taken.place, taken.renewal);
   if (!belief.ok()) {
     return RefuseUnwatched(options, arguments, belief.status());
   }
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
-    static_cast<void>((*belief)
-                          ->OpenConnection(**connected)
-                          .Call(release, HeldReleaseTimeout()));
+    static_cast<void>(
+        (*belief)->Release(*taken.client, release, HeldReleaseTimeout()));
     return Fail(kProgram, written);
   }
   const End end = AwaitEnd(**belief);
@@ -138,9 +131,7 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   LetNextInterruptEndTheProcess();
   const bool is_late = (*belief)->end().Until() <= absl::ZeroDuration();
   const absl::StatusOr<LocalReply> reply =
-      (*belief)
-          ->OpenConnection(**connected)
-          .Call(release, HeldReleaseTimeout());
+      (*belief)->Release(*taken.client, release, HeldReleaseTimeout());
   if (reply.ok() && reply->answer.outcome == Outcome::kNotHeld) {
     Complain(absl::StrCat("lost ", key, ": ", Escape(reply->answer.text)));
     return ExitCode::kLost;

@@ -157,12 +157,12 @@ pollfd ForInput(int fd) { return {.fd = fd, .events = POLLIN, .revents = 0}; }
 class Command {
  public:
   Command(const ClientOptions& options, const RunArguments& arguments,
-          LocalClient& client, const Answer& grant, uint64_t secret,
-          const SignalState& signals)
+          const TakenLock& taken, uint64_t secret, const SignalState& signals)
       : options_(options),
         arguments_(arguments),
-        client_(client),
-        grant_(grant),
+        taken_(taken),
+        client_(*taken.client),
+        grant_(taken.answer),
         secret_(secret),
         signals_(signals) {}
   ~Command() {
@@ -190,6 +190,7 @@ class Command {
 
   const ClientOptions& options_;
   const RunArguments& arguments_;
+  const TakenLock& taken_;
   LocalClient& client_;
   const Answer& grant_;
   const uint64_t secret_;
@@ -299,7 +300,7 @@ void Command::BecomeCommand() {
   setenv("CACHALOT_KEY", (has_zero ? Escape(key) : key).c_str(), 1);
   setenv("CACHALOT_TOKEN", grant_.token.ToString().c_str(), 1);
   setenv(kJobSecretVariable, absl::StrCat(secret_).c_str(), 1);
-  ExportAgent(options_, client_);
+  AgentsOf(options_).Export(client_);
   signals_.Restore();
   _exit(arguments_.body != nullptr ? arguments_.body(grant_)
                                    : Execute(arguments_.command));
@@ -406,7 +407,8 @@ void Command::CheckWatchdog() {
                             options_, arguments_.lock.key, grant_.token,
                             BeliefInstant{.boottime = state_->end_boottime,
                                           .raw = state_->end_raw},
-                            absl::Nanoseconds(state_->span_ns.load())));
+                            absl::Nanoseconds(state_->span_ns.load()),
+                            taken_.place, taken_.renewal));
 }
 
 void Command::OnStopped(int signal) {
@@ -459,31 +461,25 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   const SignalState signals = SignalState::Take();
   CatchInterrupts();
   const LockArguments& lock = arguments.lock;
-  const WaitDeadline deadline =
-      WaitDeadline::After(options.timeout + lock.wait);
-  absl::StatusOr<std::unique_ptr<LocalClient>> connected =
-      ConnectToAgent(options, deadline);
-  if (!connected.ok()) {
-    return static_cast<int>(
-        RefuseHold(options, lock, NoAnswer(connected.status())));
-  }
   LocalRequest request = HoldRequest(lock);
   // Given back when the command has ended, unless nothing ends it.
   request.lock.releases_itself = arguments.on_lost != OnLost::kWarn;
   uint64_t secret = 0;
   CHECK(getentropy(&secret, sizeof secret) == 0) << errno;
   request.secret = secret;
-  const Answer answer =
-      TakeLock(options, *connected, std::move(request), deadline);
+  const TakenLock taken = TakeLock(options, std::move(request));
+  const Answer& answer = taken.answer;
   if (answer.outcome != Outcome::kOk) {
     return static_cast<int>(RefuseHold(options, lock, answer));
   }
-  absl::StatusOr<std::unique_ptr<BeliefWatch>> belief =
-      StartBeliefWatch(options, lock.key, answer.token);
+  // A lock that has moved hangs on no connection, because the watchdog may die
+  // before the job does.
+  absl::StatusOr<std::unique_ptr<BeliefWatch>> belief = StartBeliefWatch(
+      options, lock.key, answer.token, taken.place, taken.renewal);
   if (!belief.ok()) {
     return static_cast<int>(RefuseUnwatched(options, lock, belief.status()));
   }
-  Command command(options, arguments, **connected, answer, secret, signals);
+  Command command(options, arguments, taken, secret, signals);
   const absl::Status started = command.Start(*std::move(belief));
   if (started.ok()) return command.AwaitEnd();
   // The agent releases the lock when the connection closes.

@@ -36,6 +36,9 @@ constexpr absl::Duration LeftoverPatience() { return absl::Milliseconds(200); }
 constexpr absl::Duration KillPatience() { return absl::Seconds(2); }
 constexpr absl::Duration KillInterval() { return absl::Milliseconds(5); }
 constexpr absl::Duration ReleaseTimeout() { return absl::Seconds(2); }
+constexpr absl::Duration LostReleaseTimeout() {
+  return absl::Milliseconds(200);
+}
 
 // Whether a lock that is lost for `reason` is nobody else's until its lease
 // ends, because nothing gave it back.
@@ -216,8 +219,7 @@ void Watchdog::Finish() {
   if (!state_->is_lost &&
       !(WIFSIGNALED(status) && options_.is_lost_if_killed)) {
     const absl::StatusOr<LocalReply> released =
-        belief_->OpenConnection(*options_.client)
-            .Call(options_.release, ReleaseTimeout());
+        belief_->Release(*options_.client, options_.release, ReleaseTimeout());
     // The agent may be gone, and with it the lock.
     if (is_late &&
         (!released.ok() || released->answer.outcome == Outcome::kNotHeld)) {
@@ -225,6 +227,11 @@ void Watchdog::Finish() {
       SayAtOnce(absl::StrCat(Escape(options_.release.lock.key),
                              " was lost before the command ended"));
     }
+  } else if (belief_->is_portable() && !belief_->loss().has_value()) {
+    LocalRequest release = options_.release;
+    release.is_lost = true;
+    static_cast<void>(
+        belief_->Release(*options_.client, release, LostReleaseTimeout()));
   }
   state_->is_finished = true;
   state_->is_over = true;

@@ -1,0 +1,59 @@
+#ifndef IO_LOCAL_AGENTS_H_
+#define IO_LOCAL_AGENTS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "io/local/client.h"
+#include "io/secure/certificate_files.h"
+
+namespace cachalot {
+
+inline constexpr uint16_t kDefaultPort = 7946;
+
+// The agents that a program may use, in order of preference. A value.
+class Agents {
+ public:
+  struct Options {
+    // Paths and HOST:PORTs with commas between them. Empty: see `port`.
+    std::string list;
+    // Of an agent that listens where it does by default. Unset: see
+    // $CACHALOT_AGENT, else kDefaultPort.
+    std::optional<uint16_t> port;
+    std::string user;  // whose agent is trusted, besides root's and ours
+    CertificateFiles certificates;  // for HOST:PORT; empty: see the environment
+  };
+
+  // Reads the environment.
+  explicit Agents(Options options);
+
+  size_t size() const { return names_.size(); }  // at least one
+  const CertificateFiles& certificates() const { return certificates_; }
+
+  // Errors: those of LocalClient::Connect(); InvalidArgument for a certificate.
+  absl::StatusOr<std::unique_ptr<LocalClient>> ConnectTo(
+      size_t place, LocalClient::ConnectOptions how) const;
+  // To the first that can take locks, beginning at `*place`; failing that, to
+  // one that answers or accepts. Sets `*place` to it. Errors: as above.
+  absl::StatusOr<std::unique_ptr<LocalClient>> Connect(
+      const LocalClient::ConnectOptions& how, size_t* place) const;
+
+  // Sets the environment so that a child finds the same agents, wherever it
+  // goes. `client` is connected to one of them.
+  void Export(const LocalClient& client) const;
+
+ private:
+  std::vector<std::string> names_;  // an empty one: the default socket
+  uint16_t port_;
+  std::string user_;
+  CertificateFiles certificates_;
+};
+
+}  // namespace cachalot
+
+#endif  // IO_LOCAL_AGENTS_H_
