@@ -16,6 +16,7 @@ room(
         "//io/secure",
         "//io/service",
         "//io/telemetry",
+        "//io/thin",
     ],
 )
 

@@ -238,6 +238,8 @@ const std::shared_ptr<LockService>& AsyncCoordinator::service() const {
 }
 
 absl::Status AsyncCoordinator::ReloadKeys() {
+  // A client reads its certificate for each connection.
+  if (parts_->is_client) return absl::OkStatus();
   if (service()->is_forked() || parts_->credentials == nullptr) {
     return service()->ClosedError();
   }
@@ -267,6 +269,9 @@ RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
              [status = demand.status()](LockCallback done) { done(status); });
     return request;
   }
+  // Only a member can give out the tokens of a cached lock.
+  if (parts_->is_client && std::exchange(options.cache, false))
+    options.renew = true;
   const bool may_be_cached = MayComeFromCache(options);
   AcquireRequest body = {
       .key = std::string(key),

@@ -110,6 +110,11 @@ typedef struct cachalot_member_options {
   const char* log_level;
   /* "auto", "never" or "prefer": --vote of the agent. NULL: "auto". */
   const char* vote;
+  /* Makes this a client of an agent instead of a member: --agent of the
+   * command, or "default" for the agent that the command would find. `bind` and
+   * `seeds` stay NULL, and the certificate is a client's. */
+  const char* agent;
+  const char* agent_user;
 } cachalot_member_options;
 
 /* Binds, and begins to look for the cluster. On success `*member` is to be

@@ -46,6 +46,12 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
   if (status.ok() && status->outage.kind == Outage::Kind::kMajorityLost) {
     return absl::DeadlineExceededError(DescribeOutage(status->outage));
   }
+  if (parts().is_client) {
+    const bool has_problem = status.ok() && !status->problems.empty();
+    return absl::DeadlineExceededError(
+        has_problem ? status->problems.front()
+                    : "the agent has no cluster with a leader yet");
+  }
   return absl::DeadlineExceededError(absl::StrCat(
       "no cluster with a leader was found in time; asked ",
       parts().seeds == nullptr ? "nobody" : parts().seeds->Describe(),

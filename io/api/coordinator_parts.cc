@@ -30,6 +30,7 @@
 #include "io/service/service_log.h"
 #include "io/service/value_restore.h"
 #include "io/telemetry/log_event.h"
+#include "io/thin/agent_driver.h"
 
 namespace cachalot {
 namespace {
@@ -250,10 +251,38 @@ CredentialFiles::Use UseIn(const CoordinatorParts& parts) {
   };
 }
 
+absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateClientParts(
+    CoordinatorOptions options, Threading threading) {
+  if (threading == Threading::kNone) {
+    return absl::InvalidArgumentError(
+        "an EmbeddedCoordinator is a member; use a Coordinator with `agent`");
+  }
+  if (!options.bind.empty() || !options.seeds.empty() ||
+      !options.state_dir.empty() || !options.data_dir.empty() ||
+      !options.local_socket.empty() || !options.clients.empty()) {
+    return absl::InvalidArgumentError(
+        "a client of an agent is no member: leave out bind, seeds, state_dir, "
+        "data_dir, "
+        "local_socket and clients, or leave out agent");
+  }
+  absl::StatusOr<std::shared_ptr<Logger>> log =
+      CreateLogger(std::move(options.log), options.log_level, threading);
+  if (!log.ok()) return log.status();
+  absl::StatusOr<std::unique_ptr<EngineDriver>> driver = CreateAgentDriver(
+      Agents({.list = options.agent == kDefaultAgent ? "" : options.agent,
+              .user = options.agent_user,
+              .certificates = options.certificates}),
+      {.name = options.name, .lease = options.lease}, *log);
+  if (!driver.ok()) return driver.status();
+  return CreatePartsOver(*std::move(driver), *log, std::move(options));
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     CoordinatorOptions options, Threading threading) {
+  if (!options.agent.empty())
+    return CreateClientParts(std::move(options), threading);
   const absl::Status can_begin = CheckFounding(options);
   if (!can_begin.ok()) return can_begin;
   if (options.lookup == nullptr) options.lookup = LookUpHost;
@@ -348,6 +377,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
     CoordinatorOptions options, const Credentials& credentials) {
   auto parts = std::make_unique<CoordinatorParts>();
   parts->log = std::move(log);
+  parts->is_client = !options.agent.empty();
   parts->service =
       LockService::Create(std::move(driver),
                           {.on_standing = std::move(options.on_standing),
@@ -364,7 +394,10 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
       options, credentials, parts->service.get(), parts->log.get());
   if (!server.ok()) return server.status();
   parts->local_server = *std::move(server);
-  LogStarted(parts->log.get(), parts->service->Status(), options.local_socket);
+  if (!parts->is_client) {
+    LogStarted(parts->log.get(), parts->service->Status(),
+               options.local_socket);
+  }
   const absl::Status started = parts->service->Start();
   if (!started.ok()) return started;
   return parts;

@@ -23,6 +23,7 @@ struct CoordinatorParts {
   std::unique_ptr<SeedWatch> seeds;  // null of CreatePartsOver()
   std::unique_ptr<LocalServer> local_server;     // may be null
   std::unique_ptr<CredentialFiles> credentials;  // null of CreatePartsOver()
+  bool is_client = false;                        // CoordinatorOptions::agent
 };
 
 enum class Threading {

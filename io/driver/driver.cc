@@ -21,9 +21,6 @@
 namespace cachalot {
 namespace {
 
-// A few milliseconds of work. A program that drops 100,000 locks at once posts
-// as many calls: in one turn they would keep heartbeats waiting.
-constexpr size_t kTasksPerTurnMax = 128;
 constexpr int kSavesPerTurnMax = 4;
 
 // A disk that has not answered for so long is told of, and again after each
@@ -40,6 +37,7 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
   absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   driver->loop_ = *std::move(loop);
+  driver->tasks_.emplace(driver->loop_.get());
   driver->has_thread_ = options.has_thread;
   driver->log_ = std::move(options.log);
   options.transport.log = driver->log_.get();
@@ -80,7 +78,9 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
   return driver;
 }
 
-Driver::~Driver() { Stop(); }
+Driver::~Driver() {
+  if (tasks_.has_value()) Stop();
+}
 
 absl::Status Driver::Start() {
   CHECK(delegate_ != nullptr);
@@ -98,14 +98,9 @@ absl::Status Driver::Start() {
 
 void Driver::Stop() {
   if (!has_thread_) return StopWithoutThread();
-  {
-    const absl::MutexLock lock(&mutex_);
-    is_stopping_ = true;
-    if (!thread_.joinable()) is_stopped_ = true;
-  }
+  tasks_->BeginStop(/*is_running=*/thread_.joinable());
   if (!thread_.joinable()) return;
   CHECK(!IsOnThread()) << "a driver cannot be stopped from its own thread";
-  loop_->Wake();
   thread_.join();
   StopWriters();
 }
@@ -113,18 +108,10 @@ void Driver::Stop() {
 void Driver::StopWithoutThread() {
   CHECK(!is_processing_) << "a driver cannot be stopped from its own callback";
   if (fork_guard_.IsForked()) return;
-  {
-    const absl::MutexLock lock(&mutex_);
-    if (is_stopped_) return;
-    is_stopping_ = true;
-    const bool has_started = thread_id_.load() != std::thread::id();
-    if (!has_started) {
-      is_stopped_ = true;
-      return;
-    }
-  }
+  const bool has_started = thread_id_.load() != std::thread::id();
+  if (!tasks_->BeginStop(has_started) || !has_started) return;
   is_processing_ = true;
-  RunTasks();
+  tasks_->Run(fork_guard_);
   TakeTurn();
   is_processing_ = false;
   StopWriters();
@@ -148,20 +135,12 @@ void Driver::Process() {
   is_processing_ = true;
   thread_id_.store(std::this_thread::get_id());
   loop_->Wait(absl::ZeroDuration());
-  RunTasks();
+  tasks_->Run(fork_guard_);
   TakeTurn();
   is_processing_ = false;
   // A callback forked, and this is the child.
   if (fork_guard_.IsForked()) return;
   loop_->WakeAfter(PrepareToWait());
-}
-
-bool Driver::Post(Task task) {
-  const absl::MutexLock lock(&mutex_);
-  if (is_stopped_) return false;
-  tasks_.push_back(std::move(task));
-  if (std::exchange(is_asleep_, false)) loop_->Wake();
-  return true;
 }
 
 bool Driver::IsOnThread() const {
@@ -178,7 +157,7 @@ void Driver::Run() {
     // may hold what keeps a timer from firing (engine/consensus/README.md,
     // rule 20).
     loop_->Wait(PrepareToWait());
-    is_running = RunTasks();
+    is_running = tasks_->Run(fork_guard_);
     TakeTurn();
     // A callback forked, and this is the child.
     if (fork_guard_.IsForked()) return;
@@ -187,13 +166,8 @@ void Driver::Run() {
 
 absl::Duration Driver::PrepareToWait() {
   const Now now = clock_.Read();
-  {
-    const absl::MutexLock lock(&mutex_);
-    if (!tasks_.empty() || is_stopping_ || !learnt_.empty() ||
-        saves_.has_done()) {
-      return absl::ZeroDuration();
-    }
-    is_asleep_ = true;
+  if (!learnt_.empty() || saves_.has_done() || !tasks_->MaySleep()) {
+    return absl::ZeroDuration();
   }
   const FastInstant transport_deadline = transport_->NextDeadline();
   absl::Duration wait = node_->NextDeadline().Until(now);
@@ -205,30 +179,6 @@ absl::Duration Driver::PrepareToWait() {
     wait = std::min(wait, delegate_deadline - now.fast);
   }
   return std::max(wait, absl::ZeroDuration());
-}
-
-bool Driver::RunTasks() {
-  bool is_running = true;
-  {
-    const absl::MutexLock lock(&mutex_);
-    is_asleep_ = false;
-    size_t count = std::min(tasks_.size(), kTasksPerTurnMax);
-    if (is_stopping_) {
-      count = tasks_.size();
-      is_running = false;
-      is_stopped_ = true;
-    }
-    const auto end = tasks_.begin() + static_cast<ptrdiff_t>(count);
-    running_.assign(std::make_move_iterator(tasks_.begin()),
-                    std::make_move_iterator(end));
-    tasks_.erase(tasks_.begin(), end);
-  }
-  for (Task& task : running_) {
-    task();
-    if (fork_guard_.IsForked()) return false;
-  }
-  running_.clear();
-  return is_running;
 }
 
 void Driver::TakeTurn() {

@@ -2,18 +2,15 @@
 #define IO_DRIVER_DRIVER_H_
 
 #include <atomic>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/synchronization/mutex.h"
 #include "absl/time/time.h"
 #include "engine/node/node.h"
 #include "engine/types/action.h"
@@ -25,6 +22,7 @@
 #include "io/disk/save_queue.h"
 #include "io/disk/save_writer.h"
 #include "io/driver/node_driver.h"
+#include "io/driver/task_queue.h"
 #include "io/net/peer_watch.h"
 #include "io/net/transport.h"
 #include "io/os/clock.h"
@@ -95,7 +93,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   // one thread, and not within a callback.
   void Process();
 
-  bool Post(Task task) override ABSL_LOCKS_EXCLUDED(mutex_);
+  bool Post(Task task) override { return tasks_->Post(std::move(task)); }
   bool IsOnThread() const override;
   // Transport::UseSecurity(), unless it is null. `problem`: what is wrong with
   // the files, for Problems(). On the driver's thread.
@@ -119,13 +117,10 @@ class Driver : public NodeDriver, private Transport::Receiver {
   Driver() = default;
 
   void Run();
-  void StopWithoutThread() ABSL_LOCKS_EXCLUDED(mutex_);
+  void StopWithoutThread();
   void TakeTurn();
-  // Runs what was posted, so much of it as fits a turn; false if the driver is
-  // to stop.
-  bool RunTasks() ABSL_LOCKS_EXCLUDED(mutex_);
   // How long the loop may sleep. From here on a Post() wakes it.
-  absl::Duration PrepareToWait() ABSL_LOCKS_EXCLUDED(mutex_);
+  absl::Duration PrepareToWait();
   void StepLearnt();
   void EndTurn();
   void Step(const Event& event);
@@ -153,6 +148,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   const ForkGuard fork_guard_;
   Clock clock_;
   std::unique_ptr<EventLoop> loop_;
+  std::optional<TaskQueue> tasks_;  // set by Create()
   std::unique_ptr<Transport> transport_;
   std::optional<Node> node_;  // set by Create()
   std::thread thread_;
@@ -169,13 +165,6 @@ class Driver : public NodeDriver, private Transport::Receiver {
   std::optional<FastInstant> told_of_disk_;  // of the save that waits now
   bool has_stepped_ = false;                 // in this turn
   bool is_processing_ = false;               // within Process()
-  std::vector<Task> running_;                // kept for its memory
-
-  absl::Mutex mutex_;
-  std::deque<Task> tasks_ ABSL_GUARDED_BY(mutex_);
-  bool is_asleep_ ABSL_GUARDED_BY(mutex_) = false;
-  bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;
-  bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
 
   bool keeps_log_ = false;                   // constant after Create()
   std::unique_ptr<SaveWriter> save_writer_;  // may be null; calls Post()

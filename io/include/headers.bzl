@@ -20,6 +20,7 @@ IO_HEADERS = [
     "//io/recipes:cron_schedule.h",
     "//io/recipes:election.h",
     "//io/recipes:fence_guard.h",
+    "//io/recipes:test_cluster.h",
     "//io/recipes:work_queue.h",
     "//io/secure:certificate_files.h",
     "//io/service:caller_limits.h",

@@ -251,10 +251,17 @@ absl::StatusOr<LocalReply> LocalClient::Call(LocalRequest request,
       absl::StrCat("it may have happened: ", reply.status().message()));
 }
 
-uint64_t LocalClient::Send(LocalRequest request) {
-  request.id = ++last_id_;
-  writer_.Add(EncodeLocal(request));
-  return request.id;
+uint64_t LocalClient::Send(const LocalRequest& request) {
+  EncodeLocal(request, ++last_id_,
+              [this](absl::string_view bytes) { writer_.Copy(bytes); });
+  return last_id_;
+}
+
+std::optional<LocalReply> LocalClient::TakeReply() {
+  if (replies_.empty()) return std::nullopt;
+  std::optional<LocalReply> reply = std::move(replies_.front());
+  replies_.pop_front();
+  return reply;
 }
 
 absl::Status LocalClient::Flush(absl::Duration timeout) {

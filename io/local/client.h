@@ -69,7 +69,7 @@ class LocalClient {
 
   // The same in pieces, for many requests at a time. Send() gathers; returns
   // the number that the reply will have.
-  uint64_t Send(LocalRequest request);
+  uint64_t Send(const LocalRequest& request);
   // Writes what was gathered. The agent acts on nothing of what was gathered
   // last unless all of it was written.
   // Errors: Unavailable (the agent went away, or takes no more).
@@ -77,6 +77,12 @@ class LocalClient {
   // The next reply, whichever comes first.
   // Errors: DeadlineExceeded (none came), Unavailable (the agent went away).
   absl::StatusOr<LocalReply> Receive(absl::Duration timeout);
+
+  // For an event loop; none of these waits. ReadSome() reads what has come, for
+  // TakeReply(). Errors: Unavailable (the agent went away).
+  absl::Status ReadSome();
+  FrameWriter::Progress WriteSome();
+  std::optional<LocalReply> TakeReply();
 
   // For poll(): readable when replies have come. Replies may also have been
   // read already; Receive(absl::ZeroDuration()) tells.
@@ -93,9 +99,6 @@ class LocalClient {
  private:
   LocalClient(FileDescriptor socket, std::string path, Peer agent);
 
-  // Reads what has come, without waiting for it.
-  absl::Status ReadSome();
-  FrameWriter::Progress WriteSome();
   static absl::StatusOr<std::unique_ptr<LocalClient>> BeginRemote(
       const Address& address, std::shared_ptr<const StreamSecurity> security);
   // Aborted: the agent has closed the connection, and has given no reason.

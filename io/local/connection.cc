@@ -339,7 +339,8 @@ void LocalServer::Connection::RenewOrMove(LocalRequest&& request) {
     return Reply({.id = request.id,
                   .answer = {.outcome = Outcome::kNotHeld,
                              .text = RevocationInWords(taken->revocation)},
-                  .loss = taken->revocation.reason});
+                  .loss = taken->revocation.reason,
+                  .loss_text = taken->revocation.text});
   }
   if (request.lock.ttl == absl::ZeroDuration()) request.lock.ttl = taken->ttl;
   const bool is_portable = taken->holder != 0;
@@ -545,7 +546,8 @@ void LocalServer::Connection::ReplyNotHeld(uint64_t id, const LockLoss& loss) {
   }
   Reply({.id = id,
          .answer = {.outcome = Outcome::kNotHeld, .text = std::move(text)},
-         .loss = loss.reason});
+         .loss = loss.reason,
+         .loss_text = loss.text});
 }
 
 void LocalServer::Connection::ReplyRevoked(uint64_t id, Taken& taken) {
@@ -553,7 +555,8 @@ void LocalServer::Connection::ReplyRevoked(uint64_t id, Taken& taken) {
   Reply({.id = id,
          .answer = {.outcome = Outcome::kOk, .text = RevocationInWords(why)},
          .belief = server_->Promise(taken),
-         .loss = why.reason});
+         .loss = why.reason,
+         .loss_text = why.text});
 }
 
 void LocalServer::Connection::TellStatus(uint64_t id) {

@@ -474,6 +474,7 @@ absl::StatusOr<LocalReply> DecodeLocalReply(absl::string_view bytes) {
   reply.belief = absl::Nanoseconds(body->belief_ns());
   reply.loss = reader.Value(body->loss(), LossReason::kKicked, "loss");
   reply.is_portable = body->is_portable();
+  reply.loss_text = reader.Text(body->loss_text(), kTextBytesMax, "reason");
   reply.is_denied = body->is_denied();
   answer.term = Term(body->term());
   answer.remaining = absl::Nanoseconds(body->remaining_ns());

@@ -126,6 +126,7 @@ struct LocalReply {
   // this agent. Portable or not, these replies have a `belief`. A kCheck that
   // is kOk has a `loss` if the lock must be released.
   bool is_portable = false;
+  std::string loss_text;   // LockLoss::text
   bool is_denied = false;  // kInvalid because of the access rules
 };
 
@@ -139,6 +140,9 @@ std::string EncodeLocal(const LocalRequest& request);
 std::string EncodeLocal(const LocalReply& reply);
 // Hands the bytes to `take` instead, for as long as that runs.
 void EncodeLocal(const LocalReply& reply,
+                 absl::FunctionRef<void(absl::string_view)> take);
+// The same for a request, with `id` in place of its own.
+void EncodeLocal(const LocalRequest& request, uint64_t id,
                  absl::FunctionRef<void(absl::string_view)> take);
 
 // Errors: InvalidArgument (not such a message, or beyond a limit). `bytes`

@@ -296,6 +296,15 @@ absl::string_view Finish(FlatBufferBuilder& builder, local::wire::Body kind,
 }  // namespace
 
 std::string EncodeLocal(const LocalRequest& request) {
+  std::string encoded;
+  EncodeLocal(request, request.id, [&encoded](absl::string_view bytes) {
+    encoded.assign(bytes.data(), bytes.size());
+  });
+  return encoded;
+}
+
+void EncodeLocal(const LocalRequest& request, uint64_t id,
+                 absl::FunctionRef<void(absl::string_view)> take) {
   StackMemory memory;
   FlatBufferBuilder builder(StackMemory::kSize, &memory);
   const auto key = ToWire(builder, request.lock.key);
@@ -316,7 +325,7 @@ std::string EncodeLocal(const LocalRequest& request) {
   const local::wire::Cursor from = ToWire(request.from);
   const auto idempotency_key = TextToWire(builder, request.idempotency_key);
   local::wire::RequestBuilder body(builder);
-  body.add_id(request.id);
+  body.add_id(id);
   body.add_operation(OperationOf(request));
   body.add_key(key);
   body.add_owner(owner);
@@ -349,8 +358,7 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_is_portable(request.is_portable);
   body.add_idempotency_key(idempotency_key);
   body.add_is_lost(request.is_lost);
-  return std::string(
-      Finish(builder, local::wire::Body::Request, body.Finish()));
+  take(Finish(builder, local::wire::Body::Request, body.Finish()));
 }
 
 std::string EncodeLocal(const LocalReply& reply) {
@@ -380,7 +388,9 @@ void EncodeLocal(const LocalReply& reply,
   const auto values =
       answer.values.empty() ? 0 : builder.CreateVectorOfStrings(answer.values);
   const local::wire::Cursor next = ToWire(answer.news.next);
+  const auto loss_text = TextToWire(builder, reply.loss_text);
   local::wire::ReplyBuilder body(builder);
+  body.add_loss_text(loss_text);
   body.add_id(reply.id);
   body.add_outcome(static_cast<uint8_t>(answer.outcome));
   body.add_text(text);

@@ -9,7 +9,8 @@ namespace cachalot {
 // process may open. Nobody can use up another's share, whoever connects how
 // often: local programs cannot shut out peers, nor strangers local programs,
 // and a quarter is left to the rest of the process. Clients from other machines
-// take up to half of that.
+// take up to half of that. Beyond the first 4096 descriptors, local programs
+// get five eighths, since they can be far more numerous than peers.
 struct DescriptorShares {
   size_t links = 0;     // streams to peers
   size_t incoming = 0;  // streams from peers
@@ -19,11 +20,14 @@ struct DescriptorShares {
 
 // REQUIRES: `descriptors_max` is the process's limit, at least 16.
 constexpr DescriptorShares ShareDescriptors(size_t descriptors_max) {
-  const size_t quarter = descriptors_max / 4;
-  return {.links = quarter,
-          .incoming = quarter,
-          .local = quarter,
-          .remote = quarter / 2};
+  constexpr size_t kSharedEqually = 4096;
+  const size_t beyond =
+      descriptors_max > kSharedEqually ? descriptors_max - kSharedEqually : 0;
+  const size_t share = (descriptors_max - beyond) / 4 + beyond / 8;
+  return {.links = share,
+          .incoming = share,
+          .local = share + beyond / 2,
+          .remote = share / 2};
 }
 
 // This process's soft limit (RLIMIT_NOFILE) as it is now, between 16 and a

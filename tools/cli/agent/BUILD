@@ -14,6 +14,7 @@ room(
         "//io/telemetry",
         "//tools/base",
         "//tools/cli/commands",
+        "//tools/http",
         "@cli11//:cli11",
         "@tomlplusplus//:toml",
     ],

@@ -42,6 +42,7 @@
 #include "tools/cli/agent/monitor_child.h"
 #include "tools/cli/agent/state_place.h"
 #include "tools/cli/commands/security_commands.h"
+#include "tools/http/http_codec.h"
 
 namespace cachalot::tools {
 
@@ -340,6 +341,7 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
                                        : "STATUS=looks for its cluster");
     }
   };
+  options.client_codec = MakeHttpCodec;
   options.on_left = [&end] { end.Raise(); };
   options.on_stop = [&end] { end.Raise(); };
   options.on_failed_sync = [&end](const absl::Status& status) {

@@ -186,8 +186,7 @@ bool Reconnector::Reconnect(std::unique_ptr<LocalClient>& client, size_t& place,
   // A connection that fails at once does not end the outage.
   if (settled_.has_passed()) patience_ = WaitDeadline::After(options_.timeout);
   while (!patience_.has_passed() && !deadline.has_passed()) {
-    WaitUntilReadable(-1, WaitDeadline::After(kReconnectPause));
-    if (Interrupted()) return false;
+    if (!Pause(kReconnectPause)) return false;
     ++place;
     auto again = ConnectToAgent(options_, patience_, &place);
     if (again.ok()) {
