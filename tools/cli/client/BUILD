@@ -11,5 +11,6 @@ room(
         "//io/secure",
         "//io/telemetry",
         "//tools/base",
+        "//tools/monitor",
     ],
 )

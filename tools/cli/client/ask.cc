@@ -26,19 +26,11 @@
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
+#include "tools/cli/client/lock_json.h"
 
 namespace cachalot::tools {
 
 namespace {
-
-Json HolderToJson(const LockInfo& lock) {
-  Json body;
-  AddText(body, "name", lock.holder_name);
-  body["id"] = lock.holder.node.ToString();
-  AddText(body, "owner", lock.owner);
-  AddTimesLeft(body, lock);
-  return body;
-}
 
 std::string HolderInWords(const LockInfo& holder) {
   std::string words = Escape(holder.holder_name);
@@ -331,16 +323,10 @@ ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
                 const Answer& answer) {
   ExitCode code = ExitCodeOf(answer.outcome);
   if (options.json) {
-    Json body;
-    body["outcome"] = OutcomeName(answer.outcome);
-    if (answer.holder.has_value()) {
-      AddToken(body, answer.holder->token);
-      body["holder"] = HolderToJson(*answer.holder);
-    }
-    if (!answer.text.empty()) AddText(body, "text", answer.text);
     // The exit code says more than that nobody reads the rest.
     static_cast<void>(
-        WriteJson(body, WaitDeadline::After(options.timeout)).ok());
+        WriteJson(RefusalToJson(answer), WaitDeadline::After(options.timeout))
+            .ok());
   } else {
     Complain(RefusalInWords(doing, answer));
   }

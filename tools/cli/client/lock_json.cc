@@ -17,6 +17,15 @@ void AddDemand(Json& body, const Demand& demand) {
   }
 }
 
+Json HolderToJson(const LockInfo& lock) {
+  Json body;
+  AddText(body, "name", lock.holder_name);
+  body["id"] = lock.holder.node.ToString();
+  AddText(body, "owner", lock.owner);
+  AddTimesLeft(body, lock);
+  return body;
+}
+
 }  // namespace
 
 Json LockToJson(const LockInfo& lock) {
@@ -101,6 +110,30 @@ Json MemberToJson(const MemberInfo& member) {
   body["address"] = member.address.ToString();
   body["state"] = MemberStateName(member.state);
   body["role"] = MemberRoleName(member.role);
+  return body;
+}
+
+Json RefusalToJson(const Answer& answer) {
+  Json body;
+  body["outcome"] = OutcomeName(answer.outcome);
+  if (answer.holder.has_value()) {
+    AddToken(body, answer.holder->token);
+    body["holder"] = HolderToJson(*answer.holder);
+  }
+  if (!answer.text.empty()) AddText(body, "text", answer.text);
+  return body;
+}
+
+Json RevokedToJson(const std::string& key, const LockInfo& holder) {
+  Json body;
+  body["outcome"] = OutcomeName(Outcome::kOk);
+  AddText(body, "key", key);
+  AddToken(body, holder.token);
+  AddText(body, "holder", holder.holder_name);
+  body["holder_id"] = holder.holder.node.ToString();
+  AddText(body, "owner", holder.owner);
+  // Its session goes on, and with it a holder that hangs.
+  body["remaining_ms"] = absl::ToInt64Milliseconds(holder.lease_remaining);
   return body;
 }
 

@@ -19,6 +19,9 @@ Json EventToJson(const LockEvent& event);
 Json ValueToJson(const std::string& key, const LockState& lock);
 Json StateToJson(const std::string& key, const LockState& lock);
 Json MemberToJson(const MemberInfo& member);
+// An answer that is not kOk.
+Json RefusalToJson(const Answer& answer);
+Json RevokedToJson(const std::string& key, const LockInfo& holder);
 
 template <typename Item>
 Json ListToJson(const std::vector<Item>& items, Json (*to_json)(const Item&)) {

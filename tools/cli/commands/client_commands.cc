@@ -6,7 +6,6 @@
 #include <iterator>
 #include <optional>
 #include <string>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -29,6 +28,7 @@
 #include "tools/cli/client/ask.h"
 #include "tools/cli/client/lock_json.h"
 #include "tools/cli/client/memory_text.h"
+#include "tools/cli/client/status_json.h"
 #include "tools/monitor/dropped.h"
 
 namespace cachalot::tools {
@@ -38,42 +38,6 @@ namespace {
 // An agent that has left ends after its last lines and its last save.
 constexpr absl::Duration EndPatience() { return absl::Seconds(3); }
 
-Json SurvivalToJson(const Survival& survival) {
-  Json body;
-  body["deaths"] = survival.deaths;
-  body["has_majority"] = survival.has_majority;
-  body["voters_alive"] = survival.alive_count();
-  body["voters"] = Json::array();
-  for (const Survival::Voter& voter : survival.voters) {
-    Json& each = body["voters"].emplace_back(Json::object());
-    AddText(each, "name", voter.name);
-    each["id"] = voter.id.ToString();
-    each["address"] = voter.address.ToString();
-    each["alive"] = voter.is_alive;
-    each["lacks_log"] = voter.lacks_log;
-  }
-  return body;
-}
-
-Json OutageToJson(const Outage& outage) {
-  Json body;
-  body["kind"] = OutageKindName(outage.kind);
-  body["leaderless_ms"] = absl::ToInt64Milliseconds(outage.leaderless);
-  body["hears_nobody"] = outage.hears_nobody;
-  body["voters"] = outage.voters;
-  body["missing"] = Json::array();
-  for (const MissingVoter& voter : outage.missing) {
-    Json& each = body["missing"].emplace_back(Json::object());
-    AddText(each, "name", voter.name);
-    each["id"] = voter.id.ToString();
-    each["address"] = voter.address.ToString();
-    each["silent_ms"] = absl::ToInt64Milliseconds(voter.silent);
-  }
-  const std::string text = DescribeOutage(outage);
-  if (!text.empty()) body["text"] = text;
-  return body;
-}
-
 // "2 undecodable, 1 for another node".
 std::string DroppedInWords(const AgentStatus& status) {
   std::vector<std::string> parts;
@@ -82,81 +46,6 @@ std::string DroppedInWords(const AgentStatus& status) {
     if (count > 0) parts.push_back(absl::StrCat(count, " ", dropped.words));
   }
   return parts.empty() ? "nothing" : absl::StrJoin(parts, ", ");
-}
-
-Json StatusToJson(const AgentStatus& status) {
-  Json body;
-  AddText(body, "name", status.name);
-  body["id"] = status.id.ToString();
-  body["address"] = status.address.ToString();
-  body["cluster"] = status.cluster.IsNone() ? "" : status.cluster.ToString();
-  AddText(body, "cluster_name", status.cluster_name);
-  body["token_base"] = status.token_base.ToString();
-  body["joined"] = status.standing.joined;
-  body["has_leader"] = status.standing.has_leader;
-  body["has_session"] = status.standing.has_session;
-  body["role"] = MemberRoleName(status.role);
-  body["term"] = status.term.value();
-  body["leader"] = status.leader.IsNone() ? "" : status.leader.ToString();
-  body["commit"] = status.commit.value();
-  body["applied"] = status.applied.value();
-  body["members_alive"] = status.members_alive;
-  body["survival"] = SurvivalToJson(status.survival);
-  body["outage"] = OutageToJson(status.outage);
-  body["problems"] = status.problems;
-  AddText(body, "state_dir", status.memory.state_dir);
-  body["remembered"] =
-      status.memory.cluster.IsNone() ? "" : status.memory.cluster.ToString();
-  body["has_left"] = status.memory.has_left;
-  body["awaited_voters"] = status.memory.awaited_voters;
-  body["seeds"] = Json::array();
-  for (const Address& seed : status.seeds) {
-    body["seeds"].push_back(seed.ToString());
-  }
-  body["quarantine_ms"] = absl::ToInt64Milliseconds(status.quarantine);
-  const std::string to_do = WhatToDo(status);
-  const bool is_lost = status.outage.kind == Outage::Kind::kMajorityLost;
-  body["to_do"] =
-      to_do.empty() && is_lost ? DescribeOutage(status.outage) : to_do;
-  body["locks"] = status.locks;
-  for (const LimitUse& limit : status.limits) {
-    body["limits"][limit.name] = {{"used", limit.used}, {"max", limit.max}};
-  }
-  body["elections_won"] = status.elections_won;
-  body["snapshots_sent"] = status.snapshots_sent;
-  body["snapshots_installed"] = status.snapshots_installed;
-  body["frames_received"] = status.frames_received;
-  body["datagrams_received"] = status.datagrams_received;
-  body["longest_turn_ms"] = absl::ToInt64Milliseconds(status.longest_turn);
-  body["busiest_turn_ms"] = absl::ToInt64Milliseconds(status.busiest_turn);
-  body["saves"] = status.saves.saves;
-  body["saving_ms"] = absl::ToInt64Milliseconds(status.saves.total);
-  body["longest_save_ms"] = absl::ToInt64Milliseconds(status.saves.longest);
-  for (const Dropped& dropped : kDropped) {
-    body["dropped"][dropped.name] = status.*dropped.counter;
-  }
-  return body;
-}
-
-// Whether a member counts: it is there, or its vote is still needed.
-bool Counts(const MemberInfo& member) {
-  return member.state == MemberState::kAlive ||
-         member.state == MemberState::kSuspect ||
-         member.role == MemberRole::kVoter ||
-         member.role == MemberRole::kLeader;
-}
-
-// Those to be shown, ordered by name; those of one name by id.
-std::vector<MemberInfo> ToShow(std::vector<MemberInfo> members, bool all) {
-  if (!all) {
-    members.erase(std::remove_if(members.begin(), members.end(),
-                                 [](const auto& m) { return !Counts(m); }),
-                  members.end());
-  }
-  std::sort(members.begin(), members.end(), [](const auto& a, const auto& b) {
-    return std::tie(a.name, a.id) < std::tie(b.name, b.id);
-  });
-  return members;
 }
 
 // "n1 (1ea2f691)", the name if it is known.
@@ -285,7 +174,7 @@ ExitCode ListMembers(const ClientOptions& options,
       "members");
   if (!asked.reply.has_value()) return asked.exit_code;
   const std::vector<MemberInfo> members =
-      ToShow(asked.reply->answer.members, arguments.all);
+      MembersToShow(asked.reply->answer.members, arguments.all);
   if (options.json) {
     Json list = Json::array();
     for (const MemberInfo& member : members) {

@@ -22,6 +22,7 @@
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
+#include "tools/cli/client/lock_json.h"
 
 namespace cachalot::tools {
 
@@ -446,16 +447,7 @@ ExitCode Revoke(const ClientOptions& options,
   const LockInfo holder = asked.reply->answer.holder.value_or(LockInfo());
   const WaitDeadline deadline = WaitDeadline::After(options.timeout);
   if (options.json) {
-    Json body;
-    body["outcome"] = OutcomeName(Outcome::kOk);
-    AddText(body, "key", arguments.key);
-    AddToken(body, holder.token);
-    AddText(body, "holder", holder.holder_name);
-    body["holder_id"] = holder.holder.node.ToString();
-    AddText(body, "owner", holder.owner);
-    // Its session goes on, and with it a holder that hangs.
-    body["remaining_ms"] = absl::ToInt64Milliseconds(holder.lease_remaining);
-    return Finish(WriteJson(body, deadline));
+    return Finish(WriteJson(RevokedToJson(arguments.key, holder), deadline));
   }
   return Finish(WriteOutput(
       absl::StrCat("revoked ", Escape(arguments.key), " of ",

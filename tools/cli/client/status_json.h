@@ -1,0 +1,22 @@
+#ifndef TOOLS_CLI_CLIENT_STATUS_JSON_H_
+#define TOOLS_CLI_CLIENT_STATUS_JSON_H_
+
+#include <vector>
+
+#include "engine/types/member.h"
+#include "io/telemetry/agent_status.h"
+#include "tools/base/json_text.h"
+
+namespace cachalot::tools {
+
+// The output of `status --json`.
+Json StatusToJson(const AgentStatus& status);
+
+// The members that `members` lists, ordered by name and then by id. Without
+// `all`, it omits those that have failed or left and are not voters.
+std::vector<MemberInfo> MembersToShow(std::vector<MemberInfo> members,
+                                      bool all);
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_CLI_CLIENT_STATUS_JSON_H_
