@@ -1,0 +1,18 @@
+load("//tools/build:room.bzl", "room")
+
+exports_files(["openapi.yaml"])
+
+room(
+    name = "http",
+    deps = [
+        "//engine/base",
+        "//engine/types",
+        "//io/api",
+        "//io/local",
+        "//io/os",
+        "//tools/base",
+        "//tools/cli/client",
+        "@http_parser",
+        "@nlohmann_json//:json",
+    ],
+)

@@ -1,0 +1,214 @@
+#include "tools/http/field_reader.h"
+
+#include <cmath>
+#include <limits>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "io/os/escape.h"
+#include "io/os/typed_text.h"
+#include "tools/base/spelling.h"
+
+namespace cachalot::tools {
+namespace {
+
+constexpr size_t kQuotedBytesMax = 64;
+constexpr char kBase64Suffix[] = "_base64";
+
+std::optional<absl::Duration> FromSeconds(double seconds) {
+  if (!std::isfinite(seconds) || seconds < 0) return std::nullopt;
+  return absl::Seconds(seconds);
+}
+
+}  // namespace
+
+std::string QuoteInput(absl::string_view text) {
+  return absl::StrCat("\"", Escape(text.substr(0, kQuotedBytesMax)),
+                      text.size() > kQuotedBytesMax ? "..." : "", "\"");
+}
+
+FieldReader::FieldReader(const Json* object, Source source, std::string path)
+    : object_(*object), source_(source), path_(std::move(path)) {}
+
+std::optional<std::string> FieldReader::String(absl::string_view name,
+                                               size_t bytes_max) {
+  const Json* const value = Find(name);
+  if (value == nullptr) return std::nullopt;
+  if (value->is_string())
+    return Bounded(name, value->get<std::string>(), bytes_max);
+  Fail(name, "must be a string");
+  return std::nullopt;
+}
+
+std::optional<std::string> FieldReader::Text(absl::string_view name,
+                                             size_t bytes_max) {
+  constexpr size_t kAnySize = std::numeric_limits<size_t>::max();
+  const std::string encoded_name = absl::StrCat(name, kBase64Suffix);
+  // Beside the encoded form the plain one is escaped, and may be longer.
+  std::optional<std::string> text = String(name, kAnySize);
+  const std::optional<std::string> encoded = String(encoded_name, kAnySize);
+  if (encoded.has_value() && !absl::Base64Unescape(*encoded, &text.emplace())) {
+    Fail(encoded_name, "must be in base64 (RFC 4648, section 4)");
+    return std::nullopt;
+  }
+  if (!text.has_value()) return std::nullopt;
+  return Bounded(name, *std::move(text), bytes_max);
+}
+
+std::optional<bool> FieldReader::Boolean(absl::string_view name) {
+  const Json* const value = Find(name);
+  if (value == nullptr) return std::nullopt;
+  if (value->is_boolean()) return value->get<bool>();
+  const std::string* const text = QueryText(*value);
+  bool flag = false;
+  if (text != nullptr && absl::SimpleAtob(*text, &flag)) return flag;
+  Fail(name, "must be true or false");
+  return std::nullopt;
+}
+
+std::optional<uint32_t> FieldReader::Count(absl::string_view name,
+                                           uint32_t max) {
+  const Json* const value = Find(name);
+  if (value == nullptr) return std::nullopt;
+  const std::string* const text = QueryText(*value);
+  uint64_t count = value->is_number_unsigned() ? value->get<uint64_t>() : 0;
+  const bool is_number = value->is_number_unsigned() ||
+                         (text != nullptr && absl::SimpleAtoi(*text, &count));
+  if (is_number && count <= max) return static_cast<uint32_t>(count);
+  Fail(name, absl::StrCat("must be an integer from 0 to ", max));
+  return std::nullopt;
+}
+
+std::optional<absl::Duration> FieldReader::Duration(absl::string_view name) {
+  const Json* const value = Find(name);
+  if (value == nullptr) return std::nullopt;
+  const std::string* const text = QueryText(*value);
+  std::optional<absl::Duration> duration;
+  double seconds = 0;
+  if (value->is_number()) {
+    duration = FromSeconds(value->get<double>());
+  } else if (text != nullptr && absl::SimpleAtod(*text, &seconds)) {
+    duration = FromSeconds(seconds);
+  } else if (value->is_string()) {
+    duration = ParseTypedDuration(value->get_ref<const std::string&>());
+  }
+  if (!duration.has_value()) {
+    Fail(name, R"(must be a duration with a unit, such as "30s" or "1500ms", )"
+               "or a number of seconds, and not negative");
+  }
+  return duration;
+}
+
+std::optional<FencingToken> FieldReader::Token(absl::string_view name) {
+  const Json* const value = Find(name);
+  if (value == nullptr) return std::nullopt;
+  const std::string* const text = QueryText(*value);
+  if (text != nullptr && text->empty()) return std::nullopt;
+  return ToToken(name, *value);
+}
+
+std::vector<FencingToken> FieldReader::Tokens(absl::string_view name,
+                                              size_t count_max) {
+  std::vector<FencingToken> tokens;
+  const Json* const array = FindArray(name, count_max);
+  if (array == nullptr) return tokens;
+  for (const Json& value : *array) {
+    const std::string item = absl::StrCat(name, "[", tokens.size(), "]");
+    tokens.push_back(ToToken(item, value).value_or(FencingToken()));
+  }
+  return tokens;
+}
+
+void FieldReader::Objects(absl::string_view name, size_t count_max,
+                          absl::FunctionRef<void(FieldReader&)> read) {
+  const Json* const array = FindArray(name, count_max);
+  if (array == nullptr) return;
+  size_t index = 0;
+  for (const Json& value : *array) {
+    const std::string item = absl::StrCat(name, "[", index++, "]");
+    if (!value.is_object()) return Fail(item, "must be an object");
+    FieldReader fields(&value, source_, absl::StrCat(path_, item, "."));
+    read(fields);
+    status_.Update(fields.Finish());
+  }
+}
+
+void FieldReader::Fail(absl::string_view name, absl::string_view problem) {
+  status_.Update(absl::InvalidArgumentError(
+      absl::StrCat("\"", path_, name, "\" ", problem)));
+}
+
+absl::Status FieldReader::Finish() const {
+  // First, because a misspelled field also looks like a missing one.
+  for (auto field = object_.begin(); field != object_.end(); ++field) {
+    if (!absl::c_linear_search(names_, field.key())) {
+      return absl::InvalidArgumentError(DescribeUnknown(field.key()));
+    }
+  }
+  return status_;
+}
+
+const Json* FieldReader::Find(absl::string_view name) {
+  const auto field = object_.find(names_.emplace_back(name));
+  return field == object_.end() || field->is_null() ? nullptr : &*field;
+}
+
+const Json* FieldReader::FindArray(absl::string_view name, size_t count_max) {
+  const Json* const value = Find(name);
+  if (value == nullptr || (value->is_array() && value->size() <= count_max))
+    return value;
+  Fail(name, absl::StrCat("must be an array of at most ", count_max, " items"));
+  return nullptr;
+}
+
+std::optional<std::string> FieldReader::Bounded(absl::string_view name,
+                                                std::string text,
+                                                size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  Fail(name,
+       absl::StrCat("has ", text.size(), " bytes; shorten it to ", bytes_max));
+  return std::nullopt;
+}
+
+std::optional<FencingToken> FieldReader::ToToken(absl::string_view name,
+                                                 const Json& value) {
+  std::optional<FencingToken> token;
+  if (value.is_string()) {
+    token = FencingToken::Parse(value.get_ref<const std::string&>());
+  } else if (value.is_number_unsigned()) {
+    token = FencingToken::Parse(absl::StrCat(value.get<uint64_t>()));
+  }
+  if (!token.has_value()) {
+    Fail(name,
+         "is not a token; send the decimal string that /v1/acquire returned");
+  }
+  return token;
+}
+
+const std::string* FieldReader::QueryText(const Json& value) const {
+  return source_ == Source::kQuery ? value.get_ptr<const std::string*>()
+                                   : nullptr;
+}
+
+std::string FieldReader::DescribeUnknown(const std::string& name) const {
+  const std::string text = absl::StrCat(
+      "unknown ", source_ == Source::kQuery ? "parameter " : "field ",
+      QuoteInput(path_ + name));
+  if (names_.empty()) return absl::StrCat(text, "; this request takes none");
+  const std::string intended =
+      name.size() > kQuotedBytesMax ? "" : FindIntended(name, names_);
+  if (!intended.empty())
+    return absl::StrCat(text, "; did you mean \"", intended, "\"?");
+  std::vector<std::string> plain = names_;
+  std::erase_if(plain, [](const std::string& each) {
+    return absl::EndsWith(each, kBase64Suffix);
+  });
+  return absl::StrCat(text, "; use only ", absl::StrJoin(plain, ", "));
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,23 @@
+#ifndef TOOLS_HTTP_HTTP_CODEC_H_
+#define TOOLS_HTTP_HTTP_CODEC_H_
+
+#include <cstddef>
+#include <memory>
+
+#include "io/local/client_codec.h"
+
+namespace cachalot::tools {
+
+// Bytes that may wait behind an open request. Beyond that, the open request is
+// still answered, the next one gets 429, and the connection closes.
+inline constexpr size_t kHttpPipelinedBytesMax = size_t{128} << 10;
+
+// The HTTP API (tools/http/openapi.yaml) for one connection.
+//
+// It closes the connection only if the client asks for that, or if the start of
+// the next request cannot be found. Reply() requires an open request.
+std::unique_ptr<ClientCodec> MakeHttpCodec();
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_HTTP_HTTP_CODEC_H_

@@ -1,0 +1,63 @@
+#include "tools/http/query.h"
+
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "tools/http/field_reader.h"
+
+namespace cachalot::tools {
+namespace {
+
+std::optional<std::string> PercentDecode(absl::string_view text) {
+  const auto is_hex_at = [text](size_t at) {
+    return at < text.size() &&
+           absl::ascii_isxdigit(static_cast<unsigned char>(text[at]));
+  };
+  std::string bytes;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (text[at] != '%') {
+      bytes += text[at] == '+' ? ' ' : text[at];
+      continue;
+    }
+    if (!is_hex_at(at + 1) || !is_hex_at(at + 2)) return std::nullopt;
+    bytes += absl::HexStringToBytes(text.substr(at + 1, 2));
+    at += 2;
+  }
+  return bytes;
+}
+
+}  // namespace
+
+absl::StatusOr<Json> ParseQuery(absl::string_view query) {
+  Json parameters = Json::object();
+  for (const absl::string_view part :
+       absl::StrSplit(query, '&', absl::SkipEmpty())) {
+    if (parameters.size() == kQueryParametersMax) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the query has more than ", kQueryParametersMax,
+                       " parameters; send only the documented ones"));
+    }
+    const std::pair<absl::string_view, absl::string_view> encoded =
+        absl::StrSplit(part, absl::MaxSplits('=', 1));
+    const std::optional<std::string> name = PercentDecode(encoded.first);
+    const std::optional<std::string> value = PercentDecode(encoded.second);
+    if (!name.has_value() || !value.has_value()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("invalid percent-encoding in ", QuoteInput(part),
+                       "; write a percent sign as %25"));
+    }
+    if (!parameters.emplace(*name, *value).second) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          "the parameter ", QuoteInput(*name), " is repeated; send it once"));
+    }
+  }
+  return parameters;
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,32 @@
+#ifndef TOOLS_HTTP_REQUESTS_H_
+#define TOOLS_HTTP_REQUESTS_H_
+
+#include <variant>
+
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "io/local/protocol.h"
+#include "tools/http/field_reader.h"
+#include "tools/http/http_message.h"
+
+namespace cachalot::tools {
+
+// One operation of the API. A POST has its fields in the body, and a GET in the
+// query.
+struct HttpRoute {
+  absl::string_view method;
+  absl::string_view path;
+  LocalOperation operation;
+  // Asks for every field of the operation, whatever the others hold.
+  void (*read)(FieldReader& fields, LocalRequest& request);
+};
+
+absl::Span<const HttpRoute> HttpRoutes();
+
+// The request to carry out, without its id, or the response that refuses it.
+std::variant<LocalRequest, HttpResponse> ToLocalRequest(
+    const HttpRequest& http);
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_HTTP_REQUESTS_H_
