@@ -10,6 +10,7 @@ room(
         "//engine/types",
         "//io/api",
         "//io/local",
+        "//io/os",
         "//io/secure",
         "//io/telemetry",
         "//tools/base",

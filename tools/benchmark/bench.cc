@@ -30,6 +30,7 @@
 #include "tools/base/exit_codes.h"
 #include "tools/base/flags.h"
 #include "tools/base/interrupt.h"
+#include "tools/benchmark/client_workload.h"
 #include "tools/benchmark/cost_workload.h"
 #include "tools/benchmark/held_workload.h"
 #include "tools/benchmark/histogram.h"
@@ -342,6 +343,50 @@ absl::Status RunReconnect(Options options) {
   return absl::OkStatus();
 }
 
+absl::Status RunInterfaces(const Options& options) {
+  absl::StatusOr<AgentCluster> cluster = StartCluster(options);
+  if (!cluster.ok()) return cluster.status();
+  const absl::StatusOr<std::vector<int>> agents =
+      ChooseAgents(*cluster, options.via);
+  if (!agents.ok()) return agents.status();
+  const auto figures = MeasureInterfaces(*cluster, agents->front(),
+                                         absl::Seconds(options.seconds));
+  if (!figures.ok()) return figures.status();
+  for (const auto& [name, p50_us, ratio] : *figures) {
+    if (options.json) {
+      const nlohmann::ordered_json line = {
+          {"workload", options.workload},
+          {"through", name},
+          {"p50_us", p50_us.median},
+          {"ratio", ratio.median},
+          {"ratio_range", {ratio.low, ratio.high}}};
+      std::printf("%s\n", line.dump().c_str());
+    } else {
+      std::printf("%-6s %6.0f us a pair, %.2f times local (%.2f to %.2f)\n",
+                  name.c_str(), p50_us.median, ratio.median, ratio.low,
+                  ratio.high);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RunCrowd(const Options& options) {
+  for (const int clients : options.clients) {
+    absl::StatusOr<AgentCluster> cluster = StartCluster(options);
+    if (!cluster.ok()) return cluster.status();
+    const auto figures =
+        MeasureCrowd(*cluster, clients, absl::Seconds(options.seconds));
+    if (!figures.ok()) return figures.status();
+    const nlohmann::ordered_json line = {
+        {"workload", options.workload},
+        {"clients", clients},
+        {"kib_per_client", Rounded(figures->kib_per_client, 10)},
+        {"elections", figures->elections}};
+    std::printf("%s\n", line.dump(options.json ? -1 : 2).c_str());
+  }
+  return absl::OkStatus();
+}
+
 void PrintCost(const Options& options, const char* name, int clients,
                const CostFigures& figures) {
   const Estimate& lost = figures.lost_percent;
@@ -412,6 +457,8 @@ absl::Status RunWorkload(const Options& options) {
   const std::string& name = options.workload;
   if (name == "held" || name == "renewed") return RunHeld(options);
   if (name == "reconnect") return RunReconnect(options);
+  if (name == "interfaces") return RunInterfaces(options);
+  if (name == "crowd") return RunCrowd(options);
   if (name == "costs") return RunCosts(options);
   if (name == "cached") return RunCached(options);
   if (name == "failover_kill") return RunOutage(options, Outage::kKillLeader);
@@ -435,10 +482,14 @@ ExitCode Main(int argc, char** argv) {
                  "leader is killed, or stopped, or all agents are killed and "
                  "started again; reconnect: clients connect over TLS at once, "
                  "until all have a lock; costs: what a key, certificates and a "
-                 "record cost, side by side")
+                 "record cost, side by side; interfaces: one client through "
+                 "the local protocol, the thin "
+                 "C++ client and HTTP; crowd: what --clients connections with "
+                 "a lock each cost one agent")
       ->check(CLI::IsMember({"uncontended", "contended", "shared", "mixed",
                              "cached", "held", "renewed", "reconnect", "costs",
-                             "failover_kill", "failover_stop", "restart_all"}));
+                             "interfaces", "crowd", "failover_kill",
+                             "failover_stop", "restart_all"}));
   app.add_option("--mode", options.mode,
                  "where the agents keep the locks; disk: in a --data-dir in "
                  "/tmp")

@@ -173,24 +173,6 @@ absl::Status Load::Take(const LocalReply& reply) {
 
 // --- The agents --------------------------------------------------------------
 
-// Those that clients are spread over, the leader first.
-absl::StatusOr<std::vector<int>> ChooseAgents(const AgentCluster& cluster,
-                                              const std::string& via) {
-  const AgentCluster::Reply members = cluster.Ask(0, {"members"});
-  std::vector<int> agents;
-  for (const nlohmann::json& member : members.body["members"]) {
-    const bool leads = member.value("role", "") == "leader";
-    for (int i = 0; i < cluster.size(); ++i) {
-      if (member.value("name", "") != AgentCluster::NameOf(i)) continue;
-      if (via == "leader" && !leads) continue;
-      if (via == "follower" && leads) continue;
-      agents.insert(leads ? agents.begin() : agents.end(), i);
-    }
-  }
-  if (agents.empty()) return absl::InternalError(members.text);
-  return agents;
-}
-
 // proc(5): the 14th and 15th field of stat; its second may have spaces in it.
 absl::Duration CpuTimeOf(pid_t process) {
   std::ifstream file(absl::StrCat("/proc/", process, "/stat"));
@@ -230,6 +212,23 @@ Demand DemandOf(Wanted wanted, int client) {
 }
 
 }  // namespace
+
+absl::StatusOr<std::vector<int>> ChooseAgents(const AgentCluster& cluster,
+                                              const std::string& via) {
+  const AgentCluster::Reply members = cluster.Ask(0, {"members"});
+  std::vector<int> agents;
+  for (const nlohmann::json& member : members.body["members"]) {
+    const bool leads = member.value("role", "") == "leader";
+    for (int i = 0; i < cluster.size(); ++i) {
+      if (member.value("name", "") != AgentCluster::NameOf(i)) continue;
+      if (via == "leader" && !leads) continue;
+      if (via == "follower" && leads) continue;
+      agents.insert(leads ? agents.begin() : agents.end(), i);
+    }
+  }
+  if (agents.empty()) return absl::InternalError(members.text);
+  return agents;
+}
 
 absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
                                          const PairOptions& options) {

@@ -45,6 +45,10 @@ struct PairFigures {
   double largest_mib = 0;       // the most resident memory that one has had
 };
 
+// Those that clients are spread over, the leader first.
+absl::StatusOr<std::vector<int>> ChooseAgents(const AgentCluster& cluster,
+                                              const std::string& via);
+
 // Lets clients take a lock and release it, again and again. Those of one agent
 // share a connection.
 //

@@ -1,5 +1,7 @@
 #include "io/api/coordinator.h"
 
+#include <unistd.h>
+
 #include <atomic>
 #include <optional>
 #include <string>
@@ -38,7 +40,7 @@ CoordinatorOptions Founder() { return Member({"127.0.0.1:0"}); }
 // Three members in one process.
 class CoordinatorTest : public testing::Test {
  protected:
-  void Start() {
+  virtual void Start() {
     Open(Founder());
     const std::string seed = members_[0]->address().ToString();
     Open(Member({seed}));
@@ -49,14 +51,14 @@ class CoordinatorTest : public testing::Test {
     }
   }
 
-  void Open(CoordinatorOptions options) {
+  virtual void Open(CoordinatorOptions options) {
     absl::StatusOr<std::unique_ptr<Coordinator>> member =
         Coordinator::Create(std::move(options));
     ASSERT_TRUE(member.ok()) << member.status();
     members_.push_back(*std::move(member));
   }
 
-  Coordinator& member(size_t i) { return *members_[i]; }
+  virtual Coordinator& member(size_t i) { return *members_[i]; }
 
   // Asks again until `condition` holds of what `get` returns.
   template <typename Get, typename Condition>
@@ -68,7 +70,40 @@ class CoordinatorTest : public testing::Test {
   std::vector<std::unique_ptr<Coordinator>> members_;
 };
 
-TEST_F(CoordinatorTest, MembersFindEachOther) {
+// With the parameter true, member(i) is a thin client of that member.
+class BothModesTest : public CoordinatorTest,
+                      public testing::WithParamInterface<bool> {
+ protected:
+  void Start() override {
+    CoordinatorTest::Start();
+    for (size_t i = 0; GetParam() && i < members_.size(); ++i) {
+      clients_.push_back(Coordinator::Create({.name = members_[i]->name(),
+                                              .agent = SocketOf(i)})
+                             .value());
+    }
+  }
+  void Open(CoordinatorOptions options) override {
+    if (GetParam()) options.local_socket = SocketOf(members_.size());
+    CoordinatorTest::Open(std::move(options));
+  }
+  Coordinator& member(size_t i) override {
+    return GetParam() ? *clients_[i] : *members_[i];
+  }
+
+ private:
+  static std::string SocketOf(size_t i) {
+    return absl::StrCat("/tmp/modes-", getpid(), "-", i, ".sock");
+  }
+
+  std::vector<std::unique_ptr<Coordinator>> clients_;
+};
+
+INSTANTIATE_TEST_SUITE_P(Modes, BothModesTest, testing::Bool(),
+                         [](const auto& mode) {
+                           return mode.param ? "Thin" : "Embedded";
+                         });
+
+TEST_P(BothModesTest, MembersFindEachOther) {
   Start();
   PollUntil(
       [&] { return member(2).GetMembers(); },
@@ -77,7 +112,7 @@ TEST_F(CoordinatorTest, MembersFindEachOther) {
             [](const auto& members) { return members->size() == 3; });
 }
 
-TEST_F(CoordinatorTest, LocksRenewsAndReleases) {
+TEST_P(BothModesTest, LocksRenewsAndReleases) {
   Start();
   absl::StatusOr<HeldLock> lock = member(0).Lock("key", absl::Seconds(30));
   ASSERT_TRUE(lock.ok()) << lock.status();
@@ -96,7 +131,7 @@ TEST_F(CoordinatorTest, LocksRenewsAndReleases) {
   EXPECT_TRUE(absl::IsFailedPrecondition(lock->Renew(absl::Minutes(1))));
 }
 
-TEST_F(CoordinatorTest, ATryIsRefusedNamingTheHolder) {
+TEST_P(BothModesTest, ATryIsRefusedNamingTheHolder) {
   Start();
   LockOptions options;
   options.owner = "worker-7";
@@ -111,7 +146,7 @@ TEST_F(CoordinatorTest, ATryIsRefusedNamingTheHolder) {
   EXPECT_TRUE(absl::StrContains(refused.message(), "worker-7")) << refused;
 }
 
-TEST_F(CoordinatorTest, AWaitEnds) {
+TEST_P(BothModesTest, AWaitEnds) {
   Start();
   const absl::StatusOr<HeldLock> lock = member(0).Lock("key", LongTtl());
   ASSERT_TRUE(lock.ok()) << lock.status();
@@ -122,7 +157,7 @@ TEST_F(CoordinatorTest, AWaitEnds) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
 }
 
-TEST_F(CoordinatorTest, AWaiterIsGrantedWithAHigherTokenOnRelease) {
+TEST_P(BothModesTest, AWaiterIsGrantedWithAHigherTokenOnRelease) {
   Start();
   absl::StatusOr<HeldLock> first = member(0).Lock("key", LongTtl());
   ASSERT_TRUE(first.ok()) << first.status();
@@ -145,7 +180,7 @@ TEST_F(CoordinatorTest, AWaiterIsGrantedWithAHigherTokenOnRelease) {
   EXPECT_GT(second->token(), token);
 }
 
-TEST_F(CoordinatorTest, ASecondLockInTheSameProcessWaitsLikeAnybody) {
+TEST_P(BothModesTest, ASecondLockInTheSameProcessWaitsLikeAnybody) {
   Start();
   absl::StatusOr<HeldLock> first = member(0).Lock("key", LongTtl());
   ASSERT_TRUE(first.ok());
@@ -153,7 +188,7 @@ TEST_F(CoordinatorTest, ASecondLockInTheSameProcessWaitsLikeAnybody) {
   EXPECT_TRUE(absl::IsAlreadyExists(second)) << second;
 }
 
-TEST_F(CoordinatorTest, OwnersDoNotShareALockByAccident) {
+TEST_P(BothModesTest, OwnersDoNotShareALockByAccident) {
   Start();
   LockOptions options;
   options.owner = "mine";
@@ -167,7 +202,7 @@ TEST_F(CoordinatorTest, OwnersDoNotShareALockByAccident) {
   EXPECT_TRUE(absl::IsFailedPrecondition(member(0).Release("key", "mine")));
 }
 
-TEST_F(CoordinatorTest, DestructionReleasesAndDetachmentKeeps) {
+TEST_P(BothModesTest, DestructionReleasesAndDetachmentKeeps) {
   Start();
   { ASSERT_TRUE(member(0).Lock("dropped", LongTtl()).ok()); }
   EXPECT_TRUE(member(1).Lock("dropped", LongTtl()).ok());
@@ -183,7 +218,7 @@ TEST_F(CoordinatorTest, DestructionReleasesAndDetachmentKeeps) {
   EXPECT_TRUE(member(0).Release("kept", kept).ok());
 }
 
-TEST_F(CoordinatorTest, ALeaseThatIsNotRenewedIsLostAndPassesOn) {
+TEST_P(BothModesTest, ALeaseThatIsNotRenewedIsLostAndPassesOn) {
   Start();
   absl::Mutex mutex;
   std::vector<LockChange> changes;
@@ -207,7 +242,7 @@ TEST_F(CoordinatorTest, ALeaseThatIsNotRenewedIsLostAndPassesOn) {
   EXPECT_EQ(changes.back().token, first->token());
 }
 
-TEST_F(CoordinatorTest, ManyThreadsNeverHoldTheSameLockAtOnce) {
+TEST_P(BothModesTest, ManyThreadsNeverHoldTheSameLockAtOnce) {
   Start();
   constexpr int kThreadsPerMember = 4;
   constexpr int kRounds = 25;
@@ -237,7 +272,7 @@ TEST_F(CoordinatorTest, ManyThreadsNeverHoldTheSameLockAtOnce) {
   EXPECT_EQ(grants.load(), 3 * kThreadsPerMember * kRounds);
 }
 
-TEST_F(CoordinatorTest, LeavingFreesLocksAtOnce) {
+TEST_P(BothModesTest, LeavingFreesLocksAtOnce) {
   Start();
   absl::StatusOr<HeldLock> lock = member(2).Lock("key", LongTtl());
   ASSERT_TRUE(lock.ok());
@@ -273,7 +308,7 @@ TEST_F(CoordinatorTest, AHolderWhoseClusterIsGoneIsToldThatItsLockIsLost) {
   EXPECT_EQ(lock->remaining(), absl::ZeroDuration());
 }
 
-TEST_F(CoordinatorTest, AWithdrawnWaiterIsCancelledAndNeverGranted) {
+TEST_P(BothModesTest, AWithdrawnWaiterIsCancelledAndNeverGranted) {
   Start();
   absl::StatusOr<HeldLock> lock = member(0).Lock("key", LongTtl());
   ASSERT_TRUE(lock.ok());
@@ -291,7 +326,7 @@ TEST_F(CoordinatorTest, AWithdrawnWaiterIsCancelledAndNeverGranted) {
   EXPECT_TRUE(member(2).Lock("key", LongTtl()).ok());
 }
 
-TEST_F(CoordinatorTest, CallbacksMayCallOnButNotBlock) {
+TEST_P(BothModesTest, CallbacksMayCallOnButNotBlock) {
   Start();
   absl::Notification is_done;
   absl::Status blocking;
@@ -311,7 +346,7 @@ TEST_F(CoordinatorTest, CallbacksMayCallOnButNotBlock) {
   EXPECT_TRUE(released.ok()) << released;
 }
 
-TEST_F(CoordinatorTest, ListsLocksInPages) {
+TEST_P(BothModesTest, ListsLocksInPages) {
   Start();
   constexpr int kLocks = 1200;
   std::atomic<int> pending{kLocks};
@@ -338,7 +373,7 @@ TEST_F(CoordinatorTest, ListsLocksInPages) {
             });
 }
 
-TEST_F(CoordinatorTest, RefusesWhatBreaksALimit) {
+TEST_P(BothModesTest, RefusesWhatBreaksALimit) {
   Start();
   for (const std::string& key : {std::string(), std::string(1025, 'x')}) {
     EXPECT_TRUE(

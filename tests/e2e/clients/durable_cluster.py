@@ -1,0 +1,111 @@
+"""Three agents that can be restarted, and an HTTP client for them."""
+
+import http.client
+import json
+import os
+import pathlib
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+
+from tests.released.survey import PATIENCE_S, await_true, free_address, run
+
+PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
+
+
+def now():
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+class Connection(http.client.HTTPConnection):
+    def __init__(self, path):
+        super().__init__("localhost")
+        self.sock = socket.socket(socket.AF_UNIX)
+        self.sock.settimeout(PATIENCE_S)
+        self.sock.connect(path)
+
+    def begin(self, route, **fields):
+        self.sent = now()
+        self.request("POST", f"/v1/{route}", json.dumps(fields))
+
+    def finish(self):
+        """The body, with "status", and with "until", at which belief ends."""
+        response = self.getresponse()
+        body = json.load(response)
+        until = self.sent + body.get("valid_ms", 0) / 1000
+        return {**body, "status": response.status, "until": until}
+
+    def post(self, route, **fields):
+        self.begin(route, **fields)
+        return self.finish()
+
+
+class Agent:
+    def __init__(self, folder, name, address, flags):
+        self.name = name
+        self.socket = str(folder / f"{name}.sock")
+        self.log = folder / f"{name}.log"
+        self.words = [PROGRAM, "agent", "--name", name, "--bind", address]
+        self.words += ["--socket", self.socket, *flags]
+        self.start()
+
+    def start(self):
+        with open(self.log, "a") as log:
+            self.process = subprocess.Popen(self.words, stdout=log)
+
+    def end(self, how=signal.SIGKILL):
+        self.process.send_signal(how)
+        self.process.wait(PATIENCE_S)
+
+    def restart(self, how):
+        self.end(how)
+        self.start()
+        self.await_ready()
+
+    def ask(self, command, *words):
+        output = run(PROGRAM, command, "--agent", self.socket, "--json", *words).stdout
+        return json.loads(output or "{}")
+
+    def await_ready(self):
+        def is_ready():
+            status = self.ask("status")
+            return status.get("has_session") and status["survival"]["deaths"] == 1
+
+        await_true(f"{self.name} to be ready", is_ready)
+
+    def post(self, route, **fields):
+        connection = Connection(self.socket)
+        try:
+            return connection.post(route, **fields)
+        finally:
+            connection.close()
+
+
+class ClusterTest(unittest.TestCase):
+    def start_cluster(self, *flags, storage="--data-dir"):
+        # The path of a socket must be short.
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir="/tmp"))
+        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        addresses = [free_address() for _ in range(3)]
+        common = ["--join", *addresses, "--founders", "a,b,c", "--birth-delay", "100ms", *flags]
+        self.agents = []
+        for name, address in zip("abc", addresses):
+            agent = Agent(self.folder, name, address, [*common, storage, self.folder / name])
+            self.addCleanup(agent.end)
+            self.agents.append(agent)
+        for agent in self.agents:
+            agent.await_ready()
+        return self.agents
+
+    def listing(self, first=0):
+        """All agents, as --agent takes them."""
+        return ",".join(agent.socket for agent in self.agents[first:] + self.agents[:first])
+
+    def start(self, words, **options):
+        process = self.enterContext(subprocess.Popen(words, **options))
+        self.addCleanup(process.kill)
+        return process

@@ -1,0 +1,108 @@
+#!/usr/bin/python3
+"""Locks over HTTP: what a client is promised holds, whatever is done to its agent."""
+
+import os
+import signal
+import sys
+import unittest
+
+sys.path.insert(0, os.getcwd())
+
+from tests.e2e.clients.durable_cluster import ClusterTest, Connection, now  # noqa: E402
+from tests.released.survey import await_true  # noqa: E402
+
+
+class HttpTest(ClusterTest):
+    def assert_kept_until_its_end(self, grant, agent):
+        successor = agent.post("acquire", key=grant["key"], ttl="1s", wait="50s")
+        self.assertEqual(successor["status"], 200, successor)
+        self.assertGreater(now(), grant["until"])
+        self.assertGreater(int(successor["token"]), int(grant["token"]))
+
+    def test_a_lock_outlives_its_agent_and_its_session(self):
+        a, b, c = self.start_cluster("--session-ttl", "1s")
+        grant = a.post("acquire", key="k", ttl="30s", also=[{"key": "more"}])
+        self.assertTrue(grant["portable"])
+        self.assertGreater(grant["valid_ms"], 29000)
+        lock = {"key": "k", "token": grant["token"]}
+        a.ask("try", "of-the-session")
+        a.end()
+        self.assertEqual(b.post("acquire", key="of-the-session", ttl=1, wait=50)["status"], 200)
+        self.assertEqual(b.post("acquire", key="more", ttl="1s")["status"], 409)
+        self.assertEqual(b.post("check", **lock)["status"], 503)
+        renewed = b.post("renew", **lock)
+        self.assertEqual(renewed["token"], grant["token"])
+        self.assertGreater(renewed["valid_ms"], 29000)
+        self.assertEqual(b.post("value", **lock, value="v", stays=True)["status"], 200)
+        self.assertEqual(c.post("release", **lock)["status"], 200)
+        self.assertEqual(b.post("renew", **lock)["status"], 409)
+        self.assertEqual(c.post("acquire", key="k", ttl="1s")["values"], ["v"])
+
+    def test_a_retry_takes_effect_once_at_any_agent(self):
+        a, b, c = self.start_cluster()
+        request = {"key": "k", "ttl": "30s", "wait": "50s", "idempotency_key": "first"}
+        token = a.post("acquire", **request)["token"]
+        for agent in (a, b, a):
+            self.assertEqual(agent.post("acquire", **request)["token"], token)
+
+        request["idempotency_key"] = "second"
+        earlier, retry = Connection(b.socket), Connection(c.socket)
+        self.addCleanup(earlier.close)
+        self.addCleanup(retry.close)
+        earlier.begin("acquire", **request)
+        await_true("a waiter", lambda: a.ask("locks")["locks"][0]["waiters"] == 1)
+        retry.begin("acquire", **request)
+        self.assertEqual(earlier.finish()["effect"], "refused")
+        self.assertEqual(a.ask("locks")["locks"][0]["waiters"], 1)
+        a.post("release", key="k", token=token)
+        self.assertEqual(retry.finish()["status"], 200)
+
+    def test_a_bound_lock_ends_with_its_connection(self):
+        a, b, _ = self.start_cluster()
+        connection = Connection(a.socket)
+        connection.post("acquire", key="k", ttl="1h", release_on_disconnect=True)
+        connection.close()
+        self.assertEqual(b.post("acquire", key="k", ttl="1s", wait="50s")["status"], 200)
+
+    def test_leave_ends_a_lock_but_not_before_its_promise(self):
+        a, b, _ = self.start_cluster("--leave-timeout", "300ms")
+        grant = a.post("acquire", key="k", ttl="3s")
+        a.ask("leave")
+        self.assertEqual(b.post("renew", key="k", token=grant["token"])["status"], 409)
+        self.assert_kept_until_its_end(grant, b)
+
+    def test_a_job_and_the_agents_own_locks_are_not_another_clients(self):
+        a, b, _ = self.start_cluster()
+        token = a.ask("try", "k")["token"]
+        for route in ("renew", "release"):
+            self.assertEqual(b.post(route, key="k", token=token)["status"], 409)
+        self.start([a.words[0], "run", "job", "--agent", a.socket, "--", "sleep", "600"])
+        await_true("the job", lambda: a.ask("locks", "--prefix", "job")["locks"])
+        token = a.ask("locks", "--prefix", "job")["locks"][0]["token"]
+        for agent, route in ((b, "renew"), (b, "release"), (a, "release")):
+            self.assertEqual(agent.post(route, key="job", token=token)["status"], 409)
+
+    def test_a_recovered_cluster_waits_for_what_was_promised(self):
+        a, b, c = self.start_cluster("--session-ttl", "1s", storage="--state-dir")
+        grant = a.post("acquire", key="k", ttl="8s")
+        await_true("c to apply it", lambda: c.ask("locks", "--local")["locks"])
+        a.end()
+        b.end()
+        await_true("the order", lambda: c.ask("recover", "--yes").get("outcome") == "ok")
+        self.assert_kept_until_its_end(grant, c)
+
+    def test_a_cluster_that_restarts_in_memory_waits_for_what_was_promised(self):
+        agents = self.start_cluster(
+            "--session-ttl", "1s", "--leave-timeout", "500ms", storage="--state-dir"
+        )
+        grant = agents[0].post("acquire", key="k", ttl="5s")
+        for agent in agents:
+            agent.end(signal.SIGTERM)
+        for agent in agents:
+            agent.start()
+        await_true("a socket", lambda: agents[1].ask("status").get("name"))
+        self.assert_kept_until_its_end(grant, agents[1])
+
+
+if __name__ == "__main__":
+    unittest.main()

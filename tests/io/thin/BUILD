@@ -1,0 +1,13 @@
+load("//tools/build:room_tests.bzl", "room_tests")
+
+room_tests(
+    name = "tests",
+    deps = [
+        "//engine/types",
+        "//io/api",
+        "//io/local",
+        "//io/recipes",
+        "//io/thin",
+        "//tests/io/testing",
+    ],
+)

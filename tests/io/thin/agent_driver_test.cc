@@ -1,0 +1,170 @@
+// Thin clients of members in this process. //tests/io/api:coordinator_test runs
+// the basic operations in both modes.
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "io/api/cachalot.h"
+#include "io/recipes/test_cluster.h"
+#include "tests/io/testing/three_members.h"
+
+namespace cachalot {
+namespace {
+
+class AgentDriverTest : public ThreeMembers {
+ protected:
+  ~AgentDriverTest() override {
+    for (const char* const name : {"a", "b"})
+      std::filesystem::remove(SocketOf(name));
+  }
+
+  static std::string SocketOf(const std::string& name) {
+    return absl::StrCat("/tmp/thin-", getpid(), "-", name, ".sock");
+  }
+  std::unique_ptr<Coordinator> StartAgent(const std::string& name) {
+    CoordinatorOptions options = Member({ann_->address().ToString()});
+    options.local_socket = SocketOf(name);
+    options.vote = VotePolicy::kNever;
+    return Start(name, std::move(options));
+  }
+  static std::unique_ptr<Coordinator> Client(std::string agents) {
+    return StartFounder({.agent = std::move(agents)});
+  }
+  bool IsAt(const std::string& key, const std::string& agent) {
+    return Eventually([&] {
+      const LockState lock = ann_->Get(key).value();
+      return lock.holders.size() == 1 && lock.holders[0].holder_name == agent;
+    });
+  }
+
+  std::unique_ptr<Coordinator> agent_ = StartAgent("a");
+};
+
+TEST_F(AgentDriverTest, ALockAndAWaitOutliveARestart) {
+  const auto client = Client(SocketOf("a"));
+  HeldLock lock =
+      client->Lock("key", LongTtl(), {.also = {{"second"}}}).value();
+  HeldLock busy = ann_->Lock("busy", LongTtl()).value();
+  absl::Notification is_granted;
+  client->LockAsync("busy", LongTtl(), {},
+                    [&](const absl::StatusOr<HeldLock>& next) {
+                      EXPECT_TRUE(next.ok()) << next.status();
+                      is_granted.Notify();
+                    });
+  AwaitWaiters("busy", 1);
+  ASSERT_TRUE(agent_->Shutdown().ok());
+  agent_.reset();
+  EXPECT_TRUE(
+      absl::IsAlreadyExists(ann_->TryLock("second", LongTtl()).status()));
+  agent_ = StartAgent("a");
+  EXPECT_TRUE(lock.SetValue("kept", {.stays = true}).ok());
+  EXPECT_TRUE(busy.Release().ok());
+  EXPECT_TRUE(is_granted.WaitForNotificationWithTimeout(LongWait()));
+  EXPECT_NE(lock.state(), Belief::kLost);
+  EXPECT_TRUE(lock.Release().ok());
+  EXPECT_EQ(ann_->TryLock("key", LongTtl()).value().value(), "kept");
+}
+
+TEST_F(AgentDriverTest, ALockMovesFromASilentAgentAndSurvivesItsReturn) {
+  const auto other = StartAgent("b");
+  const auto client = Client(absl::StrCat(SocketOf("a"), ", ", SocketOf("b")));
+  HeldLock lock = client->Lock("key", LongTtl()).value();
+  ASSERT_TRUE(IsAt("key", "a"));
+  {
+    const Silenced silenced(*agent_);
+    ASSERT_TRUE(IsAt("key", "b"));
+  }
+  ASSERT_TRUE(agent_->Verify("key", lock.token()).ok());
+  EXPECT_TRUE(lock.Renew(LongTtl()).ok());
+  EXPECT_EQ(lock.state(), Belief::kHeld);
+}
+
+TEST_F(AgentDriverTest, AHolderIsToldOfARevocationAndOfALeave) {
+  const auto client = Client(SocketOf("a"));
+  Changes revoked;
+  Changes left;
+  const HeldLock first =
+      client->Lock("first", LongTtl(), {.on_change = revoked.callback()})
+          .value();
+  const HeldLock second =
+      client->Lock("second", LongTtl(), {.on_change = left.callback()}).value();
+  ASSERT_TRUE(ann_->ForceRelease("first", "it hangs").ok());
+  EXPECT_EQ(revoked.AwaitLosses(), std::vector{LossReason::kRevoked});
+  EXPECT_EQ(first.loss().text, "it hangs");
+  ASSERT_TRUE(agent_->Leave().ok());
+  EXPECT_EQ(left.AwaitLosses(), std::vector{LossReason::kLeft});
+  for (const char* const key : {"first", "second"}) {
+    EXPECT_TRUE(ann_->Lock(key, LongTtl(), {.wait = LongWait()}).ok()) << key;
+  }
+}
+
+TEST_F(AgentDriverTest, ModesConversionsAndWatchesWork) {
+  const auto client = Client(SocketOf("a"));
+  const EventCursor from = client->Get("key").value().cursor;
+  const HeldLock reader =
+      client->Lock("key", LongTtl(), {.mode = LockMode::kShared}).value();
+  EXPECT_TRUE(
+      ann_->TryLock("key", LongTtl(), {.mode = LockMode::kShared}).ok());
+  EXPECT_TRUE(
+      client->Lock("key", LongTtl(), {.holding = {reader.token()}}).ok());
+  const LockEvents news = client->Watch("key", {.from = from}).value();
+  ASSERT_FALSE(news.events.empty());
+  EXPECT_EQ(news.events[0].token, reader.token());
+  EXPECT_TRUE(client->Lock("cached", LongTtl(), {.cache = true}).ok());
+}
+
+TEST_F(AgentDriverTest, ClosingAClientFreesItsLocksAndLeavesTheAgent) {
+  auto client = Client(SocketOf("a"));
+  const HeldLock lock = client->Lock("key", LongTtl()).value();
+  client.reset();
+  EXPECT_EQ(lock.loss_reason(), LossReason::kClosed);
+  EXPECT_TRUE(agent_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
+}
+
+TEST_F(AgentDriverTest, TheCFunctionsWorkThroughAnAgent) {
+  const std::string socket = SocketOf("a");
+  const cachalot_member_options options = {.size = sizeof options,
+                                           .agent = socket.c_str()};
+  cachalot_member* client = nullptr;
+  ASSERT_EQ(cachalot_member_create(&options, &client), CACHALOT_OK)
+      << cachalot_error();
+  cachalot_lock* lock = nullptr;
+  ASSERT_EQ(cachalot_lock_acquire(client, "key", nullptr, &lock), CACHALOT_OK)
+      << cachalot_error();
+  EXPECT_TRUE(IsAt("key", "a"));
+  cachalot_lock_destroy(lock);
+  cachalot_member_destroy(client);
+}
+
+TEST(AgentOptionsTest, WhatIsWrongIsSaid) {
+  const absl::Status both =
+      Coordinator::Create({.bind = ":0", .agent = "/tmp/a.sock"}).status();
+  EXPECT_TRUE(absl::IsInvalidArgument(both)) << both;
+  const auto client =
+      Coordinator::Create({.agent = "/tmp/no-such-agent.sock"}).value();
+  const absl::Status absent = client->Connect(absl::Milliseconds(10));
+  EXPECT_TRUE(
+      absl::StrContains(absent.message(), "no agent listens at /tmp/no-such"))
+      << absent;
+}
+
+TEST(TestClusterTest, ALockIsLostWhenTheCallReturns) {
+  TestCluster cluster = TestCluster::Start().value();
+  for (int i = 0; i < 100; ++i) {
+    const HeldLock lock = cluster.coordinator().Lock("key", LongTtl()).value();
+    ASSERT_TRUE(cluster.Lose("key").ok());
+    EXPECT_EQ(lock.loss_reason(), LossReason::kRevoked);
+  }
+  EXPECT_TRUE(absl::IsFailedPrecondition(cluster.Lose("free")));
+}
+
+}  // namespace
+}  // namespace cachalot
