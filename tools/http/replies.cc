@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "io/api/lock_query.h"
 #include "io/os/escape.h"
@@ -195,7 +196,7 @@ HttpResponse ErrorResponse(const Answer& answer) {
 
 HttpResponse InvalidRequest(HttpStatus status, absl::string_view text) {
   HttpResponse response =
-      ErrorResponse({.outcome = Outcome::kInvalid, .text = std::string(text)});
+      ErrorResponse({.outcome = Outcome::kInvalid, .text = absl::StrCat(text)});
   response.status = status;
   return response;
 }

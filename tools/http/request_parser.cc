@@ -90,7 +90,6 @@ bool RequestParser::TakeContinue() {
 }
 
 void RequestParser::OnTarget(absl::string_view piece) {
-  request_.method = http_method_str(static_cast<http_method>(parser_.method));
   absl::StrAppend(&target_, piece);
 }
 
@@ -111,11 +110,8 @@ void RequestParser::EndHeader() {
   if (absl::EqualsIgnoreCase(name_, "Expect")) {
     expects_continue_ = absl::EqualsIgnoreCase(value, "100-continue");
   } else if (absl::EqualsIgnoreCase(name_, "Idempotency-Key")) {
-    if (request_.idempotency_key.has_value()) {
-      Fail(HttpStatus::kBadRequest,
-           "the header Idempotency-Key is repeated; send it once");
-    }
-    request_.idempotency_key = std::string(value);
+    repeats_idempotency_key_ = request_.idempotency_key.has_value();
+    request_.idempotency_key.emplace(value);
   }
   name_.clear();
   value_.clear();
@@ -125,12 +121,17 @@ void RequestParser::EndHeader() {
 void RequestParser::OnHeadComplete() {
   EndHeader();
   has_head_ = true;
+  request_.method = http_method_str(static_cast<http_method>(parser_.method));
   request_.is_http_1_0 = parser_.http_minor == 0;
   // Asked here, because trailers must not change it.
   request_.keeps_alive = http_should_keep_alive(&parser_) != 0;
   if (parser_.http_major != 1) {
     Fail(HttpStatus::kBadRequest,
          "this version of HTTP is not supported; send HTTP/1.1");
+  }
+  if (repeats_idempotency_key_) {
+    Fail(HttpStatus::kBadRequest,
+         "the header Idempotency-Key is repeated; send it once");
   }
   SplitTarget();
   if ((parser_.flags & F_CONTENTLENGTH) != 0 &&

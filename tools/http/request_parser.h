@@ -38,7 +38,7 @@ class RequestParser {
   bool has_begun() const { return has_begun_; }
   bool is_complete() const { return is_complete_; }
   const std::optional<Failure>& failure() const { return failure_; }
-  // Until is_complete(), only `method` may be set.
+  // Incomplete until is_complete().
   const HttpRequest& request() const { return request_; }
 
   // True once, when the client waits for "100 Continue" to send its body.
@@ -72,6 +72,7 @@ class RequestParser {
   bool has_head_ = false;
   bool is_complete_ = false;
   bool expects_continue_ = false;
+  bool repeats_idempotency_key_ = false;
 };
 
 }  // namespace cachalot::tools

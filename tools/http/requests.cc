@@ -308,7 +308,7 @@ std::variant<LocalRequest, HttpResponse> ToLocalRequest(
         InvalidRequest(HttpStatus::kMethodNotAllowed,
                        absl::StrCat(route->path, " does not support ",
                                     http.method, "; use ", route->method));
-    response.allow = std::string(route->method);
+    response.allow = absl::StrCat(route->method);
     return response;
   }
   LocalRequest request = {.operation = route->operation};
