@@ -174,6 +174,7 @@ filegroup(
         ":cachalotConfigVersion.cmake",
         ":libcachalot.so",
         "//io/include:headers",
+        "//tools/http:openapi.yaml",
         "//tools/python",
     ] + [program + "_files" for program in PROGRAMS],
     visibility = ["//tools/install/debian:__pkg__"],
