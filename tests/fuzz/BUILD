@@ -100,6 +100,15 @@ fuzz_target(
 )
 
 fuzz_target(
+    name = "http_codec_fuzz",
+    deps = [
+        "//engine/base",
+        "//io/local",
+        "//tools/http",
+    ],
+)
+
+fuzz_target(
     name = "http_fuzz",
     deps = [
         "//engine/base",

@@ -1,0 +1,25 @@
+load("//tools/build:room_tests.bzl", "room_tests")
+
+# The C++ tests have no parser for YAML.
+genrule(
+    name = "openapi_json",
+    testonly = True,
+    srcs = ["//tools/http:openapi.yaml"],
+    outs = ["openapi.json"],
+    cmd = "/usr/bin/python3 -c 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)' <$< >$@",
+)
+
+room_tests(
+    name = "tests",
+    data = [
+        "openapi.json",
+        "//tools/docs:http.md",
+    ],
+    helpers = ["exchange.h"],
+    deps = [
+        "//engine/types",
+        "//io/local",
+        "//tools/base",
+        "//tools/http",
+    ],
+)
