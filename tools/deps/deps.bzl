@@ -13,10 +13,12 @@ Then depend on "@cachalot//:cachalot", and build with --cxxopt=-std=c++20.
 
 Everything comes from Debian's packages and nothing is downloaded. Stand-ins
 carry upstream's own repository names and labels; what a workspace has defined
-before under such a name, Abseil from source, say, is used instead.
+before under such a name, Abseil from source, say, is used instead. With
+--repo_env=CC=... and --repo_env=FLATC=..., the stand-ins use the libraries that
+this compiler finds, and this flatc.
 """
 
-# The archives that Cachalot needs of Abseil 20220623 (Debian 12) or 20240722.
+# The archives that Cachalot needs of Abseil 20220623 (Debian 12) to 20260526.
 _ABSEIL_ARCHIVES = ["libabsl_%s.a" % name for name in """
     bad_optional_access bad_variant_access base city civil_time cord cord_internal
     cordz_functions cordz_handle cordz_info crc32c crc_cord_state crc_cpu_detect crc_internal
@@ -24,12 +26,22 @@ _ABSEIL_ARCHIVES = ["libabsl_%s.a" % name for name in """
     graphcycles_internal hash hashtablez_sampler int128 kernel_timeout_internal log_severity
     low_level_hash malloc_internal raw_hash_set raw_logging_internal spinlock_wait stacktrace
     status statusor str_format_internal strerror string_view strings strings_internal symbolize
-    synchronization throw_delegate time time_zone utf8_for_code_point
+    synchronization throw_delegate time time_zone tracing_internal utf8_for_code_point
 """.replace("\n", " ").split(" ") if name]
 
-def _is_installed(ctx, archive):
-    # g++ repeats the bare name of a file that it does not find.
-    return "/" in ctx.execute(["g++", "-print-file-name=" + archive]).stdout
+def _find_library(ctx, name):
+    """The path at which the compiler finds it, or None."""
+
+    # The compiler repeats the bare name of a file that it does not find.
+    compiler = ctx.os.environ.get("CC", "g++")
+    path = ctx.execute([compiler, "-print-file-name=" + name]).stdout.strip()
+    return path if "/" in path else None
+
+def _abseil_libraries(ctx):
+    """The archives that are installed or, where there are none, the shared libraries."""
+    archives = [name for name in _ABSEIL_ARCHIVES if _find_library(ctx, name)]
+    shared = [name.replace(".a", ".so") for name in _ABSEIL_ARCHIVES]
+    return archives or [name for name in shared if _find_library(ctx, name)]
 
 def _stand_in_impl(ctx):
     # Wherever this file's repository is.
@@ -39,12 +51,14 @@ def _stand_in_impl(ctx):
     for entry in folder.readdir():
         ctx.symlink(entry, entry.basename)
     if ctx.attr.folder == "com_google_absl":
-        installed = [name for name in _ABSEIL_ARCHIVES if _is_installed(ctx, name)]
-        ctx.file("installed.bzl", "INSTALLED = %r\n" % installed)
+        ctx.file("installed.bzl", "INSTALLED = %r\n" % _abseil_libraries(ctx))
+    if ctx.attr.folder == "com_github_google_flatbuffers":
+        ctx.file("installed.bzl", "FLATC = %r\n" % ctx.os.environ.get("FLATC", "/usr/bin/flatc"))
 
 _stand_in = repository_rule(
     implementation = _stand_in_impl,
     attrs = {"folder": attr.string(doc = "Below tools/deps.")},
+    environ = ["CC", "FLATC"],
     # New files are found without bazel sync.
     local = True,
 )
@@ -65,13 +79,14 @@ _BAZEL_RULES = {
 }
 
 def cachalot_deps():
-    """What @cachalot//:cachalot needs, and what Bazel 4.2 itself would fetch."""
+    """What @cachalot//:cachalot needs, and what Bazel 4.2 or 7 itself would fetch."""
     _define([
         "com_github_google_flatbuffers",
         "com_google_absl",
         "openssl",
         "remote_coverage_tools",
         "rules_cc",
+        "rules_python",
         "utf8proc",
         "xxhash",
         "zstd",

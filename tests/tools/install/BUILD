@@ -31,11 +31,11 @@ sh_test(
 )
 
 # It and the whole library, compiled once more: some minutes.
-sh_test(
-    name = "outside_bazel_run_test",
+[sh_test(
+    name = "outside_bazel_%s_test" % how,
     size = "large",
     srcs = ["outside_bazel_test.sh"],
-    args = ["run"],
+    args = [how],
     data = [
         "outside.cc",
         "//:WORKSPACE",
@@ -46,7 +46,10 @@ sh_test(
         "local",
         "manual",
     ],
-)
+) for how in [
+    "conda",
+    "run",
+]]
 
 sh_test(
     name = "deb_test",

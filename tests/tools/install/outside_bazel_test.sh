@@ -5,9 +5,11 @@
 #
 #   outside_bazel_test.sh compile   its program, with our public headers
 #   outside_bazel_test.sh run       all of the library too, and runs the program
+#   outside_bazel_test.sh conda     the same with conda-forge's Bazel 7, g++ 14,
+#                                   Abseil and FlatBuffers; needs micromamba
 #
 # With $CACHALOT_OUTSIDE_CACHE set (--test_env), compiled objects are kept there
-# between runs.
+# between runs, and with $CACHALOT_CONDA the packages.
 
 set -euo pipefail
 
@@ -16,13 +18,24 @@ readonly tree="$(dirname "$(readlink -f WORKSPACE)")"
 readonly outside="${PWD}/tests/tools/install/outside.cc"
 readonly work="${TEST_TMPDIR}/elsewhere"
 
+# The tree as it is now, in a repository of its own.
+readonly repository="${TEST_TMPDIR}/cachalot"
+mkdir "${repository}"
+cp -r "${tree}"/{WORKSPACE,BUILD,README.md,engine,io,sim,tests,tools} "${repository}"
+git -C "${repository}" init -q -b main
+git -C "${repository}" add .
+git -C "${repository}" -c user.name=test -c user.email=test@example.com commit -q -m test
+
 mkdir -p "${work}/engine/types" "${work}/io/telemetry" && cd "${work}"
 cat > WORKSPACE <<TEXT
 workspace(name = "outside")
 
-local_repository(
+load("@bazel_tools//tools/build_defs/repo:git.bzl", "git_repository")
+
+git_repository(
     name = "cachalot",
-    path = "${tree}",
+    branch = "main",
+    remote = "file://${repository}",
 )
 
 load("@cachalot//tools/deps:deps.bzl", "cachalot_deps")
@@ -52,9 +65,31 @@ printf 'build --cxxopt=-std=c++20\nbuild --nosandbox_debug\n' > .bazelrc
 [[ -z "${CACHALOT_OUTSIDE_CACHE:-}" ]] ||
   echo "build --disk_cache=${CACHALOT_OUTSIDE_CACHE}" >> .bazelrc
 
+bazel="${tree}/tools/bazel"
+root=("--output_user_root=${TEST_TMPDIR}/bazel")
+if [[ "${what}" == conda ]]; then
+  readonly conda="${CACHALOT_CONDA:-${TEST_TMPDIR}/conda}"
+  create() {
+    [[ -d "$1" ]] || HOME="${TEST_TMPDIR}" micromamba create -q -y -c conda-forge -p "$@"
+  }
+  create "${conda}/bazel" bazel=7
+  create "${conda}/gxx" gxx=14 libabseil flatbuffers libutf8proc openssl xxhash zstd
+  # The package installs its helper programs for its own output root only.
+  bazel="${conda}/bazel/bin/bazel"
+  root=("--output_base=${TEST_TMPDIR}/bazel")
+  export JAVA_HOME="${conda}/bazel/lib/jvm"
+  cat >> .bazelrc <<TEXT
+common --noenable_bzlmod
+# The packages may be in /tmp.
+build --noincompatible_sandbox_hermetic_tmp
+build --repo_env=CC=${conda}/gxx/bin/gcc --repo_env=FLATC=${conda}/gxx/bin/flatc
+build --repo_env=CPLUS_INCLUDE_PATH=${conda}/gxx/include
+build --action_env=CPLUS_INCLUDE_PATH=${conda}/gxx/include
+TEXT
+fi
+
 run_bazel() {
-  HOME="${TEST_TMPDIR}" "${tree}/tools/bazel" \
-    --output_user_root="${TEST_TMPDIR}/bazel" "$@"
+  HOME="${TEST_TMPDIR}" "${bazel}" "${root[@]}" "$@"
 }
 trap 'run_bazel shutdown' EXIT
 case "${what}" in
@@ -63,7 +98,7 @@ case "${what}" in
     run_bazel build --nobuild //:outside
     run_bazel build --output_groups=compilation_outputs //:program
     ;;
-  run)
+  run | conda)
     run_bazel build //:outside
     output="$(bazel-bin/outside)"
     [[ "${output}" == "locked with cachalot "* ]] || {
