@@ -232,6 +232,7 @@ void Metadata::JoinSession(NodeCore& core) {
 absl::Duration Metadata::FindSessionTtlMax(const NodeCore& core) const {
   // A member that never had the log does not know what was promised.
   const bool is_unknown = !memory_.cluster.IsNone() &&
+                          !memory_.votes.ids.empty() &&
                           memory_.session_ttl_max == absl::ZeroDuration() &&
                           (core.options.features & kFeaturePortableGrants) != 0;
   if (is_unknown) {

@@ -132,7 +132,7 @@ absl::StatusOr<uid_t> FindUserOnce(const std::string& name) {
   thread_local std::map<std::string, uid_t> known;
   const auto found = known.find(name);
   if (found != known.end()) return found->second;
-  const absl::StatusOr<uid_t> user = FindUser(name);
+  absl::StatusOr<uid_t> user = FindUser(name);
   if (user.ok()) known.emplace(name, *user);
   return user;
 }

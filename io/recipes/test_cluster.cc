@@ -20,7 +20,7 @@ absl::StatusOr<TestCluster> TestCluster::Start() {
 }
 
 absl::Status TestCluster::Lose(absl::string_view key) {
-  const absl::Status revoked =
+  absl::Status revoked =
       coordinator_->ForceRelease(key, "lost in a test").status();
   if (!revoked.ok()) return revoked;
   // The holders are told in the step that answered, on the member's thread,

@@ -147,6 +147,9 @@ StreamSecurity::StreamSecurity(std::shared_ptr<const Certificates> certificates,
                      nullptr);
   SSL_CTX_set_cert_verify_callback(context, SecureStream::CheckCertificate,
                                    nullptr);
+  if (use == StreamUse::kClients) {
+    SSL_CTX_set_client_hello_cb(context, SecureStream::NoteHello, nullptr);
+  }
 }
 
 StreamSecurity::~StreamSecurity() = default;
@@ -240,6 +243,20 @@ int SecureStream::FindKey(SSL* stream, const unsigned char* id,
   return 1;
 }
 
+// Our own clients name neither a server nor a protocol, and wait for the
+// StreamUse. An HTTP client would take that byte for part of its response.
+int SecureStream::NoteHello(SSL* stream, int* /*alert*/, void* /*unused*/) {
+  for (const unsigned int extension :
+       {unsigned{TLSEXT_TYPE_server_name},
+        unsigned{TLSEXT_TYPE_application_layer_protocol_negotiation}}) {
+    const unsigned char* bytes = nullptr;
+    size_t size = 0;
+    Of(stream).speaks_http_ |=
+        SSL_client_hello_get0_ext(stream, extension, &bytes, &size) == 1;
+  }
+  return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 int SecureStream::CheckCertificate(X509_STORE_CTX* check, void*) {
   const auto* const stream = static_cast<SSL*>(
       X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
@@ -299,7 +316,7 @@ bool SecureStream::Welcome(std::string* plain, size_t first) {
   CHECK(peer_.id_mark != 0);
   const char use = static_cast<char>(security_->use());
   if (side_ == Side::kAccepted) {
-    is_open_ = SSL_write(stream_.get(), &use, 1) == 1;
+    is_open_ = speaks_http_ || SSL_write(stream_.get(), &use, 1) == 1;
     return is_open_;
   }
   if (plain->size() == first) return true;

@@ -118,6 +118,7 @@ class SecureStream {
   // OpenSSL calls these within the handshake.
   static int FindKey(SSL* stream, const unsigned char* id, size_t id_length,
                      ssl_session_st** session);
+  static int NoteHello(SSL* stream, int* alert, void* unused);
   static int CheckCertificate(X509_STORE_CTX* check, void* unused);
   // Certified::error.
   int CheckPeer(x509_st* certificate, stack_st_X509* others);
@@ -131,7 +132,8 @@ class SecureStream {
   std::shared_ptr<const StreamSecurity> trust_;  // the latest of StillTrusts()
   const Side side_;
   bool is_open_ = false;
-  std::string key_id_;  // of the ring, once it is known
+  bool speaks_http_ = false;  // the other side, to judge by its hello
+  std::string key_id_;        // of the ring, once it is known
   Speaker peer_;
   absl::Time peer_end_ = absl::InfiniteFuture();
   std::unique_ptr<SSL, FreeStream> stream_;

@@ -12,6 +12,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "io/driver/task_queue.h"
 #include "io/os/clock.h"
@@ -35,7 +36,7 @@ constexpr absl::Duration kLocalReadTimeout = absl::Milliseconds(500);
 
 using Connected = absl::StatusOr<std::unique_ptr<LocalClient>>;
 
-class AgentDriver : public EngineDriver, private ThinClient::Output {
+class AgentDriver final : public EngineDriver, private ThinClient::Output {
  public:
   AgentDriver(Agents agents, NodeOptions options, std::shared_ptr<Logger> log,
               std::unique_ptr<EventLoop> loop, uint64_t salt)
@@ -46,7 +47,7 @@ class AgentDriver : public EngineDriver, private ThinClient::Output {
         tasks_(loop_.get()),
         client_(options_.lease.request_timeout, salt, this),
         lines_(agents_.size()) {}
-  ~AgentDriver() override { AgentDriver::Stop(); }
+  ~AgentDriver() override { Stop(); }
 
   // Uses the agent at `place`, or tries the next one after a pause.
   void OnConnected(size_t place, Connected connected);
@@ -225,7 +226,7 @@ void AgentDriver::Read(FastInstant now, size_t place) {
     if (place == place_ && is_used_ && reply->status.has_value())
       OnStatus(now, *reply->status);
   }
-  if (!read.ok()) Disconnect(now, place, std::string(read.message()));
+  if (!read.ok()) Disconnect(now, place, absl::StrCat(read.message()));
 }
 
 void AgentDriver::Write(FastInstant now, size_t place) {
@@ -270,7 +271,7 @@ void AgentDriver::OnConnected(size_t place, Connected connected) {
     lines_[place].client = *std::move(connected);
     return Use(now, place);
   }
-  problem_ = std::string(added.message());
+  problem_ = absl::StrCat(added.message());
   client_.Use(now, std::nullopt, problem_);
   place_ = (place + 1) % lines_.size();
   look_at_ = now + kConnectPause;
@@ -345,13 +346,14 @@ Answer AgentDriver::ReadLocally(const Request& request) {
   absl::StatusOr<LocalReply> reply = CallNow(std::move(local));
   if (reply.ok()) return std::move(reply->answer);
   return {.outcome = Outcome::kUnavailable,
-          .text = std::string(reply.status().message())};
+          .text = absl::StrCat(reply.status().message())};
 }
 
 AgentStatus AgentDriver::Status() {
   absl::StatusOr<LocalReply> reply =
       CallNow({.operation = LocalOperation::kStatus});
-  if (!reply.ok()) return {.problems = {std::string(reply.status().message())}};
+  if (!reply.ok())
+    return {.problems = {absl::StrCat(reply.status().message())}};
   return reply->status.value_or(AgentStatus());
 }
 

@@ -461,7 +461,7 @@ void ThinClient::Lose(FastInstant now, RequestId number, LossReason reason,
                                    .token = grant.token,
                                    .belief = Belief::kLost,
                                    .reason = reason,
-                                   .text = std::string(text)});
+                                   .text = absl::StrCat(text)});
   }
   const auto call = calls_.find(number);
   if (call == calls_.end()) return;

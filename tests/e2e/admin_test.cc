@@ -212,7 +212,8 @@ TEST_F(AdminTest, StopEndsAnAgentThatCannotLeave) {
   ASSERT_TRUE(run.ok()) << run.status();
   ASSERT_EQ(run->ReadLine(absl::Now() + Patience()), "begun");
   ChildProcess& agent = cluster_->ProcessOf(stuck);
-  agent.Signal(SIGTERM);
+  const absl::StatusOr<ChildProcess> leave = cluster_->Begin(stuck, {"leave"});
+  ASSERT_TRUE(leave.ok()) << leave.status();
   std::optional<std::string> line;
   do {
     line = agent.ReadLine(absl::Now() + Patience());

@@ -145,8 +145,18 @@ class TrustTest(unittest.TestCase):
         said = cachalot("try", "jobs/hint", *remote("web", f"{PODS[1].ip}:7947"))
         cachalot(*re.search("release it with: cachalot (.*)", said)[1].split())
 
+    def test_curl_takes_a_lock_under_its_certificate(self):
+        def post(key):
+            words = ["curl", "-s", "-m", "60", "--cacert", PKI / "ca.pem", "--cert", PKI / "web.pem"]
+            words += ["--key", PKI / "web.key", "--connect-to", f"::{PODS[0].ip}:7947", "-w", " %{http_code}"]
+            words += ["-d", f'{{"key": "{key}", "ttl": "1s"}}', "https://cachalot-0/v1/acquire"]
+            return subprocess.run(words, capture_output=True, text=True).stdout
+
+        self.assertRegex(post("jobs/curl"), r'(?s)^{"outcome":"ok".* 200$')
+        self.assertRegex(post("secret"), r" 403$")
+
     def test_the_death_of_a_client_frees_its_lock(self):
-        with start("lock", "jobs/dies", "--hold", "--ttl", "1h", *remote("web")) as holder:
+        with start("lock", "jobs/dies", "--hold", "--ttl", "5s", *remote("web")) as holder:
             self.assertIn("locked", holder.stdout.readline())
             holder.kill()
         cachalot("lock", "jobs/dies", "--wait", "15s", PODS[1].local)

@@ -151,7 +151,7 @@ class MatrixTest(JobTest):
     def test_the_agent_and_run_are_killed(self):
         self.check(lambda job: job.process.kill(), signal.SIGKILL)
 
-    def test_the_agent_leaves(self):
+    def test_the_agent_ends(self):
         self.check(harm_agent=signal.SIGTERM)
 
     def test_the_group_of_the_command_is_killed(self):

@@ -73,7 +73,8 @@ void AddValidity(Json& body, const LocalReply& reply) {
   if (reply.loss == LossReason::kNone) return;
   Json& must_release = body["must_release"];
   must_release["reason"] = LossReasonName(reply.loss);
-  AddText(must_release, "text", reply.answer.text);
+  AddText(must_release, "text",
+          reply.loss_text.empty() ? reply.answer.text : reply.loss_text);
 }
 
 void AddLease(Json& body, const std::string& key, FencingToken token,

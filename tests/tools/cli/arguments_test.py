@@ -207,7 +207,9 @@ class AgentTest(CommandLineTest):
     def test_durations(self):
         for typed, seconds in [("1d", 86400), ("90 s", 90), ("90S", 90), ("5min", 300),
                                ("1.5 hours", 5400), ("1h 30m", 5400)]:
-            left = self.lock_of("--ttl", typed)["lease_remaining_ms"] / 1000
+            token = self.output("try", "k", "--ttl", typed, "--print-token").strip()
+            left = json.loads(self.output("locks", "--json"))["locks"][0]["lease_remaining_ms"] / 1000
+            self.output("release", "k", "--token", token)
             self.assertTrue(seconds - PATIENCE_S <= left <= seconds * 1.01, (typed, left))
         for wrong in ["30", "", "-1s", "1x", "s", "inf", "1e9999s"]:
             self.assert_refused("30s", "try", "k", f"--ttl={wrong}")

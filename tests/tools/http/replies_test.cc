@@ -51,9 +51,10 @@ TEST(RepliesTest, AllValuesAreInBase64IfOneIsNotUtf8) {
 
 TEST(RepliesTest, ACheckTellsOfARevocation) {
   const LocalReply reply = {
-      .answer = {.outcome = Outcome::kOk, .text = "hangs"},
+      .answer = {.outcome = Outcome::kOk, .text = "revoked (hangs)"},
       .belief = absl::Seconds(2),
-      .loss = LossReason::kRevoked};
+      .loss = LossReason::kRevoked,
+      .loss_text = "hangs"};
   EXPECT_EQ(
       Exchange(PostForToken("/v1/check"), reply).body.dump(),
       R"({"outcome":"ok","valid_ms":2000,"must_release":{"reason":"revoked","text":"hangs"}})");

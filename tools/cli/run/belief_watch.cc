@@ -64,7 +64,8 @@ BeliefWatch::BeliefWatch(const ClientOptions& options, std::string key,
   if (span_ > absl::ZeroDuration()) Move(/*to_next=*/false);
 }
 
-absl::Status BeliefWatch::Begin(absl::Duration timeout) {
+absl::Status BeliefWatch::Begin(absl::Duration timeout,
+                                const LocalClient* taker) {
   const WaitDeadline deadline = WaitDeadline::After(timeout);
   const absl::Status connected =
       Connect(agents_.size() == 1 ? timeout : kPatienceMax);
@@ -74,8 +75,9 @@ absl::Status BeliefWatch::Begin(absl::Duration timeout) {
     Turn();
     if (span_ > absl::ZeroDuration()) return absl::OkStatus();
     if (loss_.has_value()) return absl::FailedPreconditionError(loss_->text);
-    if (deadline.has_passed() || Interrupted() ||
-        (fd() < 0 && !is_portable())) {
+    // An agent that runs and closes this connection is full.
+    const bool is_refused = fd() < 0 && (!is_portable() || !taker->IsClosed());
+    if (deadline.has_passed() || Interrupted() || is_refused) {
       return absl::UnavailableError("the agent did not confirm the lock");
     }
     WaitUntilReadable(
@@ -247,11 +249,11 @@ absl::Duration BeliefWatch::Interval() const {
 
 absl::StatusOr<std::unique_ptr<BeliefWatch>> StartBeliefWatch(
     const ClientOptions& options, const std::string& key, FencingToken token,
-    size_t place, std::optional<LocalRequest> renewal) {
+    const TakenLock& taken) {
   auto watch = std::make_unique<BeliefWatch>(
-      options, key, token, BeliefInstant::Now(), absl::ZeroDuration(), place,
-      std::move(renewal));
-  const absl::Status begun = watch->Begin(options.timeout);
+      options, key, token, BeliefInstant::Now(), absl::ZeroDuration(),
+      taken.place, taken.renewal);
+  const absl::Status begun = watch->Begin(options.timeout, taken.client.get());
   if (!begun.ok()) return begun;
   return watch;
 }

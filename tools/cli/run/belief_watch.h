@@ -15,6 +15,7 @@
 #include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "tools/cli/client/ask.h"
+#include "tools/cli/commands/lock_commands.h"
 
 namespace cachalot::tools {
 
@@ -54,7 +55,7 @@ class BeliefWatch {
 
   // Waits until an agent has confirmed the lock. Errors: see
   // StartBeliefWatch().
-  absl::Status Begin(absl::Duration timeout);
+  absl::Status Begin(absl::Duration timeout, const LocalClient* taker);
   // Asks what is due and takes in what has come. To be called when fd() is
   // readable and when UntilTurn() has passed.
   void Turn();
@@ -131,7 +132,7 @@ class BeliefWatch {
 // (lost).
 absl::StatusOr<std::unique_ptr<BeliefWatch>> StartBeliefWatch(
     const ClientOptions& options, const std::string& key, FencingToken token,
-    size_t place = 0, std::optional<LocalRequest> renewal = std::nullopt);
+    const TakenLock& taken = {});
 
 }  // namespace cachalot::tools
 

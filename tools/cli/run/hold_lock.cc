@@ -105,8 +105,8 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
                                 .lock = {.key = arguments.key},
                                 .token = answer.token};
   if (taken.renewal.has_value()) taken.renewal->release_on_disconnect = true;
-  const absl::StatusOr<std::unique_ptr<BeliefWatch>> belief = StartBeliefWatch(
-      options, arguments.key, answer.token, taken.place, taken.renewal);
+  const absl::StatusOr<std::unique_ptr<BeliefWatch>> belief =
+      StartBeliefWatch(options, arguments.key, answer.token, taken);
   if (!belief.ok()) {
     return RefuseUnwatched(options, arguments, belief.status());
   }

@@ -474,8 +474,8 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   }
   // A lock that has moved hangs on no connection, because the watchdog may die
   // before the job does.
-  absl::StatusOr<std::unique_ptr<BeliefWatch>> belief = StartBeliefWatch(
-      options, lock.key, answer.token, taken.place, taken.renewal);
+  absl::StatusOr<std::unique_ptr<BeliefWatch>> belief =
+      StartBeliefWatch(options, lock.key, answer.token, taken);
   if (!belief.ok()) {
     return static_cast<int>(RefuseUnwatched(options, lock, belief.status()));
   }
