@@ -562,7 +562,7 @@ mutants(
                 "release_by_destructor_not_sent",
                 "release_does_not_trip",
             ],
-            "//io/local:server.cc": [
+            "//io/local:connection.cc": [
                 "check_promises_too_much",
                 "closed_connection_waits_on",
                 "connection_takes_its_locks_along",
@@ -673,6 +673,17 @@ mutants(
             "//io/secure:secure_stream.cc": [
                 "certificate_taken_for_the_key",
                 "one_key_for_a_long_stream",
+            ],
+        },
+        "//tests/io/thin:agent_driver_test": {
+            "//io/local:access_rules.cc": ["holder_without_its_secret"],
+            "//io/local:connection.cc": ["closing_agent_releases_a_portable_lock"],
+            "//io/service:lock_service.cc": ["restart_ends_portable_locks"],
+        },
+        "//tests/io/thin:thin_client_test": {
+            "//io/thin:thin_client.cc": [
+                "late_copy_releases_the_grant",
+                "thin_belief_from_the_reply",
             ],
         },
         "//tests/scenarios:scenario_test": {

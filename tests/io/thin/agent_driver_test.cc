@@ -1,6 +1,7 @@
 // Thin clients of members in this process. //tests/io/api:coordinator_test runs
 // the basic operations in both modes.
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -13,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "io/api/cachalot.h"
+#include "io/local/client.h"
 #include "io/recipes/test_cluster.h"
 #include "tests/io/testing/three_members.h"
 
@@ -127,6 +129,49 @@ TEST_F(AgentDriverTest, ClosingAClientFreesItsLocksAndLeavesTheAgent) {
   client.reset();
   EXPECT_EQ(lock.loss_reason(), LossReason::kClosed);
   EXPECT_TRUE(agent_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
+}
+
+// Its program may be alive, and believe in what it was promised.
+TEST_F(AgentDriverTest, AConnectionThatTheAgentClosesKeepsItsPortableLock) {
+  const auto client = LocalClient::Connect(SocketOf("a")).value();
+  LocalRequest request = {.operation = LocalOperation::kAcquire,
+                          .lock = {.key = "key", .ttl = LongTtl()},
+                          .release_on_disconnect = true,
+                          .is_portable = true};
+  const LocalReply grant = client->Call(request, LongWait()).value();
+  ASSERT_TRUE(grant.is_portable);
+  request.lock.key = "ordinary";
+  request.is_portable = false;
+  ASSERT_EQ(client->Call(request, LongWait()).value().answer.outcome,
+            Outcome::kOk);
+  ASSERT_EQ(send(client->fd(), "\1\0\0\0?", 5, MSG_NOSIGNAL), 5);
+  ASSERT_TRUE(ann_->Lock("ordinary", LongTtl(), {.wait = LongWait()}).ok());
+  EXPECT_TRUE(ann_->Verify("key", grant.answer.token).ok());
+}
+
+TEST_F(AgentDriverTest, OnlyItsHolderMovesOrReleasesALockElsewhere) {
+  const auto other = StartAgent("b");
+  const auto here = LocalClient::Connect(SocketOf("a")).value();
+  const auto there = LocalClient::Connect(SocketOf("b")).value();
+  LocalRequest request = {.operation = LocalOperation::kAcquire,
+                          .lock = {.key = "key", .ttl = LongTtl()},
+                          .secret = 7,
+                          .is_portable = true};
+  request.token = here->Call(request, LongWait()).value().answer.token;
+  for (const uint64_t secret : {8u, 7u}) {
+    request.secret = secret;
+    for (const LocalOperation operation :
+         {LocalOperation::kRenew, LocalOperation::kRelease}) {
+      request.operation = operation;
+      EXPECT_EQ(there->Call(request, LongWait()).value().answer.outcome,
+                secret == 7 ? Outcome::kOk : Outcome::kNotHeld);
+    }
+  }
+  const HeldLock embedded = other->Lock("key", LongTtl()).value();
+  request.token = embedded.token();
+  EXPECT_EQ(there->Call(request, LongWait()).value().answer.outcome,
+            Outcome::kNotHeld);
+  EXPECT_EQ(embedded.state(), Belief::kHeld);
 }
 
 TEST_F(AgentDriverTest, TheCFunctionsWorkThroughAnAgent) {
