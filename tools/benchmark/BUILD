@@ -7,6 +7,7 @@ room(
     exclude = ["bench.cc"],
     deps = [
         "//engine/base",
+        "//engine/base:random",
         "//engine/types",
         "//io/api",
         "//io/local",

@@ -32,10 +32,12 @@
 #include "tools/base/interrupt.h"
 #include "tools/benchmark/client_workload.h"
 #include "tools/benchmark/cost_workload.h"
+#include "tools/benchmark/embedded_workload.h"
 #include "tools/benchmark/held_workload.h"
 #include "tools/benchmark/histogram.h"
 #include "tools/benchmark/outage_workload.h"
 #include "tools/benchmark/pair_workload.h"
+#include "tools/benchmark/peer_comparison.h"
 #include "tools/benchmark/reconnect_workload.h"
 #include "tools/harness/agent_cluster.h"
 
@@ -48,6 +50,7 @@ struct Options {
   std::string workload = "uncontended";
   std::string mode = "memory";
   std::string via = "all";
+  std::string peer;
   std::vector<int> clients = {1, 64, 256};
   std::vector<int> locks = {10'000, 50'000, 100'000};
   double seconds = 3;
@@ -321,6 +324,65 @@ absl::Status RunCached(const Options& options) {
   return absl::OkStatus();
 }
 
+absl::Status RunEmbedded(const Options& options) {
+  if (options.rate > 0 || options.table > 0 || options.mode == "disk" ||
+      (options.workload != "uncontended" && options.workload != "contended")) {
+    return absl::InvalidArgumentError(
+        "--via=embedded has the workloads uncontended and contended, without "
+        "--rate, --table and --mode");
+  }
+  absl::StatusOr<EmbeddedCluster> cluster = EmbeddedCluster::Start();
+  if (!cluster.ok()) return cluster.status();
+  PrintTitles(options);
+  for (const int clients : options.clients) {
+    if (Interrupted()) return absl::CancelledError("interrupted");
+    const absl::StatusOr<PairFigures> figures =
+        cluster->MeasurePairs({.wanted = WantedBy(options.workload),
+                               .clients = clients,
+                               .duration = absl::Seconds(options.seconds)});
+    if (!figures.ok()) return figures.status();
+    Print(options, clients, *figures);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RunPeer(Options options) {
+  options.mode = "memory";
+  absl::StatusOr<AgentCluster> in_memory = StartCluster(options);
+  if (!in_memory.ok()) return in_memory.status();
+  options.mode = "disk";
+  absl::StatusOr<AgentCluster> on_disks = StartCluster(options);
+  if (!on_disks.ok()) return on_disks.status();
+  const absl::Duration turn = absl::Seconds(options.seconds);
+  const auto figures =
+      CompareWithRedlock(*in_memory, *on_disks, options.runs, turn);
+  if (!figures.ok()) return figures.status();
+  const absl::StatusOr<absl::Duration> floor = MeasureRoundTrip(turn);
+  if (!floor.ok()) return floor.status();
+  if (!options.json)
+    std::printf("%-38s %9s %9s  %s\n", "", "cachalot", "peer", "ratio");
+  for (const auto& [name, ours, peers, ratio] : *figures) {
+    if (options.json) {
+      const nlohmann::ordered_json line = {
+          {"figure", name},
+          {"cachalot", ours.median},
+          {"peer", peers.median},
+          {"ratio", ratio.median},
+          {"ratio_range", {ratio.low, ratio.high}},
+          {"round_trip_us", InMicroseconds(*floor)}};
+      std::printf("%s\n", line.dump().c_str());
+    } else {
+      std::printf("%-38s %9.0f %9.0f  %.2f (%.2f to %.2f)\n", name.c_str(),
+                  ours.median, peers.median, ratio.median, ratio.low,
+                  ratio.high);
+    }
+  }
+  if (!options.json)
+    std::printf("a round trip on loopback takes %.0f us\n",
+                InMicroseconds(*floor));
+  return absl::OkStatus();
+}
+
 absl::Status RunReconnect(Options options) {
   options.security = AgentCluster::Security::kCertificates;
   absl::StatusOr<AgentCluster> cluster = StartCluster(options);
@@ -455,6 +517,8 @@ absl::Status RunCosts(Options options) {
 
 absl::Status RunWorkload(const Options& options) {
   const std::string& name = options.workload;
+  if (!options.peer.empty()) return RunPeer(options);
+  if (options.via == "embedded") return RunEmbedded(options);
   if (name == "held" || name == "renewed") return RunHeld(options);
   if (name == "reconnect") return RunReconnect(options);
   if (name == "interfaces") return RunInterfaces(options);
@@ -509,8 +573,13 @@ ExitCode Main(int argc, char** argv) {
       ->check(CLI::Range(0, 4'000'000));
   app.add_option("--via", options.via,
                  "the agents that clients are connected to; a single client "
-                 "takes the leader's")
-      ->check(CLI::IsMember({"all", "leader", "follower"}));
+                 "takes the leader's; embedded: three members in this process, "
+                 "with the clients in the leader's loop")
+      ->check(CLI::IsMember({"all", "leader", "follower", "embedded"}));
+  app.add_option("--peer", options.peer,
+                 "runs a fixed set of workloads in turns with three "
+                 "redis-servers, and prints the ratios")
+      ->check(CLI::IsMember({"redlock"}));
   app.add_option("--clients", options.clients,
                  "how many at a time, each in turn")
       ->delimiter(',')
@@ -522,7 +591,8 @@ ExitCode Main(int argc, char** argv) {
       ->check(CLI::Range(0.1, 1e7));
   app.add_option("--seconds", options.seconds, "of each measurement")
       ->check(CLI::Range(0.1, 3600.0));
-  app.add_option("--runs", options.runs, "failover_*, restart_all: how often")
+  app.add_option("--runs", options.runs,
+                 "failover_*, restart_all, --peer: how often")
       ->check(CLI::Range(1, 1000));
   app.add_flag("--json", options.json, "one line of JSON for each figure");
   app.footer("Example:\n  bench --clients=1,64,256 --seconds=3 --json\n");

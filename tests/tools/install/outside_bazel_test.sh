@@ -80,6 +80,8 @@ if [[ "${what}" == conda ]]; then
   export JAVA_HOME="${conda}/bazel/lib/jvm"
   cat >> .bazelrc <<TEXT
 common --noenable_bzlmod
+# Its Abseil lacks what the headers call without this.
+build --copt=-DNDEBUG
 # The packages may be in /tmp.
 build --noincompatible_sandbox_hermetic_tmp
 build --repo_env=CC=${conda}/gxx/bin/gcc --repo_env=FLATC=${conda}/gxx/bin/flatc

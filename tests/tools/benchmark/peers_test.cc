@@ -1,0 +1,62 @@
+#include <algorithm>
+
+#include "gtest/gtest.h"
+#include "tools/benchmark/client_workload.h"
+#include "tools/benchmark/embedded_workload.h"
+#include "tools/benchmark/peer_comparison.h"
+#include "tools/benchmark/redlock.h"
+
+namespace cachalot::tools {
+namespace {
+
+constexpr absl::Duration kBriefly = absl::Milliseconds(300);
+
+template <typename Locks>
+void ExpectPairs(Locks& locks) {
+  for (const Wanted wanted : {Wanted::kOwn, Wanted::kOne}) {
+    const absl::StatusOr<PairFigures> figures =
+        locks.MeasurePairs({.wanted = wanted,
+                            .clients = 5,
+                            .duration = kBriefly,
+                            .warm_up = absl::ZeroDuration()});
+    ASSERT_TRUE(figures.ok()) << figures.status();
+    ASSERT_EQ(figures->pairs.size(), 5u);
+    EXPECT_GT(figures->latencies.count(), 0u);
+    if (wanted == Wanted::kOwn) {
+      EXPECT_GT(*std::min_element(figures->pairs.begin(), figures->pairs.end()),
+                0u);
+    }
+  }
+}
+
+TEST(PeersTest, RedlockClientsTakeAndReleaseLocks) {
+  const absl::StatusOr<Redlock> redlock = Redlock::Start();
+  ASSERT_TRUE(redlock.ok()) << redlock.status();
+  ExpectPairs(*redlock);
+}
+
+TEST(PeersTest, EmbeddedClientsTakeAndReleaseLocks) {
+  absl::StatusOr<EmbeddedCluster> cluster = EmbeddedCluster::Start();
+  ASSERT_TRUE(cluster.ok()) << cluster.status();
+  ExpectPairs(*cluster);
+}
+
+TEST(PeersTest, TheFloorIsMeasured) {
+  EXPECT_GT(MeasureRoundTrip(kBriefly).value(), absl::ZeroDuration());
+}
+
+TEST(PeersTest, EachInterfaceAndACrowdTakeLocks) {
+  AgentCluster cluster = AgentCluster::Create({.size = 1}).value();
+  ASSERT_TRUE(cluster.StartAll().ok());
+  ASSERT_TRUE(cluster.AwaitVoters(0, absl::Seconds(30)).ok());
+  const auto interfaces = MeasureInterfaces(cluster, 0, kBriefly);
+  ASSERT_TRUE(interfaces.ok()) << interfaces.status();
+  EXPECT_EQ(interfaces->size(), 3u);
+  const absl::StatusOr<CrowdFigures> crowd =
+      MeasureCrowd(cluster, 100, absl::ZeroDuration());
+  ASSERT_TRUE(crowd.ok()) << crowd.status();
+  EXPECT_EQ(crowd->elections, 0);
+}
+
+}  // namespace
+}  // namespace cachalot::tools

@@ -1,0 +1,35 @@
+#ifndef TOOLS_BENCHMARK_PEER_COMPARISON_H_
+#define TOOLS_BENCHMARK_PEER_COMPARISON_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
+#include "tools/benchmark/cost_workload.h"
+#include "tools/harness/agent_cluster.h"
+
+namespace cachalot::tools {
+
+struct ComparedFigure {
+  std::string name;
+  Estimate ours;
+  Estimate peers;
+  Estimate ratio;  // ours to the peer's, turn by turn
+};
+
+// Runs each workload on `in_memory` and on Redlock in turns, `turns` times for
+// `duration` each. The last figure compares `on_disks` with `in_memory`.
+// Errors: those of Redlock and of MeasurePairs(); Cancelled.
+absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
+    AgentCluster& in_memory, AgentCluster& on_disks, int turns,
+    absl::Duration duration);
+
+// The median time of one round trip between two threads over TCP on loopback. A
+// pair through an agent needs four, and one in the leader or with Redlock two.
+// Errors: those of SystemError().
+absl::StatusOr<absl::Duration> MeasureRoundTrip(absl::Duration duration);
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_BENCHMARK_PEER_COMPARISON_H_
