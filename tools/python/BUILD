@@ -1,9 +1,14 @@
-# The package `cachalot`: ctypes over libcachalot.so.
+# The package `cachalot`: a client of agents in pure Python, and a member over libcachalot.so.
 filegroup(
     name = "python",
     srcs = glob(["cachalot/*.py"]) + ["cachalot/py.typed"],
     visibility = [
-        "//tests/tools/python:__pkg__",
+        "//tests:__subpackages__",
         "//tools/install:__pkg__",
     ],
+)
+
+exports_files(
+    ["pyproject.toml"],
+    visibility = ["//tests/tools/python:__pkg__"],
 )

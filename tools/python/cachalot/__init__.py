@@ -1,10 +1,13 @@
-"""Distributed locks: one member of a Cachalot cluster in this process.
+"""Distributed locks of a Cachalot cluster.
 
     import cachalot
 
-    with cachalot.Member("10.0.0.7:7946", seeds=["10.0.0.1:7946"]) as cluster:
+    with cachalot.connect() as cluster:
         with cluster.lock("nightly-report") as held:
             write_report(token=held.token)
+
+connect() uses an agent and needs only the standard library. Member makes this
+process a member of the cluster, and needs libcachalot.
 
 Whatever the lock protects is safe only while `held.remaining` is above zero, and
 where it refuses lower tokens than it has seen: a process may be paused between a
@@ -17,17 +20,21 @@ inherits no member and no lock. The log goes to the logger "cachalot".
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import logging
 import sys
 import threading
 import time
 from types import TracebackType
-from typing import Any, Generator, Iterable, Mapping, Optional, Sequence, Type, Union
+from typing import TYPE_CHECKING, Any, Iterable, Mapping, Optional, Sequence, Type, Union
 
-from cachalot import _arguments, _library, _process, _watch
+from cachalot import _arguments, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
-from cachalot._library import (
+from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Acquisition, Call, Grant, Request
+from cachalot._client import AsyncClient, Client, connect
+from cachalot._election import AsyncElection, Election, Leader
+from cachalot._errors import (
     AlreadyHeld,
     Cancelled,
     Deadlock,
@@ -36,28 +43,48 @@ from cachalot._library import (
     NotGrantedInTime,
     OutcomeUnknown,
     Unavailable,
-    version,
 )
+from cachalot._results import Event, Holder, LockState, MemberInfo, Waiter
 
 __all__ = [
     "AlreadyHeld",
+    "AsyncClient",
+    "AsyncElection",
     "Cancelled",
+    "Client",
     "Deadlock",
+    "Election",
     "Error",
+    "Event",
+    "Holder",
+    "Leader",
     "Lock",
     "LockLost",
+    "LockState",
     "Member",
+    "MemberInfo",
     "NotGrantedInTime",
     "OutcomeUnknown",
     "Unavailable",
+    "Waiter",
+    "connect",
     "version",
 ]
 
-# Python looks at signals only between two calls into C.
-_SIGNALS_EVERY_MS = 100
-# An event loop must not block in C. It polls, with pauses between these, in seconds.
-_PAUSE_MIN = 0.0005
-_PAUSE_MAX = 0.02
+__version__ = "0.9.0"
+
+if TYPE_CHECKING:
+    version: str
+else:
+
+    def __getattr__(name):
+        """`version` is that of the library, or of this package if there is none."""
+        if name != "version":
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        try:
+            return _library.C.cachalot_version().decode()
+        except ImportError:
+            return __version__
 
 
 class Member:
@@ -138,7 +165,7 @@ class Member:
         end = time.monotonic() + seconds
         yields = _watch.uses_gevent()
         while True:
-            left = round(min(_SIGNALS_EVERY_MS, max(0, (end - time.monotonic()) * 1000)))
+            left = round(min(SIGNALS_EVERY_MS, max(0, (end - time.monotonic()) * 1000)))
             status = _library.C.cachalot_member_connect(self._open(), 1 if yields else left)
             try:
                 return _library.check(status)
@@ -146,7 +173,7 @@ class Member:
                 if time.monotonic() >= end:
                     raise self._with_warnings(error) from None
             if yields:
-                sys.modules["gevent"].sleep(_PAUSE_MAX)
+                sys.modules["gevent"].sleep(PAUSE_MAX)
 
     def lock(
         self,
@@ -201,39 +228,31 @@ class Member:
         Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
         OutcomeUnknown, or another Error.
         """
-        call = _Call(
-            self, key, ttl, wait=wait, owner=owner, renew=renew,
+        request = Request(
+            key, ttl, wait=wait, owner=owner, renew=renew,
             raise_on_loss=raise_on_loss, cancel=cancel, mode=mode, permits=permits,
             takes=takes, holding=holding, must_progress=must_progress, also=also,
             delay=delay, cache=cache,
         )
-        yields = _watch.uses_gevent()
-        try:
-            while True:
-                held = call.poll(0 if yields else _SIGNALS_EVERY_MS)
-                if held is not None:
-                    return held
-                if yields:
-                    sys.modules["gevent"].sleep(call.next_pause())
-        except BaseException:
-            call.abandon()
-            raise
+        return Call(self, request).wait()
 
-    def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> _Acquisition:
+    def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition:
         """lock() for asyncio, which does not block the event loop:
 
             async with cluster.lock_async("report") as held: ...
 
         The result can also be awaited. Cancelling the task ends the wait.
         """
-        return _Acquisition(self, key, ttl, options)
+        return Acquisition(Call(self, Request(key, ttl, **options)))
+
+    def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
+        """The election `name`, in which this member is a candidate called `label`."""
+        return Election(self, name, label, ttl)
 
     def verify(self, key: Text, token: Union[int, str]) -> None:
         """Asks the leader whether `token` holds `key`. Raises LockLost if not.
         The uses of one cached grant are not told apart."""
-        token = int(token)
-        if not 0 < token < 2**63:
-            raise ValueError(f"{token} is not a token")
+        token = _arguments.to_token(token)
         status = _library.C.cachalot_member_verify(
             self._open(), _arguments.to_bytes(key), token
         )
@@ -258,6 +277,17 @@ class Member:
         finally:
             _library.this_thread.closes = False
 
+    @property
+    def _blocks(self) -> dict[int, int]:
+        return self._life.blocks
+
+    @property
+    def _is_open(self) -> bool:
+        return self._life.handle is not None
+
+    def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> _native.MemberAttempt:
+        return _native.MemberAttempt(self, request, watch)
+
     def _open(self) -> _library.MemberHandle:
         handle = self._life.handle
         if handle is None:
@@ -271,148 +301,20 @@ class Member:
         return error
 
 
-class _Call:
-    """A request for a lock. It is sent by the first poll()."""
-
-    def __init__(
-        self,
-        member: Member,
-        key: Text,
-        ttl: Duration,
-        *,
-        wait: Optional[Duration] = None,
-        owner: Optional[Text] = None,
-        renew: bool = True,
-        raise_on_loss: bool = False,
-        cancel: Optional[threading.Event] = None,
-        mode: str = "exclusive",
-        permits: int = 0,
-        takes: int = 1,
-        holding: Union[Lock, Iterable[Lock]] = (),
-        must_progress: bool = False,
-        also: Union[None, Text, Iterable[Text], Mapping[str, str]] = None,
-        delay: Duration = 0,
-        cache: bool = False,
-    ) -> None:
-        modes = _arguments.to_modes(also)
-        tokens = [held.token for held in ([holding] if isinstance(holding, Lock) else holding)]
-        self._member = member
-        self._keys = [key, *modes]
-        self._cancel = cancel
-        self._pause = _PAUSE_MIN
-        self._watch = _watch.Watch() if raise_on_loss else None
-        # The member's thread waits for the interpreter's lock to make this
-        # call, and renews nothing meanwhile. An event loop polls instead.
-        on_change = _library.ON_CHANGE()
-        if self._watch and not _watch.uses_gevent():
-            on_change = _library.ON_CHANGE(self._watch.on_change)
-        self._options = _library.LockOptions(
-            ttl_ms=_arguments.to_ms(ttl),
-            wait_ms=_arguments.to_wait_ms(wait),
-            owner=_arguments.to_bytes(owner),
-            renew=renew,
-            on_change=on_change,
-            mode=_arguments.to_bytes(mode),
-            permits=_arguments.to_count(permits),
-            takes=_arguments.to_count(takes),
-            holding=_arguments.to_tokens(tokens),
-            holding_count=len(tokens),
-            must_progress=must_progress,
-            also=_arguments.to_texts(list(modes)),
-            also_modes=_arguments.to_texts(list(modes.values())),
-            also_count=len(modes),
-            delay_ms=_arguments.to_ms(delay or None),
-            cache=cache,
-        )
-        self._call: Optional[_library.Call] = None
-        # It owns what is granted from the first moment on: Ctrl+C may come with
-        # the grant.
-        self._handle = _library.LockHandle()
-        self._handle.on_change = on_change
-
-    def poll(self, timeout_ms: int) -> Optional[Lock]:
-        if self._cancel is not None and self._cancel.is_set():
-            raise Cancelled("cancelled by the caller")
-        self._member._open()
-        if self._call is None:
-            self._call = _library.C.cachalot_lock_begin(
-                self._member._open(),
-                _arguments.to_bytes(self._keys[0]),
-                ctypes.byref(self._options),
-            )
-        is_done = ctypes.c_int32()
-        status = _library.C.cachalot_call_wait(
-            self._call, timeout_ms, ctypes.byref(is_done), ctypes.byref(self._handle)
-        )
-        try:
-            _library.check(status)
-        except Unavailable as error:
-            raise self._member._with_warnings(error) from None
-        if not is_done.value:
-            return None
-        self._call.end()  # Not in __del__(), which would swallow an interrupt.
-        return Lock(self._member, self._keys, self._handle, self._watch)
-
-    def next_pause(self) -> float:
-        pause, self._pause = self._pause, min(2 * self._pause, _PAUSE_MAX)
-        return pause
-
-    def abandon(self) -> None:
-        """At once, because a traceback may keep this object for long."""
-        self._handle.end()
-        if self._call is not None:
-            self._call.end()
-
-
-class _Acquisition:
-    """The result of Member.lock_async()."""
-
-    def __init__(
-        self, member: Member, key: Text, ttl: Duration, options: Mapping[str, Any]
-    ) -> None:
-        self._call: Optional[_Call] = _Call(member, key, ttl, **options)
-
-    def __await__(self) -> Generator[Any, None, Lock]:
-        return self._acquire().__await__()
-
-    async def __aenter__(self) -> Lock:
-        self._held = await self._acquire()
-        return await self._held.__aenter__()
-
-    async def __aexit__(self, *error: Any) -> None:
-        await self._held.__aexit__(*error)
-
-    async def _acquire(self) -> Lock:
-        import asyncio
-
-        call, self._call = self._call, None
-        if call is None:
-            raise RuntimeError("the result of lock_async() can be used only once")
-        try:
-            while True:
-                held = call.poll(0)
-                if held is not None:
-                    return held
-                await asyncio.sleep(call.next_pause())
-        except BaseException:
-            call.abandon()
-            raise
-
-
 class Lock:
     """A lock that this process was granted. Released at the end of a `with`."""
 
     def __init__(
         self,
-        member: Member,
+        member: Union[Member, Client],
         keys: Sequence[Text],
-        handle: _library.LockHandle,
+        handle: Grant,
         watch: Optional[_watch.Watch],
     ) -> None:
         self.key = keys[0]
         self._keys = keys
         # Higher than that of every earlier grant of this lock.
-        self.token: int = _library.C.cachalot_lock_token(handle)
+        self.token: int = handle.token
         # A member that nobody else refers to must not end under the lock.
         self._member = member
         self._handle = handle
@@ -421,9 +323,9 @@ class Lock:
 
     def __del__(self) -> None:
         # An interrupt may have ended __init__(), and then the call.
-        if getattr(self, "_is_released", True) or not self._handle:
+        if getattr(self, "_is_released", True):
             return
-        if self._member._life.handle is not None and self.remaining > 0:
+        if self._member._is_open and self.remaining > 0:
             _library.logger.warning(
                 "the lock %r is released because its Lock object was dropped; "
                 "keep the result of lock(), or use it in a `with`",
@@ -431,7 +333,7 @@ class Lock:
             )
 
     def __enter__(self) -> Lock:
-        self._member._life.blocks[id(self)] = threading.get_ident()
+        self._member._blocks[id(self)] = threading.get_ident()
         if self._watch is None:
             return self
         try:
@@ -469,29 +371,30 @@ class Lock:
         error: Optional[BaseException],
         trace: Optional[TracebackType],
     ) -> None:
-        import asyncio
-
         loss = self._end_block(error)
         if loss is not None:
             self._is_released = True
             raise loss
-        loop = asyncio.get_running_loop()
-        await asyncio.shield(loop.run_in_executor(None, self._release_after_block))
+        try:
+            await self.release_async()
+        except (LockLost, OutcomeUnknown, Unavailable):
+            pass  # The block has ended, and the lock with its lease, if not before.
 
     def _is_lost(self) -> bool:
         return not self._is_released and self.remaining == 0
 
     def _loss_reason(self) -> str:
-        return str(_library.C.cachalot_lock_loss_reason(self._handle).decode())
+        return self._handle.loss_reason()
 
     def _end_block(self, error: Optional[BaseException]) -> Optional[LockLost]:
         """Reports a loss. Returns what is to be raised in place of `error`."""
         if self._watch is not None:
             self._watch.end()
-        self._member._life.blocks.pop(id(self), None)
+        self._member._blocks.pop(id(self), None)
         if not self._is_lost():
             return None
         reason = self._loss_reason()
+        self._handle.end_use()
         if self._watch is None:
             _library.logger.warning(
                 "the lock %r was lost before its block ended (%s); another client "
@@ -513,20 +416,17 @@ class Lock:
             # The block has ended, and the lock with its lease, if not before.
             if not problem.args:
                 # The loss of an outer lock: this one may not be released yet.
-                _library.C.cachalot_lock_release(self._handle)
+                with contextlib.suppress(Error):
+                    self._handle.release()
 
     @property
     def remaining(self) -> float:
         """For how much longer nobody else can hold the lock. 0: it is lost."""
-        return _library.C.cachalot_lock_remaining_ns(self._handle) / 1e9
+        return self._handle.remaining()
 
     def value(self, key: Optional[Text] = None) -> bytes:
         """The value that the lock, or one of `also`, had when it was granted."""
-        size = ctypes.c_size_t()
-        data = _library.C.cachalot_lock_value(
-            self._handle, self._keys.index(key or self.key), ctypes.byref(size)
-        )
-        return ctypes.string_at(data, size.value)
+        return self._handle.value(self._keys.index(key or self.key))
 
     def set_value(
         self, value: Text, *, key: Optional[Text] = None, stays: bool = False
@@ -534,40 +434,55 @@ class Lock:
         """Writes up to 4096 bytes for the next holders. stays: also when nobody
         holds the lock or waits any more. Raises LockLost."""
         value = _arguments.to_value(value)
-        status = _library.C.cachalot_lock_set_value(
-            self._open(), _arguments.to_bytes(key), value, len(value), stays
-        )
-        _library.check(status, lost=True)
+        self._open().set_value(_arguments.to_bytes(key), value, stays)
 
     def made_progress(self) -> None:
         """Says that the work under the lock gets on: see `must_progress`."""
-        _library.C.cachalot_lock_made_progress(self._open())
+        self._open().made_progress()
 
     def renew(self, ttl: Duration = 30) -> None:
         """Extends the lease to `ttl` from now. Raises LockLost."""
-        _library.check(
-            _library.C.cachalot_lock_renew(self._open(), _arguments.to_ms(ttl)),
-            lost=True,
-        )
+        self._open().renew(_arguments.to_ms(ttl))
 
     def release(self) -> None:
         """Gives the lock up, and waits until others can have it."""
         handle = self._open()
         self._is_released = True
-        _library.check(_library.C.cachalot_lock_release(handle), lost=True)
+        handle.release()
 
     def hand_over(self, heir: str) -> bool:
         """Releases the lock to the first waiter whose member or owner has this
         name. False: there was none, and the queue is served as usual."""
-        has_heir = ctypes.c_int32()
-        status = _library.C.cachalot_lock_hand_over(
-            self._open(), _arguments.to_bytes(heir), ctypes.byref(has_heir)
-        )
-        self._is_released = self.remaining == 0
-        _library.check(status, lost=True)
-        return bool(has_heir.value)
+        try:
+            return self._open().hand_over(_arguments.to_bytes(heir))
+        finally:
+            self._is_released = self.remaining == 0
 
-    def _open(self) -> _library.LockHandle:
+    async def set_value_async(
+        self, value: Text, *, key: Optional[Text] = None, stays: bool = False
+    ) -> None:
+        """set_value() without blocking the event loop."""
+        value = _arguments.to_value(value)
+        await self._open().set_value_async(_arguments.to_bytes(key), value, stays)
+
+    async def renew_async(self, ttl: Duration = 30) -> None:
+        """renew() without blocking the event loop."""
+        await self._open().renew_async(_arguments.to_ms(ttl))
+
+    async def release_async(self) -> None:
+        """release() without blocking the event loop. Cancelling it ends only the wait."""
+        handle = self._open()
+        self._is_released = True
+        await handle.release_async()
+
+    async def hand_over_async(self, heir: str) -> bool:
+        """hand_over() without blocking the event loop."""
+        try:
+            return await self._open().hand_over_async(_arguments.to_bytes(heir))
+        finally:
+            self._is_released = self.remaining == 0
+
+    def _open(self) -> Grant:
         if self._is_released:
             raise LockLost("released")
         return self._handle

@@ -101,3 +101,10 @@ def to_count(count: int) -> int:
     if not 0 <= count < 2**16:
         raise ValueError(f"{count} permits: a lock has at most 65535")
     return count
+
+
+def to_token(token: Union[int, str]) -> int:
+    token = int(token)
+    if not 0 < token < 2**63:
+        raise ValueError(f"{token} is not a token")
+    return token

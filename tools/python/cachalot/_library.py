@@ -8,7 +8,18 @@ import os
 import threading
 from ctypes import POINTER, c_char_p, c_int, c_int32, c_int64, c_size_t
 from ctypes import c_uint32, c_uint64, c_void_p
-from typing import Dict, Optional, Type
+from typing import Any, Dict, Optional, Type
+
+from cachalot._errors import (
+    AlreadyHeld,
+    Cancelled,
+    Deadlock,
+    Error,
+    LockLost,
+    NotGrantedInTime,
+    OutcomeUnknown,
+    Unavailable,
+)
 
 SONAME = "libcachalot.so.0"
 LOST = 2  # CACHALOT_LOST
@@ -16,40 +27,6 @@ LOST = 2  # CACHALOT_LOST
 logger = logging.getLogger("cachalot")
 
 ON_CHANGE = ctypes.CFUNCTYPE(None, c_void_p, c_int, c_char_p)
-
-
-class Error(Exception):
-    """What the library says; nothing was changed, unless a subclass says so."""
-
-
-class Cancelled(Error):
-    """The caller ended the call."""
-
-
-class OutcomeUnknown(Error):
-    """It may have happened, or may happen yet."""
-
-
-class NotGrantedInTime(Error, TimeoutError):
-    """The wait ended first; the lock is not held."""
-
-
-class AlreadyHeld(Error):
-    """Another holds the lock."""
-
-
-class Deadlock(Error):
-    """Whoever has the lock waits for what this caller holds: release that, and
-    begin again. The message says who waits for what."""
-
-
-class Unavailable(Error):
-    """No leader of the cluster was reached in time."""
-
-
-class LockLost(Error):
-    """This process does not hold the lock any more; another may."""
-
 
 _ERRORS: Dict[int, Type[Error]] = {
     1: Cancelled,
@@ -70,6 +47,8 @@ class _Handle(c_void_p):
     _destroy = ""
 
     def end(self) -> None:
+        if self.value is None:
+            return  # The library may be missing.
         destroy = getattr(C, self._destroy)  # nothing is between the next two
         value, self.value = self.value, None
         if value is not None:
@@ -223,7 +202,8 @@ def _load() -> ctypes.CDLL:
     except OSError as error:
         raise ImportError(
             f"cannot load {path} ({error}): install Cachalot, or name its "
-            f"{SONAME} in CACHALOT_LIBRARY"
+            f"{SONAME} in CACHALOT_LIBRARY. Only cachalot.Member and "
+            "cachalot.testing need it; cachalot.connect() does not"
         ) from error
     for name, (result, arguments) in _FUNCTIONS.items():
         function = getattr(library, name)
@@ -232,8 +212,18 @@ def _load() -> ctypes.CDLL:
     return library
 
 
-C = _load()
-version: str = C.cachalot_version().decode()
+class _Functions:
+    """Loads the library when the first of its functions is needed."""
+
+    def __getattr__(self, name: str) -> Any:
+        if name not in _FUNCTIONS:
+            raise AttributeError(name)
+        library = _load()
+        vars(self).update({each: getattr(library, each) for each in _FUNCTIONS})
+        return vars(self)[name]
+
+
+C = _Functions()
 
 
 def check(status: int, lost: bool = False) -> None:

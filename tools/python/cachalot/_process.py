@@ -10,11 +10,22 @@ import sys
 import threading
 import time
 import weakref
-from typing import Dict, List, Optional, Tuple
+from typing import Dict, List, Optional, Protocol, Tuple
 
 from cachalot._library import C, MemberHandle, logger
 
 _LOG_INTERVAL = 0.1  # seconds
+
+
+class Guest(Protocol):
+    """A member or a client, which has to be ended when the process exits."""
+
+    def end_at_exit(self) -> None:
+        ...
+
+
+def end_at_exit(guest: Guest) -> None:
+    _process.add_guest(guest)
 
 
 class Life:
@@ -72,27 +83,32 @@ class _Process:
         """A child of fork() has none of its parent's members and threads."""
         self.mutex = threading.RLock()
         self._lives: weakref.WeakSet[Life] = weakref.WeakSet()
+        self._guests: weakref.WeakSet[Guest] = weakref.WeakSet()
         self._has_thread = False
 
     def add(self, life: Life) -> None:
+        self.add_guest(life)
         with self.mutex:
             self._lives.add(life)
             if self._has_thread:
                 return
             self._has_thread = True
         threading.Thread(target=self._pass_logs_on, name="cachalot-log", daemon=True).start()
+
+    def add_guest(self, guest: Guest) -> None:
+        with self.mutex:
+            is_first = not self._guests
+            self._guests.add(guest)
         multiprocessing = sys.modules.get("multiprocessing")
-        if multiprocessing is not None and multiprocessing.parent_process() is not None:
+        if is_first and multiprocessing and multiprocessing.parent_process() is not None:
             # Such a process ends by os._exit(), without the handlers of atexit.
             sys.modules["multiprocessing.util"].Finalize(None, self.end, exitpriority=-1000)
 
     def end(self) -> None:
-        for life in self._list():
-            life.end_at_exit()
-
-    def _list(self) -> List[Life]:
         with self.mutex:
-            return list(self._lives)
+            guests = list(self._guests)
+        for guest in guests:
+            guest.end_at_exit()
 
     def _pass_logs_on(self) -> None:
         while self._pass_logs_on_once():

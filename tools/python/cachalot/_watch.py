@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import ctypes
-import inspect
 import sys
 import threading
 from types import FrameType
 from typing import Any, Callable, Optional, Type
 
-from cachalot._library import LOST, LockLost, logger
+from cachalot._errors import LockLost
+from cachalot._library import LOST, logger
 
 # An event loop looks at a lock at least this often, in seconds.
 _POLL_INTERVAL = 0.01
@@ -37,6 +37,8 @@ def uses_gevent() -> bool:
 
 
 def _shares_its_thread(frame: Optional[FrameType]) -> bool:
+    import inspect  # Slow to import, and rarely needed.
+
     greenlet = sys.modules.get("greenlet")
     if greenlet is not None and greenlet.getcurrent().parent is not None:
         return True
@@ -75,10 +77,16 @@ class Watch:
         self._stop_polling: Optional[Callable[[], object]] = None
         self._cancelled_task: Any = None
 
+    @property
+    def interrupts_this_thread(self) -> bool:
+        return self._thread == threading.get_ident()
+
     def on_change(self, context: object, belief: int, reason: bytes) -> None:
         """Called on the member's thread."""
-        if belief != LOST:
-            return
+        if belief == LOST:
+            self.on_loss()
+
+    def on_loss(self) -> None:
         with self._mutex:
             self.is_lost = True
             if self._thread is not None:
@@ -91,7 +99,7 @@ class Watch:
             self._poll_task(task, remaining)
         elif uses_gevent():
             self._poll_greenlet(remaining)
-        elif _shares_its_thread(inspect.currentframe()):
+        elif _shares_its_thread(sys._getframe()):
             logger.warning(
                 "raise_on_loss can interrupt threads, asyncio and gevent only; here LockLost "
                 "is raised at the end of the block, so check `remaining` within it"

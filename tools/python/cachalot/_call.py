@@ -1,0 +1,217 @@
+"""A call of lock(), and what it needs from a member or a client."""
+
+from __future__ import annotations
+
+import abc
+import sys
+import threading
+from typing import Any, Callable, Generator, Iterable, Mapping, Optional, TypeVar, Union
+
+import cachalot
+from cachalot import _arguments, _watch
+from cachalot._arguments import Duration, Text
+from cachalot._errors import Cancelled
+
+T = TypeVar("T")
+
+# Python looks at signals only between two calls into C.
+SIGNALS_EVERY_MS = 100
+# An event loop must not block in C. It polls, with pauses between these, in seconds.
+PAUSE_MIN = 0.0005
+PAUSE_MAX = 0.02
+
+
+def check_cancel(cancel: Optional[threading.Event]) -> None:
+    if cancel is not None and cancel.is_set():
+        raise Cancelled("cancelled by the caller")
+
+
+async def in_executor(function: Callable[..., T], *arguments: object) -> T:
+    """Runs `function` to its end, even if the task that awaits it is cancelled."""
+    import asyncio
+
+    return await asyncio.shield(
+        asyncio.get_running_loop().run_in_executor(None, function, *arguments)
+    )
+
+
+class Request:
+    """The arguments of lock(), checked and converted."""
+
+    def __init__(
+        self,
+        key: Text,
+        ttl: Duration,
+        *,
+        wait: Optional[Duration] = None,
+        owner: Optional[Text] = None,
+        renew: bool = True,
+        raise_on_loss: bool = False,
+        cancel: Optional[threading.Event] = None,
+        mode: str = "exclusive",
+        permits: int = 0,
+        takes: int = 1,
+        holding: Union[cachalot.Lock, Iterable[cachalot.Lock]] = (),
+        must_progress: bool = False,
+        also: Union[None, Text, Iterable[Text], Mapping[str, str]] = None,
+        delay: Duration = 0,
+        cache: bool = False,
+    ) -> None:
+        self.also = _arguments.to_modes(also)
+        self.keys = [key, *self.also]
+        self.ttl_ms = _arguments.to_ms(ttl)
+        self.wait_ms = _arguments.to_wait_ms(wait)
+        self.owner = _arguments.to_bytes(owner)
+        self.renew = renew
+        self.raise_on_loss = raise_on_loss
+        self.cancel = cancel
+        self.mode = _arguments.to_bytes(mode)
+        self.permits = _arguments.to_count(permits)
+        self.takes = _arguments.to_count(takes)
+        locks = [holding] if isinstance(holding, cachalot.Lock) else holding
+        self.holding = [held.token for held in locks]
+        self.must_progress = must_progress
+        self.delay_ms = _arguments.to_ms(delay or None)
+        self.cache = cache
+
+
+class Grant(abc.ABC):
+    """What a Lock stands on. The lock is released when this object is dropped."""
+
+    token: int
+
+    @abc.abstractmethod
+    def remaining(self) -> float:
+        ...
+
+    @abc.abstractmethod
+    def loss_reason(self) -> str:
+        ...
+
+    @abc.abstractmethod
+    def value(self, number: int) -> bytes:
+        ...
+
+    @abc.abstractmethod
+    def made_progress(self) -> None:
+        ...
+
+    @abc.abstractmethod
+    def set_value(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
+        ...
+
+    @abc.abstractmethod
+    def renew(self, ttl_ms: int) -> None:
+        ...
+
+    @abc.abstractmethod
+    def release(self) -> None:
+        ...
+
+    @abc.abstractmethod
+    def hand_over(self, heir: Optional[bytes]) -> bool:
+        ...
+
+    def end_use(self) -> None:
+        """The holder of a lost lock has stopped working under it. Does not wait."""
+
+    async def set_value_async(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
+        await in_executor(self.set_value, key, value, stays)
+
+    async def renew_async(self, ttl_ms: int) -> None:
+        await in_executor(self.renew, ttl_ms)
+
+    async def release_async(self) -> None:
+        await in_executor(self.release)
+
+    async def hand_over_async(self, heir: Optional[bytes]) -> bool:
+        return await in_executor(self.hand_over, heir)
+
+
+class Attempt(abc.ABC):
+    """A request for a lock. It is sent by the first poll()."""
+
+    _pause = PAUSE_MIN
+
+    @abc.abstractmethod
+    def poll(self, timeout_ms: int) -> Optional[Grant]:
+        ...
+
+    @abc.abstractmethod
+    def abandon(self) -> None:
+        """Withdraws the request or releases the lock at once, because a traceback may keep
+        this object for long."""
+
+    def next_pause(self) -> float:
+        pause, self._pause = self._pause, min(2 * self._pause, PAUSE_MAX)
+        return pause
+
+    async def pause(self) -> None:
+        """Waits until it is worth polling again."""
+        import asyncio
+
+        await asyncio.sleep(self.next_pause())
+
+
+class Call:
+    """Waits for an attempt in a thread, a greenlet or a task."""
+
+    def __init__(self, cluster: Union[cachalot.Member, cachalot.Client], request: Request) -> None:
+        self._cluster = cluster
+        self._request = request
+        self._watch = _watch.Watch() if request.raise_on_loss else None
+        self._attempt: Attempt = cluster._attempt(request, self._watch)
+
+    def wait(self) -> cachalot.Lock:
+        yields = _watch.uses_gevent()
+        try:
+            while True:
+                held = self._poll(0 if yields else SIGNALS_EVERY_MS)
+                if held is not None:
+                    return held
+                if yields:
+                    sys.modules["gevent"].sleep(self._attempt.next_pause())
+        except BaseException:
+            self._attempt.abandon()
+            raise
+
+    async def wait_async(self) -> cachalot.Lock:
+        try:
+            while True:
+                held = self._poll(0)
+                if held is not None:
+                    return held
+                await self._attempt.pause()
+        except BaseException:
+            self._attempt.abandon()
+            raise
+
+    def _poll(self, timeout_ms: int) -> Optional[cachalot.Lock]:
+        check_cancel(self._request.cancel)
+        grant = self._attempt.poll(timeout_ms)
+        if grant is None:
+            return None
+        return cachalot.Lock(self._cluster, self._request.keys, grant, self._watch)
+
+
+class Acquisition:
+    """The result of lock_async(), for `async with` or `await`."""
+
+    def __init__(self, call: Call) -> None:
+        self._call: Optional[Call] = call
+
+    def __await__(self) -> Generator[Any, None, cachalot.Lock]:
+        return self._acquire().__await__()
+
+    async def __aenter__(self) -> cachalot.Lock:
+        self._held = await self._acquire()
+        return await self._held.__aenter__()
+
+    async def __aexit__(self, *error: Any) -> None:
+        await self._held.__aexit__(*error)
+
+    async def _acquire(self) -> cachalot.Lock:
+        call, self._call = self._call, None
+        if call is None:
+            raise RuntimeError("the result of lock_async() can be used only once")
+        return await call.wait_async()

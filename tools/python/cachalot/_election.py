@@ -1,0 +1,105 @@
+"""Leader election, compatible with `cachalot elect` and io/recipes/election.h."""
+
+from __future__ import annotations
+
+import threading
+from typing import Any, AsyncIterator, Iterator, NamedTuple, Optional, Union
+
+import cachalot
+from cachalot import _queries
+from cachalot._arguments import Duration, Text, to_value
+from cachalot._call import Acquisition
+from cachalot._errors import Error
+from cachalot._results import LockState
+
+_NAME_BYTES_MAX = 1000
+
+
+class Leader(NamedTuple):
+    token: int
+    label: str
+    # What this leader has proclaimed.
+    value: bytes
+
+
+def _stamp(token: int) -> bytes:
+    """The beginning of a leader's value, which the next leader inherits."""
+    return b"%d " % token
+
+
+def _leader_of(state: LockState) -> Optional[Leader]:
+    if not state.holders:
+        return None
+    holder = state.holders[0]
+    stamp = _stamp(holder.token)
+    value = state.value[len(stamp):] if state.value.startswith(stamp) else b""
+    return Leader(holder.token, holder.owner or holder.member, value)
+
+
+class _Candidate:
+    def __init__(
+        self, cluster: Union[cachalot.Member, cachalot.Client], name: str, label: str, ttl: Duration
+    ) -> None:
+        if not 1 <= len(name.encode(errors="surrogateescape")) <= _NAME_BYTES_MAX:
+            raise Error(f"the name of an election must have 1 to {_NAME_BYTES_MAX} bytes")
+        self.key = f"election/{name}"
+        self._cluster = cluster
+        self._label = label or None
+        self._ttl = ttl
+
+    def _client(self) -> cachalot.Client:
+        if not isinstance(self._cluster, cachalot.Client):
+            raise Error("a Member cannot read locks; observe through cachalot.connect()")
+        return self._cluster
+
+
+class Election(_Candidate):
+    """The leader is the holder of the lock `key`. An observer need not campaign."""
+
+    def campaign(self, **options: Any) -> cachalot.Lock:
+        """Waits until this candidate leads. It resigns by releasing the result.
+
+        The options are those of lock(), such as `wait` and `raise_on_loss`.
+        """
+        return self._cluster.lock(self.key, self._ttl, owner=self._label, **options)
+
+    def proclaim(self, held: cachalot.Lock, value: Text) -> None:
+        """Tells observers up to 4076 bytes, such as the leader's address."""
+        held.set_value(_stamp(held.token) + to_value(value))
+
+    def leader(self) -> Optional[Leader]:
+        return _leader_of(self._client().get(self.key))
+
+    def observe(self, *, cancel: Optional[threading.Event] = None) -> Iterator[Optional[Leader]]:
+        """The present leader, and then each change. Of rapid changes it yields the last."""
+        client = self._client()
+        state = client.get(self.key)
+        told = _leader_of(state)
+        yield told
+        while True:
+            state = client._run(_queries.await_change(self.key, state.cursor), cancel)
+            if told != (told := _leader_of(state)):
+                yield told
+
+
+class AsyncElection(_Candidate):
+    """Election for asyncio."""
+
+    def campaign(self, **options: Any) -> Acquisition:
+        return self._cluster.lock_async(self.key, self._ttl, owner=self._label, **options)
+
+    async def proclaim(self, held: cachalot.Lock, value: Text) -> None:
+        await held.set_value_async(_stamp(held.token) + to_value(value))
+
+    async def leader(self) -> Optional[Leader]:
+        return _leader_of(await cachalot.AsyncClient(self._client()).get(self.key))
+
+    async def observe(self) -> AsyncIterator[Optional[Leader]]:
+        client = cachalot.AsyncClient(self._client())
+        state = await client.get(self.key)
+        told = _leader_of(state)
+        yield told
+        while True:
+            state = await client._run(_queries.await_change(self.key, state.cursor))
+            if told != (told := _leader_of(state)):
+                yield told

@@ -1,0 +1,110 @@
+"""The locks of a member, through libcachalot."""
+
+from __future__ import annotations
+
+import ctypes
+from typing import Optional
+
+import cachalot
+from cachalot import _arguments, _library, _watch
+from cachalot._call import Attempt, Grant, Request
+from cachalot._errors import Unavailable
+from cachalot._library import C, check
+
+
+class MemberGrant(Grant):
+    def __init__(self, handle: _library.LockHandle) -> None:
+        self._handle = handle
+        self.token = C.cachalot_lock_token(handle)
+
+    def remaining(self) -> float:
+        # An interrupt may have ended the call, and with it the handle.
+        return float(C.cachalot_lock_remaining_ns(self._handle)) / 1e9 if self._handle else 0
+
+    def loss_reason(self) -> str:
+        return str(C.cachalot_lock_loss_reason(self._handle).decode())
+
+    def value(self, number: int) -> bytes:
+        size = ctypes.c_size_t()
+        data = C.cachalot_lock_value(self._handle, number, ctypes.byref(size))
+        return ctypes.string_at(data, size.value)
+
+    def made_progress(self) -> None:
+        C.cachalot_lock_made_progress(self._handle)
+
+    def set_value(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
+        check(C.cachalot_lock_set_value(self._handle, key, value, len(value), stays), lost=True)
+
+    def renew(self, ttl_ms: int) -> None:
+        check(C.cachalot_lock_renew(self._handle, ttl_ms), lost=True)
+
+    def release(self) -> None:
+        check(C.cachalot_lock_release(self._handle), lost=True)
+
+    def hand_over(self, heir: Optional[bytes]) -> bool:
+        has_heir = ctypes.c_int32()
+        check(C.cachalot_lock_hand_over(self._handle, heir, ctypes.byref(has_heir)), lost=True)
+        return bool(has_heir.value)
+
+
+class MemberAttempt(Attempt):
+    def __init__(
+        self, member: cachalot.Member, request: Request, watch: Optional[_watch.Watch]
+    ) -> None:
+        self._member = member
+        self._key = request.keys[0]
+        # The member's thread waits for the interpreter's lock to make this
+        # call, and renews nothing meanwhile. An event loop polls instead.
+        on_change = _library.ON_CHANGE(0)
+        if watch and not _watch.uses_gevent():
+            on_change = _library.ON_CHANGE(watch.on_change)
+        self._options = _library.LockOptions(
+            ttl_ms=request.ttl_ms,
+            wait_ms=request.wait_ms,
+            owner=request.owner,
+            renew=request.renew,
+            on_change=on_change,
+            mode=request.mode,
+            permits=request.permits,
+            takes=request.takes,
+            holding=_arguments.to_tokens(request.holding),
+            holding_count=len(request.holding),
+            must_progress=request.must_progress,
+            also=_arguments.to_texts(list(request.also)),
+            also_modes=_arguments.to_texts(list(request.also.values())),
+            also_count=len(request.also),
+            delay_ms=request.delay_ms,
+            cache=request.cache,
+        )
+        self._call: Optional[_library.Call] = None
+        # It owns what is granted from the first moment on: Ctrl+C may come with
+        # the grant.
+        self._handle = _library.LockHandle()
+        self._handle.on_change = on_change
+
+    def poll(self, timeout_ms: int) -> Optional[Grant]:
+        self._member._open()
+        if self._call is None:
+            self._call = C.cachalot_lock_begin(
+                self._member._open(), _arguments.to_bytes(self._key), ctypes.byref(self._options)
+            )
+        is_done = ctypes.c_int32()
+        status = C.cachalot_call_wait(
+            self._call, timeout_ms, ctypes.byref(is_done), ctypes.byref(self._handle)
+        )
+        try:
+            check(status)
+        except Unavailable as error:
+            raise self._member._with_warnings(error) from None
+        if not is_done.value:
+            return None
+        self._call.end()  # Not in __del__(), which would swallow an interrupt.
+        return self._grant(self._handle)
+
+    def abandon(self) -> None:
+        self._handle.end()
+        if self._call is not None:
+            self._call.end()
+
+    def _grant(self, handle: _library.LockHandle) -> MemberGrant:
+        return MemberGrant(handle)
