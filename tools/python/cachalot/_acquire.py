@@ -28,9 +28,9 @@ def _describe(request: Request) -> Json:
     """The fields of an acquire that are the same in each try."""
 
     def claim(key: _arguments.Text, mode: Optional[bytes]) -> Json:
-        is_default = not mode or mode == b"exclusive"
         fields = _http.text_field("key", _arguments.to_bytes(key))
-        return fields | _http.text_field("mode", None if is_default else mode)
+        mode = (mode or b"exclusive").lower()
+        return fields | _http.text_field("mode", None if mode == b"exclusive" else mode)
 
     if request.cache:
         raise Error("cache=True needs a cachalot.Member; a client cannot cache locks")

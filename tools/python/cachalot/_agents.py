@@ -194,7 +194,8 @@ class Lines:
     def fail(self, reply: Optional[Reply], *, stay: bool = False) -> None:
         """Turns to the next agent, with a pause after each round. None: there was no answer."""
         agents = self._agents.all
-        self._problems[self.agent] = reply or Reply.failure(self.agent, "silent", "no answer")
+        if reply is not None or self._is_awaited(self.agent):
+            self._problems[self.agent] = reply or Reply.failure(self.agent, "silent", "no answer")
         self._failures += 1
         rounds, rest = divmod(self._failures, 1 if stay else len(agents))
         if rest == 0 and reply is not None:
@@ -210,7 +211,7 @@ class Lines:
     def error(self, is_unknown: bool) -> Error:
         """Says what went wrong at each agent."""
         problems = {agent: reply.text for agent, reply in self._problems.items()}
-        if self.is_busy or not problems:
+        if self._is_awaited(self.agent) or not problems:
             problems[self.agent] = "no answer"
         text = "; ".join(f"the agent at {agent.name}: {why}" for agent, why in problems.items())
         if is_unknown:
@@ -257,6 +258,9 @@ class Lines:
                 turn_ends = None
         is_read = message.data.startswith(b"GET")
         raise self.error(not is_read and (in_doubt or self._awaits(message)))
+
+    def _is_awaited(self, agent: Agent) -> bool:
+        return agent in self._connections and self._connections[agent].pending is not None
 
     def _awaits(self, message: Message) -> bool:
         return any(each.pending is message for each in self._connections.values())

@@ -127,7 +127,7 @@ class Reply:
 
 
 class Connection:
-    """Has at most one request in flight, and closes itself only after the agent has."""
+    """Has at most one request in flight. A local one closes itself only after the agent has."""
 
     def __init__(self, agent: Agent, stream: socket.socket) -> None:
         self.agent = agent
@@ -224,4 +224,6 @@ class Connection:
         reply.message, reply.sent_at = self.pending, self._sent_at
         self.pending, self._output = None, b""
         self._input.clear()
+        if self._is_spent and not self.agent.is_local:
+            self.close()
         return reply
