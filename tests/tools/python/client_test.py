@@ -1,0 +1,492 @@
+"""cachalot.connect() beside an agent that stays up."""
+
+import asyncio
+import concurrent.futures
+import inspect
+import itertools
+import json
+import os
+import signal
+import socket
+import subprocess
+import threading
+import time
+import unittest
+import unittest.mock
+
+import cachalot
+from tests.released.survey import PATIENCE_S, await_true
+from tests.tools.python.agents import AgentTest, await_waiters, in_background
+
+HOUR = 3600
+
+
+class ClientTest(AgentTest):
+    def setUp(self):
+        super().setUp()
+        self.cluster = self.enterContext(cachalot.connect(self.agent.socket))
+
+    def assert_becomes_free(self):
+        self.cluster.lock(self.key, wait=PATIENCE_S).release()
+
+    def last_event(self):
+        return self.cluster.get(self.key, events=True).events[-1].kind
+
+
+class Locks(ClientTest):
+    def test_a_client_takes_the_arguments_of_a_member(self):
+        def parameters(function):
+            return [(p.name, p.kind, p.default) for p in function.parameters.values()]
+
+        for name in ("lock", "lock_async", "verify", "election", "connect", "close"):
+            ours, theirs = getattr(cachalot.Client, name), getattr(cachalot.Member, name)
+            self.assertEqual(*(parameters(inspect.signature(each)) for each in (ours, theirs)))
+
+    def test_a_block_holds_the_lock(self):
+        self.cluster.connect(PATIENCE_S)
+        with self.cluster.lock(self.key, 20, owner="python") as held:
+            self.assertIsInstance(held, cachalot.Lock)
+            self.assertTrue(0 < held.remaining <= 20)
+            self.cluster.verify(self.key, held.token)
+            with self.assertRaisesRegex(cachalot.AlreadyHeld, r"hub \(owner python\)"):
+                self.cluster.lock(self.key, wait=0)
+            with self.assertRaises(cachalot.NotGrantedInTime):
+                self.cluster.lock(self.key, wait=0.02)
+        self.assertEqual((held.remaining, self.last_event()), (0, "released"))
+        for call in (held.renew, held.release, lambda: self.cluster.verify(self.key, held.token)):
+            self.assertRaises(cachalot.LockLost, call)
+
+    def test_waiters_are_served_in_order_unless_the_lock_is_handed_over(self):
+        held = self.cluster.lock(self.key)
+        waiters = []
+        for owner in "abc":
+            waiters.append(in_background(self.cluster.lock, self.key, owner=owner))
+            await_waiters(self.cluster, self.key, len(waiters))
+        self.assertRaisesRegex(cachalot.Error, "1 to 64 bytes", held.hand_over, "")
+        self.assertTrue(held.hand_over("c"))
+        self.assertFalse(waiters[2].result(PATIENCE_S).hand_over("nobody"))
+        waiters[0].result(PATIENCE_S).release()
+        waiters[1].result(PATIENCE_S).release()
+
+    def test_modes_permits_and_holding(self):
+        lock = self.cluster.lock
+        with lock("page", mode="SHARED") as reads:
+            lock("page", mode="shared", wait=0).release()
+            self.assertRaises(cachalot.AlreadyHeld, lock, "page", wait=0)
+            lock("page", holding=reads, wait=0).release()
+        with lock("pool", permits=3, takes=2), lock("pool", permits=3, wait=0):
+            self.assertRaises(cachalot.AlreadyHeld, lock, "pool", permits=3, wait=0)
+            self.assertEqual([each.takes for each in self.cluster.get("pool").holders], [2, 1])
+
+    def test_a_deadlock_is_raised(self):
+        with self.cluster.lock("left") as left, self.cluster.lock("right") as right:
+            waiter = in_background(self.cluster.lock, "right", holding=left)
+            await_waiters(self.cluster, "right", 1)
+            self.assertRaises(cachalot.Deadlock, self.cluster.lock, "left", holding=right)
+            right.release()
+            waiter.result(PATIENCE_S).release()
+
+    def test_keys_and_values_may_be_any_bytes(self):
+        key = b"\xff &+=%\n"
+        with self.cluster.lock("é", also=[key], owner=b"\xfe") as held:
+            held.set_value("ü", stays=True)
+            held.set_value(b"\0\xff", key=key, stays=True)
+            with self.assertRaisesRegex(cachalot.Error, "4096"):
+                held.set_value(b"x" * 4097)
+            [holder] = self.cluster.locks(key[:1])
+            self.assertEqual((os.fsencode(holder.key), os.fsencode(holder.owner)), (key, b"\xfe"))
+        self.assertEqual(self.cluster.get(holder.key).value, b"\0\xff")
+        with self.cluster.lock("é", also={key: "shared"}) as held:
+            self.assertEqual((held.value(), held.value(key)), ("ü".encode(), b"\0\xff"))
+
+    def test_a_list_has_all_its_pages(self):
+        keys = [f"many/{number:04}" for number in range(1024)]
+        held = [self.cluster.lock(keys[i], also=keys[i + 1:i + 16]) for i in range(0, 1024, 16)]
+        self.assertEqual([each.key for each in self.cluster.locks("many/")], keys)
+        self.assertEqual([member.name for member in self.cluster.members()], ["hub"])
+        self.cluster.close()
+        self.assertEqual({each.remaining for each in held}, {0})
+
+    def test_only_a_lock_that_asks_for_it_is_renewed(self):
+        ttl = 1
+        renewed = self.cluster.lock("renewed", ttl)
+        working = self.cluster.lock("working", ttl, must_progress=True)
+        by_hand = self.cluster.lock("by-hand", ttl, renew=False)
+        by_hand.renew(HOUR)
+        stuck = self.cluster.lock("stuck", ttl, must_progress=True)
+        fixed = self.cluster.lock("fixed", 1.5 * ttl, renew=False)
+        await_true("the expiry", lambda: working.made_progress() or fixed.remaining == 0)
+        self.assertEqual(stuck.remaining, 0)
+        self.assertRaisesRegex(cachalot.LockLost, "expired", fixed.renew)
+        for held in (renewed, working, by_hand):
+            held.release()
+
+    def test_a_wait_longer_than_the_ttl_ends_with_a_valid_lock(self):
+        for renew in (True, False):
+            first = self.cluster.lock(self.key, 0.5, renew=False)
+            with self.cluster.lock(self.key, 0.4, renew=renew) as second:
+                self.assertEqual(first.remaining, 0)
+                self.assertGreater(second.remaining, 0)
+
+    def test_a_revoked_lock_passes_on_when_its_block_has_ended(self):
+        with self.assertRaisesRegex(cachalot.LockLost, "revoked.*wanted"):
+            with self.cluster.lock(self.key, HOUR, raise_on_loss=True) as held:
+                try:
+                    self.cluster.revoke(self.key, "wanted", token=held.token)
+                    await_true("the interruption", lambda: False)
+                finally:
+                    self.assertEqual(held.remaining, 0)
+                    self.assertEqual(self.cluster.get(self.key).holders[0].revoked, "wanted")
+        self.cluster.lock(self.key, wait=5).release()
+        self.assertRaises(cachalot.LockLost, self.cluster.revoke, self.key, "again")
+
+    def test_a_watch_has_the_events_since_its_start(self):
+        cursor = self.cluster.get("w/a").cursor
+        watch = self.cluster.watch("w/", prefix=True)
+        with self.cluster.lock("w/a", owner="me") as held:
+            held.set_value("v", stays=True)
+        events = list(itertools.islice(watch, 3))
+        self.assertEqual(events[1], ("value-set", "w/a", held.token, "hub", "me", b"v", ""))
+        self.assertEqual(list(self.cluster.watch("w/a", cursor=cursor, wait=0.02)), events)
+
+    def test_an_election_is_shared_with_the_command(self):
+        election = self.cluster.election("boss", label="python")
+        leaders = election.observe()
+        self.assertIsNone(next(leaders))
+        with election.campaign() as held:
+            election.proclaim(held, "here")
+            self.assertEqual(next(leaders), (held.token, "python", b"here"))
+            words = self.agent.command("elect", "boss")
+            with subprocess.Popen(words, stdout=subprocess.PIPE) as observer:
+                line = observer.stdout.readline()
+                observer.kill()
+            self.assertEqual(json.loads(line)["value"], "here")
+        with self.cluster.election("boss").campaign() as held:
+            self.assertEqual(next(leaders), (held.token, "hub", b""))
+        self.assertIsNone(election.leader())
+
+    def test_threads_exclude_each_other(self):
+        tokens = []
+
+        def work(_):
+            with self.cluster.lock(self.key) as held:
+                tokens.append(held.token)
+                time.sleep(0)
+                self.assertEqual(tokens[-1], held.token)
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            list(pool.map(work, range(200)))
+        self.assertEqual(tokens, sorted(set(tokens)))
+
+    def test_a_wait_ends_by_cancel_interrupt_or_close(self):
+        def when_waiting(action):
+            await_waiters(self.cluster, self.key, 0)
+            in_background(lambda: (await_waiters(self.cluster, self.key, 1), action()))
+
+        other = cachalot.connect(self.agent.socket)
+        with self.cluster.lock(self.key):
+            cancel = threading.Event()
+            when_waiting(cancel.set)
+            self.assertRaises(cachalot.Cancelled, other.lock, self.key, cancel=cancel)
+            with self.assertRaises(cachalot.Cancelled):
+                next(other.watch("quiet", cancel=cancel))
+            when_waiting(lambda: os.kill(os.getpid(), signal.SIGINT))
+            self.assertRaises(KeyboardInterrupt, other.lock, self.key)
+            when_waiting(other.close)
+            self.assertRaisesRegex(cachalot.Error, "closed", other.lock, self.key)
+            await_waiters(self.cluster, self.key, 0)
+        self.assertRaisesRegex(cachalot.Error, "closed", other.get, self.key)
+
+    def test_an_interrupt_at_any_moment_leaves_nothing_locked(self):
+        def interrupt(number, frame):
+            raise InterruptedError
+
+        self.addCleanup(signal.signal, signal.SIGALRM, signal.signal(signal.SIGALRM, interrupt))
+        self.enterContext(unittest.mock.patch("sys.unraisablehook"))
+        self.enterContext(unittest.mock.patch("cachalot._library.logger"))
+        for step in range(400):
+            try:
+                signal.setitimer(signal.ITIMER_REAL, 3e-6 * (1 + step))
+                self.cluster.lock(self.key, HOUR).release()
+                signal.setitimer(signal.ITIMER_REAL, 0)
+            except InterruptedError:
+                pass
+        self.assert_becomes_free()
+
+    def test_a_dropped_lock_is_released_with_a_warning(self):
+        with self.assertLogs("cachalot", "WARNING"):
+            self.cluster.lock(self.key, HOUR)
+        self.assert_becomes_free()
+
+    def test_errors_say_what_is_wrong(self):
+        for text, options in [
+            ("key", {"key": ""}),
+            ("mode", {"key": "k", "mode": "mine"}),
+            ("permits", {"key": "k", "takes": 2}),
+            ("delay", {"key": "k", "delay": 61}),
+            ("Member", {"key": "k", "cache": True}),
+        ]:
+            self.assertRaisesRegex(cachalot.Error, text, self.cluster.lock, **options)
+        self.assertRaises(TypeError, self.cluster.lock, 7)
+        self.assertRaises(ValueError, self.cluster.lock, "k", wait=-1)
+
+
+class Connecting(ClientTest):
+    def test_the_first_agent_that_answers_is_used(self):
+        missing = self.folder / "missing.sock"
+        for agents in (f"{missing}, {self.agent.socket}", [missing, self.agent.socket]):
+            with cachalot.connect(agents) as cluster:
+                cluster.lock(self.key, wait=0).release()
+
+    def test_a_wait_does_not_hide_that_there_is_no_agent(self):
+        with cachalot.connect(self.folder / "missing.sock", timeout=0.05) as cluster:
+            for call in (cluster.lock, cluster.get, cluster.watch):
+                self.assertRaisesRegex(cachalot.Unavailable, "missing.sock: No such", call, "k")
+            self.assertRaises(cachalot.NotGrantedInTime, cluster.connect, 0.01)
+
+    def test_the_default_sockets_are_those_of_the_command(self):
+        with unittest.mock.patch("pwd.getpwuid") as entry:
+            entry.return_value.pw_dir = "/h"
+            self.assertEqual(
+                cachalot._transport.default_sockets(7, 9),
+                ["/run/user/7/cachalot/9.sock", "/h/.cachalot/9.sock", "/run/cachalot/9.sock"],
+            )
+        self.assertEqual(cachalot._transport.default_sockets(0, 9), ["/run/cachalot/9.sock"])
+
+    def test_a_client_stays_with_the_default_socket_that_it_has_found(self):
+        paths = [str(self.folder / "first.sock"), self.agent.socket]
+        with unittest.mock.patch("cachalot._transport.default_sockets", return_value=paths):
+            cluster = self.enterContext(cachalot.connect(port=1))
+        with cluster.lock("a"), socket.create_server(paths[0], family=socket.AF_UNIX):
+            cluster.lock("b", wait=0).release()
+
+    def test_a_socket_that_others_could_replace_is_refused(self):
+        self.folder.chmod(0o777)
+        self.addCleanup(self.folder.chmod, 0o700)
+        self.assertRaisesRegex(cachalot.Error, "others may write", self.cluster.lock, "k")
+
+    def test_an_agent_of_another_user_must_be_named(self):
+        def getsockopt(*_):
+            return b"".join(number.to_bytes(4, "little") for number in (1, 4321, 4321))
+
+        with unittest.mock.patch("socket.socket.getsockopt", getsockopt):
+            self.assertRaisesRegex(cachalot.Error, "agent_user=4321", self.cluster.lock, "k")
+            with cachalot.connect(self.agent.socket, agent_user="4321") as cluster:
+                cluster.lock(self.key).release()
+
+    def test_another_kind_of_server_is_reported(self):
+        path = str(self.folder / "other.sock")
+        server = self.enterContext(socket.create_server(path, family=socket.AF_UNIX))
+        with cachalot.connect(path, timeout=0.3) as cluster:
+            answer = in_background(cluster.members)
+            with server.accept()[0] as connection:
+                connection.sendall(b"hello\r\n\r\n")
+                self.assertRaisesRegex(cachalot.Unavailable, "hello", answer.result, PATIENCE_S)
+
+
+class Asyncio(ClientTest):
+    def run_async(self, body):
+        async def main():
+            async with cachalot.connect(self.agent.socket) as cluster:
+                await asyncio.wait_for(body(cluster), PATIENCE_S)
+
+        asyncio.run(main())
+
+    def test_tasks_exclude_each_other(self):
+        async def work(cluster, steps):
+            async with cluster.lock(self.key) as held:
+                steps.append(held.token)
+                await held.set_value_async("v")
+                await held.renew_async()
+                await cluster.verify(self.key, held.token)
+                steps.append(held.token)
+
+        async def body(cluster):
+            steps = []
+            await asyncio.gather(*(work(cluster, steps) for _ in range(50)))
+            self.assertEqual((len(steps), steps), (100, sorted(steps)))
+            self.assertEqual(await cluster.locks(self.key), [])
+
+        self.run_async(body)
+
+    def test_cancellation_at_any_moment_leaves_nothing_locked(self):
+        async def work(cluster):
+            async with cluster.lock(self.key, HOUR):
+                await asyncio.sleep(0)
+
+        async def body(cluster):
+            tasks = []  # Their tracebacks stay alive.
+            for step in range(200):
+                tasks.append(asyncio.create_task(work(cluster)))
+                end = time.monotonic() + step * 5e-6
+                while time.monotonic() < end:
+                    await asyncio.sleep(0)
+                tasks[-1].cancel()
+            await asyncio.wait(tasks)
+            await work(cluster)
+
+        self.run_async(body)
+
+    def test_a_loss_interrupts_the_holder(self):
+        async def body(cluster):
+            with self.assertRaisesRegex(cachalot.LockLost, "revoked"):
+                async with cluster.lock(self.key, 1, raise_on_loss=True):
+                    await cluster.revoke(self.key, "wanted")
+                    await asyncio.sleep(HOUR)
+            self.assertFalse(await (await cluster.lock(self.key)).hand_over_async("nobody"))
+
+        self.run_async(body)
+
+    def test_watches_and_elections(self):
+        async def body(cluster):
+            election = cluster.election("async", label="task")
+            events = cluster.watch(election.key, cursor=(await cluster.get(election.key)).cursor)
+            leaders = election.observe()
+            self.assertIsNone(await anext(leaders))
+            async with election.campaign() as held:
+                await election.proclaim(held, "here")
+                self.assertEqual(await anext(leaders), (held.token, "task", b"here"))
+                self.assertEqual((await anext(events)).token, held.token)
+            self.assertIsNone(await election.leader())
+
+        self.run_async(body)
+
+    def test_the_loop_runs_while_the_agent_hangs(self):
+        async def body(cluster):
+            held = await cluster.lock(self.key)
+            self.agent.freeze()
+            asyncio.get_running_loop().call_later(0.05, self.agent.thaw)
+            other, _, _ = await asyncio.gather(
+                cluster.lock("other"), held.release_async(), cluster.members()
+            )
+            await other.release_async()
+
+        self.run_async(body)
+
+
+class Processes(ClientTest):
+    def test_a_script_needs_neither_the_library_nor_slow_modules(self):
+        self.run_program(
+            """
+            cluster.lock(key).release()
+            print({"asyncio", "ssl", "inspect"} & set(sys.modules))
+            for make in ("cachalot.Member(':0')", "cachalot.testing.Cluster()"):
+                import cachalot.testing
+                try:
+                    eval(make)
+                except ImportError as error:
+                    print("CACHALOT_LIBRARY" in str(error))
+            """,
+            "set()\nTrue\nTrue\n",
+        )
+
+    def test_a_killed_process_frees_its_lock_although_its_children_live(self):
+        process = self.start_program(
+            """
+            import subprocess
+            held = cluster.lock(key, 3600)
+            subprocess.Popen(["cat"], close_fds=False)
+            if os.fork() == 0:
+                print(held.remaining, flush=True)
+            sys.stdin.read()
+            """
+        )
+        self.assertEqual(process.stdout.readline(), "0\n")
+        self.assertRaises(cachalot.AlreadyHeld, self.cluster.lock, self.key, wait=0)
+        process.kill()
+        process.wait(PATIENCE_S)
+        self.cluster.lock(self.key, wait=1).release()
+
+    def test_a_child_uses_the_client_and_leaves_the_parents_lock_alone(self):
+        errors = self.run_program(
+            """
+            with cluster.lock(key) as held:
+                cluster.members()
+                if os.fork() == 0:
+                    cluster.lock("child").release()
+                    sys.exit(0)
+                print(os.wait()[1], cluster.verify(key, held.token), held.remaining > 0)
+            """,
+            "0 None True\n",
+        )
+        self.assertIn("lost before its block ended (closed)", errors)
+
+    def test_locks_are_released_after_the_exit_handlers(self):
+        errors = self.run_program(
+            """
+            import atexit
+            held = cluster.lock(key, 3600)
+            atexit.register(lambda: print(cluster.verify(key, held.token)))
+            """,
+            "None\n",
+        )
+        self.assertEqual((errors, self.last_event()), ("", "released"))
+
+    def test_locks_are_released_at_the_end_of_a_worker_process(self):
+        self.run_program(
+            """
+            import multiprocessing
+            def work():
+                global held
+                held = cluster.lock(key, 3600)
+            cluster.members()
+            worker = multiprocessing.Process(target=work)
+            worker.start()
+            worker.join()
+            """
+        )
+        self.assertEqual(self.last_event(), "released")
+
+    def test_the_lock_of_a_daemon_thread_ends_only_with_the_process(self):
+        self.run_program(
+            """
+            import threading
+            is_held = threading.Event()
+            def work():
+                with cluster.lock(key, 3600):
+                    is_held.set()
+                    time.sleep(3600)
+            threading.Thread(target=work, daemon=True).start()
+            is_held.wait()
+            """
+        )
+        await_true("its end", lambda: self.last_event() != "granted")
+        self.assertEqual(self.last_event(), "lost")
+
+    def test_a_paused_process_knows_of_its_loss(self):
+        process = self.start_program(
+            """
+            held = cluster.lock(key, 0.3)
+            print(flush=True)
+            sys.stdin.readline()
+            print(held.remaining)
+            """
+        )
+        process.stdout.readline()
+        process.send_signal(signal.SIGSTOP)
+        with self.cluster.lock(self.key, wait=PATIENCE_S):
+            print(file=process.stdin, flush=True)
+            process.send_signal(signal.SIGCONT)
+            self.assertEqual(process.stdout.readline(), "0\n")
+
+    def test_greenlets_wait_for_each_other(self):
+        for patch in ("pass", "monkey.patch_all()"):
+            self.run_program(
+                f"""
+                from gevent import monkey
+                {patch}
+                import gevent
+                def work():
+                    with cluster.lock(key) as held:
+                        print("in")
+                        held.set_value("v")
+                        gevent.sleep(0.01)
+                        print("out")
+                gevent.joinall([gevent.spawn(work), gevent.spawn(work)], raise_error=True)
+                """,
+                "in\nout\nin\nout\n",
+            )
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
