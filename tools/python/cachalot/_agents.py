@@ -148,22 +148,21 @@ class Lines:
     def has_pending(self) -> bool:
         return any(each.pending is not None for each in self._connections.values())
 
-    async def send(self, message: Message, until: float) -> bool:
+    async def send(self, message: Message, until: float) -> None:
         """Sends to the present agent unless it is busy. A failure arrives as a reply."""
         agent = self.agent
         if self.is_busy:
-            return False
+            return
         connection = self._connections.get(agent) or self._agents.take_idle(agent)
         try:
             connection = connection or Connection(agent, await agent.open(until))
         except OSError as error:
             self._replies.append(agent.explain(error, was_sent=False))
             self._replies[-1].message = message
-            return True
+            return
         self._agents.was_reached = True
         self._connections[agent] = connection
         connection.send(message)
-        return True
 
     def poll(self) -> Optional[Reply]:
         if self._replies:
