@@ -1,0 +1,6 @@
+# The Go module. Bazel only hands its files to Debian's `go`.
+filegroup(
+    name = "go",
+    srcs = glob(["**/*.go"]) + ["go.mod"],
+    visibility = ["//tests/tools/go:__pkg__"],
+)

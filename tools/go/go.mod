@@ -1,0 +1,3 @@
+module example.com/cachalot
+
+go 1.19
