@@ -191,6 +191,14 @@ sh_binary(
 )
 
 exports_files(
+    [
+        "Containerfile",
+        "compose.yaml",
+    ],
+    visibility = ["//tests/tools/install:__pkg__"],
+)
+
+exports_files(
     ["kubernetes.yaml"],
     visibility = ["//tests/e2e:__pkg__"],
 )

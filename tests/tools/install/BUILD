@@ -58,6 +58,18 @@ sh_test(
     ],
 )
 
+# The services of compose.yaml, without a container engine.
+sh_test(
+    name = "compose_test",
+    srcs = ["compose_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+        "//tools/install:Containerfile",
+        "//tools/install:compose.yaml",
+    ],
+)
+
 room_tests(
     name = "tests",
     deps = [
