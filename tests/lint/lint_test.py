@@ -20,6 +20,7 @@ FLAKE8 = ["/usr/bin/python3", "-m", "flake8", f"--config={TREE}/.flake8"]
 MYPY = ["env", "MYPYPATH=tools/python", "/usr/bin/python3", "-m", "mypy", "--strict"]
 MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/dev/null"]
 SHELLCHECK = ["shellcheck"]
+GO_MODULES = ("tools/go/", "tests/tools/go/")
 
 
 def language_of(path):
@@ -82,8 +83,12 @@ class NewFiles(unittest.TestCase):
         outside = [file for file in new_files("c++") if not is_in_a_room(TREE / file)]
         self.assertEqual(outside, [], "build these with room(), so that clang-tidy checks them")
 
+    def test_go_is_in_a_vetted_module(self):
+        self.assertIn("tools/go/coordinator.go", new_files("go"))
+        outside = [file for file in new_files("go") if not file.startswith(GO_MODULES)]
+        self.assertEqual(outside, [], "move these to where //tests/tools/go:go_test checks them")
+
     def test_every_language_has_a_linter(self):
-        self.assertEqual(new_files("go"), [], "add go vet to this test")
         self.assertEqual(new_files("c"), [], "add clang-tidy for C to this test")
 
 
