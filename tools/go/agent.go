@@ -125,7 +125,7 @@ func (a *agent) seemsDown(ctx context.Context, c *Coordinator) bool {
 		}
 		a.probedAt = boottime.Now()
 		a.silent = err != nil && err.Reason == ErrUnavailable
-		if a.unready++; err != nil || status.isReady() {
+		if a.unready++; err != nil || status.isReady {
 			a.unready = 0
 		}
 	}

@@ -126,9 +126,9 @@ func (c *connection) receive(ctx context.Context) (*reply, *Error) {
 }
 
 func (c *connection) accept(a answer) (*reply, *Error) {
-	r, err := decode(a.status, a.body)
+	r, err := decode(c.pending, a.status, a.body)
 	if r != nil {
-		r.path, r.sent = c.pending, c.sent
+		r.sent = c.sent
 	}
 	c.pending, c.answered, c.closing = "", true, a.isLast
 	return r, err

@@ -120,7 +120,7 @@ func (c *Config) fillDefaults() {
 // call connects when it needs to.
 func (c *Coordinator) Connect() error {
 	return c.read(context.Background(), pathStatus, func(status *reply) *Error {
-		if !status.isReady() {
+		if !status.isReady {
 			return failure(ErrUnavailable, "the agent is not ready; see `cachalot status`")
 		}
 		return nil

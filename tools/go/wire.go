@@ -69,6 +69,8 @@ type reply struct {
 	path string        // of the request
 	sent time.Duration // the boot time before the request was written
 
+	isReady bool // of a status: the agent can grant locks
+
 	Outcome      string     `json:"outcome"`
 	Effect       string     `json:"effect"`
 	Text         string     `json:"text"`
@@ -80,9 +82,6 @@ type reply struct {
 	Holder       *wireLock  `json:"holder"`
 	Locks        []wireLock `json:"locks"`
 	More         bool       `json:"more"`
-	Joined       bool       `json:"joined"`
-	HasLeader    bool       `json:"has_leader"`
-	HasSession   bool       `json:"has_session"`
 	MustRelease  *struct {
 		Text string `json:"text"`
 	} `json:"must_release"`
@@ -109,8 +108,16 @@ func (w *wireLock) info() LockInfo {
 	}
 }
 
-// isReady reports whether the agent of a status can grant locks.
-func (r *reply) isReady() bool { return r.Joined && r.HasLeader && r.HasSession }
+func decodeStatus(body []byte, r *reply) error {
+	var status struct {
+		Joined     bool `json:"joined"`
+		HasLeader  bool `json:"has_leader"`
+		HasSession bool `json:"has_session"`
+	}
+	err := json.Unmarshal(body, &status)
+	r.isReady = status.Joined && status.HasLeader && status.HasSession
+	return err
+}
 
 func (r *reply) values() []string {
 	values := append([]string(nil), r.Values...)
@@ -130,10 +137,16 @@ var reasonOfOutcome = map[string]error{
 }
 
 // decode returns either the reply or the error that a response stands for.
-func decode(status int, body []byte) (*reply, *Error) {
-	r := &reply{}
-	if err := json.Unmarshal(body, r); err != nil {
-		detail := fmt.Sprintf("malformed response with status %d: %v", status, err)
+func decode(path string, status int, body []byte) (*reply, *Error) {
+	r := &reply{path: path}
+	var malformed error
+	if path == pathStatus && status == http.StatusOK {
+		malformed = decodeStatus(body, r)
+	} else {
+		malformed = json.Unmarshal(body, r)
+	}
+	if malformed != nil {
+		detail := fmt.Sprintf("malformed response with status %d: %v", status, malformed)
 		return nil, &Error{Reason: ErrUnavailable, Detail: detail, Unknown: true}
 	}
 	if status == http.StatusOK {
