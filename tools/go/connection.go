@@ -49,8 +49,10 @@ func (c *connection) read() {
 	for c.why == nil {
 		c.why = c.readAnswer(reader)
 	}
-	// After malformed input the agent may still have the connection open.
-	_, _ = io.Copy(io.Discard, reader)
+	if _, isLocal := c.socket.(*net.UnixConn); isLocal {
+		// After malformed input a lock may still depend on the connection.
+		_, _ = io.Copy(io.Discard, reader)
+	}
 }
 
 func (c *connection) readAnswer(reader *bufio.Reader) error {

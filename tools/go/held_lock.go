@@ -52,6 +52,7 @@ type HeldLock struct {
 	margin     time.Duration
 	timer      *time.Timer // nil until the lock is handed to the caller
 	reason     error
+	disowned   bool // an agent has answered that the lock is not held
 	released   bool // by the caller, while it was valid
 }
 
@@ -126,7 +127,10 @@ func (l *HeldLock) Err() error {
 func (l *HeldLock) Remaining() time.Duration {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	return l.observe()
+	if left := l.observe(); !l.disowned {
+		return left
+	}
+	return 0
 }
 
 // Renew extends the lease to ttl from now, and never shortens it. Automatic
@@ -178,7 +182,7 @@ func (l *HeldLock) beginRelease() bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if l.observe() > 0 {
-		l.released = true
+		l.released = !l.disowned
 		l.invalidate(ErrReleased)
 	}
 	return l.released
@@ -290,8 +294,11 @@ func (l *HeldLock) ask(ctx context.Context, path string, body object) (*reply, *
 	if err != nil && err.Reason == ErrNotHeld {
 		l.mutex.Lock()
 		defer l.mutex.Unlock()
+		// A revoked lock gets this answer while it still excludes others. So it
+		// is not released before its holder is done or earlier promises end.
 		l.observe()
-		l.invalidate(ErrNotHeld)
+		l.disowned = true
+		l.end(fmt.Errorf("%w: %s", ErrNotHeld, err.Detail))
 		l.setTimer()
 	}
 	return r, err
@@ -373,7 +380,7 @@ func (l *HeldLock) use(ctx context.Context, attempt func(context.Context) *Error
 		return l.link.retry(ctx, func() *Error { return attempt(ctx) })
 	})
 	if reason := l.Err(); err != nil && reason != nil {
-		err.Reason = reason
+		err.Reason, err.Detail = reason, ""
 	}
 	return err
 }

@@ -124,3 +124,18 @@ func TestLeaveEndsTheLocksOfAnAgent(t *testing.T) {
 		acquire(t, client, "other", time.Minute, nil)
 	})
 }
+
+func TestARevocationReachesALockThatMoves(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 3)
+	client, observer := c.local(t, 0, 1), c.local(t, 2)
+	lock := acquire(t, client, "job", time.Hour, nil)
+	must(t, c.agents[0].Process.Signal(syscall.SIGSTOP))
+	cli(t, "release", "job", "--force", "--reason", "maintenance", "--agent", c.agents[2].socket)
+	receive(t, lock.Context().Done())
+	expectError(t, lock.Err(), cachalot.ErrNotHeld)
+	_, err := observer.Acquire(bounded(t), "job", time.Minute, &cachalot.Options{Wait: time.Second})
+	expectError(t, err, cachalot.ErrTimedOut) // the holder is not done yet
+	_ = lock.Release() // it reports the loss
+	acquire(t, observer, "job", time.Minute, &cachalot.Options{Wait: 10 * time.Second})
+}

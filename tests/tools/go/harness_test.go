@@ -260,9 +260,9 @@ func (c *cluster) local(t *testing.T, numbers ...int) *cachalot.Coordinator {
 func (a *agent) awaitWaiters(t *testing.T, key string, count int) {
 	t.Helper()
 	await(t, fmt.Sprint(count, " waiters"), func() bool {
-		var state struct{ Waiters []any }
+		var state struct{ Locks []struct{ Waiters []any } }
 		must(t, json.Unmarshal([]byte(cli(t, "why", key, "--json", "--agent", a.socket)), &state))
-		return len(state.Waiters) == count
+		return len(state.Locks[0].Waiters) == count
 	})
 }
 

@@ -49,14 +49,22 @@ func TestTheTimeExampleHasOneWinnerWhoseDeathFreesTheLock(t *testing.T) {
 	expect(t, winner.end(t, syscall.SIGINT), 0)
 	expect(t, strings.Contains(winner.said(), "released example-key"), true)
 
-	winner = contest()
-	waiter := acquireLater(bounded(t), c.local(t, 0), "example-key", time.Minute)
-	a.awaitWaiters(t, "example-key", 1)
-	killed := time.Now()
-	winner.end(t, syscall.SIGKILL)
-	granted(t, waiter)
-	t.Log("the next grant took", time.Since(killed))
-	expect(t, time.Since(killed) < 2*time.Second, true) // of a lease of two minutes
+	for _, isRestarted := range []bool{false, true} {
+		winner = contest()
+		if isRestarted {
+			a.restart(t, syscall.SIGKILL)
+			c.local(t, 0)
+			time.Sleep(3 * time.Second) // for the winner to reconnect
+		}
+		waiter := acquireLater(bounded(t), c.local(t, 0), "example-key", time.Minute)
+		a.awaitWaiters(t, "example-key", 1)
+		killed := time.Now()
+		winner.end(t, syscall.SIGKILL)
+		next := granted(t, waiter)
+		t.Log("the next grant took", time.Since(killed))
+		expect(t, time.Since(killed) < 2*time.Second, true) // of a lease of two minutes
+		must(t, next.Release())
+	}
 }
 
 func TestCountersDoNotOverlapWhileAgentsFail(t *testing.T) {

@@ -80,9 +80,10 @@ func TestValidityCountsFromBeforeTheRequest(t *testing.T) {
 	expect(t, lock.Remaining() <= time.Minute-560*time.Millisecond, true)
 
 	a.next(t, "check").refuse(409, "not-held", "refused")
-	expect(t, a.next(t, "release").body["lost"] == true, true)
-	expectError(t, lock.Err(), cachalot.ErrNotHeld)
+	receive(t, lock.Context().Done())
 	expect(t, lock.Remaining(), 0)
+	expectError(t, lock.Release(), cachalot.ErrNotHeld, cachalot.ErrRefused)
+	expect(t, a.next(t, "release").body["lost"] == true, true)
 }
 
 func TestAStaleGrantIsConfirmedBeforeItIsReturned(t *testing.T) {
