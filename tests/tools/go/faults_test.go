@@ -136,6 +136,6 @@ func TestARevocationReachesALockThatMoves(t *testing.T) {
 	expectError(t, lock.Err(), cachalot.ErrNotHeld)
 	_, err := observer.Acquire(bounded(t), "job", time.Minute, &cachalot.Options{Wait: time.Second})
 	expectError(t, err, cachalot.ErrTimedOut) // the holder is not done yet
-	_ = lock.Release() // it reports the loss
+	_ = lock.Release()                        // it reports the loss
 	acquire(t, observer, "job", time.Minute, &cachalot.Options{Wait: 10 * time.Second})
 }
