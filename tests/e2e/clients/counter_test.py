@@ -24,7 +24,7 @@ PYTHON = ["/usr/bin/python3", "tests/tools/python/counter_client.py"]
 CLIENTS = {
     "c++": ["tests/e2e/clients/counter"],
     "curl": ["tests/e2e/clients/counter.sh"],
-    "go": ["tests/tools/go/counter_bin"],
+    "go": ["tests/tools/go/go_counter"],
     "threads": [*PYTHON, "threads"],
     "asyncio": [*PYTHON, "asyncio"],
 }
