@@ -1,14 +1,16 @@
+load("//tools/build:room.bzl", "room")
+
 # Real clients in several languages beside real agents.
+
+room(
+    name = "counter_main",
+    deps = ["//io/api"],
+)
 
 cc_binary(
     name = "counter",
     testonly = True,
-    srcs = ["counter.cc"],
-    deps = [
-        "//io/api",
-        "@com_google_absl//absl/strings",
-        "@com_google_absl//absl/time",
-    ],
+    deps = [":counter_main"],
 )
 
 COMMON = [

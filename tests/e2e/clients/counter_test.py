@@ -64,7 +64,7 @@ class CounterTest(ClusterTest):
         processes = []
         for i, (name, words) in enumerate(clients.items()):
             files[name].touch()
-            env = {**os.environ, "CACHALOT_AGENT": self.listing(i % 3), "PYTHONPATH": "tools/python"}
+            env = dict(os.environ, CACHALOT_AGENT=self.listing(i % 3), PYTHONPATH="tools/python")
             processes.append(self.start([*words, "counter", files[name], "86400"], env=env))
 
         def await_progress():

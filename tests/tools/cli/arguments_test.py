@@ -208,7 +208,8 @@ class AgentTest(CommandLineTest):
         for typed, seconds in [("1d", 86400), ("90 s", 90), ("90S", 90), ("5min", 300),
                                ("1.5 hours", 5400), ("1h 30m", 5400)]:
             token = self.output("try", "k", "--ttl", typed, "--print-token").strip()
-            left = json.loads(self.output("locks", "--json"))["locks"][0]["lease_remaining_ms"] / 1000
+            (lock,) = json.loads(self.output("locks", "--prefix", "k", "--json"))["locks"]
+            left = lock["lease_remaining_ms"] / 1000
             self.output("release", "k", "--token", token)
             self.assertTrue(seconds - PATIENCE_S <= left <= seconds * 1.01, (typed, left))
         for wrong in ["30", "", "-1s", "1x", "s", "inf", "1e9999s"]:
