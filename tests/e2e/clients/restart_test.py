@@ -1,8 +1,5 @@
 #!/usr/bin/python3
-"""Jobs, waiters and watches go on when their agents restart.
-
-ROUNDS=10 in the environment repeats the rolling restarts.
-"""
+"""Jobs, waiters and watches go on when their agents restart."""
 
 import os
 import signal
@@ -16,6 +13,7 @@ from tests.e2e.clients.durable_cluster import PROGRAM, ClusterTest  # noqa: E402
 from tests.released.survey import PATIENCE_S, await_true  # noqa: E402
 
 JOBS = 30
+ROUNDS = 10
 COMMANDS = [["run"], ["elect", "--value", "v"], ["cron"]]
 
 
@@ -48,7 +46,7 @@ class RestartTest(ClusterTest):
             return all(lock["waiters"] for lock in agents[0].ask("locks")["locks"])
 
         await_true("the waiters", all_wait)
-        for _ in range(int(os.environ.get("ROUNDS", "1"))):
+        for _ in range(ROUNDS):
             for how in (signal.SIGTERM, signal.SIGKILL):
                 for agent in agents:
                     agent.restart(how)

@@ -173,20 +173,22 @@ absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
       place == nullptr ? &first : place);
 }
 
-bool Reconnector::Reconnect(std::unique_ptr<LocalClient>& client, size_t& place,
-                            const WaitDeadline& deadline) {
-  // A connection that fails at once does not end the outage.
-  if (settled_.has_passed()) patience_ = WaitDeadline::After(options_.timeout);
-  while (!patience_.has_passed() && !deadline.has_passed()) {
+bool Reconnect(const ClientOptions& options,
+               std::unique_ptr<LocalClient>& client, size_t& place,
+               const WaitDeadline& deadline) {
+  const WaitDeadline patience = WaitDeadline::After(options.timeout);
+  while (!patience.has_passed() && !deadline.has_passed()) {
     if (!Pause(kReconnectPause)) return false;
     ++place;
-    auto again = ConnectToAgent(options_, patience_, &place);
-    if (again.ok()) {
-      client = *std::move(again);
-      settled_ = WaitDeadline::After(absl::Seconds(1));
-      return true;
-    }
-    if (!absl::IsUnavailable(again.status())) return false;
+    auto again = ConnectToAgent(options, patience, &place);
+    if (!again.ok() && !absl::IsUnavailable(again.status())) return false;
+    if (!again.ok()) continue;
+    const absl::StatusOr<LocalReply> reply =
+        (*again)->Call({.operation = LocalOperation::kStatus}, patience.left());
+    if (!reply.ok() || reply->status.value_or(AgentStatus()).is_leaving)
+      continue;
+    client = *std::move(again);
+    return true;
   }
   return false;
 }
@@ -255,9 +257,15 @@ Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
       request.token.ToString() == Environment("CACHALOT_TOKEN");
   absl::StatusOr<LocalReply> reply = Ask(options, **client, request, deadline);
   const Agents agents = AgentsOf(options);
-  for (size_t i = 1; i < agents.size() && reply.ok() &&
-                     MayBeElsewhere(request, reply->answer);
+  for (size_t i = 1; reply.ok() && MayBeElsewhere(request, reply->answer);
        ++i) {
+    // The watchdog of a job is about to move its lock to one of them.
+    const bool is_moving =
+        request.is_portable && reply->answer.outcome == Outcome::kUnavailable;
+    if (i >= agents.size() &&
+        (!is_moving || deadline.left() < options.timeout / 2 ||
+         !Pause(kReconnectPause)))
+      break;
     const auto other = agents.ConnectTo(
         (place + i) % agents.size(),
         {.timeout = deadline.left(), .is_interrupted = Interrupted});

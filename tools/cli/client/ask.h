@@ -65,23 +65,13 @@ absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
     const ClientOptions& options, const WaitDeadline& deadline,
     size_t* place = nullptr);
 
-// Lets a command that waits go on when its agent restarts. One outage may last
-// for ClientOptions::timeout.
-class Reconnector {
- public:
-  // `options` outlive this object.
-  explicit Reconnector(const ClientOptions& options) : options_(options) {}
-
-  // Replaces `client`, which is connected to the agent at `place`, and prefers
-  // the next agent. False if none was reached in time, or on an interrupt.
-  bool Reconnect(std::unique_ptr<LocalClient>& client, size_t& place,
-                 const WaitDeadline& deadline);
-
- private:
-  const ClientOptions& options_;
-  WaitDeadline patience_ = WaitDeadline::Never();
-  WaitDeadline settled_ = WaitDeadline::After(absl::ZeroDuration());
-};
+// Lets a command that waits go on when its agent restarts: replaces `client`,
+// which was connected to the agent at `place`, and prefers the next agent.
+// False if none answers within ClientOptions::timeout or by `deadline`, or on
+// an interrupt.
+bool Reconnect(const ClientOptions& options,
+               std::unique_ptr<LocalClient>& client, size_t& place,
+               const WaitDeadline& deadline);
 
 // The reply to `id`; nothing if it has not come by `deadline` or an interrupt
 // came first.

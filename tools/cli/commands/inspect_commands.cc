@@ -192,7 +192,6 @@ ExitCode Follow(
   const std::string doing =
       absl::StrCat("not watching ", Escape(arguments.key));
   size_t place = 0;
-  Reconnector reconnector(options);
   auto client =
       ConnectToAgent(options, WaitDeadline::After(options.timeout), &place);
   if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
@@ -205,7 +204,7 @@ ExitCode Follow(
         (*client)->Call(request, request.lock.wait + options.timeout);
     const bool is_gone =
         !reply.ok() || reply->answer.outcome == Outcome::kLeaving;
-    if (is_gone && reconnector.Reconnect(*client, place, WaitDeadline::Never()))
+    if (is_gone && Reconnect(options, *client, place, WaitDeadline::Never()))
       continue;
     if (!reply.ok()) {
       return Refuse(options, doing,
@@ -219,7 +218,7 @@ ExitCode Follow(
         Complain(absl::StrCat("waiting: ", Escape(answer.text)));
       }
       if (AgentsOf(options).size() > 1)
-        reconnector.Reconnect(*client, place, WaitDeadline::Never());
+        Reconnect(options, *client, place, WaitDeadline::Never());
       continue;
     }
     if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);

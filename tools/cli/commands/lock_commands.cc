@@ -288,7 +288,6 @@ TakenLock TakeLock(const ClientOptions& options, LocalRequest request) {
   if (!client.ok()) return {.answer = NoAnswer(client.status())};
   taken.client = *std::move(client);
   if (request.is_portable) request.idempotency_key = absl::StrCat(DrawNumber());
-  Reconnector reconnector(options);
   absl::StatusOr<LocalReply> reply;
   while (true) {
     reply = AskForLock(options, *taken.client, request, deadline);
@@ -298,8 +297,8 @@ TakenLock TakeLock(const ClientOptions& options, LocalRequest request) {
     if (absl::IsAborted(reply.status()) && request.is_portable) {
       request.idempotency_key = absl::StrCat(DrawNumber());
     }
-    if (!reconnector.Reconnect(taken.client, taken.place,
-                               has_others ? deadline : wait_end))
+    if (!Reconnect(options, taken.client, taken.place,
+                   has_others ? deadline : wait_end))
       break;
     request.lock.wait = std::max(wait_end.left(), absl::ZeroDuration());
   }
