@@ -31,6 +31,7 @@ type HeldLock struct {
 	token       Token
 	values      []string
 	autoRenew   bool
+	portable    bool
 
 	ctx    context.Context // ends when reason is set
 	cancel context.CancelFunc
@@ -63,6 +64,7 @@ func newHeldLock(a *acquisition, link *link, grant *reply, began time.Duration) 
 		token:       grant.Token,
 		values:      make([]string, 1+len(a.Also)),
 		autoRenew:   !a.NoRenew,
+		portable:    grant.Portable,
 		wake:        make(chan struct{}, 1),
 		done:        make(chan struct{}),
 		turn:        make(chan struct{}, 1),
@@ -75,7 +77,7 @@ func newHeldLock(a *acquisition, link *link, grant *reply, began time.Duration) 
 	copy(l.values, grant.values())
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.over, l.finish = context.WithCancel(context.Background())
-	link.onLate = l.absorb
+	link.onLate, link.pinned = l.absorb, !l.portable
 	l.absorb(grant)
 	return l
 }
@@ -85,6 +87,10 @@ func (l *HeldLock) Key() string { return l.key }
 
 // Token returns the fencing token.
 func (l *HeldLock) Token() Token { return l.token }
+
+// Portable reports whether the lock can outlive its agent. It cannot if it was
+// granted in a cluster with members of 0.9.0, or in a new one's first moments.
+func (l *HeldLock) Portable() bool { return l.portable }
 
 // Value returns the value that the first key had when it was granted.
 func (l *HeldLock) Value() string { return l.values[0] }
@@ -254,9 +260,6 @@ func (l *HeldLock) usable() time.Duration {
 func (l *HeldLock) absorb(r *reply) {
 	if r.path == pathAcquire && r.Token != l.token {
 		return // a parked attempt's own grant, which ends with its connection
-	}
-	if r.path == pathAcquire || r.path == pathRenew {
-		l.link.pinned = !r.Portable
 	}
 	l.mutex.Lock()
 	defer l.mutex.Unlock()

@@ -220,6 +220,12 @@ func startCluster(t *testing.T, size int, flags ...string) *cluster {
 			text, _ := exec.CommandContext(bounded(t), program, "status", "--json", "--agent", a.socket).Output()
 			return json.Unmarshal(text, &status) == nil && status.HasSession && status.Survival.Alive == size
 		})
+		client := coordinator(t, nil, a.socket)
+		await(t, "portable grants", func() bool {
+			lock := acquire(t, client, "probe", time.Minute, nil)
+			must(t, lock.Release())
+			return lock.Portable()
+		})
 	}
 	return c
 }
