@@ -105,7 +105,12 @@ absl::Duration LocalServer::Promise(Taken& taken) {
   // No agent can end a portable grant before its lease.
   if (taken.holder != 0) return taken.grant->PromiseRemaining(now.fast, lease);
   absl::Duration left = taken.grant->Remaining(now.fast);
-  if (!taken.taker->is_remote() && !taken.polls) return left;
+  // A program that is paused does not hear that this member leaves. With a
+  // shorter leave_timeout, no useful promise could be made to it.
+  const bool counts_on_promise =
+      taken.polls ||
+      (taken.releases_itself && lease.leave_timeout >= absl::Seconds(1));
+  if (!taken.taker->is_remote() && !counts_on_promise) return left;
   // A member that leaves waits for its holders for leave_timeout, on a clock
   // that may be slewed by a tenth.
   left = std::min(left, lease.leave_timeout * 4 / 5);

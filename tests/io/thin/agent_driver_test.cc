@@ -149,6 +149,20 @@ TEST_F(AgentDriverTest, AConnectionThatTheAgentClosesKeepsItsPortableLock) {
   EXPECT_TRUE(ann_->Verify("key", grant.answer.token).ok());
 }
 
+TEST_F(AgentDriverTest,
+       AnOrdinaryLockIsPromisedForLessThanItsAgentWaitsWhenItLeaves) {
+  const auto client = LocalClient::Connect(SocketOf("a")).value();
+  LocalRequest request = {
+      .operation = LocalOperation::kAcquire,
+      .lock = {.key = "key", .ttl = LongTtl(), .releases_itself = true}};
+  request.token = client->Call(request, LongWait()).value().answer.token;
+  request.operation = LocalOperation::kCheck;
+  const absl::Duration promise =
+      client->Call(request, LongWait()).value().belief;
+  EXPECT_GT(promise, absl::ZeroDuration());
+  EXPECT_LT(promise, LeaseOptions().leave_timeout);
+}
+
 TEST_F(AgentDriverTest, OnlyItsHolderMovesOrReleasesALockElsewhere) {
   const auto other = StartAgent("b");
   const auto here = LocalClient::Connect(SocketOf("a")).value();
