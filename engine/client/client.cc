@@ -403,15 +403,32 @@ bool Client::LacksFeatureFor(const LockCommand& command) const {
          (release != nullptr && release->holder != 0);
 }
 
-void Client::SendOperation(FastInstant now, Sequence sequence,
-                           Operation& operation) {
-  if (LacksFeatureFor(operation.command)) {
+bool Client::IsUnsupported(const Operation& operation) const {
+  return LacksFeatureFor(operation.command) && !kept_.empty() &&
+         kept_.back().second >= operation.held_back;
+}
+
+// Another member may have heard of the feature first and handed out the grant.
+// So the answer to a new keep-alive decides between sending and refusing.
+void Client::HoldBack(FastInstant now, Operation& operation) {
+  if (IsUnsupported(operation)) {
     // OnDeadline() refuses it.
     operation.next_send = FastInstant::Never();
     operation.answer_by = now + absl::Nanoseconds(1);
     next_answer_by_ = std::min(next_answer_by_, operation.answer_by);
     return;
   }
+  operation.next_send = now + options_.retry_min;
+  next_send_ = std::min(next_send_, operation.next_send);
+  if (operation.held_back != FastInstant::Never()) return;
+  // Later than every keep-alive so far, even if the clock has not advanced.
+  operation.held_back = now + absl::Nanoseconds(1);
+  session_next_send_ = std::min(session_next_send_, operation.held_back);
+}
+
+void Client::SendOperation(FastInstant now, Sequence sequence,
+                           Operation& operation) {
+  if (LacksFeatureFor(operation.command)) return HoldBack(now, operation);
   if (auto* const acquire = std::get_if<Acquire>(&operation.command);
       acquire != nullptr && !HasPortableGrants()) {
     acquire->portable = {};

@@ -189,6 +189,9 @@ class Client {
     // sent. Set once: belief counts from it (engine/client/README.md, lemma 3).
     FastInstant first_sent = FastInstant::Never();
     FastInstant last_sent;  // when it was sent last
+    // Since when it waits for a keep-alive to tell whether a feature is
+    // enabled.
+    FastInstant held_back = FastInstant::Never();
     // When it is sent again, and how long after that the next time. The pause
     // doubles from LeaseOptions::retry_min to retry_max.
     FastInstant next_send;
@@ -290,8 +293,11 @@ class Client {
   bool HasPortableGrants() const {
     return (features_ & kFeaturePortableGrants) != 0;
   }
-  // Whether it names a portable grant in a cluster that has none.
+  // Whether it names a portable grant, and the feature is not known to be on.
   bool LacksFeatureFor(const LockCommand& command) const;
+  // Whether the feature was still off after the operation had begun.
+  bool IsUnsupported(const Operation& operation) const;
+  void HoldBack(FastInstant now, Operation& operation);
   absl::Duration PromiseOf(absl::Duration ttl) const {
     return std::min(ttl, options_.promise_max);
   }

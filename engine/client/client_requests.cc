@@ -30,7 +30,11 @@ void Client::Submit(FastInstant now, RequestId request, const Request& body) {
     return;
   }
   // Nothing else would give the lock back before its lease ends.
-  const bool gives_back = std::holds_alternative<ReleaseRequest>(body);
+  // Releases of grants that are elsewhere have no natural bound.
+  const auto* const release = std::get_if<ReleaseRequest>(&body);
+  const bool gives_back = release != nullptr &&
+                          (release->holder == 0 ||
+                           FindGrant(release->key, release->token) != nullptr);
   // Watches have a limit of their own.
   if (!gives_back && !std::holds_alternative<WatchRequest>(body) &&
       operations_.size() + reads_.size() - watches_.size() >=
@@ -285,7 +289,7 @@ void Client::OnDeadline(FastInstant now, Sequence sequence) {
   Operation& operation = operations_.at(sequence);
   operation.answer_by = FastInstant::Never();
   const RequestId request = operation.request;
-  if (IsServed() && LacksFeatureFor(operation.command)) {
+  if (IsUnsupported(operation)) {
     Answer(request, Outcome::kNotHeld,
            "not held at this member; locks move between members only once all "
            "voters and learners are upgraded");

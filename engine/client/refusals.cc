@@ -213,6 +213,9 @@ std::string RefusalText(const Acquire& acquire, const Reply& reply) {
   const std::string lock = acquire.also.empty() ? "this lock" : key;
   const bool has_holder = !reply.holder.IsNone();
   if (reply.outcome == Outcome::kDeadlock) return reply.text;
+  if (reply.outcome == Outcome::kUnavailable && acquire.portable.is_set()) {
+    return "another request of its holder has moved the lock";
+  }
   if (reply.outcome == Outcome::kNotHeld) {
     if (!acquire.portable.resumes.IsNone()) {
       return "the lock has ended, was revoked, or belongs to another client";

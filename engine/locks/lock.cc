@@ -257,11 +257,12 @@ void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,
   Lock& lock = locks_[slot];
   Holder& holder = *lock.holders.Find(token);
   if (holder.claim.parts > 1) parts_.erase(KeyOf(holder.claim));
+  const bool stays = holder.claim.session == session;
   lock.holders.Move(token, session, acquire);
   if (holder.claim.parts > 1) parts_[KeyOf(holder.claim)] = {.lock = slot};
   holder.granted_at = index;
   // From here on the numbers of the new session order the writes.
-  if (lock.extras != nullptr && lock.extras->value.writer == token) {
+  if (!stays && lock.value().writer == token) {
     lock.extras->value.write = acquire;
   }
 }

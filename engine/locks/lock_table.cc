@@ -328,6 +328,10 @@ void LockTable::Do(const SetValue& command, Turn& turn) {
   if (holder == nullptr || holder->claim.session != *session) {
     return decide({.outcome = Outcome::kNotHeld});
   }
+  // It was sent before a move, so its place among the writes is unknown.
+  if (holder->claim.has_moved && command.sequence < holder->claim.acquire) {
+    return decide({.outcome = Outcome::kNotHeld});
+  }
   const SharedBytes& value = command.value;
   if (!MayWrite(holder->claim.demand) ||
       value.size() > limits::kValueBytesMax) {

@@ -157,7 +157,7 @@ class LockTable {
   // How many are open.
   size_t session_count() const { return sessions_.open_count(); }
   // When the last session of `node` may be expired, if none is renewed; nothing
-  // if it has none, and so neither locks nor places in queues.
+  // if it has none, and so no places in queues and only portable grants.
   std::optional<ClusterTime> SessionEndOf(NodeId node) const {
     return sessions_.LastDeadlineOf(node);
   }

@@ -90,6 +90,9 @@ void LockTable::MoveGrant(LockSlot lock, FencingToken token,
   const SessionSlot from = claim.session;
   Places places = locks_.PlacesOf(claim, {lock});
   turn.other_work += places.size() - 1;
+  // The former answer is not repeated, since it would lack the values.
+  sessions_.memos(from).Put(claim.acquire,
+                            Decided{.outcome = Outcome::kUnavailable});
   for (const Place& place : places) {
     locks_.Move(place.lock, token, session, command.sequence, turn.index);
     locks_.Extend(place.lock, token, turn.time + command.ttl);

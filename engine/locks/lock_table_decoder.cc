@@ -79,9 +79,9 @@ bool IsOutcomeOfTable(uint8_t outcome) {
     case Outcome::kInvalid:
     case Outcome::kBusy:
     case Outcome::kDeadlock:
+    case Outcome::kUnavailable:
       return true;
     case Outcome::kTimedOut:
-    case Outcome::kUnavailable:
     case Outcome::kLeaving:
     case Outcome::kUnknown:
     case Outcome::kRefused:

@@ -30,6 +30,7 @@ std::optional<ClusterTime> Sessions::LastDeadlineOf(NodeId node) const {
   std::optional<ClusterTime> last;
   for (auto it = by_id_.lower_bound(SessionId{node, 0});
        it != by_id_.end() && it->first.node == node; ++it) {
+    if (sessions_[it->second].is_parked) continue;
     last =
         std::max(last.value_or(ClusterTime()), sessions_[it->second].deadline);
   }

@@ -72,6 +72,7 @@ void Metadata::NoteMemory(NodeCore& core, uint64_t founders) {
     has_news = true;
   }
   if (NoteVotes(core, founders)) has_news = true;
+  if (NoteLongestBelief(core)) has_news = true;
   if (!core.options.memory.has_value()) return;
   if (core.client.has_session() &&
       memory_.tokens_told_to != core.identity.cluster) {
@@ -117,9 +118,6 @@ bool Metadata::NoteVotes(const NodeCore& core, uint64_t founders) {
   }
   const bool has_new_id = memory_.votes.AddId(core.id());
   const Configuration& configuration = core.consensus.configuration();
-  if (!configuration.voters.empty()) {
-    memory_.session_ttl_max = configuration.session_ttl_max;
-  }
   VotingRecord& votes = memory_.votes;
   const Log& log = core.consensus.log();
   const bool is_known =
@@ -133,6 +131,29 @@ bool Metadata::NoteVotes(const NodeCore& core, uint64_t founders) {
   votes.outgoing = IdsOf(configuration.outgoing);
   if (founders != 0) votes.founders = founders;
   return true;
+}
+
+// Keeps the quarantine of a successor up to date (B5). True if it has become
+// longer, which has to be saved.
+bool Metadata::NoteLongestBelief(const NodeCore& core) {
+  if (core.identity.cluster.IsNone() ||
+      memory_.cluster != core.identity.cluster) {
+    return false;
+  }
+  const LeaseOptions& lease = core.options.lease;
+  const absl::Duration before = memory_.session_ttl_max;
+  const Configuration& configuration = core.consensus.configuration();
+  absl::Duration longest = configuration.session_ttl_max;
+  if (core.consensus.leader().IsNone() || configuration.voters.empty()) {
+    longest = std::max(longest, before);
+    // A member without the log does not hear when the value is raised.
+    if (core.is_served() &&
+        (core.options.features & kFeaturePortableGrants) != 0) {
+      longest = std::max(longest, lease.promise_max);
+    }
+  }
+  memory_.session_ttl_max = longest;
+  return longest > std::max(before, lease.session_ttl);
 }
 
 // Voters first: they stay. And this node, so that a copy of its memory on

@@ -83,6 +83,7 @@ class Metadata {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
+  bool NoteLongestBelief(const NodeCore& core);
   bool NoteTokens(const NodeCore& core);
   bool NoteVotes(const NodeCore& core, uint64_t founders);
   std::vector<Address> PeersToRemember(const NodeCore& core) const;
