@@ -85,6 +85,24 @@ Complaint LeaseEnds::CheckBelief(absl::string_view key,
              ", but its lease may end at ", end);
 }
 
+Complaint LeaseEnds::CheckPromise(absl::string_view key,
+                                  const FencingToken& token,
+                                  RealInstant until) const {
+  const auto grant = grants_.find(token);
+  if (grant == grants_.end() || until <= grant->second.end) return std::nullopt;
+  return Say(key, " (token ", token, ") is promised until ", until,
+             ", but its lease may end at ", grant->second.end);
+}
+
+Complaint LeaseEnds::CheckQuarantine(absl::string_view key, RealInstant until,
+                                     absl::Duration ttl_max,
+                                     RealInstant stamped) const {
+  const RealInstant end = EndOf(ttl_max, stamped);
+  if (until <= end) return std::nullopt;
+  return Say(key, " is promised until ", until,
+             ", but the quarantine of a successor may end at ", end);
+}
+
 // --- CallersBeliefs ----------------------------------------------------------
 
 const Demand* CallersBeliefs::Held::FindDemand(absl::string_view lock) const {
@@ -99,14 +117,16 @@ Complaint CallersBeliefs::ObserveGrant(RequestId request, absl::string_view key,
                                        const SessionId& session,
                                        const Demand& demand,
                                        std::vector<FencingToken> holding,
-                                       std::vector<KeyDemand> also) {
+                                       std::vector<KeyDemand> also,
+                                       bool is_portable) {
   const auto [found, is_new] =
       held_.try_emplace(request, Held{.key = std::string(key),
                                       .token = token,
                                       .session = session,
                                       .demand = demand,
                                       .holding = std::move(holding),
-                                      .also = std::move(also)});
+                                      .also = std::move(also),
+                                      .is_portable = is_portable});
   if (is_new) return std::nullopt;
   return Say("request ", request, " was granted ", found->second.key,
              " a second time");
@@ -123,7 +143,14 @@ Complaint CallersBeliefs::ObserveNotice(const NotifyHolder& notice,
   Held& held = found->second;
   if (notice.belief == Belief::kLost) {
     const FastInstant until = held.until;
+    // The node only loses custody: the grant may have moved, or a caller may
+    // have told the node to stop following it.
+    const bool ends_custody =
+        held.is_portable &&
+        ((notice.reason == LossReason::kRevoked && notice.text.empty()) ||
+         (notice.reason == LossReason::kClosed && facts.was_released));
     held_.erase(found);
+    if (ends_custody) return std::nullopt;
     return CheckReason(notice, until, facts);
   }
   const bool says_more = notice.lease_moved || notice.is_wanted ||

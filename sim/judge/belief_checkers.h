@@ -39,6 +39,14 @@ class LeaseEnds {
   // session is over.
   Complaint CheckBelief(absl::string_view key, const SessionId& session,
                         const FencingToken& token, RealInstant until) const;
+  // A node promises the holder of a portable grant the time until `until`. That
+  // may outlast the session, but not the lease.
+  Complaint CheckPromise(absl::string_view key, const FencingToken& token,
+                         RealInstant until) const;
+  // Nor a quarantine of `ttl_max` that begins with the last committed entry,
+  // which was stamped at `stamped` (P5).
+  Complaint CheckQuarantine(absl::string_view key, RealInstant until,
+                            absl::Duration ttl_max, RealInstant stamped) const;
 
  private:
   RealInstant EndOf(absl::Duration ttl, RealInstant stamped) const;
@@ -79,6 +87,7 @@ class CallersBeliefs {
     Belief belief = Belief::kHeld;
     FastInstant until = FastInstant::Never();  // when it was last observed
     std::vector<KeyDemand> also;
+    bool is_portable = false;  // then the node's belief protects nothing
 
     // What it has of that lock; null: nothing.
     const Demand* FindDemand(absl::string_view lock) const;
@@ -89,7 +98,8 @@ class CallersBeliefs {
                          const FencingToken& token, const SessionId& session,
                          const Demand& demand = {},
                          std::vector<FencingToken> holding = {},
-                         std::vector<KeyDemand> also = {});
+                         std::vector<KeyDemand> also = {},
+                         bool is_portable = false);
   Complaint ObserveNotice(const NotifyHolder& notice, const LossFacts& facts);
   // At `now` on its clock the node believes until `until`. That may be later
   // than before, but a belief that has ended stays ended, and belief ends with
@@ -99,6 +109,10 @@ class CallersBeliefs {
                           const SessionId& session, FastInstant until,
                           FastInstant now, bool is_being_told = false);
 
+  bool IsPortable(RequestId request) const {
+    const auto found = held_.find(request);
+    return found != held_.end() && found->second.is_portable;
+  }
   const ByRequest& held() const { return held_; }
 
  private:

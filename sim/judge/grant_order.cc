@@ -43,7 +43,8 @@ void GrantOrder::ObserveCommand(const LockCommand& command) {
                    .demands = {{acquire->key, acquire->demand}},
                    .holding = acquire->holding,
                    .has_delay = acquire->delay_ms > 0,
-                   .is_cached = acquire->is_cached};
+                   .is_cached = acquire->is_cached,
+                   .portable = acquire->portable};
     for (const auto& [key, demand] : acquire->also) asked.demands[key] = demand;
     asked_.try_emplace({acquire->session, acquire->sequence}, std::move(asked))
         .first->second.is_fair = acquire->is_fair;
@@ -84,7 +85,7 @@ Complaint GrantOrder::ObserveReply(const Reply& reply) {
       EndSession(reply.session);
       return std::nullopt;
     case Reply::Kind::kRevoked:
-      Free(reply.key, reply.token);
+      ObserveTaken(reply);
       return std::nullopt;
     case Reply::Kind::kMustRelease:
       ++done_;
@@ -127,6 +128,8 @@ Complaint GrantOrder::ObserveAnswer(const Reply& reply) {
       touched_.insert(asked.key);
       for (const auto& [token, holder] : locks_[asked.key].holders) {
         if (holder.request != acquire) continue;
+        const auto portable = portable_.find(token);
+        if (portable != portable_.end() && portable->second.has_moved) break;
         Free(asked.key, token);
         break;
       }
@@ -175,17 +178,69 @@ Complaint GrantOrder::ObserveGrant(const RequestKey& request, Asked& asked,
   if (owner.is_over) {
     return Say(asked.key, " was granted to ", session, ", which is over");
   }
+  if (portable_.contains(token)) return ObserveMove(request, asked);
   if (token <= last_token_) {
     return Say("token ", token, " of ", asked.key, " does not rise above ",
                last_token_);
   }
   last_token_ = token;
-  Complaint complaint;
+  Complaint complaint = AddPortable(asked);
   for (const auto& [key, demand] : asked.demands) {
     owner.keys.insert(key);
     complaint = Either(std::move(complaint), AddHolder(request, asked, key));
   }
   return complaint;
+}
+
+Complaint GrantOrder::ObserveMove(const RequestKey& request,
+                                  const Asked& asked) {
+  PortableGrant& grant = portable_.at(asked.grant);
+  const Portable& first = grant.asked.portable;
+  const Portable& now = asked.portable;
+  const bool is_named = now.resumes.IsNone()
+                            ? now.attempt != 0 && now.attempt == first.attempt
+                            : now.resumes == asked.grant;
+  if (now.holder != first.holder || !is_named || asked.key != grant.asked.key) {
+    return Say(asked.key, " (token ", asked.grant, ") moved to ", request.first,
+               " #", request.second, ", which had no right to it");
+  }
+  if (revoked_.contains(asked.grant)) {
+    return Say(asked.key, " (token ", asked.grant, ") moved though revoked");
+  }
+  grant.has_moved = true;
+  for (const auto& [key, demand] : grant.asked.demands) {
+    Lock& lock = locks_[key];
+    lock.holders.at(asked.grant).request = request;
+    if (grant.asked.has_delay) lock.delayers.insert(request.first.node);
+  }
+  return std::nullopt;
+}
+
+Complaint GrantOrder::AddPortable(const Asked& asked) {
+  const Portable& portable = asked.portable;
+  if (!portable.is_set()) return std::nullopt;
+  if (!portable.resumes.IsNone()) {
+    return Say(asked.key, " was granted anew to a request that resumes ",
+               portable.resumes);
+  }
+  for (const auto& [token, other] : portable_) {
+    if (portable.attempt != 0 && other.asked.portable == portable &&
+        other.asked.key == asked.key) {
+      return Say("one attempt holds ", asked.key, " twice, with ", token,
+                 " and ", asked.grant);
+    }
+  }
+  portable_[asked.grant] = {asked};
+  return std::nullopt;
+}
+
+void GrantOrder::ObserveTaken(const Reply& reply) {
+  const auto& holders = locks_[reply.key].holders;
+  const auto holder = holders.find(reply.token);
+  const bool has_moved = holder != holders.end() &&
+                         portable_.contains(reply.token) &&
+                         holder->second.request.first != reply.session;
+  if (!has_moved) Free(reply.key, reply.token);
 }
 
 Complaint GrantOrder::AddHolder(const RequestKey& request, const Asked& asked,
@@ -305,8 +360,10 @@ void GrantOrder::Free(const std::string& key, FencingToken token) {
   touched_.insert(key);
   const auto holder = locks_[key].holders.extract(token);
   if (holder.empty()) return;
-  for (const auto& [held, demand] :
-       asked_.at(holder.mapped().request).demands) {
+  const auto portable = portable_.extract(token);
+  const Asked& asked = portable.empty() ? asked_.at(holder.mapped().request)
+                                        : portable.mapped().asked;
+  for (const auto& [held, demand] : asked.demands) {
     locks_[held].holders.erase(token);
     touched_.insert(held);
   }
@@ -338,7 +395,8 @@ void GrantOrder::EndSession(const SessionId& id) {
     touched_.insert(key);
     std::erase_if(lock.holders, [&](const auto& grant) {
       const Holder& holder = grant.second;
-      if (holder.request.first != id) return false;
+      if (holder.request.first != id || portable_.contains(grant.first))
+        return false;
       lock.left_now.push_back(holder.demand);
       return true;
     });

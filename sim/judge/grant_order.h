@@ -14,6 +14,7 @@
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/limits.h"
+#include "engine/types/portable.h"
 #include "sim/judge/complaint.h"
 #include "sim/judge/demands.h"
 
@@ -35,7 +36,10 @@ namespace cachalot::sim {
 //    may be delayed: there is no time here;
 //  - a request is granted once, and a retry is told the same token;
 //  - tokens rise from grant to grant over all locks;
-//  - a session that is over owns nothing, waits for nothing and stays over.
+//  - a session that is over owns nothing but portable grants, waits for nothing
+//    and stays over;
+//  - a grant moves only by a request of its holder that names its token or its
+//    attempt, and an attempt has one grant at a time.
 class GrantOrder {
  public:
   // In the order of the log: the commands of an entry and the replies to them.
@@ -60,12 +64,18 @@ class GrantOrder {
     bool has_heir = false;                 // of a release
     bool is_fair = false;                  // of an acquire: its latest copy
     absl::btree_set<std::string> in_turn;  // the queues that it has not passed
+    Portable portable;                     // of an acquire
   };
 
   struct Holder {
     RequestKey request;
     Demand demand;
     bool is_cached = false;
+  };
+
+  struct PortableGrant {
+    Asked asked;  // by the request that it was granted to
+    bool has_moved = false;
   };
 
   struct Lock {
@@ -98,6 +108,10 @@ class GrantOrder {
   void ObserveQueued(const Reply& reply);
   Complaint ObserveGrant(const RequestKey& request, Asked& asked,
                          const FencingToken& token);
+  Complaint ObserveMove(const RequestKey& request, const Asked& asked);
+  Complaint AddPortable(const Asked& asked);
+  // The session has been told that it has lost the grant.
+  void ObserveTaken(const Reply& reply);
   Complaint AddHolder(const RequestKey& request, const Asked& asked,
                       const std::string& key);
   void Free(const std::string& key, FencingToken token);
@@ -121,6 +135,7 @@ class GrantOrder {
   std::map<RequestKey, Asked> asked_;
   std::map<std::string, Lock> locks_;
   std::map<SessionId, Session> sessions_;
+  std::map<FencingToken, PortableGrant> portable_;  // while they last
   FencingToken last_token_;
   // How many locks of ended sessions an entry frees, as the last BeginTerm
   // says; and how many requests the sessions had that this one has ended.

@@ -166,7 +166,9 @@ void Judge::Stepped(const World& world, HostId host, const Event& event,
   process.has_late_renewals &= !process.beliefs.held().empty();
   step.beliefs_grew |= process.has_late_renewals;
   if (step.beliefs_grew || is_thorough) NoteBeliefs(step);
-  for (const std::string& key : step.granted) CheckSole(step, key);
+  for (const std::string& key : step.granted) {
+    Check(step, CheckSole(world, process.cluster, key));
+  }
   if (is_thorough) {
     NoteMembers(step);
     Check(step, process.answers.CheckDeadlines(world.reading().fast));
@@ -253,7 +255,8 @@ void Judge::NoteRequest(const Step& step, const RequestSubmitted& submitted) {
                              PatienceFor(submitted.body, step.node.options()));
   if (const auto* acquire = std::get_if<AcquireRequest>(&submitted.body)) {
     process.acquires[submitted.request] = {acquire->key, acquire->demand,
-                                           acquire->holding, acquire->also};
+                                           acquire->holding, acquire->also,
+                                           acquire->portable};
   }
   const bool reads = std::holds_alternative<ListLocksRequest>(submitted.body) ||
                      std::holds_alternative<GetRequest>(submitted.body) ||
@@ -429,14 +432,22 @@ void Judge::NoteAnswer(Step& step, const AnswerRequest& answer) {
   if (!reading.empty()) NoteReading(step, reading.mapped(), answer.answer);
   const auto found = process.acquires.find(answer.request);
   if (found == process.acquires.end()) return;
-  auto [key, demand, holding, also] = std::move(found->second);
+  auto [key, demand, holding, also, portable] = std::move(found->second);
   process.acquires.erase(found);
+  if (answer.answer.outcome == Outcome::kNotHeld) {
+    NoteRefusedMove(step, key, portable);
+  }
   if (answer.answer.outcome != Outcome::kOk) return;
   ++counters_.grants_told;
   if (!demand.IsPlain()) ++counters_.shared_grants_told;
   const FencingToken& token = answer.answer.token;
   // Of two who have it together, the later may hear first.
-  const bool has_order = demand.IsPlain() && holding.empty();
+  // A portable grant is told again with each move.
+  const bool is_portable = answer.answer.is_portable;
+  const bool is_new =
+      !is_portable || ClusterOf(step.node).portable_told.insert(token).second;
+  const bool has_order = demand.IsPlain() && holding.empty() && is_new &&
+                         portable.resumes.IsNone();
   if (has_order) {
     Check(step, observed_tokens_.ObserveGrant(NameOfLock(key, process.cluster),
                                               token, step.world.read_at(),
@@ -446,15 +457,18 @@ void Judge::NoteAnswer(Step& step, const AnswerRequest& answer) {
     Check(step, process.tokens.ObserveGrant(key, token, step.world.read_at(),
                                             step.world.now()));
   }
-  Check(step, process.beliefs.ObserveGrant(answer.request, key, token,
-                                           step.node.client().session(), demand,
-                                           std::move(holding), also));
+  Check(step, process.beliefs.ObserveGrant(
+                  answer.request, key, token, step.node.client().session(),
+                  demand, std::move(holding), also, is_portable));
   if (!also.empty()) ++counters_.several_keys_told;
   if (!answer.answer.values.empty()) ++counters_.values_told;
   std::vector<KeyDemand> keys = std::move(also);
   keys.insert(keys.begin(), {std::move(key), demand});
   // Otherwise a grant may be handed out after its end, without its values.
-  if (options_.clocks_in_bound && !step.dissolved) {
+  // So may a portable grant that its holder has released elsewhere.
+  const bool is_released =
+      is_portable && !ClusterOf(step.node).model.IsHeld(keys[0].key, token);
+  if (options_.clocks_in_bound && !step.dissolved && !is_released) {
     Check(step, ClusterOf(step.node).stories.CheckGrant(keys, answer.answer));
   }
   for (KeyDemand& granted : keys) {
@@ -515,10 +529,11 @@ void Judge::NoteNotice(const Step& step, const NotifyHolder& notice) {
     facts.revoke_reason =
         cluster->second.model.RevokeReasonOf(notice.key, notice.token);
   }
+  const bool is_portable = step.process.beliefs.IsPortable(notice.request);
   Check(step, step.process.beliefs.ObserveNotice(notice, facts));
   if (notice.belief == Belief::kSuspect) ++counters_.suspicions;
   if (notice.is_wanted) ++counters_.recalls_told;
-  if (notice.belief != Belief::kLost) return;
+  if (notice.belief != Belief::kLost || is_portable) return;
   if (facts.is_granted && notice.reason != LossReason::kReleased) {
     cluster->second.stories.ObserveLoss(notice.token);
   }
@@ -668,7 +683,8 @@ void Judge::NoteBeliefs(const Step& step) {
                                               now, is_being_told));
     if (!options_.clocks_in_bound || cluster == clusters_.end()) continue;
     const RealInstant until = EndOf(step.world, step.host, held.belief_end);
-    if (until <= step.world.now()) continue;
+    if (held.is_portable) NotePromised(step, cluster->second, held);
+    if (held.is_portable || until <= step.world.now()) continue;
     Check(step, cluster->second.leases.CheckBelief(held.key, client.session(),
                                                    held.token, until));
   }
@@ -679,22 +695,23 @@ void Judge::NoteBeliefs(const Step& step) {
 // Clusters that were founded apart do not know each other; one that was founded
 // after another was lost waits until the beliefs of that one are over (B5 of
 // engine/birth/README.md).
-void Judge::CheckSole(const Step& step, const std::string& key) {
-  if (!options_.clocks_in_bound) return;
+Complaint Judge::CheckSole(const World& world, ClusterId cluster,
+                           const std::string& key) const {
+  if (!options_.clocks_in_bound) return std::nullopt;
   std::vector<BeliefSpan> beliefs;
+  AddHolderBeliefs(cluster, key, beliefs);
   for (const auto& [host, process] : processes_) {
-    const bool is_apart =
-        options_.clusters_apart && process.cluster != step.process.cluster;
+    const bool is_apart = options_.clusters_apart && process.cluster != cluster;
     if (is_apart) continue;
     for (const auto& [request, held] : process.beliefs.held()) {
       const Demand* const demand = held.FindDemand(key);
-      if (demand == nullptr) continue;
+      if (demand == nullptr || held.is_portable) continue;
       beliefs.push_back({HostName(host), held.token,
-                         EndOf(step.world, host, held.until), *demand,
+                         EndOf(world, host, held.until), *demand,
                          held.holding});
     }
   }
-  Check(step, CheckSoleBelief(key, step.world.now(), beliefs));
+  return CheckSoleBelief(key, world.now(), beliefs);
 }
 
 RealInstant Judge::EndOf(const World& world, HostId host,

@@ -11,6 +11,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "engine/client/client.h"
 #include "engine/locks/lock_table.h"
 #include "engine/types/action.h"
 #include "engine/types/demand.h"
@@ -18,6 +19,7 @@
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/types/observer.h"
+#include "engine/types/portable.h"
 #include "engine/types/saved_state.h"
 #include "sim/judge/belief_checkers.h"
 #include "sim/judge/checkers.h"
@@ -30,6 +32,7 @@
 #include "sim/judge/lock_model.h"
 #include "sim/judge/lock_stories.h"
 #include "sim/judge/majority_reports.h"
+#include "sim/judge/promises.h"
 #include "sim/judge/session_lengths.h"
 #include "sim/judge/vote_rules.h"
 #include "sim/world/host.h"
@@ -63,6 +66,27 @@ struct JudgeOptions {
   uint64_t invariants_every = 64;
   // So is decoding: of the frames that are no promises, one in so many.
   uint64_t frames_every = 16;
+};
+
+// What a client outside the nodes believes of a portable grant.
+struct HolderBelief {
+  std::string who;
+  ClusterId cluster;
+  FencingToken token;
+  std::vector<KeyDemand> keys;
+  std::vector<FencingToken> holding;  // when it asked for the lock
+  RealInstant until;
+};
+
+struct PortableCounters {
+  uint64_t beliefs = 0;    // grants that holders believed in
+  uint64_t moves = 0;      // to another session
+  uint64_t adoptions = 0;  // of these, from a session that was over
+  uint64_t replaced = 0;   // waiters, by a retry
+  uint64_t refusals = 0;   // of moves
+
+  friend bool operator==(const PortableCounters&,
+                         const PortableCounters&) = default;
 };
 
 // How often each thing was judged: a property that never had anything to judge
@@ -105,6 +129,7 @@ struct JudgeCounters {
   uint64_t departures = 0;       // nodes that left
   uint64_t late_departures = 0;  // of these, after leave_timeout
   uint64_t majorities_lost = 0;  // reports
+  PortableCounters portable;
 
   friend bool operator==(const JudgeCounters&, const JudgeCounters&) = default;
 };
@@ -131,6 +156,11 @@ class Judge : public Watcher {
   void Observed(const World& world, HostId host,
                 const Observation& observation) override;
   void Stopping(const World& world, HostId host) override;
+
+  // A holder begins to believe, on the word of the member at `host`; or its
+  // belief has another end now.
+  void NoteHolderBelief(const World& world, HostId host,
+                        const HolderBelief& belief);
 
   // Adds a violation that the caller found.
   void Complain(const World& world, HostId host, std::string sentence);
@@ -179,6 +209,10 @@ class Judge : public Watcher {
     GrantOrder grants;
     EqualTables tables;
     LeaseEnds leases;
+    Promises promises;
+    // By token. Beliefs that are over may be missing.
+    absl::btree_map<FencingToken, HolderBelief> holders;
+    absl::btree_set<FencingToken> portable_told;  // by any node
     ReadsAreRecent reads;
     LockStories stories;
   };
@@ -198,6 +232,7 @@ class Judge : public Watcher {
     Demand demand;
     std::vector<FencingToken> holding;
     std::vector<KeyDemand> also;
+    Portable portable;
   };
 
   // What is known of one process under one id.
@@ -302,8 +337,19 @@ class Judge : public Watcher {
 
   // Beliefs.
   void NoteBeliefs(const Step& step);
-  void CheckSole(const Step& step, const std::string& key);
+  Complaint CheckSole(const World& world, ClusterId cluster,
+                      const std::string& key) const;
   RealInstant EndOf(const World& world, HostId host, FastInstant until) const;
+
+  // Portable grants: judge_portable.cc.
+  void NotePromised(const Step& step, Cluster& cluster,
+                    const Client::Held& held);
+  void NoteRefusedMove(const Step& step, const std::string& key,
+                       const Portable& portable);
+  void NotePortableEnd(const Step& step, Cluster& cluster,
+                       const LockModel::Ended& ended);
+  void AddHolderBeliefs(ClusterId cluster, const std::string& key,
+                        std::vector<BeliefSpan>& beliefs) const;
 
   // The log: judge_log.cc.
   void NoteLog(const Step& step, Cluster& cluster);

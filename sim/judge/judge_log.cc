@@ -334,10 +334,11 @@ void Judge::NoteEnded(const Step& step, Cluster& cluster,
   cluster.leases.ObserveEnd(ended.token);
   cluster.reads.ObserveEnd(ended.token, cluster.log.last());
   if (!options_.clocks_in_bound) return;
+  NotePortableEnd(step, cluster, ended);
   for (const auto& [host, process] : processes_) {
     if (process.node != ended.session.node) continue;
     for (const auto& [request, held] : process.beliefs.held()) {
-      if (held.token != ended.token) continue;
+      if (held.token != ended.token || held.is_portable) continue;
       const RealInstant until = EndOf(step.world, host, held.until);
       if (until <= step.world.now()) continue;
       Complain(step.world, host,
@@ -354,6 +355,9 @@ void Judge::Count(const LockModel::Effects& effects) {
   counters_.waits += effects.queued;
   counters_.grants += effects.granted;
   counters_.grants_after_wait += effects.granted_after_wait;
+  counters_.portable.moves += effects.moved;
+  counters_.portable.adoptions += effects.adopted;
+  counters_.portable.replaced += effects.replaced;
   for (const LockModel::Ended& ended : effects.ended) {
     switch (ended.how) {
       case LockModel::End::kReleased:

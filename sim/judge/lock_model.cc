@@ -87,8 +87,9 @@ void LockModel::Do(const OpenSession& command) {
       return Answer(id, Sequence(), Outcome::kBusy, Limit::kSessions);
     }
     const auto of_its_node = std::count_if(
-        sessions_.begin(), sessions_.end(),
-        [&id](const auto& open) { return open.first.node == id.node; });
+        sessions_.begin(), sessions_.end(), [&id](const auto& open) {
+          return open.first.node == id.node && !open.second.is_parked;
+        });
     if (static_cast<size_t>(of_its_node) >= limits::kSessionsPerNodeMax) {
       return Answer(id, Sequence(), Outcome::kBusy, Limit::kSessionsPerNode);
     }
@@ -189,13 +190,15 @@ void LockModel::EndSession(const SessionId& id) {
 // The oldest first. What is left is freed when an Expire names the session.
 void LockModel::FreeLocksOf(const SessionId& id) {
   Session& session = sessions_.at(id);
-  while (frees_left_ > 0 && !session.held.empty()) {
-    const auto [token, key] = *session.held.begin();
-    frees_left_ -=
-        std::min(frees_left_, FindHeld(id, key, token)->claim.keys.size());
+  for (const auto& [token, key] : std::map(session.held)) {
+    const Claim& claim = FindHeld(id, key, token)->claim;
+    if (claim.holder != 0) continue;  // P1
+    if (frees_left_ == 0) return;
+    frees_left_ -= std::min(frees_left_, claim.keys.size());
     PassOn(key, token, End::kSessionOver);
   }
-  if (session.held.empty()) sessions_.erase(id);
+  session.is_parked = true;
+  DropIfDeserted(id);
 }
 
 // --- Other clusters ----------------------------------------------------------
@@ -227,18 +230,23 @@ void LockModel::Do(const Acquire& command) {
                  .is_cached = command.is_cached,
                  .is_fair = command.is_fair,
                  .client = command.client,
-                 .since = time_};
+                 .since = time_,
+                 .holder = command.portable.holder,
+                 .attempt = command.portable.attempt};
   claim.keys.insert(claim.keys.end(), command.also.begin(), command.also.end());
-  const bool may_be_cached = claim.keys.size() == 1 &&
-                             claim.demand == Demand() &&
-                             claim.holding.empty() && command.delay_ms == 0;
+  const bool may_be_cached =
+      claim.keys.size() == 1 && claim.demand == Demand() &&
+      claim.holding.empty() && command.delay_ms == 0 && claim.holder == 0;
+  const bool lacks_holder = claim.holder == 0 && command.portable != Portable();
   if (!AreKeys(claim.keys) || !IsTtl(command.ttl) ||
       command.owner.size() > limits::kOwnerBytesMax ||
       command.client.size() > limits::kClientBytesMax ||
       !IsHolding(command.holding) || claim.delay > limits::DelayMax() ||
-      (claim.is_cached && !may_be_cached)) {
+      (claim.is_cached && !may_be_cached) || lacks_holder) {
     return Decide(id, command.sequence, Outcome::kInvalid);
   }
+  if (TakeOver(command)) return;
+  ReplaceWaiter(command);
   for (const FencingToken& token : command.holding) {
     const auto held = session->held.find(token);
     if (held == session->held.end() ||
@@ -283,11 +291,14 @@ void LockModel::Do(const Renew& command) {
 void LockModel::Do(const Release& command) {
   if (Admit(command) == nullptr) return;
   const SessionId& id = command.session;
-  if (FindHeld(id, command.key, command.token) == nullptr) {
-    return Decide(id, command.sequence, Outcome::kNotHeld);
+  const Holder* const holder = FindReleased(command);
+  if (holder == nullptr) return Decide(id, command.sequence, Outcome::kNotHeld);
+  if (holder->claim.session != id) {
+    TellTaken(holder->claim.session, command.key, command.token);
   }
   const Claim ended = EndGrant(command.key, command.token,
                                command.is_lost ? End::kLost : End::kReleased);
+  effects_.ended.back().is_by_holder = command.holder != 0;
   const std::optional<Claim> heir = FindHeir(command);
   Decide(
       id, command.sequence, Outcome::kOk,
@@ -307,6 +318,9 @@ void LockModel::Do(const SetValue& command) {
   }
   Lock& lock = locks_.at(command.key);
   const Claim& claim = lock.holders.at(command.token).claim;
+  if (claim.has_moved && command.sequence < claim.acquire) {
+    return Decide(id, command.sequence, Outcome::kNotHeld);
+  }
   const bool writes_alone =
       claim.demand == Demand() ||
       claim.demand == Demand{.mode = LockMode::kProtectedWrite};
@@ -346,7 +360,8 @@ void LockModel::Do(const Withdraw& command) {
   }
   Decide(id, command.sequence, Outcome::kOk);
   const auto* grant = FindGrantOf(command.key, id, acquire);
-  if (grant != nullptr) PassOn(command.key, grant->first, End::kWithdrawn);
+  if (grant == nullptr || grant->second.claim.has_moved) return;  // P4
+  PassOn(command.key, grant->first, End::kWithdrawn);
 }
 
 void LockModel::Do(const Expire& command) {
@@ -355,7 +370,7 @@ void LockModel::Do(const Expire& command) {
     if (found == sessions_.end()) continue;
     const Session& session = found->second;
     if (session.renewal != part.renewal || time_ < session.deadline) continue;
-    if (frees_left_ == 0) continue;
+    if (frees_left_ == 0 || session.is_parked) continue;
     if (session.is_over) {
       FreeLocksOf(part.session);
       continue;
@@ -381,11 +396,7 @@ void LockModel::Do(const Expire& command) {
     if (holder == found->second.holders.end()) continue;
     if (time_ < holder->second.deadline) continue;
     if (holder->second.claim.keys.front().key != part.key) continue;
-    Reply reply =
-        MakeReply(Reply::Kind::kRevoked, holder->second.claim.session);
-    reply.token = part.token;
-    reply.key = part.key;
-    Tell(std::move(reply));
+    TellTaken(holder->second.claim.session, part.key, part.token);
     PassOn(part.key, part.token, End::kExpired);
   }
 }
@@ -575,7 +586,7 @@ void LockModel::ShowHolder(FencingToken token, const Holder& holder,
   reply.holder_name = session.name;
   reply.owner = holder.claim.owner;
   reply.lease_remaining = holder.deadline - time_;
-  reply.session_remaining = session.deadline - time_;
+  reply.session_remaining = SessionDeadlineOf(holder) - time_;
   reply.demand = holder.claim.demand;
   reply.is_cached = holder.claim.is_cached;
 }

@@ -21,6 +21,7 @@
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/lock_event.h"
+#include "engine/types/portable.h"
 #include "engine/types/request.h"
 #include "sim/judge/complaint.h"
 
@@ -57,6 +58,7 @@ class LockModel {
     std::string key;
     FencingToken token;
     End how = End::kReleased;
+    bool is_by_holder = false;  // a release that named Portable::holder
   };
 
   // The effects of one entry, in order.
@@ -71,6 +73,9 @@ class LockModel {
     uint64_t queued = 0;
     uint64_t granted = 0;
     uint64_t granted_after_wait = 0;
+    uint64_t moved = 0;     // grants, to another session
+    uint64_t adopted = 0;   // of these, from a session that was over
+    uint64_t replaced = 0;  // waiters, by a retry
   };
 
   // What a session owns.
@@ -84,8 +89,10 @@ class LockModel {
   const Effects& Apply(LogIndex index, ClusterTime time,
                        absl::Span<const LockCommand> commands);
 
-  // Whether the grant holds `key`, and its session is not over.
+  // Whether the grant holds `key`, and is portable or has an open session.
   bool IsHeld(absl::string_view key, FencingToken token) const;
+  // Whether an Acquire of `key` would move the grant that it resumes (P2).
+  bool CanResume(absl::string_view key, const Portable& portable) const;
   // Why the grant was revoked; empty: it was not, or does not hold the lock.
   std::string RevokeReasonOf(absl::string_view key, FencingToken token) const;
   // The cluster for which this one has ended; none: it has not.
@@ -127,7 +134,14 @@ class LockModel {
     std::string client;
     ClusterTime since;        // when it was granted, or began to wait
     bool keeps_turn = false;  // in the queue that has this copy
+    uint64_t holder = 0;      // zero: it is not portable
+    uint64_t attempt = 0;
+    bool has_moved = false;
 
+    bool IsRetriedBy(const Acquire& retry) const {
+      return attempt != 0 && attempt == retry.portable.attempt &&
+             holder == retry.portable.holder && keys.front().key == retry.key;
+    }
     // The copy for one of `keys`.
     Claim For(const KeyDemand& wanted) const {
       Claim copy = *this;
@@ -160,7 +174,8 @@ class LockModel {
     uint64_t renewal = 0;
     ClusterTime deadline;
     bool had_grace = false;
-    bool is_over = false;  // it holds what no entry has freed yet
+    bool is_over = false;    // it holds what no entry has freed yet
+    bool is_parked = false;  // all of that is portable
     std::map<FencingToken, std::string> held;  // the keys, by grant
     // Requests below it are forgotten, except those that wait.
     Sequence first = Sequence(1);
@@ -196,6 +211,18 @@ class LockModel {
   static void Forget(Session& session, Sequence first);
   void EndSession(const SessionId& id);
   void FreeLocksOf(const SessionId& id);
+
+  // Portable grants: lock_model_portable.cc.
+  void DropIfDeserted(const SessionId& id);
+  // Answers an Acquire that names an earlier grant. False if it names none.
+  bool TakeOver(const Acquire& command);
+  void ReplaceWaiter(const Acquire& retry);
+  void Move(const Acquire& command, FencingToken token);
+  // The grant that the release ends; null if there is none.
+  const Holder* FindReleased(const Release& release) const;
+  ClusterTime SessionDeadlineOf(const Holder& holder) const;
+  void TellTaken(const SessionId& id, const std::string& key,
+                 FencingToken token);
 
   // Claims: lock_model_claims.cc.
   Limit FindLockLimit(const Claim& claim) const;

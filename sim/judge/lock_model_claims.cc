@@ -50,6 +50,7 @@ bool LockModel::IsFull() const {
     const bool is_alone = claim.demand == Demand();
     bytes += (is_alone ? 24 : 36) + claim.owner.size();
     bytes += 16 * claim.holding.size();
+    if (claim.holder != 0) bytes += 24;
     if (!claim.client.empty()) bytes += 16 + claim.client.size();
     if (claim.keys.size() > 1 || claim.is_cached ||
         claim.delay > absl::ZeroDuration()) {
@@ -194,6 +195,7 @@ LockModel::Claim LockModel::EndGrant(const std::string& key, FencingToken token,
         holder.revoke_reason.empty() ? claim.session.node : NodeId(),
         claim.owner);
   }
+  DropIfDeserted(claim.session);
   return claim;
 }
 

@@ -114,6 +114,7 @@ bool LockModel::IsKeptBy(
 
 void LockModel::EndWaitsUnder(const SessionId& id, const FencingToken& token,
                               const std::string& freed) {
+  if (!sessions_.contains(id)) return;
   std::vector<std::string> left;
   const std::map<Sequence, std::string> waiting = sessions_.at(id).waiting;
   for (const auto& [acquire, key] : waiting) {

@@ -28,7 +28,8 @@ bool LockModel::IsHeld(absl::string_view key, FencingToken token) const {
   if (lock == locks_.end()) return false;
   const auto holder = lock->second.holders.find(token);
   return holder != lock->second.holders.end() &&
-         HasSession(holder->second.claim.session);
+         (holder->second.claim.holder != 0 ||
+          HasSession(holder->second.claim.session));
 }
 
 std::string LockModel::RevokeReasonOf(absl::string_view key,
@@ -57,7 +58,9 @@ std::optional<ClusterTime> LockModel::NextDeadline() const {
   const auto note = [&next](ClusterTime deadline) {
     if (!next.has_value() || deadline < *next) next = deadline;
   };
-  for (const auto& [id, session] : sessions_) note(session.deadline);
+  for (const auto& [id, session] : sessions_) {
+    if (!session.is_parked) note(session.deadline);
+  }
   for (const auto& [key, lock] : locks_) {
     if (IsUnserved(lock)) return time_;
     if (lock.delayed_until.has_value()) note(*lock.delayed_until);
@@ -69,7 +72,7 @@ std::optional<ClusterTime> LockModel::NextDeadline() const {
 Expire LockModel::Due(ClusterTime time, size_t limit) const {
   std::vector<std::tuple<ClusterTime, SessionId, uint64_t>> sessions;
   for (const auto& [id, session] : sessions_) {
-    if (time < session.deadline) continue;
+    if (time < session.deadline || session.is_parked) continue;
     sessions.emplace_back(session.deadline, id, session.renewal);
   }
   std::vector<std::tuple<ClusterTime, FencingToken, std::string>> locks;
@@ -158,14 +161,17 @@ std::vector<LockInfo> LockModel::InfoOf(const std::string& key,
          .holder = holder.claim.session,
          .holder_name = session.name,
          .owner = holder.claim.owner,
-         .remaining = std::min(holder.deadline, session.deadline) - time,
+         .remaining =
+             std::min(holder.deadline, SessionDeadlineOf(holder)) - time,
          .lease_remaining = holder.deadline - time,
-         .session_remaining = session.deadline - time,
+         .session_remaining = SessionDeadlineOf(holder) - time,
          .revoke_reason = holder.revoke_reason,
          .demand = holder.claim.demand,
          .is_cached = holder.claim.is_cached,
          .client = holder.claim.client,
-         .held_for = AgeOf(holder.claim, time)});
+         .held_for = AgeOf(holder.claim, time),
+         .portable_ttl = holder.claim.holder != 0 ? holder.claim.ttl
+                                                  : absl::ZeroDuration()});
   }
   if (all.empty()) all.push_back({.key = key});
   for (LockInfo& info : all) {

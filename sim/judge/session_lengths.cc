@@ -5,6 +5,18 @@
 #include <variant>
 
 namespace cachalot::sim {
+namespace {
+
+absl::Duration PromiseOf(const LockCommand& command) {
+  return std::visit(
+      [](const auto& body) {
+        if constexpr (requires { body.promise; }) return body.promise;
+        return absl::ZeroDuration();
+      },
+      command);
+}
+
+}  // namespace
 
 Complaint SessionLengths::ObserveConfiguration(
     LogIndex index, const Configuration& configuration) {
@@ -18,6 +30,11 @@ Complaint SessionLengths::ObserveConfiguration(
 Complaint SessionLengths::CheckCommands(
     LogIndex index, absl::Span<const LockCommand> commands) const {
   for (const LockCommand& command : commands) {
+    const absl::Duration promise = PromiseOf(command);
+    if (promise > ttl_max_) {
+      return Say("entry ", index, " promises ", promise,
+                 ", and voters remember ", ttl_max_, " at most");
+    }
     const auto* open = std::get_if<OpenSession>(&command);
     if (open == nullptr || open->ttl <= ttl_max_) continue;
     return Say("entry ", index, " opens session ", open->session, " for ",

@@ -10,8 +10,9 @@
 
 namespace cachalot::sim {
 
-// No session is opened for longer than the configuration before it says: by
-// that a cluster which comes later knows how long holders may believe.
+// No session is opened, and no promise made, for longer than the configuration
+// before it says: by that a cluster which comes later knows how long holders
+// may believe.
 class SessionLengths {
  public:
   // Both in the order of the log, as it is committed.

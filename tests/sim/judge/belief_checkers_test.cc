@@ -51,6 +51,20 @@ TEST_F(LeaseEndsTest, RefusesABeliefThatOutlivesItsSession) {
   EXPECT_TRUE(Believed(first_ + absl::Milliseconds(16001)));
 }
 
+TEST_F(LeaseEndsTest, APromiseMayOutliveTheSessionButNotTheLease) {
+  leases_.ObserveLease(kSession, kToken, absl::Seconds(60), At(first_));
+  const RealInstant end = At(first_ + absl::Seconds(48));
+  EXPECT_FALSE(leases_.CheckPromise("a", kToken, end));
+  EXPECT_TRUE(leases_.CheckPromise("a", kToken, end + absl::Milliseconds(1)));
+}
+
+TEST_F(LeaseEndsTest, RefusesAPromiseThatOutlivesTheQuarantine) {
+  const RealInstant end = At(first_ + absl::Seconds(8));
+  EXPECT_FALSE(
+      leases_.CheckQuarantine("a", end, absl::Seconds(10), At(first_)));
+  EXPECT_TRUE(leases_.CheckQuarantine("a", end, absl::Seconds(9), At(first_)));
+}
+
 TEST_F(LeaseEndsTest, RefusesABeliefOfAnotherSessionThanTheGrants) {
   const SessionId next{kSession.node, kSession.number + 1};
   leases_.ObserveLease(next, FencingToken(), absl::Seconds(20), At(first_));

@@ -249,5 +249,41 @@ TEST_F(UpgradeOrderTest, RefusesAReaderThatIsLeftWaitingForItself) {
   EXPECT_TRUE(Apply({GiveBack(1, Token(1))}, {GivenBack(1)}));
 }
 
+// The first has a shared, portable grant, and its session is over.
+class PortableOrderTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    EXPECT_FALSE(Grant(1, {7, 1}, Token(1)));
+    EXPECT_FALSE(order_.ObserveEntry({CloseSession{Session(1)}},
+                                     {Told(1, Reply::Kind::kClosed)}));
+  }
+
+  Complaint Grant(uint64_t session, Portable portable, FencingToken token) {
+    auto acquire = std::get<Acquire>(Ask(session));
+    acquire.demand.mode = LockMode::kShared;
+    acquire.portable = portable;
+    return order_.ObserveEntry({acquire}, {Granted(session, token)});
+  }
+
+  GrantOrder order_;
+};
+
+TEST_F(PortableOrderTest, TheGrantOutlivesItsSession) {
+  EXPECT_TRUE(order_.ObserveEntry({Ask(2)}, {Granted(2, Token(2))}));
+}
+
+TEST_F(PortableOrderTest, OnlyItsHolderMovesIt) {
+  EXPECT_FALSE(Grant(2, {7, 1}, Token(1)));
+  EXPECT_FALSE(Grant(3, {7, 0, Token(1)}, Token(1)));
+  EXPECT_TRUE(Grant(4, {8, 0, Token(1)}, Token(1)));
+  EXPECT_TRUE(Grant(5, {7, 2}, Token(1)));
+}
+
+TEST_F(PortableOrderTest, AnAttemptHasOneGrantAtATime) {
+  EXPECT_FALSE(Grant(2, {7, 2}, Token(2)));
+  EXPECT_TRUE(Grant(3, {7, 1}, Token(3)));
+  EXPECT_TRUE(Grant(4, {7, 0, Token(1)}, Token(4)));
+}
+
 }  // namespace
 }  // namespace cachalot::sim

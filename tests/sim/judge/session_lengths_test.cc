@@ -37,5 +37,15 @@ TEST_F(SessionLengthsTest, WhatIsAllowedRisesOnly) {
       LogIndex(3), {.session_ttl_max = absl::Seconds(29)}));
 }
 
+TEST_F(SessionLengthsTest, RefusesAPromiseThatIsLongerThanAllowed) {
+  const LogIndex index(2);
+  EXPECT_FALSE(
+      judge_.CheckCommands(index, {Acquire{.promise = absl::Seconds(10)}}));
+  EXPECT_TRUE(
+      judge_.CheckCommands(index, {Acquire{.promise = absl::Seconds(11)}}));
+  EXPECT_TRUE(
+      judge_.CheckCommands(index, {Renew{.promise = absl::Seconds(11)}}));
+}
+
 }  // namespace
 }  // namespace cachalot::sim

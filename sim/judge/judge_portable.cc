@@ -1,0 +1,83 @@
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/client/client.h"
+#include "engine/node/node.h"
+#include "sim/judge/judge.h"
+
+// Portable grants: what nodes promise, and what holders outside them believe.
+
+namespace cachalot::sim {
+
+void Judge::NoteHolderBelief(const World& world, HostId host,
+                             const HolderBelief& belief) {
+  auto& holders = clusters_.at(belief.cluster).holders;
+  if (belief.until <= world.now()) {
+    holders.erase(belief.token);
+    return;
+  }
+  if (!holders.insert_or_assign(belief.token, belief).second) return;
+  ++counters_.portable.beliefs;
+  for (const KeyDemand& held : belief.keys) {
+    Complaint complaint = CheckSole(world, belief.cluster, held.key);
+    if (complaint.has_value()) Complain(world, host, *std::move(complaint));
+  }
+}
+
+void Judge::AddHolderBeliefs(ClusterId cluster, const std::string& key,
+                             std::vector<BeliefSpan>& beliefs) const {
+  for (const auto& [id, known] : clusters_) {
+    if (options_.clusters_apart && id != cluster) continue;
+    for (const auto& [token, belief] : known.holders) {
+      for (const KeyDemand& held : belief.keys) {
+        if (held.key != key) continue;
+        beliefs.push_back(
+            {belief.who, token, belief.until, held.demand, belief.holding});
+      }
+    }
+  }
+}
+
+// The most that the node may promise now, whether or not a holder asks.
+void Judge::NotePromised(const Step& step, Cluster& cluster,
+                         const Client::Held& held) {
+  const RealInstant until =
+      EndOf(step.world, step.host,
+            PromiseEnd(held.lease_end, step.node.client().session_belief_end(),
+                       step.node.options().lease));
+  if (until <= step.world.now()) return;
+  Check(step, cluster.leases.CheckPromise(held.key, held.token, until));
+  Check(step,
+        cluster.leases.CheckQuarantine(
+            held.key, until, cluster.configurations.last().session_ttl_max,
+            cluster.time.last_stamped()));
+  Check(step, cluster.promises.ObservePromise(held.key, held.token, until));
+}
+
+// A grant never comes back, so one that can move now could when it was refused.
+// Since no promise outlives its grant, a holder keeps its token if it reaches a
+// member within its belief.
+void Judge::NoteRefusedMove(const Step& step, const std::string& key,
+                            const Portable& portable) {
+  const auto cluster = clusters_.find(step.cluster);
+  if (portable.resumes.IsNone() || cluster == clusters_.end()) return;
+  ++counters_.portable.refusals;
+  if (!cluster->second.model.CanResume(key, portable)) return;
+  Fail(step, Say("the holder of ", key, " (token ", portable.resumes,
+                 ") is told that it is not held, but the grant lasts"));
+}
+
+void Judge::NotePortableEnd(const Step& step, Cluster& cluster,
+                            const LockModel::Ended& ended) {
+  const RealInstant now = step.world.now();
+  Check(step, cluster.promises.ObserveEnd(ended.key, ended.token,
+                                          ended.is_by_holder, now));
+  const auto holder = cluster.holders.find(ended.token);
+  if (holder == cluster.holders.end() || holder->second.until <= now) return;
+  Fail(step, Say(holder->second.who, " believes in ", ended.key, " (token ",
+                 ended.token, ") until ", holder->second.until, ", but entry ",
+                 cluster.log.last(), " took it away"));
+}
+
+}  // namespace cachalot::sim
