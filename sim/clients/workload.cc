@@ -76,6 +76,8 @@ void Workload::Stepped(const World& world, HostId host, const Event&,
     const ClusterId before =
         std::exchange(seen.cluster, node.identity().cluster);
     NoteCluster(host, before, seen.cluster);
+    // An outside client may be the first to use this cluster.
+    if (!outside_.empty()) LockName("", seen.cluster);
   }
   for (const Action& action : actions) Hear(world, host, action);
   const FastInstant end = node.client().session_belief_end();
@@ -241,7 +243,7 @@ void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
     request.wait = client.chance.Draw(options_.wait);
   }
   const absl::Duration wait = request.wait;
-  request.demand = DrawDemand(client, client.key);
+  request.demand = DrawDemand(client.chance, client.key);
   request.holding = client.Tokens();
   if (options_.has_features) request.client = client.name;
   DrawExtras(client, request);
@@ -287,7 +289,8 @@ void Workload::DrawExtras(Client& client, AcquireRequest& request) {
     const std::string key = DrawKey(client);
     const bool is_named = key == request.key ||
                           (!request.also.empty() && key == request.also[0].key);
-    if (!is_named) request.also.push_back({key, DrawDemand(client, key)});
+    if (!is_named)
+      request.also.push_back({key, DrawDemand(client.chance, key)});
   }
 }
 
@@ -317,20 +320,20 @@ void Workload::RecordOtherKeys(const Client& client, ClusterId cluster) {
   }
 }
 
-Demand Workload::DrawDemand(Client& client, const std::string& key) {
+Demand Workload::DrawDemand(Chance& chance, const std::string& key) const {
   if (options_.shares == Rate::Never()) return {};
   const bool has_permits = key == absl::StrCat("key-", options_.keys - 1);
   if (has_permits) {
     constexpr uint16_t kPermits = 3;
     // As during a deployment that changes the number.
     const bool has_more =
-        options_.has_features && client.chance.Happens(Rate::Percent(10));
+        options_.has_features && chance.Happens(Rate::Percent(10));
     return {.permits = has_more ? uint16_t{kPermits + 1} : kPermits,
             .takes = static_cast<uint16_t>(
-                client.chance.Between(uint64_t{1}, uint64_t{kPermits}))};
+                chance.Between(uint64_t{1}, uint64_t{kPermits}))};
   }
-  if (!client.chance.Happens(options_.shares)) return {};
-  return {.mode = static_cast<LockMode>(client.chance.Below(kLockModes))};
+  if (!chance.Happens(options_.shares)) return {};
+  return {.mode = static_cast<LockMode>(chance.Below(kLockModes))};
 }
 
 // The next operation of a client that holds a lock.
@@ -398,12 +401,46 @@ void Workload::Ask(World& world, const ClientKey& key, Client& client,
   client.state = State::kAsking;
   client.request = world.Submit(key.first, std::move(request));
   open_[client.request] = key;
-  client.operation = history_.size();
   operation.client = client.name;
   operation.called = world.now();
   if (operation.key.empty()) {
     operation.key = LockName(client.key, seen_[key.first].cluster);
   }
+  client.operation = history_.size();  // LockName() may have added some
+  history_.push_back(std::move(operation));
+}
+
+// --- Clients outside the nodes -----------------------------------------------
+
+KeyDemand Workload::DrawKeyDemand(Chance& chance) const {
+  const std::string key = absl::StrCat("key-", chance.Below(options_.keys));
+  return {key, DrawDemand(chance, key)};
+}
+
+void Workload::NoteOutsideAcquire(RealInstant now,
+                                  const AcquireRequest& request) {
+  std::vector<KeyDemand> keys = request.also;
+  keys.push_back({request.key, request.demand});
+  for (const KeyDemand& wanted : keys) {
+    const auto is_alike = [&](const Operation& other) {
+      return other.key == wanted.key && other.demand == wanted.demand &&
+             other.holding.empty() == request.holding.empty();
+    };
+    if (std::any_of(outside_.begin(), outside_.end(), is_alike)) continue;
+    outside_.push_back({.client = "outside",
+                        .kind = OperationKind::kLock,
+                        .key = wanted.key,
+                        .called = now,
+                        .demand = wanted.demand,
+                        .holding = request.holding});
+    for (const ClusterId cluster : clusters_) {
+      RecordOutside(cluster, outside_.back());
+    }
+  }
+}
+
+void Workload::RecordOutside(ClusterId cluster, Operation operation) {
+  operation.key = LockName(operation.key, cluster);
   history_.push_back(std::move(operation));
 }
 
@@ -436,7 +473,8 @@ void Workload::HearAnswer(const World& world, const AnswerRequest& answer) {
   operation.token = TokenOf(operation, client.key, answer.answer);
   // Nobody holds the lock that is in the way, or that is another one.
   const std::optional<LockInfo>& holder = answer.answer.holder;
-  if (operation.outcome == Outcome::kHeld && options_.extras != Rate::Never() &&
+  const bool has_extras = options_.extras != Rate::Never() || !outside_.empty();
+  if (operation.outcome == Outcome::kHeld && has_extras &&
       (!holder.has_value() || holder->key != client.key)) {
     operation.outcome = Outcome::kRefused;
   }
@@ -557,6 +595,7 @@ std::string Workload::LockName(const std::string& key, ClusterId cluster) {
   auto found = std::find(clusters_.begin(), clusters_.end(), cluster);
   if (found == clusters_.end()) {
     clusters_.push_back(cluster);
+    for (const Operation& asked : outside_) RecordOutside(cluster, asked);
     found = std::prev(clusters_.end());
   }
   if (found == clusters_.begin()) return key;

@@ -93,6 +93,13 @@ class Workload : public Watcher {
   // From now on clients release the locks they hold and acquire none.
   void Stop() { is_stopped_ = true; }
 
+  // For clients outside the nodes, which use the same locks.
+  bool shares() const { return options_.shares != Rate::Never(); }
+  KeyDemand DrawKeyDemand(Chance& chance) const;
+  // Any cluster may grant this request from now on, without telling anybody.
+  void NoteOutsideAcquire(RealInstant now, const AcquireRequest& request);
+  void RecordOutside(ClusterId cluster, Operation operation);
+
   // The first violation at a resource so far.
   const Complaint& complaint() const { return complaint_; }
   // At the end of a run: checks the resources and the whole history.
@@ -177,7 +184,7 @@ class Workload : public Watcher {
   void LookUp(World& world, const ClientKey& key, Client& client);
   void Acquire(World& world, const ClientKey& key, Client& client);
   std::string DrawKey(Client& client) const;
-  Demand DrawDemand(Client& client, const std::string& key);
+  Demand DrawDemand(Chance& chance, const std::string& key) const;
   bool UsesExtra(Client& client) const;
   bool UsesRarity(Client& client) const;
   void DrawExtras(Client& client, AcquireRequest& request);
@@ -216,6 +223,8 @@ class Workload : public Watcher {
   std::vector<ClusterId> clusters_;  // in the order in which they were seen
   absl::btree_map<RequestId, ClientKey> open_;
   History history_;
+  // The first outside acquire of each kind. Each cluster's history has them.
+  History outside_;
   Complaint complaint_;
 };
 

@@ -35,6 +35,10 @@ Heading HeadingOf(const Plan& plan, const RunResult& result) {
       {"grants", absl::StrCat(result.grants)},
       {"hash", absl::StrFormat("%016x", result.hash)},
   };
+  if (result.portable.moves > 0) {
+    heading.figures.insert(heading.figures.end() - 1,
+                           {"moves", absl::StrCat(result.portable.moves)});
+  }
   return heading;
 }
 

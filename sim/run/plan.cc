@@ -565,6 +565,51 @@ void DrawSplit(Plan& plan, ChoiceSource* choices) {
   }
 }
 
+// In most worlds with the features, clients outside the nodes hold portable
+// grants. As in io/, a process without a memory promises nothing beyond its
+// session.
+void DrawRoaming(Plan& plan, ChoiceSource* choices) {
+  for (HostOptions& host : plan.hosts) {
+    host.node.lease.promise_max = absl::ZeroDuration();
+  }
+  Chance chance(choices, "plan-roaming");
+  if (plan.hosts[0].node.features == 0 || !chance.Happens(Rate::Percent(70))) {
+    return;
+  }
+  const absl::Duration promise_max =
+      chance.Between(absl::ZeroDuration(), absl::Seconds(15));
+  for (HostOptions& host : plan.hosts) {
+    if (host.keeps_memory) host.node.lease.promise_max = promise_max;
+  }
+  RoamingOptions& options = plan.roaming;
+  options.pause =
+      chance.Between(absl::Milliseconds(15), absl::Milliseconds(150));
+  options.ttl.min = chance.Between(absl::Milliseconds(100), absl::Seconds(3));
+  options.ttl.max = options.ttl.min +
+                    chance.Between(absl::Milliseconds(1), absl::Seconds(20));
+  options.latency.tail = DrawRate(chance, Rate::Percent(20));
+  options.latency.tail_max = absl::Seconds(1);
+  options.roams = Rate::Percent(static_cast<uint32_t>(5 + chance.Below(80)));
+  options.releases = Rate::Percent(static_cast<uint32_t>(2 + chance.Below(20)));
+  options.dies = DrawRate(chance, Rate::Percent(2));
+  options.intrudes = DrawRate(chance, Rate::Percent(15));
+  // Sessions end often, and grants outlive them.
+  if (chance.Happens(Rate::Percent(60))) {
+    options.ttl.min += plan.hosts[0].node.lease.session_ttl;
+    options.ttl.max += plan.hosts[0].node.lease.session_ttl;
+    for (const Fault fault :
+         {Fault::kCrash, Fault::kLeave, Fault::kRollingRestart}) {
+      plan.nemesis.weights[static_cast<size_t>(fault)] *= 6;
+    }
+  }
+  for (uint64_t i = 2 + chance.Below(4); i > 0; --i) {
+    options.clocks.push_back(DrawClock(Chance(choices, "plan-roaming-clock", i),
+                                       plan.judge.rate_bound_ppm,
+                                       plan.judge.clocks_in_bound)
+                                 .fast);
+  }
+}
+
 std::optional<HostId> DrawVictim(const Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-mortal");
   if (!chance.Happens(Rate::Percent(15))) return std::nullopt;
@@ -632,6 +677,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
   DrawReordering(plan, choices);
   DrawRarities(plan, choices);
   DrawSplit(plan, choices);
+  DrawRoaming(plan, choices);
   return plan;
 }
 
@@ -663,7 +709,13 @@ std::string Plan::Describe() const {
       world.network.loss.ppm, " ppm; ", workload.clients_per_host,
       " clients each, ", workload.keys, " keys",
       workload.shares == Rate::Never() ? "" : ", which they share",
-      workload.extras == Rate::Never() ? "" : ", with extras", "; faults:");
+      workload.extras == Rate::Never() ? "" : ", with extras",
+      roaming.clocks.empty()
+          ? ""
+          : absl::StrCat("; ", roaming.clocks.size(),
+                         " roaming clients, promises of ",
+                         absl::FormatDuration(node.lease.promise_max)),
+      "; faults:");
   for (size_t i = 0; i < kNemesisFaultCount; ++i) {
     if (nemesis.weights[i] == 0) continue;
     absl::StrAppend(&text, " ", FaultName(static_cast<Fault>(i)), "=",

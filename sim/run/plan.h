@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "sim/clients/roaming_clients.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
 #include "sim/run/nemesis.h"
@@ -26,6 +27,7 @@ struct Plan {
   std::vector<HostId> latecomers;  // not started at the beginning
   NemesisOptions nemesis;
   WorkloadOptions workload;
+  RoamingOptions roaming;
   JudgeOptions judge;
   // The founder founds a cluster each time it starts and finds none. So there
   // may be several clusters, which merge when they meet.

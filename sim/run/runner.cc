@@ -17,6 +17,8 @@
 #include "engine/types/options.h"
 #include "engine/types/request.h"
 #include "engine/types/saved_state.h"
+#include "sim/clients/relay.h"
+#include "sim/clients/roaming_clients.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/checkers.h"
 #include "sim/judge/departure.h"
@@ -53,9 +55,11 @@ class Runner {
         world_(plan.world, choices, options.trace),
         judge_(plan.judge),
         workload_(plan.workload, choices),
+        roaming_(plan.roaming, choices, &workload_, &judge_),
         nemesis_(plan.nemesis, choices, RealInstant() + plan.quiet) {
     world_.AddWatcher(&judge_);
     world_.AddWatcher(&workload_);
+    world_.AddWatcher(&roaming_);
     for (Watcher* watcher : options.watchers) {
       world_.AddWatcher(watcher, /*listens=*/true);
     }
@@ -74,6 +78,7 @@ class Runner {
   void JudgeClients(const Complaint& complaint);
 
   void Heal();
+  void AwaitLeaversAmongOld();
   void StartAll();
   // Why the healed world need not make progress.
   struct Excuse {
@@ -93,7 +98,11 @@ class Runner {
   const Node* LiveNode(HostId host) const;
   void AwaitReports();
   void DemandProgress();
+  bool TakesPortableGrants(HostId host) const;
+  void DemandMoves();
+  void RunRelay(size_t members);
   bool MayBeTold(HostId host) const;
+  bool MustAssumePromises(HostId host, ClusterId cluster) const;
   bool CanRecover() const;
   bool HasUnbornCluster(HostId host) const;
   void OrderRecovery();
@@ -117,9 +126,11 @@ class Runner {
   World world_;
   Judge judge_;
   Workload workload_;
+  RoamingClients roaming_;
   Nemesis nemesis_;
-  std::set<HostId> gone_;    // left or were killed, for good
-  uint64_t recoveries_ = 0;  // that were ordered
+  std::optional<Relay> relay_;  // in the healed world
+  std::set<HostId> gone_;       // left or were killed, for good
+  uint64_t recoveries_ = 0;     // that were ordered
   // CanLose() asks whether the cluster would survive without this machine.
   std::optional<HostId> assumed_dead_;
   // In the healed world: the open acquire of each machine, and the machines
@@ -142,6 +153,7 @@ RunResult Runner::Run() {
   if (judge_.violations().empty()) {
     Heal();
     RunUntil(world_.now() + absl::Seconds(2), /*with_nemesis=*/false);
+    AwaitLeaversAmongOld();
     // A process that was stopping has ended only now, and has its disk.
     if (MustKeepItsLog()) StartAll();
     const Excuse excuse = FindExcuse();
@@ -158,12 +170,14 @@ RunResult Runner::Run() {
     }
     if (!result.excuse.empty()) AwaitReports();
     if (result.excuse.empty()) DemandProgress();
+    if (result.excuse.empty()) DemandMoves();
     if (result.excuse.empty() && plan_.victim && CanLose(*plan_.victim)) {
       KillForGood(*plan_.victim);
       DemandProgress();
     }
     if (result.excuse.empty() && plan_.ends_by_leaving) LeaveInTheEnd();
   }
+  roaming_.Finish();
   if (judge_.violations().empty()) JudgeClients(workload_.Check());
   result.seed = plan_.seed;
   if (!judge_.violations().empty()) {
@@ -173,6 +187,7 @@ RunResult Runner::Run() {
   result.simulated = world_.now() - RealInstant();
   result.hash = world_.hash();
   result.grants = judge_.grants();
+  result.portable = judge_.counters().portable;
   if (result.grants < kGrantsMin) {
     result.vacuity =
         absl::StrCat("only ", result.grants,
@@ -249,7 +264,8 @@ void Runner::RunUntil(RealInstant end, bool with_nemesis) {
     const RealInstant client_due = workload_.NextDue();
     const RealInstant fault_due =
         with_nemesis ? nemesis_.NextDue() : RealInstant::Never();
-    const RealInstant due = std::min({world_due, client_due, fault_due});
+    const RealInstant due =
+        std::min({world_due, client_due, roaming_.NextDue(), fault_due});
     if (due > end) break;
     if (world_due == due) {
       world_.RunNext();
@@ -260,6 +276,8 @@ void Runner::RunUntil(RealInstant end, bool with_nemesis) {
     if (client_due == due) {
       workload_.RunNext(world_);
       JudgeClients(workload_.complaint());
+    } else if (roaming_.NextDue() == due) {
+      roaming_.RunNext(world_);
     } else {
       nemesis_.RunNext(world_);
     }
@@ -275,6 +293,7 @@ void Runner::JudgeClients(const Complaint& complaint) {
 }
 
 void Runner::Hear(const Notice& notice) {
+  if (relay_.has_value()) relay_->Hear(world_, notice);
   if (std::holds_alternative<LeaveCompleted>(notice.what)) {
     final_requests_.erase(notice.host);
   }
@@ -308,6 +327,23 @@ void Runner::Heal() {
     world_.SlowDisk(host, {absl::ZeroDuration(), absl::Milliseconds(1)});
   }
   workload_.Stop();
+  roaming_.Stop();
+}
+
+// Once a feature is enabled, a member of 0.9.0 cannot take the last vote. Its
+// voter then leaves at its timeout, and only that shows that the cluster is
+// lost.
+void Runner::AwaitLeaversAmongOld() {
+  bool has_old = false;
+  bool has_leaver = false;
+  for (const HostId host : world_.hosts()) {
+    const Node* const node = world_.node(host);
+    has_old |= world_.IsOld(host);
+    has_leaver |= node != nullptr && node->is_leaving();
+  }
+  if (!has_old || !has_leaver) return;
+  RunUntil(world_.now() + plan_.hosts[0].node.lease.leave_timeout,
+           /*with_nemesis=*/false);
 }
 
 // Whether the machines must found another cluster if theirs is lost: all run,
@@ -440,6 +476,48 @@ void Runner::DemandProgress() {
                    " of a healed world: ", DescribeProgress()));
 }
 
+bool Runner::TakesPortableGrants(HostId host) const {
+  const Node* const node = world_.node(host);
+  if (plan_.roaming.clocks.empty() || !judge_.violations().empty() ||
+      node == nullptr || world_.IsOld(host) ||
+      node->identity().cluster.IsNone()) {
+    return false;
+  }
+  return (judge_.configuration(node->identity().cluster).features &
+          kFeaturePortableGrants) != 0;
+}
+
+// Once the feature is enabled, a portable grant must move through all members
+// that have it.
+void Runner::DemandMoves() {
+  std::vector<HostId> members;
+  for (const HostId host : world_.hosts()) {
+    if (TakesPortableGrants(host)) members.push_back(host);
+  }
+  if (members.empty()) return;
+  relay_.emplace(members);
+  RunRelay(members.size());
+  if (judge_.violations().empty()) DemandProgress();
+}
+
+// Until the grant has been at so many members.
+void Runner::RunRelay(size_t members) {
+  const RealInstant deadline = world_.now() + plan_.recovery;
+  while (judge_.violations().empty() && relay_.has_value() &&
+         relay_->visited() < members) {
+    if (world_.now() >= deadline) {
+      judge_.Complain(world_, relay_->next(),
+                      absl::StrCat("no portable grant has moved here in a "
+                                   "healed world: ",
+                                   DescribeProgress()));
+    }
+    relay_->Advance(world_);
+    RunUntil(world_.now() + absl::Milliseconds(100), /*with_nemesis=*/false);
+    StartAll();
+  }
+  if (relay_.has_value() && relay_->is_done()) relay_.reset();
+}
+
 // A person who knows what tools/docs/recovery.md says tells one of the
 // founders, if they are named; if not, the one that founded alone, and may do
 // so again by itself; and one that was in the last cluster and knows how long
@@ -463,7 +541,22 @@ bool Runner::MayBeTold(HostId host) const {
     last = cluster;
     longest = std::max(longest, judge_.configuration(cluster).session_ttl_max);
   }
-  return node->memory().cluster == last && node->FindSessionTtlMax() >= longest;
+  return node->memory().cluster == last &&
+         (node->FindSessionTtlMax() >= longest ||
+          MustAssumePromises(host, last));
+}
+
+// A member that was served without the log cannot know what was promised, and
+// that is no excuse. It must only know how long the sessions were.
+bool Runner::MustAssumePromises(HostId host, ClusterId cluster) const {
+  const Node& node = *world_.node(host);
+  const auto is_covered = [&node](const HostOptions& other) {
+    return other.node.lease.session_ttl <= node.FindSessionTtlMax();
+  };
+  return !plan_.roaming.clocks.empty() && !world_.IsOld(host) &&
+         node.identity().cluster == cluster && node.client().has_session() &&
+         node.consensus().configuration().voters.empty() &&
+         std::all_of(plan_.hosts.begin(), plan_.hosts.end(), is_covered);
 }
 
 // Whether a survivor can be told to found another cluster, now or soon.
@@ -541,7 +634,13 @@ void Runner::LeaveInTheEnd() {
     const bool several = chance.Happens(Rate::Percent(30));
     const uint64_t count = several ? 1 + chance.Below(members.size() - 1) : 1;
     const auto first = members.end() - static_cast<ptrdiff_t>(count);
+    // A portable grant outlives a leaver, and moves to a member that stays.
+    if (TakesPortableGrants(*first) && TakesPortableGrants(members.front())) {
+      relay_.emplace(std::vector{*first, members.front()});
+    }
+    RunRelay(1);
     LeaveTogether({first, members.end()}, chance);
+    RunRelay(2);
     members.erase(first, members.end());
     final_requests_.clear();
     final_holders_.clear();

@@ -30,6 +30,7 @@ struct RunResult {
   absl::Duration simulated;
   uint64_t hash = 0;
   uint64_t grants = 0;
+  PortableCounters portable;
   History history;  // of all clients
   ResourceCounters resources;
   uint64_t committed = 0;

@@ -202,6 +202,14 @@ std::string DescribeRequest(const AcquireRequest& r) {
     absl::StrAppend(&text, ", delay ", absl::FormatDuration(r.delay));
   }
   if (r.is_cached) absl::StrAppend(&text, ", cached");
+  if (r.portable.is_set()) {
+    absl::StrAppend(&text, ", holder ", r.portable.holder);
+    if (r.portable.resumes.IsNone()) {
+      absl::StrAppend(&text, ", attempt ", r.portable.attempt);
+    } else {
+      absl::StrAppend(&text, ", resumes ", r.portable.resumes.ToString());
+    }
+  }
   if (r.wait > absl::ZeroDuration()) {
     absl::StrAppend(&text, ", waits ", absl::FormatDuration(r.wait));
   }
@@ -213,7 +221,8 @@ std::string DescribeRequest(const RenewRequest& r) {
 }
 std::string DescribeRequest(const ReleaseRequest& r) {
   return absl::StrCat("release ", r.key, " ", r.token.ToString(),
-                      r.heir.empty() ? "" : " to ", r.heir);
+                      r.heir.empty() ? "" : " to ", r.heir,
+                      r.holder == 0 ? "" : absl::StrCat(", holder ", r.holder));
 }
 std::string DescribeRequest(const SetValueRequest& r) {
   return absl::StrCat("set ", r.key, " ", r.token.ToString(), " to \"", r.value,

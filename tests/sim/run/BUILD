@@ -7,6 +7,7 @@ room_tests(
         "runner_test": {"size": "large", "shard_count": 4},
     },
     deps = [
+        "//sim/judge",
         "//sim/run",
         "//sim/world",
     ],

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
+#include "sim/judge/judge.h"
 #include "sim/run/nemesis.h"
 #include "sim/run/plan.h"
 #include "sim/world/choices.h"
@@ -162,6 +163,45 @@ TEST(SeedsTest, EveryFaultReachesTheNodes) {
   EXPECT_EQ(missing, "");
   EXPECT_GT(grants, 1000u);
   EXPECT_LT(excused, 16u);
+}
+
+TEST(SeedsTest, RoamingClientsMoveTheirGrants) {
+  PortableCounters all;
+  uint64_t runs = 0;
+  for (uint64_t seed = 1; seed <= 80; ++seed) {
+    SeededRun run(seed, absl::Seconds(15));
+    if (run.plan.roaming.clocks.empty()) continue;
+    ++runs;
+    const RunResult result = RunPlan(run.plan, &run.choices);
+    EXPECT_FALSE(result.failed()) << seed;
+    all.beliefs += result.portable.beliefs;
+    all.moves += result.portable.moves;
+    all.adoptions += result.portable.adoptions;
+    all.replaced += result.portable.replaced;
+    all.refusals += result.portable.refusals;
+  }
+  std::cerr << runs << " runs: " << all.beliefs << " grants, " << all.moves
+            << " moves, " << all.adoptions << " from ended sessions\n";
+  EXPECT_GE(runs, 16u);
+  EXPECT_GT(all.beliefs, 5 * runs);
+  EXPECT_GT(all.moves, 15 * runs);
+  EXPECT_GT(all.adoptions, 2u);
+  EXPECT_GT(all.replaced, runs);
+  EXPECT_GT(all.refusals, 5u);
+}
+
+// The judge sees what clients outside the nodes believe.
+TEST(SeedsTest, RoamingClientsWithClocksTooSlowAreCaught) {
+  bool is_caught = false;
+  for (uint64_t seed = 1; seed <= 80 && !is_caught; ++seed) {
+    SeededRun run(seed, absl::Seconds(15));
+    if (run.plan.roaming.clocks.empty()) continue;
+    for (Clock& clock : run.plan.roaming.clocks) clock = Clock(0, -600000);
+    const RunResult result = RunPlan(run.plan, &run.choices);
+    is_caught = result.failed() &&
+                absl::StartsWith(result.violation->sentence, "holder ");
+  }
+  EXPECT_TRUE(is_caught);
 }
 
 // A rate that is wrong by a factor would hide bugs for years.
