@@ -33,8 +33,9 @@ void CommandGenerator::Learn(absl::Span<const Reply> replies) {
                  acquire->sequence == reply.sequence;
         });
     if (asked == history_.rend()) continue;
+    const auto& acquire = std::get<Acquire>(*asked);
     grants_.push_back(
-        {reply.session, reply.token, std::get<Acquire>(*asked).key});
+        {reply.session, reply.token, acquire.key, acquire.portable});
   }
 }
 
@@ -64,7 +65,7 @@ LockCommand CommandGenerator::Fresh() {
     return EndCluster{.successor = {.high = 1, .low = 1},
                       .number = random_.Below(8)};
   }
-  switch (random_.Below(31)) {
+  switch (random_.Below(35)) {
     case 0:
     case 1:
       return MakeOpen();
@@ -107,6 +108,11 @@ LockCommand CommandGenerator::Fresh() {
     case 21:
     case 22:
       return MakeSetValue();
+    case 23:
+    case 24:
+      return MakeMove();
+    case 25:
+      return MakeWithdraw();
     default:
       return MakeAcquire();
   }
@@ -153,6 +159,11 @@ LockCommand CommandGenerator::MakeAcquire() {
   const bool is_plain = acquire.demand.IsPlain() && acquire.holding.empty();
   acquire.is_cached = random_.Chance(1, is_plain ? 4 : 100);
   if (acquire.is_cached && !random_.Chance(1, 20)) return acquire;
+  if (random_.Chance(1, 4)) {
+    acquire.portable = {
+        .holder = random_.Chance(1, 30) ? 0 : 1 + random_.Below(2),
+        .attempt = random_.Below(3)};
+  }
   while (random_.Chance(1, 4)) {
     const std::string key = AnyKey();
     acquire.also.push_back({key, AnyDemandOf(key)});
@@ -160,6 +171,27 @@ LockCommand CommandGenerator::MakeAcquire() {
   if (random_.Chance(1, 5)) {
     acquire.delay_ms = static_cast<uint16_t>(
         random_.Chance(1, 30) ? 60001 : random_.Below(3000));
+  }
+  return acquire;
+}
+
+LockCommand CommandGenerator::MakeMove() {
+  auto acquire = std::get<Acquire>(MakeAcquire());
+  if (random_.Chance(1, 2)) {
+    Granted grant = AnyGrant();
+    for (int i = 0; i < 3 && !grant.portable.is_set(); ++i) grant = AnyGrant();
+    acquire.key = grant.key;
+    acquire.portable = {
+        .holder = random_.Chance(1, 8) ? 3 : grant.portable.holder,
+        .resumes = grant.token};
+    return acquire;
+  }
+  for (auto asked = history_.rbegin(); asked != history_.rend(); ++asked) {
+    const auto* earlier = std::get_if<Acquire>(&*asked);
+    if (earlier == nullptr || earlier->portable.attempt == 0) continue;
+    acquire.key = earlier->key;
+    acquire.portable = earlier->portable;
+    break;
   }
   return acquire;
 }
@@ -219,7 +251,10 @@ LockCommand CommandGenerator::MakeRenew() {
 
 LockCommand CommandGenerator::MakeRelease() {
   const Granted grant = AnyGrant();
-  Client& client = AnyClientFor(grant);
+  const uint64_t holder =
+      random_.Chance(1, 4) ? random_.Below(3) / 2 : grant.portable.holder;
+  Client& client =
+      holder != 0 && random_.Chance(1, 2) ? AnyClient() : AnyClientFor(grant);
   const char* const heirs[] = {"", "", "node1", "node2", "owner0", "owner1"};
   return Release{.session = client.session,
                  .sequence = NumberFor(client),
@@ -227,7 +262,8 @@ LockCommand CommandGenerator::MakeRelease() {
                  .key = grant.key,
                  .token = grant.token,
                  .heir = heirs[random_.Below(std::size(heirs))],
-                 .is_lost = random_.Chance(1, 5)};
+                 .is_lost = random_.Chance(1, 5),
+                 .holder = holder};
 }
 
 LockCommand CommandGenerator::MakeWithdraw() {

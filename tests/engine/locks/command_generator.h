@@ -12,6 +12,7 @@
 #include "engine/types/command.h"
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
+#include "engine/types/portable.h"
 
 namespace cachalot {
 
@@ -38,6 +39,7 @@ class CommandGenerator {
     SessionId session;
     FencingToken token;
     std::string key;
+    Portable portable;
   };
 
   void ForgetSession(const SessionId& session);
@@ -47,6 +49,8 @@ class CommandGenerator {
   LockCommand MakeOpen();
   LockCommand MakeKeepAlive();
   LockCommand MakeAcquire();
+  // A retry of a portable Acquire, or a move by token, in any session.
+  LockCommand MakeMove();
   LockCommand MakeRenew();
   LockCommand MakeRelease();
   LockCommand MakeWithdraw();

@@ -121,12 +121,18 @@ struct Seen {
   uint64_t granted_after_wait = 0;
   uint64_t held_together = 0;  // locks with several holders
   uint64_t sessions_expired = 0;
+  uint64_t moved = 0;
+  uint64_t adopted = 0;
+  uint64_t replaced = 0;
   std::map<LockModel::End, uint64_t> ended;
 
   void Add(const LockModel::Effects& effects) {
     granted += effects.granted;
     granted_after_wait += effects.granted_after_wait;
     sessions_expired += effects.sessions_expired;
+    moved += effects.moved;
+    adopted += effects.adopted;
+    replaced += effects.replaced;
     for (const LockModel::Ended& grant : effects.ended) ++ended[grant.how];
   }
 };
@@ -173,6 +179,9 @@ TEST(LockTablePropertyTest, DoesWhatTheModelDoes) {
   EXPECT_GT(seen.granted_after_wait, kSeeds / 2);
   EXPECT_GT(seen.held_together, kSeeds * 2);
   EXPECT_GT(seen.sessions_expired, kSeeds * 4);
+  EXPECT_GT(seen.moved, kSeeds / 2);
+  EXPECT_GT(seen.adopted, kSeeds / 8);
+  EXPECT_GT(seen.replaced, kSeeds / 16);
   EXPECT_GT(seen.ended[LockModel::End::kReleased], kSeeds * 2);
   EXPECT_GT(seen.ended[LockModel::End::kExpired], kSeeds * 2);
   EXPECT_GT(seen.ended[LockModel::End::kWithdrawn], kSeeds * 2);

@@ -249,7 +249,8 @@ TEST_F(RankingTest, AFeatureWaitsForEveryCopyOfTheLog) {
   Leave(1);
   ASSERT_EQ(SettledVoters(), (Numbers{2, 3, 4}));
   for (const int node : {2, 3, 4}) {
-    EXPECT_EQ(cluster_.node(node).consensus().configuration().features, 1);
+    EXPECT_EQ(cluster_.node(node).consensus().configuration().features,
+              kAllFeatures);
   }
 }
 

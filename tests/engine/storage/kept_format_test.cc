@@ -1,6 +1,7 @@
 // What earlier builds have written stays readable. `journal.format1` is a
 // journal of the first format, with a snapshot of a table, an entry with every
-// command, and a memory. A later format gets a file of its own:
+// command, and a memory. A later format gets a file of its own, and so do the
+// fields of portable grants (`journal.format4.portable`):
 //
 //   tools/bazel run //tests/engine/storage:kept_format_test -- --write
 
@@ -36,8 +37,9 @@ namespace {
 
 constexpr char kCluster[] = "orders";
 
-std::string PathOf(uint32_t format) {
-  return absl::StrCat("tests/engine/storage/journal.format", format);
+std::string PathOf(uint32_t format, bool has_portable = false) {
+  return absl::StrCat("tests/engine/storage/journal.format", format,
+                      format == 4 && has_portable ? ".portable" : "");
 }
 
 Configuration Voters() {
@@ -82,7 +84,31 @@ std::vector<LockCommand> CommandsOfFormat4() {
   return {null, Try(kCarol, 6, "d"), other, converts, permits};
 }
 
-std::vector<LockCommand> EveryCommand(uint32_t format) {
+// They leave a parked session, a grant that has moved, and a portable waiter.
+std::vector<LockCommand> PortableCommands() {
+  const auto portable = [](Acquire acquire, Portable whose) {
+    acquire.portable = whose;
+    acquire.promise = absl::Seconds(30);
+    return acquire;
+  };
+  const SessionId dave = {{0, 4}, 1};
+  Renew renew = Extend(kBob, 10, "f", FencingToken(1), absl::Seconds(90));
+  renew.promise = absl::Seconds(30);
+  Release release = Free(kBob, 11, "e", FencingToken(1));
+  release.holder = 7;
+  return {
+      OpenSession{.session = dave, .ttl = absl::Seconds(10), .name = "dave"},
+      portable(Try(dave, 1, "e"), {7, 1}),
+      CloseSession{dave},
+      portable(Try(kAlice, 8, "f"), {7, 2}),
+      portable(Try(kBob, 8, "f"), {7, 2}),
+      portable(Wait(kCarol, 8, "f"), {8, 1}),
+      portable(Try(kBob, 9, "e"), {7, 0, FencingToken(1)}),
+      renew,
+      release};
+}
+
+std::vector<LockCommand> EveryCommand(uint32_t format, bool has_portable) {
   std::vector<LockCommand> commands = {
       BeginTerm{.grace = absl::Seconds(3), .token_base = FencingToken(99)},
       OpenSession{.session = {{1, 7}, 2},
@@ -106,6 +132,9 @@ std::vector<LockCommand> EveryCommand(uint32_t format) {
   }
   if (format >= 4) {
     for (LockCommand& more : CommandsOfFormat4()) commands.push_back(more);
+  }
+  if (has_portable) {
+    for (LockCommand& more : PortableCommands()) commands.push_back(more);
   }
   return commands;
 }
@@ -135,8 +164,8 @@ class KeptFormatTest : public LockTableTest {
         .first = last.Next(),
         .entries = {{.term = Term(4),
                      .time = table_.time() + absl::Seconds(1),
-                     .payload = SharedBytes(
-                         EncodeCommands(EveryCommand(kJournalFormat)))},
+                     .payload = SharedBytes(EncodeCommands(
+                         EveryCommand(kJournalFormat, has_portable_)))},
                     {.term = Term(4),
                      .time = table_.time() + absl::Seconds(2),
                      .kind = EntryKind::kConfiguration,
@@ -154,7 +183,7 @@ class KeptFormatTest : public LockTableTest {
   }
 
   void ExpectRead(uint32_t format) {
-    std::ifstream file(PathOf(format), std::ios::binary);
+    std::ifstream file(PathOf(format, has_portable_), std::ios::binary);
     const std::string bytes{std::istreambuf_iterator<char>(file), {}};
     const absl::StatusOr<JournalContents> contents =
         ReadJournalFile(kCluster, /*file=*/1, bytes);
@@ -178,10 +207,17 @@ class KeptFormatTest : public LockTableTest {
     ASSERT_EQ(found.entries.size(), 2u);
     EXPECT_EQ(found.entries[0].time, expected.entries[0].time);
     EXPECT_EQ(DecodeCommands(found.entries[0].payload.view()).value(),
-              EveryCommand(format));
+              EveryCommand(format, has_portable_));
     EXPECT_EQ(DecodeConfiguration(found.entries[1].payload.view()).value(),
               Voters());
   }
+
+  void AddPortableGrants() {
+    Apply(PortableCommands());
+    has_portable_ = true;
+  }
+
+  bool has_portable_ = false;
 };
 
 TEST_F(KeptFormatTest, EveryFormatIsRead) {
@@ -190,7 +226,13 @@ TEST_F(KeptFormatTest, EveryFormatIsRead) {
     if (format == 3) Apply(CommandsOfFormat3());
     if (format == 4) Apply(CommandsOfFormat4());
     ExpectRead(format);
+    if (format != 4) continue;
+    AddPortableGrants();
+    ExpectRead(format);
   }
+  EXPECT_EQ(Find("e").holder_name, "dave");
+  EXPECT_EQ(HolderOf("f"), kBob);
+  EXPECT_EQ(Find("f").waiters, 1u);
   EXPECT_EQ(table_.Get({"d"}, time_).waiters.size(), 3u);
   EXPECT_EQ(table_.Get({"a"}, time_).values.size(), 1u);
 }
@@ -201,8 +243,9 @@ class WriteFormat : public KeptFormatTest {
   void TestBody() override {
     Apply(CommandsOfFormat3());
     Apply(CommandsOfFormat4());
+    AddPortableGrants();
     Journal journal(kCluster, State(), /*last_file=*/0, /*salt=*/7);
-    std::ofstream(PathOf(kJournalFormat), std::ios::binary)
+    std::ofstream(PathOf(kJournalFormat, has_portable_), std::ios::binary)
         << journal.Add({}).bytes << std::string(kJournalRoomBytes, '\0');
   }
 };

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "engine/types/limits.h"
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 #include "tests/engine/wire/message_generator.h"
@@ -164,6 +165,21 @@ TEST(CodecTest, CommandsTakeNoMoreThanTheySay) {
     ASSERT_LE(EncodeCommands(commands).size(), size_max);
     const Envelope forward{.message = Forward{.commands = std::move(commands)}};
     ASSERT_LE(Encode(forward).size(), size_max + kEnvelopeBytesMax);
+  }
+}
+
+TEST(PromiseCodecTest, APromiseBeyondTheLimitsIsRefused) {
+  const auto decodes = [](const LockCommand& command) {
+    return DecodeCommands(EncodeCommands({&command, 1})).ok();
+  };
+  const absl::Duration ttl = absl::Seconds(1);
+  for (const absl::Duration promise :
+       {limits::TtlMax(), limits::TtlMax() + ttl, -ttl}) {
+    const bool is_valid = promise == limits::TtlMax();
+    EXPECT_EQ(decodes(Acquire{.key = "k", .ttl = ttl, .promise = promise}),
+              is_valid);
+    EXPECT_EQ(decodes(Renew{.key = "k", .ttl = ttl, .promise = promise}),
+              is_valid);
   }
 }
 

@@ -66,14 +66,19 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
           .delay_ms = static_cast<uint16_t>(DrawNumber()),
           .is_cached = DrawBool(),
           .is_fair = DrawBool(),
-          .client = DrawBytes(0, limits::kClientBytesMax)};
+          .client = DrawBytes(0, limits::kClientBytesMax),
+          .portable = DrawBool()
+                          ? Portable{DrawNumber(), DrawNumber(), DrawToken()}
+                          : Portable(),
+          .promise = DrawPromise()};
     case 4:
       return Renew{.session = session,
                    .sequence = sequence,
                    .first_outstanding = first_outstanding,
                    .key = DrawKey(),
                    .token = DrawToken(),
-                   .ttl = DrawTtl()};
+                   .ttl = DrawTtl(),
+                   .promise = DrawPromise()};
     case 5:
       return Release{.session = session,
                      .sequence = sequence,
@@ -81,7 +86,8 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                      .key = DrawKey(),
                      .token = DrawToken(),
                      .heir = DrawBytes(0, limits::kNameBytesMax),
-                     .is_lost = DrawBool()};
+                     .is_lost = DrawBool(),
+                     .holder = DrawNumber()};
     case 6:
       return Withdraw{.session = session,
                       .sequence = sequence,
@@ -469,7 +475,12 @@ LockInfo MessageGenerator::DrawLockInfo() {
           .delay_remaining = DrawRemaining(),
           .waits_for = DrawBytes(0, limits::kKeyBytesMax),
           .client = DrawBytes(0, limits::kClientBytesMax),
-          .held_for = DrawRemaining()};
+          .held_for = DrawRemaining(),
+          .portable_ttl = DrawPromise()};
+}
+
+absl::Duration MessageGenerator::DrawPromise() {
+  return DrawBool() ? DrawTtl() : absl::ZeroDuration();
 }
 
 WaiterInfo MessageGenerator::DrawWaiterInfo() {
@@ -554,7 +565,8 @@ Reply MessageGenerator::DrawReply() {
           .demand = DrawDemand(),
           .is_cached = DrawBool(),
           .part = static_cast<uint8_t>(DrawNumber()),
-          .values = DrawList(2, [this] { return DrawValue(); })};
+          .values = DrawList(2, [this] { return DrawValue(); }),
+          .features = static_cast<uint32_t>(DrawNumber())};
 }
 
 }  // namespace cachalot

@@ -67,6 +67,7 @@ class MessageGenerator {
   absl::Duration DrawRemaining();
   WaiterInfo DrawWaiterInfo();
   absl::Duration DrawTtl();
+  absl::Duration DrawPromise();
   ClusterTime DrawTime();
   std::string DrawBytes(size_t size_min, size_t size_max);
   std::string DrawKey();

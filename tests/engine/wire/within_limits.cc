@@ -130,10 +130,12 @@ bool Fits(const LockCommand& command) {
           [](const CloseSession&) { return true; },
           [](const Acquire& acquire) {
             return IsKey(acquire.key) && IsTtl(acquire.ttl) &&
-                   IsOwner(acquire.owner) && acquire.demand.IsValid();
+                   IsOwner(acquire.owner) && acquire.demand.IsValid() &&
+                   IsSpan(acquire.promise);
           },
           [](const Renew& renew) {
-            return IsKey(renew.key) && IsTtl(renew.ttl);
+            return IsKey(renew.key) && IsTtl(renew.ttl) &&
+                   IsSpan(renew.promise);
           },
           [](const Release& release) { return IsKey(release.key); },
           [](const Withdraw& withdraw) { return IsKey(withdraw.key); },

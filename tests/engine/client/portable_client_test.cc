@@ -1,0 +1,165 @@
+// What a node does for the holder of a portable grant.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "absl/time/time.h"
+#include "engine/client/client.h"
+#include "engine/types/command.h"
+#include "engine/types/limits.h"
+#include "engine/types/options.h"
+#include "engine/types/portable.h"
+#include "engine/types/request.h"
+#include "gtest/gtest.h"
+#include "tests/engine/client/lone_client.h"
+
+namespace cachalot {
+namespace {
+
+constexpr uint64_t kHolder = 7;
+constexpr Portable kFirstAttempt = {.holder = kHolder, .attempt = 1};
+constexpr Portable kResume = {.holder = kHolder, .resumes = FencingToken(5)};
+
+AcquireRequest Asking(Portable portable,
+                      absl::Duration ttl = absl::Seconds(5)) {
+  return {.key = "a", .ttl = ttl, .portable = portable};
+}
+
+ReleaseRequest Releasing(uint64_t holder) {
+  return {.key = "a", .token = FencingToken(5), .holder = holder};
+}
+
+TEST(PromiseEndTest, IsTheLeaseUpToPromiseMaxFromTheLastKeepAlive) {
+  LeaseOptions options;
+  const FastInstant kept = FastInstant() + absl::Hours(1);
+  const FastInstant session = kept + BeliefSpan(options.session_ttl, options);
+  const FastInstant soon = kept + absl::Seconds(30);
+  const FastInstant late = kept + absl::Hours(1);
+  EXPECT_EQ(PromiseEnd(soon, session, options), soon);
+  EXPECT_EQ(PromiseEnd(late, session, options),
+            kept + BeliefSpan(options.promise_max, options));
+  options.promise_max = absl::ZeroDuration();
+  EXPECT_EQ(PromiseEnd(late, session, options), session);
+}
+
+class PortableClientTest : public testing::Test {
+ protected:
+  void Open(uint32_t features) {
+    lone_.AnswerKeepAlives(false);
+    lone_.Lead(2);
+    lone_.Join();
+    Opened(features);
+    lone_.Ignore();
+  }
+  void Opened(uint32_t features) {
+    Reply reply = lone_.ReplyOf(Reply::Kind::kOpened, 1);
+    reply.features = features;
+    lone_.Receive(reply);
+  }
+  void AnswerKeepAlive(uint32_t features) {
+    lone_.Pass(absl::Milliseconds(1));
+    const std::optional<KeepAlive> sent = lone_.Sent<KeepAlive>();
+    ASSERT_TRUE(sent.has_value());
+    Reply reply = lone_.ReplyOf(Reply::Kind::kKept, 2);
+    reply.renewal = sent->renewal;
+    reply.features = features;
+    lone_.Receive(reply);
+    lone_.Pass(LoneClient::Options().retry_min);
+  }
+  RequestId Take() {
+    const RequestId request = lone_.Submit(Asking(kFirstAttempt));
+    lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 5);
+    return request;
+  }
+
+  LoneClient lone_;
+};
+
+TEST_F(PortableClientTest, WithoutTheFeatureTheGrantIsOrdinary) {
+  Open(kFeatureFairClaims);
+  const RequestId request = lone_.Submit(Asking(kFirstAttempt));
+  const Acquire sent = lone_.Sent<Acquire>().value();
+  EXPECT_EQ(sent.portable, Portable());
+  EXPECT_EQ(sent.promise, absl::ZeroDuration());
+  lone_.Answered(sent.sequence, Outcome::kOk, 5);
+  EXPECT_FALSE(lone_.AnswerTo(request).value().is_portable);
+}
+
+TEST_F(PortableClientTest, WithoutTheFeatureNothingMovesOrIsReleased) {
+  Open(0);
+  const RequestId move = lone_.Submit(Asking(kResume));
+  const RequestId release = lone_.Submit(Releasing(kHolder));
+  AnswerKeepAlive(0);
+  EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kNotHeld);
+  EXPECT_EQ(lone_.OutcomeOf(release), Outcome::kNotHeld);
+  EXPECT_EQ(lone_.CountOf<Acquire>() + lone_.CountOf<Release>(), 0);
+}
+
+// Another member has heard of the feature first.
+TEST_F(PortableClientTest, AMoveIsNotRefusedOnOldNewsOfTheFeature) {
+  Open(0);
+  const RequestId move = lone_.Submit(Asking(kResume));
+  AnswerKeepAlive(kAllFeatures);
+  EXPECT_EQ(lone_.OutcomeOf(move), std::nullopt);
+  EXPECT_EQ(lone_.Sent<Acquire>().value_or(Acquire()).portable, kResume);
+}
+
+TEST_F(PortableClientTest, AMoveThatReachesNoLeaderIsUnavailable) {
+  Open(0);
+  const RequestId move = lone_.Submit(Asking(kResume));
+  lone_.Pass(LoneClient::Options().request_timeout);
+  EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kUnavailable);
+}
+
+TEST_F(PortableClientTest, EachLeaseCarriesItsPromise) {
+  Open(kAllFeatures);
+  const RequestId request = lone_.Submit(Asking(kFirstAttempt));
+  const Acquire sent = lone_.Sent<Acquire>().value();
+  EXPECT_EQ(sent.promise, absl::Seconds(5));
+  lone_.Answered(sent.sequence, Outcome::kOk, 5);
+  EXPECT_TRUE(lone_.AnswerTo(request).value().is_portable);
+  lone_.Renew("a", FencingToken(5), absl::Hours(1));
+  EXPECT_EQ(lone_.Sent<Renew>().value().promise, LeaseOptions().promise_max);
+}
+
+TEST_F(PortableClientTest, WithoutItsHolderTheNodeOnlyStopsFollowingIt) {
+  Open(kAllFeatures);
+  const RequestId request = Take();
+  EXPECT_EQ(lone_.OutcomeOf(lone_.Submit(Releasing(0))), Outcome::kNotHeld);
+  EXPECT_FALSE(lone_.Find(request).has_value());
+  EXPECT_EQ(lone_.CountOf<Release>(), 0);
+}
+
+TEST_F(PortableClientTest, AReleaseIsSentAgainInTheNextSession) {
+  Open(kAllFeatures);
+  lone_.Submit(Releasing(kHolder));
+  lone_.Ignore();
+  lone_.SessionGone();
+  Opened(kAllFeatures);
+  EXPECT_EQ(lone_.Sent<Release>().value().holder, kHolder);
+}
+
+TEST_F(PortableClientTest, ALeaverWithdrawsWhatItHasNotHandedOut) {
+  Open(kAllFeatures);
+  lone_.Submit(Asking(kFirstAttempt));
+  lone_.Do([](Client& client, FastInstant now) {
+    client.Leave(now, LossReason::kLeft);
+  });
+  EXPECT_EQ(lone_.CountOf<Withdraw>(), 1);
+}
+
+TEST_F(PortableClientTest, ReleasesOfGrantsElsewhereAreBounded) {
+  Open(kAllFeatures);
+  Take();
+  ReleaseRequest elsewhere = Releasing(kHolder);
+  elsewhere.key = "b";
+  for (size_t i = 0; i < limits::kRequestsPerSessionMax / 2; ++i) {
+    lone_.Submit(elsewhere);
+  }
+  EXPECT_EQ(lone_.OutcomeOf(lone_.Submit(elsewhere)), Outcome::kBusy);
+  EXPECT_EQ(lone_.OutcomeOf(lone_.Submit(Releasing(kHolder))), std::nullopt);
+}
+
+}  // namespace
+}  // namespace cachalot
