@@ -26,12 +26,15 @@ mutants(
                 "lease_earned_by_a_later_keep_alive",
                 "lease_from_the_arrival_of_the_grant",
                 "loss_sent_as_a_release",
+                "portable_grant_released_by_its_node",
+                "promise_for_the_whole_lease",
                 "value_lost_while_the_grant_is_renewed",
             ],
             "//engine/client:client_reads.cc": ["watch_before_the_session_spins"],
             "//engine/client:client_requests.cc": [
                 "abandoned_request_not_withdrawn",
                 "release_before_belief_ends",
+                "renewal_without_its_promise",
                 "unknown_answered_once_more",
             ],
             "//engine/consensus:consensus.cc": [
@@ -80,14 +83,18 @@ mutants(
                 "lock_encoded_after_it_has_changed",
                 "one_ready_key_is_enough",
                 "renewal_shortens_the_lease",
+                "retry_is_a_new_attempt",
                 "value_encoded_after_it_has_changed",
             ],
             "//engine/locks:lock_history.cc": ["forgotten_event_not_missed"],
+            "//engine/node:request_router.cc": ["promise_longer_than_is_remembered"],
             "//engine/storage:journal.cc": ["misplaced_record_is_read"],
             "//engine/locks:lock_table.cc": [
-                "late_write_wins",
                 "grant_repeated_without_its_value",
+                "late_write_wins",
                 "lock_expired_unconditionally",
+                "moved_grant_withdrawn",
+                "portable_grant_ends_with_its_session",
                 "release_forgets_the_waiters",
                 "release_without_token",
                 "repeated_grant_looks_new",
@@ -99,6 +106,9 @@ mutants(
                 "withdrawal_leaves_what_was_granted",
             ],
             "//engine/locks:lock_table_claims.cc": [
+                "grant_moved_by_any_holder",
+                "move_does_not_extend_the_lease",
+                "moved_grant_repeated_without_its_value",
                 "token_from_a_counter_in_the_lock",
                 "waiter_does_not_recall",
             ],
@@ -203,6 +213,10 @@ mutants(
                 "withdrawal_waits_for_itself",
             ],
         },
+        "//tests/engine/client:portable_client_test": {
+            "//engine/client:client.cc": ["move_refused_on_old_news"],
+            "//engine/client:client_requests.cc": ["releases_elsewhere_without_bound"],
+        },
         "//tests/engine/consensus:change_test": {
             "//engine/consensus:consensus_leader.cc": ["late_answers_measured_by_later_rounds"],
         },
@@ -267,6 +281,11 @@ mutants(
             "//engine/locks:lock.cc": ["new_locks_lengthen_a_slice"],
             "//engine/locks:lock_table.cc": ["effects_after_the_end"],
             "//engine/locks:sessions.cc": ["ended_session_gets_grace"],
+        },
+        "//tests/engine/locks:portable_test": {
+            "//engine/locks:lock.cc": ["late_move_reorders_writes"],
+            "//engine/locks:lock_table.cc": ["write_overtaken_by_a_move_acknowledged"],
+            "//engine/locks:sessions.cc": ["parked_session_awaited"],
         },
         "//tests/engine/locks:sharing_test": {
             "//engine/locks:holders.cc": [
@@ -434,6 +453,12 @@ mutants(
             "//engine/node:admin_requests.cc": ["kicked_members_locks_are_free_at_once"],
             "//engine/node:request_router.cc": ["kicked_member_is_kept_alive"],
             "//engine/node:voter_health.cc": ["kicked_member_votes_again"],
+        },
+        "//tests/engine/node:portable_node_test": {
+            "//engine/node:metadata.cc": [
+                "last_voter_forgets_its_promises",
+                "logless_member_assumes_no_promise",
+            ],
         },
         "//tests/engine/node:ranking_test": {
             "//engine/node:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
@@ -721,6 +746,9 @@ mutants(
         },
         "//tests/sim/judge:majority_reports_test": {
             "//sim/judge:majority_reports.cc": ["judge_lets_survivors_be_silent"],
+        },
+        "//tests/sim/judge:promises_test": {
+            "//sim/judge:promises.cc": ["judge_keeps_the_last_promise_only"],
         },
         "//tests/sim/run:runner_test": {
             "//sim/run:nemesis.cc": ["partition_with_one_side"],
