@@ -263,7 +263,7 @@ void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,
   holder.granted_at = index;
   // From here on the numbers of the new session order the writes.
   if (!stays && lock.value().writer == token) {
-    lock.extras->value.write = acquire;
+    lock.extras->value.write = Sequence();
   }
 }
 

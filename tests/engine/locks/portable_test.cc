@@ -186,6 +186,13 @@ TEST_F(PortableTest, ALateMoveWithinItsSessionKeepsTheOrderOfWrites) {
   EXPECT_THAT(Values(), ElementsAre("last"));
 }
 
+TEST_F(PortableTest, AWriteBetweenTwoMovesThatArriveInReverseTakesEffect) {
+  Apply({Write(kAlice, 2, "old"), Resume(kBob, 3, token_)});
+  ASSERT_NO_FATAL_FAILURE(Reload());
+  Apply({Resume(kBob, 1, token_), Write(kBob, 2, "new")});
+  EXPECT_THAT(Values(), ElementsAre("new"));
+}
+
 // The answer would come without the value.
 TEST_F(PortableTest, TheAnswerToItsFormerRequestIsNotRepeated) {
   Apply({Write(kAlice, 2, "v"), Resume(kBob, 1, token_),
