@@ -132,6 +132,9 @@ class Client {
 
   // Where to send from here on; none: no leader is known.
   void NoteLeader(FastInstant now, NodeId leader);
+  // A member with the log learns of committed features before its next
+  // keep-alive.
+  void NoteFeatures(uint32_t features) { features_ |= features; }
   // Requests or answers may have been lost: sends all that is open again.
   void AskAgain(FastInstant now);
   void Receive(FastInstant now, const Reply& reply);

@@ -395,6 +395,9 @@ void Node::ApplyCommitted() {
     if (lacks_features || applied.is_configuration) {
       duties_.ReviewNow(core_.now.slow);
     }
+    if (applied.is_configuration) {
+      core_.client.NoteFeatures(core_.consensus.committed_features());
+    }
     router_.Deliver(core_, std::move(applied.replies));
     if (applied.is_configuration && core_.consensus.WasKicked(core_.id())) {
       departure_.NoteKicked(core_);
