@@ -10,7 +10,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/types/span.h"
 #include "engine/base/check.h"
-#include "engine/node/replica.h"
+#include "engine/core/replica.h"
 #include "engine/wire/codec.h"
 
 // The step, and what the parts tell each other in it.

@@ -112,7 +112,7 @@ struct ConsensusOptions {
   // A learner must have kept up with the log for as long before it becomes a
   // voter. There is no such wait while a vote is free: a voter leaves or has
   // left, or another process answers at its address, so that it will not come
-  // back (`vote_is_free` in engine/node/voter_health.cc). Then a learner that
+  // back (`vote_is_free` in engine/core/voter_health.cc). Then a learner that
   // has caught up and answers is promoted at once. A voter that is merely
   // silent frees no vote: replacing it takes replace_voter_after, and a learner
   // that has waited. To displace a healthy voter of a lower rank, a learner

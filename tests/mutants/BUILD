@@ -87,7 +87,7 @@ mutants(
                 "value_encoded_after_it_has_changed",
             ],
             "//engine/locks:lock_history.cc": ["forgotten_event_not_missed"],
-            "//engine/node:request_router.cc": ["promise_longer_than_is_remembered"],
+            "//engine/requests:request_router.cc": ["promise_longer_than_is_remembered"],
             "//engine/storage:journal.cc": ["misplaced_record_is_read"],
             "//engine/locks:lock_table.cc": [
                 "grant_repeated_without_its_value",
@@ -134,28 +134,28 @@ mutants(
                 "denial_of_the_own_incarnation_alone",
                 "denial_with_the_same_incarnation",
             ],
-            "//engine/node:departure.cc": [
+            "//engine/lifecycle:departure.cc": [
                 "last_leavers_wait_for_somebody_to_stay",
                 "leaver_goes_before_its_locks_are_free",
                 "leaver_goes_when_its_removal_is_appended",
             ],
-            "//engine/node:metadata.cc": ["identity_saved_without_its_cluster"],
+            "//engine/lifecycle:metadata.cc": ["identity_saved_without_its_cluster"],
             "//engine/node:node.cc": [
                 "goodbye_before_it_is_saved",
                 "session_announced_with_answers_alone",
                 "sessions_numbered_again_after_a_restart",
             ],
-            "//engine/node:node_core.cc": ["moved_voter_sought_where_it_was"],
+            "//engine/core:node_core.cc": ["moved_voter_sought_where_it_was"],
             "//engine/node:node_events.cc": [
                 "new_id_without_its_mark",
                 "same_name_after_starting_over",
             ],
-            "//engine/node:replica.cc": [
+            "//engine/core:replica.cc": [
                 "history_goes_on_over_a_snapshot",
                 "snapshot_without_its_table",
             ],
-            "//engine/node:sender.cc": ["any_save_frees_every_promise"],
-            "//engine/node:voter_health.cc": [
+            "//engine/core:sender.cc": ["any_save_frees_every_promise"],
+            "//engine/core:voter_health.cc": [
                 "dead_voter_keeps_its_vote",
                 "leaver_is_made_a_voter_again",
             ],
@@ -335,7 +335,7 @@ mutants(
             "//engine/birth:birth.cc": ["quarantine_by_minority"],
             "//engine/client:client.cc": ["session_without_its_token_floor"],
             "//engine/locks:lock_table.cc": ["no_quarantine"],
-            "//engine/node:bootstrap.cc": [
+            "//engine/lifecycle:bootstrap.cc": [
                 "birth_agreed_to_before_it_is_saved",
                 "birth_never_given_up",
                 "end_of_another_cluster_believed",
@@ -348,11 +348,11 @@ mutants(
                 "repeated_order_begins_again",
                 "uncommitted_cluster_kept_by_joiners",
             ],
-            "//engine/node:loss_recovery.cc": [
+            "//engine/lifecycle:loss_recovery.cc": [
                 "hopeless_by_old_votes",
                 "loss_known_by_its_own_memory_alone",
             ],
-            "//engine/node:metadata.cc": [
+            "//engine/lifecycle:metadata.cc": [
                 "former_votes_without_their_tokens",
                 "good_end_forgets_the_quarantine",
                 "later_votes_forgotten",
@@ -369,7 +369,7 @@ mutants(
                 "neighbour_taken_for_a_lost_log",
                 "only_the_last_cluster_told",
             ],
-            "//engine/node:request_router.cc": [
+            "//engine/requests:request_router.cc": [
                 "commands_before_the_first_commit",
                 "commands_before_the_terms_first_commit",
                 "session_longer_than_is_remembered",
@@ -383,16 +383,16 @@ mutants(
             ],
         },
         "//tests/engine/node:cluster_name_test": {
-            "//engine/node:admission.cc": ["other_name_admitted"],
+            "//engine/core:admission.cc": ["other_name_admitted"],
         },
         "//tests/engine/node:leave_test": {
             "//engine/consensus:consensus_leaving.cc": ["only_whom_the_leader_knows_is_asked"],
-            "//engine/node:departure.cc": [
+            "//engine/lifecycle:departure.cc": [
                 "leader_leaves_nobody_by_hearsay",
                 "leader_pauses_without_an_heir",
             ],
             "//engine/node:node.cc": ["pause_gives_up_the_vote"],
-            "//engine/node:node_core.cc": ["cluster_over_while_others_vote"],
+            "//engine/core:node_core.cc": ["cluster_over_while_others_vote"],
             "//engine/node:node_events.cc": [
                 "answering_voter_not_proven",
                 "cut_off_member_taken_for_dead",
@@ -407,8 +407,8 @@ mutants(
         },
         "//tests/engine/node:merge_test": {
             "//engine/node:node.cc": ["leaver_waits_for_a_cluster_that_is_over"],
-            "//engine/node:replica.cc": ["half_read_snapshot_outlives_its_cluster"],
-            "//engine/node:split_resolver.cc": [
+            "//engine/core:replica.cc": ["half_read_snapshot_outlives_its_cluster"],
+            "//engine/lifecycle:split_resolver.cc": [
                 "end_told_by_a_stranger",
                 "leader_goes_first",
                 "leader_silence_not_awaited",
@@ -417,7 +417,7 @@ mutants(
         "//tests/engine/node:node_test": {
             "//engine/consensus:consensus.cc": ["leads_on_without_its_disk"],
             "//engine/locks:lock_table.cc": ["freed_locks_are_no_work"],
-            "//engine/node:leader_duties.cc": [
+            "//engine/core:leader_duties.cc": [
                 "lost_expiry_awaited",
                 "thousand_expiries_in_one_entry",
             ],
@@ -426,12 +426,12 @@ mutants(
                 "granted_before_the_loss_is_told",
                 "long_log_applied_at_once",
             ],
-            "//engine/node:node_core.cc": ["only_the_log_names_the_leader"],
-            "//engine/node:request_router.cc": [
+            "//engine/core:node_core.cc": ["only_the_log_names_the_leader"],
+            "//engine/requests:request_router.cc": [
                 "all_is_asked_of_a_guess",
                 "turn_refuses_what_is_larger",
             ],
-            "//engine/node:voter_health.cc": [
+            "//engine/core:voter_health.cc": [
                 "hung_disk_is_given_a_vote",
                 "hung_disk_keeps_its_vote",
             ],
@@ -446,46 +446,46 @@ mutants(
                 "copy_votes_before_it_has_asked",
                 "starts_over_instead_of_leaving",
             ],
-            "//engine/node:voter_health.cc": ["disk_voter_replaced_soon"],
+            "//engine/core:voter_health.cc": ["disk_voter_replaced_soon"],
         },
         "//tests/engine/node:orders_test": {
             "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
-            "//engine/node:admin_requests.cc": ["kicked_members_locks_are_free_at_once"],
-            "//engine/node:request_router.cc": ["kicked_member_is_kept_alive"],
-            "//engine/node:voter_health.cc": ["kicked_member_votes_again"],
+            "//engine/requests:admin_requests.cc": ["kicked_members_locks_are_free_at_once"],
+            "//engine/requests:request_router.cc": ["kicked_member_is_kept_alive"],
+            "//engine/core:voter_health.cc": ["kicked_member_votes_again"],
         },
         "//tests/engine/node:portable_node_test": {
-            "//engine/node:metadata.cc": [
+            "//engine/lifecycle:metadata.cc": [
                 "last_voter_forgets_its_promises",
                 "logless_member_assumes_no_promise",
             ],
         },
         "//tests/engine/node:ranking_test": {
-            "//engine/node:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
-            "//engine/node:request_router.cc": ["feature_used_before_it_is_enabled"],
-            "//engine/node:sender.cc": ["entries_sent_without_their_features"],
-            "//engine/node:voter_health.cc": ["vote_won_back_at_once"],
+            "//engine/core:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
+            "//engine/requests:request_router.cc": ["feature_used_before_it_is_enabled"],
+            "//engine/core:sender.cc": ["entries_sent_without_their_features"],
+            "//engine/core:voter_health.cc": ["vote_won_back_at_once"],
         },
         "//tests/engine/node:strangers_test": {
-            "//engine/node:admission.cc": [
+            "//engine/core:admission.cc": [
                 "list_in_a_datagram_answered",
                 "member_speaks_under_any_id",
                 "member_takes_any_name",
             ],
             "//engine/node:node_events.cc": ["tokens_from_a_stranger"],
-            "//engine/node:split_resolver.cc": ["cluster_given_up_for_a_stranger"],
-            "//engine/node:voter_health.cc": ["learners_by_id"],
+            "//engine/lifecycle:split_resolver.cc": ["cluster_given_up_for_a_stranger"],
+            "//engine/core:voter_health.cc": ["learners_by_id"],
         },
         "//tests/engine/node:watch_test": {
             "//engine/locks:lock_history.cc": [
                 "cursor_of_another_cluster_taken",
                 "rest_of_the_events_skipped",
             ],
-            "//engine/node:request_router.cc": [
+            "//engine/requests:request_router.cc": [
                 "quiet_watch_doubts_the_leader",
                 "values_overflow_the_frame",
             ],
-            "//engine/node:watches.cc": [
+            "//engine/requests:watches.cc": [
                 "prefix_misses_its_own_key",
                 "waiting_watch_overrun_unseen",
             ],
@@ -712,10 +712,10 @@ mutants(
             ],
         },
         "//tests/scenarios:scenario_test": {
-            "//engine/node:leader_duties.cc": ["expiries_wait_as_long_as_the_pause"],
-            "//engine/node:node_core.cc": ["last_vote_left_to_a_silent_voter"],
+            "//engine/core:leader_duties.cc": ["expiries_wait_as_long_as_the_pause"],
+            "//engine/core:node_core.cc": ["last_vote_left_to_a_silent_voter"],
             "//engine/node:node_events.cc": ["dead_leader_awaited"],
-            "//engine/node:voter_health.cc": ["free_vote_waits"],
+            "//engine/core:voter_health.cc": ["free_vote_waits"],
         },
         "//tests/sim/clients:linearizability_test": {
             "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],

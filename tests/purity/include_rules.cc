@@ -189,14 +189,19 @@ bool IsOurs(absl::string_view include) {
 
 // Each of these rooms may include only itself and those before it.
 constexpr absl::string_view kRoomsInOrder[] = {
-    "engine/base/",   "engine/types/",     "engine/wire/",
-    "engine/birth/",  "engine/node/",      "engine/record/",
-    "io/os/",         "io/telemetry/",     "io/secure/",
-    "io/discovery/",  "io/disk/",          "io/net/",
-    "io/record/",     "io/driver/",        "io/service/",
-    "io/local/",      "io/thin/",          "io/api/",
-    "io/recipes/",    "tools/cli/client/", "tools/cli/commands/",
-    "tools/cli/run/", "tools/cli/agent/",
+    "engine/base/",      "engine/types/",
+    "engine/wire/",      "engine/birth/",
+    "engine/core/",      "engine/requests/",
+    "engine/lifecycle/", "engine/node/",
+    "engine/record/",    "io/os/",
+    "io/telemetry/",     "io/secure/",
+    "io/discovery/",     "io/disk/",
+    "io/net/",           "io/record/",
+    "io/driver/",        "io/service/",
+    "io/local/",         "io/thin/",
+    "io/api/",           "io/recipes/",
+    "tools/cli/client/", "tools/cli/commands/",
+    "tools/cli/run/",    "tools/cli/agent/",
 };
 
 // The place of a file's room in kRoomsInOrder, if it is listed.

@@ -1,4 +1,4 @@
-#include "engine/node/admin_requests.h"
+#include "engine/requests/admin_requests.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

@@ -1,4 +1,4 @@
-#include "engine/node/admission.h"
+#include "engine/core/admission.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

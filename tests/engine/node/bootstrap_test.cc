@@ -1,4 +1,4 @@
-#include "engine/node/bootstrap.h"
+#include "engine/lifecycle/bootstrap.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

@@ -1,4 +1,4 @@
-#include "engine/node/departure.h"
+#include "engine/lifecycle/departure.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

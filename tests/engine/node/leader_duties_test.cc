@@ -1,4 +1,4 @@
-#include "engine/node/leader_duties.h"
+#include "engine/core/leader_duties.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

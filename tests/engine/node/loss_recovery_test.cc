@@ -1,4 +1,4 @@
-#include "engine/node/loss_recovery.h"
+#include "engine/lifecycle/loss_recovery.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

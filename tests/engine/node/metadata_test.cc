@@ -1,4 +1,4 @@
-#include "engine/node/metadata.h"
+#include "engine/lifecycle/metadata.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "engine/node/node_core.h"
+#include "engine/core/node_core.h"
 #include "engine/wire/codec.h"
 #include "gtest/gtest.h"
 

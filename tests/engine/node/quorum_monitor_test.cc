@@ -1,4 +1,4 @@
-#include "engine/node/quorum_monitor.h"
+#include "engine/core/quorum_monitor.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

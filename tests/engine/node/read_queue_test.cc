@@ -1,4 +1,4 @@
-#include "engine/node/read_queue.h"
+#include "engine/requests/read_queue.h"
 
 #include "engine/record/fingerprint.h"
 #include "gtest/gtest.h"

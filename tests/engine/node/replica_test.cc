@@ -1,4 +1,4 @@
-#include "engine/node/replica.h"
+#include "engine/core/replica.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

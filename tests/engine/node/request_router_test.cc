@@ -1,4 +1,4 @@
-#include "engine/node/request_router.h"
+#include "engine/requests/request_router.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

@@ -1,4 +1,4 @@
-#include "engine/node/sender.h"
+#include "engine/core/sender.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

@@ -1,4 +1,4 @@
-#include "engine/node/split_resolver.h"
+#include "engine/lifecycle/split_resolver.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

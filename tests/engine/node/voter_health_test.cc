@@ -1,4 +1,4 @@
-#include "engine/node/voter_health.h"
+#include "engine/core/voter_health.h"
 
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"

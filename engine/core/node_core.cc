@@ -1,0 +1,133 @@
+#include "engine/core/node_core.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace cachalot {
+
+NodeCore::NodeCore(NodeOptions given, const Now& start, const Identity& self)
+    : options(std::move(given)),
+      profile(ProfileOf(options)),
+      now(start),
+      random(options.seed, "node"),
+      identity(self),
+      membership(options.membership, id(), options.address, options.name,
+                 options.seeds, Random(options.seed, "membership"), now.slow,
+                 options.observer),
+      consensus(options.consensus, id(), Random(options.seed, "consensus"),
+                now.slow, options.observer),
+      replica(options),
+      client(options.lease, id(), options.name, options.observer) {
+  for (Address& address : options.local_addresses) address.port = 0;
+  std::sort(options.local_addresses.begin(), options.local_addresses.end());
+  std::sort(options.founders.begin(), options.founders.end());
+}
+
+NodeId NodeCore::leader() const {
+  if (!consensus.leader().IsNone()) return consensus.leader();
+  return served_by;
+}
+
+std::vector<MemberInfo> NodeCore::Members() const {
+  std::vector<MemberInfo> members;
+  const auto add = [&](const MemberFact& fact) {
+    MemberInfo& member = members.emplace_back();
+    member.id = fact.id;
+    member.name = fact.name;
+    member.address = fact.address;
+    member.state = fact.state;
+    if (fact.id == consensus.leader()) {
+      member.role = MemberRole::kLeader;
+    } else if (consensus.IsVoter(fact.id)) {
+      member.role = MemberRole::kVoter;
+    } else if (consensus.AddressOf(fact.id).has_value() ||
+               (fact.id == identity.node && !consensus.leader().IsNone())) {
+      member.role = MemberRole::kLearner;
+    }
+  };
+  add(membership.self());
+  for (const auto& [id, fact] : membership.others()) add(fact);
+  std::sort(
+      members.begin(), members.end(),
+      [](const MemberInfo& a, const MemberInfo& b) { return a.id < b.id; });
+  return members;
+}
+
+bool NodeCore::IsOfThisMachine(const Address& address) const {
+  if (address.IsLoopback() || address.ip == options.address.ip) return true;
+  return std::binary_search(options.local_addresses.begin(),
+                            options.local_addresses.end(),
+                            Address{.ip = address.ip});
+}
+
+std::optional<Address> NodeCore::AddressOf(NodeId id) const {
+  if (id == identity.node) return options.address;
+  const auto member = membership.others().find(id);
+  const bool is_known = member != membership.others().end();
+  if (is_known && membership.ProvenSince(id) != SlowInstant::Never()) {
+    return member->second.address;
+  }
+  if (std::optional<Address> voter = consensus.AddressOf(id)) return voter;
+  if (is_known) return member->second.address;
+  return std::nullopt;
+}
+
+Profile NodeCore::FindProfile(NodeId id) const {
+  if (id == identity.node) return profile;
+  if (const Profile* const profile = roster.Find(id)) return *profile;
+  return {.is_announced = true,
+          .keeps_log = profile.keeps_log,
+          .is_agent = profile.is_agent || profile.is_founder,
+          .features = profile.features};
+}
+
+bool NodeCore::AnsweredLately(NodeId id) const {
+  return now.slow - consensus.LastAnswer(id) <
+         options.consensus.election_timeout;
+}
+
+bool NodeCore::Answers(NodeId voter) const {
+  return voter == id() ||
+         (consensus.HasAnswered(voter) && AnsweredLately(voter));
+}
+
+bool NodeCore::HasOnlyVote() const {
+  const Configuration& configuration = consensus.configuration();
+  return configuration.voters.size() == 1 && !configuration.IsJoint() &&
+         configuration.voters[0].id == identity.node;
+}
+
+void NodeCore::SendRedirect(NodeId to, bool busy) {
+  Redirect redirect{.term = consensus.term(), .busy = busy};
+  // Most members of a large cluster have no log: they know by their own
+  // session.
+  if (!leader().IsNone() && leader() != to) {
+    redirect.leader = leader();
+    redirect.address = AddressOf(leader()).value_or(Address());
+  }
+  out.Send({.to = to, .message = redirect});
+}
+
+void NodeCore::TellKicked(NodeId id) {
+  out.Send({.to = id,
+            .message = Redirect{.term = consensus.term(),
+                                .leader = identity.node,
+                                .address = options.address,
+                                .was_kicked = true}});
+}
+
+void NodeCore::AnswerRead(NodeId to, ReadResult&& result) {
+  if (to == id()) {
+    client.Receive(now.fast, result);
+    return;
+  }
+  Replies replies;
+  replies.reads.push_back(std::move(result));
+  out.Send({.to = to, .message = std::move(replies)});
+}
+
+void NodeCore::GoOnNextTurn() {
+  if (turn.next == SlowInstant::Never()) turn.next = now.slow + Turn::Max();
+}
+
+}  // namespace cachalot

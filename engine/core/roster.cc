@@ -1,0 +1,69 @@
+#include "engine/core/roster.h"
+
+#include "absl/algorithm/container.h"
+#include "engine/types/limits.h"
+
+namespace cachalot {
+
+Profile ProfileOf(const NodeOptions& options) {
+  const bool is_named = absl::c_linear_search(options.founders, options.name);
+  // Embedded members that one of them bootstraps are equals.
+  const bool founds_alone =
+      options.founders.empty()
+          ? options.bootstrap || options.force_bootstrap || options.is_own_seed
+          : is_named && options.founders.size() == 1;
+  return {.is_announced = true,
+          .keeps_log = options.keeps_log,
+          .is_agent = options.is_agent,
+          .is_founder = founds_alone ? options.is_agent : is_named,
+          .is_preferred = options.vote == VotePolicy::kPrefer,
+          .declines = options.vote == VotePolicy::kNever,
+          .features = options.features};
+}
+
+void Roster::Hear(const Envelope& envelope, bool on_stream,
+                  absl::FunctionRef<bool(NodeId)> is_needed) {
+  Profile profile = envelope.profile;
+  if (!profile.is_announced) {
+    // A member of 0.9.0 reports its promises only if it keeps its log, and only
+    // on streams.
+    if (!on_stream) return;
+    profile = {.keeps_log = envelope.from_promised != Promised()};
+  }
+  if (profiles_.size() >= 2 * limits::kMembersMax) {
+    absl::erase_if(profiles_,
+                   [&](const auto& known) { return !is_needed(known.first); });
+  }
+  profiles_[envelope.from] = profile;
+}
+
+const Profile* Roster::Find(NodeId id) const {
+  const auto found = profiles_.find(id);
+  return found == profiles_.end() ? nullptr : &found->second;
+}
+
+uint32_t Roster::FeaturesOf(NodeId id) const {
+  const Profile* const profile = Find(id);
+  return profile == nullptr ? 0 : profile->features;
+}
+
+void Roster::NoteVoters(const Configuration& configuration) {
+  if (configuration.voters.size() > 1) last_voters_ = configuration.voters;
+}
+
+bool Roster::HasVoted(NodeId id) const {
+  return absl::c_any_of(last_voters_,
+                        [id](const Voter& voter) { return voter.id == id; });
+}
+
+void Roster::Report(NodeId leader, const std::vector<NodeId>& failing) {
+  reporter_ = failing.empty() ? NodeId() : leader;
+  failing_ = failing;
+}
+
+absl::Span<const NodeId> Roster::FailingBy(NodeId leader) const {
+  if (leader != reporter_) return {};
+  return failing_;
+}
+
+}  // namespace cachalot

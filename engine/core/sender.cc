@@ -1,0 +1,104 @@
+#include "engine/core/sender.h"
+
+#include <iterator>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/types/span.h"
+#include "engine/base/check.h"
+
+namespace cachalot {
+namespace {
+
+// Whether `later` says all that `earlier` does: both accept entries of one
+// leader, and wait for the same save.
+bool SaysAllOf(const Outgoing& later, const Outgoing& earlier) {
+  const auto* reply = std::get_if<AppendReply>(&later.message);
+  const auto* before = std::get_if<AppendReply>(&earlier.message);
+  return reply != nullptr && before != nullptr && later.to == earlier.to &&
+         later.after == earlier.after && reply->accepted && before->accepted &&
+         reply->term == before->term && reply->index >= before->index &&
+         reply->read_round >= before->read_round;
+}
+
+}  // namespace
+
+void Sender::Emit(NodeCore& core, const Witness& witness, Actions& actions) {
+  for (Outgoing& outgoing : core.out.sends) {
+    if (outgoing.after > core.consensus.saved()) {
+      // A disk that hangs withholds the first answer and the last, not one for
+      // each heartbeat.
+      if (withheld_.size() > 1 && SaysAllOf(outgoing, withheld_.back()) &&
+          SaysAllOf(withheld_.back(), *std::prev(withheld_.end(), 2))) {
+        withheld_.pop_back();
+      }
+      withheld_.push_back(std::move(outgoing));
+    } else {
+      Send(core, witness, actions, std::move(outgoing));
+    }
+  }
+  core.out.sends.clear();
+}
+
+void Sender::Release(NodeCore& core, const Witness& witness, Actions& actions,
+                     SaveId save) {
+  while (!withheld_.empty() && withheld_.front().after <= save) {
+    Send(core, witness, actions, std::move(withheld_.front()));
+    withheld_.pop_front();
+  }
+}
+
+void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
+                  Outgoing outgoing) {
+  const Address address = outgoing.address.IsNone()
+                              ? core.AddressOf(outgoing.to).value_or(Address())
+                              : outgoing.address;
+  if (address.IsNone()) {
+    ++core.stats.unroutable;
+    return;
+  }
+  if (auto* list = std::get_if<PushPull>(&outgoing.message)) {
+    list->cluster_name = core.options.cluster;
+  }
+  Envelope envelope{.cluster_name = cluster_name_,
+                    .cluster = core.identity.cluster,
+                    .from = core.id(),
+                    .to = outgoing.to,
+                    .from_address = core.options.address,
+                    .profile = core.profile,
+                    .message = std::move(outgoing.message)};
+  // No member is sent a log that it cannot apply (engine/membership/README.md,
+  // R13).
+  if (std::holds_alternative<Append>(envelope.message) ||
+      std::holds_alternative<SnapshotChunk>(envelope.message)) {
+    envelope.needs = core.consensus.configuration().features;
+  }
+  if (std::holds_alternative<Append>(envelope.message)) {
+    const absl::Span<const NodeId> failing = core.roster.FailingBy(core.id());
+    envelope.failing.assign(failing.begin(), failing.end());
+  }
+  if (outgoing.channel != Outgoing::Channel::kDatagram) {
+    witness.Stamp(envelope);
+  }
+  std::string bytes = Encode(envelope);
+  switch (outgoing.channel) {
+    case Outgoing::Channel::kDatagram:
+      actions.push_back(SendDatagram{.to = address, .bytes = std::move(bytes)});
+      return;
+    case Outgoing::Channel::kStream:
+      actions.push_back(SendFrame{.to = address, .bytes = std::move(bytes)});
+      return;
+    case Outgoing::Channel::kSameStream:
+      actions.push_back(AnswerFrame{.to = address, .bytes = std::move(bytes)});
+      return;
+  }
+}
+
+void Sender::CheckInvariants(const NodeCore& core) const {
+  for (const Outgoing& outgoing : withheld_) {
+    CHECK(outgoing.after > core.consensus.saved());
+  }
+}
+
+}  // namespace cachalot

@@ -1,0 +1,250 @@
+#include "engine/core/voter_health.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "absl/algorithm/container.h"
+#include "absl/time/time.h"
+#include "engine/consensus/quorum.h"
+#include "engine/types/limits.h"
+
+namespace cachalot {
+namespace {
+
+// A learner displaces a healthy voter after so many times promote_after, so
+// that a member in a crash loop does not take a vote at each start.
+constexpr int kSteadyFactor = 3;
+
+// As far as their addresses show.
+bool IsOnOneMachine(const NodeCore& core) {
+  const auto& members = core.membership.others();
+  return std::all_of(members.begin(), members.end(), [&](const auto& m) {
+    return m.second.state > MemberState::kSuspect ||
+           core.IsOfThisMachine(m.second.address);
+  });
+}
+
+// Whether the member is the next process of a voter: it has that voter's
+// address or, as a founder, its name.
+bool ReplacesVoter(const NodeCore& core, const MemberFact& fact) {
+  const auto& members = core.membership.others();
+  return absl::c_any_of(
+      core.consensus.configuration().voters, [&](const Voter& voter) {
+        if (core.AddressOf(voter.id) == fact.address) return true;
+        const auto known = members.find(voter.id);
+        return core.FindProfile(fact.id).is_founder && known != members.end() &&
+               known->second.name == fact.name && !core.Answers(voter.id);
+      });
+}
+
+}  // namespace
+
+std::vector<Voter> ChooseLearners(NodeCore& core) {
+  struct Candidate {
+    int demerit;       // the opposite of its rank
+    bool is_newcomer;  // not a learner now
+    SlowInstant since;
+    Voter voter;
+    // NOLINTNEXTLINE(modernize-use-nullptr): it means the 0 of `<=>`.
+    auto operator<=>(const Candidate&) const = default;
+  };
+  // A learner that does not answer appends is replaced by another member.
+  const absl::Duration patience =
+      std::max(core.options.consensus.replace_voter_after,
+               4 * core.options.consensus.election_timeout);
+  std::vector<Candidate> candidates;
+  const bool is_on_one_machine = IsOnOneMachine(core);
+  for (const auto& [id, fact] : core.membership.others()) {
+    const bool may_learn =
+        fact.state <= MemberState::kSuspect && !core.consensus.IsVoter(id) &&
+        !core.consensus.configuration().HasKicked(id) &&
+        core.membership.ProvenSince(id) != SlowInstant::Never();
+    if (!may_learn) continue;
+    // As a voter it could not be reached from other machines.
+    if (fact.address.IsLoopback() && !is_on_one_machine) continue;
+    const Profile profile = core.FindProfile(id);
+    if ((core.consensus.configuration().features & ~profile.features) != 0) {
+      continue;
+    }
+    const SlowInstant answered = core.consensus.LastAnswer(id);
+    const bool learns = answered != SlowInstant::Never();
+    const bool is_mute = learns && core.now.slow - answered >= patience;
+    if (is_mute) core.membership.Demote(core.now.slow, id);
+    candidates.push_back({.demerit = is_mute || core.roster.Find(id) == nullptr
+                                         ? 0
+                                         : -RankOf(profile),
+                          .is_newcomer = !learns || is_mute,
+                          .since = core.membership.ProvenSince(id),
+                          .voter = {.id = id, .address = fact.address}});
+  }
+  const size_t count = std::min(candidates.size(), limits::kLearnersMax);
+  std::partial_sort(candidates.begin(),
+                    candidates.begin() + static_cast<ptrdiff_t>(count),
+                    candidates.end());
+  std::vector<Voter> learners;
+  for (size_t i = 0; i < count; ++i) learners.push_back(candidates[i].voter);
+  std::sort(learners.begin(), learners.end());
+  return learners;
+}
+
+std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked) {
+  using State = VoterHealth::State;
+  const auto& members = core.membership.others();
+  const auto address_is_taken = [&](const Voter& voter) {
+    const Address address = core.AddressOf(voter.id).value_or(voter.address);
+    return std::any_of(members.begin(), members.end(), [&](const auto& m) {
+      return m.second.address == address && m.first != voter.id &&
+             m.second.state == MemberState::kAlive &&
+             core.membership.ProvenSince(m.first) != SlowInstant::Never();
+    });
+  };
+  const ConsensusOptions& options = core.options.consensus;
+  // An answer takes its time, whatever the options say.
+  const auto patience = [&](NodeId id) {
+    return std::max(4 * options.election_timeout,
+                    core.FindProfile(id).keeps_log
+                        ? options.replace_disk_voter_after
+                        : options.replace_voter_after);
+  };
+  // Stricter than what a voter loses its vote for, or it could win it back.
+  const auto saves = [&](NodeId id) {
+    return core.now.slow - core.consensus.LastKept(id) <
+           std::min(patience(id), core.consensus.SavePatience());
+  };
+  std::vector<VoterHealth> health;
+  bool vote_is_free = false;  // one of these will not come back
+  for (const Voter& voter : core.consensus.configuration().voters) {
+    VoterHealth& judged = health.emplace_back();
+    judged.voter = voter;
+    judged.is_leader = voter.id == core.id();
+    judged.profile = core.FindProfile(voter.id);
+    if (core.consensus.IsLeaving(voter.id) || voter.id == kicked) {
+      judged.state = State::kLeaving;
+      vote_is_free = true;
+      continue;
+    }
+    if (judged.is_leader) continue;
+    const auto member = members.find(voter.id);
+    const absl::Duration silent =
+        core.now.slow - core.consensus.LastAnswer(voter.id);
+    // Its process may live: with a disk that hangs, or behind a firewall.
+    const absl::Duration useless =
+        core.now.slow - core.consensus.LastSaved(voter.id);
+    // Its port belongs to another process: it will not come back.
+    const bool is_replaced =
+        silent >= options.election_timeout && address_is_taken(voter);
+    // It left without permission, at the end of its leave_timeout, and never
+    // comes back.
+    const bool has_left = member != members.end() &&
+                          member->second.state == MemberState::kLeft &&
+                          silent >= options.election_timeout;
+    vote_is_free = vote_is_free || has_left || is_replaced;
+    if (has_left) {
+      judged.state = State::kLeaving;
+    } else if (is_replaced || useless >= patience(voter.id)) {
+      judged.state = State::kCrashed;
+    } else if (!core.Answers(voter.id)) {
+      judged.state = State::kSilent;
+    }
+  }
+  for (const auto& [id, fact] : members) {
+    if (core.consensus.IsVoter(id) || fact.state != MemberState::kAlive) {
+      continue;
+    }
+    const SlowInstant since = core.consensus.CloseSince(id);
+    // promote_after keeps members that come and go from becoming voters. When a
+    // vote is free anyway, a learner that has caught up and answers now is
+    // better than none, and it is safe: it has the log. In a rolling restart
+    // the next voter is often killed before promote_after has passed.
+    const bool is_ready =
+        since != SlowInstant::Never() && core.AnsweredLately(id) && saves(id) &&
+        (vote_is_free ||
+         core.now.slow - since >= core.options.consensus.promote_after) &&
+        !core.consensus.IsLeaving(id) &&
+        !core.consensus.configuration().HasKicked(id);
+    if (!is_ready) continue;
+    health.push_back({.voter = {.id = id, .address = fact.address},
+                      .state = State::kReady,
+                      .profile = core.FindProfile(id),
+                      .is_steady = core.now.slow - since >=
+                                   kSteadyFactor * options.promote_after,
+                      .may_lack_log = core.roster.HasVoted(id) ||
+                                      ReplacesVoter(core, fact)});
+  }
+  return health;
+}
+
+Survival FindSurvival(const NodeCore& core) {
+  Survival survival;
+  const Configuration& configuration = core.consensus.configuration();
+  const auto add = [&](const Voter& voter) {
+    for (const Survival::Voter& known : survival.voters) {
+      if (known.id == voter.id) return;
+    }
+    Survival::Voter& added = survival.voters.emplace_back();
+    added.id = voter.id;
+    added.address = core.AddressOf(voter.id).value_or(voter.address);
+    if (voter.id == core.id()) {
+      added.name = core.options.name;
+      added.is_alive = true;
+      return;
+    }
+    const auto member = core.membership.others().find(voter.id);
+    const bool is_known = member != core.membership.others().end();
+    if (is_known) added.name = member->second.name;
+    if (core.consensus.leads()) {
+      // One whose disk hangs answers, and saves nothing.
+      added.is_alive = core.AnsweredLately(voter.id) &&
+                       core.now.slow - core.consensus.LastSaved(voter.id) <
+                           core.consensus.SavePatience();
+    } else if (!core.membership.isolated()) {
+      // While this node is isolated its member list is old.
+      added.is_alive =
+          voter.id == core.consensus.leader() ||
+          (is_known && member->second.state == MemberState::kAlive);
+    }
+  };
+  for (const Voter& voter : configuration.voters) add(voter);
+  for (const Voter& voter : configuration.outgoing) add(voter);
+  // Only the leader sees that a voter saves nothing.
+  for (Survival::Voter& voter : survival.voters) {
+    voter.is_alive &=
+        core.consensus.leads() ||
+        !absl::c_linear_search(core.roster.FailingBy(core.consensus.leader()),
+                               voter.id);
+  }
+  std::sort(survival.voters.begin(), survival.voters.end(),
+            [](const auto& a, const auto& b) { return a.id < b.id; });
+  const auto keeps_log = [&](const Survival::Voter& voter) {
+    return core.FindProfile(voter.id).keeps_log;
+  };
+  if (core.options.keeps_log || absl::c_any_of(survival.voters, keeps_log)) {
+    for (Survival::Voter& voter : survival.voters) {
+      const bool is_known =
+          voter.id == core.id() || core.roster.Find(voter.id) != nullptr;
+      voter.lacks_log = is_known && !keeps_log(voter);
+    }
+  }
+  const auto is_alive = [&survival](NodeId id) {
+    return std::any_of(
+        survival.voters.begin(), survival.voters.end(),
+        [id](const auto& voter) { return voter.id == id && voter.is_alive; });
+  };
+  survival.has_majority = HasQuorum(configuration, is_alive);
+  if (!survival.has_majority) return survival;
+  // The worst case: all deaths hit the list that survives fewer of them.
+  const auto spare = [&is_alive](const std::vector<Voter>& voters) {
+    const auto alive =
+        std::count_if(voters.begin(), voters.end(),
+                      [&](const Voter& voter) { return is_alive(voter.id); });
+    return static_cast<uint64_t>(alive) - MajorityOf(voters.size());
+  };
+  survival.deaths = spare(configuration.voters);
+  if (configuration.IsJoint()) {
+    survival.deaths = std::min(survival.deaths, spare(configuration.outgoing));
+  }
+  return survival;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,18 @@
+load("//tools/build:room.bzl", "room")
+
+room(
+    name = "lifecycle",
+    deps = [
+        "//engine/base",
+        "//engine/base:random",
+        "//engine/birth",
+        "//engine/client",
+        "//engine/consensus",
+        "//engine/core",
+        "//engine/locks",
+        "//engine/membership",
+        "//engine/requests",
+        "//engine/types",
+        "//engine/wire",
+    ],
+)

@@ -1,0 +1,536 @@
+#include "engine/lifecycle/bootstrap.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
+#include "engine/base/random.h"
+#include "engine/core/roster.h"
+#include "engine/membership/membership.h"
+#include "engine/types/limits.h"
+#include "engine/types/options.h"
+#include "engine/wire/codec.h"
+
+namespace cachalot {
+namespace {
+
+// A node that has heard nothing of its cluster for this long gives it up and
+// starts over under another id. A founder soon knows whether its cluster has a
+// leader; an existing cluster may be without one for a while.
+constexpr absl::Duration FounderPatience() { return absl::Seconds(3); }
+constexpr absl::Duration JoinerPatience() { return absl::Seconds(30); }
+constexpr absl::Duration FounderAskInterval() { return absl::Seconds(1); }
+
+// The first entry of each term.
+std::string OpeningPayload(const NodeOptions& options,
+                           const Identity& identity) {
+  const absl::Duration grace =
+      options.consensus.election_timeout + 2 * (options.lease.session_ttl / 3);
+  return EncodeCommands(
+      {BeginTerm{.grace = grace,
+                 .token_base = identity.token_base,
+                 .quarantine = identity.quarantine,
+                 .frees_per_entry = options.consensus.portions.frees_per_entry,
+                 .lock_bytes_max = options.consensus.portions.lock_bytes}});
+}
+
+}  // namespace
+
+// This node knows that nobody holds a lock in a cluster of this name that it
+// has been in.
+bool Bootstrap::IsFirst(const NodeCore& core, const Metadata& metadata) const {
+  return (core.options.bootstrap || core.options.memory.has_value()) &&
+         (metadata.memory().cluster.IsNone() || metadata.memory().is_over);
+}
+
+bool Bootstrap::FoundsAlone(const NodeCore& core) const {
+  if (!lost_by_order_.IsNone()) return true;
+  if (core.options.founders.empty()) {
+    return core.options.bootstrap || core.options.force_bootstrap ||
+           core.options.is_own_seed;
+  }
+  return core.options.founders.size() == 1 &&
+         core.options.founders[0] == core.options.name;
+}
+
+// With whom this node founds a cluster; none if it founds nothing. Sorted.
+std::vector<std::string> Bootstrap::FounderNames(const NodeCore& core) const {
+  if (FoundsAlone(core)) return {core.options.name};
+  return core.options.founders;
+}
+
+absl::Duration Bootstrap::ListeningTime(const NodeCore& core,
+                                        const Metadata& metadata) const {
+  return !FoundsAlone(core) && IsFirst(core, metadata)
+             ? absl::ZeroDuration()
+             : core.options.birth_delay;
+}
+
+// REQUIRES: no cluster.
+Birth Bootstrap::MakeBirth(NodeCore& core, const Metadata& metadata,
+                           absl::Duration listening) {
+  if (core.options.memory.has_value() &&
+      metadata.memory().remembers_cluster()) {
+    return Birth();
+  }
+  return Birth(FounderNames(core),
+               {.id = core.id(),
+                .name = core.options.name,
+                .address = core.options.address,
+                .is_first = IsFirst(core, metadata),
+                .knows_loss = metadata.memory().is_lost,
+                .session_ttl_max = metadata.FindSessionTtlMax(core),
+                .tokens_seen = metadata.TokenFloor(),
+                .token_base = FencingToken(core.options.token_base),
+                .may_begin_with_most = core.MayRecover()},
+               std::max(core.now.slow + listening, founds_not_before_),
+               Random(core.random.Next(), "birth"), core.options.observer);
+}
+
+void Bootstrap::BeginToSeek(NodeCore& core, const Metadata& metadata,
+                            absl::Duration listening) {
+  to_seek_.reset();
+  loss_proof_ = MakeLossProof(core, metadata,
+                              metadata.memory().remembers_cluster()
+                                  ? metadata.memory().cluster
+                                  : ClusterId());
+  birth_ = MakeBirth(core, metadata, listening);
+  IntroduceSeeker(core, metadata);
+}
+
+void Bootstrap::SeekAgain(NodeCore& core, Metadata& metadata, ClusterId other) {
+  founders_ = 0;
+  unbind_at_ = SlowInstant::Never();
+  // The cluster that this one is given up for is there to be joined, though its
+  // answer may take longer than `birth_delay`. Otherwise a founder would found
+  // again and again, whatever else it learns of its old cluster.
+  if (!other.IsNone()) {
+    founds_not_before_ =
+        std::max(founds_not_before_, core.now.slow + JoinerPatience());
+  }
+  GiveUpVotes(core, metadata, ListeningTime(core, metadata));
+  if (core.phase == Phase::kLeaving) Stop();
+}
+
+// This node has started over. If it has voted, and a disk may have its log,
+// that must not come back: it is saved before anybody may rely on it. Until
+// then the node founds nothing and says nothing of its votes.
+void Bootstrap::GiveUpVotes(NodeCore& core, Metadata& metadata,
+                            absl::Duration listening) {
+  const bool may_be_relied_on =
+      (metadata.memory().remembers_cluster() || !lost_by_order_.IsNone()) &&
+      !metadata.memory().votes.ids.empty();
+  if (!core.options.memory.has_value() ||
+      (!may_be_relied_on && metadata.memory().given_up_id.IsNone())) {
+    BeginToSeek(core, metadata, listening);
+    return;
+  }
+  to_seek_ = listening;
+  birth_ = Birth();
+  loss_proof_ = LossProof();
+  core.membership.Introduce({.token_base = metadata.TokenFloor()});
+  if (may_be_relied_on) metadata.mutable_memory().has_given_up = true;
+  metadata.Save(core);
+}
+
+// What a node without a cluster says of itself to others.
+void Bootstrap::IntroduceSeeker(NodeCore& core, const Metadata& metadata) {
+  Membership::Introduction introduction = {
+      .token_base = metadata.TokenFloor(),
+      .founders = lost_by_order_.IsNone() ? core.options.founders
+                                          : std::vector<std::string>(),
+      .is_first = IsFirst(core, metadata),
+      .session_ttl_max = metadata.FindSessionTtlMax(core),
+      .founds_by_order = !lost_by_order_.IsNone()};
+  if (metadata.memory().remembers_cluster()) {
+    introduction.sought = metadata.memory().cluster;
+    introduction.votes = metadata.memory().votes;
+  } else {
+    introduction.ended = metadata.memory().cluster;
+    introduction.is_lost = metadata.memory().is_lost;
+    // Others may look for one of these. Who does, and asks, is answered.
+    const VotingRecord* const past =
+        metadata.memory().past.empty()
+            ? nullptr
+            : metadata.FindPastVotes(core,
+                                     metadata.memory().past.back().cluster);
+    if (past != nullptr) {
+      introduction.sought = metadata.memory().past.back().cluster;
+      introduction.votes = *past;
+    }
+  }
+  core.membership.Introduce(introduction);
+}
+
+// `cluster` is the one that this node looks for, or the one that it is in.
+LossProof Bootstrap::MakeLossProof(const NodeCore& core,
+                                   const Metadata& metadata,
+                                   ClusterId cluster) const {
+  // Its earlier processes, and those that it was before it started over.
+  std::vector<NodeId> ended;
+  const VotingRecord* const votes = metadata.memory().FindVotes(cluster);
+  if (votes != nullptr) ended = votes->ids;
+  std::erase(ended, core.id());
+  // A member has not ended itself.
+  std::vector<std::string> founders;
+  if (core.phase == Phase::kSeeking) founders = FounderNames(core);
+  return LossProof(cluster, std::move(ended), core.options.name,
+                   std::move(founders));
+}
+
+bool Bootstrap::MeetFounder(NodeCore& core, Metadata& metadata,
+                            const Envelope& envelope, const PushPull& list) {
+  const MemberFact* const fact = list.Find(envelope.from);
+  if (fact == nullptr || fact->address != envelope.from_address) return false;
+  NoteEnd(core, metadata, list.ended, list.is_lost);
+  loss_proof_.Observe(fact->id, fact->name, list);
+  // The network may have kept what it said when it lived.
+  const auto member = core.membership.others().find(fact->id);
+  const bool has_failed = member != core.membership.others().end() &&
+                          member->second.state >= MemberState::kFailed;
+  // One that founds by order does so without the others.
+  if (!has_failed && lost_by_order_.IsNone()) {
+    birth_.Meet(fact->id, fact->address, fact->name, list);
+  }
+  GiveWayToFounder(core, fact->id, list);
+  return true;
+}
+
+void Bootstrap::GiveWayToFounder(const NodeCore& core, NodeId from,
+                                 const PushPull& list) {
+  if (!list.founds_by_order || core.phase != Phase::kSeeking) return;
+  if (!lost_by_order_.IsNone() && core.id() < from) return;
+  founds_not_before_ = core.now.slow + JoinerPatience();
+  birth_.Defer(founds_not_before_);
+}
+
+void Bootstrap::AnswerSeeker(NodeCore& core, const Metadata& metadata,
+                             const Envelope& envelope, const PushPull& list,
+                             const Origin& origin) {
+  if (list.is_reply || to_seek_.has_value()) return;
+  PushPull votes = core.membership.IntroduceSelf();
+  votes.is_reply = true;  // to be noted, not answered
+  if (!metadata.TellPast(core, list.sought, votes)) return;
+  core.out.Send({.to = envelope.from,
+                 .address = origin.source,
+                 .channel = Outgoing::Channel::kSameStream,
+                 .message = std::move(votes)});
+}
+
+// A member of the cluster that this node has been in knows no leader. It may
+// have to learn that too many voters have ended, or that a founder is here.
+void Bootstrap::TellVotes(NodeCore& core, const Metadata& metadata,
+                          const Envelope& envelope, const Origin& origin) {
+  const VotingRecord* const past =
+      metadata.FindPastVotes(core, envelope.cluster);
+  const bool may_count = envelope.cluster == metadata.memory().cluster ||
+                         past != nullptr || !core.options.founders.empty();
+  if (!may_count || to_seek_.has_value()) return;
+  PushPull votes = core.membership.IntroduceSelf();
+  votes.is_reply = true;  // to be noted, not answered
+  // Not what a person has said of that cluster: it has members, which may find
+  // a leader yet.
+  if (past != nullptr) {
+    votes.sought = envelope.cluster;
+    votes.votes = *past;
+  }
+  core.out.Send({.to = envelope.from,
+                 .address = origin.source,
+                 .channel = Outgoing::Channel::kSameStream,
+                 .message = std::move(votes)});
+}
+
+// Whether the cluster that this node looks for is lost (B8).
+void Bootstrap::CheckLoss(NodeCore& core, Metadata& metadata) {
+  if (!metadata.memory().remembers_cluster()) return;
+  if (!loss_proof_.IsComplete(metadata.memory().votes)) return;
+  // Those who have told their votes may found nothing, and so not be asked.
+  metadata.RaiseTokens(loss_proof_.tokens_seen());
+  NoteEnd(core, metadata, metadata.memory().cluster, /*is_lost=*/true);
+}
+
+void Bootstrap::NoteEnd(NodeCore& core, Metadata& metadata, ClusterId ended,
+                        bool is_lost) {
+  if (core.phase != Phase::kSeeking || !metadata.memory().remembers_cluster() ||
+      ended != metadata.memory().cluster) {
+    return;
+  }
+  core.Note([&] {
+    return absl::StrCat("cluster ", ended.ToShortString(),
+                        is_lost ? " is lost" : " is over",
+                        " -> another may be founded");
+  });
+  core.Observe(
+      [&] { return SearchEnded{.cluster = ended, .is_lost = is_lost}; });
+  metadata.mutable_memory().is_over = !is_lost;
+  metadata.mutable_memory().is_lost = is_lost;
+  metadata.Save(core);
+  if (to_seek_.has_value()) {
+    // Not before it has saved that it gave its votes up.
+    to_seek_ = ListeningTime(core, metadata);
+    return;
+  }
+  BeginToSeek(core, metadata, ListeningTime(core, metadata));
+}
+
+void Bootstrap::FoundAfterAll(NodeCore& core, const Metadata& metadata) {
+  const bool has_met_nobody = core.phase == Phase::kSeeking &&
+                              !metadata.memory().remembers_cluster() &&
+                              core.membership.others().empty();
+  const bool is_settled = FoundsAlone(core) || !core.options.founders.empty();
+  if (is_settled || !has_met_nobody) return;
+  if (core.profile.declines) return;
+  core.Note([&] { return "the seeds lead to this node alone -> a founder"; });
+  core.options.is_own_seed = true;
+  birth_ = MakeBirth(core, metadata, ListeningTime(core, metadata));
+  core.profile = ProfileOf(core.options);
+}
+
+// What this node remembers, with or without its log, may come back no more: its
+// votes are given up before others rely on it.
+bool Bootstrap::FoundByOrder(NodeCore& core, Metadata& metadata,
+                             const QuorumMonitor& monitor) {
+  if (core.phase == Phase::kSeeking && !lost_by_order_.IsNone())
+    return false;  // again
+  core.Note(
+      [] { return "told that its cluster is lost -> found another alone"; });
+  lost_by_order_ = core.phase == Phase::kMember ? core.identity.cluster
+                                                : metadata.memory().cluster;
+  // A member that never took part remembers it from now on, so that it does not
+  // take its own cluster for the first.
+  metadata.mutable_memory().GoTo(lost_by_order_);
+  metadata.mutable_memory().is_lost = true;
+  // It may have been down while others went on, and nobody is asked.
+  metadata.SkipUnheardTokens(core, monitor);
+  if (core.phase == Phase::kMember) return true;
+  core.Observe([&] {
+    return SearchEnded{.cluster = metadata.memory().cluster, .is_lost = true};
+  });
+  GiveUpVotes(core, metadata, ListeningTime(core, metadata));
+  return false;
+}
+
+void Bootstrap::OnInvitation(NodeCore& core, Metadata& metadata, NodeId from,
+                             const BirthInvitation& invitation) {
+  Outbox birth;
+  birth_.Receive(core.now.slow, from, invitation, birth);
+  SayOnceRemembered(core, metadata, std::move(birth));
+}
+
+// This node may have agreed to a birth. It remembers so before it says so: the
+// others may begin that cluster without its knowledge, and cannot do without
+// its vote if they lose others (B8).
+void Bootstrap::SayOnceRemembered(NodeCore& core, Metadata& metadata,
+                                  Outbox birth) {
+  const ClusterId cluster = birth_.agreed_to();
+  const bool is_new = !cluster.IsNone() &&
+                      metadata.mutable_memory().AgreeToBirth(
+                          cluster, core.id(), HashFounders(FounderNames(core)));
+  if (is_new) metadata.Save(core);
+  for (Outgoing& outgoing : birth.sends) {
+    outgoing.after = core.consensus.PendingSave();
+    core.out.Send(std::move(outgoing));
+  }
+}
+
+void Bootstrap::FireBirth(NodeCore& core, Metadata& metadata) {
+  if (core.phase != Phase::kSeeking) return;
+  if (to_seek_.has_value()) {
+    const bool is_saved = metadata.is_saved() &&
+                          core.consensus.saved() == core.consensus.last_save();
+    if (!is_saved) return;
+    BeginToSeek(core, metadata, *to_seek_);
+  }
+  CheckLoss(core, metadata);
+  AskMissingFounders(core);
+  Outbox birth;
+  birth_.FireTimers(core.now.slow, birth);
+  SayOnceRemembered(core, metadata, std::move(birth));
+  std::optional<Birth::Founding> founding = birth_.TakeFounding();
+  if (founding.has_value()) FoundCluster(core, metadata, *std::move(founding));
+}
+
+// Gossip tells of founders that have not introduced themselves, or whose
+// introduction was lost.
+void Bootstrap::AskMissingFounders(NodeCore& core) {
+  if (next_founder_ask_ > core.now.slow || !birth_.takes_part()) return;
+  next_founder_ask_ = core.now.slow + FounderAskInterval();
+  for (const auto& [id, fact] : core.membership.others()) {
+    if (fact.state != MemberState::kAlive) continue;
+    if (!birth_.MissesFounder(id, fact.name)) continue;
+    core.out.Send({.to = id,
+                   .address = fact.address,
+                   .message = core.membership.WholeList()});
+  }
+}
+
+// All founders are bound to this birth.
+void Bootstrap::FoundCluster(NodeCore& core, Metadata& metadata,
+                             Birth::Founding founding) {
+  core.identity.cluster = founding.cluster;
+  core.identity.token_base = founding.token_base;
+  core.identity.quarantine = founding.quarantine;
+  metadata.RaiseTokens(core.identity.token_base);
+  core.Note([&] {
+    return absl::StrCat("found cluster ", core.identity.cluster.ToShortString(),
+                        " with ", founding.voters.size(), " voters");
+  });
+  core.Observe([&] {
+    ClusterFounded founded{.cluster = core.identity.cluster,
+                           .token_base = core.identity.token_base,
+                           .quarantine = core.identity.quarantine};
+    for (const Voter& voter : founding.voters) {
+      founded.voters.push_back(voter.id);
+    }
+    return founded;
+  });
+  EnterCluster(core, metadata, FounderPatience());
+  founders_ = HashFounders(FounderNames(core));
+  core.consensus.Found(core.now.slow,
+                       {.voters = std::move(founding.voters),
+                        .session_ttl_max = founding.session_ttl_max},
+                       core.out);
+  metadata.JoinSession(core);
+}
+
+bool Bootstrap::AdmitFromOtherCluster(NodeCore& core, Metadata& metadata,
+                                      QuorumMonitor& monitor,
+                                      Admission& admission,
+                                      const Envelope& envelope,
+                                      const Origin& origin) {
+  const auto* list = std::get_if<PushPull>(&envelope.message);
+  if (core.phase != Phase::kSeeking) return false;
+  const Birth::Founding* const birth = birth_.FindBinding(envelope.cluster);
+  if (birth != nullptr && envelope.to == core.id()) {
+    AdoptBirth(core, metadata, *birth);
+    return true;
+  }
+  if (list == nullptr || envelope.to != core.id()) {
+    // From a member that does not know us: it looks for other members, or for a
+    // process that listened here before. Its cluster may let us join: ask
+    // before founding another one.
+    admission.AskToJoin(core, origin);
+    return false;
+  }
+  if (list->token_base.number() > limits::kTokenFloorMax) {
+    ++core.stats.implausible;
+    return false;
+  }
+  // It has been told ours, and answers with its own.
+  if (list->sought == envelope.cluster) {
+    loss_proof_.Observe(envelope.from, /*name=*/"", *list);
+    return false;
+  }
+  // It has begun without this founder, which has agreed to that: without its
+  // vote there may be no majority. A later birth may count on it by now.
+  const VotingRecord* const votes =
+      metadata.memory().FindVotes(envelope.cluster);
+  const ClusterId agreed_to = birth_.agreed_to();
+  const bool has_vote = votes != nullptr &&
+                        absl::c_linear_search(votes->ids, core.id()) &&
+                        (agreed_to.IsNone() || agreed_to == envelope.cluster);
+  if (has_vote && !list->is_led && envelope.cluster != lost_by_order_) {
+    AdoptBirth(core, metadata,
+               {.cluster = envelope.cluster,
+                .token_base = list->token_base,
+                .quarantine = metadata.FindSessionTtlMax(core)});
+    return true;
+  }
+  // A cluster that never had a leader, or lost it for good, would keep us from
+  // one that has.
+  if (!list->is_led || envelope.cluster == lost_by_order_) {
+    TellVotes(core, metadata, envelope, origin);
+    return false;
+  }
+  Adopt(core, metadata, envelope.cluster, list->token_base);
+  monitor.NoteToldOfLeader(core.now.slow);
+  EnterCluster(core, metadata, JoinerPatience());
+  metadata.JoinSession(core);
+  return true;
+}
+
+// The inviter has founded the cluster to which this node is bound.
+void Bootstrap::AdoptBirth(NodeCore& core, Metadata& metadata,
+                           const Birth::Founding& founding) {
+  core.identity.quarantine = founding.quarantine;
+  Adopt(core, metadata, founding.cluster, founding.token_base);
+  EnterCluster(core, metadata, FounderPatience());
+  founders_ = HashFounders(FounderNames(core));
+  metadata.JoinSession(core);
+}
+
+void Bootstrap::Adopt(NodeCore& core, Metadata& metadata, ClusterId cluster,
+                      FencingToken token_base) {
+  CHECK(core.identity.cluster.IsNone());
+  core.Note(
+      [&] { return absl::StrCat("join cluster ", cluster.ToShortString()); });
+  core.identity.cluster = cluster;
+  core.identity.token_base = token_base;
+  metadata.RaiseTokens(token_base);
+  core.Observe([&] { return ClusterJoined{cluster, token_base}; });
+}
+
+void Bootstrap::EnterCluster(NodeCore& core, const Metadata& metadata,
+                             absl::Duration patience) {
+  core.phase = Phase::kMember;
+  lost_by_order_ = ClusterId();
+  birth_ = Birth();
+  loss_proof_ = MakeLossProof(core, metadata, core.identity.cluster);
+  // If nothing is heard of this cluster by then, the node may look for another.
+  // This is safe: to the others it is a crash.
+  unbind_at_ = core.now.slow + patience;
+  core.membership.Introduce({.token_base = core.identity.token_base});
+  core.consensus.SetOpening(OpeningPayload(core.options, core.identity));
+}
+
+void Bootstrap::ComeBackToCluster(NodeCore& core, const Metadata& metadata,
+                                  QuorumMonitor& monitor) {
+  monitor.NoteToldOfLeader(core.now.slow);
+  EnterCluster(core, metadata, JoinerPatience());
+}
+
+absl::Duration Bootstrap::Patience() const {
+  return founders_ != 0 ? FounderPatience() : JoinerPatience();
+}
+
+void Bootstrap::NoteProgress(const NodeCore& core) {
+  const bool knows_leader = !core.leader().IsNone();
+  const bool takes_part = core.consensus.commit() > LogIndex() ||
+                          (founders_ == 0 && core.client.has_session());
+  if (takes_part) {
+    unbind_at_ = SlowInstant::Never();
+  } else if (knows_leader) {
+    unbind_at_ = core.now.slow + Patience();
+  }
+}
+
+bool Bootstrap::GiveUpDeadBirth(const NodeCore& core,
+                                const Metadata& metadata) {
+  if (unbind_at_ > core.now.slow) return false;
+  unbind_at_ = SlowInstant::Never();
+  if (core.phase != Phase::kMember) return false;
+  if (!core.leader().IsNone()) {
+    unbind_at_ = core.now.slow + Patience();
+    return false;
+  }
+  // A voter that restarted from its disk has forgotten what was committed, but
+  // remembers that something was.
+  const bool has_forgotten =
+      founders_ == 0 && metadata.memory().cluster == core.identity.cluster &&
+      core.consensus.configuration().Contains(core.id());
+  const bool has_nothing = core.consensus.commit() == LogIndex() &&
+                           !core.consensus.log().HasMoreThanOpenings();
+  return !has_forgotten && has_nothing;
+}
+
+SlowInstant Bootstrap::NextDeadline(const NodeCore& core) const {
+  if (core.phase != Phase::kSeeking) return unbind_at_;
+  const bool asks = birth_.takes_part() && !core.membership.others().empty();
+  return std::min({unbind_at_, birth_.NextDeadline(),
+                   asks ? next_founder_ask_ : SlowInstant::Never()});
+}
+
+}  // namespace cachalot

@@ -1,0 +1,230 @@
+#include "engine/lifecycle/departure.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <variant>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/time/time.h"
+
+namespace cachalot {
+namespace {
+
+constexpr absl::Duration LeaveIntentInterval() {
+  return absl::Milliseconds(100);
+}
+
+// A leader that leaves does not wait for a member that failed longer ago.
+constexpr absl::Duration ReturnPatience() { return absl::Seconds(10); }
+// How long a member that may go waits until it is saved that it has left.
+constexpr absl::Duration SavingPatience() { return absl::Seconds(2); }
+
+}  // namespace
+
+bool Departure::Begin(NodeCore& core, const LeaveRequested& event) {
+  if (core.phase == Phase::kLeaving) {
+    // It was to pause, and now it is to leave for good.
+    comes_back_ = comes_back_ && event.comes_back;
+    return false;
+  }
+  comes_back_ = event.comes_back && core.options.keeps_log && !was_kicked_;
+  core.Note([&] { return comes_back_ ? "asked to pause" : "asked to leave"; });
+  core.phase = Phase::kLeaving;
+  leave_by_ = core.now.slow + core.options.lease.leave_timeout;
+  core.client.Leave(core.now.fast,
+                    was_kicked_ ? LossReason::kKicked : LossReason::kLeft);
+  return true;
+}
+
+bool Departure::MayGo(NodeCore& core, const QuorumMonitor& monitor,
+                      const RequestRouter& router, LeaderDuties& duties) {
+  if (leave_by_ <= core.now.slow) return true;
+  if (comes_back_ ? !MayPause(core, monitor) : !core.client.closed()) {
+    return false;
+  }
+  const bool leaves = !comes_back_;
+  if (leaves && (!core.consensus.HasAppliedAll() || !MayLeave(core, monitor))) {
+    AskToLeave(core, router, duties);
+    return false;
+  }
+  return true;
+}
+
+void Departure::Part(NodeCore& core, Actions& actions, bool is_to_be_saved) {
+  if (is_to_be_saved) {
+    parting_ = {.save = core.consensus.last_save(),
+                .until = core.now.slow + SavingPatience()};
+  } else {
+    SayGoodbye(core, actions);
+  }
+}
+
+void Departure::FinishLeaving(NodeCore& core, Actions& actions,
+                              const Event& event) {
+  if (!parting_.has_value()) return;
+  const auto* saved = std::get_if<StateSaved>(&event);
+  if (saved != nullptr && saved->save >= parting_->save) {
+    parting_.reset();
+    SayGoodbye(core, actions);
+  } else if (parting_->until <= core.now.slow) {
+    parting_.reset();
+    actions.push_back(LeaveCompleted());
+  }
+}
+
+void Departure::SayGoodbye(NodeCore& core, Actions& actions) {
+  if (!core.identity.cluster.IsNone() && !comes_back_) {
+    core.membership.Leave(core.now.slow, core.out);
+  }
+  actions.push_back(LeaveCompleted());
+}
+
+// A leader hands over first, so that no election timeout passes without one.
+// The heir may need this node's vote: it goes when somebody leads. If nobody
+// does, the others may be stopped, too. Then its session cannot be closed, and
+// ends by itself.
+bool Departure::MayPause(NodeCore& core, const QuorumMonitor& monitor) {
+  if (core.client.held_count() > 0 || core.ended.has_value()) return false;
+  const absl::Duration patience = 4 * core.options.consensus.election_timeout;
+  if (core.leader().IsNone() &&
+      (!monitor.last_led().has_value() ||
+       core.now.slow - *monitor.last_led() >= patience)) {
+    return true;
+  }
+  if (!core.client.closed()) return false;
+  if (!core.consensus.leads()) {
+    return !has_handed_over_ || !core.leader().IsNone();
+  }
+  if (core.consensus.is_handing_over()) return false;
+  const NodeId heir = core.consensus.FindHeir();
+  if (has_handed_over_ || heir.IsNone() || !core.AnsweredLately(heir)) {
+    return true;
+  }
+  if (!core.consensus.CanChangeVoters()) return false;
+  has_handed_over_ = true;
+  core.consensus.TransferTo(core.now.slow, heir, core.out);
+  return false;
+}
+
+// Whether nobody needs this node any more.
+bool Departure::MayLeave(NodeCore& core, const QuorumMonitor& monitor) {
+  if (core.identity.cluster.IsNone() || core.consensus.MayGo()) return true;
+  bool is_alone = true;
+  bool all_leave = core.consensus.leads();
+  const auto& members = core.membership.others();
+  // One that leaves may know a member that we have not heard of yet.
+  const uint64_t present = core.membership.HashOfPresent();
+  const auto note_present = [&](NodeId id) {
+    is_alone = false;
+    all_leave = all_leave && core.consensus.IsLeavingWith(id, present);
+  };
+  for (const auto& [id, fact] : members) {
+    if (core.consensus.configuration().HasKicked(id)) continue;
+    if (fact.state <= MemberState::kSuspect || MayComeBack(core, fact)) {
+      note_present(id);
+    }
+  }
+  // A node that restarted from its disk knows the voters before it knows the
+  // members.
+  const Configuration& configuration = core.consensus.configuration();
+  for (const auto* voters : {&configuration.voters, &configuration.outgoing}) {
+    for (const Voter& voter : *voters) {
+      if (voter.id == core.id() || members.contains(voter.id)) continue;
+      if (!core.consensus.leads() || core.AnsweredLately(voter.id)) {
+        note_present(voter.id);
+      }
+    }
+  }
+  if (is_alone) return true;
+  if (all_leave) return EndWithLastVote(core);
+  // A node that joined a cluster with a leader is not made a voter before it
+  // has answered appends, so it may go before that. A founder votes from the
+  // start.
+  return monitor.was_told_of_leader() && core.consensus.term() == Term() &&
+         core.consensus.last_index() == LogIndex();
+}
+
+// Everybody leaves. If this leader went before it has the only vote, the others
+// could go on without it, and the cluster would not be over. True once it may
+// go.
+bool Departure::EndWithLastVote(NodeCore& core) {
+  if (core.HasOnlyVote()) {
+    core.Note([] { return "everybody leaves -> end the cluster"; });
+    core.consensus.LetAllGo(core.out);
+    return true;
+  }
+  const std::vector<Voter>& voters = core.consensus.configuration().voters;
+  const auto self = absl::c_find_if(
+      voters, [&](const Voter& voter) { return voter.id == core.id(); });
+  // Without a vote it hands over to one that has.
+  if (self != voters.end() && core.consensus.CanChangeVoters()) {
+    core.consensus.ChangeVoters(core.now.slow, {*self});
+  }
+  return false;
+}
+
+// If all other members have failed, the leader alone keeps the cluster for
+// those that are merely cut off. So it waits ReturnPatience() for a member that
+// has just failed, unless its machine says that the process is gone, or another
+// process has been at its address since.
+bool Departure::MayComeBack(const NodeCore& core,
+                            const MemberFact& fact) const {
+  const bool is_awaited =
+      core.consensus.leads() && fact.state == MemberState::kFailed &&
+      core.now.slow - core.membership.GoneSince(fact.id) < ReturnPatience() &&
+      !deserted_.contains(fact.address);
+  if (!is_awaited || fact.address == core.options.address) return false;
+  const auto& members = core.membership.others();
+  return std::none_of(members.begin(), members.end(), [&](const auto& other) {
+    return other.second.address == fact.address &&
+           other.second.state != MemberState::kFailed;
+  });
+}
+
+void Departure::AskToLeave(NodeCore& core, const RequestRouter& router,
+                           LeaderDuties& duties) {
+  const NodeId leader = router.FindTarget(core);
+  if (next_leave_intent_ > core.now.slow && leader == leave_asked_of_) return;
+  next_leave_intent_ = core.now.slow + LeaveIntentInterval();
+  leave_asked_of_ = leader;
+  if (leader.IsNone()) return;
+  // The machine of one that is dead says so when it is spoken to. And a member
+  // that a leader knows by hearsay alone can take its vote once it has
+  // answered.
+  for (const auto& [id, fact] : core.membership.others()) {
+    const bool is_hearsay =
+        core.consensus.leads() && fact.state <= MemberState::kSuspect &&
+        core.membership.ProvenSince(id) == SlowInstant::Never();
+    if (is_hearsay || MayComeBack(core, fact)) {
+      core.membership.Ask(id, fact.address, core.out);
+    }
+  }
+  const LeaveIntent intent{
+      .asked_at = static_cast<uint64_t>(core.now.slow.nanoseconds()),
+      .present = core.membership.HashOfPresent()};
+  if (leader == core.id()) {
+    duties.OnLeaveIntent(core, leader, intent);
+  } else {
+    core.out.Send({.to = leader, .message = intent});
+  }
+}
+
+void Departure::NoteKicked(const NodeCore& core) {
+  if (was_kicked_ || core.identity.cluster.IsNone()) return;
+  was_kicked_ = true;
+  comes_back_ = false;
+  core.Note([] { return "kicked out of the cluster"; });
+  core.Observe([] { return Kicked{}; });
+}
+
+SlowInstant Departure::NextDeadline(const NodeCore& core) const {
+  if (core.phase == Phase::kLeft) {
+    return parting_.has_value() ? parting_->until : SlowInstant::Never();
+  }
+  const bool asks =
+      core.phase == Phase::kLeaving && core.client.closed() && !comes_back_;
+  return asks ? std::min(leave_by_, next_leave_intent_) : leave_by_;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,209 @@
+#include "engine/requests/admin_requests.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "engine/consensus/quorum.h"
+#include "engine/consensus/voters.h"
+#include "engine/core/voter_health.h"
+#include "engine/types/limits.h"
+
+namespace cachalot {
+namespace {
+
+constexpr absl::Duration OrderInterval() { return absl::Milliseconds(10); }
+
+ReadResult Refusal(Outcome outcome, std::string text) {
+  text.resize(std::min(text.size(), limits::kReasonBytesMax));
+  return {.outcome = outcome, .text = std::move(text)};
+}
+
+bool IsMember(const NodeCore& core, NodeId id) {
+  if (id == core.id() || core.consensus.IsVoter(id)) return true;
+  const auto member = core.membership.others().find(id);
+  return member != core.membership.others().end() &&
+         member->second.state != MemberState::kLeft;
+}
+
+// "n2 (1ea2f691)".
+std::string NameOf(const NodeCore& core, NodeId id) {
+  const auto member = core.membership.others().find(id);
+  std::string name;
+  if (id == core.id()) name = core.options.name;
+  if (member != core.membership.others().end()) name = member->second.name;
+  if (name.empty()) return id.ToShortString();
+  return absl::StrCat(name, " (", id.ToShortString(), ")");
+}
+
+std::vector<MemberInfo> InfoOf(const NodeCore& core, NodeId id) {
+  std::vector<MemberInfo> members = core.Members();
+  std::erase_if(members, [id](const MemberInfo& m) { return m.id != id; });
+  return members;
+}
+
+}  // namespace
+
+void AdminRequests::AddOrder(const NodeCore& core, NodeId from, Read&& read) {
+  const bool is_known =
+      std::any_of(orders_.begin(), orders_.end(), [&](const Order& order) {
+        return order.from == from && order.read.number == read.number;
+      });
+  if (is_known || orders_.size() >= limits::kOrdersMax) return;
+  orders_.push_back(
+      {.from = from, .read = std::move(read), .came = core.now.slow});
+  next_order_look_ = core.now.slow + absl::Nanoseconds(1);
+}
+
+void AdminRequests::FireOrders(NodeCore& core) {
+  if (orders_.empty()) return;
+  if (!core.consensus.leads()) {
+    orders_.clear();
+    return;
+  }
+  next_order_look_ = core.now.slow + OrderInterval();
+  for (auto order = orders_.begin(); order != orders_.end();) {
+    // Its caller has been told by now that the outcome is not known.
+    const bool is_late =
+        core.now.slow - order->came >= core.options.lease.request_timeout;
+    std::optional<ReadResult> result;
+    if (!is_late) result = CarryOut(core, *order);
+    const bool is_over = is_late || result.has_value();
+    if (result.has_value()) {
+      result->number = order->read.number;
+      core.AnswerRead(order->from, *std::move(result));
+    }
+    order = is_over ? orders_.erase(order) : order + 1;
+  }
+}
+
+// Nothing if it is under way, or cannot begin yet.
+std::optional<ReadResult> AdminRequests::CarryOut(NodeCore& core,
+                                                  Order& order) {
+  if (const auto* kick = std::get_if<KickRequest>(&order.read.what)) {
+    return Kick(core, kick->member, order);
+  }
+  return TransferLeader(core, std::get<TransferLeaderRequest>(order.read.what),
+                        order);
+}
+
+std::optional<ReadResult> AdminRequests::TransferLeader(
+    NodeCore& core, const TransferLeaderRequest& what, Order& order) {
+  const NodeId self = core.id();
+  const bool is_done = what.to.IsNone() ? what.from != self : what.to == self;
+  if (is_done) {
+    // Only then is it certain that the others follow.
+    if (!core.consensus.HasCommittedInTerm()) return std::nullopt;
+    return ReadResult{.members = InfoOf(core, self),
+                      .term = core.consensus.term()};
+  }
+  if (core.consensus.is_handing_over()) return std::nullopt;
+  if (!order.heir.IsNone()) {
+    return Refusal(
+        Outcome::kUnknown,
+        absl::StrCat(NameOf(core, order.heir), " has not taken over in time; ",
+                     NameOf(core, self), " leads on"));
+  }
+  if (!core.consensus.CanChangeVoters()) return std::nullopt;
+  const NodeId heir = what.to.IsNone() ? core.consensus.FindHeir() : what.to;
+  if (heir.IsNone()) {
+    return Refusal(Outcome::kRefused,
+                   absl::StrCat(NameOf(core, self), " has the only vote"));
+  }
+  if (!IsMember(core, heir)) {
+    return Refusal(Outcome::kRefused,
+                   absl::StrCat("no member has the id ", heir.ToString()));
+  }
+  if (!core.consensus.IsVoter(heir)) {
+    return Refusal(Outcome::kRefused,
+                   absl::StrCat(NameOf(core, heir), " has no vote"));
+  }
+  if (!core.AnsweredLately(heir)) {
+    return Refusal(
+        Outcome::kUnavailable,
+        absl::StrCat(NameOf(core, heir), " does not answer the leader"));
+  }
+  const bool lags = core.consensus.CloseSince(heir) == SlowInstant::Never() ||
+                    core.now.slow - core.consensus.LastKept(heir) >=
+                        core.options.consensus.election_timeout;
+  if (lags) {
+    if (core.now.slow - order.came < core.options.lease.request_timeout / 2) {
+      return std::nullopt;
+    }
+    return Refusal(
+        Outcome::kUnavailable,
+        absl::StrCat(NameOf(core, heir), " lacks too much of the log yet"));
+  }
+  order.heir = heir;
+  core.consensus.TransferTo(core.now.slow, heir, core.out);
+  return std::nullopt;
+}
+
+// The configuration lists them, so every later leader knows them, and those
+// that start from a snapshot. From the entry that adds a member to the list on
+// no leader appends a command of its sessions, but for those that give
+// something back. So its locks end with the leases that they had, and no
+// earlier: until then it may believe in them.
+std::optional<ReadResult> AdminRequests::Kick(NodeCore& core, NodeId id,
+                                              Order& order) {
+  const Configuration& configuration = core.consensus.configuration();
+  if (configuration.HasKicked(id)) return AwaitDeparture(core, id, order);
+  if (!IsMember(core, id)) {
+    return Refusal(Outcome::kRefused,
+                   absl::StrCat("no member has the id ", id.ToString()));
+  }
+  if (!core.consensus.CanChangeVoters()) return std::nullopt;
+  std::vector<Voter> voters = configuration.voters;
+  if (core.consensus.IsVoter(id)) {
+    std::optional<std::vector<Voter>> others = ChooseVoters(
+        voters, JudgeVoters(core, id), core.options.consensus.voters_max);
+    if (!others.has_value()) {
+      return Refusal(Outcome::kRefused,
+                     absl::StrCat(NameOf(core, id),
+                                  " has the only vote: the cluster would end"));
+    }
+    voters = *std::move(others);
+  }
+  // The change itself needs a majority of both lists, and what follows one of
+  // the new list.
+  const auto answers = [&](NodeId voter) { return core.Answers(voter); };
+  if (!HasMajority(configuration.voters, answers) ||
+      !HasMajority(voters, answers)) {
+    return Refusal(
+        Outcome::kRefused,
+        absl::StrCat("too few voters answer: without ", NameOf(core, id),
+                     " the majority would be lost"));
+  }
+  core.Note([&] { return absl::StrCat("asked to kick ", NameOf(core, id)); });
+  core.consensus.ChangeVoters(core.now.slow, std::move(voters), id);
+  return std::nullopt;
+}
+
+// The vote is gone when the second step of the change is committed. A member
+// that can be reached then gives its locks back within a few round trips.
+std::optional<ReadResult> AdminRequests::AwaitDeparture(NodeCore& core,
+                                                        NodeId kicked,
+                                                        Order& order) {
+  if (!core.consensus.configuration_settled() ||
+      !core.consensus.HasAppliedAll()) {
+    return std::nullopt;
+  }
+  if (!order.committed.has_value()) {
+    order.committed = core.now.slow;
+    core.TellKicked(kicked);
+  }
+  const std::optional<ClusterTime> end = core.table().SessionEndOf(kicked);
+  if (!end.has_value()) return ReadResult{.members = InfoOf(core, kicked)};
+  const absl::Duration patience = core.options.consensus.election_timeout;
+  if (core.now.slow - *order.committed < patience) return std::nullopt;
+  // A session that is overdue is about to be expired.
+  return ReadResult{
+      .members = InfoOf(core, kicked),
+      .remaining = std::max(*end - core.consensus.TimeAt(core.now.slow),
+                            absl::Milliseconds(1))};
+}
+
+}  // namespace cachalot

@@ -1,0 +1,404 @@
+#include "engine/requests/request_router.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <iterator>
+#include <optional>
+#include <type_traits>
+#include <variant>
+
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "engine/types/limits.h"
+#include "engine/wire/codec.h"
+
+namespace cachalot {
+namespace {
+
+// How long a guess at the leader is tried before the next one.
+constexpr absl::Duration GuessInterval() { return absl::Milliseconds(200); }
+
+// How long a guess that has answered may leave a request without an answer: as
+// long as its own followers may wait for it, and as a slow commit takes.
+absl::Duration GuessPatience(const ConsensusOptions& options) {
+  return std::max(absl::Milliseconds(500), 2 * options.election_timeout);
+}
+
+// The leader may change a few times before the first one answers.
+constexpr size_t kAskedMax = 8;
+// So many commands, and so many reads, are sent to a guess at the leader that
+// has not answered yet.
+constexpr size_t kAskedOfAGuess = 4;
+// So many replies fit a frame: each has at most a key, a name, a label and a
+// reason.
+constexpr size_t kRepliesPerFrame = 2048;
+constexpr size_t kReadsPerFrame = 1024;  // two keys each
+
+// As how many replies one counts in a frame.
+size_t WeightOf(const Reply& reply) {
+  return 1 +
+         reply.values.size() * (limits::kValueBytesMax / limits::kKeyBytesMax);
+}
+
+// Calls `take` with the items, in order, in as few parts as their sizes allow.
+template <typename Item, typename SizeOf, typename Take>
+void ForEachPart(absl::Span<Item> items, const SizeOf& size_of, size_t part_max,
+                 const Take& take) {
+  size_t first = 0;
+  size_t size = 0;
+  for (size_t i = 0; i < items.size(); ++i) {
+    const size_t item_size = static_cast<size_t>(size_of(items[i]));
+    if (i > first && size + item_size > part_max) {
+      take(items.subspan(first, i - first));
+      first = i;
+      size = 0;
+    }
+    size += item_size;
+  }
+  if (first < items.size()) take(items.subspan(first));
+}
+
+template <typename Item>
+void Shorten(std::vector<Item>& items, size_t size_max) {
+  if (items.size() > size_max) items.resize(size_max);
+}
+
+// Leaves its memory to what `items` are part of: the next turn needs it again.
+template <typename Item>
+std::vector<Item> MoveOut(absl::Span<Item> items) {
+  return std::vector<Item>(std::make_move_iterator(items.begin()),
+                           std::make_move_iterator(items.end()));
+}
+
+// The session to which the command belongs; nothing: it is the leader's own.
+std::optional<SessionId> SessionOf(const LockCommand& command) {
+  return std::visit(
+      [](const auto& body) -> std::optional<SessionId> {
+        if constexpr (requires { body.session; }) return body.session;
+        return std::nullopt;
+      },
+      command);
+}
+
+// How long somebody may believe in a lock because of `command`, after the
+// cluster is lost.
+absl::Duration LongestBelief(const LockCommand& command) {
+  if (const auto* acquire = std::get_if<Acquire>(&command))
+    return acquire->promise;
+  if (const auto* renew = std::get_if<Renew>(&command)) return renew->promise;
+  const auto* open = std::get_if<OpenSession>(&command);
+  // The table refuses what is beyond the limit.
+  return open != nullptr && open->ttl <= limits::TtlMax()
+             ? open->ttl
+             : absl::ZeroDuration();
+}
+
+template <typename Command>
+constexpr bool kGivesBack =
+    std::is_same_v<Command, CloseSession> || std::is_same_v<Command, Release> ||
+    std::is_same_v<Command, Withdraw>;
+
+// Nothing follows a leader's first entry before that is committed: not in a
+// birth (B4), nor later, when what a leader appends and cannot commit would be
+// sent again by each one after it, over links that may be slow. And one that
+// hands over appends nothing (engine/consensus/README.md, rule 9).
+bool MayPropose(const NodeCore& core) {
+  return core.consensus.HasCommittedInTerm() &&
+         !core.consensus.is_handing_over();
+}
+
+}  // namespace
+
+NodeId RequestRouter::FindTarget(const NodeCore& core) const {
+  return core.consensus.leader().IsNone() ? leader_guess_
+                                          : core.consensus.leader();
+}
+
+void RequestRouter::UpdateLeader(NodeCore& core) {
+  NodeId leader = core.consensus.leader();
+  const bool was_guessed = leader == leader_guess_ && !core.is_served();
+  if (!leader.IsNone()) {
+    leader_guess_ = NodeId();
+    core.served_by = NodeId();
+    next_guess_ = core.now.slow;
+    // It was asked for little until now.
+    if (was_guessed) core.client.AskAgain(core.now.fast);
+  } else if (!core.identity.cluster.IsNone()) {
+    if (next_guess_ <= core.now.slow) {
+      next_guess_ = core.now.slow + GuessInterval();
+      core.served_by = NodeId();
+      std::vector<NodeId> alive;
+      for (const auto& [id, fact] : core.membership.others()) {
+        if (fact.state == MemberState::kAlive) alive.push_back(id);
+      }
+      leader_guess_ =
+          alive.empty() ? NodeId() : alive[core.random.Below(alive.size())];
+    }
+    leader = leader_guess_;
+  }
+  core.client.NoteLeader(core.now.fast, leader);
+}
+
+SlowInstant RequestRouter::NextDeadline(const NodeCore& core) const {
+  const bool guesses =
+      !core.identity.cluster.IsNone() && core.consensus.leader().IsNone();
+  return guesses ? next_guess_ : SlowInstant::Never();
+}
+
+void RequestRouter::Submit(const NodeCore& core,
+                           std::vector<LockCommand>& own) {
+  std::vector<LockCommand>& commands =
+      core.consensus.leads() ? proposals_ : forward_.commands;
+  for (LockCommand& command : own) {
+    commands.push_back(std::move(command));
+  }
+}
+
+bool RequestRouter::OnForward(NodeCore& core, NodeId from, Forward& forward) {
+  // One that is larger than all that a turn takes has its turn, too.
+  const size_t proposals_max =
+      core.options.consensus.portions.proposals_per_turn;
+  const bool busy = !proposals_.empty() &&
+                    proposals_.size() + forward.commands.size() > proposals_max;
+  if (!core.consensus.leads() || busy) {
+    core.SendRedirect(from, busy);
+    return false;
+  }
+  if (core.consensus.WasKicked(from)) {
+    core.TellKicked(from);
+    forward.reads.clear();
+  }
+  for (LockCommand& command : forward.commands) {
+    // The leader alone decides what has expired and when a term begins
+    // (engine/consensus/README.md, rule 15).
+    const std::optional<SessionId> session = SessionOf(command);
+    if (!session.has_value()) {
+      ++core.stats.undecodable;
+    } else if (session->node != from) {
+      // A node may send commands for its own sessions only. If it could close
+      // another node's session, that session's locks would be granted to others
+      // while their holders believe in them.
+      ++core.stats.impersonations;
+    } else {
+      proposals_.push_back(std::move(command));
+    }
+  }
+  return true;
+}
+
+void RequestRouter::Deliver(NodeCore& core, std::vector<Reply> replies) {
+  for (Reply& reply : replies) {
+    if (reply.kind == Reply::Kind::kOpened ||
+        reply.kind == Reply::Kind::kKept) {
+      reply.features = core.consensus.committed_features();
+    }
+    if (reply.session.node == core.id()) {
+      core.client.Receive(core.now.fast, reply);
+    } else {
+      replies_[reply.session.node].replies.push_back(std::move(reply));
+    }
+  }
+}
+
+// Whether `from` may answer what we asked: it leads, or did when we asked it.
+bool RequestRouter::MayAnswer(const NodeCore& core, NodeId from) const {
+  return from == core.consensus.leader() || from == leader_guess_ ||
+         std::find(asked_.begin(), asked_.end(), from) != asked_.end();
+}
+
+void RequestRouter::OnReplies(NodeCore& core, NodeId from,
+                              const Replies& replies) {
+  if (!MayAnswer(core, from)) {
+    ++core.stats.unasked;
+    return;
+  }
+  if (core.consensus.leader().IsNone()) {
+    const bool is_first = !core.is_served() || leader_guess_ != from;
+    leader_guess_ = from;
+    core.served_by = from;
+    next_guess_ = SlowInstant::Never();
+    // It was asked for little until now.
+    if (is_first) core.client.AskAgain(core.now.fast);
+  }
+  for (const Reply& reply : replies.replies)
+    core.client.Receive(core.now.fast, reply);
+  for (const ReadResult& read : replies.reads)
+    core.client.Receive(core.now.fast, read);
+}
+
+bool RequestRouter::OnRedirect(NodeCore& core, NodeId from,
+                               const Redirect& redirect) {
+  if (!MayAnswer(core, from)) {
+    ++core.stats.unasked;
+    return false;
+  }
+  if (!redirect.was_kicked) Follow(core, from, redirect);
+  return redirect.was_kicked;
+}
+
+void RequestRouter::Follow(NodeCore& core, NodeId from,
+                           const Redirect& redirect) {
+  if (redirect.busy) {
+    core.client.NoteBusy(core.now.fast);
+    return;
+  }
+  // Our own log knows better.
+  if (!core.consensus.leader().IsNone()) return;
+  if (redirect.leader.IsNone() || redirect.leader == core.id()) return;
+  // A guess that answers is replaced on its own word only.
+  if (core.is_served() && from != leader_guess_) return;
+  leader_guess_ = redirect.leader;
+  core.served_by = NodeId();
+  next_guess_ = core.now.slow + GuessInterval();
+}
+
+bool RequestRouter::NeedsFlush(const NodeCore& core) const {
+  const bool has_proposals =
+      !proposals_.empty() && (!core.consensus.leads() || MayPropose(core));
+  return has_proposals || !forward_.commands.empty() ||
+         !forward_.reads.empty() || !replies_.empty();
+}
+
+void RequestRouter::FlushRequests(NodeCore& core) {
+  if (!core.consensus.leads()) {
+    FlushForward(core);
+    proposals_.clear();
+  } else if (MayPropose(core)) {
+    DropCommandsOfKicked(core);
+    AdmitLongSessions(core);
+    FlushProposals(core);
+    proposals_.clear();
+  }  // else they wait
+  forward_.commands.clear();
+  forward_.reads.clear();
+}
+
+void RequestRouter::FlushForward(NodeCore& core) {
+  const NodeId leader = FindTarget(core);
+  // Without one the requests are dropped here; the client sends them again when
+  // their retries are due.
+  if (leader.IsNone()) return;
+  if (forward_.commands.empty() && forward_.reads.empty()) return;
+  // A guess is asked for little: whoever it is has to carry elections, too.
+  if (core.consensus.leader().IsNone() && !core.is_served()) {
+    Shorten(forward_.commands, kAskedOfAGuess);
+    Shorten(forward_.reads, kAskedOfAGuess);
+  }
+  NoteAsked(core, leader);
+  ForEachPart(
+      absl::MakeSpan(forward_.commands),
+      [](const LockCommand& command) { return EncodedSizeMax(command); },
+      core.options.consensus.portions.entry_bytes,
+      [&](absl::Span<LockCommand> part) {
+        core.out.Send(
+            {.to = leader, .message = Forward{.commands = MoveOut(part)}});
+      });
+  ForEachPart(
+      absl::MakeSpan(forward_.reads), [](const Read&) { return 1; },
+      kReadsPerFrame,
+      [&](absl::Span<Read> part) {
+        core.out.Send(
+            {.to = leader, .message = Forward{.reads = MoveOut(part)}});
+      });
+}
+
+void RequestRouter::NoteAsked(const NodeCore& core, NodeId leader) {
+  const auto place = std::find(asked_.begin(), asked_.end(), leader);
+  if (place != asked_.end()) {
+    std::rotate(asked_.begin(), place, place + 1);
+  } else {
+    asked_.insert(asked_.begin(), leader);
+    if (asked_.size() > kAskedMax) asked_.pop_back();
+  }
+  // A leader lets a watch wait.
+  const bool is_answer_due =
+      !forward_.commands.empty() ||
+      !std::all_of(forward_.reads.begin(), forward_.reads.end(),
+                   [](const Read& read) { return read.IsWatch(); });
+  if (core.consensus.leader().IsNone() && is_answer_due) {
+    next_guess_ = std::min(
+        next_guess_, core.now.slow + GuessPatience(core.options.consensus));
+  }
+}
+
+void RequestRouter::DropCommandsOfKicked(const NodeCore& core) {
+  const Configuration& configuration = core.consensus.configuration();
+  if (configuration.kicked.empty()) return;
+  std::erase_if(proposals_, [&](const LockCommand& command) {
+    return std::visit(
+        [&](const auto& body) {
+          if constexpr (kGivesBack<std::decay_t<decltype(body)>> ||
+                        !requires { body.session; }) {
+            return false;
+          } else {
+            return configuration.HasKicked(body.session.node);
+          }
+        },
+        command);
+  });
+}
+
+// Before a session opens that is longer than any before it, the log says so: a
+// majority remembers it when the session is granted something, and a cluster
+// that is founded after this one is quarantined for as long
+// (engine/birth/README.md, B5). The same holds for the promise of a portable
+// grant.
+void RequestRouter::AdmitLongSessions(NodeCore& core) {
+  const absl::Duration allowed = core.consensus.configuration().session_ttl_max;
+  const auto is_too_long = [allowed](const LockCommand& command) {
+    return LongestBelief(command) > allowed;
+  };
+  if (std::none_of(proposals_.begin(), proposals_.end(), is_too_long)) return;
+  if (!core.consensus.CanChangeVoters()) {
+    std::erase_if(proposals_, is_too_long);  // they are sent again
+    return;
+  }
+  absl::Duration longest;
+  for (const LockCommand& command : proposals_) {
+    longest = std::max(longest, LongestBelief(command));
+  }
+  core.consensus.AllowSessions(core.now.slow, longest);
+}
+
+void RequestRouter::FlushProposals(NodeCore& core) {
+  // R13 of engine/membership/README.md.
+  const bool is_fair =
+      (core.consensus.configuration().features & kFeatureFairClaims) != 0;
+  for (LockCommand& command : proposals_) {
+    if (auto* const acquire = std::get_if<Acquire>(&command)) {
+      acquire->is_fair = is_fair;
+      if (!is_fair) acquire->client.clear();
+    }
+  }
+  const size_t entry_bytes =
+      std::min<size_t>(core.options.consensus.portions.entry_bytes,
+                       limits::kEntryBytesMax - kEnvelopeBytesMax);
+  // All of a turn in one entry, unless it would grow too large.
+  ForEachPart(
+      absl::MakeSpan(proposals_),
+      [](const LockCommand& command) { return EncodedSizeMax(command); },
+      entry_bytes,
+      [&](absl::Span<LockCommand> batch) {
+        core.consensus.Propose(core.now.slow, EncodeCommands(batch));
+      });
+}
+
+void RequestRouter::FlushReplies(NodeCore& core) {
+  for (auto& [peer, gathered] : replies_) {
+    const NodeId node = peer;
+    size_t weight = 0;
+    for (const Reply& reply : gathered.replies) weight += WeightOf(reply);
+    if (weight <= kRepliesPerFrame) {
+      core.out.Send({.to = node, .message = std::move(gathered)});
+      continue;
+    }
+    ForEachPart(absl::MakeSpan(gathered.replies), WeightOf, kRepliesPerFrame,
+                [&](absl::Span<Reply> part) {
+                  core.out.Send({.to = node,
+                                 .message = Replies{.replies = MoveOut(part)}});
+                });
+  }
+  replies_.clear();
+}
+
+}  // namespace cachalot
