@@ -52,6 +52,18 @@ bool IsBriefRead(LocalOperation operation) {
          operation == kGet;
 }
 
+// A request that reuses an idempotency key for other locks or modes is not a
+// retry: it must not be answered with the earlier grant.
+uint64_t AttemptOf(absl::string_view idempotency_key,
+                   const AcquireRequest& lock) {
+  std::string identity = absl::StrCat(Describe(lock.demand), ":");
+  for (const KeyDemand& other : lock.also) {
+    absl::StrAppend(&identity, Checksum(other.key), " ", Describe(other.demand),
+                    ":");
+  }
+  return Checksum(absl::StrCat(identity, ":", idempotency_key));
+}
+
 // A holder may see its lease end a moment before the cluster extends it.
 bool MayBeHeld(const Grant& grant) {
   const LossReason reason = grant.loss_reason();
@@ -264,7 +276,7 @@ void LocalServer::Connection::Acquire(LocalRequest&& request,
     request.lock.portable = {.holder = HolderId(request.secret),
                              .attempt = retry.empty()
                                             ? server_->salt_ + number.value()
-                                            : Checksum(retry),
+                                            : AttemptOf(retry, request.lock),
                              .resumes = resumes};
     // If this machine dies, others should wait no longer than its job may run.
     const LeaseOptions& lease = service()->driver().options().lease;

@@ -57,6 +57,14 @@ class HttpTest(ClusterTest):
         a.post("release", key="k", token=token)
         self.assertEqual(retry.finish()["status"], 200)
 
+    def test_a_reused_idempotency_key_does_not_get_a_weaker_grant(self):
+        a, b, _ = self.start_cluster()
+        request = {"key": "k", "ttl": "30s", "idempotency_key": "same"}
+        token = a.post("acquire", mode="shared", **request)["token"]
+        self.assertEqual(b.post("acquire", **request)["status"], 409)
+        more = b.post("acquire", mode="shared", also=[{"key": "more"}], **request)
+        self.assertNotEqual(more["token"], token)
+
     def test_a_bound_lock_ends_with_its_connection(self):
         a, b, _ = self.start_cluster()
         connection = Connection(a.socket)
