@@ -219,6 +219,7 @@ mutants(
         },
         "//tests/engine/consensus:change_test": {
             "//engine/consensus:consensus_leader.cc": ["late_answers_measured_by_later_rounds"],
+            "//engine/consensus:consensus_votes.cc": ["ended_learner_is_given_a_vote"],
         },
         "//tests/engine/consensus:election_test": {
             "//engine/consensus:consensus.cc": ["stands_again_before_its_vote_is_saved"],

@@ -290,6 +290,22 @@ TEST(LearnerTest, IsNotThoughtToHearUsForAnAnswerThatWasLongOnItsWay) {
   EXPECT_EQ(lone.machine().CloseSince(IdOf(4)), lone.now());
 }
 
+// Or a sole voter could hand its vote to a process that it knows to be gone.
+TEST(LearnerTest, IsNotCloseOnceItsProcessHasEnded) {
+  LoneConsensus lone;
+  lone.Lead({1});
+  lone.machine().SetLearners(lone.now(), VotersOf({4}));
+  lone.Flush();
+  lone.AcknowledgeAll({4});
+  ASSERT_EQ(lone.machine().CloseSince(IdOf(4)), lone.now());
+  lone.machine().NoteEnded(lone.now(), IdOf(4));
+  EXPECT_EQ(lone.machine().CloseSince(IdOf(4)), SlowInstant::Never());
+  // The refusal may have come from a firewall.
+  lone.Pass(kHeartbeat);
+  lone.AcknowledgeAll({4});
+  EXPECT_EQ(lone.machine().CloseSince(IdOf(4)), lone.now());
+}
+
 // --- Removals (rule 18) -----------------------------------------------------
 
 // Or it would take itself for a voter, stand again and again, and wait in vain
