@@ -77,6 +77,7 @@ cc_binary(
     name = "soak",
     testonly = True,
     args = ["--deployed"],
+    data = ["//tests/e2e/clients:soak_files"],
     deps = ["//tests/e2e:faults"],
 )
 

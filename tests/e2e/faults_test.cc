@@ -9,6 +9,7 @@
 
 #include <signal.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -571,6 +572,18 @@ int main(int argc, char** argv) {
       "write memory, descriptors, threads and gaps to this SVG file");
   app.add_option("--only", cachalot::tools::g_run.only,
                  "only faults whose names begin so");
+  const CLI::Option* const languages = app.add_flag(
+      "--languages",
+      "clients in every language contend for one counter instead; needs npm");
   CLI11_PARSE(app, argc, argv);
+  if (languages->count() > 0) {
+    const char* const script = "tests/e2e/clients/counter_test.py";
+    const std::string seconds =
+        "--seconds=" + std::to_string(cachalot::tools::g_run.seconds);
+    execl(script, script, seconds.c_str(), "--node", nullptr);
+    std::cerr << "cannot run " << script
+              << "; start it with: tools/bazel run //tools:soak\n";
+    return 1;
+  }
   return RUN_ALL_TESTS();
 }

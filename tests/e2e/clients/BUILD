@@ -46,16 +46,12 @@ sh_test(
     tags = ["exclusive"],
 )
 
-# The same for ten minutes, and with a Node.js client that is generated from the
-# OpenAPI file. It needs npm and its registry.
-sh_binary(
-    name = "soak",
+# For `//tools:soak -- --languages`, which adds a Node.js client that is
+# generated from the OpenAPI file.
+sh_library(
+    name = "soak_files",
     testonly = True,
     srcs = ["counter_test.py"],
-    args = [
-        "--seconds=600",
-        "--node",
-    ],
     data = COUNTERS + glob(["node/*"]) + ["//tools/http:openapi.yaml"],
     visibility = ["//tools:__pkg__"],
 )
