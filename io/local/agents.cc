@@ -17,6 +17,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "io/discovery/resolver.h"
+#include "io/local/agent_address.h"
 #include "io/local/path.h"
 #include "io/os/quiet_thread.h"
 #include "io/secure/certificates.h"
@@ -80,19 +81,15 @@ LoadedCertificates LoadWithoutWaiting(
   return loading.get();
 }
 
-// A name keeps the address at which an agent has answered, for as long as the
-// process lives: a lock is known only at the agent that took it, and a watchdog
-// must not wait for a name server.
+struct Reached {
+  AgentAddress address;
+  std::shared_ptr<const StreamSecurity> security;
+  std::future<LoadedCertificates> loading;
+};
+
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectOverTls(
-    const std::string& agent, const CertificateFiles& files,
+    Reached& reached, const CertificateFiles& files,
     LocalClient::ConnectOptions how) {
-  struct Reached {
-    std::vector<Address> addresses;
-    std::shared_ptr<const StreamSecurity> security;
-    std::future<LoadedCertificates> loading;
-  };
-  thread_local std::map<std::pair<std::string, std::string>, Reached> known;
-  Reached& reached = known[{agent, files.cert}];
   const bool may_wait =
       reached.security == nullptr || how.timeout > absl::ZeroDuration();
   LoadedCertificates loaded =
@@ -104,17 +101,16 @@ absl::StatusOr<std::unique_ptr<LocalClient>> ConnectOverTls(
   } else if (reached.security == nullptr) {
     return absl::InvalidArgumentError(loaded.status().message());
   }
-  const auto addresses = reached.addresses.empty()
-                             ? Resolve(agent, EmptyHost::kThisMachine)
-                             : reached.addresses;
+  const auto addresses = reached.address.Candidates();
   if (!addresses.ok()) return addresses.status();
   how.timeout /= static_cast<int64_t>(addresses->size());
   absl::StatusOr<std::unique_ptr<LocalClient>> client;
   for (const Address& address : *addresses) {
     client = LocalClient::ConnectRemote(address, reached.security, how);
-    if (client.ok()) reached.addresses = {address};
+    if (client.ok()) reached.address.NoteReached(address);
     if (!absl::IsUnavailable(client.status())) break;
   }
+  if (!client.ok()) reached.address.NoteUnreachable();
   // To try later does not help.
   if (!absl::IsPermissionDenied(client.status())) return client;
   return absl::InvalidArgumentError(client.status().message());
@@ -126,10 +122,8 @@ std::string Absolute(const std::string& path) {
   return error ? path : whole.string();
 }
 
-// The first answer counts for as long as the process lives: a watchdog must not
-// wait for a directory server when the network is gone.
-absl::StatusOr<uid_t> FindUserOnce(const std::string& name) {
-  thread_local std::map<std::string, uid_t> known;
+absl::StatusOr<uid_t> FindUserOnce(std::map<std::string, uid_t>& known,
+                                   const std::string& name) {
   const auto found = known.find(name);
   if (found != known.end()) return found->second;
   absl::StatusOr<uid_t> user = FindUser(name);
@@ -151,8 +145,18 @@ int RankOf(LocalClient& client, absl::Duration timeout) {
 
 }  // namespace
 
+struct Agents::Cache {
+  std::map<std::pair<std::string, std::string>, Reached> remote;
+  std::map<std::string, uid_t> users;
+};
+
+std::shared_ptr<Agents::Cache> Agents::NewCache() {
+  return std::make_shared<Cache>();
+}
+
 Agents::Agents(Options options)
-    : port_(options.port.value_or(kDefaultPort)),
+    : cache_(std::move(options.cache)),
+      port_(options.port.value_or(kDefaultPort)),
       user_(std::move(options.user)),
       certificates_(std::move(options.certificates)) {
   if (options.list.empty() && !options.port.has_value()) {
@@ -171,9 +175,14 @@ Agents::Agents(Options options)
 absl::StatusOr<std::unique_ptr<LocalClient>> Agents::ConnectTo(
     size_t place, LocalClient::ConnectOptions how) const {
   const std::string& name = names_[place];
-  if (IsHostPort(name)) return ConnectOverTls(name, certificates_, how);
+  const std::shared_ptr<Cache> cache = cache_ != nullptr ? cache_ : NewCache();
+  if (IsHostPort(name)) {
+    const auto reached = cache->remote.try_emplace(
+        {name, certificates_.cert}, Reached{.address = {name, LookUpHost}});
+    return ConnectOverTls(reached.first->second, certificates_, how);
+  }
   if (!user_.empty()) {
-    const absl::StatusOr<uid_t> user = FindUserOnce(user_);
+    const absl::StatusOr<uid_t> user = FindUserOnce(cache->users, user_);
     if (!user.ok()) return user.status();
     how.trusted_user = *user;
   }

@@ -19,6 +19,11 @@ inline constexpr uint16_t kDefaultPort = 7946;
 // The agents that a program may use, in order of preference. A value.
 class Agents {
  public:
+  // The addresses, certificates and user ids of earlier connections, so that a
+  // watchdog need not wait for a name server or a disk. For one thread.
+  struct Cache;
+  static std::shared_ptr<Cache> NewCache();
+
   struct Options {
     // Paths and HOST:PORTs with commas between them. Empty: see `port`.
     std::string list;
@@ -27,6 +32,7 @@ class Agents {
     std::optional<uint16_t> port;
     std::string user;  // whose agent is trusted, besides root's and ours
     CertificateFiles certificates;  // for HOST:PORT; empty: see the environment
+    std::shared_ptr<Cache> cache;   // null: each connection looks everything up
   };
 
   // Reads the environment.
@@ -48,6 +54,7 @@ class Agents {
   void Export(const LocalClient& client) const;
 
  private:
+  std::shared_ptr<Cache> cache_;
   std::vector<std::string> names_;  // an empty one: the default socket
   uint16_t port_;
   std::string user_;

@@ -6,6 +6,7 @@ room_tests(
         "//engine/base:random",
         "//engine/types",
         "//io/api",
+        "//io/discovery",
         "//io/local",
         "//io/os",
         "//tests/io/secure:testing",

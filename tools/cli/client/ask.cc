@@ -159,10 +159,12 @@ ExitCode ExitCodeOf(Outcome outcome) {
 }
 
 Agents AgentsOf(const ClientOptions& options) {
+  thread_local const std::shared_ptr<Agents::Cache> cache = Agents::NewCache();
   return Agents({.list = options.socket,
                  .port = options.port,
                  .user = options.agent_user,
-                 .certificates = options.certificates});
+                 .certificates = options.certificates,
+                 .cache = cache});
 }
 
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
