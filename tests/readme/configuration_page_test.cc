@@ -233,6 +233,7 @@ std::map<std::string, Spoil> Ranged() {
   return {
       {"birth_delay", Of(&NodeOptions::birth_delay)},
       {"session_ttl", Of(kLease, &L::session_ttl)},
+      {"promise_max", Of(kLease, &L::promise_max)},
       {"rate_bound_ppm", Of(kLease, &L::rate_bound_ppm)},
       {"slack", Of(kLease, &L::slack)},
       {"retry_min", Of(kLease, &L::retry_min)},

@@ -290,7 +290,7 @@ TEST(HttpPageTest, ItsRequestsAreAccepted) {
     Accepted(match[1].matched ? Post(match.str(2), match.str(1))
                               : Get(match.str(2)));
   }
-  EXPECT_EQ(count, 4);
+  EXPECT_EQ(count, 5);
 }
 
 }  // namespace
