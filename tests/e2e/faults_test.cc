@@ -572,11 +572,12 @@ int main(int argc, char** argv) {
       "write memory, descriptors, threads and gaps to this SVG file");
   app.add_option("--only", cachalot::tools::g_run.only,
                  "only faults whose names begin so");
-  const CLI::Option* const languages = app.add_flag(
-      "--languages",
+  bool runs_languages = false;
+  app.add_flag(
+      "--languages", runs_languages,
       "clients in every language contend for one counter instead; needs npm");
   CLI11_PARSE(app, argc, argv);
-  if (languages->count() > 0) {
+  if (runs_languages) {
     const char* const script = "tests/e2e/clients/counter_test.py";
     const std::string seconds =
         "--seconds=" + std::to_string(cachalot::tools::g_run.seconds);
