@@ -37,7 +37,7 @@ func findUser(name string) (uint32, *Error) {
 	}
 	id, err := strconv.ParseUint(name, 10, 32)
 	if err != nil {
-		return 0, failure(ErrInvalid, "there is no user %q", name)
+		return 0, failure(ErrInvalid, "unknown user %q", name)
 	}
 	return uint32(id), nil
 }
@@ -55,10 +55,10 @@ func checkFolder(folder string, agentUser uint32) *Error {
 		return nil // connecting will fail too
 	}
 	if !isTrusted(status.Uid, agentUser) {
-		return failure(ErrDenied, "the folder %s belongs to user %d; %s", folder, status.Uid, trustHint)
+		return failure(ErrDenied, "the directory %s belongs to user %d; %s", folder, status.Uid, trustHint)
 	}
 	if status.Mode&0o022 != 0 && status.Mode&syscall.S_ISVTX == 0 {
-		return failure(ErrDenied, "the folder %s is not safe for a socket: others may write to it", folder)
+		return failure(ErrDenied, "the directory %s is not safe for a socket: others may write to it", folder)
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func checkListener(socket *net.UnixConn, agentUser uint32) *Error {
 		return failure(ErrUnavailable, "SO_PEERCRED: %v", err)
 	}
 	if !isTrusted(peer.Uid, agentUser) {
-		return failure(ErrDenied, "user %d listens at %s; %s", peer.Uid, socket.RemoteAddr(), trustHint)
+		return failure(ErrDenied, "a process of user %d is listening at %s; %s", peer.Uid, socket.RemoteAddr(), trustHint)
 	}
 	return nil
 }

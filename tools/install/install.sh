@@ -29,7 +29,7 @@ while (($# > 0)); do
     --prefix=*) prefix="${1#*=}" ;;
     --destdir=*) destdir="${1#*=}" ;;
     --prefix | --destdir)
-      (($# > 1)) || fail "$1 needs a folder"
+      (($# > 1)) || fail "$1 needs a directory"
       [[ "$1" == --prefix ]] && prefix="$2" || destdir="$2"
       shift
       ;;
@@ -73,4 +73,4 @@ for program in cachalot simulate; do
   put 644 share/bash-completion/completions "${here}/${program}.bash"
   mv -f "${to}/share/bash-completion/completions/${program}"{.bash,}
 done
-echo "cachalot ${version} is in ${to}"
+echo "cachalot ${version} is installed in ${to}"

@@ -101,7 +101,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
           resources:
-            # No limit of CPU: a throttled leader looks like a dead one.
+            # No CPU limit, because a throttled leader looks like a failed one.
             requests: {cpu: 100m, memory: 128Mi}
           securityContext:
             allowPrivilegeEscalation: false

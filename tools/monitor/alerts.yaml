@@ -1,4 +1,4 @@
-# Rules for Prometheus. They take one cluster to be one job, named cachalot.
+# Rules for Prometheus. They assume that one cluster is one job, named cachalot.
 groups:
   - name: cachalot
     rules:
@@ -7,21 +7,21 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has ended or hangs"
+          summary: "{{ $labels.instance }} is down or not responding"
           action: "Start it. Its log says why it ended."
       - alert: CachalotNoLeader
         expr: cachalot_has_leader == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} knows no leader, and can take no lock"
+          summary: "{{ $labels.instance }} has no leader and cannot acquire locks"
           action: "Run `cachalot status` there, and start or reconnect the voters that it names."
       - alert: CachalotNoSpareVoter
         expr: cachalot_is_leader == 1 and cachalot_deaths_survived == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} leads a cluster that the next death stops"
+          summary: "{{ $labels.instance }} leads a cluster that cannot tolerate another voter failure"
           action: "Run `cachalot members --all`, and start those that are missing."
       - alert: CachalotTwoClusters
         expr: sum by (job) (cachalot_is_leader) > 1
@@ -42,7 +42,7 @@ groups:
         for: 0m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} starts many elections"
+          summary: "{{ $labels.instance }} is starting elections frequently"
           action: "Look for a slow disk, a busy processor or a link that flaps; else raise --election-timeout."
       - alert: CachalotLocksLost
         expr: increase(cachalot_locks_lost_total[10m]) > 0
@@ -70,7 +70,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} takes more than 50 ms for a save"
+          summary: "{{ $labels.instance }} takes more than 50 ms to write to disk"
           action: "Move its --data-dir to a faster disk. If it leads, run `cachalot transfer-leader`."
       - alert: CachalotLimitNear
         expr: cachalot_limit_used / cachalot_limit_max > 0.8
@@ -84,13 +84,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} runs out of descriptors"
+          summary: "{{ $labels.instance }} is running out of file descriptors"
           action: "Raise LimitNOFILE."
       - alert: CachalotRefusesClients
         expr: increase(cachalot_clients_refused_total[10m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses clients"
+          summary: "{{ $labels.instance }} is refusing clients"
           action: "Read its log. If it is full, raise LimitNOFILE."
       - alert: CachalotCertificateEnds
         expr: cachalot_certificate_end_time_seconds - time() < 14 * 86400
@@ -104,5 +104,5 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} refuses somebody again and again"
+          summary: "{{ $labels.instance }} is repeatedly refusing a peer or a client"
           action: "Its log has the address as stranger_refused. Mend that member, or close the port to it."

@@ -36,7 +36,7 @@ refuses_what_it_does_not_know() {
 }
 
 installs_twice_with_the_same_result() {
-  expect_output "cachalot *.*.* is in ${prefix}" "${install}" --prefix="${prefix}"
+  expect_output "cachalot *.*.* is installed in ${prefix}" "${install}" --prefix="${prefix}"
   local before
   before="$(cd "${prefix}" && find . | sort)"
   "${install}" --prefix "${prefix}" > /dev/null

@@ -21,7 +21,7 @@ const who = (member, owner) => owner ? `${member} for ${owner}` : member;
 const mode = (item) => item.permits ? `${item.takes} of ${item.permits} permits` : item.mode;
 
 function remark(item) {
-  if (item.revoked) return `must release it: ${item.revoked}`;
+  if (item.revoked) return `revoked: ${item.revoked}`;
   if (item.waits_for) return `waits for ${item.waits_for}`;
   if (item.delay_ms) return `delayed for ${lasting(item.delay_ms)}`;
   return item.cached ? "cached" : "";
@@ -30,8 +30,8 @@ function remark(item) {
 // The events that end a lock against its holder's will.
 const LOSSES = {
   "expired": "its lease was not renewed",
-  "session-ended": "its member died, left or was cut off",
-  "lost": "its program ended, or had to give it up",
+  "session-ended": "its member failed, left or was partitioned",
+  "lost": "its client exited, or had to release it",
 };
 const reason = (event) => event.reason ?? LOSSES[event.event];
 
@@ -126,7 +126,7 @@ function show(view) {
   setText(element("title"), document.title);
   setText(element("leader"), view.members.find((member) => member.id === view.leader)?.name ?? "none");
   setText(element("voters"), `${view.voters_alive} of ${view.voters}`);
-  setText(element("survives"), view.deaths === 1 ? "1 death" : `${view.deaths} deaths`);
+  setText(element("survives"), view.deaths === 1 ? "1 voter" : `${view.deaths} voters`);
   setText(element("term"), view.term);
   // A shared lock has a row for each holder, and one queue.
   const waiters = (lock, place) => (view.locks[place - 1]?.key === lock.key ? "" : lock.waiters);
@@ -146,7 +146,7 @@ function show(view) {
 function expectNews() {
   clearTimeout(silence);
   silence = setTimeout(() => {
-    showStanding("no connection: this is out of date", {isStale: true});
+    showStanding("no connection: this view is out of date", {isStale: true});
     listen();
   }, SILENCE_MAX_MS);
 }

@@ -20,7 +20,7 @@ def to_bytes(text: Optional[Text]) -> Optional[bytes]:
         raise TypeError(f"expected str or bytes, not {type(text).__name__}: {text!r}")
     data = text.encode(errors="surrogateescape") if isinstance(text, str) else text
     if b"\0" in data:
-        raise ValueError("a text must not contain a zero byte")
+        raise ValueError("a string must not contain a zero byte")
     return data
 
 
@@ -67,7 +67,7 @@ def to_modes(keys: Union[None, Text, Iterable[Text], Mapping[str, str]]) -> Dict
 
 def to_texts(texts: Sequence[Text]) -> ctypes.Array[ctypes.c_char_p]:
     if any(text is None for text in texts):
-        raise TypeError("a list of texts must not contain None")
+        raise TypeError("a list of strings must not contain None")
     return (ctypes.c_char_p * len(texts))(*[to_bytes(text) for text in texts])
 
 

@@ -75,7 +75,7 @@ class Future(Generic[T]):
 
     def wait(self, seconds: float) -> bool:
         if not self.is_done and self._pid != os.getpid():
-            raise Error("this call was begun by the parent process")
+            raise Error("this call was started by the parent process")
         if not self.is_done and seconds > 0 and self._gate.acquire(timeout=seconds):
             self._gate.release()
         return self.is_done

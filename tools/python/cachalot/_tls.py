@@ -134,7 +134,7 @@ class RemoteAgent(Agent):
                 if self._route is None:
                     raise
         if self._route is None:
-            raise TimeoutError("its address was not found in time")
+            raise TimeoutError("its address was not resolved in time")
         return self._route
 
     async def _open(self, route: _Route, until: float) -> socket.socket:

@@ -97,7 +97,7 @@ class LocalAgent(Agent):
             status = os.stat(folder)
         except OSError:
             return
-        unsafe = f"the folder {folder} is not safe for a socket"
+        unsafe = f"the directory {folder} is not safe for a socket"
         if status.st_uid not in self._trusted:
             raise Untrusted(
                 f"{unsafe}: it belongs to user {status.st_uid}; "
@@ -129,4 +129,4 @@ def find_user(user: Union[None, int, str]) -> Optional[int]:
     try:
         return pwd.getpwnam(user).pw_uid
     except KeyError:
-        raise Error(f'there is no user "{user}"') from None
+        raise Error(f'unknown user "{user}"') from None

@@ -30,7 +30,7 @@ def _elements(data: bytes) -> list[tuple[int, bytes]]:
             end = at + (size & 0x7F)
             size, at = int.from_bytes(data[at:end], "big"), end
         if at + size > len(data):
-            raise ValueError("a DER element is cut off")
+            raise ValueError("a DER element is truncated")
         elements.append((tag, data[at:at + size]))
         at += size
     return elements
