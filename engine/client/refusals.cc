@@ -23,7 +23,7 @@ std::string CheckKey(const std::string& key) {
 std::string CheckTtl(absl::Duration ttl) {
   if (ttl >= limits::TtlMin() && ttl <= limits::TtlMax()) return "";
   return absl::StrCat("the ttl is ", absl::FormatDuration(ttl),
-                      "; it must lie in ",
+                      "; it must be from ",
                       absl::FormatDuration(limits::TtlMin()), " to ",
                       absl::FormatDuration(limits::TtlMax()));
 }
@@ -31,26 +31,27 @@ std::string CheckTtl(absl::Duration ttl) {
 std::string CheckDemand(const Demand& demand) {
   if (demand.IsValid()) return "";
   if (demand.permits == 0) {
-    return "it takes permits of a lock that has none: say how many it has";
+    return "`takes` is set but `permits` is not; set the size of the semaphore";
   }
   if (demand.mode != LockMode::kExclusive) {
-    return absl::StrCat("a lock with permits has no mode ",
+    return absl::StrCat("a semaphore cannot be acquired in mode ",
                         LockModeName(demand.mode));
   }
-  return absl::StrCat("it takes ", demand.takes, " permits; it must take 1 to ",
-                      demand.permits, ", as many as the lock has");
+  return absl::StrCat("the request takes ", demand.takes,
+                      " permits; it must take 1 to ", demand.permits,
+                      ", the size of the semaphore");
 }
 
 std::string CheckSize(const char* what, const std::string& text, size_t max) {
   if (text.size() <= max) return "";
   return absl::StrCat("the ", what, " has ", text.size(),
-                      " bytes; it may have ", max);
+                      " bytes; the limit is ", max);
 }
 
 std::string CheckOtherKeys(const AcquireRequest& request) {
   if (request.also.size() >= limits::kKeysPerClaimMax) {
-    return absl::StrCat("it names ", request.also.size() + 1,
-                        " keys; it may name ", limits::kKeysPerClaimMax);
+    return absl::StrCat("the request has ", request.also.size() + 1,
+                        " keys; the limit is ", limits::kKeysPerClaimMax);
   }
   std::vector<absl::string_view> named;
   for (const auto& [key, demand] : request.also) {
@@ -58,8 +59,8 @@ std::string CheckOtherKeys(const AcquireRequest& request) {
     if (wrong.empty()) wrong = CheckDemand(demand);
     if (!wrong.empty()) return wrong;
     if (key == request.key || absl::c_linear_search(named, key)) {
-      return absl::StrCat("it names ", key,
-                          " twice; name it once, in the stronger mode");
+      return absl::StrCat("the request lists ", key,
+                          " twice; list it once, in the stronger mode");
     }
     named.push_back(key);
   }
@@ -76,21 +77,22 @@ std::string Check(const AcquireRequest& request) {
   if (!wrong.empty()) return wrong;
   if (request.wait < absl::ZeroDuration()) return "the wait is negative";
   if (request.holding.size() > limits::kHoldingMax) {
-    return absl::StrCat("it names ", request.holding.size(),
-                        " locks that the caller holds; it may name ",
+    return absl::StrCat("the request lists ", request.holding.size(),
+                        " locks that the caller holds; the limit is ",
                         limits::kHoldingMax);
   }
   if (request.delay < absl::ZeroDuration() ||
       request.delay > limits::DelayMax()) {
     return absl::StrCat("the delay is ", absl::FormatDuration(request.delay),
-                        "; it must lie in 0 to ",
+                        "; it must be from 0 to ",
                         absl::FormatDuration(limits::DelayMax()));
   }
   const bool is_plain = request.demand.IsPlain() && request.also.empty() &&
                         request.holding.empty() &&
                         request.delay == absl::ZeroDuration();
   if (request.is_cached && !is_plain) {
-    return "only one exclusive lock can be cached, without holding and delay";
+    return "only a single exclusive lock can be cached, without `holding` or "
+           "`delay`";
   }
   if (request.portable != Portable() &&
       (request.is_cached || !request.portable.is_set())) {
@@ -106,9 +108,9 @@ std::string Check(const RenewRequest& request) {
 
 std::string Check(const ReleaseRequest& request) {
   const std::string wrong = request.holder == 0 ? "" : CheckKey(request.key);
-  return wrong.empty()
-             ? CheckSize("heir's name", request.heir, limits::kNameBytesMax)
-             : wrong;
+  return wrong.empty() ? CheckSize("successor's name", request.heir,
+                                   limits::kNameBytesMax)
+                       : wrong;
 }
 
 std::string Check(const SetValueRequest& request) {
@@ -122,7 +124,7 @@ std::string Check(const RevokeRequest& request) {
   std::string wrong = CheckKey(request.key);
   if (!wrong.empty()) return wrong;
   if (request.reason.empty()) {
-    return "the reason is empty; its holder is to know why it loses the lock";
+    return "the reason is empty; tell the holder why it loses the lock";
   }
   return CheckSize("reason", request.reason, limits::kReasonBytesMax);
 }
@@ -163,39 +165,40 @@ std::string LimitText(Limit limit) {
       return "";
     case Limit::kSessions:
       return absl::StrCat("the cluster has ", limits::kSessionsMax,
-                          " sessions, the most that it may have");
+                          " sessions, which is the limit");
     case Limit::kSessionsPerNode:
       return absl::StrCat("this member has ", limits::kSessionsPerNodeMax,
-                          " sessions, the most that one may have: they end "
-                          "when they are not kept alive");
+                          " sessions, which is the limit; sessions expire when "
+                          "they are not renewed");
     case Limit::kLocks:
       return absl::StrCat("the cluster has ", limits::kLocksMax,
-                          " locks, the most that it may have");
+                          " locks, which is the limit");
     case Limit::kLocksPerSession:
       return absl::StrCat("this member holds ", limits::kLocksPerSessionMax,
-                          " locks, the most that one may hold");
+                          " locks, which is the limit");
     case Limit::kWaitersPerLock:
-      return absl::StrCat(limits::kWaitersPerLockMax,
-                          " requests wait for this lock, the most that may");
+      return absl::StrCat(
+          limits::kWaitersPerLockMax,
+          " requests are waiting for this lock, which is the limit");
     case Limit::kWaitersPerSession:
-      return absl::StrCat(limits::kWaitersPerSessionMax,
-                          " requests of this member wait for locks, the most "
-                          "that may");
+      return absl::StrCat(
+          limits::kWaitersPerSessionMax,
+          " requests of this member are waiting for locks, which is the limit");
     case Limit::kRequestsPerSession:
       return absl::StrCat("this member has ", limits::kRequestsPerSessionMax,
-                          " requests that are not done, the most that one may "
-                          "have");
+                          " pending requests, which is the limit");
     case Limit::kLockBytes:
-      return "the cluster's locks take as many bytes as they may, with their "
-             "keys, holders and waiters: use shorter keys";
+      return "the lock table has reached its size limit, counting keys, "
+             "holders and waiters: use shorter keys";
     case Limit::kValues:
       return absl::StrCat(
           limits::kValuesMax,
-          " locks have a value, the most that may: erase values that stay");
+          " locks have a value, which is the limit: erase persistent values");
     case Limit::kValueBytes:
       return absl::StrCat(
-          "the values of all locks may take ", limits::kAllValueBytesMax >> 20,
-          " MiB: erase values that stay, or write shorter ones");
+          "the total size of all values is limited to ",
+          limits::kAllValueBytesMax >> 20,
+          " MiB: erase persistent values, or write shorter ones");
   }
   return "";
 }
@@ -214,25 +217,28 @@ std::string RefusalText(const Acquire& acquire, const Reply& reply) {
   const bool has_holder = !reply.holder.IsNone();
   if (reply.outcome == Outcome::kDeadlock) return reply.text;
   if (reply.outcome == Outcome::kUnavailable && acquire.portable.is_set()) {
-    return "another request of its holder has moved the lock";
+    return "another request of the same holder has moved the lock";
   }
   if (reply.outcome == Outcome::kNotHeld) {
     if (!acquire.portable.resumes.IsNone()) {
       return "the lock has ended, was revoked, or belongs to another client";
     }
-    return "a lock that the caller was to hold meanwhile has ended";
+    return "a lock listed in `holding` is no longer held";
   }
   if (reply.outcome == Outcome::kInvalid) {
     return absl::StrCat(
-        has_holder
-            ? absl::StrCat("others have ", lock, " as ", Describe(reply.demand))
-            : absl::StrCat("others wait for ", lock, " with other permits"),
-        ", so it cannot be had as ", Describe(demand));
+        has_holder ? absl::StrCat("other clients hold ", lock, " as ",
+                                  Describe(reply.demand))
+                   : absl::StrCat("other clients are waiting for ", lock,
+                                  " with a different number of permits"),
+        ", so it cannot be acquired as ", Describe(demand));
   }
   if (reply.outcome != Outcome::kHeld) return LimitText(reply.limit);
-  if (has_holder) return acquire.also.empty() ? "" : key + " is in the way";
+  if (has_holder) return acquire.also.empty() ? "" : key + " is not available";
   if (reply.lease_remaining == absl::ZeroDuration()) {
-    return lock + " is kept for an earlier request, which waits for other keys";
+    return lock +
+           " is reserved for an earlier request, which is waiting for other "
+           "keys";
   }
   return absl::StrCat(
       lock, " was lost by its holder, and its delay lasts for another ",

@@ -104,14 +104,14 @@ std::optional<ReadResult> AdminRequests::TransferLeader(
   if (!order.heir.IsNone()) {
     return Refusal(
         Outcome::kUnknown,
-        absl::StrCat(NameOf(core, order.heir), " has not taken over in time; ",
-                     NameOf(core, self), " leads on"));
+        absl::StrCat(NameOf(core, order.heir), " did not take over in time; ",
+                     NameOf(core, self), " remains the leader"));
   }
   if (!core.consensus.CanChangeVoters()) return std::nullopt;
   const NodeId heir = what.to.IsNone() ? core.consensus.FindHeir() : what.to;
   if (heir.IsNone()) {
     return Refusal(Outcome::kRefused,
-                   absl::StrCat(NameOf(core, self), " has the only vote"));
+                   absl::StrCat(NameOf(core, self), " is the only voter"));
   }
   if (!IsMember(core, heir)) {
     return Refusal(Outcome::kRefused,
@@ -119,7 +119,7 @@ std::optional<ReadResult> AdminRequests::TransferLeader(
   }
   if (!core.consensus.IsVoter(heir)) {
     return Refusal(Outcome::kRefused,
-                   absl::StrCat(NameOf(core, heir), " has no vote"));
+                   absl::StrCat(NameOf(core, heir), " is not a voter"));
   }
   if (!core.AnsweredLately(heir)) {
     return Refusal(
@@ -135,7 +135,7 @@ std::optional<ReadResult> AdminRequests::TransferLeader(
     }
     return Refusal(
         Outcome::kUnavailable,
-        absl::StrCat(NameOf(core, heir), " lacks too much of the log yet"));
+        absl::StrCat(NameOf(core, heir), " is too far behind in the log"));
   }
   order.heir = heir;
   core.consensus.TransferTo(core.now.slow, heir, core.out);
@@ -163,7 +163,7 @@ std::optional<ReadResult> AdminRequests::Kick(NodeCore& core, NodeId id,
     if (!others.has_value()) {
       return Refusal(Outcome::kRefused,
                      absl::StrCat(NameOf(core, id),
-                                  " has the only vote: the cluster would end"));
+                                  " is the only voter: the cluster would end"));
     }
     voters = *std::move(others);
   }
@@ -172,10 +172,9 @@ std::optional<ReadResult> AdminRequests::Kick(NodeCore& core, NodeId id,
   const auto answers = [&](NodeId voter) { return core.Answers(voter); };
   if (!HasMajority(configuration.voters, answers) ||
       !HasMajority(voters, answers)) {
-    return Refusal(
-        Outcome::kRefused,
-        absl::StrCat("too few voters answer: without ", NameOf(core, id),
-                     " the majority would be lost"));
+    return Refusal(Outcome::kRefused,
+                   absl::StrCat("too few voters answer: without ",
+                                NameOf(core, id), " the quorum would be lost"));
   }
   core.Note([&] { return absl::StrCat("asked to kick ", NameOf(core, id)); });
   core.consensus.ChangeVoters(core.now.slow, std::move(voters), id);

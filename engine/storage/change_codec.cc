@@ -77,7 +77,7 @@ void Put(const std::vector<Item>& items, ByteWriter& writer) {
 
 absl::Status Senseless() {
   return absl::DataLossError(
-      "a record is whole, but what it says makes no sense");
+      "a record is complete, but its contents are invalid");
 }
 
 bool Take(ByteReader& reader, Identity& identity) {

@@ -284,13 +284,12 @@ absl::Status Damaged(absl::string_view how) {
 absl::Status Damaged(absl::string_view how, const SavedState& state) {
   const uint64_t last = state.first.value() + state.entries.size() - 1;
   if (last == 0) return Damaged(how);
-  return Damaged(absl::StrCat(how, "; the log is missing behind entry ", last));
+  return Damaged(absl::StrCat(how, "; the log is missing after entry ", last));
 }
 
 absl::Status DamagedAt(size_t offset, const SavedState& state) {
-  return Damaged(absl::StrCat("its bytes from ", offset,
-                              " on are not those that were saved"),
-                 state);
+  return Damaged(
+      absl::StrCat("the data from byte ", offset, " onward is corrupt"), state);
 }
 
 // Makes the change that a record has. Returns it.
@@ -300,7 +299,7 @@ absl::StatusOr<StateChange> Replay(absl::string_view cluster_name,
       DecodeChange(cluster_name, record.payload);
   if (!change.ok()) return change;
   if (!Fits(state, *change)) {
-    return Damaged("a record does not fit the one before");
+    return Damaged("a record is inconsistent with the previous one");
   }
   if (change->snapshot.has_value() && change->snapshot->table.empty()) {
     change->snapshot->table =
@@ -437,7 +436,7 @@ absl::StatusOr<JournalContents> ReadJournalFile(
   if (!absl::StartsWith(kMagic, magic) &&
       header.find_first_not_of('\0') != header.npos) {
     if (WasSynced(bytes, 0, /*salt=*/std::nullopt)) return DamagedAt(0, {});
-    return absl::InvalidArgumentError("is no journal");
+    return absl::InvalidArgumentError("is not a journal");
   }
   if (header.size() < kHeaderBytes ||
       Checksum(header.substr(0, body)) != NumberAt(header, body)) {
@@ -447,13 +446,12 @@ absl::StatusOr<JournalContents> ReadJournalFile(
   reader.Text(kMagic.size());
   const uint64_t format = reader.Number(8);
   if (format == 0 || format > kJournalFormat) {
-    return absl::UnimplementedError(
-        absl::StrCat("has format ", format, ", and this version reads 1 to ",
-                     kJournalFormat, ": another version of Cachalot wrote it"));
+    return absl::UnimplementedError(absl::StrCat(
+        "has format ", format, ", but this version reads formats 1 to ",
+        kJournalFormat, ": another version of Cachalot wrote it"));
   }
   if (reader.Number(8) != file) {
-    return absl::InvalidArgumentError(
-        "is another file of a journal under a new name");
+    return absl::InvalidArgumentError("is a journal file that was renamed");
   }
   const uint64_t salt = reader.Number(8);
 
@@ -484,7 +482,7 @@ absl::StatusOr<JournalContents> ReadJournalFile(
   // Files of format 1 may have no room at their ends.
   if (format > 1 && IsCutShort(bytes, end, previous)) {
     return Damaged(absl::StrCat("it ends after ", bytes.size(),
-                                " bytes, like a copy that was not finished"),
+                                " bytes, and may be an incomplete copy"),
                    contents.state);
   }
   if (!has_state) return DamagedAt(end, contents.state);

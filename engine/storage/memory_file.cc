@@ -197,21 +197,21 @@ absl::Status CheckFrame(absl::string_view bytes) {
   // A part of the magic may be all that is left of the file.
   const absl::string_view start = bytes.substr(0, kFileMagic.size());
   if (!absl::StartsWith(kFileMagic, start)) {
-    return absl::InvalidArgumentError(
-        "is not a file in which a node keeps what it remembers of its cluster");
+    return absl::InvalidArgumentError("is not a cluster metadata file");
   }
   if (bytes.size() > kMemoryFileBytesMax) {
     return DamagedFile(
         absl::StrCat("it has more than ", kMemoryFileBytesMax, " bytes"));
   }
   if (bytes.size() < kFileMagic.size() + kFormatBytes + kFileChecksumBytes) {
-    return DamagedFile("its end is missing");
+    return DamagedFile("it is truncated");
   }
   const absl::string_view body =
       bytes.substr(0, bytes.size() - kFileChecksumBytes);
   const uint64_t checksum =
       ByteReader(bytes.substr(body.size())).Number(kFileChecksumBytes);
-  if (Checksum(body) != checksum) return DamagedFile("its checksum is wrong");
+  if (Checksum(body) != checksum)
+    return DamagedFile("its checksum does not match");
   return absl::OkStatus();
 }
 
@@ -262,9 +262,9 @@ absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
                    bytes.size() - kFileMagic.size() - kFileChecksumBytes));
   const uint64_t format = reader.Number(kFormatBytes);
   if (format > kMemoryFormat) {
-    return absl::UnimplementedError(
-        absl::StrCat("has format ", format, ", and this version reads up to ",
-                     kMemoryFormat, ": a later version of Cachalot wrote it"));
+    return absl::UnimplementedError(absl::StrCat(
+        "has format ", format, ", but this version reads formats up to ",
+        kMemoryFormat, ": a later version of Cachalot wrote it"));
   }
   const uint64_t name_size = reader.Number(1);
   const uint64_t flags = reader.Number(1);
@@ -284,13 +284,13 @@ absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
   if (format == 0 || name.empty() || name.size() > limits::kNameBytesMax ||
       flags > kFlags[format] || token > FencingToken::kMax ||
       !reader.IsDone() || !IsValid(memory)) {
-    return DamagedFile("its checksum is right, but its numbers make no sense");
+    return DamagedFile("its checksum matches, but its contents are invalid");
   }
   memory.tokens_seen = FencingToken(token);
   if (name != cluster_name) {
     return absl::FailedPreconditionError(
-        absl::StrCat("is of the cluster \"", absl::CHexEscape(name),
-                     "\", and this process is of the cluster \"",
+        absl::StrCat("belongs to the cluster \"", absl::CHexEscape(name),
+                     "\", but this process is configured for the cluster \"",
                      absl::CHexEscape(cluster_name), "\""));
   }
   return memory;

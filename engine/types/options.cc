@@ -177,12 +177,13 @@ absl::Status Validate(const LeaseOptions& options) {
 
 absl::Status ValidateStanding(const NodeOptions& options) {
   return Rules("")
-      .Range("name's size", options.name.size(), size_t{0},
+      .Range("the length of name", options.name.size(), size_t{0},
              limits::kNameBytesMax)
-      .Range("cluster's size", options.cluster.size(), size_t{1},
+      .Range("the length of cluster", options.cluster.size(), size_t{1},
              limits::kNameBytesMax)
       .Require(!options.address.IsNone(), "address", "have a port")
-      .Range("seeds' count", options.seeds.size(), size_t{0}, limits::kSeedsMax)
+      .Range("the number of seeds", options.seeds.size(), size_t{0},
+             limits::kSeedsMax)
       .Require(
           absl::c_none_of(options.seeds,
                           [](const Address& seed) { return seed.IsNone(); }),
@@ -195,8 +196,8 @@ absl::Status ValidateStanding(const NodeOptions& options) {
                absl::StrCat("be different names of 1 to ",
                             limits::kNameBytesMax, " bytes"))
       .Require(!options.bootstrap || !Remembers(options.memory), "bootstrap",
-               "not be set beside a memory of a cluster: this node has been in "
-               "one, and would found a second")
+               "not be set when the stored metadata names a cluster, because "
+               "this member would create a second one")
       .Require(options.vote != VotePolicy::kNever || !MayFound(options), "vote",
                "not be \"never\" for a member that may bootstrap a cluster")
       .Range("birth_delay", options.birth_delay, absl::ZeroDuration(),
@@ -206,8 +207,8 @@ absl::Status ValidateStanding(const NodeOptions& options) {
       .Require(options.on_majority_loss == OnMajorityLoss::kWait ||
                    !options.founders.empty(),
                "on_majority_loss",
-               "be kWait without founders: nobody else may found another "
-               "cluster by itself")
+               "be kWait without founders, because only founders can recover a "
+               "cluster automatically")
       .Range("recovery_delay", options.recovery_delay, absl::Milliseconds(1),
              absl::Hours(24))
       .status();

@@ -95,8 +95,7 @@ absl::StatusOr<Demand> ToDemand(const LockOptions& options) {
   if (options.permits == 0) {
     if (options.takes <= 1) return Demand{.mode = options.mode};
     return absl::InvalidArgumentError(absl::StrCat(
-        "takes ", options.takes,
-        " permits of a lock that has none: say how many it has, as permits"));
+        "`takes` is ", options.takes, " but `permits` is not set"));
   }
   const uint32_t most = std::max(options.permits, options.takes);
   if (most > kPermitsMax) {

@@ -135,8 +135,8 @@ absl::StatusOr<Options> Read(const Options* given) {
   if (absl::c_any_of(bytes.subspan(known),
                      [](char byte) { return byte != 0; })) {
     return absl::InvalidArgumentError(
-        "the options ask for something that this version of libcachalot does "
-        "not know: install a newer one");
+        "the options use a feature that this version of libcachalot does not "
+        "support: install a newer version");
   }
   std::memcpy(&options, bytes.data(), known);
   return options;
@@ -214,8 +214,8 @@ absl::StatusOr<LockMode> ToMode(const char* name) {
       cachalot::ParseLockMode(absl::AsciiStrToLower(name));
   if (mode.has_value()) return *mode;
   return absl::InvalidArgumentError(absl::StrCat(
-      "\"", cachalot::Escape(name), "\" is not a mode: say exclusive, ",
-      "shared, or another one of <cachalot/engine/demand.h>"));
+      "\"", cachalot::Escape(name), "\" is not a mode: use exclusive, ",
+      "shared, or another mode from <cachalot/engine/demand.h>"));
 }
 
 // How a lock is taken.
@@ -253,8 +253,7 @@ absl::StatusOr<Terms> ToTerms(const cachalot_lock_options* options) {
   for (size_t i = 0; i < given->holding_count; ++i) {
     const uint64_t number = given->holding[i];
     if (number > FencingToken::kMax) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("there is no token ", number));
+      return absl::InvalidArgumentError(absl::StrCat("invalid token ", number));
     }
     terms.options.holding.emplace_back(number);
   }
@@ -385,7 +384,7 @@ cachalot_status cachalot_call_wait(cachalot_call* call, int64_t timeout_ms,
   if (call->process != getpid()) {
     *is_done = 1;
     return Return(absl::FailedPreconditionError(
-        "this call was begun before fork(), by the parent"));
+        "this call was started by the parent process, before fork()"));
   }
   cachalot_call::Answer& answer = *call->answer;
   std::unique_lock<std::mutex> guard(answer.mutex);
@@ -398,8 +397,9 @@ cachalot_status cachalot_call_wait(cachalot_call* call, int64_t timeout_ms,
   }
   *is_done = 1;
   return Return(
-      std::exchange(*answer.lock, absl::FailedPreconditionError(
-                                      "this call has handed its lock over")),
+      std::exchange(*answer.lock,
+                    absl::FailedPreconditionError(
+                        "the lock of this call was already retrieved")),
       lock);
 }
 

@@ -37,7 +37,8 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
   if (service()->is_forked()) return service()->ClosedError();
   if (service()->IsOnThread()) {
     return absl::FailedPreconditionError(
-        "Connect() from a callback would wait for itself");
+        "Connect() must not be called from a callback, because it would "
+        "deadlock");
   }
   const CallerScope scope(service());
   const absl::Status ready = service()->gate().WaitUntilReady(timeout, stop);
@@ -53,9 +54,9 @@ absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
                     : "the agent has no cluster with a leader yet");
   }
   return absl::DeadlineExceededError(absl::StrCat(
-      "no cluster with a leader was found in time; asked ",
-      parts().seeds == nullptr ? "nobody" : parts().seeds->Describe(),
-      " and will go on asking"));
+      "no cluster with a leader was found in time; tried ",
+      parts().seeds == nullptr ? "no seeds" : parts().seeds->Describe(),
+      " and will keep trying"));
 }
 
 absl::StatusOr<HeldLock> Coordinator::Lock(absl::string_view key, TimeSpan ttl,

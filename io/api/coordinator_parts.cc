@@ -48,18 +48,18 @@ absl::Status CheckFounding(const CoordinatorOptions& options) {
   if (options.on_majority_loss == OnMajorityLoss::kRecover &&
       options.founders.size() < 2) {
     return absl::InvalidArgumentError(
-        "most of several named founders may recover from the loss of a "
-        "majority, and nobody else: name them (--founders), or let people "
-        "decide (--on-majority-loss wait)");
+        "automatic recovery from a quorum loss requires several named "
+        "founders: set --founders, or use --on-majority-loss wait");
   }
   if (!options.seeds.empty() || options.bootstrap_expect > 0 ||
       options.bootstrap || options.force_bootstrap ||
       !options.founders.empty()) {
     return absl::OkStatus();
   }
-  return absl::InvalidArgumentError(absl::StrCat(
-      "no seeds: name a member of the cluster, or this process itself (\"",
-      options.bind, "\") to found one"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("no seeds: give the address of a member, or this process's "
+                   "own address (\"",
+                   options.bind, "\") to bootstrap a cluster"));
 }
 
 DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
@@ -130,8 +130,8 @@ void WarnIfOpenToAll(Logger* log, const Address& bind,
   if (credentials.members != nullptr || bind.IsLoopback()) return;
   LogTo(log, LogEvent::kInsecure, [] {
     return LogText{
-        "whoever reaches this member's port can join the cluster and take "
-        "every lock: give it a key_file, or certificates"};
+        "anyone who can reach this member's port can join the cluster and take "
+        "any lock: set key_file or certificates"};
   });
 }
 
@@ -182,7 +182,7 @@ absl::Status TakeName(const std::string& certified,
   if (certified.empty() || options.name == certified) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "the certificate ", options.certificates.cert, " is for ",
-      Escape(certified), ", but --name says ", Escape(options.name)));
+      Escape(certified), ", but --name is ", Escape(options.name)));
 }
 
 // Turns `bootstrap_expect` into `founders`. Counting whoever turns up would let
@@ -206,9 +206,8 @@ absl::Status NameExpectedFounders(const Address& own,
   if (std::ssize(names) != expected || !options.founders.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--bootstrap-expect ", expected,
-        " does not say which members are the "
-        "founders; in its place, give each of them a --name and the same list, "
-        "as in --founders n1,n2,n3"));
+        " does not identify the founders; instead, give each of them a --name "
+        "and the same list, as in --founders n1,n2,n3"));
   }
   options.founders.assign(names.begin(), names.end());
   return absl::OkStatus();
@@ -225,7 +224,7 @@ absl::Status BeginRestore(const std::string& directory,
     LogTo(log, LogEvent::kValuesRestored, [&] {
       return LogText{
           absl::StrCat(
-              "the cluster has the values of the backup; this member wrote ",
+              "the values of the backup are restored; this member wrote ",
               written, " and skipped ", skipped),
           {{"written", uint64_t{written}}, {"skipped", uint64_t{skipped}}}};
     });
@@ -261,9 +260,8 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateClientParts(
       !options.state_dir.empty() || !options.data_dir.empty() ||
       !options.local_socket.empty() || !options.clients.empty()) {
     return absl::InvalidArgumentError(
-        "a client of an agent is no member: leave out bind, seeds, state_dir, "
-        "data_dir, "
-        "local_socket and clients, or leave out agent");
+        "a client of an agent is not a member: omit bind, seeds, state_dir, "
+        "data_dir, local_socket and clients, or omit agent");
   }
   absl::StatusOr<std::shared_ptr<Logger>> log =
       CreateLogger(std::move(options.log), options.log_level, threading);

@@ -26,8 +26,8 @@ CredentialFiles::~CredentialFiles() {
 absl::StatusOr<Credentials> CredentialFiles::Load() {
   if (!paths_.key_file.empty() && !paths_.certificates.empty()) {
     return absl::InvalidArgumentError(
-        "members have one key (--key-file) or certificates (--cert): name one "
-        "of the two");
+        "a shared key (--key-file) and certificates (--cert) are mutually "
+        "exclusive: use one of them");
   }
   Credentials credentials;
   const absl::Status status = Read(credentials);
@@ -98,12 +98,14 @@ absl::Status CredentialFiles::ReadAgain(bool is_retry) {
   use_(std::move(credentials), status);
   if (status.ok()) {
     LogTo(log_.get(), LogEvent::kKeysRead, [] {
-      return LogText{
-          "uses the keys, certificates and rules that its files have now"};
+      return LogText{"reloaded the keys, certificates and access rules"};
     });
   } else if (!is_retry) {
-    LogTo(log_.get(), LogEvent::kKeysUnreadable,
-          [&] { return WithReason("keeps what it has: ", status.message()); });
+    LogTo(log_.get(), LogEvent::kKeysUnreadable, [&] {
+      return WithReason(
+          "keeping the previous keys, certificates and access rules: ",
+          status.message());
+    });
   }
   return status;
 }

@@ -39,9 +39,9 @@ absl::Status EmbeddedCoordinator::SetSeeds(
   std::vector<SeedLookup> found;
   for (const HostPort& seed : *parsed) {
     if (!seed.literal.has_value()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("\"", seed.text,
-                       "\": a name; give the numeric addresses that it has"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "\"", seed.text,
+          "\": host names are not supported here; use numeric addresses"));
     }
     found.push_back(
         {.name = seed, .addresses = {*seed.literal}, .is_answered = true});

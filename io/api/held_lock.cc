@@ -169,8 +169,9 @@ void HeldLock::HandOverAsync(
   if (service_->is_forked()) return done(service_->ClosedError());
   if (heir.empty() || heir.size() > limits::kNameBytesMax) {
     return PostCall(*service_, std::move(done), [](auto done) {
-      done(absl::InvalidArgumentError(absl::StrCat(
-          "the heir's name must have 1 to ", limits::kNameBytesMax, " bytes")));
+      done(absl::InvalidArgumentError(
+          absl::StrCat("the successor's name must have 1 to ",
+                       limits::kNameBytesMax, " bytes")));
     });
   }
   EndBelief();

@@ -70,9 +70,10 @@ absl::StatusOr<Address> ResolveAdvertised(const std::string& text,
     address = any_will_do ? found->front() : *best;
   }
   if (address.IsWildcard()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "advertised address \"", text,
-        "\": others cannot reach a wildcard; write one of this machine's"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("advertised address \"", text,
+                     "\": other members cannot reach a wildcard address; use "
+                     "an address of this machine"));
   }
   return address;
 }
@@ -96,14 +97,17 @@ absl::Status CheckSeeds(const std::vector<SeedLookup>& lookups,
                            lookup.addresses.begin(),
                            lookup.addresses.end()) == sorted.others.end();
     if (lookup.name.port != 0 || may_be_own) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "seed \"", lookup.name.text, "\": write the port that it listens at"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("seed \"", lookup.name.text,
+                     "\": the port must not be 0; use the port on which the "
+                     "member listens"));
   }
   for (const Address& seed : sorted.others) {
     if (!seed.IsWildcard()) continue;
-    return absl::InvalidArgumentError(absl::StrCat(
-        "seed \"", seed.ToString(),
-        "\": nobody is at a wildcard; write the address of a member"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("seed \"", seed.ToString(),
+                     "\": a wildcard address cannot be a seed; use the address "
+                     "of a member"));
   }
   return absl::OkStatus();
 }
@@ -118,27 +122,27 @@ absl::Status CheckLoopback(const HostPort& bind, const std::string& advertise,
     const bool is_told = !advertise.empty();
     return absl::InvalidArgumentError(absl::StrCat(
         is_told ? "advertised address \"" : "bind address \"",
-        is_told ? advertise : bind.text, "\" means ",
+        is_told ? advertise : bind.text, "\" resolves to ",
         endpoints->advertise.HostToString(),
         " on this machine, which other machines cannot reach, and the seed ",
-        remote->ToString(), " is on another; ", is_told ? "advertise" : "bind",
+        remote->ToString(), " is remote; ", is_told ? "advertise" : "bind",
         " the address by which others reach this machine",
-        is_told ? "" : absl::StrCat(", or \"", port, "\" for all of them")));
+        is_told ? "" : absl::StrCat(", or \"", port, "\" for all addresses")));
   }
   if (!endpoints->bind.IsLoopback()) return absl::OkStatus();
   if (remote != nullptr) {
     endpoints->warnings.push_back(absl::StrCat(
         "bound to ", endpoints->bind.ToString(),
-        ", from where datagrams to other machines (seed ", remote->ToString(),
+        ", from which datagrams to other machines (seed ", remote->ToString(),
         ") cannot be sent: bind \"", port, "\" for all addresses"));
   } else if (!bind.literal.has_value() && bind.host != "localhost" &&
              endpoints->advertise.IsLoopback()) {
     endpoints->warnings.push_back(absl::StrCat(
-        "bind address \"", bind.text, "\" means ",
+        "bind address \"", bind.text, "\" resolves to ",
         endpoints->bind.HostToString(),
         " on this machine (see /etc/hosts): other machines cannot reach this "
         "member; bind the machine's address in its network, or \"",
-        port, "\" for all of them"));
+        port, "\" for all addresses"));
   }
   return absl::OkStatus();
 }
@@ -154,10 +158,10 @@ void WarnOfLoopbackSeeds(const std::vector<SeedLookup>& seeds,
       if (is_own || !address.IsLoopback()) continue;
       if (address.port != endpoints->bind.port) continue;
       endpoints->warnings.push_back(absl::StrCat(
-          "seed \"", seed.name.text, "\" means ", address.HostToString(),
-          " on this machine, but this member listens at ",
+          "seed \"", seed.name.text, "\" resolves to ", address.HostToString(),
+          " on this machine, but this member listens on ",
           endpoints->bind.ToString(),
-          ": if the seed is to be this member itself, write that address"));
+          ": if the seed is meant to be this member, use that address"));
     }
   }
 }

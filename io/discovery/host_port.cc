@@ -77,7 +77,7 @@ absl::StatusOr<Address> ParseV6(absl::string_view text,
   }
   in6_addr bytes;
   if (inet_pton(AF_INET6, std::string(host).c_str(), &bytes) != 1) {
-    return BadForm(text, "what is between the brackets is no IPv6 address",
+    return BadForm(text, "the text between the brackets is not an IPv6 address",
                    "brackets are for addresses only, as in [::1]:7946");
   }
   Address address;
@@ -98,7 +98,7 @@ absl::StatusOr<Address> ParseV4(absl::string_view text,
                                 absl::string_view host) {
   in_addr bytes;
   if (inet_pton(AF_INET, std::string(host).c_str(), &bytes) != 1) {
-    return BadForm(text, absl::StrCat("\"", host, "\" is no IPv4 address"),
+    return BadForm(text, absl::StrCat("\"", host, "\" is not an IPv4 address"),
                    "write four numbers from 0 to 255, as in 10.0.0.1:7946");
   }
   const auto* b = reinterpret_cast<const uint8_t*>(&bytes);
@@ -108,7 +108,7 @@ absl::StatusOr<Address> ParseV4(absl::string_view text,
 absl::Status CheckName(absl::string_view text, absl::string_view host) {
   if (std::any_of(host.begin(), host.end(),
                   [](char c) { return !absl::ascii_isascii(Byte(c)); })) {
-    return BadForm(text, "letters outside ASCII in the host",
+    return BadForm(text, "non-ASCII characters in the host",
                    "write an internationalized name in its ASCII form, which "
                    "begins with xn--");
   }
@@ -116,9 +116,8 @@ absl::Status CheckName(absl::string_view text, absl::string_view host) {
     if (absl::ascii_isalnum(Byte(c)) || c == '-' || c == '.' || c == '_')
       continue;
     if (host == "*") {
-      return BadForm(text, "\"*\" is no host",
-                     "to listen on all addresses leave the host out, as in "
-                     ":7946");
+      return BadForm(text, "\"*\" is not a host",
+                     "to listen on all addresses, omit the host, as in :7946");
     }
     return BadForm(text, absl::StrCat("'", absl::string_view(&c, 1),
                                       "' cannot be in a host name"));
@@ -133,11 +132,12 @@ absl::Status CheckName(absl::string_view text, absl::string_view host) {
   if (absl::EndsWith(labels, ".")) labels.remove_suffix(1);
   for (const absl::string_view label : absl::StrSplit(labels, '.')) {
     if (label.empty()) {
-      return BadForm(text, "a dot too many in the host name");
+      return BadForm(text, "an extra dot in the host name");
     }
     if (label.size() > kLabelBytesMax) {
-      return BadForm(text, absl::StrCat("no part of a host name has more than ",
-                                        kLabelBytesMax, " characters"));
+      return BadForm(text,
+                     absl::StrCat("each label of a host name has at most ",
+                                  kLabelBytesMax, " characters"));
     }
   }
   return absl::OkStatus();
@@ -184,7 +184,8 @@ absl::Status CheckUnicast(const Address& address) {
                            [](uint8_t byte) { return byte == 0xff; });
   if (is_multicast || is_broadcast) {
     return absl::InvalidArgumentError(
-        "this is the address of many machines; write the address of one");
+        "this is a multicast or broadcast address; write the address of one "
+        "machine");
   }
   return absl::OkStatus();
 }
@@ -204,7 +205,7 @@ absl::StatusOr<HostPort> ParseHostPort(absl::string_view text) {
       host.size() >= 2 && host.front() == '[' && host.back() == ']';
   if (!is_bracketed && absl::StrContains(host, ':')) {
     return BadForm(text, absl::StrContains(host, ',')
-                             ? "several are separated by spaces"
+                             ? "separate multiple addresses with spaces"
                              : "an IPv6 address needs brackets");
   }
   if (!ParsePort(text.substr(colon + 1), &result.port)) {

@@ -41,9 +41,10 @@ absl::StatusOr<std::vector<Address>> CallLookup(const HostLookup& lookup,
   try {
     return lookup(host);
   } catch (const std::exception& e) {
-    return absl::UnavailableError(absl::StrCat("the lookup threw: ", e.what()));
+    return absl::UnavailableError(
+        absl::StrCat("the lookup threw an exception: ", e.what()));
   } catch (...) {
-    return absl::UnavailableError("the lookup threw");
+    return absl::UnavailableError("the lookup threw an exception");
   }
 }
 

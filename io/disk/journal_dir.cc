@@ -147,11 +147,11 @@ absl::StatusOr<JournalDir::File> ReadFile(int directory,
   }
   struct stat status;
   if (fstat(opened.get(), &status) != 0) {
-    return DiskError(absl::StrCat("cannot look at ", name), errno);
+    return DiskError(absl::StrCat("cannot stat ", name), errno);
   }
   if (!S_ISREG(status.st_mode)) {
     return absl::InvalidArgumentError(
-        absl::StrCat(name, " is not a regular file: name another directory"));
+        absl::StrCat(name, " is not a regular file: use another directory"));
   }
   // DataLoss: as damage, for which there are the others.
   absl::StatusOr<std::string> bytes =
@@ -194,14 +194,14 @@ absl::Status Unusable(const absl::Status& status, absl::string_view file) {
   const char* advice = "";
   switch (status.code()) {
     case absl::StatusCode::kUnimplemented:
-      advice = ". Start that version, or name another directory";
+      advice = ". Start that version, or use another directory";
       break;
     case absl::StatusCode::kInvalidArgument:
     case absl::StatusCode::kFailedPrecondition:
-      advice = ". Name another directory";
+      advice = ". Use another directory";
       break;
     default:
-      advice = ", and others may rely on it";
+      advice = ", and other members may depend on it";
   }
   return absl::Status(status.code(),
                       absl::StrCat(file, " ", status.message(), advice));

@@ -27,8 +27,8 @@ absl::Status Refuse(absl::string_view text) {
 void TellWithout(Logger* log) {
   LogTo(log, LogEvent::kMemoryNone, [] {
     return LogText{
-        "remembers nothing after its end (no state directory): a cluster that "
-        "it founds later may be a second one",
+        "no cluster metadata is stored (no state directory): after a restart, "
+        "this member may bootstrap a second cluster",
         {}};
   });
 }
@@ -36,15 +36,15 @@ void TellWithout(Logger* log) {
 void TellRead(Logger* log, const Memory& memory, const std::string& path) {
   LogTo(log, LogEvent::kMemoryRead, [&] {
     std::string message = absl::StrCat("start ", memory.starts, " with ",
-                                       Escape(path), ": remembers ");
+                                       Escape(path), ": the metadata has ");
     if (memory.cluster.IsNone()) {
       absl::StrAppend(&message, "no cluster");
     } else {
       absl::StrAppend(&message, "cluster ", memory.cluster.ToShortString(),
-                      memory.is_over    ? ", which is over"
+                      memory.is_over    ? ", which has ended"
                       : memory.has_left ? ", which it left"
                                         : "",
-                      " and ", memory.peers.size(), " addresses of members");
+                      " and ", memory.peers.size(), " member addresses");
     }
     return LogText{
         std::move(message),
@@ -57,17 +57,17 @@ void TellRead(Logger* log, const Memory& memory, const std::string& path) {
 
 void TellForced(Logger* log, const Memory& memory, const std::string& path) {
   LogTo(log, LogEvent::kMemoryForced, [&] {
-    return LogText{
-        absl::StrCat("was told to found another cluster although it remembers ",
-                     memory.cluster.ToShortString(),
-                     ": does so unless a member of that one answers first, "
-                     "with tokens above ",
-                     memory.tokens_seen.ToString(),
-                     "; leave force_bootstrap (--force-bootstrap) out from the "
-                     "next start on"),
-        {{"state_dir", path},
-         {"cluster", memory.cluster.ToString()},
-         {"tokens_seen", memory.tokens_seen.number()}}};
+    return LogText{absl::StrCat("forced to bootstrap a new cluster although "
+                                "the metadata names cluster ",
+                                memory.cluster.ToShortString(),
+                                ": unless a member of that cluster answers "
+                                "first, the new one starts with tokens above ",
+                                memory.tokens_seen.ToString(),
+                                "; remove force_bootstrap (--force-bootstrap) "
+                                "before the next start"),
+                   {{"state_dir", path},
+                    {"cluster", memory.cluster.ToString()},
+                    {"tokens_seen", memory.tokens_seen.number()}}};
   });
 }
 
@@ -75,7 +75,7 @@ void TellLog(Logger* log, const SavedState& saved, absl::string_view path) {
   LogTo(log, LogEvent::kLogRead, [&] {
     const uint64_t last = saved.first.value() + saved.entries.size() - 1;
     return LogText{
-        absl::StrCat("comes back as ", saved.identity.node.ToShortString(),
+        absl::StrCat("resuming as ", saved.identity.node.ToShortString(),
                      " with its log up to entry ", last, " from ",
                      Escape(path)),
         {{"data_dir", std::string(path)},
@@ -91,11 +91,11 @@ absl::Status CheckNoLog(const std::string& path) {
   const absl::StatusOr<bool> has_log = JournalDir::HasFiles(path);
   if (!has_log.ok()) return has_log.status();
   if (!*has_log) return absl::OkStatus();
-  return Refuse(absl::StrCat(
-      Escape(path),
-      " has the log of this member, too: name it as the data directory "
-      "(data_dir, --data-dir). To go on without the log, remove its files "
-      "journal.*: then the member comes back as a new one"));
+  return Refuse(
+      absl::StrCat(Escape(path),
+                   " also contains this member's log: use it as the data "
+                   "directory (data_dir, --data-dir). To discard the log and "
+                   "rejoin as a new member, remove its journal.* files"));
 }
 
 // What others rely on is damaged, so this process must not go on with a part of
@@ -114,9 +114,9 @@ absl::Status GiveUpLog(const absl::Status& damage, StateDir& state,
   if (!status.ok()) return status;
   LogTo(log, LogEvent::kLogDamaged, [&] {
     return LogText{
-        absl::StrCat(damage.message(), ". Its files are kept as ", label,
-                     "-journal.*, and this process comes back as a new member, "
-                     "which gets the log from the others"),
+        absl::StrCat(damage.message(), ". The files are preserved as ", label,
+                     "-journal.*, and this process rejoins as a new member, "
+                     "which receives the log from the others"),
         {{"data_dir", state.path()},
          {"reason", std::string(damage.message())},
          {"kept_as", label}}};
@@ -137,10 +137,9 @@ absl::StatusOr<std::shared_ptr<JournalDir>> OpenJournal(
     if (state.memory().cluster.IsNone()) {
       return absl::DataLossError(absl::StrCat(
           opened.status().message(),
-          "; and the file memory beside it knows of no cluster, so this "
-          "process could found a second one. Start the other members, move the "
-          "files journal.* away, and start again: then it joins them as a new "
-          "member"));
+          "; and the metadata file (memory) names no cluster, so this process "
+          "could bootstrap a second one. Start the other members, move the "
+          "journal.* files away, and restart to rejoin as a new member"));
     }
     const absl::Status given_up = GiveUpLog(opened.status(), state, log);
     if (!given_up.ok()) return given_up;
@@ -179,8 +178,8 @@ absl::Status RestoreFiles(StateDir& state, JournalDir* journal, Logger* log) {
   if (!*memory && !*entries) return absl::OkStatus();
   LogTo(log, LogEvent::kFilesRestored, [&] {
     return LogText{absl::StrCat("files in ", Escape(state.path()),
-                                " were removed, and this member writes them "
-                                "again; find out what removes them"),
+                                " were removed, and this member is rewriting "
+                                "them; find out what removes them"),
                    {{"path", state.path()}}};
   });
   return absl::OkStatus();
@@ -226,16 +225,16 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
   KeptMemory kept;
   if (!choice.state_dir.empty() && !choice.data_dir.empty()) {
     return Refuse(
-        "both a state directory and a data directory are named: a data "
-        "directory is for both, so leave state_dir (--state-dir) out");
+        "both a state directory and a data directory are set: the data "
+        "directory also stores the metadata, so omit state_dir (--state-dir)");
   }
   kept.keeps_log = !choice.data_dir.empty();
   const std::string& path = kept.keeps_log ? choice.data_dir : choice.state_dir;
   if (path.empty()) {
     if (choice.force_bootstrap) {
       return Refuse(
-          "force_bootstrap overrules what a state directory remembers, and "
-          "there is none: leave it out, or name the directory");
+          "force_bootstrap overrides the metadata in a state directory, but "
+          "none is set: omit it, or set the directory");
     }
     TellWithout(log.get());
     return kept;
@@ -260,11 +259,11 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
   if (memory.remembers_cluster() && choice.bootstrap &&
       !choice.force_bootstrap) {
     return Refuse(absl::StrCat(
-        "bootstrap is for a cluster's first start, and ", Escape(state->path()),
-        " remembers cluster ", memory.cluster.ToShortString(),
-        ": leave it out, and this process looks for that cluster; if none of "
-        "its members will ever come back, start once with force_bootstrap "
-        "instead"));
+        "bootstrap is only for a cluster's first start, but ",
+        Escape(state->path()), " belongs to cluster ",
+        memory.cluster.ToShortString(),
+        ": omit it to rejoin that cluster; if all its members are permanently "
+        "lost, start once with force_bootstrap instead"));
   }
   TellRead(log.get(), memory, state->path());
   if (memory.remembers_cluster() && choice.force_bootstrap) {

@@ -115,8 +115,8 @@ void SaveWriter::State::NoteWritten(SaveId save, absl::Duration took) {
   if (trouble.has_value()) {
     LogTo(options.log.get(), LogEvent::kMemorySaved, [&] {
       return LogText{
-          absl::StrCat("what this process remembers is saved again, after ",
-                       trouble->failures, " failures"),
+          absl::StrCat("saving to disk works again, after ", trouble->failures,
+                       " failures"),
           {{"failures", trouble->failures},
            {"unsaved_ms", absl::ToInt64Milliseconds(Since(trouble->since))}}};
     });
@@ -153,8 +153,8 @@ void SaveWriter::State::NoteFailed(const absl::Status& status) {
   LogTo(options.log.get(), LogEvent::kMemoryUnsaved, [&] {
     return LogText{
         absl::StrCat(reason,
-                     ". Until that is over this member promises "
-                     "nothing that needs it; it tries again"),
+                     ". Retrying; until then, this member acknowledges nothing "
+                     "that must be saved"),
         {{"reason", reason},
          {"failures", trouble->failures},
          {"unsaved_ms", absl::ToInt64Milliseconds(Since(trouble->since))}}};

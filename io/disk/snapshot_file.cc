@@ -61,8 +61,8 @@ absl::Status RequireEmpty(const std::string& directory) {
   if (is_free) return absl::OkStatus();
   return absl::AlreadyExistsError(
       absl::StrCat(Escape(directory),
-                   " is not empty, and nothing there is overwritten: name a "
-                   "directory that is missing or empty"));
+                   " is not empty and will not be overwritten: use a directory "
+                   "that is missing or empty"));
 }
 
 // The file is replaced as a whole: a device, a pipe or a link would be gone.
@@ -72,7 +72,8 @@ absl::Status RequireFile(const std::string& path) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrCat(
-      Escape(path), " is no ordinary file, and is not replaced: name a file"));
+      Escape(path),
+      " is not a regular file and will not be replaced: use another path"));
 }
 
 absl::Status ReplaceFile(const std::string& path, absl::string_view bytes) {

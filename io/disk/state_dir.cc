@@ -39,14 +39,12 @@ absl::Status CannotOpen(const std::string& path, int error) {
   struct stat status;
   if (error == ENOTDIR && lstat(path.c_str(), &status) == 0) {
     if (S_ISLNK(status.st_mode)) {
-      return Unsafe(path,
-                    "it is a symbolic link, which may lead anywhere; name the "
-                    "directory itself");
+      return Unsafe(
+          path, "it is a symbolic link; use the path of the directory itself");
     }
-    return absl::InvalidArgumentError(
-        absl::StrCat(Escape(path),
-                     " is not a directory: name one for what this process is "
-                     "to remember"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        Escape(path),
+        " is not a directory: the cluster metadata needs a directory"));
   }
   return DiskError(
       absl::StrCat("cannot open the state directory ", Escape(path)), error);
@@ -55,11 +53,11 @@ absl::Status CannotOpen(const std::string& path, int error) {
 absl::Status CheckOwner(const std::string& path, int directory) {
   struct stat status;
   if (fstat(directory, &status) != 0) {
-    return DiskError(absl::StrCat("cannot look at ", Escape(path)), errno);
+    return DiskError(absl::StrCat("cannot stat ", Escape(path)), errno);
   }
   if (status.st_uid != geteuid() && status.st_uid != 0) {
     return Unsafe(path, absl::StrCat("it belongs to user ", status.st_uid,
-                                     ", and this process is of user ",
+                                     ", but this process runs as user ",
                                      geteuid(), "; \"chown\" it"));
   }
   // Kubernetes opens a volume to the pod's fsGroup at each mount, and sets the
@@ -93,22 +91,22 @@ absl::StatusOr<FileDescriptor> OpenOrMake(const std::string& path) {
 }
 
 constexpr char kDamaged[] =
-    ". It was left as it is, since without it this process might found a "
-    "second cluster. If other members run, or if none ever will again, move "
-    "the file away and start again";
+    ". The file was left in place, because without it this process might "
+    "bootstrap a second cluster. If other members are running, or all are "
+    "permanently lost, move the file away and restart";
 
 // What a person does about a memory that cannot be used.
 absl::Status UnusableFile(const absl::Status& status, absl::string_view file) {
   const char* advice = "";
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:
-      advice = ". Name another directory";
+      advice = ". Use another directory";
       break;
     case absl::StatusCode::kUnimplemented:
-      advice = ". Start that version, or name another directory";
+      advice = ". Start that version, or use another directory";
       break;
     case absl::StatusCode::kFailedPrecondition:
-      advice = ". Name another directory, or that cluster";
+      advice = ". Use another directory, or that cluster name";
       break;
     default:
       advice = kDamaged;
@@ -124,15 +122,16 @@ absl::StatusOr<std::unique_ptr<StateDir>> StateDir::Open(
   // With a slash at the end, a symbolic link would be followed.
   while (path.size() > 1 && path.back() == '/') path.remove_suffix(1);
   if (path.empty()) {
-    return absl::InvalidArgumentError("the state directory has no name");
+    return absl::InvalidArgumentError(
+        "the path of the state directory is empty");
   }
   if (path.find('\0') != absl::string_view::npos) {
     return absl::InvalidArgumentError(
-        "the name of the state directory has a zero byte");
+        "the path of the state directory contains a zero byte");
   }
   if (cluster_name.empty() || cluster_name.size() > limits::kNameBytesMax) {
     return absl::InvalidArgumentError(
-        absl::StrCat("cluster's size is ", cluster_name.size(),
+        absl::StrCat("the length of cluster is ", cluster_name.size(),
                      ", must be in [1, ", limits::kNameBytesMax, "]"));
   }
   const std::string name(path);
@@ -162,7 +161,7 @@ absl::Status StateDir::MakeDirectory(const std::string& path) {
       const int error = errno;
       struct stat status;
       if (stat(step.c_str(), &status) != 0) {
-        return DiskError(absl::StrCat("cannot make the directory ",
+        return DiskError(absl::StrCat("cannot create the directory ",
                                       Escape(step), " for ", Escape(path)),
                          error);
       }
@@ -183,11 +182,11 @@ absl::Status StateDir::Load() {
   } else {
     struct stat status;
     if (fstat(file.get(), &status) != 0) {
-      return DiskError(absl::StrCat("cannot look at ", name), errno);
+      return DiskError(absl::StrCat("cannot stat ", name), errno);
     }
     if (!S_ISREG(status.st_mode)) {
       return absl::InvalidArgumentError(
-          absl::StrCat(name, " is not a regular file: name another directory"));
+          absl::StrCat(name, " is not a regular file: use another directory"));
     }
     const absl::StatusOr<std::string> bytes =
         ReadBytes(file.get(), kMemoryFileBytesMax + 1,
@@ -213,9 +212,9 @@ absl::Status StateDir::Save(const Memory& memory) {
     memory_ = memory;
     return saved;
   }
-  return absl::Status(
-      saved.code(), absl::StrCat("cannot save what this process remembers in ",
-                                 Escape(path_), ": ", saved.message()));
+  return absl::Status(saved.code(),
+                      absl::StrCat("cannot save the cluster metadata in ",
+                                   Escape(path_), ": ", saved.message()));
 }
 
 absl::StatusOr<bool> StateDir::Restore() {

@@ -28,7 +28,7 @@ constexpr int kSavesPerTurnMax = 4;
 constexpr absl::Duration kDiskSlow = absl::Seconds(10);
 constexpr absl::Duration kDiskSlowRepeat = absl::Minutes(1);
 constexpr char kDiskDoesNotAnswer[] =
-    "the disk of the state directory does not answer";
+    "the disk of the state directory is not responding";
 
 }  // namespace
 
@@ -122,8 +122,7 @@ void Driver::StopWriters() {
   if (save_writer_ == nullptr || save_writer_->Stop(kLastSaveMax)) return;
   LogTo(log_.get(), LogEvent::kMemoryUnsaved, [] {
     const std::string reason =
-        "this member has ended before the last change of what it remembers was "
-        "saved";
+        "this member stopped before the last change to its metadata was saved";
     return LogText{reason, {{"reason", reason}}};
   });
 }
@@ -296,7 +295,7 @@ std::vector<std::string> Driver::Problems() const {
   const Certificates* const certificates = transport_->certificates();
   if (certificates != nullptr && certificates->warn_from() <= absl::Now()) {
     problems.push_back(absl::StrCat(
-        "the certificate of this member is good until ",
+        "the certificate of this member expires at ",
         absl::FormatTime(certificates->own().end, absl::UTCTimeZone()),
         ": replace its files"));
   }
@@ -353,16 +352,16 @@ void Driver::TellRefusals(const Address& from, const NodeStats& before) {
     bool may_be_race = false;
   };
   static constexpr Reason kReasons[] = {
-      {&NodeStats::undecodable, "not a message, or beyond a limit"},
-      {&NodeStats::other_version, "of another protocol version"},
-      {&NodeStats::other_cluster, "of another cluster"},
-      {&NodeStats::other_name, "of a cluster of another name"},
+      {&NodeStats::undecodable, "malformed, or exceeds a limit"},
+      {&NodeStats::other_version, "from another protocol version"},
+      {&NodeStats::other_cluster, "from another cluster"},
+      {&NodeStats::other_name, "from a cluster with another name"},
       {&NodeStats::misaddressed, "for another node", true},
-      {&NodeStats::impersonations, "in the name of another node"},
-      {&NodeStats::unasked, "an answer to nothing that was asked", true},
+      {&NodeStats::impersonations, "impersonating another node"},
+      {&NodeStats::unasked, "an unsolicited response", true},
       {&NodeStats::lists_in_datagrams, "a member list in a datagram"},
-      {&NodeStats::strangers, "of a node without a cluster", true},
-      {&NodeStats::implausible, "numbers that no node has"},
+      {&NodeStats::strangers, "from a node without a cluster", true},
+      {&NodeStats::implausible, "implausible values"},
   };
   if (!Logs(log_.get(), LogEvent::kStrangerRefused)) return;
   const NodeStats& now = node_->stats();

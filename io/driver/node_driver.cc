@@ -37,13 +37,13 @@ std::string DescribeLoss(const Node& node) {
   if (outage.kind == Outage::Kind::kMajorityLost) return DescribeOutage(outage);
   const ClusterId own = node.identity().cluster;
   if (!own.IsNone()) {
-    return absl::StrCat("This member hears of no leader of its cluster ",
-                        own.ToShortString(),
-                        ", and has not been told who votes there.");
+    return absl::StrCat("This member knows no leader of its cluster ",
+                        own.ToShortString(), ", and does not know its voters.");
   }
-  return absl::StrCat("This member looks for cluster ",
-                      node.memory().cluster.ToShortString(),
-                      ", which it remembers, and finds no member of it.");
+  return absl::StrCat(
+      "This member is looking for cluster ",
+      node.memory().cluster.ToShortString(),
+      ", which its metadata names, and has found no member of it.");
 }
 
 Answer CannotRecover(const char* why) {
@@ -174,19 +174,20 @@ Answer NodeDriver::Recover(bool is_confirmed) {
     case Recovery::kPossible:
       break;
     case Recovery::kHasLeader:
-      return CannotRecover("the cluster has a leader: nothing is lost");
+      return CannotRecover(
+          "the cluster has a leader, so there is nothing to recover");
     case Recovery::kMayElect:
       return CannotRecover(
-          "a majority of the voters may answer yet: ask again when `cachalot "
-          "status` says that it is lost");
+          "a quorum may still answer: retry when `cachalot status` reports "
+          "that the majority is lost");
     case Recovery::kNothingLost:
       return CannotRecover(
-          "this member has been in no cluster: have it join one, or found one "
-          "(--bootstrap)");
+          "this member has never been in a cluster: join one, or create one "
+          "with --bootstrap");
     case Recovery::kFounding:
       return CannotRecover(
-          "the founders are founding another cluster now, with this member: "
-          "`cachalot status` shows it in some seconds");
+          "the founders, including this member, are already bootstrapping a "
+          "new cluster: check `cachalot status` in a few seconds");
     case Recovery::kLeaving:
       return CannotRecover("this member is leaving");
   }
@@ -195,13 +196,14 @@ Answer NodeDriver::Recover(bool is_confirmed) {
   Answer answer = {.outcome = Outcome::kOk, .remaining = wait};
   answer.text = absl::StrCat(
       is_confirmed ? "" : DescribeLoss(node), is_confirmed ? "" : "\n",
-      "This member ", is_confirmed ? "gives" : "would give",
-      " that cluster up, with its ", node.table().lock_count(), " locks, and ",
-      is_confirmed ? "founds" : "would found",
-      " another, which grants locks after ",
+      "This member ", is_confirmed ? "abandons" : "would abandon",
+      " that cluster, with its ", node.table().lock_count(), " locks, and ",
+      is_confirmed ? "bootstraps" : "would bootstrap",
+      " a new one, which grants locks after ",
       absl::FormatDuration(absl::Trunc(wait, absl::Milliseconds(100))),
-      ". The other members join it, also those that come back; if one has a "
-      "cluster with a leader already, this member joins that one.");
+      ". The other members join it, including those that return later; if one "
+      "of them already has a cluster with a leader, this member joins that "
+      "cluster instead.");
   if (is_confirmed) Learn(RecoveryOrdered{});
   return answer;
 }

@@ -40,7 +40,7 @@ absl::StatusOr<KeyPattern> ParseWho(absl::string_view word) {
   const std::optional<KeyPattern> pattern = KeyPattern::Parse(word);
   if (!pattern.has_value() || name.empty() ||
       (kind != "user" && kind != "group" && kind != "cert")) {
-    return Wrong(word, "is none of user:NAME, group:NAME and cert:NAME");
+    return Wrong(word, "is not user:NAME, group:NAME or cert:NAME");
   }
   if (kind == "cert" || name == "*") return *pattern;
   const absl::StatusOr<uid_t> number =
@@ -168,8 +168,8 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
   std::optional<KeyPattern> keys = KeyPattern::Parse(words[2]);
   if (!keys.has_value()) {
     return Wrong(words[2],
-                 "has a * that is not its end, or a wrong backslash; write one "
-                 "key or prefix in each rule, without quotes");
+                 "has a * before its end, or an invalid backslash escape; "
+                 "write one key or prefix in each rule, without quotes");
   }
   Rule rule = {.who = *std::move(who), .keys = *std::move(keys)};
   rule.has_punctuation = words[0].find_first_of(",\"'") != line.npos ||
@@ -178,11 +178,11 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
     const std::optional<Right> right =
         ParseRight(absl::StripAsciiWhitespace(word));
     if (!right.has_value()) {
-      return Wrong(
-          word, absl::StrCat("is none of ", absl::StrJoin(kRightNames, ", ")));
+      return Wrong(word, absl::StrCat("is not one of ",
+                                      absl::StrJoin(kRightNames, ", ")));
     }
     if (right == Right::kAdminister && words[2] != "*") {
-      return Wrong(word, "is for the whole cluster: write * for its keys");
+      return Wrong(word, "applies to the whole cluster: write * for its keys");
     }
     rule.rights.push_back(*right);
     if (right == Right::kAcquire) rule.rights.push_back(Right::kRead);

@@ -39,7 +39,7 @@ absl::Status ConnectError(const std::string& path, int error_number) {
     case EPERM:
       return absl::PermissionDeniedError(absl::StrCat(
           "no permission to use ", path, ": it belongs to another user's agent",
-          "; its --socket-group may let you in"));
+          "; ask for membership in its --socket-group"));
     default:
       return SystemError(absl::StrCat("connect ", path), error_number);
   }
@@ -47,8 +47,8 @@ absl::Status ConnectError(const std::string& path, int error_number) {
 
 absl::Status NoAgent(const std::vector<std::string>& paths) {
   return absl::UnavailableError(absl::StrCat(
-      "no agent listens at ", absl::StrJoin(paths, " or "),
-      ": start one with \"cachalot agent\", or name its socket with --agent"));
+      "no agent is listening at ", absl::StrJoin(paths, " or "),
+      ": start one with \"cachalot agent\", or pass its socket with --agent"));
 }
 
 absl::Status NoRemoteAgent(const std::string& address, int error_number) {
@@ -105,8 +105,8 @@ absl::StatusOr<Peer> CheckAgent(const std::string& path, int socket,
   const uid_t user = peer->user;
   if (user == 0 || user == geteuid() || user == trusted_user) return peer;
   return absl::PermissionDeniedError(absl::StrCat(
-      "whoever listens at ", path, " is user ", user,
-      ", neither root nor you: if that is your agent, say --agent-user ",
+      "the process listening at ", path, " belongs to user ", user,
+      ", who is neither root nor you: if it is your agent, pass --agent-user ",
       user));
 }
 
@@ -194,8 +194,8 @@ absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options,
                                          const WaitDeadline& deadline) {
   const absl::Status closed = absl::AbortedError(
       absl::StrCat(path_,
-                   " closes connections before their handshakes: too many "
-                   "connect at once, or it is no agent"));
+                   " closes connections before the handshake: too many clients "
+                   "are connecting at once, or it is not an agent"));
   while (!secure_->is_open()) {
     if (options.is_interrupted != nullptr && options.is_interrupted()) {
       return absl::CancelledError("interrupted");
@@ -247,8 +247,8 @@ absl::StatusOr<LocalReply> LocalClient::Call(LocalRequest request,
   replies_.insert(replies_.begin(), std::make_move_iterator(others.begin()),
                   std::make_move_iterator(others.end()));
   if (reply.ok()) return reply;
-  return absl::UnknownError(
-      absl::StrCat("it may have happened: ", reply.status().message()));
+  return absl::UnknownError(absl::StrCat("the request may have taken effect: ",
+                                         reply.status().message()));
 }
 
 uint64_t LocalClient::Send(const LocalRequest& request) {
@@ -278,7 +278,7 @@ absl::Status LocalClient::Flush(absl::Duration timeout) {
     if (is_remote() && !secure_->is_open()) return absl::OkStatus();
     // The agent may be waiting for us to read before it reads on.
     if (!WaitFor(socket_.get(), POLLIN | POLLOUT, deadline)) {
-      return absl::UnavailableError("the agent does not read its requests");
+      return absl::UnavailableError("the agent is not reading requests");
     }
     const absl::Status read = ReadSome();
     if (!read.ok()) return read;
@@ -319,7 +319,7 @@ absl::Status LocalClient::ReadSome() {
     bytes = plain;
   }
   if (!reader_.Read(bytes, &frames_)) {
-    return absl::UnavailableError("the agent does not speak our protocol");
+    return absl::UnavailableError("the agent uses an incompatible protocol");
   }
   for (const std::string& frame : frames_) {
     absl::StatusOr<LocalReply> reply = DecodeLocalReply(frame);

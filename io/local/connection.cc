@@ -39,7 +39,8 @@ Answer NotHere() {
 
 // Why the program must release its lock.
 std::string RevocationInWords(const LockLoss& why) {
-  if (why.reason == LossReason::kLeft) return "the agent leaves the cluster";
+  if (why.reason == LossReason::kLeft)
+    return "the agent is leaving the cluster";
   if (why.reason == LossReason::kKicked)
     return "the agent was kicked out of the cluster";
   return absl::StrCat("the lock must be released: ", InWords(why));
@@ -263,9 +264,9 @@ void LocalServer::Connection::Acquire(LocalRequest&& request,
   if (service()->has_few_acquires_left() && acquires_.size() >= kFewAcquires) {
     Reply(request.id,
           {.outcome = Outcome::kBusy,
-           .text = absl::StrCat("this program waits for ", acquires_.size(),
-                                " locks, and the rest of what the agent takes "
-                                "is for others")});
+           .text = absl::StrCat("this client is waiting for ", acquires_.size(),
+                                " locks; the agent's remaining capacity is "
+                                "reserved for other clients")});
     return;
   }
   const RequestId number = service()->NewRequest();
@@ -466,15 +467,16 @@ void LocalServer::Connection::AwaitEvents(LocalRequest&& request) {
 bool LocalServer::Connection::BeginWait(uint64_t id, RequestId number) {
   if (acquires_.emplace(id, number).second) return true;
   Reply(id, {.outcome = Outcome::kInvalid,
-             .text = "this request's number is in use"});
+             .text = "the request id is already in use"});
   return false;
 }
 
 void LocalServer::Connection::Withdraw(const LocalRequest& request) {
   const auto acquire = acquires_.find(request.withdrawn);
   if (acquire == acquires_.end()) {
-    Reply(request.id, {.outcome = Outcome::kInvalid,
-                       .text = "no such request waits on this connection"});
+    Reply(request.id,
+          {.outcome = Outcome::kInvalid,
+           .text = "no such request is pending on this connection"});
     return;
   }
   service()->Withdraw(acquire->second);
@@ -552,7 +554,7 @@ void LocalServer::Connection::OnRevoked(uint64_t id, Taken& taken) {
 }
 
 void LocalServer::Connection::ReplyNotHeld(uint64_t id, const LockLoss& loss) {
-  std::string text = "not held, or not taken at this agent";
+  std::string text = "not held, or not acquired through this agent";
   if (loss.reason != LossReason::kNone) {
     text = absl::StrCat("the lock is lost: ", InWords(loss));
   }

@@ -64,7 +64,8 @@ absl::StatusOr<int> Bind(int fd, const std::string& path,
   if (errno != EADDRINUSE) return errno;
   if (IsInUse(path, address)) {
     return absl::AlreadyExistsError(absl::StrCat(
-        path, " is taken: another agent listens there, or it is no socket"));
+        path,
+        " is in use: another agent is listening there, or it is not a socket"));
   }
   unlink(path.c_str());
   return bind(fd, address.get(), address.length) == 0 ? 0 : errno;
@@ -74,13 +75,13 @@ absl::Status BindError(const std::string& path, int error_number) {
   switch (error_number) {
     case ENOENT:
     case ENOTDIR:
-      return absl::NotFoundError(
-          absl::StrCat("local socket ", path, ": its folder does not exist"));
+      return absl::NotFoundError(absl::StrCat(
+          "local socket ", path, ": its directory does not exist"));
     case EACCES:
     case EPERM:
     case EROFS:
       return absl::PermissionDeniedError(absl::StrCat(
-          "local socket ", path, ": no permission to write to its folder"));
+          "local socket ", path, ": no permission to write to its directory"));
     default:
       return SystemError(absl::StrCat("bind ", path), error_number);
   }
@@ -110,7 +111,7 @@ absl::StatusOr<FileDescriptor> ListenAt(const std::string& path,
     const int reason = errno;
     unlink(path.c_str());
     return absl::PermissionDeniedError(
-        absl::StrCat("local socket ", path, ": cannot give it to group ",
+        absl::StrCat("local socket ", path, ": cannot assign it to group ",
                      *group, ": ", SystemError("chown", reason).message()));
   }
   if (listen(fd->get(), kListenBacklog) != 0) {

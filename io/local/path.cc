@@ -55,8 +55,8 @@ std::string HomeOf(uid_t user) {
 }
 
 absl::Status Unsafe(const std::string& folder, absl::string_view why) {
-  return absl::PermissionDeniedError(
-      absl::StrCat("the folder ", folder, " is not safe for a socket: ", why));
+  return absl::PermissionDeniedError(absl::StrCat(
+      "the directory ", folder, " is not safe for a socket: ", why));
 }
 
 // `is_ours`: it may not be shared with others.
@@ -65,7 +65,7 @@ absl::Status CheckFolder(const std::string& folder,
                          const StatFunction& look) {
   struct stat status;
   if (look(folder.c_str(), &status) != 0) return absl::OkStatus();
-  if (!S_ISDIR(status.st_mode)) return Unsafe(folder, "it is not a folder");
+  if (!S_ISDIR(status.st_mode)) return Unsafe(folder, "it is not a directory");
   const uid_t owner = status.st_uid;
   if (owner != 0 && owner != geteuid() && owner != trusted_user) {
     return Unsafe(
@@ -92,9 +92,9 @@ absl::StatusOr<std::string> MakeFolder(const std::string& folder, mode_t mode) {
       return SystemError(absl::StrCat("chmod ", folder), errno);
     }
   } else if (errno == EACCES || errno == EPERM || errno == EROFS) {
-    return absl::PermissionDeniedError(
-        absl::StrCat("cannot make the folder ", folder,
-                     " for the local socket: name a place with --socket PATH"));
+    return absl::PermissionDeniedError(absl::StrCat(
+        "cannot create the directory ", folder,
+        " for the local socket: choose another location with --socket PATH"));
   } else if (errno != EEXIST) {
     return SystemError(absl::StrCat("mkdir ", folder), errno);
   }
@@ -135,8 +135,8 @@ absl::StatusOr<std::string> LocalSocketPlaces::Prepare(uint16_t port) const {
     folder = MakeFolder(absl::StrCat(home, "/.cachalot"), 0700);
   } else {
     return absl::NotFoundError(absl::StrCat(
-        "no place for the local socket: there is neither ", run_of_user,
-        " nor a home folder of user ", user, "; name one with --socket PATH"));
+        "no location for the local socket: there is neither ", run_of_user,
+        " nor a home directory of user ", user, "; pass --socket PATH"));
   }
   if (!folder.ok()) return folder.status();
   return absl::StrCat(*folder, "/", port, ".sock");
@@ -176,7 +176,7 @@ absl::StatusOr<uid_t> FindUser(const std::string& name) {
     return number;
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("there is no user \"", name, "\""));
+      absl::StrCat("unknown user \"", name, "\""));
 }
 
 absl::StatusOr<gid_t> FindGroup(const std::string& name) {
@@ -189,7 +189,7 @@ absl::StatusOr<gid_t> FindGroup(const std::string& name) {
     return number;
   }
   return absl::InvalidArgumentError(
-      absl::StrCat("there is no group \"", name, "\""));
+      absl::StrCat("unknown group \"", name, "\""));
 }
 
 absl::StatusOr<Peer> GetPeer(int socket) {

@@ -83,23 +83,22 @@ std::string WhyRefused(const LocalRequest& request) {
   const Demand& demand = request.lock.demand;
   if (!demand.IsValid()) {
     return demand.permits == 0 && demand.takes == 0
-               ? "there is no such mode"
+               ? "unknown lock mode"
                : absl::StrCat("takes ", demand.takes, " of ", demand.permits,
-                              " permits: it must be one at least, and no more "
-                              "than there are");
+                              " permits: `takes` must be from 1 to `permits`");
   }
   if (request.keep_renewed && !request.release_on_disconnect) {
-    return "a lock that the agent renews must end with its program: ask for "
-           "release_on_disconnect, too";
+    return "a lock that the agent renews must be released when its client "
+           "disconnects: also set release_on_disconnect";
   }
   if (request.lock.holding.size() > limits::kHoldingMax) {
-    return absl::StrCat("names ", request.lock.holding.size(),
-                        " locks that the caller holds, and ",
-                        limits::kHoldingMax, " are the most");
+    return absl::StrCat("the request lists ", request.lock.holding.size(),
+                        " locks that the caller holds, but at most ",
+                        limits::kHoldingMax, " are allowed");
   }
   if (request.list.prefix.size() > limits::kKeyBytesMax) {
     return absl::StrCat("the prefix has ", request.list.prefix.size(),
-                        " bytes, and a key has ", limits::kKeyBytesMax,
+                        " bytes, but a key has ", limits::kKeyBytesMax,
                         " at most");
   }
   return "";

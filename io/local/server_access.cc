@@ -65,13 +65,14 @@ std::optional<Answer> LocalServer::FindDenial(const Caller& caller,
         caller.is_remote() && taken_.Find(*token)->taken_from.ip != from.ip) {
       return Answer{
           .outcome = Outcome::kNotHeld,
-          .text = "it was taken from another machine: name its token"};
+          .text = "the lock was acquired from another machine: pass its token"};
     }
   }
   if (are_own) return std::nullopt;
-  return Answer{.outcome = Outcome::kNotHeld,
-                .text = absl::StrCat("not held, or not taken at this agent by ",
-                                     caller.name())};
+  return Answer{
+      .outcome = Outcome::kNotHeld,
+      .text = absl::StrCat("not held, or not acquired through this agent by ",
+                           caller.name())};
 }
 
 bool LocalServer::LacksSecret(const LocalRequest& release) {

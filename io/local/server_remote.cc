@@ -38,8 +38,8 @@ absl::Status LocalServer::ListenToOtherMachines() {
   if (options_.remote.IsNone()) return absl::OkStatus();
   if (service_->driver().options().lease.leave_timeout < absl::Seconds(1)) {
     return absl::InvalidArgumentError(
-        "--clients needs a --leave-timeout of at least 1s: they believe in "
-        "their locks for less than that");
+        "--clients needs a --leave-timeout of at least 1s, because the leases "
+        "of remote clients must be shorter than that timeout");
   }
   const size_t share = ShareDescriptors(DescriptorsMax()).remote;
   const size_t handshakes = std::clamp<size_t>(share / 4, 1, kHandshakesMax);
@@ -141,7 +141,8 @@ void LocalServer::BoundUnread() {
   for (const auto& [bytes, connection] : by_size) {
     sum += bytes;
     if (sum <= kAllUnreadBytesMax) continue;
-    remote_->NoteRefused(connection->from(), "it does not read its replies");
+    remote_->NoteRefused(connection->from(),
+                         "the client is not reading its replies");
     connection->Close();
   }
 }

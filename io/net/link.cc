@@ -198,8 +198,8 @@ void Link::Read() {
     arrived = plain;
   } else if (reader_.is_between_frames() && IsAlarm(arrived)) {
     return Refuse(
-        "it has a key (--key-file) or a certificate (--cert), and this process "
-        "has none");
+        "the peer uses a key (--key-file) or a certificate (--cert), but this "
+        "process has neither");
   }
   std::vector<std::string> frames;
   const bool is_well_formed = reader_.Read(arrived, &frames);

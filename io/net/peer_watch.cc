@@ -123,15 +123,14 @@ PeerWatch::Problem PeerWatch::Describe(const AddressRefused& refused) const {
       .source = refused.source};
   const std::string address =
       absl::StrCat(refused.address.ToString(), refused.address.IsWildcard()
-                                                   ? ", where nobody is"
-                                                   : ", its own loopback");
+                                                   ? ", a wildcard address"
+                                                   : ", a loopback address");
   const std::string source = refused.source.HostToString();
   problem.reason =
       refused.reported_by == refused.id
-          ? absl::StrCat("it advertises ", address, ", but speaks from ",
-                         source)
-          : absl::StrCat(NameOf(refused.reported_by), ", which speaks from ",
-                         source, ", says that it is at ", address);
+          ? absl::StrCat("it advertises ", address, ", but sends from ", source)
+          : absl::StrCat(NameOf(refused.reported_by), ", which sends from ",
+                         source, ", reports that it is at ", address);
   absl::StrAppend(&problem.reason, ": start it with --advertise ",
                   there.ToString());
   problem.text =
@@ -147,11 +146,10 @@ PeerWatch::Problem PeerWatch::Describe(
     const Reachability::Unreached& unreached) const {
   Problem problem;
   problem.text = absl::StrCat(
-      "others held ", unreached.times,
-      " times within a minute that this member has failed, the last of them ",
-      NameOf(unreached.by), ": can they reach it at ",
-      node_->options().address.ToString(),
-      "? Look at --advertise, NAT and firewalls");
+      "other members declared this member failed ", unreached.times,
+      " times within a minute, most recently ", NameOf(unreached.by),
+      ": can they reach it at ", node_->options().address.ToString(),
+      "? Check --advertise, NAT and firewalls");
   return problem;
 }
 
@@ -159,12 +157,12 @@ PeerWatch::Problem PeerWatch::Describe(
     const Reachability::Streamless& streamless) const {
   Problem problem;
   problem.text = absl::StrCat(
-      "no leader has spoken to this member, and nobody has opened a stream to "
-      "it, though ",
+      "no leader has contacted this member, and no peer has opened a stream to "
+      "it, although ",
       NameOf(streamless.heard), " was heard for ",
       absl::FormatDuration(absl::Trunc(streamless.time, absl::Seconds(1))),
-      ": can others connect to ", node_->options().address.ToString(),
-      "? Look at --advertise, NAT and firewalls");
+      ": can other members connect to ", node_->options().address.ToString(),
+      "? Check --advertise, NAT and firewalls");
   return problem;
 }
 
@@ -175,11 +173,11 @@ std::optional<PeerWatch::Problem> PeerWatch::FindOwnLoopback() const {
     if (fact.state > MemberState::kSuspect) continue;
     if (node_->IsOfThisMachine(fact.address)) continue;
     Problem problem;
-    problem.text = absl::StrCat(
-        "this member advertises ", own.ToString(), ", where ", NameOf(id),
-        " on another machine (", fact.address.ToString(),
-        ") cannot reach it: start it with --advertise and the address by which "
-        "others reach this machine");
+    problem.text = absl::StrCat("this member advertises ", own.ToString(),
+                                ", where ", NameOf(id), " on another machine (",
+                                fact.address.ToString(),
+                                ") cannot reach it: set --advertise to the "
+                                "address by which others reach this machine");
     return problem;
   }
   return std::nullopt;

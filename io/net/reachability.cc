@@ -163,7 +163,7 @@ std::string Reachability::DescribeFailures(const Peer& peer) {
   const std::string error = ErrorInWords(peer.streams.error);
   if (peer.streams.is_bad && peer.datagrams.is_bad) {
     return absl::StrCat("streams to it cannot be opened (", error,
-                        "), and there is no acknowledgement of datagrams");
+                        "), and datagrams are not acknowledged");
   }
   if (peer.streams.is_bad) {
     return absl::StrCat("streams to it cannot be opened (", error, ")",
@@ -171,7 +171,7 @@ std::string Reachability::DescribeFailures(const Peer& peer) {
                             ? ", though datagrams reach it: is TCP blocked?"
                             : "");
   }
-  return absl::StrCat("there is no acknowledgement of datagrams",
+  return absl::StrCat("datagrams are not acknowledged",
                       peer.streams.is_known
                           ? ", though streams reach it: is UDP blocked?"
                           : "");

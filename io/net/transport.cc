@@ -242,7 +242,7 @@ void Transport::OnReady(uint32_t) {
         log_.Write(clock_->Read().fast, LogEvent::kDescriptorsShort, Address(),
                    [] {
                      constexpr char kWhy[] =
-                         "no descriptor is left for a stream from a peer";
+                         "no file descriptor is left for a stream from a peer";
                      return LogText{kWhy, {{"reason", std::string(kWhy)}}};
                    });
         // Whoever comes next finds room.
@@ -345,8 +345,8 @@ void Transport::Receive(Incoming* incoming) {
     static_cast<void>(send(incoming->socket.get(), RefusalOfKey().data(),
                            RefusalOfKey().size(), MSG_NOSIGNAL | MSG_DONTWAIT));
     Close(incoming, &stats_.streams_unproven,
-          "it speaks with a key (--key-file) or a certificate (--cert), and "
-          "this process has none");
+          "the peer uses a key (--key-file) or a certificate (--cert), but "
+          "this process has neither");
     return;
   }
   TakeBytes(incoming, bytes);
@@ -376,7 +376,7 @@ void Transport::TakeBytes(Incoming* incoming, absl::string_view bytes) {
   frames_.clear();
   if (is_closed) return;
   if (!is_well_formed) {
-    Close(incoming, &stats_.streams_malformed, "what is no frame");
+    Close(incoming, &stats_.streams_malformed, "malformed frame");
     return;
   }
   BoundUnfinished();
@@ -439,7 +439,8 @@ void Transport::BoundAnswers() {
                          [](const Incoming& a, const Incoming& b) {
                            return a.answer_bytes < b.answer_bytes;
                          });
-    Close(&*greediest, &stats_.streams_greedy, "answers that are not read");
+    Close(&*greediest, &stats_.streams_greedy,
+          "the peer is not reading its responses");
   }
 }
 
@@ -477,7 +478,8 @@ void Transport::BoundUnfinished() {
         }
       }
       if (oldest == nullptr) return;
-      Close(oldest, &stats_.streams_greedy, "frames that are not finished");
+      Close(oldest, &stats_.streams_greedy,
+            "too much data in incomplete frames");
     }
   }
 }
@@ -517,7 +519,8 @@ void Transport::LookAtIncoming() {
     }
     ++incoming.silent_looks;
     if (incoming.frame_begun != 0) {
-      Close(&incoming, &stats_.streams_stalled, "a frame that does not go on");
+      Close(&incoming, &stats_.streams_stalled,
+            "timed out in the middle of a frame");
     } else if (incoming.is_stranger &&
                incoming.silent_looks >= kSilentLooksMax) {
       Close(&incoming, &stats_.streams_stalled, "");
@@ -611,8 +614,8 @@ void Transport::OnLinkUp(const Address& peer) { receiver_->OnLinkUp(peer); }
 
 void Transport::OnLinkRefused(const Address& peer, absl::string_view why) {
   log_.Write(clock_->Read().fast, LogEvent::kKeyRefused, peer, [&] {
-    return LogText{
-        absl::StrCat("does not understand ", peer.ToString(), ": ", why)};
+    return LogText{absl::StrCat("cannot communicate securely with ",
+                                peer.ToString(), ": ", why)};
   });
 }
 

@@ -113,10 +113,9 @@ absl::Status InUse(absl::string_view path, int fd) {
   } else if (const pid_t holder = ReadHolder(fd); holder != 0) {
     who = absl::StrCat("process ", holder);
   }
-  return absl::AlreadyExistsError(
-      absl::StrCat("the state directory ", path, " is in use by ", who,
-                   ": end that one first, or name another directory here; "
-                   "each member needs its own"));
+  return absl::AlreadyExistsError(absl::StrCat(
+      "the state directory ", path, " is in use by ", who,
+      ": stop it first, or use another directory; each member needs its own"));
 }
 
 absl::Status LockFile(int fd, absl::string_view path) {

@@ -36,8 +36,9 @@ absl::StatusOr<std::string> ReadBytes(int fd, size_t size_max,
         pread(fd, &bytes[size], bytes.size() - size, static_cast<off_t>(size));
     if (count < 0 && errno == EINTR) continue;
     if (count < 0 && errno == EIO) {
-      return absl::DataLossError(absl::StrCat(
-          doing, ": the disk does not give the bytes from ", size, " on back"));
+      return absl::DataLossError(
+          absl::StrCat(doing, ": the disk cannot read the data from byte ",
+                       size, " onward"));
     }
     if (count < 0) return DiskError(doing, errno);
     if (count == 0) break;
@@ -61,12 +62,13 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path,
   if (!S_ISREG(info.st_mode) ||
       static_cast<size_t>(info.st_size) > kSmallFileBytesMax) {
     return absl::InvalidArgumentError(
-        absl::StrCat(doing, ": it is no regular file of up to 4 MiB"));
+        absl::StrCat(doing, ": it must be a regular file of at most 4 MiB"));
   }
   if (secrecy == Secrecy::kSecret && (info.st_mode & S_IROTH) != 0) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "every user of this machine may read ", what, " ", path,
-        ": run `chmod o-rwx ", path, "`, and use another key if they could"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("every user of this machine can read ", what, " ", path,
+                     ": run `chmod o-rwx ", path,
+                     "`, and replace the key if it may have been exposed"));
   }
   absl::StatusOr<std::string> bytes =
       ReadBytes(file.get(), static_cast<size_t>(info.st_size), doing);

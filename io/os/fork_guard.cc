@@ -43,8 +43,8 @@ bool ForkGuard::IsForked() const {
 
 absl::Status ForkedError() {
   return absl::FailedPreconditionError(
-      "this process was forked from the one that has this member: create "
-      "another here");
+      "this member belongs to the parent process and cannot be used after "
+      "fork(): create a new one");
 }
 
 void KeepForever(std::shared_ptr<void> object) {

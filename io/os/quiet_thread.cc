@@ -25,7 +25,7 @@ absl::StatusOr<std::thread> StartQuietThread(std::function<void()> run) {
     thread = std::thread(std::move(run));
   } catch (const std::system_error& error) {
     thread = absl::ResourceExhaustedError(
-        absl::StrCat("no thread could be started: ", error.what()));
+        absl::StrCat("cannot start a thread: ", error.what()));
   }
   pthread_sigmask(SIG_SETMASK, &before, nullptr);
   return thread;

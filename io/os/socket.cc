@@ -26,19 +26,19 @@ absl::Status BindError(const Address& address, int error_number) {
     case EADDRINUSE:
       return absl::AlreadyExistsError(absl::StrCat(
           "port ", address.port, " of ", text,
-          " is taken: stop the process that uses it, or choose another port"));
+          " is in use: stop the process that uses it, or choose another port"));
     case EADDRNOTAVAIL:
-      return absl::InvalidArgumentError(absl::StrCat(
-          text,
-          " is not an address of this machine: bind one that is, or "
-          "\":PORT\" for all of them"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(text,
+                       " is not an address of this machine: bind a local "
+                       "address, or \":PORT\" for all addresses"));
     case EACCES:
       return absl::PermissionDeniedError(
           absl::StrCat("no permission to use port ", address.port,
                        ": choose one above 1023"));
     case EAFNOSUPPORT:
-      return absl::InvalidArgumentError(
-          absl::StrCat("this machine does not speak the protocol of ", text));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "this machine does not support the address family of ", text));
     default:
       return SystemError(absl::StrCat("bind ", text), error_number);
   }

@@ -40,7 +40,8 @@ DoubleBarrier::DoubleBarrier(Coordinator* coordinator, absl::string_view name,
 
 absl::Status DoubleBarrier::Enter(TimeSpan wait, std::stop_token stop) {
   if (begun_.has_value()) {
-    return absl::FailedPreconditionError("this party has entered already");
+    return absl::FailedPreconditionError(
+        "this participant has already entered the barrier");
   }
   const auto share = [&](const char* name, std::optional<HeldLock>& into) {
     absl::StatusOr<HeldLock> lock =
@@ -61,7 +62,8 @@ absl::Status DoubleBarrier::Enter(TimeSpan wait, std::stop_token stop) {
     const auto locks = coordinator_->GetLocks(prefix_);
     if (!locks.ok()) return locks.status();
     if (working_->state() == Belief::kLost) {
-      return absl::FailedPreconditionError("this party lost its place");
+      return absl::FailedPreconditionError(
+          "this participant lost its place in the barrier");
     }
     std::set<std::string> entered;
     bool has_begun = false;

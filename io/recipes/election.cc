@@ -56,7 +56,7 @@ absl::Status Election::Campaign(TimeSpan wait, std::stop_token stop) {
     const absl::MutexLock lock(&mutex_);
     if (is_campaigning_) {
       return absl::FailedPreconditionError(
-          "this candidate campaigns in another thread");
+          "this candidate is already campaigning in another thread");
     }
     if (lock_ != nullptr && lock_->state() != Belief::kLost) {
       return absl::OkStatus();
@@ -97,7 +97,7 @@ absl::Status Election::Proclaim(absl::string_view value) {
     held = lock_;
   }
   if (held == nullptr) {
-    return absl::FailedPreconditionError("this candidate does not lead");
+    return absl::FailedPreconditionError("this candidate is not the leader");
   }
   return held->SetValue(Leadership::ToLockValue(held->token(), value));
 }

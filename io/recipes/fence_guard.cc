@@ -23,8 +23,8 @@ constexpr size_t kFileBytes = 20;
 
 absl::Status TooLate(FencingToken token, FencingToken highest) {
   return absl::FailedPreconditionError(absl::StrCat(
-      "token ", token.ToString(), " is too old: ", highest.ToString(),
-      " was here, so another has had the lock since"));
+      "token ", token.ToString(), " is stale: token ", highest.ToString(),
+      " was already seen, so another client has acquired the lock since"));
 }
 
 absl::Status Lock(int fd) {
@@ -54,7 +54,7 @@ class Unlocker {
 
 absl::Status FenceGuard::Write(FencingToken token,
                                absl::FunctionRef<absl::Status()> write) {
-  if (token.IsNone()) return absl::InvalidArgumentError("there is no token");
+  if (token.IsNone()) return absl::InvalidArgumentError("a token is required");
   const absl::MutexLock lock(&mutex_);
   if (!path_.empty()) return WriteInFile(token, write);
   if (token < highest_) return TooLate(token, highest_);
@@ -80,8 +80,8 @@ absl::Status FenceGuard::WriteInFile(FencingToken token,
             ? FencingToken::Parse(absl::StripAsciiWhitespace(*text))
             : std::nullopt;
     if (!read.has_value()) {
-      return absl::DataLossError(
-          absl::StrCat(doing, ": it has no token in it; name another file"));
+      return absl::DataLossError(absl::StrCat(
+          doing, ": the file does not contain a token; use another file"));
     }
     highest = *read;
   }

@@ -19,7 +19,7 @@ absl::Status WatchUntil(Coordinator& coordinator, absl::string_view key,
     }
     if (done.ok()) watch.from = news->next;
   } while (!deadline.has_passed());
-  return absl::DeadlineExceededError("the wait ended first");
+  return absl::DeadlineExceededError("the wait timed out");
 }
 
 }  // namespace cachalot

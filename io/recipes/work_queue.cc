@@ -26,10 +26,10 @@ WorkQueue::WorkQueue(Coordinator* coordinator, absl::string_view name,
       ttl_(ttl) {}
 
 absl::Status WorkQueue::Put(absl::string_view id, absl::string_view work) {
-  if (work.empty()) return absl::InvalidArgumentError("the work is empty");
+  if (work.empty()) return absl::InvalidArgumentError("the work item is empty");
   const std::string key = absl::StrCat(prefix_, id);
   const absl::Status is_there =
-      absl::AlreadyExistsError("the queue has an item with this id");
+      absl::AlreadyExistsError("the queue already has an item with this id");
   absl::StatusOr<HeldLock> lock = coordinator_->TryLock(key, ttl_);
   if (absl::IsAlreadyExists(lock.status())) {
     const absl::StatusOr<LockState> item = coordinator_->Get(key);

@@ -38,7 +38,8 @@ std::optional<absl::Time> FindTime(const std::string& path, bool of_last) {
 
 absl::Status NoRecord(const std::string& directory) {
   return absl::NotFoundError(absl::StrCat(
-      directory, " has no record: name the directory of an agent's --record"));
+      directory,
+      " contains no record: pass the --record directory of an agent"));
 }
 
 absl::StatusOr<std::vector<uint64_t>> FindSegments(
@@ -164,8 +165,8 @@ absl::StatusOr<Actions> Replay::Step() {
   return absl::AbortedError(
       absl::StrCat("step ", head_.first_step, " in ", directory_, ", at ",
                    absl::FormatTime(time()),
-                   ", has other actions than were recorded: replay it with the "
-                   "program that recorded it"));
+                   ", produced actions that differ from the record: replay it "
+                   "with the program that recorded it"));
 }
 
 }  // namespace cachalot

@@ -123,7 +123,7 @@ absl::Status Ring::Append(uint64_t segment, absl::string_view block) {
   }
   if (status.ok() && file_->size() > options_.bytes_max / 2) {
     status = absl::ResourceExhaustedError(
-        "--record-size is too small for so many steps");
+        "--record-size is too small for this many steps");
   }
   if (!status.ok()) file_ = status;
   return status;

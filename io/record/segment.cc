@@ -70,9 +70,9 @@ absl::StatusOr<BlockHead> BlockHead::Take(absl::string_view& block) {
                           static_cast<int64_t>(bytes.Number(8))};
   if (!bytes.is_whole()) return absl::DataLossError("it has no steps");
   if (version != kVersion) {
-    return absl::UnimplementedError(absl::StrCat("it was recorded by version ",
-                                                 Escape(version.substr(0, 32)),
-                                                 ": replay it with that one"));
+    return absl::UnimplementedError(absl::StrCat(
+        "it was recorded by version ", Escape(version.substr(0, 32)),
+        ": replay it with that version"));
   }
   block.remove_prefix(head.Encode().size());
   return head;

@@ -190,8 +190,8 @@ void StepRecorder::Writer::CloseBlock() {
   if (open_.empty()) return;
   if (queued_bytes_ > kQueueBytesMax ||
       open_.size() > BlockReader::kBlockBytesMax) {
-    return Fail(
-        absl::UnavailableError("steps come faster than the disk takes them"));
+    return Fail(absl::UnavailableError(
+        "steps arrive faster than the disk can write them"));
   }
   queued_bytes_ += open_.size();
   queue_.push_back({segment_, std::exchange(open_, std::move(spare_))});
@@ -204,8 +204,8 @@ void StepRecorder::Writer::Fail(const absl::Status& why) {
   open_ = std::string();
   retry_ = WaitDeadline::After(pause_);
   const bool is_news = problem_.empty();
-  problem_ = absl::StrCat("nothing is recorded in ", directory_,
-                          " at present: ", why.message());
+  problem_ = absl::StrCat("recording to ", directory_,
+                          " is suspended: ", why.message());
   if (!is_news) return;
   LogTo(log_.get(), LogEvent::kRecordFailed,
         [&] { return WithReason("", problem_); });

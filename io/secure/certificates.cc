@@ -45,13 +45,13 @@ std::string DescribeFailure(X509_STORE_CTX* check, absl::Time now) {
   const int error = X509_STORE_CTX_get_error(check);
   const X509* const culprit = X509_STORE_CTX_get_current_cert(check);
   const char* const whose = X509_STORE_CTX_get_error_depth(check) > 0
-                                ? "is of an authority that "
+                                ? "was issued by an authority that "
                                 : "";
   const std::string clock =
       absl::StrCat(", and this machine's clock says ", InWords(now));
   switch (error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return absl::StrCat(whose, "has expired at ",
+      return absl::StrCat(whose, "expired at ",
                           InWords(ToTime(X509_get0_notAfter(culprit))), clock);
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return absl::StrCat(whose, "is not valid before ",
@@ -60,10 +60,10 @@ std::string DescribeFailure(X509_STORE_CTX* check, absl::Time now) {
       return "is revoked (--crl), or its authority is";
     case X509_V_ERR_INVALID_PURPOSE:
       return absl::StrCat(whose,
-                          "is not for this use: a member needs serverAuth and "
-                          "clientAuth, a client needs clientAuth");
+                          "has the wrong key usage: a member needs serverAuth "
+                          "and clientAuth, a client needs clientAuth");
     default:
-      return absl::StrCat("is not proved by an authority in --ca: ",
+      return absl::StrCat("is not signed by an authority in --ca: ",
                           X509_verify_cert_error_string(error));
   }
 }
@@ -107,8 +107,8 @@ absl::StatusOr<std::shared_ptr<const Certificates>> Certificates::Load(
     const CertificateFiles& files, CertificateRole role) {
   if (files.cert.empty() || files.key.empty() || files.ca.empty()) {
     return absl::InvalidArgumentError(
-        "--cert, --key and --ca are needed together: `cachalot cert` makes "
-        "them");
+        "--cert, --key and --ca must be used together: create the files with "
+        "`cachalot cert`");
   }
   std::shared_ptr<Certificates> loaded(new Certificates());
   absl::Status status = loaded->LoadTrust(files);
@@ -157,7 +157,7 @@ absl::Status Certificates::LoadOwn(const CertificateFiles& files,
   if (!key.ok()) return key.status();
   key_ = *std::move(key);
   if (X509_check_private_key(chain_.front().get(), key_.get()) != 1) {
-    return refuse("does not belong to the key ", files.key);
+    return refuse("does not match the key ", files.key);
   }
   STACK_OF(X509)* const others = sk_X509_new_null();
   for (const Owned<X509>& each : chain_) sk_X509_push(others, each.get());

@@ -92,7 +92,7 @@ FastInstant Handshakes::NextDeadline() const {
 void Handshakes::OnTime(FastInstant now) {
   while (NextDeadline() <= now) {
     options_.on_refused(Remove(all_.front()).from, Refusal::kTooSlow,
-                        "its handshake did not go on");
+                        "the handshake timed out");
   }
   for (int i = 0; i < kReadsPerTurnMax && !turns_.empty(); ++i) {
     Handshake& next = *turns_.front()->ready.front();

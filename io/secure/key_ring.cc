@@ -51,19 +51,21 @@ absl::StatusOr<KeyRing> KeyRing::Parse(absl::string_view text) {
     Key key;
     if (!absl::Base64Unescape(line, &key.secret) ||
         key.secret.size() != kSecretBytes) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "line ", number, " is no key: `cachalot key` makes one"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("line ", number,
+                       " is not a valid key: create one with `cachalot key`"));
     }
     key.id =
         DeriveSecret(key.secret, "cachalot: which key").substr(0, kIdBytes);
     if (ring.Find(key.id) != nullptr) {
       return absl::InvalidArgumentError(
-          absl::StrCat("line ", number, " has a key for the second time"));
+          absl::StrCat("line ", number, " repeats an earlier key"));
     }
     ring.keys_.push_back(std::move(key));
   }
   if (ring.keys_.empty()) {
-    return absl::InvalidArgumentError("no key: `cachalot key` makes one");
+    return absl::InvalidArgumentError(
+        "no key found: create one with `cachalot key`");
   }
   if (ring.keys_.size() > kKeysMax) {
     return absl::InvalidArgumentError(

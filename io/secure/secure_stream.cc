@@ -107,18 +107,18 @@ SSL_CTX* NewContext() {
 const char* ExplainRefusal(int reason) {
   switch (reason) {
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
-      return "by the clock of the other side our certificate has expired";
+      return "our certificate has expired according to the peer's clock";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
-      return "the other side refuses our certificate: its clock may be behind";
+      return "the peer refuses our certificate: its clock may be behind";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
-      return "the other side says that our certificate is revoked";
+      return "the peer reports that our certificate is revoked";
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-      return "that port is for members, and our certificate is not: clients "
-             "use the port of --clients";
+      return "that port requires a member certificate: clients must use the "
+             "port of --clients";
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-      return "the other side does not have our authority in its --ca";
+      return "the peer does not have our authority in its --ca";
     default:
-      return "the other side has no certificate (--cert), or refuses ours";
+      return "the peer has no certificate (--cert), or refuses ours";
   }
 }
 
@@ -324,7 +324,7 @@ bool SecureStream::Welcome(std::string* plain, size_t first) {
   plain->erase(first, 1);
   if (!is_open_) {
     problem_ =
-        "that is the wrong port: members use that of --bind, and clients that "
+        "wrong port: members must use the port of --bind, and clients the port "
         "of --clients";
   }
   return is_open_;
@@ -377,17 +377,17 @@ bool SecureStream::Receive(absl::string_view arrived, std::string* plain) {
 
 std::string SecureStream::DescribeError(int result, bool was_open) const {
   if (SSL_get_error(stream_.get(), result) == SSL_ERROR_ZERO_RETURN) {
-    return "it was closed";
+    return "the connection was closed";
   }
   const unsigned long error = ERR_peek_error();
   const char* const reason = ERR_reason_error_string(error);
-  const std::string detail = reason == nullptr ? "no reason is known" : reason;
-  if (was_open) return absl::StrCat("its bytes are damaged (", detail, ")");
+  const std::string detail = reason == nullptr ? "unknown reason" : reason;
+  if (was_open) return absl::StrCat("the stream is corrupt (", detail, ")");
   if (security_->certificates() != nullptr) {
     return absl::StrCat(ExplainRefusal(ERR_GET_REASON(error)), " (", detail,
                         ")");
   }
-  return absl::StrCat("the other side has another key (--key-file), or none (",
+  return absl::StrCat("the peer has a different key (--key-file), or none (",
                       detail, ")");
 }
 

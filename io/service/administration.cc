@@ -80,8 +80,8 @@ absl::StatusOr<MemberInfo> FindMember(const std::vector<MemberInfo>& members,
   }
   if (meant.size() == 1) return std::move(meant.front());
   return absl::FailedPreconditionError(
-      absl::StrCat(meant.size(), " members are meant by ", who,
-                   ": name one by its id, ", ListOf(meant)));
+      absl::StrCat(meant.size(), " members match ", who,
+                   ": select one by its id, ", ListOf(meant)));
 }
 
 void TransferLeader(LockService& service, std::string who,
@@ -98,7 +98,7 @@ void TransferLeader(LockService& service, std::string who,
           const absl::StatusOr<MemberInfo> heir = FindMember(list.members, who);
           if (!heir.ok()) return done(Refused(heir.status().message()));
           if (heir->id == order.from) {
-            return done(Refused(absl::StrCat(who, " leads already")));
+            return done(Refused(absl::StrCat(who, " is already the leader")));
           }
           order.to = heir->id;
         }
@@ -108,19 +108,21 @@ void TransferLeader(LockService& service, std::string who,
 
 void KickMember(LockService& service, std::string who,
                 LockService::AnswerCallback done) {
-  service.Ask(ListMembersRequest{}, [&service, who = std::move(who),
-                                     done =
-                                         std::move(done)](Answer list) mutable {
-    if (list.outcome != Outcome::kOk) return done(std::move(list));
-    const absl::StatusOr<MemberInfo> member = FindMember(list.members, who);
-    if (!member.ok()) return done(Refused(member.status().message()));
-    // It could not be answered: it would be on its way out.
-    if (member->id == service.Status().id) {
-      return done(Refused(absl::StrCat(
-          who, " is the member that you ask: have it leave, or ask another")));
-    }
-    service.Ask(KickRequest{.member = member->id}, std::move(done));
-  });
+  service.Ask(
+      ListMembersRequest{}, [&service, who = std::move(who),
+                             done = std::move(done)](Answer list) mutable {
+        if (list.outcome != Outcome::kOk) return done(std::move(list));
+        const absl::StatusOr<MemberInfo> member = FindMember(list.members, who);
+        if (!member.ok()) return done(Refused(member.status().message()));
+        // It could not be answered: it would be on its way out.
+        if (member->id == service.Status().id) {
+          return done(Refused(absl::StrCat(
+              who,
+              " is the member that received this request: use `cachalot "
+              "leave`, or send the request to another member")));
+        }
+        service.Ask(KickRequest{.member = member->id}, std::move(done));
+      });
 }
 
 }  // namespace cachalot

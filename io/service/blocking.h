@@ -60,7 +60,7 @@ Result RunBlocking(const std::shared_ptr<LockService>& service, Start start) {
   if (service->IsOnThread()) {
     return absl::FailedPreconditionError(
         "a blocking call on the member's own thread, as in a callback, would "
-        "wait for itself: use the asynchronous form");
+        "deadlock: use the asynchronous form");
   }
   std::optional<Result> result;
   absl::Notification is_done;

@@ -32,7 +32,7 @@ absl::Status CallGate::WaitUntilReady(absl::Duration timeout,
   if (is_stopped_) return ClosedError();
   if (is_leaving_) {
     return absl::FailedPreconditionError(
-        "this member has left, or is leaving: create another");
+        "this member has left, or is leaving: create a new one");
   }
   if (stop.stop_requested()) {
     return absl::CancelledError("cancelled by the caller");
@@ -57,8 +57,8 @@ absl::Status CallGate::BeginPostedCall() {
   --posted_calls_;
   return absl::ResourceExhaustedError(
       absl::StrCat("more than ", posted_calls_max_,
-                   " calls wait for this member's thread: wait for answers "
-                   "before asking for more"));
+                   " calls are queued for this member's thread: wait for "
+                   "answers before making more calls"));
 }
 
 void CallGate::CountCaller(int change) {

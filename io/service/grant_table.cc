@@ -12,18 +12,17 @@ namespace {
 std::string HeldByAnother(const Grant& grant, const HeldClaim& claim) {
   if (grant.scope() != claim.scope) {
     return grant.scope() == LockScope::kEmbedder
-               ? "held by the program that this member runs in: only its token "
-                 "proves the right to it here"
-               : "held through the local socket: only its token proves the "
-                 "right to it here";
+               ? "held by the application that embeds this member: pass the "
+                 "lock's token"
+               : "held through the local socket: pass the lock's token";
   }
   if (grant.owner().empty()) {
     return absl::StrCat("held in this process without an owner, not by \"",
-                        claim.owner, "\": name the token");
+                        claim.owner, "\": pass the lock's token");
   }
   return absl::StrCat("held in this process by owner \"", grant.owner(),
                       "\", not by \"", claim.owner,
-                      "\": name the token or that owner");
+                      "\": pass the lock's token or that owner");
 }
 
 // Where the grant is among those of its key, which are ordered by token, or
@@ -58,7 +57,7 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(
     const HeldClaim& claim) const {
   if (claim.owner.empty()) {
     return absl::InvalidArgumentError(
-        "only its holder may renew or release a lock: name the token or the "
+        "only the holder can renew or release a lock: pass the token or the "
         "owner");
   }
   const GrantsOfKey* const held = grants_by_key_.Find(claim.key);
@@ -68,7 +67,7 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(
   for (const std::shared_ptr<Grant>& grant : *held) {
     if (grant->is_cached()) {
       return absl::FailedPreconditionError(
-          "a cached lock goes by its token only");
+          "a cached lock can be identified only by its token");
     }
     if (grant->owner() == claim.owner && grant->scope() == claim.scope) {
       return grant->token();

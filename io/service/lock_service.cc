@@ -16,7 +16,7 @@
 namespace cachalot {
 namespace {
 
-constexpr char kClosed[] = "this member was closed before the answer came";
+constexpr char kClosed[] = "this member was closed before the answer arrived";
 // What one client of the engine may have open (limits::kRequestsPerSessionMax,
 // half of which is for callers), divided so that no kind keeps out another: a
 // process full of waiters must be able to release.
@@ -87,7 +87,7 @@ Answer LockService::CheckAcquire(const AcquireRequest& body,
                                  const HoldTerms& terms) const {
   if (shutdown_.has_left()) return Left();
   if (shutdown_.has_begun()) {
-    return Refused(Outcome::kLeaving, "this member leaves the cluster");
+    return Refused(Outcome::kLeaving, "this member is leaving the cluster");
   }
   if (terms.renew && terms.max_hold < body.ttl) {
     return Refused(
@@ -102,20 +102,22 @@ Answer LockService::CheckAcquire(const AcquireRequest& body,
                    "a lock with must_progress or max_hold cannot be cached");
   }
   if (terms.must_progress && !terms.renew) {
-    return Refused(Outcome::kInvalid,
-                   "must_progress is for locks that are renewed: say renew");
+    return Refused(
+        Outcome::kInvalid,
+        "must_progress applies only to locks that are renewed: set renew");
   }
   if (acquisitions_.size() >= limits_.acquires_max) {
     return Refused(Outcome::kBusy,
                    absl::StrCat("more than ", limits_.acquires_max,
-                                " requests for locks of this process wait"));
+                                " lock requests of this process are pending"));
   }
   const size_t held = grants_.CountOf(terms.scope, body.owner);
   if (held > 0 && held >= limits_.locks_per_owner_max) {
-    return Refused(Outcome::kBusy,
-                   absl::StrCat("owner \"", body.owner, "\" holds or asks for ",
-                                limits_.locks_per_owner_max,
-                                " locks here, as many as one owner may"));
+    return Refused(
+        Outcome::kBusy,
+        absl::StrCat("owner \"", body.owner, "\" holds or has requested ",
+                     limits_.locks_per_owner_max,
+                     " locks here, which is the limit for one owner"));
   }
   return {.outcome = Outcome::kOk};
 }
@@ -223,7 +225,7 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
 void LockService::Verify(std::string key, FencingToken token,
                          AnswerCallback done) {
   if (token.IsNone()) {
-    return done(Refused(Outcome::kInvalid, "no token is given"));
+    return done(Refused(Outcome::kInvalid, "a token is required"));
   }
   Ask(GetRequest{std::move(key), token},
       [done = std::move(done)](Answer answer) mutable {
@@ -245,8 +247,7 @@ void LockService::Watch(RequestId request, WatchRequest body,
 Answer LockService::StopWithoutLeaving(bool is_forced) {
   if (watcher_.on_stop == nullptr) {
     return Refused(Outcome::kRefused,
-                   "the program that this member runs in does not end for "
-                   "others");
+                   "the host application does not allow `cachalot stop`");
   }
   const AgentStatus status = driver_->Status();
   const Survival& survival = status.survival;
@@ -255,18 +256,18 @@ Answer LockService::StopWithoutLeaving(bool is_forced) {
       [&](const Survival::Voter& voter) { return voter.id == status.id; });
   if (has_vote && survival.deaths == 0 && !is_forced) {
     std::string why =
-        "its vote is needed: without it the majority is lost, and the cluster "
+        "its vote is needed: without it the quorum is lost, and the cluster "
         "ends";
     if (driver_->options().keeps_log) {
       why =
           "its vote is needed: without it nothing is granted until it is "
-          "started again";
+          "restarted";
     } else if (survival.voters.size() == 1) {
-      why = "it has the last vote: the cluster ends with it";
+      why = "it is the last voter: the cluster ends with it";
     } else if (!survival.has_majority) {
       why =
-          "no majority answers it: it may be needed when the others come back, "
-          "since it has the log";
+          "it cannot reach a quorum, and its log may be needed when the other "
+          "voters return";
     }
     return Refused(Outcome::kRefused, std::move(why));
   }

@@ -12,8 +12,9 @@ void QuestionQueue::Ask(absl::FunctionRef<FastInstant()> clock,
                         Done done) {
   if (limit == Limit::kApplies && questions_.size() >= options_.questions_max) {
     done({.outcome = Outcome::kBusy,
-          .text = absl::StrCat("more than ", options_.questions_max,
-                               " calls of this process wait for answers")});
+          .text =
+              absl::StrCat("more than ", options_.questions_max,
+                           " calls of this process are waiting for answers")});
     return;
   }
   const bool is_asked = in_engine_ < options_.in_engine_max;
@@ -66,13 +67,14 @@ void QuestionQueue::OnTime(FastInstant now) {
     Done done = std::exchange(found->done, nullptr);
     if (found->is_release) {
       done({.outcome = Outcome::kUnknown,
-            .text = "it waits behind other requests of this process, and will "
-                    "be released"});
+            .text = "the release is queued behind other requests of this "
+                    "process, and will still be sent"});
       continue;
     }
     questions_.Erase(request);
     done({.outcome = Outcome::kUnavailable,
-          .text = "it waited behind other requests of this process"});
+          .text =
+              "the request timed out behind other requests of this process"});
   }
 }
 

@@ -94,7 +94,7 @@ void SeedWatch::Log(const SeedLookup& seed) {
       LogTo(target_.log, LogEvent::kSeedUnresolved, [&] {
         return LogText{
             absl::StrCat(
-                "seed ", Escape(error), " -> tries again; last known: ",
+                "seed ", Escape(error), "; retrying; last known: ",
                 seed.addresses.empty() ? "nothing" : Join(seed.addresses)),
             {{"seed", seed.name.text}, {"reason", error}}};
       });
@@ -106,7 +106,8 @@ void SeedWatch::Log(const SeedLookup& seed) {
   told.addresses = std::move(addresses);
   LogTo(target_.log, LogEvent::kAddressChanged, [&] {
     return LogText{
-        absl::StrCat("seed ", seed.name.text, " is at ", Join(seed.addresses)),
+        absl::StrCat("seed ", seed.name.text, " resolves to ",
+                     Join(seed.addresses)),
         {{"host", seed.name.host}, {"addresses", Join(seed.addresses)}}};
   });
 }
@@ -119,14 +120,14 @@ std::vector<std::string> SeedWatch::FindProblems(
       problems.push_back(absl::StrCat(
           "seed ", seed.error.message(), "; ",
           seed.addresses.empty()
-              ? "tries again"
-              : absl::StrCat("goes on with ", Join(seed.addresses))));
+              ? "retrying"
+              : absl::StrCat("still using ", Join(seed.addresses))));
     }
   }
   if (sorted.left_out > 0) {
     problems.push_back(absl::StrCat(
         "the seeds have ", sorted.others.size() + sorted.left_out,
-        " addresses, of which ", sorted.left_out, " are not asked"));
+        " addresses, of which ", sorted.left_out, " are not used"));
   }
   return problems;
 }
@@ -135,17 +136,19 @@ std::vector<std::string> SeedWatch::FindProblems(
 std::string SeedWatch::FindLoneliness(const SeedAddresses& sorted) const {
   if (!sorted.is_self_only) return "";
   if (target_.remembers_cluster) {
-    return "the seeds lead to this member alone, which remembers a cluster and "
-           "founds no other: name a member of that one";
+    return "the seeds resolve only to this member, which belongs to an "
+           "existing cluster and will not bootstrap another: add a member of "
+           "that cluster to the seeds";
   }
   if (!target_.is_founder && !target_.may_found) {
-    return "the seeds lead to this member alone, which is not to found a "
-           "cluster: name another member";
+    return "the seeds resolve only to this member, which is not configured to "
+           "bootstrap a cluster: add another member to the seeds";
   }
   // The cluster of those others may live where it is not found.
   if (has_seen_others_ && !target_.is_founder) {
-    return "the seeds lead to this member alone, and led to others before: "
-           "name another member, or restart it to found a cluster";
+    return "the seeds now resolve only to this member, but included others "
+           "before: add another member to the seeds, or restart this one to "
+           "bootstrap a cluster";
   }
   return "";
 }

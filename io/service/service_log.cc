@@ -58,8 +58,8 @@ void LogStanding(Logger* log, const Standing& standing) {
 
 void LogLeaving(Logger* log, bool comes_back) {
   LogTo(log, LogEvent::kLeaving, [comes_back] {
-    return LogText{comes_back ? "ending; the next process with this data "
-                                "directory goes on as this member"
+    return LogText{comes_back ? "shutting down; the next process with this "
+                                "data directory resumes as this member"
                               : "leaving",
                    {{"comes_back", comes_back}}};
   });
@@ -71,11 +71,11 @@ void LogLeft(Logger* log) {
 
 void LogStopping(Logger* log, bool has_vote, size_t locks) {
   LogTo(log, LogEvent::kStopping, [&] {
-    std::string message = "ends without leaving";
-    if (has_vote) absl::StrAppend(&message, "; its vote stays with it");
+    std::string message = "stopping without leaving";
+    if (has_vote) absl::StrAppend(&message, "; it remains a voter");
     if (locks > 0) {
       absl::StrAppend(&message, "; ", locks, locks == 1 ? " lock" : " locks",
-                      " held until the leases end");
+                      " held until the leases expire");
     }
     return LogText{std::move(message),
                    {{"has_vote", has_vote}, {"locks", uint64_t{locks}}}};
@@ -86,8 +86,8 @@ void LogWaiting(Logger* log, const AcquireRequest& request) {
   if (request.wait <= absl::ZeroDuration()) return;
   LogTo(log, LogEvent::kLockWaiting, [&] {
     return LogText{
-        absl::StrCat("asks for ", KeyInWords(request.key, request.owner),
-                     ", waits for at most ",
+        absl::StrCat("requested ", KeyInWords(request.key, request.owner),
+                     ", waiting for at most ",
                      absl::FormatDuration(request.wait)),
         {{"key", request.key},
          {"owner", request.owner},
@@ -158,7 +158,7 @@ void LogBelief(Logger* log, absl::string_view key, absl::string_view owner,
   switch (belief) {
     case Belief::kHeld:
       LogTo(log, LogEvent::kLockCertain,
-            [&] { return text("is certain again of "); });
+            [&] { return text("confirmed the lease of "); });
       return;
     case Belief::kSuspect:
       LogTo(log, LogEvent::kLockSuspect, [&] {

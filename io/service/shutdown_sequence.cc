@@ -8,8 +8,8 @@ bool ShutdownSequence::Begin(Done done, LossReason reason, bool comes_back,
                              bool hands_over) {
   if (has_left_ && comes_back_ && !comes_back) {
     done({.outcome = Outcome::kRefused,
-          .text = "it has ended and keeps its vote: `cachalot kick` it at "
-                  "another member"});
+          .text = "the member has shut down but remains a voter: remove it "
+                  "with `cachalot kick` on another member"});
     return false;
   }
   if (has_left_) {

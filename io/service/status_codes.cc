@@ -8,7 +8,7 @@ namespace cachalot {
 namespace {
 
 std::string HolderText(const Answer& answer) {
-  if (!answer.holder.has_value()) return "held by another";
+  if (!answer.holder.has_value()) return "held by another client";
   const LockInfo& holder = *answer.holder;
   return absl::StrCat(
       "held by ", holder.holder_name, holder.owner.empty() ? "" : " for ",
@@ -36,36 +36,36 @@ absl::Status ToStatus(const Answer& answer) {
           answer.holder.has_value() ? ": " + HolderText(answer) : ""));
     case Outcome::kTimedOut:
       return absl::DeadlineExceededError(
-          Explain(answer, "the wait ended first; the lock is not held")
+          Explain(answer, "the wait timed out; the lock is not held")
               .append(answer.holder.has_value() ? "; " + HolderText(answer)
                                                 : ""));
     case Outcome::kNotHeld:
       return absl::FailedPreconditionError(
-          Explain(answer, "not held, or not held any more"));
+          Explain(answer, "the lock is not held, or no longer held"));
     case Outcome::kWithdrawn:
       return absl::CancelledError(Explain(answer, "withdrawn"));
     case Outcome::kInvalid:
       return absl::InvalidArgumentError(Explain(answer, "invalid request"));
     case Outcome::kBusy:
       return absl::ResourceExhaustedError(
-          answer.text.empty() ? "too much at once" : answer.text);
+          answer.text.empty() ? "a limit was reached; retry later"
+                              : answer.text);
     case Outcome::kUnavailable:
       return absl::UnavailableError(
-          answer.text.empty() ? "no leader of a cluster was reached in time"
-                              : answer.text);
+          answer.text.empty() ? "no leader was reached in time" : answer.text);
     case Outcome::kLeaving:
       return absl::FailedPreconditionError(
           Explain(answer, "this node has left, or is leaving"));
     case Outcome::kUnknown:
-      return absl::UnknownError(
-          Explain(answer, "no answer in time: it may have happened"));
+      return absl::UnknownError(Explain(
+          answer, "no answer in time: the request may have taken effect"));
     case Outcome::kRefused:
       return absl::FailedPreconditionError(answer.text);
     case Outcome::kDeadlock:
       return absl::AbortedError(
-          absl::StrCat("to wait would be a deadlock: ", answer.text));
+          absl::StrCat("waiting would deadlock: ", answer.text));
   }
-  return absl::InternalError("no such outcome");
+  return absl::InternalError("unknown outcome");
 }
 
 bool IsRefused(const absl::Status& status) {

@@ -261,7 +261,7 @@ void RateLimitedLog::WriteWith(const LeftOut& left_out, LogEvent event,
                                const Address& address, LogText text) {
   if (left_out.repeats > 0) {
     absl::StrAppend(&text.message, " (", left_out.repeats,
-                    " times more before)");
+                    " similar events omitted)");
   }
   if (left_out.others > 0) {
     absl::StrAppend(&text.message, " (and ", left_out.others,

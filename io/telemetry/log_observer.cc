@@ -60,13 +60,13 @@ std::optional<LogEvent> EventOf(const MemberChanged& what) {
 absl::string_view InWords(LogEvent event) {
   switch (event) {
     case LogEvent::kMemberJoined:
-      return "is a member";
+      return "has joined";
     case LogEvent::kMemberSuspected:
-      return "does not answer";
+      return "is not responding";
     case LogEvent::kMemberFailed:
       return "has failed";
     case LogEvent::kMemberRecovered:
-      return "answers again";
+      return "has recovered";
     default:
       return "has left";
   }
@@ -75,11 +75,11 @@ absl::string_view InWords(LogEvent event) {
 absl::string_view InWords(ElectionStarted::Reason reason) {
   switch (reason) {
     case ElectionStarted::Reason::kNoLeader:
-      return "no leader is heard, and a majority would vote for this node";
+      return "no leader is reachable, and a quorum would vote for this member";
     case ElectionStarted::Reason::kFounding:
-      return "it founds the cluster";
+      return "this member is bootstrapping the cluster";
     case ElectionStarted::Reason::kHandover:
-      return "the leader hands over to it";
+      return "the leader is transferring the leadership to this member";
   }
   return "";
 }
@@ -89,13 +89,13 @@ absl::string_view InWords(LeadershipLost::Reason reason) {
     case LeadershipLost::Reason::kNoQuorum:
       return "too few voters answered in time";
     case LeadershipLost::Reason::kHigherTerm:
-      return "another node stands or leads in a higher term";
+      return "another member is a candidate or the leader in a higher term";
     case LeadershipLost::Reason::kNoVoter:
-      return "it is no voter any more and hands over";
+      return "it is no longer a voter and is transferring the leadership";
     case LeadershipLost::Reason::kHandedOver:
-      return "an administrator asked for another leader";
+      return "an administrator requested a leadership transfer";
     case LeadershipLost::Reason::kDiskHangs:
-      return "its disk hangs, and another member can lead";
+      return "its disk is not responding, and another member can lead";
   }
   return "";
 }
@@ -103,25 +103,24 @@ absl::string_view InWords(LeadershipLost::Reason reason) {
 absl::string_view InWords(ClusterDissolved::Reason reason) {
   switch (reason) {
     case ClusterDissolved::Reason::kNobodyLeads:
-      return "no leader showed up in time";
+      return "no leader was elected in time";
     case ClusterDissolved::Reason::kOtherHasLeader:
-      return "the other has a leader and this one has none";
+      return "the other cluster has a leader and this one has none";
     case ClusterDissolved::Reason::kVotersLost:
-      return "so many of its voters have lost their logs that no majority will "
-             "ever be left";
+      return "too many of its voters have lost their logs for a quorum to "
+             "return";
     case ClusterDissolved::Reason::kOrdered:
-      return "an administrator says that its missing voters never come back";
+      return "an administrator declared its missing voters permanently lost";
     case ClusterDissolved::Reason::kRecovers:
-      return "the majority of its voters is lost, most founders are here, and "
-             "they may found another (--on-majority-loss recover)";
+      return "its quorum is lost, and a majority of the founders is present to "
+             "bootstrap a new cluster (--on-majority-loss recover)";
     case ClusterDissolved::Reason::kOldState:
-      return "its data directory is a copy or an old backup: this member has "
-             "promised more to the others than it says. It joins them again as "
-             "a "
+      return "this member's data directory is a copy or an old backup, and "
+             "lacks state that the member has acknowledged. It rejoins as a "
              "new member";
     case ClusterDissolved::Reason::kAgreed:
-      return "two clusters have met, and this one had fewer voters or, if both "
-             "had as many, the higher id";
+      return "two clusters have met, and this one had fewer voters or, in a "
+             "tie, the higher id";
   }
   return "";
 }
@@ -186,27 +185,28 @@ void LogObserver::LookForCluster(FastInstant now) {
     std::string message = absl::StrCat("no cluster found for ",
                                        InWords(now - seeking_since_), ": ");
     if (!met.empty()) {
-      absl::StrAppend(&message, NamesOf(met), " have none either");
+      absl::StrAppend(&message, NamesOf(met), " have no cluster either");
     } else {
-      absl::StrAppend(&message, "nobody answers at ",
+      absl::StrAppend(&message, "no answer from ",
                       seeds.empty() ? "any seed" : seeds);
     }
     const ClusterId remembered = node_->memory().cluster;
     if (node_->memory().remembers_cluster()) {
-      absl::StrAppend(&message, "; remembers cluster ",
-                      remembered.ToShortString(),
-                      " and founds no other: start members of that one");
+      absl::StrAppend(
+          &message, "; this member belongs to cluster ",
+          remembered.ToShortString(),
+          " and will not bootstrap another: start that cluster's members");
       const size_t missing = node_->FindLoss().missing;
       if (missing > 0) {
-        absl::StrAppend(&message, " (it is certain that it is lost when ",
-                        missing, " more of its voters are started again)");
+        absl::StrAppend(&message, " (the cluster is proven lost when ", missing,
+                        " more of its voters are restarted)");
       }
       absl::StrAppend(&message,
-                      "; if they will never come back: `cachalot recover`, or "
-                      "force_bootstrap at the next start");
+                      "; if they are permanently lost, run `cachalot recover`, "
+                      "or set force_bootstrap for the next start");
     } else if (!founders.empty()) {
       absl::StrAppend(&message,
-                      "; waits for all founders: ", TextsOf(founders));
+                      "; waiting for all founders: ", TextsOf(founders));
     }
     return LogText{std::move(message),
                    {{"seeds", seeds},
@@ -283,7 +283,7 @@ void LogObserver::Tell(const LeaderLost& what) const {
 
 void LogObserver::Tell(const ElectionStarted& what) const {
   LogTo(log_, LogEvent::kElectionStarted, [&] {
-    return LogText{absl::StrCat("stands for election in term ",
+    return LogText{absl::StrCat("starting an election in term ",
                                 what.term.value(), ": ", InWords(what.reason)),
                    {{"term", what.term.value()},
                     {"reason", ToText(InWords(what.reason))}}};
@@ -293,7 +293,7 @@ void LogObserver::Tell(const ElectionStarted& what) const {
 void LogObserver::Tell(const LeadershipWon& what) const {
   LogTo(log_, LogEvent::kLeadershipWon, [&] {
     return LogText{
-        absl::StrCat("leads the cluster in term ", what.term.value()),
+        absl::StrCat("became the leader in term ", what.term.value()),
         {{"term", what.term.value()}}};
   });
 }
@@ -301,8 +301,9 @@ void LogObserver::Tell(const LeadershipWon& what) const {
 void LogObserver::Tell(const LeadershipLost& what) const {
   LogTo(log_, LogEvent::kLeadershipLost, [&] {
     const std::string by = what.by.IsNone() ? "" : NameOf(what.by);
-    std::string message = absl::StrCat(
-        "no longer leads term ", what.term.value(), ": ", InWords(what.reason));
+    std::string message =
+        absl::StrCat("lost the leadership in term ", what.term.value(), ": ",
+                     InWords(what.reason));
     if (!by.empty()) absl::StrAppend(&message, " (", Escape(by), ")");
     return LogText{std::move(message),
                    {{"term", what.term.value()},
@@ -314,11 +315,11 @@ void LogObserver::Tell(const LeadershipLost& what) const {
 void LogObserver::Tell(const LeaderFollowed& what) const {
   LogTo(log_, LogEvent::kLeaderChanged, [&] {
     const std::string name = NameOf(what.leader);
-    return LogText{
-        absl::StrCat(Escape(name), " leads term ", what.term.value()),
-        {{"term", what.term.value()},
-         {"leader", name},
-         {"leader_id", what.leader.ToString()}}};
+    return LogText{absl::StrCat(Escape(name), " is the leader in term ",
+                                what.term.value()),
+                   {{"term", what.term.value()},
+                    {"leader", name},
+                    {"leader_id", what.leader.ToString()}}};
   });
 }
 
@@ -327,8 +328,9 @@ void LogObserver::Tell(const VotersChanged& what) const {
     const bool is_joint = !what.outgoing.empty();
     std::string message = absl::StrCat("voters are ", NamesOf(what.voters));
     if (is_joint) {
-      message = absl::StrCat("voters change from ", NamesOf(what.outgoing),
-                             " to ", NamesOf(what.voters));
+      message =
+          absl::StrCat("voters are changing from ", NamesOf(what.outgoing),
+                       " to ", NamesOf(what.voters));
     }
     return LogText{
         std::move(message),
@@ -352,8 +354,8 @@ void LogObserver::WriteMember(LogEvent event,
     const MemberChanged& what = news.change;
     std::string message = Describe(event, what);
     if (news.held_back > 0) {
-      absl::StrAppend(&message, " (it changed ", news.held_back,
-                      " times more before)");
+      absl::StrAppend(&message, " (", news.held_back,
+                      " earlier changes omitted)");
     }
     return LogText{std::move(message),
                    {{"member", what.name},
@@ -373,7 +375,7 @@ std::string LogObserver::Describe(LogEvent event,
                           event != LogEvent::kMemberJoined &&
                           event != LogEvent::kMemberLeft;
   if (is_hearsay) {
-    absl::StrAppend(&text, ", says ", Escape(NameOf(what.reported_by)));
+    absl::StrAppend(&text, ", reported by ", Escape(NameOf(what.reported_by)));
   }
   return text;
 }
@@ -381,8 +383,8 @@ std::string LogObserver::Describe(LogEvent event,
 void LogObserver::Tell(const Isolated& what) const {
   LogTo(log_, LogEvent::kIsolated, [&] {
     return LogText{
-        absl::StrCat("heard no member for ", InWords(what.silent),
-                     ": this node is cut off, or all others are gone"),
+        absl::StrCat("no contact with any member for ", InWords(what.silent),
+                     ": this member is partitioned, or all others are down"),
         {{"silent_ms", Milliseconds(what.silent)}}};
   });
 }
@@ -390,7 +392,7 @@ void LogObserver::Tell(const Isolated& what) const {
 void LogObserver::Tell(const IsolationEnded& what) const {
   LogTo(log_, LogEvent::kReconnected, [&] {
     const std::string name = NameOf(what.heard);
-    return LogText{absl::StrCat("hears ", Escape(name), " again"),
+    return LogText{absl::StrCat("in contact with ", Escape(name), " again"),
                    {{"member", name}, {"member_id", what.heard.ToString()}}};
   });
 }
@@ -423,8 +425,7 @@ void LogObserver::Tell(const MajorityLost& what) const {
 void LogObserver::Tell(const MajorityBack& what) const {
   LogTo(log_, LogEvent::kMajorityBack, [&] {
     return LogText{
-        absl::StrCat("a majority of the voters answers again, after ",
-                     InWords(what.lost)),
+        absl::StrCat("the quorum is restored after ", InWords(what.lost)),
         {{"lost_ms", Milliseconds(what.lost)}}};
   });
 }
@@ -442,10 +443,10 @@ void LogObserver::Tell(const Stalled& what) const {
 void LogObserver::Tell(const ClusterFounded& what) const {
   LogTo(log_, LogEvent::kClusterFounded, [&] {
     std::string message =
-        absl::StrCat("founds cluster ", what.cluster.ToShortString(), " with ",
-                     NamesOf(what.voters));
+        absl::StrCat("bootstrapped cluster ", what.cluster.ToShortString(),
+                     " with ", NamesOf(what.voters));
     if (what.quarantine > absl::ZeroDuration()) {
-      absl::StrAppend(&message, "; grants no lock for ",
+      absl::StrAppend(&message, "; no lock is granted for ",
                       InWords(what.quarantine),
                       ": an earlier cluster may still have holders");
     }
@@ -462,7 +463,7 @@ void LogObserver::Tell(const FoundersDiffer& what) const {
     const std::string theirs = TextsOf(what.theirs);
     const std::string ours = TextsOf(what.ours);
     return LogText{
-        absl::StrCat("founds nothing with ", Escape(what.name), " at ",
+        absl::StrCat("cannot bootstrap with ", Escape(what.name), " at ",
                      what.address.ToString(), ": its founders are ", theirs,
                      ", ours ", ours, "; give all of them the same list"),
         {{"member", what.name},
@@ -477,24 +478,25 @@ void LogObserver::Tell(const QuarantineMet& what) const {
   LogTo(log_, LogEvent::kQuarantined, [&] {
     return LogText{
         absl::StrCat("no lock is granted for another ", InWords(what.remaining),
-                     ": this cluster is new, and holders of an earlier one may "
-                     "still believe in their locks"),
+                     ": the cluster is new, and leases from an earlier cluster "
+                     "may still be valid"),
         {{"remaining_ms", Milliseconds(what.remaining)}}};
   });
 }
 
 void LogObserver::Tell(const ClusterJoined& what) const {
   LogTo(log_, LogEvent::kClusterJoined, [&] {
-    return LogText{absl::StrCat("joins cluster ", what.cluster.ToShortString()),
-                   {{"cluster", what.cluster.ToString()},
-                    {"token_base", what.token_base.number()}}};
+    return LogText{
+        absl::StrCat("joined cluster ", what.cluster.ToShortString()),
+        {{"cluster", what.cluster.ToString()},
+         {"token_base", what.token_base.number()}}};
   });
 }
 
 void LogObserver::Tell(const ClusterDissolved& what) const {
   LogTo(log_, LogEvent::kClusterDissolved, [&] {
     std::string message =
-        absl::StrCat("gives up cluster ", what.cluster.ToShortString());
+        absl::StrCat("abandoned cluster ", what.cluster.ToShortString());
     if (!what.other.IsNone()) {
       absl::StrAppend(&message, " for ", what.other.ToShortString());
     }
@@ -509,16 +511,16 @@ void LogObserver::Tell(const ClusterDissolved& what) const {
 
 void LogObserver::Tell(const SearchEnded& what) const {
   LogTo(log_, LogEvent::kClusterEnded, [&] {
-    const std::string reason =
-        what.is_lost ? "so many of its voters have lost their logs that no "
-                       "majority will ever be left"
-                     : "its last member has left it";
-    return LogText{
-        absl::StrCat("looks no more for cluster ", what.cluster.ToShortString(),
-                     ", which has "
-                     "ended: ",
-                     reason),
-        {{"cluster", what.cluster.ToString()}, {"reason", reason}}};
+    const std::string reason = what.is_lost
+                                   ? "too many of its voters have lost their "
+                                     "logs for a quorum to return"
+                                   : "its last member has left it";
+    return LogText{absl::StrCat("no longer looking for cluster ",
+                                what.cluster.ToShortString(),
+                                ", which has "
+                                "ended: ",
+                                reason),
+                   {{"cluster", what.cluster.ToString()}, {"reason", reason}}};
   });
 }
 
@@ -536,7 +538,7 @@ void LogObserver::Tell(const SplitOver& what) const {
   LogTo(log_, LogEvent::kSplitOver, [&] {
     return LogText{
         absl::StrCat("no member of the other cluster, ",
-                     what.other.ToShortString(), ", was met any more"),
+                     what.other.ToShortString(), ", has been seen recently"),
         {{"other_cluster", what.other.ToString()}}};
   });
 }
@@ -544,7 +546,7 @@ void LogObserver::Tell(const SplitOver& what) const {
 void LogObserver::Tell(const OtherNameMet& what) const {
   LogTo(log_, LogEvent::kOtherClusterName, [&] {
     return LogText{
-        absl::StrCat("takes nothing from ", what.address.ToString(),
+        absl::StrCat("ignoring messages from ", what.address.ToString(),
                      ": its cluster is named ", Escape(what.theirs), ", ours ",
                      Escape(what.ours),
                      "; one of the two has the other among its seeds"),
@@ -557,8 +559,9 @@ void LogObserver::Tell(const OtherNameMet& what) const {
 void LogObserver::Tell(const Kicked&) const {
   LogTo(log_, LogEvent::kKicked, [] {
     return LogText{
-        "kicked out of the cluster by an administrator: gives its locks back "
-        "and ends; started again, it joins as a new member",
+        "kicked out of the cluster by an administrator: releasing all locks "
+        "and shutting down; after a restart, this process joins as a new "
+        "member",
         {}};
   });
 }
@@ -587,10 +590,10 @@ void LogObserver::Tell(const ExpiryProposed& what) const {
       nodes.push_back(session.node);
     std::string message;
     if (!nodes.empty()) {
-      message = absl::StrCat("expires the sessions of ", NamesOf(nodes));
+      message = absl::StrCat("expiring the sessions of ", NamesOf(nodes));
     }
     if (what.locks > 0) {
-      absl::StrAppend(&message, message.empty() ? "expires " : " and ",
+      absl::StrAppend(&message, message.empty() ? "expiring " : " and ",
                       what.locks, what.locks == 1 ? " lock" : " locks",
                       " not renewed in time");
     }

@@ -70,15 +70,15 @@ std::string DescribeOutage(const Outage& outage) {
     case Outage::Kind::kNone:
       return "";
     case Outage::Kind::kNoLeaderYet:
-      return "no leader is known yet: this member has just founded or joined "
-             "its cluster";
+      return "no leader is known yet: this member has just bootstrapped or "
+             "joined its cluster";
     case Outage::Kind::kElecting:
       return absl::StrCat(
           "there has been no leader for ", Roughly(outage.leaderless), ": ",
           outage.leaderless < LongestElection()
               ? "the voters are electing one"
               : "the voters cannot elect one, or this member cannot reach "
-                "them; ask a voter why (`cachalot status` there)");
+                "them; run `cachalot status` on a voter");
     case Outage::Kind::kMajorityLost:
       break;
   }
@@ -88,10 +88,10 @@ std::string DescribeOutage(const Outage& outage) {
       " not answer, and there has been no leader for ",
       Roughly(outage.leaderless), "; missing: ", DescribeMissing(outage), ". ",
       outage.hears_nobody
-          ? "This member hears no other: look at its network first. "
+          ? "This member cannot reach any other: check its network first. "
           : "",
-      "Start the missing voters again; if they are gone for good, see "
-      "`cachalot recover --help`");
+      "Restart the missing voters; if they are permanently lost, see `cachalot "
+      "recover --help`");
 }
 
 std::string DescribeDurability(const Survival& survival) {
@@ -115,21 +115,21 @@ std::string DescribeSurvival(const Survival& survival) {
       absl::StrCat(alive, " of ", count, count == 1 ? " voter" : " voters",
                    alive == 1 ? " is alive" : " are alive");
   if (!survival.has_majority) {
-    return absl::StrCat("has no majority: ", ratio, ", not ",
-                        NamesOf(survival, /*alive=*/false));
+    return absl::StrCat("no quorum: ", ratio,
+                        "; missing: ", NamesOf(survival, /*alive=*/false));
   }
-  std::string words =
-      absl::StrCat("survives ", survival.deaths,
-                   survival.deaths == 1 ? " more death: " : " more deaths: ");
+  std::string words = absl::StrCat(
+      "tolerates ", survival.deaths,
+      survival.deaths == 1 ? " more failure: " : " more failures: ");
   if (count == 1) {
-    absl::StrAppend(&words, "its only voter is ",
+    absl::StrAppend(&words, "the only voter is ",
                     NamesOf(survival, /*alive=*/true));
   } else if (alive == count) {
-    absl::StrAppend(&words, "its voters are ",
+    absl::StrAppend(&words, "the voters are ",
                     NamesOf(survival, /*alive=*/true));
   } else {
-    absl::StrAppend(&words, ratio, ", not ",
-                    NamesOf(survival, /*alive=*/false));
+    absl::StrAppend(&words, ratio,
+                    "; missing: ", NamesOf(survival, /*alive=*/false));
   }
   return words;
 }

@@ -10,7 +10,7 @@
 namespace cachalot {
 
 // One line for people, with escaped names:
-// "survives 0 more deaths: its only voter is n1".
+// "tolerates 0 more failures: the only voter is n1".
 std::string DescribeSurvival(const Survival& survival);
 
 // Which voters keep no log although others do, with escaped names; empty if

@@ -297,7 +297,7 @@ void AgentDriver::LookAfterAgent(FastInstant now) {
   if (is_used_ && lines_.size() > 1 && now - ready_at_ > kAgentPatience) {
     is_used_ = false;
     place_ = (place_ + 1) % lines_.size();
-    problem_ = "no agent of the list can take locks";
+    problem_ = "no agent in the list is ready";
     client_.Use(now, std::nullopt, problem_);
     if (std::exchange(is_ready_, false)) delegate_->OnStanding({});
     look_at_ = now;

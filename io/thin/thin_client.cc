@@ -194,7 +194,7 @@ void ThinClient::Use(FastInstant now, std::optional<size_t> place,
     call.was_sent |= is_unanswered;
     if (is_unanswered && !MayRepeat(call.request.operation)) {
       Finish(number, {.outcome = Outcome::kUnknown,
-                      .text = "the agent went away before it answered"});
+                      .text = "the agent disconnected before it answered"});
     } else {
       SendCall(now, number, call);
     }

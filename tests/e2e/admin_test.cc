@@ -88,7 +88,7 @@ TEST_F(AdminTest, LeadershipGoesWhereItIsSent) {
   const Reply again =
       Ask(other, {"transfer-leader", AgentCluster::NameOf(heir)});
   EXPECT_EQ(again.exit_status.value, 1) << again.text;
-  EXPECT_THAT(again.text, HasSubstr("leads already"));
+  EXPECT_THAT(again.text, HasSubstr("is already the leader"));
   EXPECT_EQ(Ask(leader_, {"transfer-leader"}).exit_status.value, 0);
   EXPECT_NE(FindLeader(), heir);
   EXPECT_EQ(Ask(other, {"transfer-leader", "nobody"}).exit_status.value, 1);
@@ -148,7 +148,7 @@ TEST_F(AdminTest, StopIsACrashThatSaysWhatItCosts) {
               }).ok());
   const Reply refused = Ask(other, {"stop"});
   EXPECT_EQ(refused.exit_status.value, 1) << refused.text;
-  EXPECT_THAT(refused.text, HasSubstr("majority"));
+  EXPECT_THAT(refused.text, HasSubstr("quorum"));
   EXPECT_EQ(Ask(other, {"stop", "--force"}).exit_status.value, 0);
   EXPECT_EQ(ExitCodeOf(other), 0);
 }
@@ -183,7 +183,7 @@ TEST_F(AdminTest, ASurvivorRecoversWhenItIsToldTo) {
   ASSERT_EQ(plan.exit_status.value, 0) << plan.text;
   EXPECT_FALSE(plan.body["is_done"]);
   EXPECT_THAT(plan.text, HasSubstr(AgentCluster::NameOf(dead[0])));
-  EXPECT_THAT(plan.text, HasSubstr("would give that cluster up"));
+  EXPECT_THAT(plan.text, HasSubstr("would abandon that cluster"));
   const Reply done = Ask(survivor, {"recover", "--yes"});
   ASSERT_EQ(done.exit_status.value, 0) << done.text;
   EXPECT_TRUE(done.body["is_done"]);
@@ -239,7 +239,7 @@ TEST_F(AdminTest, KickSaysForHowLongAMemberMayTakeToGiveItsLocksBack) {
                  absl::Now() + Patience());
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_EQ(result->exit_status.value, 0) << result->output;
-  EXPECT_THAT(result->output, HasSubstr("held until it gives it back, for "));
+  EXPECT_THAT(result->output, HasSubstr("held until it releases them, for "));
 }
 
 }  // namespace

@@ -135,7 +135,7 @@ TEST(NoAgentTest, ACommandSaysThatNobodyListens) {
       const CommandResult result = Cachalot({command, "--agent", path});
       EXPECT_EQ(result.exit_status.value, 4);
       EXPECT_THAT(result.output,
-                  AllOf(HasSubstr("no agent listens"), HasSubstr(path)));
+                  AllOf(HasSubstr("no agent is listening"), HasSubstr(path)));
     }
   }
   EXPECT_EQ(Cachalot({"try", "k", "--agent", "/no/such/folder/cachalot.sock"})
@@ -392,8 +392,8 @@ TEST_F(OneAgentTest, ALockThatNobodyWasToldOfIsGivenBack) {
   const CommandResult result =
       RunCommand({"/bin/sh", "-c", script}, absl::Now() + Patience()).value();
   EXPECT_EQ(result.exit_status.value, 6);
-  EXPECT_THAT(result.output,
-              AllOf(HasSubstr("No space left"), HasSubstr("given back")));
+  EXPECT_THAT(result.output, AllOf(HasSubstr("No space left"),
+                                   HasSubstr("the lock was released")));
   EXPECT_EQ(Release("unheard", Try("unheard")).exit_status.value, 0);
 }
 
@@ -525,7 +525,7 @@ TEST_F(OneAgentTest, AnAdministratorTakesALockWithAReason) {
 
   const CommandResult revoked = force({"--reason", "it hangs"});
   EXPECT_EQ(revoked.exit_status.value, 0) << revoked.output;
-  EXPECT_THAT(revoked.output, AllOf(HasSubstr("revoked forced of n1"),
+  EXPECT_THAT(revoked.output, AllOf(HasSubstr("revoked forced from n1"),
                                     HasSubstr(token), HasSubstr("at most")));
   // Its holder is this very agent, which gives it back at once.
   EXPECT_EQ(Ask({"lock", "forced", "--wait", "20s"}).exit_status.value, 0);
@@ -576,7 +576,7 @@ TEST_F(OneAgentTest, ATakenPortIsNamed) {
       Cachalot({"agent", "--bind", cluster_->AddressOf(0), "--join",
                 "127.0.0.1:1", "--socket", "/tmp/cachalot-e2e-taken.sock"});
   EXPECT_NE(result.exit_status.value, 0);
-  EXPECT_THAT(result.output, HasSubstr("taken"));
+  EXPECT_THAT(result.output, HasSubstr("is in use"));
 }
 
 }  // namespace

@@ -182,11 +182,11 @@ class TrustTest(unittest.TestCase):
         self.assertIn("Connection refused", cachalot("status", *remote("web", "cachalot:1"), code=4))
         self.assertIn("--cert, --key and --ca", cachalot("status", "--agent", "cachalot:7947", code=2))
         agent = ["agent", "--bind=127.0.0.1:1", "--bootstrap", "--state-dir=", "--socket", FOLDER / "s"]
-        self.assertIn("but --name says x", cachalot(*agent, "--name=x", *remote(NAMES[0])[2:], code=2))
+        self.assertIn("but --name is x", cachalot(*agent, "--name=x", *remote(NAMES[0])[2:], code=2))
         self.assertIn("--clients needs", cachalot(*agent, "--clients=:2", code=2))
         self.assertIn("in use", cachalot(*agent, "--http=10.7.0.1:7980", code=4))
         self.assertIn("--record", cachalot(*agent, "--record=/proc/none", code=2))
-        for text, error in [("config-version = 2", ":1: this program reads"),
+        for text, error in [("config-version = 2", ":1: only config-version 1"),
                             ("record = '/proc/none'", f"(record: {FOLDER}/bad:1)"),
                             ("cert = 'a'\nkey-file = 'b'", ":2) and cert (")]:
             (FOLDER / "bad").write_text(text)
@@ -226,7 +226,7 @@ class ServiceTest(unittest.TestCase):
         before = pod.config.read_text()
         for more, told in [("votrs = 3", "did you mean voters"),
                            ("voters = 4", f"must be odd (voters: {pod.config}:2)"),
-                           ("log-level = 'debug'\nvoters = 3", "voters has changed, which takes a restart")]:
+                           ("log-level = 'debug'\nvoters = 3", "voters has changed, which requires a restart")]:
             pod.config.write_text(before + more)
             pod.process.send_signal(signal.SIGHUP)
             pod.await_log(told)
@@ -364,8 +364,8 @@ class BrowserTest(unittest.TestCase):
         why = ["why", "past", "--record", pod.record]
         eventually(lambda: "released" in cachalot(*why, code=None))
         self.assertIn("held by cachalot-1 for night", cachalot(*why, "--at", then))
-        self.assertIn("does not have that moment", cachalot(*why, "--at", "24h", code=2))
-        self.assertIn("has no record", cachalot("replay", FOLDER / "none", code=2))
+        self.assertIn("does not cover that time", cachalot(*why, "--at", "24h", code=2))
+        self.assertIn("contains no record", cachalot("replay", FOLDER / "none", code=2))
         trace = cachalot("replay", pod.record, "--until-token", token, "--trace")
         self.assertIn("try past", trace)
         self.assertNotIn("release past", trace)
@@ -374,7 +374,7 @@ class BrowserTest(unittest.TestCase):
         self.assertIn("is older", cachalot("replay", pod.record, "--until-token", "5", code=2))
         page = FOLDER / "replay.html"
         said = cachalot("replay", *(each.record for each in PODS), "--last", "20s", "--html", page)
-        self.assertIn("all actions are as they were recorded", said)
+        self.assertIn("all actions match the record", said)
         self.browser.get(page.as_uri())
         eventually(lambda: self.text("shown"))
         self.assertIn(token, page.read_text())

@@ -403,7 +403,7 @@ TEST_F(DurableTest, ThePeopleWhoLookAtAJournalSeeWhatItSays) {
   // While the agent runs.
   const CommandResult sound = look("verify");
   EXPECT_TRUE(sound.exit_status.ok()) << sound.output;
-  EXPECT_THAT(sound.output, AllOf(HasSubstr("is sound"), HasSubstr(id)));
+  EXPECT_THAT(sound.output, AllOf(HasSubstr("is intact"), HasSubstr(id)));
   EXPECT_THAT(look("dump").output, HasSubstr("entries "));
   KillAll();
   const std::vector<fs::path> files = JournalOf(0);

@@ -202,7 +202,7 @@ class Faults {
     EXPECT_FALSE(said.exit_status.ok()) << said.output;
     EXPECT_TRUE(absl::StrContains(said.output, path.string())) << said.output;
     EXPECT_TRUE(absl::StrContains(said.output, "move the file away") ||
-                absl::StrContains(said.output, "ame another directory"))
+                absl::StrContains(said.output, "se another directory"))
         << said.output;
     fs::remove(path);
     Start(agent);

@@ -68,7 +68,7 @@ TEST_F(ListingTest, AnyKeyIsPrintedAndReadWithoutLoss) {
     EXPECT_THAT(Ask(1, {"locks", "--escaped", "--prefix", escaped}).output,
                 HasSubstr(absl::StrCat("\n", escaped, "  ")));
     EXPECT_THAT(Ask(1, {"try", key}).output,
-                HasSubstr(absl::StrCat("not locked ", escaped, ": ")));
+                HasSubstr(absl::StrCat("cannot acquire ", escaped, ": ")));
     const CommandResult released =
         Ask(0, {"release", "--escaped", escaped, "--token", token});
     EXPECT_EQ(released.exit_status.value, 0) << released.output;
@@ -153,11 +153,12 @@ TEST_F(ListingTest, AWaitThatEndedSaysWhoHoldsTheLock) {
   const CommandResult refused = Ask(1, {"lock", "busy", "--wait", "300ms"});
   EXPECT_EQ(refused.exit_status.value, 1);
   EXPECT_THAT(refused.output,
-              ContainsRegex("not locked busy: still held by n1 "
-                            "\\(owner job-7\\), token [0-9.]+; its lease has "
-                            "9m[0-9]+s left, its agent's session [0-9.]+s;"));
-  EXPECT_THAT(Ask(1, {"try", "busy"}).output,
-              HasSubstr("not locked busy: held by n1 (owner job-7), token "));
+              ContainsRegex("cannot acquire busy: still held by n1 \\(owner "
+                            "job-7\\), token [0-9.]+; its lease has 9m[0-9]+s "
+                            "left, its agent's session [0-9.]+s;"));
+  EXPECT_THAT(
+      Ask(1, {"try", "busy"}).output,
+      HasSubstr("cannot acquire busy: held by n1 (owner job-7), token "));
   Ask(0, {"release", "busy", "--token", ReadText(taken, "token")});
 }
 
@@ -201,7 +202,7 @@ TEST_F(ListingTest, ABadEscapeIsRefused) {
 TEST_F(ListingTest, ZMembersShowsThoseWhoCountAndAllTheGoneToo) {
   EXPECT_THAT(Ask(0, {"members"}).output, ContainsRegex("\nn1 .*\nn2 .*\nn3 "));
   EXPECT_THAT(Ask(0, {"status"}).output,
-              HasSubstr("survives 1 more death: its voters are n"));
+              HasSubstr("tolerates 1 more failure: the voters are n"));
   ASSERT_EQ(Ask(2, {"leave"}).exit_status.value, 0);
   ASSERT_TRUE(Eventually("n3 to be gone", Patience(), [&] {
                 return AskInJson(0, {"members"})["members"].size() == 2;

@@ -140,8 +140,8 @@ TEST_F(MemoryTest, AFirstStartGrantsAtOnceAndRemembers) {
   Start();
   const std::string lines = AwaitLine(kReady);
   EXPECT_THAT(lines, HasSubstr("memory_read: start 1 with "));
-  EXPECT_THAT(lines, HasSubstr("remembers no cluster"));
-  EXPECT_THAT(lines, Not(HasSubstr("grants no lock for")));
+  EXPECT_THAT(lines, HasSubstr("the metadata has no cluster"));
+  EXPECT_THAT(lines, Not(HasSubstr("; no lock is granted for")));
   EXPECT_THAT(lines, Not(HasSubstr(" quarantined: ")));
   const json status = Status();
   EXPECT_EQ(status.value("state_dir", ""), StateDirectory());
@@ -161,7 +161,7 @@ TEST_F(MemoryTest, TheOnlyVoterThatWasKilledFoundsAgain) {
   EXPECT_THAT(lines,
               AllOf(HasSubstr("memory_read: start 2 with "),
                     HasSubstr("cluster_ended"), HasSubstr(first.substr(0, 8))));
-  EXPECT_THAT(lines, HasSubstr("grants no lock for"))
+  EXPECT_THAT(lines, HasSubstr("; no lock is granted for"))
       << "holders of the first may still believe";
   EXPECT_NE(Status().value("cluster", first), first);
   EXPECT_GT(TakeAToken(), first_token);
@@ -173,12 +173,13 @@ TEST_F(MemoryTest, WhoRemembersAClusterFoundsNoOtherUntilItIsForced) {
   // By then it has listened a hundred times as long as a founder does.
   const std::string lines = AwaitLine("still_seeking: ");
   EXPECT_THAT(lines, Not(HasSubstr("cluster_founded")));
-  EXPECT_THAT(lines, HasSubstr("founds no other"));
+  EXPECT_THAT(lines, HasSubstr("will not bootstrap another"));
   const json status = Status();
   EXPECT_EQ(status.value("joined", true), false);
   EXPECT_THAT(status.value("remembered", ""), HasSubstr("1122334455667788"));
   EXPECT_THAT(status.value("to_do", ""),
-              AllOf(HasSubstr("11223344"), HasSubstr("it looks nowhere"),
+              AllOf(HasSubstr("11223344"),
+                    HasSubstr("knows no address of another member"),
                     HasSubstr("`cachalot recover`")));
   EXPECT_THAT(Ask({"status"}), AllOf(HasSubstr(StateDirectory()),
                                      HasSubstr("`cachalot recover`")));
@@ -186,15 +187,16 @@ TEST_F(MemoryTest, WhoRemembersAClusterFoundsNoOtherUntilItIsForced) {
 
   const CommandResult refused = Run({"--bootstrap"});
   EXPECT_EQ(refused.exit_status.value, 2);
-  EXPECT_THAT(refused.output,
-              AllOf(HasSubstr("--bootstrap is for a cluster's first start"),
-                    HasSubstr("11223344"), HasSubstr("--force-bootstrap")));
+  EXPECT_THAT(
+      refused.output,
+      AllOf(HasSubstr("--bootstrap is only for a cluster's first start"),
+            HasSubstr("11223344"), HasSubstr("--force-bootstrap")));
 
   Start({"--force-bootstrap"});
   const std::string forced = AwaitLine(kReady);
   EXPECT_THAT(forced,
               AllOf(HasSubstr(" memory_forced: "), HasSubstr("11223344")));
-  EXPECT_THAT(forced, HasSubstr("grants no lock for"))
+  EXPECT_THAT(forced, HasSubstr("; no lock is granted for"))
       << "holders of the first may still believe";
 }
 
@@ -223,7 +225,8 @@ TEST_F(MemoryTest, TokensRiseAboveThoseOfASnapshot) {
   const uint64_t last = TakeAToken();
   EXPECT_GT(last, far_ahead.number());
   const std::string file = Path("snapshot");
-  EXPECT_THAT(Ask({"snapshot", "save", file}), HasSubstr("has the tokens of"));
+  EXPECT_THAT(Ask({"snapshot", "save", file}),
+              HasSubstr("covers the tokens of"));
   Kill();
   const std::vector<std::string> restore = {FindCachalot().value(), "snapshot",
                                             "restore", file, StateDirectory()};
@@ -233,9 +236,9 @@ TEST_F(MemoryTest, TokensRiseAboveThoseOfASnapshot) {
   EXPECT_THAT(refused.output, HasSubstr("is not empty"));
   fs::remove_all(StateDirectory());
   EXPECT_THAT(RunCommand(restore, absl::Now() + Patience()).value().output,
-              HasSubstr("founds another cluster"));
+              HasSubstr("bootstraps a new cluster"));
   Start();
-  EXPECT_THAT(AwaitLine(kReady), HasSubstr("grants no lock for"))
+  EXPECT_THAT(AwaitLine(kReady), HasSubstr("; no lock is granted for"))
       << "holders of the first may still believe";
   EXPECT_GT(TakeAToken(), last);
 }
@@ -249,8 +252,8 @@ TEST_F(MemoryTest, WhoLeftLastFoundsAgainAtOnce) {
   agent_->Wait(absl::Now() + Patience());
   Start();
   const std::string lines = AwaitLine(kReady);
-  EXPECT_THAT(lines, HasSubstr(", which is over"));
-  EXPECT_THAT(lines, Not(HasSubstr("grants no lock for")));
+  EXPECT_THAT(lines, HasSubstr(", which has ended"));
+  EXPECT_THAT(lines, Not(HasSubstr("; no lock is granted for")));
   EXPECT_GT(TakeAToken(), first_token);
 }
 
@@ -259,7 +262,7 @@ TEST_F(MemoryTest, WithoutAMemoryABirthIsQuarantinedAndSaysHowToAvoidIt) {
   Start({"--state-dir="});
   const std::string lines = AwaitLine(" quarantined: ");
   EXPECT_THAT(lines, HasSubstr("memory_none: "));
-  EXPECT_THAT(lines, HasSubstr("grants no lock for 1s"));
+  EXPECT_THAT(lines, HasSubstr("; no lock is granted for 1s"));
   const json status = Status();
   EXPECT_EQ(status.value("state_dir", "-"), "");
   if (!status.value("has_session", false)) {
@@ -267,7 +270,7 @@ TEST_F(MemoryTest, WithoutAMemoryABirthIsQuarantinedAndSaysHowToAvoidIt) {
                 AllOf(HasSubstr("wait for"), HasSubstr("--state-dir")));
   }
   AwaitLine(kReady);
-  EXPECT_THAT(Ask({"status"}), HasSubstr("it has no --state-dir"));
+  EXPECT_THAT(Ask({"status"}), HasSubstr("the agent has no --state-dir"));
 }
 
 TEST_F(MemoryTest, ADirectoryThatIsInUseIsRefused) {
@@ -294,15 +297,17 @@ TEST_F(MemoryTest, AMemoryThatCannotBeUsedIsRefusedAndLeftAlone) {
   { ASSERT_TRUE(StateDir::Open(StateDirectory(), "billing").ok()); }
   const CommandResult other = Run({"--cluster", "orders"});
   EXPECT_EQ(other.exit_status.value, 2);
-  EXPECT_THAT(other.output, AllOf(HasSubstr("is of the cluster \"billing\""),
-                                  HasSubstr("\"orders\"")));
+  EXPECT_THAT(other.output,
+              AllOf(HasSubstr("belongs to the cluster \"billing\""),
+                    HasSubstr("\"orders\"")));
 }
 
 TEST_F(MemoryTest, NothingToForgetWithoutADirectory) {
   has_state_dir_ = false;
   const CommandResult result = Run({"--state-dir=", "--force-bootstrap"});
   EXPECT_EQ(result.exit_status.value, 2);
-  EXPECT_THAT(result.output, HasSubstr("--force-bootstrap overrules what"));
+  EXPECT_THAT(result.output,
+              HasSubstr("--force-bootstrap overrides the metadata"));
 }
 
 // --- Three agents -----------------------------------------------------------
@@ -358,7 +363,7 @@ TEST_F(MemoryOfThreeTest, AllThatWereKilledAreAClusterAgain) {
   ASSERT_TRUE(cluster_.Start(0).ok());
   EXPECT_TRUE(Eventually("what it waits for", Patience(), [&] {
                 return absl::StrContains(Status(0).value("to_do", ""),
-                                         "1 more of its voters is started");
+                                         "1 more of its voters is restarted");
               }).ok());
   for (const int i : {1, 2}) ASSERT_TRUE(cluster_.Start(i).ok());
   const absl::Status all_vote = cluster_.AwaitVoters(0, Patience());

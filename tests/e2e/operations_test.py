@@ -278,7 +278,7 @@ class OperationsTest(unittest.TestCase):
             self.enterContext(agent)
             self.addCleanup(agent.kill)
         status = [PROGRAM, "status", "--agent", self.folder / "0.sock"]
-        await_true("three voters", lambda: "survives 1 more" in run(*status).stdout)
+        await_true("three voters", lambda: "tolerates 1 more" in run(*status).stdout)
 
     def test_status_names_the_missing_founders(self):
         seed = self.start("--state-dir", self.data)

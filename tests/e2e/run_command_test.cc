@@ -588,7 +588,8 @@ TEST_F(AgentGoneTest, TheCommandEndsBeforeAnotherHasTheLock) {
   EXPECT_EQ(outcome.command.exit_status.value, 76);
   // Once each, also if the watchdog died before the command and was replaced.
   EXPECT_LE(Count("about to lose job", outcome.command.output), 1);
-  EXPECT_LE(Count("; the command gets SIGKILL\n", outcome.command.output), 1);
+  EXPECT_LE(Count("; sending SIGKILL to the command\n", outcome.command.output),
+            1);
 }
 
 TEST_F(AgentGoneTest, AWarningIsAllIfThatIsWanted) {
@@ -626,7 +627,7 @@ TEST_F(AgentGoneTest, AForcedReleaseEndsTheCommandBeforeAnotherHasTheLock) {
   EXPECT_EQ(outcome.seen_by_next, "alone");
   EXPECT_EQ(outcome.command.exit_status.value, 76);
   EXPECT_THAT(outcome.command.output,
-              AllOf(HasSubstr("saved"), Not(HasSubstr("gets SIGKILL"))));
+              AllOf(HasSubstr("saved"), Not(HasSubstr("sending SIGKILL"))));
 
   // A grace longer than the lease ends with the lease.
   outcome = RunAndHarm({"--ttl", "1500ms", "--grace", "1h"},

@@ -62,14 +62,16 @@ TEST_F(TermsTest, WhyFollowsWhoWaitsForWhat) {
             "granted w/b: n1 for ann (exclusive), token " + token +
                 "\nwanted w/a: n2 (exclusive)\nwanted w/b: n2 (shared)\n");
   const std::string why = Output(2, {"why", "w/a"});
-  EXPECT_THAT(why, HasSubstr("w/a\n  held by nobody\n  waiter 1: n2 "
-                             "(exclusive)\n    who also waits for w/b\n"));
+  EXPECT_THAT(why, HasSubstr("w/a\n"
+                             "  no holder\n"
+                             "  waiter 1: n2 (exclusive)\n"
+                             "    also waiting for w/b\n"));
   EXPECT_THAT(why, HasSubstr("w/b\n  held by n1 for ann"));
   EXPECT_EQ(
       cluster_->Ask(2, {"why", "w/a"}).body["locks"][1]["holders"][0]["token"],
       token);
   EXPECT_THAT(Output(2, {"try", "w/a"}, 1),
-              HasSubstr("kept for an earlier request"));
+              HasSubstr("reserved for an earlier request"));
   EXPECT_EQ(cluster_->Ask(2, {"locks", "--holder=ann"}).body["locks"].size(),
             1u);
   Output(0, {"release", "w/b", "--token", token});
@@ -84,7 +86,7 @@ TEST_F(TermsTest, AValueIsWrittenUnderTheTokenAndGoesToTheHeir) {
       Output(0,
              {"value", "v", "--token", token, "--set", std::string(5000, 'x')},
              2),
-      HasSubstr("may have 4096"));
+      HasSubstr("the limit is 4096"));
   ChildProcess watch = Begin(2, {"watch", "v"});
   Line(watch);
   ChildProcess heir = Begin(1, {"run", "v", "--owner=heir", "--", "sh", "-c",
@@ -115,13 +117,13 @@ TEST_F(TermsTest, TheLockOfACommandThatIsKilledIsDelayed) {
 
 TEST_F(TermsTest, TheNextCandidateLeadsWhenTheLeaderDies) {
   ChildProcess observer = Begin(2, {"elect", "e"});
-  EXPECT_EQ(Line(observer), "nobody leads");
+  EXPECT_EQ(Line(observer), "no leader");
   ChildProcess first = Begin(0, {"elect", "e", "--", "sleep", "600"});
-  EXPECT_THAT(Line(observer), StartsWith("n1 leads"));
+  EXPECT_THAT(Line(observer), StartsWith("n1 is the leader"));
   ChildProcess second =
       Begin(1, {"elect", "e", "--value=[::1]", "--", "sleep", "600"});
   first.Kill();
-  std::string line = Line(observer, "n2 leads");
+  std::string line = Line(observer, "n2 is the leader");
   if (!absl::EndsWith(line, "]")) line = Line(observer);
   EXPECT_THAT(line, testing::EndsWith(": [::1]"));
 }

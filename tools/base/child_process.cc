@@ -104,7 +104,8 @@ absl::StatusOr<ChildProcess> ChildProcess::Start(
   ReadSome(exec_error->read_end.get(), error_bytes);
   if (int error = 0; error_bytes.size() == sizeof error) {
     error_bytes.copy(reinterpret_cast<char*>(&error), sizeof error);
-    return absl::ErrnoToStatus(error, absl::StrCat("run ", arguments[0]));
+    return absl::ErrnoToStatus(error,
+                               absl::StrCat("cannot run ", arguments[0]));
   }
   return child;
 }

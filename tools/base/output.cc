@@ -47,7 +47,8 @@ absl::Status WriteOutput(absl::string_view text, const WaitDeadline& deadline) {
     const int ready = poll(&poll_fd, 1, deadline.PollTimeout());
     if (ready < 0 && errno != EINTR) return Failed(errno);
     if (ready <= 0) {
-      if (deadline.has_passed()) return Failed("nobody reads it");
+      if (deadline.has_passed())
+        return Failed("the reader is not consuming the output");
       continue;
     }
     const ssize_t count = write(STDOUT_FILENO, text.data(),

@@ -94,7 +94,7 @@ CLI::Option* AddOwner(CLI::App& command, LockArguments& lock,
 // not count as left out, or the environment would prove what is not the
 // script's.
 std::string RefuseEmpty(const std::string& text) {
-  return text.empty() ? "it is empty: was the lock taken?" : "";
+  return text.empty() ? "the value is empty; was the lock acquired?" : "";
 }
 
 // What proves that renew and release come from the holder.
@@ -252,7 +252,7 @@ CLI::App& AddRecipe(CLI::App& app, CommandLine& line, const std::string& name,
                   "the name that all candidates share")
       ->required()
       ->check([](const std::string& text) {
-        return text.empty() ? "it is empty" : "";
+        return text.empty() ? "must not be empty" : "";
       })
       ->type_name("");
   return command;
@@ -461,7 +461,7 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
               "--waiters", line.list.waiters,
               "list the waiters for KEY instead, in the order of the queue")
           ->check([](const std::string& key) -> std::string {
-            return key.empty() ? "a key has 1 to 1024 bytes" : "";
+            return key.empty() ? "a key must have 1 to 1024 bytes" : "";
           })
           ->excludes("--prefix")
           ->type_name("KEY");
@@ -525,7 +525,7 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
       .add_option("member", admin.member,
                   absl::StrCat(which, " [the most up-to-date voter]"))
       ->check([](const std::string& member) -> std::string {
-        return member.empty() ? "it names no member" : "";
+        return member.empty() ? "must not be empty" : "";
       })
       ->type_name("");
   transfer.callback(

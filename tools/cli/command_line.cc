@@ -57,14 +57,14 @@ void AddMonitor(CLI::App& app, CommandLine& line) {
 
 void AddSnapshot(CLI::App& app, CommandLine& line) {
   SnapshotArguments& snapshot = line.snapshot;
-  CLI::App& command = AddCommand(
-      app, "snapshot",
-      "Back up values and the highest token, or restore them\n\n`restore` "
-      "creates a "
-      "directory from which an agent bootstraps a new cluster with higher "
-      "tokens. A backup has the values that stay, and no locks.",
-      "cachalot snapshot save /backup/locks\n"
-      "  cachalot snapshot restore /backup/locks /var/lib/locks");
+  CLI::App& command =
+      AddCommand(app, "snapshot",
+                 "Back up values and the highest token, or restore them\n\n"
+                 "`restore` creates a directory from which an agent bootstraps "
+                 "a new cluster with higher tokens. A backup contains the "
+                 "values that were set with --stay, and no locks.",
+                 "cachalot snapshot save /backup/locks\n"
+                 "  cachalot snapshot restore /backup/locks /var/lib/locks");
   command.add_option("action", snapshot.what, "save or restore")
       ->required()
       ->check(CLI::IsMember({"save", "restore"}))
@@ -86,8 +86,8 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
     const bool restores = line.snapshot.what == "restore";
     if (restores == line.snapshot.directory.empty()) {
       throw CLI::ValidationError(
-          restores ? "restore needs the directory, after the file"
-                   : "save needs no directory");
+          restores ? "restore requires a directory after the file"
+                   : "save does not take a directory");
     }
     line.exit_code = restores ? RestoreSnapshot(line.snapshot)
                               : SaveSnapshot(line.client, line.snapshot);
@@ -319,7 +319,8 @@ CLI::Option* AddMoment(CLI::App& command, const std::string& flag,
   const auto read = [&time, flag](const std::string& text) {
     const std::optional<absl::Time> moment = ReadMoment(text);
     if (!moment.has_value()) {
-      throw CLI::ValidationError(flag, absl::StrCat("write ", kForms));
+      throw CLI::ValidationError(
+          flag, absl::StrCat("expected a time such as ", kForms));
     }
     time = *moment;
   };

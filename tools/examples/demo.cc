@@ -104,8 +104,8 @@ class Demo {
     leader_ = *leader;
     first_ = (leader_ + 1) % cluster_.size();
     second_ = (leader_ + 2) % cluster_.size();
-    Tell("elect", absl::StrCat("all three know each other and vote; ",
-                               Name(leader_), " leads"));
+    Tell("elect", absl::StrCat("all three have joined and are voters; ",
+                               Name(leader_), " is the leader"));
     return absl::OkStatus();
   }
 
@@ -144,7 +144,7 @@ class Demo {
     if (!Succeeded(reply) || TokenOf(reply.body) != token_) {
       return NotObserved("the holder's renewal should keep its token", reply);
     }
-    Tell("", "renewed, same token; the waiter waits on");
+    Tell("", "renewed, same token; the waiter is still queued");
     return absl::OkStatus();
   }
 
@@ -183,7 +183,7 @@ class Demo {
                        "; the lease had ", absl::FormatDuration(lease)));
     }
     Tell("pass",
-         absl::StrCat("its lease ended, not before: granted to ", Name(first_),
+         absl::StrCat("only after its lease expired: granted to ", Name(first_),
                       " after ", Words(waited), ", token ", token_.ToString()));
     return absl::OkStatus();
   }
@@ -212,9 +212,9 @@ class Demo {
         TokenOf(renewal.body) != token_) {
       return NotObserved("the held lock should survive its leader", renewal);
     }
-    Tell("",
-         absl::StrFormat("%s leads after %s; %s holds demo still, same token",
-                         Name(leader_), Words(without_leader), Name(first_)));
+    Tell("", absl::StrFormat(
+                 "%s is the leader after %s; %s still holds demo, same token",
+                 Name(leader_), Words(without_leader), Name(first_)));
     return absl::OkStatus();
   }
 
@@ -222,7 +222,7 @@ class Demo {
   absl::Status TakeBackTheDead() {
     const int node = killed_;
     if (absl::Status status = cluster_.Start(node); !status.ok()) return status;
-    Tell("return", absl::StrCat(Name(node), " starts again, with nothing"));
+    Tell("return", absl::StrCat(Name(node), " restarts with no state"));
 
     absl::Status status = Eventually("the lock table by snapshot", [&] {
       const Reply reply = cluster_.Ask(node, {"status"});
@@ -235,12 +235,13 @@ class Demo {
              TokenOf(reply.body["locks"][0]) == token_;
     });
     if (!status.ok()) return status;
-    Tell("", absl::StrCat(Name(node),
-                          " has the lock table by snapshot, demo in it"));
+    Tell("", absl::StrCat(
+                 Name(node),
+                 " received the lock table in a snapshot, including demo"));
 
     status = AwaitThreeVoters(leader_);
     if (!status.ok()) return status;
-    Tell("", absl::StrCat(Name(node), " votes again"));
+    Tell("", absl::StrCat(Name(node), " is a voter again"));
     return absl::OkStatus();
   }
 
@@ -255,10 +256,10 @@ class Demo {
           cluster_.ProcessOf(node).Wait(absl::Now() + StepTimeout());
       if (!end.has_value() || !end->ok()) {
         return absl::InternalError(
-            absl::StrCat(Name(node), " left but did not end well"));
+            absl::StrCat(Name(node), " left but did not exit cleanly"));
       }
     }
-    Tell("end", "two have left and ended; the third is stopped");
+    Tell("end", "two agents have left and exited; the third is stopped");
     return absl::OkStatus();
   }
 
@@ -387,7 +388,7 @@ int Main() {
       AgentCluster::Create({.size = 3, .session_ttl = SessionTtl()});
   if (!cluster.ok()) return static_cast<int>(Fail("demo", cluster.status()));
   std::printf(
-      "Three agents on loopback, each a process; a dead one's leases end "
+      "Three agent processes on loopback; the leases of a failed agent expire "
       "after %s.\n\n",
       Words(SessionTtl()).c_str());
   Demo demo(*std::move(cluster));

@@ -43,7 +43,7 @@ constexpr absl::Duration StatusInterval() { return absl::Seconds(10); }
 void SayChange(const LockChange& change) {
   switch (change.belief) {
     case Belief::kHeld:
-      Say(absl::StrCat("sure of ", change.key, " again"));
+      Say(absl::StrCat("the lease of ", change.key, " is confirmed again"));
       return;
     case Belief::kSuspect:
       Say(absl::StrCat("the lease of ", change.key, " is running out"));
@@ -91,7 +91,7 @@ void SayWhoHoldsIt(Coordinator& coordinator) {
   const absl::StatusOr<std::vector<LockInfo>> locks =
       coordinator.GetLocks(kKey);
   if (!locks.ok()) {
-    Say(absl::StrCat("unknown who holds it: ", locks.status().message()));
+    Say(absl::StrCat("the holder is unknown: ", locks.status().message()));
     return;
   }
   for (const LockInfo& lock : *locks) {
@@ -195,8 +195,8 @@ ExitCode Main(int argc, char** argv) {
   app.add_option("bind_address", options.bind, "where to listen, HOST:PORT")
       ->required();
   app.add_option("seed_node", seed,
-                 "a member of the cluster, HOST:PORT; the own address founds "
-                 "one")
+                 "a member of the cluster, HOST:PORT; this process's own "
+                 "address bootstraps a cluster")
       ->required();
   app.add_option("lock_time", time_text,
                  "when to try: 14:30, 14:30:15, 2026-11-23T14:30:00Z or +30s")

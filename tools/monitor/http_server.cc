@@ -160,7 +160,9 @@ absl::Status HttpServer::Listen(const std::string& address) {
   const absl::StatusOr<HostPort> place = ParseHostPort(address);
   if (!place.ok()) return place.status();
   base_ = event_base_new();
-  if (base_ == nullptr) return absl::UnavailableError("no memory for events");
+  if (base_ == nullptr)
+    return absl::UnavailableError(
+        "cannot create the event loop: out of memory");
   http_ = evhttp_new(base_);
   CHECK(http_ != nullptr);
   evhttp_set_allowed_methods(http_, EVHTTP_REQ_GET | EVHTTP_REQ_HEAD);
@@ -192,7 +194,7 @@ absl::Status HttpServer::Listen(const std::string& address) {
     const bool is_found =
         errno == EADDRINUSE || errno == EADDRNOTAVAIL || errno == EACCES;
     return absl::UnavailableError(
-        absl::StrCat("cannot listen at ", address, ": ",
+        absl::StrCat("cannot listen on ", address, ": ",
                      is_found ? strerror(errno) : "no such host"));
   }
   evconnlistener_set_error_cb(evhttp_bound_socket_get_listener(bound),
@@ -213,9 +215,11 @@ void HttpServer::Answer(evhttp_request* request) {
   const Address from =
       HostAt(bufferevent_getfd(evhttp_connection_get_bufferevent(connection)));
   if (answer.feed && address_.IsLoopback() && !NamesThisMachine(request)) {
-    answer = {.code = 403, .body = "ask for localhost, or for an IP address\n"};
+    answer = {.code = 403,
+              .body = "the Host header must be localhost or an IP address\n"};
   } else if (answer.feed && !MakeRoomForStream(from)) {
-    answer = {.code = 503, .body = "too many are watching\n"};
+    answer = {.code = 503,
+              .body = "too many event streams are open; retry later\n"};
   }
   evkeyvalq* const headers = evhttp_request_get_output_headers(request);
   evhttp_add_header(headers, "Content-Type",

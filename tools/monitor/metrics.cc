@@ -55,7 +55,7 @@ class Metrics {
 
 void AddDropped(const AgentStatus& status, Metrics& metrics) {
   metrics.Begin("cachalot_dropped_total",
-                "Messages, facts and streams that were not taken in.",
+                "Messages, member updates and streams that were dropped.",
                 MetricType::Counter);
   for (const Dropped& dropped : kDropped) {
     metrics.Add({{"reason", dropped.name}}).counter.value =
@@ -72,8 +72,8 @@ void AddLimits(const AgentStatus& status, Metrics& metrics) {
           static_cast<double>(limit.*field);
     }
   };
-  add("cachalot_limit_used", "How much of a limit is used.", &LimitUse::used);
-  add("cachalot_limit_max", "From where on requests are refused.",
+  add("cachalot_limit_used", "Current usage of a limit.", &LimitUse::used);
+  add("cachalot_limit_max", "The usage at which requests are refused.",
       &LimitUse::max);
 }
 
@@ -105,58 +105,66 @@ void AddByReason(absl::string_view name, absl::string_view help,
 
 void AddMeasures(const Measures& measures, Metrics& metrics) {
   AddHistogram("cachalot_grant_duration_seconds",
-               "From a request for a lock to its grant.", measures.grants,
+               "Time from a lock request to its grant.", measures.grants,
                metrics);
-  AddHistogram("cachalot_commit_duration_seconds",
-               "From the proposal of an entry to its commit, at the leader.",
-               measures.commits, metrics);
+  AddHistogram(
+      "cachalot_commit_duration_seconds",
+      "Time from the proposal of an entry to its commit, at the leader.",
+      measures.commits, metrics);
   AddHistogram("cachalot_session_slack_seconds",
-               "What was left of its session when that was renewed.",
+               "Time left on this member's session when it was renewed.",
                measures.slack, metrics);
-  AddByReason("cachalot_elections_started_total", "It has asked for votes.",
-              measures.elections, {"no_leader", "founding", "handover"},
-              metrics);
+  AddByReason("cachalot_elections_started_total",
+              "Elections that this member has started.", measures.elections,
+              {"no_leader", "founding", "handover"}, metrics);
   AddByReason(
-      "cachalot_leaderships_lost_total", "It has ceased to lead.",
+      "cachalot_leaderships_lost_total",
+      "Times that this member has lost the leadership.",
       measures.leaderships_lost,
       {"no_quorum", "higher_term", "no_voter", "handed_over", "disk_hangs"},
       metrics);
-  metrics.Counter("cachalot_suspicions_total", "Another member was suspected.",
+  metrics.Counter("cachalot_suspicions_total",
+                  "Times that another member was suspected of having failed.",
                   static_cast<double>(measures.suspicions));
   metrics.Counter("cachalot_stalls_total",
-                  "Its thread was late for a deadline.",
+                  "Times that this member's thread missed a deadline.",
                   static_cast<double>(measures.stalls));
-  metrics.Counter("cachalot_locks_lost_total",
-                  "Locks of its callers that ended without a release.",
-                  static_cast<double>(measures.locks_lost));
+  metrics.Counter(
+      "cachalot_locks_lost_total",
+      "Locks of this member's clients that ended without a release.",
+      static_cast<double>(measures.locks_lost));
   metrics.Counter("cachalot_denied_total",
-                  "Requests that no access rule allows.",
+                  "Requests denied by the access rules.",
                   static_cast<double>(measures.denied));
   metrics.Counter("cachalot_clients_refused_total",
-                  "Clients from other machines that were sent away.",
+                  "Connections from remote clients that were refused.",
                   static_cast<double>(measures.clients_refused));
-  metrics.Gauge("cachalot_waiting_requests",
-                "Its callers that wait for a lock.",
-                static_cast<double>(measures.waiting));
-  metrics.Gauge("cachalot_clients", "Connections of programs.",
+  metrics.Gauge(
+      "cachalot_waiting_requests",
+      "Requests of this member's clients that are waiting for a lock.",
+      static_cast<double>(measures.waiting));
+  metrics.Gauge("cachalot_clients", "Open client connections.",
                 static_cast<double>(measures.clients));
   metrics.Gauge("cachalot_clock_drift_ratio",
-                "By which part its clock runs faster than the leader's.",
+                "Relative rate by which this member's clock runs faster than "
+                "the leader's.",
                 static_cast<double>(measures.clock_drift_ppm) / 1e6);
   if (measures.certificate_end == 0) return;
   metrics.Gauge("cachalot_certificate_end_time_seconds",
-                "When its certificate or its authority's expires, since 1970.",
+                "Unix time at which this member's certificate or its "
+                "authority's expires.",
                 static_cast<double>(measures.certificate_end));
 }
 
 void AddProcess(const ProcessUse& process, Metrics& metrics) {
   if (process.cpu_seconds.has_value()) {
     metrics.Counter("process_cpu_seconds_total",
-                    "Processor time of the member.", *process.cpu_seconds);
+                    "CPU time used by the member's process.",
+                    *process.cpu_seconds);
   }
   if (process.started_at.has_value()) {
     metrics.Gauge("process_start_time_seconds",
-                  "When the member's process started, since 1970.",
+                  "Unix time at which the member's process started.",
                   *process.started_at);
   }
   const auto add = [&metrics](absl::string_view name, absl::string_view help,
@@ -164,10 +172,10 @@ void AddProcess(const ProcessUse& process, Metrics& metrics) {
     if (value.has_value())
       metrics.Gauge(name, help, static_cast<double>(*value));
   };
-  add("process_resident_memory_bytes", "Memory of the member.",
-      process.resident_bytes);
-  add("process_open_fds", "Its open descriptors.", process.open_files);
-  add("process_max_fds", "Its limit of open descriptors.",
+  add("process_resident_memory_bytes",
+      "Resident memory of the member's process.", process.resident_bytes);
+  add("process_open_fds", "Open file descriptors.", process.open_files);
+  add("process_max_fds", "Maximum number of open file descriptors.",
       process.open_files_max);
 }
 
@@ -176,7 +184,8 @@ void AddProcess(const ProcessUse& process, Metrics& metrics) {
 std::string FormatMetrics(const AgentStatus& status,
                           const ProcessUse& process) {
   Metrics metrics;
-  metrics.Begin("cachalot_info", "Who this member is.", MetricType::Gauge);
+  metrics.Begin("cachalot_info", "The identity of this member, in labels.",
+                MetricType::Gauge);
   metrics
       .Add({{"name", status.name},
             {"cluster", status.cluster_name},
@@ -187,72 +196,75 @@ std::string FormatMetrics(const AgentStatus& status,
       .gauge.value = 1;
   const Standing& standing = status.standing;
   metrics.Gauge("cachalot_ready",
-                "1 if locks can be taken through this member.",
+                "1 if locks can be acquired through this member.",
                 IsReady(status));
-  metrics.Gauge("cachalot_has_leader", "1 if it knows a leader.",
+  metrics.Gauge("cachalot_has_leader", "1 if this member knows a leader.",
                 standing.has_leader);
-  metrics.Gauge("cachalot_is_leader", "1 if it leads.",
+  metrics.Gauge("cachalot_is_leader", "1 if this member is the leader.",
                 status.role == MemberRole::kLeader);
   metrics.Gauge(
-      "cachalot_is_voter", "1 if it votes, or leads.",
+      "cachalot_is_voter", "1 if this member is a voter or the leader.",
       status.role == MemberRole::kLeader || status.role == MemberRole::kVoter);
-  metrics.Gauge("cachalot_term", "The term: rises with each election.",
+  metrics.Gauge("cachalot_term", "The current Raft term.",
                 static_cast<double>(status.term.value()));
   metrics.Gauge("cachalot_members_alive",
-                "Members that seem alive, this one too.",
+                "Members that are considered alive, including this one.",
                 static_cast<double>(status.members_alive));
-  metrics.Gauge("cachalot_voters", "Voters, as this member knows them.",
+  metrics.Gauge("cachalot_voters", "Voters known to this member.",
                 static_cast<double>(status.survival.voters.size()));
-  metrics.Gauge("cachalot_voters_alive", "Voters that seem alive.",
+  metrics.Gauge("cachalot_voters_alive", "Voters that are considered alive.",
                 static_cast<double>(status.survival.alive_count()));
   metrics.Gauge("cachalot_voters_without_log",
-                "Voters without a data directory beside members that have one.",
+                "Voters without a data directory, if other members have one.",
                 static_cast<double>(status.survival.lacking_log_count()));
   metrics.Gauge("cachalot_deaths_survived",
-                "Any so many voters may die at once, and the cluster goes on.",
+                "Number of voter failures the cluster can tolerate.",
                 static_cast<double>(status.survival.deaths));
   metrics.Gauge("cachalot_leaderless_seconds",
-                "For how long this member has known no leader.",
+                "Time for which this member has known no leader.",
                 absl::ToDoubleSeconds(status.outage.leaderless));
   metrics.Gauge("cachalot_quarantine_seconds",
-                "For so long a new cluster grants no lock yet.",
+                "Time until a new cluster starts to grant locks.",
                 absl::ToDoubleSeconds(status.quarantine));
   metrics.Gauge("cachalot_problems",
-                "What `cachalot status` finds wrong with addresses and names.",
+                "Number of problems that `cachalot status` reports.",
                 static_cast<double>(status.problems.size()));
   metrics.Gauge("cachalot_locks", "Locks in this member's copy of the table.",
                 static_cast<double>(status.locks));
   metrics.Counter("cachalot_log_committed_total",
-                  "The last log entry that it knows to be committed.",
+                  "Index of the last log entry known to be committed.",
                   static_cast<double>(status.commit.value()));
   metrics.Counter("cachalot_log_applied_total",
-                  "The last one that it has applied.",
+                  "Index of the last log entry applied.",
                   static_cast<double>(status.applied.value()));
-  metrics.Counter("cachalot_elections_won_total", "Elections that it has won.",
+  metrics.Counter("cachalot_elections_won_total",
+                  "Elections that this member has won.",
                   static_cast<double>(status.elections_won));
   metrics.Counter("cachalot_snapshots_sent_total",
-                  "Snapshots that it has sent.",
+                  "Snapshots sent to other members.",
                   static_cast<double>(status.snapshots_sent));
   metrics.Counter("cachalot_snapshots_installed_total",
-                  "Snapshots that it was sent.",
+                  "Snapshots received and installed.",
                   static_cast<double>(status.snapshots_installed));
-  metrics.Counter("cachalot_frames_received_total", "Messages on streams.",
+  metrics.Counter("cachalot_frames_received_total",
+                  "Messages received on streams.",
                   static_cast<double>(status.frames_received));
-  metrics.Counter("cachalot_datagrams_received_total", "Messages in datagrams.",
+  metrics.Counter("cachalot_datagrams_received_total",
+                  "Messages received in datagrams.",
                   static_cast<double>(status.datagrams_received));
   metrics.Gauge("cachalot_longest_turn_seconds",
-                "The longest that its thread was away from its sockets.",
+                "Longest time between two polls of the event loop.",
                 absl::ToDoubleSeconds(status.longest_turn));
-  metrics.Gauge(
-      "cachalot_busiest_turn_seconds",
-      "The most CPU time that its thread took between two looks at its "
-      "sockets.",
-      absl::ToDoubleSeconds(status.busiest_turn));
-  metrics.Counter("cachalot_saves_total", "Writes to its disk that are done.",
+  metrics.Gauge("cachalot_busiest_turn_seconds",
+                "Most CPU time used between two polls of the event loop.",
+                absl::ToDoubleSeconds(status.busiest_turn));
+  metrics.Counter("cachalot_saves_total", "Completed writes to disk.",
                   static_cast<double>(status.saves.saves));
-  metrics.Counter("cachalot_saving_seconds_total", "The time that they took.",
+  metrics.Counter("cachalot_saving_seconds_total",
+                  "Total time spent on writes to disk.",
                   absl::ToDoubleSeconds(status.saves.total));
-  metrics.Gauge("cachalot_longest_save_seconds", "The longest of them.",
+  metrics.Gauge("cachalot_longest_save_seconds",
+                "Duration of the longest write to disk.",
                 absl::ToDoubleSeconds(status.saves.longest));
   AddMeasures(status.measures, metrics);
   AddLimits(status, metrics);

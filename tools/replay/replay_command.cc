@@ -151,17 +151,18 @@ absl::Status Replays::Run() {
       if (is_shown_ && member->steps > 1 &&
           arguments_.until_token > base.number())
         return status;
-      return absl::OutOfRangeError("that token is older than what is replayed");
+      return absl::OutOfRangeError(
+          "that token is older than the replayed period");
     }
     if (draws() && shown_steps_ > kPageStepsMax) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "a page shows up to ", kPageStepsMax,
-          " steps: name less time, with --last, --from or --until"));
+          "a page can show at most ", kPageStepsMax,
+          " steps: select a shorter period with --last, --from or --until"));
     }
     ReadNext(*member);
   }
   if (shown_steps_ == 0) {
-    return absl::OutOfRangeError("no step of that time can be replayed");
+    return absl::OutOfRangeError("no step in that period can be replayed");
   }
   if (arguments_.until_token == 0) return absl::OkStatus();
   return absl::OutOfRangeError("the record ends before that token");
@@ -187,7 +188,7 @@ absl::Status Replays::Step(Member& member) {
     page_.Stepping(*this, member.host, event);
   }
   if (!replay.next().actions.has_value()) {
-    Trace(member, "has ended within this step");
+    Trace(member, "terminated during this step");
     if (!arguments_.repeats_failure) return absl::OkStatus();
     std::cout.flush();
   }
@@ -238,12 +239,12 @@ absl::Status Replays::Report(absl::Status result) {
               << MomentInWords(member.last)
               << "; restarts or gaps: " << member.beginnings - 1 << "\n";
   }
-  if (result.ok()) std::cout << "all actions are as they were recorded\n";
+  if (result.ok()) std::cout << "all actions match the record\n";
   if (draws() && !absl::IsInvalidArgument(result)) {
     result.Update(WritePage(result));
   }
   if (!std::cout.flush()) {
-    result.Update(absl::DataLossError("cannot write the answer"));
+    result.Update(absl::DataLossError("cannot write the output"));
   }
   return result;
 }
@@ -255,7 +256,7 @@ absl::Status Replays::WritePage(const absl::Status& result) {
       .plan = "Each member is drawn by its own wall clock.",
       .verdict =
           result.ok() ? sim::RunVerdict::kPassed : sim::RunVerdict::kFailed,
-      .sentence = result.ok() ? "All actions are as they were recorded."
+      .sentence = result.ok() ? "All actions match the record."
                               : std::string(result.message()),
       .figures = {{"steps", absl::StrCat(shown_steps_)}}};
   for (const Member& member : members_) {
@@ -305,8 +306,8 @@ absl::StatusOr<std::unique_ptr<Replay>> ReplayUntil(
                : time == absl::InfiniteFuture() && replay.skipped().empty();
   if (is_within && replay.node() != nullptr) return opened;
   return absl::OutOfRangeError(
-      absl::StrCat("the record does not have that moment; `cachalot replay ",
-                   directory, "` says what it has"));
+      absl::StrCat("the record does not cover that time; `cachalot replay ",
+                   directory, "` shows the period that it covers"));
 }
 
 std::optional<absl::Time> ReadMoment(const std::string& text) {

@@ -109,9 +109,10 @@ absl::StatusOr<Signer> LoadAuthority(const CertificateFiles& files) {
       }
     }
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat("no authority of `cachalot cert ca` is in --dir: ",
-                   status.ok() ? "ca.key does not fit" : status.message()));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--dir contains no authority created by `cachalot cert ca`: ",
+      status.ok() ? "ca.key does not match the certificate"
+                  : status.message()));
 }
 
 // The extensions that RFC 5280, 5.2 requires: the next number, and the
@@ -191,7 +192,7 @@ absl::Status Authority::Create(const Validity& validity) const {
   if (access(files.key.c_str(), F_OK) == 0 ||
       access(files.cert.c_str(), F_OK) == 0) {
     return absl::InvalidArgumentError(absl::StrCat(
-        directory_, " has an authority already: name another --dir"));
+        directory_, " already contains an authority: use another --dir"));
   }
   // Two may be trusted at a time, and are told apart by their names.
   const Signer made =
@@ -210,15 +211,16 @@ absl::Status Authority::Issue(const std::string& name, CertificateRole role,
                               const Validity& validity) const {
   if (!IsName(name)) {
     return absl::InvalidArgumentError(
-        "a name has 1 to 64 letters, digits and ._-@, and is not ca, crl or "
-        "issued");
+        "a name must have 1 to 64 letters, digits and ._-@, and must not be "
+        "ca, crl or issued");
   }
   const absl::StatusOr<Signer> authority = LoadAuthority(FilesOf("ca"));
   if (!authority.ok()) return authority.status();
   const auto lock = LockDirectory(directory_);
   if (!lock.ok()) return lock.status();
   const std::string path = FilesOf("issued").cert;
-  const absl::StatusOr<std::string> issued = ReadSmallFile(path, "the list");
+  const absl::StatusOr<std::string> issued =
+      ReadSmallFile(path, "the list of issued certificates");
   if (!issued.ok()) return issued.status();
   const Signer made = Make(name, validity,
                            {{NID_basic_constraints, "critical,CA:FALSE"},
@@ -233,8 +235,8 @@ absl::Status Authority::Issue(const std::string& name, CertificateRole role,
   if (list.size() > kSmallFileBytesMax) {
     return absl::InvalidArgumentError(absl::StrCat(
         path,
-        " is full, and this authority could not revoke more "
-        "certificates: make a new one in another --dir, and add it to --ca"));
+        " is full, so this authority could not revoke further certificates: "
+        "create a new authority in another --dir, and add it to --ca"));
   }
   const absl::Status noted = ReplaceFile(path, list, 0644);
   return noted.ok() ? Save(made, FilesOf(name)) : noted;
@@ -251,15 +253,15 @@ absl::Status Authority::Revoke(const std::string& name) const {
     if (!status.ok()) return status;
   }
   if (lists->size() > 1) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(files.crl, " must have the list of this authority alone"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        files.crl, " must contain only the revocation list of this authority"));
   }
   std::erase_if(*issued, [&](const Owned<X509>& each) {
     return CommonNameOf(each.get()) != name;
   });
   if (issued->empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "this authority has issued nothing for \"", Escape(name), "\""));
+        "this authority has issued no certificate for \"", Escape(name), "\""));
   }
   for (const Owned<X509>& each : *issued) {
     AddToList(each.get(), lists->front().get());

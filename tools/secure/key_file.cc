@@ -34,18 +34,19 @@ absl::Status Apply(KeyEdit edit, const std::string& key_or_id,
   if (edit == KeyEdit::kAdd) {
     if (id.empty()) {
       return absl::InvalidArgumentError(
-          "that is no key: `cachalot key generate` makes one");
+          "the input is not a valid key: create one with `cachalot key "
+          "generate`");
     }
     if (found == lines.end()) lines.push_back(key_or_id);
   } else if (id.empty() || found == lines.end()) {
     return absl::InvalidArgumentError(
-        "name a key by its id, as `cachalot key list` shows it");
+        "expected the id of a key, as shown by `cachalot key list`");
   } else if (edit == KeyEdit::kUse) {
     std::rotate(first, found, found + 1);
   } else if (found == first) {
     return absl::InvalidArgumentError(
-        "that key is in use: first `cachalot key use` another one, at all "
-        "agents");
+        "that key is in use: first run `cachalot key use` with another key on "
+        "all agents");
   } else {
     lines.erase(found);
   }

@@ -425,9 +425,10 @@ TEST(LimitTest, ARefusalNamesTheLimit) {
   for (const auto& [limit, words] : std::vector<std::pair<Limit, std::string>>{
            {Limit::kLocks, "4194304 locks"},
            {Limit::kLocksPerSession, "holds 262144 locks"},
-           {Limit::kWaitersPerLock, "65536 requests wait for this lock"},
-           {Limit::kWaitersPerSession, "16384 requests of this member wait"},
-           {Limit::kRequestsPerSession, "16384 requests that are not done"},
+           {Limit::kWaitersPerLock, "65536 requests are waiting for this lock"},
+           {Limit::kWaitersPerSession,
+            "16384 requests of this member are waiting"},
+           {Limit::kRequestsPerSession, "16384 pending requests"},
            {Limit::kLockBytes, "use shorter keys"}}) {
     const RequestId request = lone.Try("k");
     Reply reply = lone.ReplyOf(Reply::Kind::kAnswered, 10);

@@ -202,10 +202,11 @@ TEST(TransferLeaderTest, RefusesWhoCannotLead) {
       cluster.RunUntil([&] { return cluster.node(2).client().has_session(); }));
   const Answer only = cluster.Ask(2, To(cluster, 0));
   EXPECT_EQ(only.outcome, Outcome::kRefused);
-  EXPECT_TRUE(absl::StrContains(only.text, "the only vote")) << only.text;
+  EXPECT_TRUE(absl::StrContains(only.text, "the only voter")) << only.text;
   const Answer learner = cluster.Ask(1, To(cluster, 2));
   EXPECT_EQ(learner.outcome, Outcome::kRefused);
-  EXPECT_TRUE(absl::StrContains(learner.text, "has no vote")) << learner.text;
+  EXPECT_TRUE(absl::StrContains(learner.text, "is not a voter"))
+      << learner.text;
   const Answer nobody = cluster.Ask(
       1, TransferLeaderRequest{.to = {.high = 9}, .from = IdOf(cluster, 1)});
   EXPECT_EQ(nobody.outcome, Outcome::kRefused);
@@ -384,7 +385,7 @@ TEST(KickTest, RefusesWhatWouldEndTheCluster) {
       cluster.RunUntil([&] { return cluster.node(1).client().has_session(); }));
   const Answer only = cluster.Ask(1, Kick(cluster, 1));
   EXPECT_EQ(only.outcome, Outcome::kRefused);
-  EXPECT_TRUE(absl::StrContains(only.text, "the only vote")) << only.text;
+  EXPECT_TRUE(absl::StrContains(only.text, "the only voter")) << only.text;
   const Answer nobody = cluster.Ask(1, KickRequest{.member = {.high = 9}});
   EXPECT_EQ(nobody.outcome, Outcome::kRefused);
   EXPECT_TRUE(absl::StrContains(nobody.text, "no member")) << nobody.text;
@@ -410,7 +411,7 @@ TEST(KickTest, RefusesWhatTooFewCouldAgreeOn) {
   cluster.Run(absl::Milliseconds(1));
   ASSERT_TRUE(cluster.AnswerTo(order).has_value());
   EXPECT_EQ(cluster.AnswerTo(order)->outcome, Outcome::kRefused);
-  EXPECT_TRUE(absl::StrContains(cluster.AnswerTo(order)->text, "majority"));
+  EXPECT_TRUE(absl::StrContains(cluster.AnswerTo(order)->text, "quorum"));
 }
 
 }  // namespace

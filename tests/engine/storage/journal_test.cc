@@ -245,7 +245,7 @@ TEST_F(JournalTest, AFileThatWasCutShortIsNoWriteThatWasCutOff) {
   for (size_t size = End(); size >= kHeader && !HasFailure(); --size) {
     SCOPED_TRACE(size);
     Bytes().resize(size);
-    ExpectRefused(absl::StatusCode::kDataLoss, "a copy that was not finished");
+    ExpectRefused(absl::StatusCode::kDataLoss, "an incomplete copy");
   }
 }
 
@@ -253,7 +253,7 @@ TEST_F(JournalTest, AFileThatWasCutShortIsNoWriteThatWasCutOff) {
 TEST_F(JournalTest, DamageInTheBeginningIsSeenWithoutAMark) {
   disk_.Write(Journal(kCluster, {}, 0, kSalt).Add({}));
   ++Bytes()[End() - 1];
-  ExpectRefused(absl::StatusCode::kDataLoss, "not those that were saved");
+  ExpectRefused(absl::StatusCode::kDataLoss, "onward is corrupt");
 }
 
 TEST_F(JournalTest, AWriteThatNeverReachedTheDiskIsSeen) {
@@ -264,7 +264,7 @@ TEST_F(JournalTest, AWriteThatNeverReachedTheDiskIsSeen) {
   SaveEntry(std::string(2000, 'b'), 2);
   Bytes().replace(begin, end - begin, end - begin, '\0');
   ExpectRefused(absl::StatusCode::kDataLoss,
-                absl::StrCat("its bytes from ", begin, " on"));
+                absl::StrCat("the data from byte ", begin, " onward"));
 }
 
 TEST_F(JournalTest, AWriteThatWentElsewhereIsSeen) {
@@ -277,7 +277,7 @@ TEST_F(JournalTest, AWriteThatWentElsewhereIsSeen) {
   Bytes().replace(second, second - first,
                   Bytes().substr(first, second - first));
   ExpectRefused(absl::StatusCode::kDataLoss,
-                absl::StrCat("its bytes from ", second, " on"));
+                absl::StrCat("the data from byte ", second, " onward"));
 }
 
 // Who can take locks can write into the log what looks like a record.
@@ -304,7 +304,7 @@ TEST_F(JournalTest, WhatIsNoJournalIsRefused) {
   Begin();
   const std::string whole = Bytes();
   Bytes() = "{\"term\": 1}";
-  ExpectRefused(absl::StatusCode::kInvalidArgument, "is no journal");
+  ExpectRefused(absl::StatusCode::kInvalidArgument, "is not a journal");
   Bytes() = whole;
   const absl::Status renamed =
       ReadJournalFile(kCluster, disk_.last() + 1, Bytes()).status();

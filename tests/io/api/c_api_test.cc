@@ -158,7 +158,7 @@ TEST_F(CApiTest, OptionsOfOtherVersionsAreUnderstoodOrRefused) {
   cachalot_lock* lock = nullptr;
   EXPECT_EQ(cachalot_lock_acquire(member_, "a", &newer.known, &lock),
             CACHALOT_INVALID_ARGUMENT);
-  EXPECT_TRUE(absl::StrContains(cachalot_error(), "install a newer one"));
+  EXPECT_TRUE(absl::StrContains(cachalot_error(), "install a newer version"));
   const cachalot_lock_options none = {};
   EXPECT_EQ(cachalot_lock_acquire(member_, "a", &none, &lock),
             CACHALOT_INVALID_ARGUMENT);

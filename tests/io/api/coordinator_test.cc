@@ -428,7 +428,8 @@ absl::Status CreateStatus(CoordinatorOptions options) {
 TEST(CoordinatorCreateTest, NeedsASeedAndSaysSo) {
   const absl::Status status = CreateStatus(Member({}));
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
-  EXPECT_TRUE(absl::StrContains(status.message(), "to found one")) << status;
+  EXPECT_TRUE(absl::StrContains(status.message(), "to bootstrap a cluster"))
+      << status;
 }
 
 TEST(CoordinatorCreateTest, OnlyNamedFoundersRecoverByThemselves) {

@@ -126,7 +126,7 @@ std::string CheckCalls(Cluster& cluster) {
   const auto expect_refused = [&wrong](const char* call,
                                        const absl::Status& status) {
     if (absl::IsFailedPrecondition(status) &&
-        absl::StrContains(status.message(), "forked")) {
+        absl::StrContains(status.message(), "after fork()")) {
       return;
     }
     absl::StrAppend(&wrong, call, ": ", status.ToString(), "\n");

@@ -164,11 +164,12 @@ TEST_F(MovesTest, OneThatIsNoFounderFoundsNothingAndSaysSo) {
   Name(1, 1);
   const absl::Time deadline = absl::Now() + LongWait();
   std::string problems;
-  while (!absl::StrContains(problems, "not to found a cluster") &&
-         absl::Now() < deadline) {
+  while (
+      !absl::StrContains(problems, "not configured to bootstrap a cluster") &&
+      absl::Now() < deadline) {
     problems = absl::StrJoin(members_[1]->GetStatus()->problems, "; ");
   }
-  EXPECT_TRUE(absl::StrContains(problems, "name another member")) << problems;
+  EXPECT_TRUE(absl::StrContains(problems, "add another member")) << problems;
   EXPECT_TRUE(members_[1]->GetStatus()->cluster.IsNone());
 }
 

@@ -94,7 +94,7 @@ class OwnershipTest : public testing::Test {
 void ExpectAskedForProof(const absl::Status& status) {
   EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
   EXPECT_THAT(std::string(status.message()),
-              HasSubstr("name the token or the owner"));
+              HasSubstr("pass the token or the owner"));
 }
 
 // Two threads that try the same key: the one that was refused gives up what it
@@ -146,7 +146,8 @@ TEST_F(OwnershipTest, ALockWithoutOwnerIsNobodysByName) {
   const HeldLock lock = Take("key");
   const absl::Status refused = member_->Release("key", "pool");
   EXPECT_TRUE(absl::IsPermissionDenied(refused)) << refused;
-  EXPECT_THAT(std::string(refused.message()), HasSubstr("name the token"));
+  EXPECT_THAT(std::string(refused.message()),
+              HasSubstr("pass the lock's token"));
   EXPECT_EQ(lock.state(), Belief::kHeld);
 }
 
@@ -187,7 +188,7 @@ TEST_F(OwnershipTest, AShellThatLostDoesNotReleaseTheWinnersLock) {
   EXPECT_EQ(AskToLock("").outcome, Outcome::kHeld);
   const Answer refused = AskToRelease("");
   EXPECT_EQ(refused.outcome, Outcome::kInvalid);
-  EXPECT_THAT(refused.text, HasSubstr("name the token or the owner"));
+  EXPECT_THAT(refused.text, HasSubstr("pass the token or the owner"));
   EXPECT_EQ(AskToLock("").outcome, Outcome::kHeld);
   EXPECT_EQ(AskToRelease("", winner.token).outcome, Outcome::kOk);
 }

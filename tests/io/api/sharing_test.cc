@@ -93,7 +93,7 @@ TEST(SharingTest, WhoHasALockCanTakeItInAnotherMode) {
   const absl::Status ended =
       member->TryLock("file", LongTtl(), options).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(ended)) << ended;
-  EXPECT_THAT(std::string(ended.message()), HasSubstr("has ended"));
+  EXPECT_THAT(std::string(ended.message()), HasSubstr("is no longer held"));
 }
 
 TEST(SharingTest, ADeadlockIsRefusedInWords) {
@@ -114,7 +114,7 @@ TEST(SharingTest, ADeadlockIsRefusedInWords) {
       member->Lock("left", LongTtl(), options).status();
   EXPECT_TRUE(absl::IsAborted(refused)) << refused;
   EXPECT_THAT(std::string(refused.message()),
-              HasSubstr("to wait would be a deadlock: left is held by"));
+              HasSubstr("waiting would deadlock: left is held by"));
   EXPECT_TRUE(right->Release().ok());
   EXPECT_TRUE(granted.WaitForNotificationWithTimeout(LongWait()));
 }
@@ -131,15 +131,16 @@ TEST(SharingTest, WhatOthersDoNotAgreeWithIsRefusedInWords) {
     return std::string(status.message());
   };
   EXPECT_THAT(refusal_of(Permits(5, 2)),
-              HasSubstr("others have this lock as 1 of 3 permits, so it cannot "
-                        "be had as 2 of 5 permits"));
-  EXPECT_THAT(refusal_of(Shared()), HasSubstr("cannot be had as shared"));
+              HasSubstr("other clients hold this lock as 1 of 3 permits, so it "
+                        "cannot be acquired as 2 of 5 permits"));
+  EXPECT_THAT(refusal_of(Shared()), HasSubstr("cannot be acquired as shared"));
   EXPECT_THAT(refusal_of(Permits(3, 4)), HasSubstr("it must take 1 to 3"));
   EXPECT_THAT(refusal_of(Permits(3, 0)), HasSubstr("it must take 1 to 3"));
   EXPECT_THAT(refusal_of(Permits(70'000)), HasSubstr("at most 65535"));
   LockOptions both = Permits(3);
   both.mode = LockMode::kShared;
-  EXPECT_THAT(refusal_of(std::move(both)), HasSubstr("has no mode shared"));
+  EXPECT_THAT(refusal_of(std::move(both)),
+              HasSubstr("cannot be acquired in mode shared"));
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ TEST_F(TermsTest, SeveralKeysComeWithTheirValues) {
   EXPECT_TRUE(absl::IsFailedPrecondition(both.SetValue("x", {.key = "c"})));
   EXPECT_TRUE(eve_->Verify("b", both.token()).ok());
   EXPECT_THAT(ErrorOf(bob_->TryLock("c", LongTtl(), {.also = {{"b"}}})),
-              HasSubstr("b is in the way: held by ann"));
+              HasSubstr("b is not available: held by ann"));
   EXPECT_EQ(eve_->FindLocks({.holder = "ann"})->size(), 2u);
   EXPECT_EQ(eve_->FindLocks({.holder = "bob"})->size(), 0u);
   ASSERT_TRUE(both.Release().ok());
@@ -78,19 +78,19 @@ TEST_F(TermsTest, WhatIsWrongIsSaid) {
   const auto refusal = [&](LockOptions options) {
     return ErrorOf(ann_->Lock("k", LongTtl(), std::move(options)));
   };
-  EXPECT_THAT(refusal({.also = {{"k"}}}), HasSubstr("names k twice"));
+  EXPECT_THAT(refusal({.also = {{"k"}}}), HasSubstr("lists k twice"));
   EXPECT_THAT(refusal({.also = std::vector<KeyDemand>(16)}),
               HasSubstr("17 keys"));
   EXPECT_THAT(refusal({.delay = absl::Hours(1)}), HasSubstr("0 to 1m"));
   EXPECT_THAT(refusal({.mode = LockMode::kShared, .cache = true}),
-              HasSubstr("only one exclusive lock"));
+              HasSubstr("only a single exclusive lock"));
   EXPECT_THAT(refusal({.must_progress = true, .cache = true}),
               HasSubstr("cannot be cached"));
   HeldLock lock =
       ann_->Lock("k", LongTtl(), {.mode = LockMode::kShared}).value();
   EXPECT_THAT(lock.SetValue("x").ToString(), HasSubstr("mode exclusive"));
   EXPECT_THAT(lock.SetValue(std::string(4097, 'x')).ToString(),
-              HasSubstr("may have 4096"));
+              HasSubstr("the limit is 4096"));
   EXPECT_THAT(ErrorOf(lock.HandOver("")), HasSubstr("1 to 64"));
   EXPECT_EQ(lock.state(), Belief::kHeld);
   EXPECT_TRUE(absl::IsInvalidArgument(ann_->Verify("k", {})));

@@ -122,9 +122,10 @@ TEST_F(EndpointsTest, LoopbackIsRefusedIfASeedIsOnAnotherMachine) {
     const char* advertise;
     const char* problem;
   } kCases[] = {
-      {"localhost:7946", "", "bind address \"localhost:7946\" means 127.0.0.1"},
+      {"localhost:7946", "",
+       "bind address \"localhost:7946\" resolves to 127.0.0.1"},
       {"127.0.0.1:7946", "", "bind address"},
-      {"debian:7946", "", "bind address \"debian:7946\" means 127.0.1.1"},
+      {"debian:7946", "", "bind address \"debian:7946\" resolves to 127.0.1.1"},
       {":7946", "localhost:7946", "advertised address \"localhost:7946\""},
       {"10.0.0.1:7946", "127.0.0.1:7946", "advertised address"},
       {":7946", "[::1]:7946", "advertised address"},
@@ -187,7 +188,7 @@ TEST_F(EndpointsTest, RefusesWhatNobodyCanReach) {
       {"[::]:7946", "n2:7946", "wildcard"},
       {"[fe80::1%lo]:7946", "n2:7946", "zones"},
       {"[fe80::1]:7946", "n2:7946", "link-local"},
-      {"", "10.0.0.2:0", "write the port"},
+      {"", "10.0.0.2:0", "the port must not be 0"},
       {"", "0.0.0.0:7947", "wildcard"},
   };
   for (const auto& test_case : kCases) {

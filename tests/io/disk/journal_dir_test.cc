@@ -253,7 +253,7 @@ TEST_F(JournalDirTest, DamageIsRefusedAndLeftAsItIs) {
   EXPECT_THAT(std::string(status.message()),
               StartsWith(absl::StrCat(dir_.string(), "/journal.1 is damaged")));
   EXPECT_THAT(std::string(status.message()),
-              HasSubstr("others may rely on it"));
+              HasSubstr("other members may depend on it"));
   EXPECT_THAT(Files(), ElementsAre("journal.1"));
 }
 

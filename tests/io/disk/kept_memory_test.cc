@@ -143,7 +143,7 @@ TEST_F(KeptMemoryTest, BootstrapIsForAMemoryWithoutACluster) {
   EXPECT_EQ(refused.code(), absl::StatusCode::kInvalidArgument);
   const std::string text(refused.message());
   EXPECT_THAT(text, HasSubstr(choice.state_dir));
-  EXPECT_THAT(text, HasSubstr("leave it out"));
+  EXPECT_THAT(text, HasSubstr("omit it"));
   EXPECT_THAT(text, HasSubstr("force_bootstrap"));
   choice.bootstrap = false;
   EXPECT_TRUE(Open(choice)->remembers_cluster()) << "nothing was forgotten";
@@ -308,7 +308,7 @@ TEST_F(KeptMemoryTest, ADamagedLogWithoutItsMemoryIsRefused) {
     const absl::Status refused = Open(WithLog()).status();
     EXPECT_EQ(refused.code(), absl::StatusCode::kDataLoss);
     EXPECT_THAT(std::string(refused.message()),
-                HasSubstr("move the files journal.* away"));
+                HasSubstr("move the journal.* files away"));
   }
 }
 

@@ -193,7 +193,7 @@ TEST_F(UnusableTest, ALongFileIsRefusedUnread) {
 
 TEST_F(UnusableTest, AnotherFileIsRefused) {
   ExpectRefused("{\"cluster\": 1}\n", absl::StatusCode::kInvalidArgument,
-                "is not a file in which");
+                "is not a cluster metadata file");
 }
 
 TEST_F(UnusableTest, ALaterFormatIsRefused) {
@@ -205,7 +205,7 @@ TEST_F(UnusableTest, ALaterFormatIsRefused) {
 TEST_F(UnusableTest, TheMemoryOfAnotherClusterIsRefused) {
   ExpectRefused(EncodeMemory("billing", Example(1)),
                 absl::StatusCode::kFailedPrecondition,
-                "is of the cluster \"billing\"");
+                "belongs to the cluster \"billing\"");
 }
 
 TEST_F(UnusableTest, WhatIsNoRegularFileIsRefused) {
@@ -316,7 +316,7 @@ TEST_F(StateDirTest, ADirectoryThatCannotBeWrittenToIsRefused) {
     if (!is_other_user && !DropCapabilities()) return "capset";
     return std::string(Open().status().message());
   });
-  EXPECT_THAT(refusal, HasSubstr("cannot save what this process remembers in"));
+  EXPECT_THAT(refusal, HasSubstr("cannot save the cluster metadata in"));
   EXPECT_THAT(refusal, HasSubstr("chown"));
   ASSERT_EQ(chmod(dir().c_str(), 0700), 0);
   EXPECT_EQ(Saved().value(), Example(7));

@@ -268,11 +268,11 @@ TEST_F(LocalTest, WhatCannotBeIsRefusedInWordsAndEndsNoConnection) {
   request.lock.demand = {.permits = 2, .takes = 3};
   EXPECT_TRUE(absl::StrContains(refusal(request), "takes 3 of 2 permits"));
   request.lock.demand = {.mode = static_cast<LockMode>(77)};
-  EXPECT_TRUE(absl::StrContains(refusal(request), "no such mode"));
+  EXPECT_TRUE(absl::StrContains(refusal(request), "unknown lock mode"));
   request = AcquireOf("key");
   for (uint64_t i = 1; i <= 17; ++i)
     request.lock.holding.push_back(FencingToken(i));
-  EXPECT_TRUE(absl::StrContains(refusal(request), "16 are the most"));
+  EXPECT_TRUE(absl::StrContains(refusal(request), "at most 16 are allowed"));
   request = {.operation = LocalOperation::kListLocks};
   request.list.prefix = std::string(1025, 'p');
   EXPECT_TRUE(absl::StrContains(refusal(request), "1024 at most"));

@@ -104,7 +104,7 @@ TEST_F(PeerWatchTest, TellsOnceAMinuteForAsLongAsItLasts) {
   for (const LogRecord& record : records) {
     EXPECT_EQ(record.event, LogEvent::kPeerUnreachable);
     EXPECT_THAT(record.message, HasSubstr("No route to host"));
-    EXPECT_THAT(record.message, Not(HasSubstr("times more")));
+    EXPECT_THAT(record.message, Not(HasSubstr("similar events omitted")));
     EXPECT_EQ(FieldNames(record), InfoOf(record.event).fields);
   }
 }
@@ -112,11 +112,11 @@ TEST_F(PeerWatchTest, TellsOnceAMinuteForAsLongAsItLasts) {
 TEST_F(PeerWatchTest, NamesWhoAdvertisesLoopbackAndSaysWhatToDo) {
   Start(Address::V4(10, 0, 0, 1, 7946));
   Refuse(kPeer, Address::V4(127, 0, 0, 1, 7947));
-  EXPECT_THAT(
-      watch_->Problems(),
-      ElementsAre("n\n2 (00000000) is refused: it advertises 127.0.0.1:7947, "
-                  "its own loopback, but speaks from 10.0.0.5: start it with "
-                  "--advertise 10.0.0.5:7947"));
+  EXPECT_THAT(watch_->Problems(),
+              ElementsAre("n\n"
+                          "2 (00000000) is refused: it advertises "
+                          "127.0.0.1:7947, a loopback address, but sends from "
+                          "10.0.0.5: start it with --advertise 10.0.0.5:7947"));
   for (int i = 0; i < 30; ++i) {
     Refuse(kPeer, Address::V4(127, 0, 0, 1, 7947));
     Pass(absl::Seconds(1));
@@ -133,8 +133,8 @@ TEST_F(PeerWatchTest, NamesWhoSpeaksOfALoopbackAddress) {
   Refuse(NodeId{.high = 3, .low = 3}, Address::V4(127, 0, 0, 1, 7947));
   ASSERT_THAT(watch_->Problems(), SizeIs(1));
   EXPECT_THAT(watch_->Problems()[0],
-              HasSubstr("which speaks from 10.0.0.5, says that it is at "
-                        "127.0.0.1:7947, its own loopback: start it with"));
+              HasSubstr("which sends from 10.0.0.5, reports that it is at "
+                        "127.0.0.1:7947, a loopback address: start it with"));
 }
 
 TEST_F(PeerWatchTest, ManyProblemsAreCounted) {
@@ -171,7 +171,7 @@ TEST_F(PeerWatchTest, TellsThatNobodyConnectsToThisNode) {
   }
   ASSERT_THAT(watch_->Problems(), SizeIs(1));
   EXPECT_THAT(watch_->Problems()[0],
-              HasSubstr("can others connect to 10.0.0.1:7946?"));
+              HasSubstr("can other members connect to 10.0.0.1:7946?"));
   EXPECT_THAT(Records(), SizeIs(1));
 }
 

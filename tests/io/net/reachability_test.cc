@@ -136,19 +136,18 @@ TEST(ReachabilityTest, NamesTheReason) {
        "streams to it cannot be opened (Connection refused)"},
       // Its UDP port is: it answers the second try, on a stream.
       {{kHeardOnStream, kProbeLost, kProbeAnsweredOnStream, kConnected},
-       "there is no acknowledgement of datagrams, though streams reach it: is "
-       "UDP blocked?"},
+       "datagrams are not acknowledged, though streams reach it: is UDP "
+       "blocked?"},
       // It advertises where somebody else is, or nobody.
       {{kHeardOnStreamBehindNat, kProbeLost, kConnected},
-       "there is no acknowledgement of datagrams; its packets come from "
-       "10.0.0.5: is it behind NAT, or is its --advertise wrong?"},
+       "datagrams are not acknowledged; its packets come from 10.0.0.5: is it "
+       "behind NAT, or is its --advertise wrong?"},
       {{kHeardBehindNat, kProbeLost, kConnectTimedOut},
-       "streams to it cannot be opened (Connection timed out), and there is no "
-       "acknowledgement of datagrams; its packets come from 10.0.0.5:1234: is "
-       "it behind NAT, or is its --advertise wrong?"},
+       "streams to it cannot be opened (Connection timed out), and datagrams "
+       "are not acknowledged; its packets come from 10.0.0.5:1234: is it "
+       "behind NAT, or is its --advertise wrong?"},
       // Two of them advertise one address.
-      {{kHeard, kHeardFromOther, kProbeLost},
-       "there is no acknowledgement of datagrams"},
+      {{kHeard, kHeardFromOther, kProbeLost}, "datagrams are not acknowledged"},
   };
   for (const Case& each : cases) {
     SCOPED_TRACE(each.reason);

@@ -45,7 +45,7 @@ TEST_F(FenceGuardTest, TurnsAwayWhoeverIsLate) {
   EXPECT_TRUE(Write(guard, 7).ok());
   const absl::Status late = Write(guard, 5);
   EXPECT_TRUE(absl::IsFailedPrecondition(late)) << late;
-  EXPECT_THAT(std::string(late.message()), HasSubstr("token 5 is too old"));
+  EXPECT_THAT(std::string(late.message()), HasSubstr("token 5 is stale"));
   EXPECT_TRUE(absl::IsInvalidArgument(Write(guard, 0)));
 }
 

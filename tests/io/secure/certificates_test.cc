@@ -47,8 +47,10 @@ TEST_F(CertificatesTest, BothEndsKnowEachOtherAndOneKey) {
 TEST_F(CertificatesTest, AClientIsNoMember) {
   StreamPair joins(authority_.Issue("c", kClient), a_);
   EXPECT_EQ(joins.Speak(), "");
-  EXPECT_THAT(joins.acceptor.problem(), HasSubstr("\"c\" is not for this use"));
-  EXPECT_THAT(joins.opener.problem(), HasSubstr("that port is for members"));
+  EXPECT_THAT(joins.acceptor.problem(),
+              HasSubstr("\"c\" has the wrong key usage"));
+  EXPECT_THAT(joins.opener.problem(),
+              HasSubstr("that port requires a member certificate"));
   const auto client = authority_.Issue("c", kClient, StreamUse::kClients);
   EXPECT_EQ(StreamPair(client, client).Speak(), "") << "it poses as an agent";
   const auto agent = authority_.Issue("b", kMember, StreamUse::kClients);
@@ -68,7 +70,7 @@ TEST_F(CertificatesTest, OneWithoutPurposesHasNone) {
             EVP_sha256());
   PEM_write_bio_X509(Owned<BIO>(BIO_new_file(files_.cert.c_str(), "w")).get(),
                      certificate);
-  EXPECT_THAT(ErrorOf(files_), HasSubstr("is not for this use"));
+  EXPECT_THAT(ErrorOf(files_), HasSubstr("has the wrong key usage"));
 }
 
 TEST_F(CertificatesTest, AnotherAuthorityIsRefusedUntilItIsTrusted) {
@@ -78,7 +80,7 @@ TEST_F(CertificatesTest, AnotherAuthorityIsRefusedUntilItIsTrusted) {
       << std::ifstream(files_.ca).rdbuf();
   StreamPair pair(other.Issue("x"), a_);
   EXPECT_EQ(pair.Speak(), "");
-  EXPECT_THAT(pair.acceptor.problem(), HasSubstr("not proved by an authority"));
+  EXPECT_THAT(pair.acceptor.problem(), HasSubstr("not signed by an authority"));
   EXPECT_THAT(pair.opener.problem(), HasSubstr("does not have our authority"));
   fs::copy(other.files().FilesOf("x").ca, files_.ca,
            fs::copy_options::overwrite_existing);
@@ -126,7 +128,7 @@ TEST_F(CertificatesTest, AWrongTimeIsToldWithTheClock) {
                            {absl::Hours(1), absl::Now() + absl::Hours(hours)})
                     .ok());
     EXPECT_THAT(ErrorOf(files_),
-                HasSubstr(hours < 0 ? "has expired at" : "not valid before"));
+                HasSubstr(hours < 0 ? "expired at" : "not valid before"));
     EXPECT_THAT(ErrorOf(files_), HasSubstr("this machine's clock says"));
   }
 }
@@ -144,11 +146,12 @@ TEST_F(CertificatesTest, BadFilesAreNamed) {
     fs::remove(path);
     EXPECT_THAT(ErrorOf(bad), HasSubstr(path + ": No such file"));
     ASSERT_EQ(mkfifo(path.c_str(), 0600), 0);
-    EXPECT_THAT(ErrorOf(bad), HasSubstr("no regular file"));
+    EXPECT_THAT(ErrorOf(bad), HasSubstr("must be a regular file"));
   }
   fs::permissions(files_.key, fs::perms::others_read, fs::perm_options::add);
   EXPECT_THAT(ErrorOf(files_), HasSubstr("chmod o-rwx"));
-  EXPECT_THAT(ErrorOf({.cert = files_.cert}), HasSubstr("needed together"));
+  EXPECT_THAT(ErrorOf({.cert = files_.cert}),
+              HasSubstr("must be used together"));
 }
 
 TEST_F(CertificatesTest, AnAuthorityIsNeverOverwritten) {

@@ -43,12 +43,13 @@ TEST(KeyRingTest, SaysWhatIsWrongAndWhere) {
   const auto problem = [](const std::string& text) {
     return std::string(KeyRing::Parse(text).status().message());
   };
-  EXPECT_EQ(problem("\n# nothing\n"), "no key: `cachalot key` makes one");
+  EXPECT_EQ(problem("\n# nothing\n"),
+            "no key found: create one with `cachalot key`");
   EXPECT_EQ(problem(key + "\nsecret\n"),
-            "line 2 is no key: `cachalot key` makes one");
+            "line 2 is not a valid key: create one with `cachalot key`");
   EXPECT_EQ(problem(key.substr(0, 40)),
-            "line 1 is no key: `cachalot key` makes one");
-  EXPECT_EQ(problem(key + "\n" + key), "line 2 has a key for the second time");
+            "line 1 is not a valid key: create one with `cachalot key`");
+  EXPECT_EQ(problem(key + "\n" + key), "line 2 repeats an earlier key");
   std::string many;
   for (size_t i = 0; i <= KeyRing::kKeysMax; ++i) {
     absl::StrAppend(&many, KeyRing::MakeKey(), "\n");

@@ -149,22 +149,22 @@ TEST(LogObserverTest, SaysWhatHappenedAndWhy) {
       "heard nothing from the leader, " + kOne.ToShortString() + ", for 312ms");
   EXPECT_THAT(
       MessageOf(ElectionStarted{Term(4), ElectionStarted::Reason::kFounding}),
-      HasSubstr("term 4: it founds the cluster"));
+      HasSubstr("term 4: this member is bootstrapping the cluster"));
   EXPECT_THAT(MessageOf(LeadershipLost{
                   Term(4), LeadershipLost::Reason::kNoQuorum, NodeId()}),
               HasSubstr("too few voters answered"));
   EXPECT_THAT(MessageOf(Change("n1", kFailed, kSuspect)),
               HasSubstr("n1 (" + kOne.ToShortString() +
-                        " at 10.0.0.1:7946) has failed, says"));
+                        " at 10.0.0.1:7946) has failed, reported by"));
   EXPECT_THAT(MessageOf(Change("n1", kAlive, kFailed)),
-              HasSubstr("is a member"));
+              HasSubstr("has joined"));
   EXPECT_THAT(MessageOf(ClusterDissolved{
                   kOurs, ClusterDissolved::Reason::kAgreed, kTheirs}),
-              HasSubstr("gives up cluster " + kOurs.ToShortString() + " for " +
+              HasSubstr("abandoned cluster " + kOurs.ToShortString() + " for " +
                         kTheirs.ToShortString() + ": two clusters have met"));
   EXPECT_THAT(MessageOf(Stalled{absl::Milliseconds(1234)}),
               HasSubstr("ran 1.234s late"));
-  EXPECT_THAT(MessageOf(ExpiryProposed{{}, 1}), HasSubstr("expires 1 lock"));
+  EXPECT_THAT(MessageOf(ExpiryProposed{{}, 1}), HasSubstr("expiring 1 lock"));
 }
 
 TEST(LogObserverTest, WhoFindsNoClusterSaysWhereItLooked) {
@@ -188,7 +188,7 @@ TEST(LogObserverTest, WhoFindsNoClusterSaysWhereItLooked) {
     EXPECT_EQ(record.event, LogEvent::kStillSeeking);
   }
   EXPECT_EQ(records[0].message,
-            "no cluster found for 5s: nobody answers at 10.0.0.9:7946; waits "
+            "no cluster found for 5s: no answer from 10.0.0.9:7946; waiting "
             "for all founders: n1, n2, n3");
   EXPECT_THAT(records[1].message, HasSubstr("no cluster found for 1m5s"));
 }
@@ -222,7 +222,7 @@ TEST(LogObserverTest, AMemberThatFlapsMakesFewLinesButAtDebugLevel) {
                     count(few, LogEvent::kMemberRecovered);
   EXPECT_GE(told, 20);
   EXPECT_LE(told, 30);
-  EXPECT_THAT(few.back().message, HasSubstr("(it changed 19 times more"));
+  EXPECT_THAT(few.back().message, HasSubstr("(19 earlier changes omitted"));
   EXPECT_GE(count(Written(flap), LogEvent::kDecision), 270);
 }
 

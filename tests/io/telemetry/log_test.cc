@@ -213,7 +213,7 @@ TEST_F(RateLimitedLogTest, OneOfAnAddressInAnInterval) {
   }
   Write(absl::Seconds(60), LogEvent::kStrangerRefused, 1);
   EXPECT_THAT(Messages(),
-              ElementsAre("host 1", "host 1 (59 times more before)"));
+              ElementsAre("host 1", "host 1 (59 similar events omitted)"));
   const LogRecord last = kept_.Records().back();
   EXPECT_EQ(last.fields[0].name, "address");
   EXPECT_EQ(std::get<std::string>(last.fields[0].value), "10.0.0.1:7946");

@@ -23,9 +23,9 @@ TEST(SplitTextTest, SaysWhichClustersThereAreAndWhatToDo) {
               AllOf(names_both, HasSubstr("cachalot leave"),
                     HasSubstr("--join 10.0.0.4:7946")));
   split.merges = true;
-  EXPECT_THAT(
-      DescribeSplit(split),
-      AllOf(names_both, HasSubstr("ends by itself"), Not(HasSubstr("--join"))));
+  EXPECT_THAT(DescribeSplit(split),
+              AllOf(names_both, HasSubstr("dissolves automatically"),
+                    Not(HasSubstr("--join"))));
 }
 
 }  // namespace

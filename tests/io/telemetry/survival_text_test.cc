@@ -28,20 +28,20 @@ Survival Of(std::vector<std::pair<std::string, bool>> voters, uint64_t deaths) {
 TEST(SurvivalTextTest, IsOneLineForPeople) {
   EXPECT_EQ(DescribeSurvival({}), "no voters are known yet");
   EXPECT_EQ(DescribeSurvival(Of({{"n1", true}}, 0)),
-            "survives 0 more deaths: its only voter is n1");
+            "tolerates 0 more failures: the only voter is n1");
   EXPECT_EQ(DescribeSurvival(Of({{"a", true}, {"b", true}, {"c", true}}, 1)),
-            "survives 1 more death: its voters are a, b, c");
+            "tolerates 1 more failure: the voters are a, b, c");
   EXPECT_EQ(DescribeSurvival(Of({{"a", true}, {"b", false}, {"c", true}}, 0)),
-            "survives 0 more deaths: 2 of 3 voters are alive, not b");
+            "tolerates 0 more failures: 2 of 3 voters are alive; missing: b");
   Survival lost = Of({{"a", false}, {"b", false}, {"c", true}}, 0);
   lost.has_majority = false;
   EXPECT_EQ(DescribeSurvival(lost),
-            "has no majority: 1 of 3 voters is alive, not a, b");
+            "no quorum: 1 of 3 voters is alive; missing: a, b");
 }
 
 TEST(SurvivalTextTest, EscapesNamesThatOthersChose) {
   EXPECT_EQ(DescribeSurvival(Of({{"a\nb\x1b", true}}, 0)),
-            "survives 0 more deaths: its only voter is a\\x0ab\\x1b");
+            "tolerates 0 more failures: the only voter is a\\x0ab\\x1b");
 }
 
 TEST(OutageTextTest, SaysWhatIsMissingAndWhatToDo) {
@@ -61,15 +61,15 @@ TEST(OutageTextTest, SaysWhatIsMissingAndWhatToDo) {
                              {.id = {.high = 2, .low = 2},
                               .address = Address::V4(10, 0, 0, 3, 7946),
                               .silent = absl::Seconds(61)}}};
-  EXPECT_THAT(DescribeOutage(lost),
-              AllOf(HasSubstr("the majority of the voters is lost: 2 of 3 do "
-                              "not answer, and there has been no leader for "
-                              "4.5s; missing: b\\x0a (10.0.0.2:7946, silent "
-                              "for 5s), 00000000 (10.0.0.3:7946, silent for "
-                              "1m1s). Start"),
-                    HasSubstr("Start the missing voters again")));
+  EXPECT_THAT(
+      DescribeOutage(lost),
+      AllOf(HasSubstr("the majority of the voters is lost: 2 of 3 do not "
+                      "answer, and there has been no leader for 4.5s; missing: "
+                      "b\\x0a (10.0.0.2:7946, silent for 5s), 00000000 "
+                      "(10.0.0.3:7946, silent for 1m1s). Restart"),
+            HasSubstr("Restart the missing voters")));
   lost.hears_nobody = true;
-  EXPECT_THAT(DescribeOutage(lost), HasSubstr("look at its network first"));
+  EXPECT_THAT(DescribeOutage(lost), HasSubstr("check its network first"));
 }
 
 TEST(OutageTextTest, IsBounded) {

@@ -210,8 +210,8 @@ TEST(AgentOptionsTest, WhatIsWrongIsSaid) {
   const auto client =
       Coordinator::Create({.agent = "/tmp/no-such-agent.sock"}).value();
   const absl::Status absent = client->Connect(absl::Milliseconds(10));
-  EXPECT_TRUE(
-      absl::StrContains(absent.message(), "no agent listens at /tmp/no-such"))
+  EXPECT_TRUE(absl::StrContains(absent.message(),
+                                "no agent is listening at /tmp/no-such"))
       << absent;
 }
 

@@ -299,7 +299,7 @@ class PackageTest(unittest.TestCase):
             cachalot.Member("nowhere", seeds=["127.0.0.1:1"])
         with self.assertRaisesRegex(cachalot.Error, "key"):
             self.cluster.lock("")
-        with self.assertRaisesRegex(cachalot.Error, "say how many it has"):
+        with self.assertRaisesRegex(cachalot.Error, "`permits` is not set"):
             self.cluster.lock("k", takes=2)
         forever = float("inf")
         for wrong in ({"permits": 2**32 + 1}, {"wait": -1}, {"ttl": forever}):

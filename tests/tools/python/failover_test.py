@@ -145,7 +145,7 @@ class TwoAgents(AgentTest):
             self.assertRaisesRegex(cachalot.LockLost, "expired", held.renew)
 
     def test_leave_ends_the_lock(self):
-        with self.assertRaisesRegex(cachalot.LockLost, "leaves the cluster"):
+        with self.assertRaisesRegex(cachalot.LockLost, "is leaving the cluster"):
             with self.cluster.lock(self.key, 2, raise_on_loss=True):
                 left = in_background(self.first.run, "leave")
                 await_true("the interruption", lambda: False)

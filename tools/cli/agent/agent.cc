@@ -109,7 +109,7 @@ std::string StateDirectory(const AgentOptions& options) {
   if (place.empty()) return "";
   const absl::Status made = StateDir::MakeDirectory(place);
   if (made.ok()) return place;
-  std::fputs(absl::StrCat(kCommand, ": remembers nothing after its end: ",
+  std::fputs(absl::StrCat(kCommand, ": no cluster metadata will be stored: ",
                           made.message(), " (--state-dir)\n")
                  .c_str(),
              stderr);
@@ -122,8 +122,8 @@ absl::StatusOr<std::string> SocketPath(const AgentOptions& options) {
   const std::optional<uint16_t> port = PortOf(options.bind);
   if (port == 0) {
     return absl::InvalidArgumentError(
-        "with port 0 in --bind nobody can tell where the local socket is: "
-        "give --socket PATH");
+        "--bind with port 0 requires --socket PATH, because the default socket "
+        "is named after the port");
   }
   return LocalSocketPlaces::OfThisUser().Prepare(port.value_or(0));
 }
@@ -134,8 +134,8 @@ absl::Status CheckSocketMode(const AgentOptions& options) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(
-      "--socket-mode 0660 and --socket-group GROUP go together: the group's "
-      "members may use the local socket");
+      "--socket-mode 0660 and --socket-group GROUP must be used together; they "
+      "give that group access to the local socket");
 }
 
 absl::Status CheckRanges(const AgentOptions& options) {
@@ -181,11 +181,10 @@ absl::Status RequireKeys(const AgentOptions& options) {
   // What is wrong with it is for the library to say.
   if (!bind.ok() || bind->address.IsLoopback()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      "whoever reaches ", options.bind,
-      " could join the cluster and take its locks: give all its agents one "
-      "--key-file (`cachalot key` makes a key) or each a --cert, or say "
-      "--insecure if only "
-      "members reach this network"));
+      "anyone who can reach ", options.bind,
+      " could join the cluster and take its locks: give all agents the same "
+      "--key-file (see `cachalot key`) or each a --cert, or pass --insecure if "
+      "only members can reach this network"));
 }
 
 // What the library would refuse too, in the words of the command line.
@@ -197,8 +196,8 @@ absl::Status RequireSeeds(const AgentOptions& options) {
                       absl::c_linear_search(options.founders, options.name);
   if (is_own_seed && !founds) {
     return absl::InvalidArgumentError(
-        "--founders does not have this agent's --name, and --join names nobody "
-        "but this agent: name another member");
+        "--founders does not include this agent's --name, and --join lists "
+        "only this agent: add another member to --join");
   }
   if (!options.join.empty() || options.bootstrap_expect > 0 ||
       options.bootstrap || options.force_bootstrap ||
@@ -206,8 +205,8 @@ absl::Status RequireSeeds(const AgentOptions& options) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrCat(
-      "name a member of the cluster with --join HOST:PORT; to found one, name "
-      "this agent itself: --join ",
+      "no seeds: pass --join HOST:PORT with the address of a member, or "
+      "bootstrap a new cluster with this agent's own address: --join ",
       options.bind));
 }
 
@@ -286,13 +285,13 @@ void Reload(Coordinator& coordinator, const Chores& chores) {
   if (!chores.options.given.contains("config")) return;
   const absl::StatusOr<AgentOptions> read = chores.reread();
   if (!read.ok()) {
-    return ignore(
-        absl::StrCat("keeps its options: ", Escape(read.status().message())));
+    return ignore(absl::StrCat("configuration not reloaded: ",
+                               Escape(read.status().message())));
   }
   chores.log.set_level(read->log_level);
   coordinator.SetLogLevel(read->log_level);
   LogTo(&chores.log, LogEvent::kConfigRead, [&] {
-    return LogText{absl::StrCat("has read its configuration; log-level is ",
+    return LogText{absl::StrCat("configuration reloaded; log-level is ",
                                 LogLevelName(read->log_level))};
   });
   std::map<std::string, std::vector<std::string>> changed;
@@ -300,7 +299,7 @@ void Reload(Coordinator& coordinator, const Chores& chores) {
                                    std::inserter(changed, changed.end()));
   changed.erase("log-level");
   for (const auto& [name, texts] : changed) {
-    ignore(absl::StrCat(name, " has changed, which takes a restart"));
+    ignore(absl::StrCat(name, " has changed, which requires a restart"));
   }
 }
 
@@ -334,11 +333,13 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
   const ServiceManager manager = ServiceManager::FromEnvironment();
   options.on_standing = [&manager](const Standing& standing) {
     if (standing.has_session) {
-      manager.Tell("READY=1\nSTATUS=can take locks");
+      manager.Tell(
+          "READY=1\n"
+          "STATUS=ready");
     } else {
-      manager.Tell(standing.has_leader ? "STATUS=opens its session"
-                   : standing.joined   ? "STATUS=has no leader"
-                                       : "STATUS=looks for its cluster");
+      manager.Tell(standing.has_leader ? "STATUS=opening a session"
+                   : standing.joined   ? "STATUS=waiting for a leader"
+                                       : "STATUS=looking for the cluster");
     }
   };
   options.client_codec = MakeHttpCodec;
@@ -347,8 +348,8 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
   options.on_failed_sync = [&end](const absl::Status& status) {
     end.Raise(absl::UnavailableError(absl::StrCat(
         status.message(),
-        ". This agent ends, since nobody knows what a failed sync has saved. "
-        "Check the disk, then start it again")));
+        ". The agent is exiting, because the contents of the log are unknown "
+        "after a failed sync. Check the disk, then restart the agent")));
   };
   const absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
       Coordinator::Create(std::move(options));
@@ -416,8 +417,8 @@ ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
   if (options.insecure && !HasKeys(options)) {
     LogTo(log->get(), LogEvent::kInsecure, [] {
       return LogText{
-          "--insecure: whoever reaches this agent's port can join the cluster "
-          "and take every lock"};
+          "--insecure: anyone who can reach this agent's port can join the "
+          "cluster and take any lock"};
     });
   }
   Chores chores = {options, reread, **log};

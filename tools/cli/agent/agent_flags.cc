@@ -109,7 +109,7 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
   command
       .add_option(
           "--socket-mode", options.socket_mode,
-          "0600, or 0660 with --socket-group; it follows from that by default")
+          "0600, or 0660 with --socket-group (the default in that case)")
       ->transform([](const std::string& mode) -> std::string {
         // The last of each is what TOML's octal number arrives as.
         for (const char* const form : {"0600", "600", "0o600", "384"}) {
@@ -150,8 +150,8 @@ void AddTrustFlags(CLI::App& command, AgentOptions& options) {
       ->group(group);
   command
       .add_option("--access-file", options.access_file,
-                  "the access rules [users of this machine everything; other "
-                  "machines take and read locks]")
+                  "the access rules [local users have all rights; remote "
+                  "clients may acquire and read locks]")
       ->type_name("FILE")
       ->group(group);
 }

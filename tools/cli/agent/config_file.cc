@@ -139,8 +139,8 @@ void WarnAboutMisspeltVariables(const CLI::App& command) {
 }
 
 std::string ForOneStart(absl::string_view option) {
-  return absl::StrCat(option, " is for one start: give it as --", option,
-                      " on the command line");
+  return absl::StrCat(option, " applies to a single start: pass it as --",
+                      option, " on the command line");
 }
 
 // Throws toml::parse_error or CLI::ValidationError.
@@ -159,8 +159,8 @@ toml::table ReadToml(const std::string& path) {
   if (!file.eof() || std::count(text.begin(), text.end(), '.') > kDotsMax) {
     throw CLI::ValidationError(absl::StrCat(
         Escape(path),
-        " is no configuration: it has 1 MiB or more, or more than ", kDotsMax,
-        " dots"));
+        " is not a configuration file: it has 1 MiB or more, or more than ",
+        kDotsMax, " dots"));
   }
   return toml::parse(text, path);
 }
@@ -255,8 +255,8 @@ void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
   if (const toml::node* const version = table.get(kVersionName)) {
     if (version->value<int64_t>() != 1) {
       fail(version->source(),
-           "this program reads config-version 1: the file may be for a newer "
-           "cachalot");
+           "only config-version 1 is supported; the file may be for a newer "
+           "version of cachalot");
     }
     table.erase(kVersionName);
   }
@@ -269,7 +269,7 @@ void ConfigFile::ApplyFile(CLI::App& command, const std::string& path) {
     CLI::Option* const option = command.get_option_no_throw("--" + name);
     if (option == nullptr) {
       fail(key.source(),
-           absl::StrCat("there is no option ", Escape(name),
+           absl::StrCat("unknown option ", Escape(name),
                         Suggestion(command, name, [](absl::string_view known) {
                           return std::string(known);
                         })));
@@ -323,9 +323,9 @@ void ConfigFile::RequireApart(const CLI::App& command, const std::string& one,
   const CLI::Option* const b = command.get_option("--" + other);
   if (!origins_.contains(a) && !origins_.contains(b)) return;
   if (a->as<std::string>().empty() || b->as<std::string>().empty()) return;
-  throw CLI::ValidationError(absl::StrCat(one, " (", OriginOf(*a), ") and ",
-                                          other, " (", OriginOf(*b),
-                                          ") exclude each other: keep one"));
+  throw CLI::ValidationError(
+      absl::StrCat(one, " (", OriginOf(*a), ") and ", other, " (", OriginOf(*b),
+                   ") are mutually exclusive: remove one"));
 }
 
 std::string ConfigFile::Print(const CLI::App& command) const {

@@ -39,8 +39,8 @@ constexpr FlagName kFlagNames[] = {
     {"probe_timeout", "--probe-timeout"},
     {"pause_tolerance", "--pause-tolerance"},
     {"reap_after", "--forget-after"},
-    {"name's size", "the length of --name"},
-    {"seeds' count", "the number of addresses of --join"},
+    {"the length of name", "the length of --name"},
+    {"the number of seeds", "the number of addresses in --join"},
 };
 
 bool IsOfWord(char c) {

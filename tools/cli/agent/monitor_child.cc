@@ -24,8 +24,9 @@ MonitorChild::MonitorChild(const MonitorArguments& arguments,
 absl::Status MonitorChild::Start() {
   absl::StatusOr<ChildProcess> process = ChildProcess::Start(command_);
   if (!process.ok()) return process.status();
-  const std::string said = process->ReadLine(absl::Now() + absl::Seconds(10))
-                               .value_or("its process has said nothing");
+  const std::string said =
+      process->ReadLine(absl::Now() + absl::Seconds(10))
+          .value_or("the HTTP server process did not report that it started");
   if (!absl::StartsWith(said, kMonitorListens)) {
     return absl::UnavailableError(
         absl::StrCat("--http: ", absl::StripPrefix(said, "cachalot: ")));
@@ -42,8 +43,8 @@ void MonitorChild::KeepAlive(Logger& log) {
     if (!end.has_value()) return;
     process_.reset();
     LogTo(&log, LogEvent::kMonitorEnded, [&] {
-      return WithReason("starts the process of --http again: ",
-                        absl::StrCat("it has ended with code ", end->value));
+      return WithReason("restarting the --http server process: ",
+                        absl::StrCat("it exited with code ", end->value));
     });
   }
   Start().IgnoreError();

@@ -12,9 +12,9 @@ namespace {
 
 std::string WhereItLooks(const AgentStatus& status) {
   if (status.seeds.empty()) {
-    return "it looks nowhere, since it knows no address of another member";
+    return "the agent knows no address of another member";
   }
-  return absl::StrCat("it looks at ",
+  return absl::StrCat("the agent is looking for its cluster at ",
                       absl::StrJoin(status.seeds, ", ",
                                     [](std::string* text, const Address& seed) {
                                       absl::StrAppend(text, seed.ToString());
@@ -24,7 +24,8 @@ std::string WhereItLooks(const AgentStatus& status) {
 }  // namespace
 
 std::string MemoryInWords(const AgentStatus& status) {
-  if (status.memory.state_dir.empty()) return "none: it has no --state-dir";
+  if (status.memory.state_dir.empty())
+    return "not stored: the agent has no --state-dir";
   const std::string remembered =
       status.memory.cluster.IsNone()
           ? "no cluster"
@@ -37,8 +38,8 @@ std::string WhatToDo(const AgentStatus& status) {
   if (status.quarantine > absl::ZeroDuration()) {
     return absl::StrCat(
         "wait for ", Words(status.quarantine),
-        ": the cluster is new, and holders of an earlier one may still believe "
-        "in their locks",
+        ": the cluster is new, and leases from an earlier cluster may still be "
+        "valid",
         status.memory.state_dir.empty()
             ? "; a --state-dir, or --bootstrap at the very first start, avoids "
               "this"
@@ -50,16 +51,16 @@ std::string WhatToDo(const AgentStatus& status) {
     return looks;
   const uint64_t awaited = status.memory.awaited_voters;
   return absl::StrCat(
-      looks, "; it remembers cluster ", status.memory.cluster.ToShortString(),
-      " and founds no other: start members of that one, or name one with "
-      "--join",
+      looks, "; it belongs to cluster ", status.memory.cluster.ToShortString(),
+      " and will not bootstrap another: start that cluster's members, or add "
+      "one to --join",
       awaited == 0
           ? ""
-          : absl::StrCat("; another is founded when ", awaited, " more of its ",
-                         awaited == 1 ? "voters is" : "voters are",
-                         " started again, since it is certain then that it is "
-                         "lost"),
-      "; if they will never come back: `cachalot recover`");
+          : absl::StrCat(
+                "; a new cluster is bootstrapped when ", awaited,
+                " more of its ", awaited == 1 ? "voters is" : "voters are",
+                " restarted, which proves that the quorum cannot return"),
+      "; if they are permanently lost, run `cachalot recover`");
 }
 
 }  // namespace cachalot::tools

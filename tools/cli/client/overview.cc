@@ -67,7 +67,7 @@ std::string Draw(Overview view, size_t rows) {
     absl::StrAppend(
         &text, Escape(status->name), " in ", Escape(status->cluster_name), ", ",
         StandingInWords(*status), "\nterm ", status->term.value(),
-        ", members alive ", status->members_alive, ", deaths survived ",
+        ", members alive ", status->members_alive, ", failure tolerance ",
         status->survival.deaths, ", locks ", status->locks, ", waiting here ",
         status->measures.waiting, "\n");
   }
@@ -104,9 +104,12 @@ std::string Draw(Overview view, size_t rows) {
     events.Add({Words(event.age), LockEventName(event.kind), Escape(event.key),
                 Escape(event.member), Escape(event.text)});
   }
-  return absl::StrCat(text, "\n", members.ToString(), "\n", locks.ToString(),
-                      view.has_more_locks ? "and more: see --prefix\n\n" : "\n",
-                      events.ToString());
+  return absl::StrCat(
+      text, "\n", members.ToString(), "\n", locks.ToString(),
+      view.has_more_locks
+          ? "more locks are not shown; filter them with --prefix\n\n"
+          : "\n",
+      events.ToString());
 }
 
 }  // namespace
@@ -121,7 +124,7 @@ std::optional<LocalReply> OverviewReader::Ask(LocalRequest request,
   if (!reply.ok()) client_ = nullptr;
   const std::string why =
       reply.ok() ? reply->answer.text
-                 : "the agent or its leader does not answer in time";
+                 : "the agent or the leader did not answer in time";
   if (!absl::c_linear_search(view.problems, why)) view.problems.push_back(why);
   return std::nullopt;
 }

@@ -44,7 +44,7 @@ ExitCode TransferLeader(const ClientOptions& options,
   const Asked asked = AskOrRefuse(options,
                                   {.operation = LocalOperation::kTransferLeader,
                                    .member = arguments.member},
-                                  "not transferred");
+                                  "cannot transfer the leadership");
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   const MemberInfo leader = MemberOf(answer);
@@ -53,14 +53,14 @@ ExitCode TransferLeader(const ClientOptions& options,
     body["term"] = answer.term.value();
     return Finish(WriteJson(body));
   }
-  return Finish(WriteOutput(absl::StrCat(InWords(leader), " leads, in term ",
-                                         answer.term.value(), "\n")));
+  return Finish(WriteOutput(absl::StrCat(
+      InWords(leader), " is the leader in term ", answer.term.value(), "\n")));
 }
 
 ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
   const Asked asked = AskOrRefuse(
       options, {.operation = LocalOperation::kKick, .member = arguments.member},
-      absl::StrCat("not kicked ", Escape(arguments.member)));
+      absl::StrCat("cannot kick ", Escape(arguments.member)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   const MemberInfo member = MemberOf(answer);
@@ -72,27 +72,28 @@ ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
   std::string words = absl::StrCat("kicked ", InWords(member));
   if (answer.remaining > absl::ZeroDuration()) {
     absl::StrAppend(&words,
-                    "; what it holds is held until it gives it back, for ",
+                    "; its locks remain held until it releases them, for ",
                     Words(answer.remaining), " at most\n");
   } else {
-    absl::StrAppend(&words, "; it holds no locks any more\n");
+    absl::StrAppend(&words, "; it holds no locks\n");
   }
   return Finish(WriteOutput(words));
 }
 
 ExitCode Stop(const ClientOptions& options, const AdminArguments& arguments) {
-  constexpr char kDoing[] = "not stopped";
+  constexpr char kDoing[] = "cannot stop the agent";
   const Asked asked = AskOrRefuse(
       options,
       {.operation = LocalOperation::kStop, .is_forced = arguments.force},
       kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
   if (!HasEnded(asked, options.timeout)) {
-    return Refuse(options, kDoing,
-                  {.outcome = Outcome::kUnknown,
-                   .text = absl::StrCat(
-                       "the agent was told to end, and still runs after ",
-                       Words(options.timeout))});
+    return Refuse(
+        options, kDoing,
+        {.outcome = Outcome::kUnknown,
+         .text = absl::StrCat(
+             "the agent was asked to stop, but is still running after ",
+             Words(options.timeout))});
   }
   const Answer& answer = asked.reply->answer;
   if (options.json) {
@@ -103,7 +104,8 @@ ExitCode Stop(const ClientOptions& options, const AdminArguments& arguments) {
   }
   std::string words = "stopped without leaving; ";
   if (answer.remaining > absl::ZeroDuration()) {
-    absl::StrAppend(&words, "its locks are held until their leases end, for ",
+    absl::StrAppend(&words,
+                    "its locks remain held until their leases expire, for ",
                     Words(answer.remaining), " at most\n");
   } else {
     absl::StrAppend(&words, "it held no locks\n");
@@ -116,7 +118,7 @@ ExitCode Recover(const ClientOptions& options,
   const Asked asked = AskOrRefuse(
       options,
       {.operation = LocalOperation::kRecover, .is_forced = arguments.yes},
-      "not recovered");
+      "cannot recover");
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   if (options.json) {
@@ -134,8 +136,8 @@ ExitCode Recover(const ClientOptions& options,
   }
   if (!arguments.yes) {
     absl::StrAppend(&words,
-                    "Nothing is done yet. If you know that the missing ones "
-                    "are gone: cachalot recover --yes\n");
+                    "Nothing has been changed. If the missing voters are "
+                    "permanently lost, run: cachalot recover --yes\n");
   }
   return Finish(WriteOutput(words));
 }

@@ -192,11 +192,11 @@ ExitCode ListMembers(const ClientOptions& options,
 }
 
 ExitCode ShowStatus(const ClientOptions& options) {
-  const Asked asked =
-      AskOrRefuse(options, {.operation = LocalOperation::kStatus}, "no status");
+  const Asked asked = AskOrRefuse(
+      options, {.operation = LocalOperation::kStatus}, "cannot get the status");
   if (!asked.reply.has_value()) return asked.exit_code;
   if (!asked.reply->status.has_value()) {
-    return Refuse(options, "no status",
+    return Refuse(options, "cannot get the status",
                   {.outcome = Outcome::kUnavailable, .text = "empty reply"});
   }
   const AgentStatus& status = *asked.reply->status;
@@ -206,13 +206,13 @@ ExitCode ShowStatus(const ClientOptions& options) {
   Table table({"name", Escape(status.name)});
   table.Add({"id", status.id.ToString()});
   table.Add({"address", status.address.ToString()});
-  table.Add({"standing", std::string(StandingInWords(status))});
+  table.Add({"readiness", std::string(StandingInWords(status))});
   table.Add({"role", MemberRoleName(status.role)});
   table.Add({"term", absl::StrCat(status.term.value())});
   table.Add({"leader", LeaderInWords(status)});
   table.Add({"cluster",
              status.cluster.IsNone() ? "none" : status.cluster.ToString()});
-  table.Add({"remembers", MemoryInWords(status)});
+  table.Add({"metadata", MemoryInWords(status)});
   if (const std::string to_do = WhatToDo(status); !to_do.empty()) {
     table.Add({"to do", to_do});
   }
@@ -231,7 +231,7 @@ ExitCode ShowStatus(const ClientOptions& options) {
   table.Add({"dropped", DroppedInWords(status)});
   table.Add({"longest turn",
              absl::StrCat(Words(status.longest_turn), "; the busiest took ",
-                          Words(status.busiest_turn), " of a CPU")});
+                          Words(status.busiest_turn), " of CPU time")});
   if (status.saves.saves > 0) {
     table.Add(
         {"saves",
@@ -245,8 +245,8 @@ ExitCode ShowStatus(const ClientOptions& options) {
 }
 
 ExitCode Leave(const ClientOptions& options) {
-  const Asked asked =
-      AskOrRefuse(options, {.operation = LocalOperation::kLeave}, "not left");
+  const Asked asked = AskOrRefuse(
+      options, {.operation = LocalOperation::kLeave}, "cannot leave");
   if (!asked.reply.has_value()) return asked.exit_code;
   // An embedding program may have other things to do.
   static_cast<void>(HasEnded(asked, EndPatience()));

@@ -36,11 +36,11 @@ std::string InWords(const LockEvent& event) {
   std::string words =
       absl::StrCat(LockEventName(event.kind), " ", Escape(event.key), ": ");
   if (event.kind == LockEvent::Kind::kDelayEnded) {
-    return words + "others may have it";
+    return words + "the lock is available again";
   }
   const bool is_value = event.kind == LockEvent::Kind::kValueSet;
   if (is_value && event.token.IsNone()) {
-    return words + "ended with the last use of the lock";
+    return words + "erased because the lock is no longer in use";
   }
   absl::StrAppend(&words, Who(event.member, event.owner, event.demand));
   if (!event.token.IsNone()) {
@@ -63,15 +63,15 @@ std::string InWords(const std::string& key, const LockState& lock) {
     if (!client.empty())
       absl::StrAppend(&words, "    client ", ClientInWords(client, age), "\n");
   };
-  if (lock.holders.empty()) absl::StrAppend(&words, "  held by nobody\n");
+  if (lock.holders.empty()) absl::StrAppend(&words, "  no holder\n");
   for (const LockInfo& holder : lock.holders) {
     absl::StrAppend(&words, holder.is_cached ? "  cached by " : "  held by ",
                     Who(holder.holder_name, holder.owner, holder.demand),
                     ", token ", holder.token.ToString(), ", lease ",
                     Words(holder.lease_remaining), ", session ",
                     Words(holder.session_remaining), "\n");
-    add_if_any("    who must release it: ", holder.revoke_reason);
-    add_if_any("    who waits for ", holder.waits_for);
+    add_if_any("    revoked: ", holder.revoke_reason);
+    add_if_any("    waiting for ", holder.waits_for);
     add_client(holder.client, holder.held_for);
   }
   if (lock.delay_remaining > absl::ZeroDuration()) {
@@ -82,11 +82,12 @@ std::string InWords(const std::string& key, const LockState& lock) {
   for (const WaiterInfo& waiter : lock.waiters) {
     absl::StrAppend(&words, "  waiter ", ++place, ": ",
                     Who(waiter.name, waiter.owner, waiter.demand), "\n");
-    add_if_any("    who also waits for ", waiter.waits_for);
+    add_if_any("    also waiting for ", waiter.waits_for);
     add_client(waiter.client, waiter.waited);
   }
-  if (lock.more) absl::StrAppend(&words, "  and more: see `cachalot locks`\n");
-  add_if_any(lock.value_stays ? "  value, which stays: " : "  value: ",
+  if (lock.more)
+    absl::StrAppend(&words, "  more are not shown: see `cachalot locks`\n");
+  add_if_any(lock.value_stays ? "  value (persistent): " : "  value: ",
              lock.value);
   for (const LockEvent& event : lock.events) {
     absl::StrAppend(&words, "  ", Words(event.age), " ago ", InWords(event),
@@ -102,7 +103,7 @@ Asked Get(const ClientOptions& options, const std::string& key,
                       .lock = {.key = key},
                       .with_events = how.with_events,
                       .is_local = how.local},
-                     absl::StrCat("not read ", Escape(key)));
+                     absl::StrCat("cannot read ", Escape(key)));
 }
 
 Asked GetFrom(const Node& node, const ClientOptions& options,
@@ -124,8 +125,8 @@ ExitCode Explain(const ClientOptions& options,
   };
   Json body = {{"linearizable", !arguments.local}, {"locks", Json::array()}};
   std::string words = arguments.local
-                          ? "As this agent has it, perhaps out of date:\n"
-                          : "As the leader has it:\n";
+                          ? "According to this agent (may be stale):\n"
+                          : "According to the leader:\n";
   std::unique_ptr<Replay> past;
   if (!arguments.record.empty()) {
     auto replay = ReplayUntil(arguments.record, arguments.at);
@@ -135,8 +136,8 @@ ExitCode Explain(const ClientOptions& options,
         MomentInWords(past->TimeOf(past->node()->now().fast));
     body["linearizable"] = false;
     body["at"] = at;
-    words = absl::StrCat("As ", Escape(past->node()->options().name),
-                         " had it at ", at, ":\n");
+    words = absl::StrCat("According to ", Escape(past->node()->options().name),
+                         " at ", at, ":\n");
   }
   for (size_t i = 0; i < keys.size() && i < kExplainedMax; ++i) {
     const Asked asked = past != nullptr
@@ -190,7 +191,7 @@ ExitCode Follow(
     const ClientOptions& options, const InspectArguments& arguments,
     absl::FunctionRef<std::optional<ExitCode>(const LockEvents&)> take) {
   const std::string doing =
-      absl::StrCat("not watching ", Escape(arguments.key));
+      absl::StrCat("cannot watch ", Escape(arguments.key));
   size_t place = 0;
   auto client =
       ConnectToAgent(options, WaitDeadline::After(options.timeout), &place);

@@ -36,11 +36,11 @@ std::string InWords(const StateChange& change) {
   }
   for (const SnapshotPart& part : change.parts) {
     parts.push_back(absl::StrCat("bytes ", part.offset, " to ", part.end(),
-                                 " of the locks as of entry ",
+                                 " of the snapshot at entry ",
                                  part.snapshot.index.value()));
   }
   if (change.snapshot.has_value()) {
-    parts.push_back(absl::StrCat("locks as of entry ",
+    parts.push_back(absl::StrCat("snapshot at entry ",
                                  change.snapshot->index.value(), ", ",
                                  change.snapshot->table.size(), " bytes"));
   }
@@ -56,7 +56,7 @@ std::string InWords(const StateChange& change) {
                      change.vote.IsNone() ? "" : change.vote.ToShortString()));
   }
   if (change.memory.has_value()) {
-    parts.push_back(absl::StrCat("memory of start ", change.memory->starts));
+    parts.push_back(absl::StrCat("metadata of start ", change.memory->starts));
   }
   for (const Witnessed& other : change.witnessed) {
     parts.push_back(absl::StrCat(other.id.ToShortString(), " has saved term ",
@@ -110,19 +110,21 @@ Json ToJson(const File& file, const Summary& summary,
 std::string ToText(const File& file, const Summary& summary,
                    const JournalContents& contents) {
   const SavedState& state = contents.state;
-  std::string text = absl::StrCat(file.name, " is sound: ", summary.records,
+  std::string text = absl::StrCat(file.name, " is intact: ", summary.records,
                                   " records in ", summary.end, " bytes");
   if (contents.unfinished_bytes > 0) {
     absl::StrAppend(&text, ", and ", contents.unfinished_bytes,
-                    " bytes of a write that was cut off");
+                    " bytes of an incomplete write");
   }
   if (state.identity.cluster.IsNone()) {
-    return absl::StrCat(text, "\n  in no cluster\n");
+    return absl::StrCat(text,
+                        "\n"
+                        "  no cluster\n");
   }
   return absl::StrCat(text, "\n  node ", state.identity.node.ToString(),
                       " in cluster ", state.identity.cluster.ToString(),
                       ", term ", state.term.value(), ", ", state.entries.size(),
-                      " entries from ", state.first.value(), " on\n");
+                      " entries from index ", state.first.value(), "\n");
 }
 
 struct Shown {
@@ -166,7 +168,7 @@ absl::StatusOr<std::vector<Shown>> ShowAll(const JournalArguments& arguments) {
   if (files->empty()) {
     return absl::InvalidArgumentError(
         absl::StrCat(Escape(arguments.directory),
-                     " has no journal: name the --data-dir of an agent"));
+                     " contains no journal: pass the --data-dir of an agent"));
   }
   std::vector<Shown> shown;
   for (const File& file : *files) shown.push_back(Show(file, arguments));

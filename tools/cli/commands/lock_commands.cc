@@ -127,11 +127,11 @@ Answer Keep(LocalClient& client, const LockArguments& arguments,
                    .token = token},
                   GiveBackTimeout());
   return {.outcome = Outcome::kUnavailable,
-          .text = absl::StrCat("the agent did not confirm it; ",
-                               released.ok()
-                                   ? "the lock is given back"
-                                   : "it gives the lock back when it runs "
-                                     "again, or dies")};
+          .text = absl::StrCat(
+              "the agent did not confirm the lock; ",
+              released.ok()
+                  ? "the lock was released"
+                  : "the lock is released when the agent resumes or exits")};
 }
 
 // Waits for the reply to `id`, as Await() does. If it takes long, asks where
@@ -194,8 +194,8 @@ struct Proof {
 absl::Status NotAToken(absl::string_view typed) {
   return absl::InvalidArgumentError(
       absl::StrCat("\"", Escape(typed),
-                   "\" is not a token: a whole number from 1 to 2^63 - 1, as "
-                   "lock and try print it"));
+                   "\" is not a token: expected a whole number from 1 to 2^63 "
+                   "- 1, as printed by lock and try"));
 }
 
 // Errors: InvalidArgument.
@@ -218,10 +218,10 @@ absl::StatusOr<Proof> FindProof(const LockArguments& arguments,
     return NotAToken(typed);
   }
   if (!owner.empty()) return Proof{.owner = std::move(owner)};
-  return absl::InvalidArgumentError(absl::StrCat(
-      "only its holder may ", command, " ", Escape(arguments.key),
-      ": say --token TOKEN, as lock and try print it, or the --owner LABEL "
-      "that the lock was taken with"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("only the holder can ", command, " ", Escape(arguments.key),
+                   ": pass --token TOKEN, as printed by lock and try, or the "
+                   "--owner LABEL with which the lock was acquired"));
 }
 
 }  // namespace
@@ -264,7 +264,7 @@ static absl::StatusOr<LocalReply> AskForLock(const ClientOptions& options,
   if (absl::IsAborted(reply.status())) return reply.status();
   if (!reply.ok()) {
     return absl::UnavailableError(
-        absl::StrCat(reply.status().message(), ", which gives the lock back"));
+        absl::StrCat(reply.status().message(), ", which releases the lock"));
   }
   if (reply->has_value()) return **std::move(reply);
   if (Interrupted()) {
@@ -342,7 +342,7 @@ LocalRequest HoldRequest(const LockArguments& arguments) {
 ExitCode RefuseHold(const ClientOptions& options,
                     const LockArguments& arguments, const Answer& answer) {
   const ExitCode code = Refuse(
-      options, absl::StrCat("not locked ", Escape(arguments.key)), answer);
+      options, absl::StrCat("cannot acquire ", Escape(arguments.key)), answer);
   if (code >= ExitCode::kHungUp) return code;  // a signal
   switch (answer.outcome) {
     case Outcome::kHeld:
@@ -364,14 +364,15 @@ ExitCode RefuseUnwatched(const ClientOptions& options,
     return RefuseHold(options, arguments, NoAnswer(why));
   }
   Complain(absl::StrCat("lost ", Escape(arguments.key),
-                        ": its lease ended, or it was released by force, "
-                        "before this process read that it had the lock"));
+                        ": its lease expired, or it was revoked, before this "
+                        "process received the grant"));
   return ExitCode::kLost;
 }
 
 ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
   CatchInterrupts();
-  const std::string doing = absl::StrCat("not locked ", Escape(arguments.key));
+  const std::string doing =
+      absl::StrCat("cannot acquire ", Escape(arguments.key));
   LocalRequest request = HoldRequest(arguments);
   // No process would be left to move it to another agent.
   request.keep_renewed = request.is_portable = false;
@@ -387,7 +388,7 @@ ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
                                           .token = answer.token},
                                          GiveBackTimeout()));
     Complain(absl::StrCat(doing, ": ", written.message(),
-                          "; the lock is given back"));
+                          "; the lock was released"));
     return ExitCodeOf(written);
   }
   const Answer kept = Keep(*taken.client, arguments, answer.token,
@@ -410,7 +411,7 @@ ExitCode Renew(const ClientOptions& options, const LockArguments& arguments) {
                             .ttl = arguments.ttl,
                             .owner = proof->owner},
                    .token = proof->token},
-                  absl::StrCat("not renewed ", Escape(arguments.key)));
+                  absl::StrCat("cannot renew ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(
       WriteDone(options, "renewed", arguments, asked.reply->answer.token));
@@ -428,12 +429,12 @@ ExitCode Release(const ClientOptions& options, const LockArguments& arguments) {
                    .token = proof->token,
                    .member = arguments.heir,
                    .secret = secret},
-                  absl::StrCat("not released ", Escape(arguments.key)));
+                  absl::StrCat("cannot release ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const FencingToken heirs = asked.reply->answer.token;
   if (!arguments.heir.empty() && heirs.IsNone()) {
-    Complain(absl::StrCat("no waiter called ", Escape(arguments.heir),
-                          " could have the lock"));
+    Complain(absl::StrCat("no waiter named ", Escape(arguments.heir),
+                          " could receive the lock"));
   }
   return Finish(WriteDone(options, heirs.IsNone() ? "released" : "handed over",
                           arguments, heirs));
@@ -445,14 +446,14 @@ ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
   const absl::StatusOr<Proof> proof =
       FindProof(arguments, "set the value of", /*is_for_any_key=*/true);
   if (!proof.ok()) return Fail(kProgram, proof.status());
-  const Asked asked =
-      AskOrRefuse(options,
-                  {.operation = LocalOperation::kSetValue,
-                   .lock = {.key = arguments.key, .owner = proof->owner},
-                   .token = proof->token,
-                   .value = value,
-                   .stays = stays},
-                  absl::StrCat("not set ", Escape(arguments.key)));
+  const Asked asked = AskOrRefuse(
+      options,
+      {.operation = LocalOperation::kSetValue,
+       .lock = {.key = arguments.key, .owner = proof->owner},
+       .token = proof->token,
+       .value = value,
+       .stays = stays},
+      absl::StrCat("cannot set the value of ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(WriteDone(options, "set", arguments, FencingToken()));
 }
@@ -466,7 +467,7 @@ ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
                   {.operation = LocalOperation::kVerify,
                    .lock = {.key = arguments.key},
                    .token = *token},
-                  absl::StrCat("not verified ", Escape(arguments.key)));
+                  absl::StrCat("cannot verify ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(WriteDone(options, "verified", arguments, *token));
 }
@@ -486,7 +487,7 @@ ExitCode Revoke(const ClientOptions& options,
   }
   const Asked asked =
       AskOrRefuse(options, std::move(request),
-                  absl::StrCat("not revoked ", Escape(arguments.key)));
+                  absl::StrCat("cannot revoke ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const LockInfo holder = asked.reply->answer.holder.value_or(LockInfo());
   const WaitDeadline deadline = WaitDeadline::After(options.timeout);
@@ -494,12 +495,13 @@ ExitCode Revoke(const ClientOptions& options,
     return Finish(WriteJson(RevokedToJson(arguments.key, holder), deadline));
   }
   return Finish(WriteOutput(
-      absl::StrCat("revoked ", Escape(arguments.key), " of ",
-                   Escape(holder.holder_name), holder.owner.empty() ? "" : " (",
-                   Escape(holder.owner), holder.owner.empty() ? "" : ")",
-                   ", token ", holder.token.ToString(),
-                   "; it gives the lock back when it hears, within ",
-                   Words(holder.lease_remaining), " at most\n"),
+      absl::StrCat(
+          "revoked ", Escape(arguments.key), " from ",
+          Escape(holder.holder_name), holder.owner.empty() ? "" : " (",
+          Escape(holder.owner), holder.owner.empty() ? "" : ")", ", token ",
+          holder.token.ToString(),
+          "; the holder releases the lock when it is notified, within ",
+          Words(holder.lease_remaining), " at most\n"),
       deadline));
 }
 

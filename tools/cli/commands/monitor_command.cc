@@ -166,7 +166,9 @@ class Page {
 HttpAnswer Show(AgentWatch& agent, absl::string_view path) {
   if (path == "/") return {.body = absl::StrCat(kPages, "\n")};
   if (path != "/metrics" && path != "/healthz" && path != "/readyz") {
-    return {.code = 404, .body = absl::StrCat("there are ", kPages, "\n")};
+    return {.code = 404,
+            .body = absl::StrCat("not found; the available paths are ", kPages,
+                                 "\n")};
   }
   const absl::StatusOr<Findings>& found = agent.Look();
   if (path == "/metrics") return ShowMetrics(found);

@@ -34,9 +34,9 @@ absl::StatusOr<std::string> Make(const CertArguments& arguments) {
   const Authority authority(arguments.directory);
   const bool is_authority = arguments.what == "ca";
   if (is_authority != arguments.names.empty()) {
-    return absl::InvalidArgumentError(is_authority
-                                          ? "an authority needs no name"
-                                          : "name a member or a client");
+    return absl::InvalidArgumentError(
+        is_authority ? "`cert ca` does not take a name"
+                     : "the name of a member or client is required");
   }
   Authority::Validity validity;
   if (is_authority) validity.length *= 10;
@@ -45,7 +45,8 @@ absl::StatusOr<std::string> Make(const CertArguments& arguments) {
   std::string said;
   if (is_authority) {
     status = authority.Create(validity);
-    said = absl::StrCat("made an authority; keep ", authority.FilesOf("ca").key,
+    said = absl::StrCat("created a certificate authority; keep ",
+                        authority.FilesOf("ca").key,
                         " off the members' machines\n");
   }
   for (const std::string& name : arguments.names) {
@@ -72,7 +73,8 @@ absl::StatusOr<std::string> Make(const CertArguments& arguments) {
 absl::StatusOr<Caller> FindCaller(absl::string_view who) {
   if (absl::ConsumePrefix(&who, "cert:")) return Caller::OfCertificate(who);
   if (!absl::ConsumePrefix(&who, "user:")) {
-    return absl::InvalidArgumentError("name user:NAME or cert:NAME");
+    return absl::InvalidArgumentError(
+        "the client must be user:NAME or cert:NAME");
   }
   const absl::StatusOr<uid_t> user = FindUser(std::string(who));
   if (!user.ok()) return user.status();
@@ -97,7 +99,7 @@ ExitCode EditKeys(const KeyArguments& arguments) {
                               : EditKeyFile(file, KeyEdit::kAdd, key));
   }
   if (file.empty()) {
-    return Print(absl::InvalidArgumentError("name the --key-file"));
+    return Print(absl::InvalidArgumentError("--key-file is required"));
   }
   if (what == "add") {
     // Not an argument, which every user could see.
@@ -124,14 +126,15 @@ ExitCode CheckAccess(const AccessArguments& arguments) {
   const absl::StatusOr<AccessRules> rules = AccessRules::Load(arguments.file);
   if (!rules.ok()) return Print(rules.status());
   WarnAboutRules(arguments.file, *rules);
-  if (arguments.who.empty()) return Print("an agent would take these rules\n");
+  if (arguments.who.empty()) return Print("the rules are valid\n");
   const absl::StatusOr<Caller> caller = FindCaller(arguments.who);
   if (!caller.ok()) return Print(caller.status());
   const std::optional<Right> right = ParseRight(arguments.right);
   const std::optional<KeyPattern> keys = KeyPattern::Parse(arguments.keys);
   if (!right.has_value() || !keys.has_value()) {
-    return Print(absl::InvalidArgumentError(
-        "name read, acquire, force or administer, and then a key or PREFIX*"));
+    return Print(
+        absl::InvalidArgumentError("expected read, acquire, force or "
+                                   "administer, followed by a key or PREFIX*"));
   }
   const absl::StatusOr<int> line = rules->Check(*caller, {*right, *keys});
   if (line.ok()) {

@@ -94,7 +94,7 @@ ExitCode SaveSnapshot(const ClientOptions& options,
                       const SnapshotArguments& arguments) {
   const auto ask_status = [&options] {
     return AskOrRefuse(options, {.operation = LocalOperation::kStatus},
-                       "no status");
+                       "cannot get the status");
   };
   Asked status = ask_status();
   if (!status.reply.has_value()) return status.exit_code;
@@ -106,7 +106,8 @@ ExitCode SaveSnapshot(const ClientOptions& options,
     values = KeptValues();
   }
   if (!values.ok())
-    return Refuse(options, "no snapshot", NoAnswer(values.status()));
+    return Refuse(options, "cannot save the snapshot",
+                  NoAnswer(values.status()));
   const size_t count = values->size();
   // The next token is above all that were granted. The lock is given back when
   // the connection ends.
@@ -118,7 +119,7 @@ ExitCode SaveSnapshot(const ClientOptions& options,
                                     getpid()),
                 .ttl = absl::Seconds(1)},
        .release_on_disconnect = true},
-      "no snapshot");
+      "cannot save the snapshot");
   if (!lock.reply.has_value()) return lock.exit_code;
   const FencingToken token = lock.reply->answer.token;
   // It may have joined its cluster just now, or left one for another.
@@ -128,8 +129,8 @@ ExitCode SaveSnapshot(const ClientOptions& options,
   const AgentStatus& agent = *status.reply->status;
   if (agent.cluster.IsNone() || (!before.IsNone() && agent.cluster != before)) {
     return Fail(kProgram,
-                absl::UnavailableError("this agent has left its cluster "
-                                       "meanwhile: try again"));
+                absl::UnavailableError(
+                    "the agent left its cluster during the backup; try again"));
   }
   const absl::Status saved =
       SaveSnapshotFile(arguments.file, agent.cluster_name, agent.cluster, token,
@@ -140,7 +141,7 @@ ExitCode SaveSnapshot(const ClientOptions& options,
   }
   return Finish(WriteOutput(absl::StrCat(
       count == 0 ? "" : absl::StrCat("values saved: ", count, "\n"),
-      Escape(arguments.file), " has the tokens of cluster ",
+      Escape(arguments.file), " covers the tokens of cluster ",
       agent.cluster.ToShortString(), " up to ", token.ToString(), "\n")));
 }
 
@@ -150,8 +151,8 @@ ExitCode RestoreSnapshot(const SnapshotArguments& arguments) {
   if (!last.ok()) return Fail(kProgram, AboutFile(last.status()));
   return Finish(
       WriteOutput(absl::StrCat(Escape(arguments.directory),
-                               " is for an agent that founds another cluster, "
-                               "with tokens above ",
+                               " is ready: an agent that starts with it "
+                               "bootstraps a new cluster, with tokens above ",
                                last->ToString(), "\n")));
 }
 

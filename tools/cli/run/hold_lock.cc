@@ -122,10 +122,10 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   if (end == End::kLost) {
     const auto& loss = (*belief)->loss().has_value() ? (*belief)->loss()
                                                      : (*belief)->revocation();
-    Complain(absl::StrCat(
-        "lost ", key, ": ",
-        loss.has_value() ? Escape(loss->text)
-                         : "no agent has confirmed the lock for too long"));
+    Complain(absl::StrCat("lost ", key, ": ",
+                          loss.has_value()
+                              ? Escape(loss->text)
+                              : "no agent confirmed the lock in time"));
     return ExitCode::kLost;
   }
   LetNextInterruptEndTheProcess();
@@ -138,7 +138,7 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   }
   // After a pause of the machine, in which the agent has died, too.
   if (!reply.ok() && is_late) {
-    Complain(absl::StrCat("lost ", key, ": its time had run out"));
+    Complain(absl::StrCat("lost ", key, ": its lease expired"));
     return ExitCode::kLost;
   }
   return ExitCode::kOk;

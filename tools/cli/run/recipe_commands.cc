@@ -43,7 +43,7 @@ ExitCode Write(const ClientOptions& options, const std::string& key,
                       .token = token,
                       .value = std::move(value),
                       .stays = stays},
-                     absl::StrCat("not set ", Escape(key)))
+                     absl::StrCat("cannot set the value of ", Escape(key)))
       .exit_code;
 }
 
@@ -95,7 +95,7 @@ void RunTick(const std::vector<std::string>& command, absl::Time tick) {
   if (char byte; read(read_end.get(), &byte, 1) == 1) _exit(code);
   if (code != 0) {
     Complain(
-        absl::StrCat("tick ", when, ": the command ended with code ", code));
+        absl::StrCat("tick ", when, ": the command exited with code ", code));
   }
   CHECK(sigprocmask(SIG_SETMASK, &before, nullptr) == 0);
 }
@@ -127,9 +127,9 @@ absl::Status Print(const ClientOptions& options, const Leadership& leader) {
     AddText(body, "value", leader.value);
     return WriteJson(body);
   }
-  if (!is_led) return WriteOutput("nobody leads\n");
+  if (!is_led) return WriteOutput("no leader\n");
   return WriteOutput(absl::StrCat(
-      Escape(leader.label), " leads, token ", leader.token.ToString(),
+      Escape(leader.label), " is the leader, token ", leader.token.ToString(),
       leader.value.empty() ? "" : ": ", Escape(leader.value), "\n"));
 }
 
@@ -158,7 +158,7 @@ ExitCode ObserveElection(const ClientOptions& options,
   const auto look = [&](const LockEvents&) -> std::optional<ExitCode> {
     const Asked asked = AskOrRefuse(
         options, {.operation = LocalOperation::kGet, .lock = {.key = key}},
-        "not read");
+        "cannot read the leader");
     if (!asked.reply.has_value()) return std::nullopt;  // in the next round
     const Leadership now = Leadership::Of(LockState::From(asked.reply->answer));
     if (std::exchange(told, now) == now) return std::nullopt;
@@ -173,11 +173,10 @@ int Cron(const ClientOptions& options, RunArguments run,
          const CronArguments& cron) {
   const std::optional<absl::TimeZone> zone = FindTimeZone(cron.zone);
   const absl::StatusOr<CronSchedule> schedule =
-      zone.has_value()
-          ? CronSchedule::Parse(cron.schedule, *zone)
-          : absl::InvalidArgumentError(absl::StrCat(
-                "this machine knows no time zone ", Escape(cron.zone),
-                ": say UTC, or a name such as Europe/Berlin"));
+      zone.has_value() ? CronSchedule::Parse(cron.schedule, *zone)
+                       : absl::InvalidArgumentError(absl::StrCat(
+                             "unknown time zone ", Escape(cron.zone),
+                             ": use UTC, or a name such as Europe/Berlin"));
   if (!schedule.ok()) {
     return static_cast<int>(Fail(kProgram, schedule.status()));
   }
@@ -199,7 +198,7 @@ int Cron(const ClientOptions& options, RunArguments run,
                         {.operation = LocalOperation::kVerify,
                          .lock = {.key = run.lock.key},
                          .token = grant.token},
-                        absl::StrCat("not verified ", Escape(run.lock.key)))
+                        absl::StrCat("cannot verify ", Escape(run.lock.key)))
                 .exit_code;
         if (code == ExitCode::kOk) {
           code =

@@ -235,7 +235,7 @@ absl::Status Command::Start(std::unique_ptr<BeliefWatch> belief) {
   pid_ = state_->command;
   if (pid_ > 0) return absl::OkStatus();
   waitpid(watchdog_pid_, nullptr, 0);
-  return absl::InternalError("no process could be created for it");
+  return absl::InternalError("cannot create a process");
 }
 
 void Command::BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,

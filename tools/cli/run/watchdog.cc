@@ -90,9 +90,9 @@ void Watchdog::Turn() {
     SayAtOnce(state_->has_killed
                   ? absl::StrCat("SIGKILL has not ended all processes under ",
                                  key, "; they may belong to another user")
-                  : absl::StrCat("the command has ended; ", key,
+                  : absl::StrCat("the command has exited; ", key,
                                  " is held until the processes that it started "
-                                 "end (--leftovers end stops them)"));
+                                 "exit (--leftovers end stops them)"));
     state_->is_over = true;
   }
 }
@@ -156,14 +156,14 @@ void Watchdog::Guard() {
   switch (options_.on_lost) {
     case OnLost::kWarn:
       if (!loss.has_value() && !must_kill) return;
-      SayLost("another may have it now; the command goes on");
+      SayLost("another client may hold it now; the command keeps running");
       state_->is_disarmed = true;
       return;
     case OnLost::kTerminate:
       must_kill |= loss.has_value() && !IsGuarded(loss->reason);
       if (must_kill || (!is_taken && left > Grace())) break;
       if (!state_->is_lost.exchange(true)) {
-        SayLost(absl::StrCat("the command gets SIGTERM, and SIGKILL in ",
+        SayLost(absl::StrCat("sending SIGTERM to the command, and SIGKILL in ",
                              Words(std::min(left, Grace()))));
       }
       Terminate();
@@ -177,7 +177,7 @@ void Watchdog::Guard() {
   }
   if (!must_kill || state_->has_killed) return;
   state_->is_lost = true;
-  SayLost("the command gets SIGKILL");
+  SayLost("sending SIGKILL to the command");
   Kill();
 }
 
@@ -264,7 +264,7 @@ void Watchdog::SayLost(absl::string_view action) const {
                          Escape(options_.release.lock.key), ": ",
                          cause.has_value()
                              ? Escape(cause->text)
-                             : "no agent has confirmed the lock for too long",
+                             : "no agent confirmed the lock in time",
                          "; ", action));
 }
 

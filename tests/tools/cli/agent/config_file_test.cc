@@ -130,8 +130,9 @@ TEST_F(ConfigFileTest, TheEnvironmentSuffices) {
   EXPECT_THAT(print().output, HasSubstr("bind = 'a:1'"));
   for (const auto& [name, value, message] :
        {std::tuple("CACHALOT_VOTERS", "many", "CACHALOT_VOTERS: "),
-        std::tuple("CACHALOT_BOOTSTRAP", "true",
-                   "CACHALOT_BOOTSTRAP: bootstrap is for one start")}) {
+        std::tuple(
+            "CACHALOT_BOOTSTRAP", "true",
+            "CACHALOT_BOOTSTRAP: bootstrap applies to a single start")}) {
     setenv(name, value, 1);
     EXPECT_EQ(print().exit_status.value, 2);
     EXPECT_THAT(print().output, HasSubstr(message));
@@ -161,11 +162,11 @@ TEST_F(ConfigFileTest, OtherCommandsDoNotReadIt) {
 TEST_F(ConfigFileTest, RefusesWithTheLine) {
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"bind = ':1'\nsesion-ttl = '9s'",
-       ":2: there is no option sesion-ttl; "
-       "did you mean session-ttl?"},
+       ":2: unknown option sesion-ttl; did you mean session-ttl?"},
       {"bind = ':1'\n\nsession-ttl = 'soon'", ":3: "},
       {"bind = ':1'\nsession-ttl = {}", ":2: session-ttl must be a string"},
-      {"bind = ':1'\nbootstrap = true", ":2: bootstrap is for one start"},
+      {"bind = ':1'\nbootstrap = true",
+       ":2: bootstrap applies to a single start"},
       {"bind = ':1'\nvoters = = 3", ":2: "},
       {"bind = ':1'\nbind = ':2'", ":2: "},
       {"bind = ':1'\nvoters = 4", "must be odd (voters: " + path_ + ":2)"},

@@ -15,7 +15,7 @@ TEST(NameFlagsTest, FieldsBecomeFlags) {
             "--voters must be odd");
   EXPECT_EQ(NameFlags("voters_max is 12, must be in [1, 9]"),
             "--voters is 12, must be in [1, 9]");
-  EXPECT_EQ(NameFlags("name's size is 300, must be in [0, 255]"),
+  EXPECT_EQ(NameFlags("the length of name is 300, must be in [0, 255]"),
             "the length of --name is 300, must be in [0, 255]");
 }
 

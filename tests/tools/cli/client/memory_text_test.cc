@@ -23,7 +23,7 @@ AgentStatus Seeking() {
 
 TEST(MemoryTextTest, SaysWhatIsRememberedAndWhere) {
   AgentStatus status;
-  EXPECT_THAT(MemoryInWords(status), HasSubstr("none"));
+  EXPECT_THAT(MemoryInWords(status), HasSubstr("not stored"));
   status.memory.state_dir = "/a\n/b";
   EXPECT_EQ(MemoryInWords(status), "no cluster, in /a\\x0a/b");
   status.memory.cluster = {0x1122334455667788, 1};
@@ -42,7 +42,7 @@ TEST(MemoryTextTest, WhoSeeksSaysWhere) {
   const std::string text = WhatToDo(Seeking());
   EXPECT_THAT(text, HasSubstr("10.0.0.1:7946, 10.0.0.2:1"));
   EXPECT_THAT(text, Not(HasSubstr("cachalot recover")));
-  EXPECT_THAT(WhatToDo(AgentStatus()), HasSubstr("nowhere"));
+  EXPECT_THAT(WhatToDo(AgentStatus()), HasSubstr("knows no address"));
 }
 
 TEST(MemoryTextTest, WhoRemembersAClusterSaysHowToForgetIt) {
@@ -51,10 +51,10 @@ TEST(MemoryTextTest, WhoRemembersAClusterSaysHowToForgetIt) {
   EXPECT_THAT(WhatToDo(status),
               AllOf(HasSubstr("10.0.0.1:7946"), HasSubstr("cluster 11223344"),
                     HasSubstr("--join"), HasSubstr("cachalot recover"),
-                    Not(HasSubstr("started again"))));
+                    Not(HasSubstr("restarted"))));
   status.memory.awaited_voters = 2;
   EXPECT_THAT(WhatToDo(status),
-              HasSubstr("when 2 more of its voters are started again"));
+              HasSubstr("when 2 more of its voters are restarted"));
 }
 
 TEST(MemoryTextTest, AQuarantineSaysHowLongAndHowToAvoidIt) {
