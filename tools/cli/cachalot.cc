@@ -1,5 +1,6 @@
 // cachalot: runs an agent, and talks to one.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -162,7 +163,6 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
 void AddAcquire(CLI::App& command, LockArguments& lock) {
   AddKey(command, lock);
   AddDuration(command, "--ttl", lock.ttl, "the duration of the lease");
-  AddDemand(command, lock);
   AddOwner(command, lock,
            "a label that other clients see; it also authorizes renew and "
            "release, so make it unique [$CACHALOT_OWNER]");
@@ -170,6 +170,7 @@ void AddAcquire(CLI::App& command, LockArguments& lock) {
       .add_flag("--print-token", lock.print_token,
                 "print only the token, for scripts")
       ->excludes("--json");
+  AddDemand(command, lock);
 }
 
 // For administrators: `release` of a lock that somebody else holds.
@@ -234,9 +235,9 @@ void AddRun(CLI::App& app, CommandLine& line) {
   AddAgentOptions(command, line.client);
   AddDuration(command, "--wait", run.lock.wait,
               "how long to wait for the lock");
-  AddDemand(command, run.lock);
   AddKey(command, run.lock);
   AddWhatToRun(command, run)->required();
+  AddDemand(command, run.lock);
   command.callback(
       [&line] { line.run_exit_code = Run(line.client, line.run); });
 }
@@ -353,7 +354,7 @@ void AddInspectCommands(CLI::App& app, CommandLine& line) {
   watch.add_flag("--prefix", line.inspect.prefix,
                  "watch all keys that begin with KEY");
   watch.add_option("--count", line.inspect.count, "exit after N events")
-      ->check(CLI::PositiveNumber)
+      ->check(CLI::Range(uint64_t{1}, UINT64_MAX))
       ->type_name("N");
   watch.callback([inspect] { inspect(Watch); });
 
@@ -409,11 +410,11 @@ void AddLockCommands(CLI::App& app, CommandLine& line) {
       "--print-token) || exit\n"
       "  timeout 55m ./backup   # nothing renews the lock\n"
       "  cachalot release nightly --token \"$token\"");
-  AddAcquire(wait, lock);
   AddDuration(wait, "--wait", line.wait, "how long to wait for the lock");
   wait.add_flag("--hold", line.hold,
                 "keep the lock renewed until a signal arrives or standard "
                 "input (a pipe or terminal) ends; exit with 76 if it is lost");
+  AddAcquire(wait, lock);
   wait.callback([&line] {
     line.lock.wait = line.wait;
     line.exit_code = line.hold ? Hold(line.client, line.lock)
