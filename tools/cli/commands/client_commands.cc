@@ -206,7 +206,7 @@ ExitCode ShowStatus(const ClientOptions& options) {
   Table table({"name", Escape(status.name)});
   table.Add({"id", status.id.ToString()});
   table.Add({"address", status.address.ToString()});
-  table.Add({"readiness", std::string(StandingInWords(status))});
+  table.Add({"standing", std::string(StandingInWords(status))});
   table.Add({"role", MemberRoleName(status.role)});
   table.Add({"term", absl::StrCat(status.term.value())});
   table.Add({"leader", LeaderInWords(status)});

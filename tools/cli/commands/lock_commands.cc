@@ -365,7 +365,7 @@ ExitCode RefuseUnwatched(const ClientOptions& options,
   }
   Complain(absl::StrCat("lost ", Escape(arguments.key),
                         ": its lease expired, or it was revoked, before this "
-                        "process received the grant"));
+                        "process learned that it held the lock"));
   return ExitCode::kLost;
 }
 

@@ -38,7 +38,7 @@ const reason = (event) => event.reason ?? LOSSES[event.event];
 const client = (name, age) => name && `${name} for ${lasting(age)}`;
 
 const HOLDER = {
-  "Holder": (lock) => who(lock.holder ?? "nobody", lock.owner),
+  "Holder": (lock) => who(lock.holder ?? "none", lock.owner),
   "Mode": mode,
   "Lease": (lock) => lock.token && lasting(lock.lease_remaining_ms),
   "Client": (lock) => client(lock.client, lock.held_ms),

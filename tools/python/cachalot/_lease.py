@@ -198,7 +198,7 @@ class Lease:
         elif self._heir is None:
             self._released.set(False)
         else:
-            self._released.fail(OutcomeUnknown("the lock was released, but its successor is unknown"))
+            self._released.fail(OutcomeUnknown("the lock is released; its successor is unknown"))
 
     async def _keep(self, end: Callable[[], float]) -> None:
         lines = self.lines
