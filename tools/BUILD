@@ -3,7 +3,10 @@
 
 package(default_visibility = ["//tests:__subpackages__"])
 
-exports_files(["bazel"])
+exports_files([
+    "BUILD",
+    "bazel",
+])
 
 # Lays the library and its programs down under a folder.
 alias(

@@ -132,3 +132,25 @@ room_tests(
         "//tools/harness",
     ],
 )
+
+# The command blocks that page_test does not run, on machines made of namespaces.
+sh_test(
+    name = "commands_test",
+    srcs = ["commands_test.sh"],
+    data = [
+        "blocks.py",
+        "commands_test.py",
+        "machines.py",
+        "stand_in.sh",
+        "//:README.md",
+        "//tests/io/api:c_program_test.c",
+        "//tools:BUILD",
+        "//tools:install",
+        "//tools/docs",
+        "//tools/install/debian:cachalot.service",
+        "//tools/install/debian:cachalot.toml",
+        "//tools/python",
+        "//tools/python:pyproject.toml",
+    ],
+    tags = ["uninstrumented"],
+)

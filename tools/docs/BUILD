@@ -3,3 +3,9 @@ exports_files(
     glob(["*.md"]),
     visibility = ["//tests:__subpackages__"],
 )
+
+filegroup(
+    name = "docs",
+    srcs = glob(["*.md"]),
+    visibility = ["//tests:__subpackages__"],
+)

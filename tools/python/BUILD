@@ -10,5 +10,5 @@ filegroup(
 
 exports_files(
     ["pyproject.toml"],
-    visibility = ["//tests/tools/python:__pkg__"],
+    visibility = ["//tests:__subpackages__"],
 )

@@ -22,3 +22,11 @@ genrule(
         "//tools:__pkg__",
     ],
 )
+
+exports_files(
+    [
+        "cachalot.service",
+        "cachalot.toml",
+    ],
+    visibility = ["//tests/readme:__pkg__"],
+)

@@ -1,0 +1,305 @@
+"""Runs the command blocks of the README and the manual, as they are written.
+
+Each story follows some pages on machines of its own (machines.py), and checks
+exit codes, JSON and effects, but never the wording of a message. A block that
+no story runs fails the test, unless ELSEWHERE names the test that runs it.
+"""
+
+import concurrent.futures
+import datetime
+import json
+import os
+import pathlib
+import re
+import shutil
+import signal
+import unittest
+
+from tests.readme import blocks
+from tests.readme.machines import PATIENCE_S, PREFIX, call, network
+
+# Other tests run every `sh` block of these pages.
+ELSEWHERE = {
+    "fencing": "//tests/readme:page_test",
+    "jobs": "//tests/readme:page_test",
+    "quick-start": "//tests/readme:page_test",
+    "shell": "//tests/readme:page_test",
+    "go": "//tests/tools/go:go_test",
+}
+
+# The programs that stand_in.sh replaces, why, and what it does instead.
+STAND_INS = {
+    "apt": "It changes the system. The stand-in installs the package's configuration.",
+    "systemctl": "There is no systemd. The stand-in runs and stops the unit's ExecStart.",
+    "tools/bazel": "Bazel cannot run in a test. The stand-in checks that the target exists.",
+    "tests/slow.sh": "It runs Bazel.",
+    "docker": "There is no engine. The stand-in runs what follows `exec`, beside a real agent.",
+    "kubectl": "There is no cluster. The stand-in runs what follows `exec`, beside a real agent.",
+}
+
+# The blocks that have no effect without those programs. They are run only with the stand-ins.
+NOT_RUN = [
+    ("top", "//tools:demo", "tools/bazel"),
+    ("quick-start", "//tools:time_lock", "tools/bazel"),
+    ("installation", "//tools:install", "tools/bazel"),
+    ("installation", "docker compose up", "docker"),
+    ("kubernetes", "kubectl apply", "kubectl"),
+    ("performance", "//tools:bench -- --peer", "tools/bazel"),
+    ("ARCHITECTURE", "//tools:explore", "tools/bazel"),
+]
+
+SOURCE = PREFIX / "src/cachalot"
+NAMES = ["lock1", "lock2", "lock3"]
+USED = set()
+
+
+def block(page, words):
+    found = blocks.find(page, words)
+    USED.add(found)
+    return found
+
+
+def script(page, words):
+    return block(page, words).script()
+
+
+def install():
+    """Fills a private /usr/local with the product, the stand-ins and the jobs that pages name."""
+    call("mount", "-n", "-t", "tmpfs", "-o", "mode=755", "none", PREFIX)
+    call("tools/install/install.sh", f"--prefix={PREFIX}")
+    SOURCE.mkdir(parents=True)
+    for file in ["BUILD", "install/debian/cachalot.service", "install/debian/cachalot.toml"]:
+        shutil.copy(f"tools/{file}", SOURCE)
+    for program in STAND_INS:
+        shutil.copy("tests/readme/stand_in.sh", PREFIX / "bin" / os.path.basename(program))
+    (PREFIX / "bin/backup").write_text('#!/bin/sh\necho "$CACHALOT_KEY" > ~/backed-up\n')
+    (PREFIX / "bin/backup").chmod(0o755)
+
+
+def checkouts(*names):
+    """Machines whose home directory looks like a checkout."""
+    machines = network(*names)
+    for machine in machines:
+        machine.run(f"mkdir -p tools/install tests; ln -s {PREFIX}/bin/bazel tools; "
+                    f"ln -s {PREFIX}/bin/slow.sh tests")
+    return machines
+
+
+def copy(folder, source, machines):
+    for machine in machines:
+        shutil.copytree(source.path(folder), machine.path(folder), dirs_exist_ok=True)
+
+
+def as_on(machine, text):
+    """`text`, with the machine's own certificate in place of that of lock1."""
+    return text.replace("/lock1.", f"/{machine.name}.")
+
+
+def holders(machine):
+    return {lock["key"]: lock for lock in machine.ask("locks").get("locks", [])}
+
+
+def end(process, how=signal.SIGTERM):
+    os.killpg(process.pid, how)
+    process.wait(PATIENCE_S)
+
+
+def packaged_cluster():
+    """Steps 1 to 4 of the deployment page."""
+    machines = checkouts(*NAMES)
+    for machine in machines:
+        machine.run(script("deployment", "apt install"))
+    machines[0].run(script("deployment", "cert ca"))
+    copy("pki", machines[0], machines[1:])
+    start, status = block("deployment", "systemctl enable").commands()
+    for machine in machines:
+        machine.run(as_on(machine, script("deployment", "install -m")))
+        config = machine.path("/etc/cachalot/cachalot.toml")
+        rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
+        config.write_text(rest + as_on(machine, block("deployment", "founders =").text))
+        machine.run(start)
+    for machine in machines:
+        machine.await_ready(failures=1)
+        machine.run(status)
+    return machines
+
+
+def jobs_survive_a_rolling_restart():
+    machines = packaged_cluster()
+    first = machines[0]
+    first.run(script("deployment", "* root ").split(maxsplit=6)[6])
+    assert first.path("backed-up").read_text() == "backup\n"
+
+    for machine in machines:
+        machine.start(script("deployment", "cachalot cron"))
+    lock = first.await_true("one runner and two waiters", lambda: [
+        lock for lock in holders(first).values() if lock["waiters"] == 2])[0]
+    for machine in machines:
+        machine.run(script("maintenance", "systemctl restart"))
+    assert holders(first)["cron/backup"]["token"] == lock["token"]
+
+
+def a_survivor_recovers():
+    survivor, *others = packaged_cluster()
+    before = survivor.ask("status")
+    for machine in others:
+        machine.run('kill -KILL "$(cat /run/cachalot.pid)"')
+    survivor.await_true("the loss of the quorum",
+                        lambda: survivor.ask("status")["outage"]["kind"] == "majority_lost")
+    survivor.run(script("recovery", "cachalot recover"))
+    await_successor(survivor, before)
+
+
+def a_backup_is_restored():
+    machines = packaged_cluster()
+    first = machines[0]
+    first.run("cachalot run page -- cachalot value page --set 17 --stay")
+    first.run(script("storage", "snapshot save"))
+    before = first.ask("status")
+    copy("/var/backups", first, machines[1:])
+    for machine in machines:
+        machine.run('kill -KILL "$(cat /run/cachalot.pid)"; rm -r /var/lib/cachalot')
+    for machine in machines:
+        machine.run(script("storage", "snapshot restore"))
+        machine.run("systemctl start cachalot")
+    await_successor(first, before)
+
+
+def await_successor(machine, before):
+    """Waits for another cluster than that of the status `before`, but not for its quarantine."""
+    def successor():
+        status = machine.ask("status")
+        return status.get("has_leader") and status["quarantine_ms"] > 0 and status
+
+    after = machine.await_true("a new cluster in quarantine", successor)
+    assert after["cluster"] != before["cluster"]
+    assert int(after["token_base"]) > int(before["token_base"])
+
+
+def a_first_lock():
+    machine, = checkouts("laptop")
+    assert machine.run(script("top", "cachalot run")).count("holding the lock\n") == 1
+
+    machine.write(".curlrc", "silent\n")
+    socket, acquire, *rest = block("http", "--unix-socket").commands()
+    token = json.loads(machine.run(f"{socket}\n{acquire}"))["token"]
+    outputs = [json.loads(machine.run(socket + "\n" + re.sub(r"\b\d{19}\b", token, command)))
+               for command in rest if not command.startswith("#")]
+    assert [output["outcome"] for output in outputs[:-1]] == ["ok", "ok"], outputs
+    assert outputs[-1]["locks"] == [], outputs
+
+    # pip needs no network for this, because Debian's setuptools builds the package.
+    shutil.copytree("tools/python", machine.path("repository/tools/python"))
+    machine.run("cd repository; git init; git add .; "
+                "git -c user.name=test -c user.email=test@localhost commit -m test")
+    machine.environment.update(
+        REPOSITORY_URL=machine.path("repository").as_uri(), PIP_TARGET="packages",
+        PIP_NO_INDEX="1", PIP_NO_BUILD_ISOLATION="0", PYTHONPATH="packages")
+    machine.run(script("python", "pip install"))
+    machine.write("report.py", "def write_report(token): print(token)\n"
+                  + block("python", '"nightly-report", ttl=30').text)
+    assert int(machine.run("python3 report.py")) > int(token)
+
+    for page, words, program in NOT_RUN:
+        assert program in STAND_INS and program in block(page, words).text
+        machine.run(script(page, words))
+
+
+def the_quick_start():
+    machine, = checkouts("laptop")
+    first = machine.start(script("quick-start", "//tools:cachalot"))
+    machine.await_ready()
+    for command in block("quick-start", "localhost:7948").commands():
+        machine.start(command)
+    for port in [7946, 7947, 7948]:
+        machine.await_ready(failures=1, options=f"--port {port}")
+    end(first, signal.SIGKILL)
+    machine.run("cachalot run hello --port 7947 -- true")
+
+
+def programs_link():
+    machine, = network("laptop")
+    machine.write("service.cc", block("top", "int main()").text)
+    machine.run(script("installation", "g++ service.cc") + "\n./service")
+    program = pathlib.Path("tests/io/api/c_program_test.c").read_text()
+    machine.write("program.c", program.replace("io/api/cachalot.h", "cachalot/cachalot.h"))
+    machine.run(script("c", "gcc -c") + "\n./a.out")
+
+
+def a_shared_key():
+    machine, *_ = network(*NAMES)
+    machine.run(script("security", "key generate"))
+    assert machine.path("/etc/cachalot/key").stat().st_mode & 0o777 == 0o640
+    machine.write("/etc/cachalot.toml", block("configuration", "# /etc/cachalot.toml\n").text)
+    machine.run(script("configuration", "--print-config"))
+
+
+def a_remote_client_and_its_record():
+    *agents, web = network(*NAMES, "web-1")
+    first = agents[0]
+    *certificates, agent = block("security", "cachalot agent").commands()
+    issue, send = block("security", "cert client").commands()
+    first.run("\n".join([*certificates, issue]))
+    copy("pki", first, [*agents[1:], web])
+    for machine in agents:
+        machine.write("/etc/cachalot/access", block("security", "user:root").text)
+        machine.start(as_on(machine, agent) + " --clients :7947 --record DIR"
+                      " --access-file /etc/cachalot/access")
+    for machine in agents:
+        machine.await_ready(failures=1)
+    first.run(script("security", "access check"))
+    web.write("send", '#!/bin/sh\necho "$CACHALOT_TOKEN"\n', 0o755)
+    token = web.run(send).strip()
+    web.write(".curlrc", "silent\n")
+    assert json.loads(web.run("cd pki\n" + script("http", "--cacert")))["name"] == "lock1"
+
+    # The example's token and times become those of this record.
+    first.run("cachalot run nightly -- true")
+    now = datetime.datetime.now(datetime.timezone.utc).isoformat()
+    for machine in agents:
+        why = f"why nightly --record DIR --at {now}"
+        machine.await_true("its record", lambda: machine.ask(why))
+        shutil.copytree(machine.path("DIR"), first.path(machine.name))
+    commands = re.sub(r"\b\d{19}\b", token, script("replay", "cachalot replay"))
+    first.run(re.sub(r"'[\d-]+ [\d:]+'|\d\d:\d\d:\d\d", now, commands))
+    assert token in first.path("outage.html").read_text()
+
+
+STORIES = [
+    jobs_survive_a_rolling_restart,
+    a_survivor_recovers,
+    a_backup_is_restored,
+    a_remote_client_and_its_record,
+    the_quick_start,
+    programs_link,
+    a_first_lock,
+    a_shared_key,
+]
+
+
+def untested(all_blocks):
+    return [str(block) for block in all_blocks
+            if block.has_commands() and block not in USED
+            and not (block.language == "sh" and block.page in ELSEWHERE)]
+
+
+class CommandsTest(unittest.TestCase):
+    def test_every_block_is_run(self):
+        assert os.getppid() == 1 and os.getpid() == 2, "start this through commands_test.sh"
+        install()
+        # The stories mostly wait, so several run at a time.
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
+            results = [(story.__name__, pool.submit(story)) for story in STORIES]
+        for name, result in results:
+            with self.subTest(name):
+                result.result()
+        if not any(result.exception() for _, result in results):
+            self.assertEqual(untested(blocks.BLOCKS), [], "add these blocks to a story")
+
+    def test_a_new_block_is_noticed(self):
+        page = "1.\n  ```console\n  ls\n  ```\n```\ncachalot try x\n```\n```toml\na = 1\n```\n"
+        self.assertEqual(untested(blocks.parse("shell", page)), ["shell:2", "shell:5"])
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")
