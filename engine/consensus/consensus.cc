@@ -1,6 +1,7 @@
 #include "engine/consensus/consensus.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -172,12 +173,10 @@ void Consensus::FireTimers(SlowInstant now, Outbox& out) {
         return;
       }
     }
-    if (leader->next_heartbeat <= now) {
-      leader->next_heartbeat = now + options_.heartbeat_interval;
-      BeginRound(now);
-      for (auto& [peer, progress] : leader->followers) {
-        Replicate(now, peer, progress, /*is_heartbeat=*/true, out);
-      }
+    if (IsHeartbeatDue(now)) SendHeartbeats(now, out);
+    if (leader->next_deferred <= now) {
+      leader->next_deferred = SlowInstant::Never();
+      flush_requested_ = true;
     }
     return;
   }
@@ -218,8 +217,8 @@ SlowInstant Consensus::NextDeadline() const {
     const SlowInstant transfer_ends = leader->transfer.has_value()
                                           ? leader->transfer->give_up_at
                                           : SlowInstant::Never();
-    return std::min(
-        {leader->next_heartbeat, leader->next_quorum_check, transfer_ends});
+    return std::min({leader->next_heartbeat, leader->next_deferred,
+                     leader->next_quorum_check, transfer_ends});
   }
   return election_deadline_;
 }
@@ -349,7 +348,20 @@ void Consensus::StoreSnapshot(SlowInstant now, LogIndex index,
         log_.bytes() >= options_.compact_after_bytes
             ? 0
             : std::min(options_.compact_keep_entries, index.value());
-    log_.Compact(std::max(log_.base_index(), LogIndex(index.value() - keep)));
+    LogIndex base(index.value() - keep);
+    if (const Leader* const leader = std::get_if<Leader>(&role_)) {
+      // Entries that were only deferred stay until the next Flush() (rule 31).
+      for (const auto& [peer, progress] : leader->followers) {
+        const bool is_deferred =
+            progress.mode == Progress::Mode::kReplicate &&
+            std::ssize(progress.in_flight) < options_.appends_in_flight_max &&
+            progress.bytes_in_flight < progress.window_bytes &&
+            progress.next.value() + options_.portions.deferred_entries >
+                log_.last_index().Next().value();
+        if (is_deferred) base = std::min(base, progress.next.Previous());
+      }
+    }
+    log_.Compact(std::max(log_.base_index(), base));
     KeepSnapshot(snapshot);
   }
   snapshot_ = std::move(snapshot);

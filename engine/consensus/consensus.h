@@ -146,6 +146,7 @@ class Consensus {
   // follower. A new leader counts every voter as above.
   SlowInstant LastKept(NodeId peer) const;
   SlowInstant LastSaved(NodeId peer) const;
+  bool IsHeartbeatDue(SlowInstant now) const;
   // A disk that has saved nothing for longer hangs.
   absl::Duration SavePatience() const;
   // Whether it has answered this leader in this term.
@@ -294,6 +295,10 @@ class Consensus {
     uint64_t uncommitted_bytes = 0;
     // When every follower is next sent something, if only an empty append.
     SlowInstant next_heartbeat;
+    // How many heartbeats have passed since the last one to the learners.
+    int64_t learners_skipped = 0;
+    // When a voter is due the entries that Flush() has deferred (rule 31).
+    SlowInstant next_deferred = SlowInstant::Never();
     // When this leader next checks that a majority answered within an election
     // timeout (CheckQuorum). NoteStall() may put it off.
     SlowInstant next_quorum_check;
@@ -376,6 +381,14 @@ class Consensus {
   void SyncFollowers(SlowInstant now);
   void Replicate(SlowInstant now, NodeId peer, Progress& progress,
                  bool is_heartbeat, Outbox& out);
+  void SendHeartbeats(SlowInstant now, Outbox& out);
+  // Rule 31.
+  bool IsSteadyLearner(NodeId peer, const Progress& progress) const;
+  int64_t HeartbeatsPerLearnerHeartbeat() const;
+  // When `peer` is to be sent the entries that it lacks; never: with its next
+  // heartbeat.
+  SlowInstant FindDue(SlowInstant now, NodeId peer,
+                      const Progress& progress) const;
   void SendAppend(SlowInstant now, NodeId peer, Progress& progress,
                   bool with_entries, Outbox& out);
   void SendChunk(SlowInstant now, NodeId peer, Progress& progress, Outbox& out);
@@ -389,7 +402,8 @@ class Consensus {
   void BeginRound(SlowInstant now);
   const Leader::Round& RoundOf(uint64_t read_round) const;
   bool IsRecent(SlowInstant now, uint64_t read_round) const;
-  void NoteAnswer(SlowInstant now, Progress& progress, uint64_t read_round);
+  void NoteAnswer(SlowInstant now, NodeId peer, Progress& progress,
+                  uint64_t read_round);
   void NoteCloseness(SlowInstant now, Progress& progress, uint64_t read_round);
   void AdvanceCommit(SlowInstant now, Outbox& out);
   void OnCommitted(SlowInstant now, LogIndex from, LogIndex to, Outbox& out);

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -91,7 +92,7 @@ bool Consensus::TakeEntries(SlowInstant now, const Append& m) {
   Term term = log_.TermAt(index.Previous());
   ClusterTime time = log_.TimeAt(index.Previous());
   const ClusterTime committed = log_.TimeAt(commit_);
-  std::vector<std::optional<Configuration>> configurations;
+  absl::InlinedVector<std::optional<Configuration>, 1> configurations;
   for (size_t i = fresh; i < m.entries.size(); ++i) {
     const Entry& entry = m.entries[i];
     if (entry.term < term || entry.term > m.term || entry.time < time ||

@@ -1,5 +1,7 @@
 #include <algorithm>
+#include <iterator>
 #include <sstream>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -30,6 +32,10 @@ constexpr LogIndex kFirstOpening(2);
 // The first chunk of a snapshot, and the smallest one.
 constexpr size_t kFirstChunkBytes = size_t{16} << 10;
 constexpr size_t kSmallChunkBytes = size_t{4} << 10;
+
+// The least time between two appends to a voter for which no commit waits. If
+// another voter stops, one commit is late by this much.
+constexpr absl::Duration DeferralMax() { return absl::Milliseconds(1); }
 
 // The progress of the follower `peer`; null if there is no leader's role, or it
 // has no such follower.
@@ -250,6 +256,62 @@ void Consensus::MoveVoters(SlowInstant now, std::vector<Voter> voters) {
 
 // --- Sending ----------------------------------------------------------------
 
+bool Consensus::IsHeartbeatDue(SlowInstant now) const {
+  const Leader* const leader = std::get_if<Leader>(&role_);
+  return leader != nullptr && leader->next_heartbeat <= now;
+}
+
+void Consensus::SendHeartbeats(SlowInstant now, Outbox& out) {
+  Leader& leader = std::get<Leader>(role_);
+  leader.next_heartbeat = now + options_.heartbeat_interval;
+  BeginRound(now);
+  const bool skips_learners =
+      ++leader.learners_skipped < HeartbeatsPerLearnerHeartbeat();
+  if (!skips_learners) leader.learners_skipped = 0;
+  for (auto& [peer, progress] : leader.followers) {
+    if (skips_learners && IsSteadyLearner(peer, progress)) continue;
+    Replicate(now, peer, progress, /*is_heartbeat=*/true, out);
+  }
+}
+
+bool Consensus::IsSteadyLearner(NodeId peer, const Progress& progress) const {
+  return progress.mode == Progress::Mode::kReplicate &&
+         progress.close_since != SlowInstant::Never() &&
+         configuration_settled() && !IsVoter(peer);
+}
+
+// All learners together cost about as many heartbeats as two voters. A learner
+// gives its leader up after four election timeouts, far later than the next.
+int64_t Consensus::HeartbeatsPerLearnerHeartbeat() const {
+  const int64_t learners = std::ssize(std::get<Leader>(role_).learners);
+  if (learners < 4) return 1;
+  return std::min(learners / 2, 3 * options_.election_timeout /
+                                    (2 * options_.heartbeat_interval));
+}
+
+SlowInstant Consensus::FindDue(SlowInstant now, NodeId peer,
+                               const Progress& progress) const {
+  const uint64_t unsent =
+      log_.last_index().Next().value() - progress.next.value();
+  if (progress.mode != Progress::Mode::kReplicate || unsent == 0 ||
+      unsent >= options_.portions.deferred_entries || !CanChangeVoters()) {
+    return now;
+  }
+  // Compaction waits for these.
+  if (snapshot_.has_value() && progress.next <= snapshot_->index) return now;
+  if (IsSteadyLearner(peer, progress)) return SlowInstant::Never();
+  // The voters that have saved the most make the quorum; of equals, the first.
+  const auto is_preferred = [&](NodeId id) {
+    if (id == self_) return true;
+    const Progress* const other = FindProgress(&std::get<Leader>(role_), id);
+    return other != nullptr && other->mode == Progress::Mode::kReplicate &&
+           std::tie(other->match, peer) > std::tie(progress.match, id);
+  };
+  const bool is_spare =
+      IsVoter(peer) && HasQuorum(configuration(), is_preferred);
+  return is_spare ? progress.last_sent + DeferralMax() : now;
+}
+
 void Consensus::Replicate(SlowInstant now, NodeId peer, Progress& progress,
                           bool is_heartbeat, Outbox& out) {
   switch (progress.mode) {
@@ -420,7 +482,7 @@ bool Consensus::IsRecent(SlowInstant now, uint64_t read_round) const {
 
 // An answer proves that its sender hears us only if it answers something
 // recent: it may have waited in a stream during a partition that still lasts.
-void Consensus::NoteAnswer(SlowInstant now, Progress& progress,
+void Consensus::NoteAnswer(SlowInstant now, NodeId peer, Progress& progress,
                            uint64_t read_round) {
   // A round that was never begun proves nothing.
   if (read_round > std::get<Leader>(role_).read_round) return;
@@ -436,7 +498,12 @@ void Consensus::NoteAnswer(SlowInstant now, Progress& progress,
   if (!IsRecent(now, read_round)) return;
   // A follower that fell silent has to keep up again before it may vote.
   if (now - progress.last_answer >= options_.election_timeout) {
-    progress.close_since = SlowInstant::Never();
+    const int64_t skipped =
+        IsVoter(peer) ? 0 : HeartbeatsPerLearnerHeartbeat() - 1;
+    const absl::Duration unasked = skipped * options_.heartbeat_interval;
+    if (now - progress.last_answer >= options_.election_timeout + unasked) {
+      progress.close_since = SlowInstant::Never();
+    }
   }
   progress.last_answer = now;
   progress.has_answered = true;
@@ -474,7 +541,7 @@ void Consensus::Handle(SlowInstant now, NodeId from, const AppendReply& m,
     ++counters_.malformed;
     return;
   }
-  NoteAnswer(now, progress, m.read_round);
+  NoteAnswer(now, from, progress, m.read_round);
   ConfirmReads();
   if (m.accepted) {
     progress.match = std::max(progress.match, m.index);
@@ -513,6 +580,12 @@ void Consensus::Handle(SlowInstant now, NodeId from, const AppendReply& m,
       if (m.rejected != progress.next.Previous()) return;
       break;
     case Progress::Mode::kSnapshot:
+      // It answers what was sent behind the chunk: the link does not hold that
+      // up.
+      if (IsRecent(now, m.read_round) &&
+          RoundOf(m.read_round).began > progress.last_sent) {
+        progress.chunk_repeats = 0;
+      }
       return;
   }
   flush_requested_ = true;
@@ -540,7 +613,7 @@ void Consensus::Handle(SlowInstant now, NodeId from, const SnapshotReply& m,
   Progress* const found = FindProgress(std::get_if<Leader>(&role_), from);
   if (found == nullptr || m.term != term_) return;
   Progress& progress = *found;
-  NoteAnswer(now, progress, m.read_round);
+  NoteAnswer(now, from, progress, m.read_round);
   ConfirmReads();
   if (progress.mode != Progress::Mode::kSnapshot ||
       !progress.snapshot.has_value() || m.index != progress.snapshot->index) {
@@ -769,10 +842,18 @@ std::optional<SaveState> Consensus::Flush(SlowInstant now, Outbox& out) {
       }
       leader->new_reads.clear();
     }
+    leader->next_deferred = SlowInstant::Never();
     for (auto& [peer, progress] : leader->followers) {
+      const bool confirms_reads = new_round && !IsSteadyLearner(peer, progress);
+      const SlowInstant due =
+          confirms_reads ? now : FindDue(now, peer, progress);
+      if (due > now) {
+        leader->next_deferred = std::min(leader->next_deferred, due);
+        continue;
+      }
       const size_t before = out.sends.size();
       Replicate(now, peer, progress, /*is_heartbeat=*/false, out);
-      if (new_round && out.sends.size() == before) {
+      if (confirms_reads && out.sends.size() == before) {
         SendAppend(now, peer, progress, /*with_entries=*/false, out);
       }
     }

@@ -125,6 +125,8 @@ absl::Status Validate(const Portions& portions) {
         std::pair("frees_per_entry", &Portions::frees_per_entry),
         std::pair("lock_bytes", &Portions::lock_bytes),
         std::pair("locks_per_slice", &Portions::locks_per_slice),
+        std::pair("deferred_entries", &Portions::deferred_entries),
+        std::pair("many_sessions", &Portions::many_sessions),
         std::pair("events_kept", &Portions::events_kept),
         std::pair("commands_per_turn", &Portions::commands_per_turn)}) {
     rules.Range(name, portions.*field, uint32_t{1}, kWhole.*field);

@@ -49,6 +49,8 @@ MachineOptions SmallOptions::LongTimers() {
   membership.reconnect_interval = absl::Hours(1);
   machine.node.consensus.heartbeat_interval = absl::Seconds(1);
   machine.node.consensus.election_timeout = absl::Seconds(3);
+  // Deferral only delays messages, which the search does in every order.
+  machine.node.consensus.portions.deferred_entries = 1;
   machine.node.lease.session_ttl = absl::Seconds(10);
   machine.node.lease.retry_min = absl::Seconds(2);
   return machine;

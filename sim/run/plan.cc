@@ -113,6 +113,8 @@ Portions DrawPortions(Chance chance) {
   draw(portions.lock_bytes, {2000, 600});
   draw(portions.commands_per_turn, {4, 1});
   draw(portions.events_kept, {16, 2});
+  draw(portions.deferred_entries, {3, 1});
+  draw(portions.many_sessions, {3, 1});
   return portions;
 }
 

@@ -8,6 +8,7 @@ namespace cachalot {
 
 ConsensusOptions LoneConsensus::Options() {
   ConsensusOptions options;
+  options.portions.deferred_entries = 1;  // QuietTest covers rule 31
   options.heartbeat_interval = absl::Milliseconds(50);
   options.election_timeout = absl::Milliseconds(250);
   options.appends_in_flight_max = 4;

@@ -494,6 +494,25 @@ TEST(SnapshotOutTest, ALostChunkIsSentAgain) {
   }
 }
 
+TEST(SnapshotOutTest, ALostChunkIsSentAgainSoonIfLaterHeartbeatsAreAnswered) {
+  LoneConsensus lone = LeaderWithANewcomer();
+  lone.StoreSnapshot(Table());
+  lone.Flush();
+  lone.Ignore();
+  int chunks = 0;
+  for (int i = 0; i < 16; ++i) {
+    lone.Pass(kHeartbeat);
+    lone.Acknowledge(2, LogIndex(7));
+    if (lone.Take<SnapshotChunk>(3).has_value()) ++chunks;
+    if (const std::optional<Append> append = lone.Take<Append>(3)) {
+      lone.Receive(3, AppendReply{.term = append->term,
+                                  .rejected = append->previous_index,
+                                  .read_round = append->read_round});
+    }
+  }
+  EXPECT_EQ(chunks, 4);
+}
+
 TEST(SnapshotOutTest, TheAnswerToACopyBringsNoOtherChunk) {
   LoneConsensus lone = LeaderWithANewcomer();
   lone.StoreSnapshot(Table());

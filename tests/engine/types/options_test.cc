@@ -63,11 +63,14 @@ constexpr absl::Duration kNegative = -absl::Nanoseconds(1);
 INSTANTIATE_TEST_SUITE_P(
     Node, BrokenRule,
     testing::Values(
-        BadOption{"name", [](auto& o) { o.name = std::string(65, 'n'); }},
-        BadOption{"cluster", [](auto& o) { o.cluster.clear(); }},
-        BadOption{"cluster", [](auto& o) { o.cluster = std::string(65, 'c'); }},
+        BadOption{"the length of name",
+                  [](auto& o) { o.name = std::string(65, 'n'); }},
+        BadOption{"the length of cluster", [](auto& o) { o.cluster.clear(); }},
+        BadOption{"the length of cluster",
+                  [](auto& o) { o.cluster = std::string(65, 'c'); }},
         BadOption{"address", [](auto& o) { o.address = Address(); }},
-        BadOption{"seeds", [](auto& o) { o.seeds.resize(65, kOther); }},
+        BadOption{"the number of seeds",
+                  [](auto& o) { o.seeds.resize(65, kOther); }},
         BadOption{"seeds", [](auto& o) { o.seeds.push_back(Address()); }},
         BadOption{"seeds", [](auto& o) { o.seeds.push_back(kSelf); }},
         BadOption{"founders",
