@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/base/recycling_map.h"
 #include "engine/base/sharded_map.h"
 #include "engine/types/action.h"
 #include "engine/types/command.h"
@@ -257,7 +257,7 @@ class Client {
                     const RevokeRequest& body);
   void SubmitSetValue(FastInstant now, RequestId request,
                       const SetValueRequest& body);
-  Sequence Begin(FastInstant now, RequestId request, LockCommand command,
+  Sequence Begin(FastInstant now, RequestId request, LockCommand&& command,
                  FastInstant answer_by);
   void Answer(RequestId request, Outcome outcome, std::string text = {});
   void AnswerAllAsLeaving(FastInstant now);
@@ -437,7 +437,7 @@ class Client {
   uint64_t last_sequence_ = 0;
   // The requests whose outcome is not known. Each keeps its place in memory,
   // since it is large.
-  std::map<Sequence, Operation> operations_;
+  RecyclingMap<Sequence, Operation> operations_;
   // All of them except Acquires that are known to wait in a queue, or are
   // abandoned. Commands carry the first one as first_outstanding.
   absl::btree_set<Sequence> undecided_;
@@ -475,7 +475,7 @@ class Client {
   // checked again. The session's end is common to all and in none of the
   // checks: a process may hold 100,000 locks, and a keep-alive must not touch
   // each of them.
-  absl::btree_map<Sequence, Grant> grants_;
+  RecyclingMap<Sequence, Grant> grants_;
   // Of locks that nobody else may have there is one grant for each key: of all
   // others, by token.
   ShardedMap<std::string, Sequence> by_key_;

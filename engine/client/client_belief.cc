@@ -135,7 +135,7 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   tokens_seen_ =
       std::max(tokens_seen_, FencingToken(std::min(last, FencingToken::kMax)));
   const Sequence sequence = acquire.sequence;
-  Grant& grant = grants_[sequence];
+  Grant& grant = grants_.try_emplace(grants_.end(), sequence)->second;
   grant.request = request;
   grant.key = acquire.key;
   grant.token = token;
@@ -258,7 +258,7 @@ void Client::Reconsider(FastInstant now, Sequence sequence) {
   if (next_check == grant.next_check) return;
   checks_.erase({grant.next_check, sequence});
   grant.next_check = next_check;
-  checks_.insert({next_check, sequence});
+  checks_.insert(checks_.end(), {next_check, sequence});
 }
 
 void Client::TellLeaseMoved(const Grant& grant) {

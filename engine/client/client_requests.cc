@@ -26,7 +26,7 @@ constexpr size_t kCallersRequestsMax = limits::kRequestsPerSessionMax / 2;
 
 void Client::Submit(FastInstant now, RequestId request, const Request& body) {
   if (state_ == State::kClosing || state_ == State::kClosed) {
-    Answer(request, Outcome::kLeaving, "this node leaves the cluster");
+    Answer(request, Outcome::kLeaving, "this member is leaving the cluster");
     return;
   }
   // Nothing else would give the lock back before its lease ends.
@@ -81,7 +81,10 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
   acquire.delay_ms = static_cast<uint16_t>(
       absl::ToInt64Milliseconds(body.delay + absl::Nanoseconds(999'999)));
   acquire.is_cached = body.is_cached;
-  acquire.client = body.client.substr(0, limits::kClientBytesMax);
+  acquire.client = body.client;
+  if (body.client.size() > limits::kClientBytesMax) {
+    acquire.client.Reuse(body.client.view().substr(0, limits::kClientBytesMax));
+  }
   acquire.portable = body.portable;
   if (body.portable.is_set()) acquire.promise = PromiseOf(body.ttl);
   if (body.releases_itself) self_releasing_.insert(request);
@@ -91,7 +94,7 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
 void Client::TryAgain(FastInstant now, RequestId request, Acquire&& acquire,
                       FastInstant answer_by) {
   const Sequence sequence = Begin(now, request, std::move(acquire), answer_by);
-  by_request_[request] = sequence;
+  by_request_.insert_or_assign(by_request_.end(), request, sequence);
 }
 
 void Client::SubmitRenew(FastInstant now, RequestId request,
@@ -156,8 +159,8 @@ void Client::SubmitRevoke(FastInstant now, RequestId request,
   Begin(now, request, std::move(revoke), now + options_.request_timeout);
 }
 
-Sequence Client::Begin(FastInstant now, RequestId request, LockCommand command,
-                       FastInstant answer_by) {
+Sequence Client::Begin(FastInstant now, RequestId request,
+                       LockCommand&& command, FastInstant answer_by) {
   const Sequence sequence(++last_sequence_);
   Operation& operation =
       operations_.try_emplace(operations_.end(), sequence)->second;
@@ -206,10 +209,10 @@ void Client::AnswerAllAsLeaving(FastInstant now) {
   const auto answer = [this](RequestId request, bool is_ordered) {
     if (is_ordered) {
       Answer(request, Outcome::kUnknown,
-             "this node leaves the cluster before the answer came; it may have "
-             "happened, or may yet");
+             "this member left the cluster before the answer arrived; the "
+             "request may have taken effect");
     } else {
-      Answer(request, Outcome::kLeaving, "this node leaves the cluster");
+      Answer(request, Outcome::kLeaving, "this member is leaving the cluster");
     }
   };
   std::vector<Sequence> portable;
@@ -328,7 +331,8 @@ void Client::AnswerLate(FastInstant now, const Operation& operation) {
   const RequestId request = operation.request;
   if (operation.confirms.has_value()) {
     if (operation.confirms->waits) {
-      return Answer(request, Outcome::kTimedOut, "the wait ended first");
+      return Answer(request, Outcome::kTimedOut,
+                    "timed out waiting for the lock");
     }
     return Answer(request, Outcome::kUnavailable,
                   "the cluster answers too slowly to make sure of the lock; it "
@@ -340,7 +344,7 @@ void Client::AnswerLate(FastInstant now, const Operation& operation) {
   }
   const bool waits = std::get<Acquire>(operation.command).waits;
   if (operation.queued) {
-    Answer(request, Outcome::kTimedOut, "the wait ended first");
+    Answer(request, Outcome::kTimedOut, "timed out waiting for the lock");
     if (!operation.holder.has_value() || request == RequestId()) return;
     cachalot::Answer& answer = output_.answers.back().answer;
     std::optional<LockInfo>& holder = answer.holder;

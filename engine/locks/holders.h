@@ -9,8 +9,8 @@
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/locks/boxed.h"
-#include "engine/locks/label.h"
 #include "engine/locks/slots.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/demand.h"
@@ -31,8 +31,8 @@ struct Claim {
   bool is_cached = false;  // Acquire::is_cached
   // A later Acquire has taken the grant over: `session` and `acquire` are its.
   bool has_moved = false;
-  Label owner;   // given with the request; may be empty
-  Label client;  // Acquire::client
+  SharedBytes owner;   // given with the request; may be empty
+  SharedBytes client;  // Acquire::client
   // When it was granted, or began to wait. Zero without a client.
   ClusterTime since;
   uint64_t holder = 0;   // Portable::holder
@@ -54,7 +54,7 @@ struct Holder {
   Claim claim;
   // Why the grant is revoked, so that it can no longer be renewed. Empty: it is
   // not revoked. Set once: the first reason stays.
-  Label revoke_reason;
+  SharedBytes revoke_reason;
 };
 
 // Who holds one lock, in the order of their tokens. Most locks have one holder,

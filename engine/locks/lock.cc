@@ -12,6 +12,11 @@ namespace {
 // below this one: if he waited behind the others, they would wait for him.
 constexpr Ticket kFirstOfOthers(uint64_t{1} << 63);
 
+// To insert them among a million locks takes about a millisecond.
+constexpr size_t kUnorderedMax = 512;
+// The next lock in a slot reuses the memory of a key up to this size.
+constexpr size_t kReusedKeyBytesMax = 64;
+
 // Locks that follow each other by key are far apart in memory, and with many of
 // them cache misses take most of the time: so the lock that is visited eight
 // places later is prefetched now, and its key four places later.
@@ -127,6 +132,7 @@ const Holder& Lock::FirstBeside(const Waiter& waiter) const {
 
 Locks::Locks(const Locks& other)
     : locks_(other.locks_),
+      unordered_(other.unordered_),
       bytes_(other.bytes_),
       values_(other.values_),
       value_bytes_(other.value_bytes_),
@@ -142,37 +148,64 @@ Locks::Locks(const Locks& other)
       frozen_(other.frozen_) {
   for (const auto& [key, slot] : other.by_key_) {
     by_key_.emplace_hint(by_key_.end(), locks_[slot].key, slot);
+    slots_.Put(locks_[slot].key, slot);
   }
+  for (const LockSlot slot : unordered_) slots_.Put(locks_[slot].key, slot);
+}
+
+const Locks::ByKey& Locks::by_key() const {
+  for (const LockSlot slot : unordered_) {
+    locks_[slot].unordered_at.reset();
+    by_key_.emplace_hint(by_key_.end(), locks_[slot].key, slot);
+  }
+  unordered_.clear();
+  return by_key_;
 }
 
 std::optional<LockSlot> Locks::Find(absl::string_view key) const {
-  const auto found = by_key_.find(key);
-  if (found == by_key_.end()) return std::nullopt;
-  return found->second;
+  const LockSlot* const found = slots_.Find(key);
+  if (found == nullptr) return std::nullopt;
+  return *found;
 }
 
 LockSlot Locks::FindOrAdd(absl::string_view key) {
-  const auto place = by_key_.lower_bound(key);
-  if (place != by_key_.end() && place->first == key) return place->second;
+  if (const LockSlot* const found = slots_.Find(key)) return *found;
   if (frozen_.has_value() && key > frozen_->visited) {
     frozen_->changed.try_emplace(std::string(key));
   }
   const LockSlot slot = locks_.Add();
   Lock& lock = locks_[slot];
-  lock.key = std::string(key);  // assign() would take room to grow
-  by_key_.emplace_hint(place, lock.key, slot);
+  if (key.size() <= lock.key.capacity()) {
+    lock.key.append(key.data(), key.size());
+  } else {
+    lock.key = std::string(key);  // append() would take room to grow
+  }
+  slots_.Put(lock.key, slot);
+  if (unordered_.size() == kUnorderedMax) by_key();
+  lock.unordered_at = static_cast<uint32_t>(unordered_.size());
+  unordered_.push_back(slot);
   bytes_ += BytesOf(lock);
   return slot;
 }
 
 void Locks::Remove(LockSlot slot) {
-  const Lock& lock = locks_[slot];
+  Lock& lock = locks_[slot];
   CHECK(!lock.IsInUse()) << "a lock in use";
   if (lock.extras != nullptr) SetValue(slot, {});
   KeepFrozen(slot);
   bytes_ -= BytesOf(lock);
-  by_key_.erase(by_key_.find(lock.key));
-  locks_.Remove(slot);
+  slots_.Erase(absl::string_view(lock.key));
+  if (lock.unordered_at.has_value()) {
+    locks_[unordered_.back()].unordered_at = lock.unordered_at;
+    unordered_[*lock.unordered_at] = unordered_.back();
+    unordered_.pop_back();
+  } else {
+    by_key_.erase(by_key_.find(lock.key));
+  }
+  lock.key.clear();
+  if (lock.key.capacity() > kReusedKeyBytesMax) lock.key.shrink_to_fit();
+  lock.extras.reset();
+  locks_.Recycle(slot);
 }
 
 void Locks::SetValue(LockSlot slot, LockValue value) {
@@ -248,7 +281,7 @@ void Locks::Revoke(LockSlot slot, FencingToken token,
   KeepFrozen(slot);
   Holder& holder = *locks_[slot].holders.Find(token);
   bytes_ += reason.size() - holder.revoke_reason.size();
-  holder.revoke_reason = Label(reason);
+  holder.revoke_reason = SharedBytes(std::string(reason));
 }
 
 void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,
@@ -377,6 +410,12 @@ std::vector<GrantOfLock> Locks::Due(ClusterTime time, size_t limit) const {
   return due;
 }
 
+// A lock that is added later is in Frozen::changed, and need not be in order.
+void Locks::Freeze() {
+  by_key();
+  frozen_.emplace();
+}
+
 bool Locks::VisitFrozen(size_t limit,
                         absl::FunctionRef<void(const Lock&)> visit) {
   CHECK(frozen_.has_value());
@@ -433,6 +472,7 @@ void Locks::KeepFrozen(LockSlot slot) {
 }
 
 bool Locks::DestroyMore(size_t limit) {
+  by_key();
   while (limit > 0 && !by_key_.empty()) {
     // One may be longer than all others together.
     auto& queue = locks_[by_key_.begin()->second].queue;
@@ -459,9 +499,13 @@ absl::Status Locks::Audit() const {
   uint64_t bytes = 0;
   size_t unserved = 0;
   size_t keepers = 0;
+  if (by_key().size() != slots_.size()) {
+    return absl::InternalError("the two indexes of the keys differ");
+  }
   for (const auto& [key, slot] : by_key_) {
     const Lock& lock = locks_[slot];
-    if (lock.key != key) return absl::InternalError("a lock under another key");
+    if (lock.key != key || Find(key) != slot)
+      return absl::InternalError("a lock under another key");
     const Holders& holders = lock.holders;
     for (const Holder* holder = holders.After(FencingToken());
          holder != nullptr; holder = holders.After(holder->token)) {

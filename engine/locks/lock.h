@@ -16,6 +16,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/sharded_map.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/base/strong_id.h"
 #include "engine/locks/boxed.h"
@@ -71,6 +72,8 @@ struct Lock {
   // limits::kWaitersPerLockMax.
   absl::btree_map<Ticket, Waiter> queue;
   Boxed<Extras> extras;
+  // Its place in Locks::unordered_, if it is there.
+  mutable std::optional<uint32_t> unordered_at;
 
   LockValue value() const {
     return extras == nullptr ? LockValue() : extras->value;
@@ -141,7 +144,7 @@ class Locks {
   Locks& operator=(const Locks& other) { return *this = Locks(other); }
   Locks& operator=(Locks&&) = default;
 
-  size_t size() const { return by_key_.size(); }
+  size_t size() const { return slots_.size(); }
   // What they take in a snapshot: 40 for each lock and the bytes of its key, 24
   // for each holder and waiter and the bytes of its owner; 12 more if it wants
   // anything but the lock for itself, and 12 if it HasTerms(); 32 for each
@@ -151,7 +154,8 @@ class Locks {
   uint64_t bytes() const { return bytes_; }
   size_t values() const { return values_; }
   size_t value_bytes() const { return value_bytes_; }
-  const ByKey& by_key() const { return by_key_; }
+  // Brings the order up to date first.
+  const ByKey& by_key() const;
   const Lock& operator[](LockSlot slot) const { return locks_[slot]; }
   std::optional<LockSlot> Find(absl::string_view key) const;
 
@@ -231,7 +235,7 @@ class Locks {
   // read is copied first: each change costs a little more until all are read.
 
   // Keeps them as they are now.
-  void Freeze() { frozen_.emplace(); }
+  void Freeze();
   // Calls `visit` with the next of them, in the order of their keys, at most
   // `limit`; there may be none among many new ones. False if there are no more:
   // that ends it. REQUIRES: Freeze().
@@ -282,7 +286,13 @@ class Locks {
   void KeepFrozen(LockSlot slot);
 
   SlotPool<LockSlot, Lock> locks_;
-  ByKey by_key_;
+  // The keys of both are borrowed from the locks.
+  ShardedMap<absl::string_view, LockSlot> slots_;
+  // Only lists and snapshots need the order, and most locks are removed before
+  // the next one. So a new lock waits in `unordered_` until by_key() is called,
+  // or until there are too many to insert within one turn.
+  mutable ByKey by_key_;
+  mutable std::vector<LockSlot> unordered_;
   uint64_t bytes_ = 0;
   size_t values_ = 0;
   size_t value_bytes_ = 0;

@@ -387,6 +387,7 @@ class LockTable {
   ClusterTime time_;
   // Not part of what the table says: a decoded one has none.
   size_t last_work_ = 0;
+  SharedBytes last_owner_;
   Sessions sessions_;
   // Which sessions are over: they are not opened again.
   ClosedSessions closed_;

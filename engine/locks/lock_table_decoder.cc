@@ -241,7 +241,7 @@ struct LockTableDecoder::PageRest {
     Claim claim{.session = places[saved.session()],
                 .ttl = absl::Nanoseconds(saved.ttl_ns()),
                 .acquire = Sequence(saved.acquire()),
-                .owner = Label(*owner)};
+                .owner = SharedBytes(*owner)};
     const size_t place = claims_read++;
     if (const auto* named = clients.Take(&saved::ClaimClient::claim, place)) {
       const std::optional<std::string> client =
@@ -249,7 +249,7 @@ struct LockTableDecoder::PageRest {
       if (!client.has_value() || client->empty() ||
           named->since_ns() > INT64_MAX)
         return std::nullopt;
-      claim.client = Label(*client);
+      claim.client = SharedBytes(*client);
       claim.since = ClusterTime(named->since_ns());
     }
     if (const auto* demand = demands.Take(&saved::Demand::claim, place)) {
@@ -578,7 +578,7 @@ absl::Status LockTableDecoder::LoadHolder(LockSlot slot, Holder holder,
   }
   if (!NotePart(slot, *taken)) return Bad("a claim twice");
   holder.claim = *std::move(taken);
-  holder.revoke_reason = Label(*reason);
+  holder.revoke_reason = SharedBytes(*reason);
   const SessionSlot session = holder.claim.session;
   if (holder.claim.part > 0) {
     ++table_.sessions_.more_keys(session);

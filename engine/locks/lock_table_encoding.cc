@@ -200,9 +200,7 @@ class LocksEncoder {
                          static_cast<uint8_t>(delay.owner.size()), value.stays);
   }
 
-  void Add(const Label& label) {
-    texts_.append(label.view().data(), label.size());
-  }
+  void Add(const SharedBytes& text) { absl::StrAppend(&texts_, text.view()); }
 
   template <typename Text>
   static uint32_t SizeOf(const Text& text) {

@@ -40,8 +40,10 @@ class SlotPool {
     Value& value = (*this)[slot];
     std::destroy_at(&value);
     std::construct_at(&value);
-    free_.push_back(slot);
+    Recycle(slot);
   }
+  // The same for a value that the caller has emptied: it keeps its memory.
+  void Recycle(Slot slot) { free_.push_back(slot); }
 
   // Destroys up to `limit` values, whatever slots refer to them. True: none is
   // left. From the first call on the pool has no other use.

@@ -163,7 +163,8 @@ absl::Status Node::Restore(const SavedState& saved, LockTable table) {
   metadata_.RaiseTokens(saved.identity.token_base);
   // The other voters may still listen where they did.
   for (const Voter& voter : core_.consensus.configuration().voters) {
-    if (voter.id != core_.id() && !voter.address.IsNone()) {
+    if (voter.id != core_.id() && !voter.address.IsNone() &&
+        !absl::c_linear_search(core_.options.seeds, voter.address)) {
       core_.options.seeds.push_back(voter.address);
     }
   }
@@ -212,21 +213,33 @@ Node::Node(NodeOptions options, const Now& now, Identity identity)
 
 // --- The step ---------------------------------------------------------------
 
-Actions Node::Step(const Now& now, const Event& event) {
+Actions Node::Step(const Now& now, const Event& event, Actions spare) {
   CHECK(core_.now.slow <= now.slow) << "the slow clock went backwards";
   CHECK(core_.now.fast <= now.fast) << "the fast clock went backwards";
   if (core_.phase == Phase::kLeft) return StepAfterLeaving(now, event);
+  spare.clear();
+  const bool is_due = deadline_.IsDue(now);
+  if (std::holds_alternative<TurnEnded>(event) && !is_due && is_settled_ &&
+      flush_by_ == SlowInstant::Never() &&
+      core_.turn.next == SlowInstant::Never()) {
+    core_.now = now;
+    EndTurn();
+    return spare;
+  }
+  actions_ = std::move(spare);
+  is_settled_ = false;
+  // A request concerns the client alone, and the end of the turn follows.
+  const bool is_only_request =
+      std::holds_alternative<RequestSubmitted>(event) && !is_due;
   FireTimers(now);                                       // 1. time
   std::visit([&](const auto& e) { Handle(e); }, event);  // 2. news
-  Settle();                                              // 3. effects
-  sender_.Emit(core_, witness_, actions_);               // 4. orders
+  is_only_request ? DrainClient() : Settle();            // 3. effects
+  ScheduleFlush();
+  sender_.Emit(core_, witness_, actions_);  // 4. orders
   if (std::holds_alternative<TurnEnded>(event)) EndTurn();
   deadline_ = FindDeadline();
   CHECK(!deadline_.IsDue(core_.now)) << "the driver would spin";
-  if (actions_.empty()) return {};
-  Actions actions = std::move(actions_);
-  actions_.clear();
-  return actions;
+  return std::exchange(actions_, {});
 }
 
 // After leaving, events have no effect, but callers are answered.
@@ -235,8 +248,7 @@ Actions Node::StepAfterLeaving(const Now& now, const Event& event) {
   departure_.FinishLeaving(core_, actions_, event);
   sender_.Emit(core_, witness_, actions_);
   deadline_ = FindDeadline();
-  Actions actions = std::move(actions_);
-  actions_.clear();
+  Actions actions = std::exchange(actions_, {});
   if (const auto* submitted = std::get_if<RequestSubmitted>(&event)) {
     Answer answer;
     answer.outcome = Outcome::kLeaving;
@@ -260,6 +272,8 @@ void Node::FireTimers(const Now& now) {
     // Belief ends before anything else happens.
     core_.client.FireTimers(now.fast);
     core_.membership.FireTimers(now.slow, core_.out);
+    if (core_.consensus.IsHeartbeatDue(now.slow))
+      router_.FlushKeepAlives(core_);
     core_.consensus.FireTimers(now.slow, core_.out);
   }
   if (core_.turn.next <= now.slow) {
@@ -307,6 +321,7 @@ Deadline Node::FindDeadline() const {
 
 // Passes the results of each machine to the next, in one fixed order.
 void Node::Settle() {
+  is_settled_ = true;
   for (const Membership::Change& change : core_.membership.TakeChanges()) {
     if (change.fact.state != MemberState::kAlive) {
       bootstrap_.Forget(change.fact.id);
@@ -367,6 +382,9 @@ void Node::Settle() {
   AskWitnesses();
   metadata_.NoteMemory(core_, bootstrap_.founders());
   Announce();
+}
+
+void Node::ScheduleFlush() {
   const bool has_work =
       router_.NeedsFlush(core_) || core_.consensus.NeedsFlush();
   if (!has_work) {
@@ -451,6 +469,7 @@ void Node::DrainClient() {
   core_.client.SendMore(core_.now.fast);
   if (!core_.client.has_output()) return;
   Client::Output& output = core_.client.output();
+  if (!output.reads.empty()) is_settled_ = false;
   TellCallers(absl::MakeSpan(output.answers), absl::MakeSpan(output.notices),
               actions_);
   router_.Submit(core_, output.commands);

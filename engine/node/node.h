@@ -71,7 +71,11 @@ class Node {
   // `now` must have been read after the event's bytes were received: an older
   // reading would let cluster time run fast (engine/client/README.md, lemma 1).
   // REQUIRES: neither part of `now` is earlier than in the call before.
-  [[nodiscard]] Actions Step(const Now& now, const Event& event);
+  //
+  // A driver may pass the result of an earlier step as `spare`, whose memory is
+  // then used again.
+  [[nodiscard]] Actions Step(const Now& now, const Event& event,
+                             Actions spare = {});
 
   // When to call Step() with TimeAdvanced if no other event comes first. Later
   // than the last `now`.
@@ -162,6 +166,7 @@ class Node {
   void NoteStall(absl::Duration lateness);
   Deadline FindDeadline() const;
   void Settle();
+  void ScheduleFlush();
   void ApplyCommitted();
   void FireLeave();
   void AskWitnesses();
@@ -218,6 +223,9 @@ class Node {
 
   // When what the turn has gathered is sent at the latest.
   SlowInstant flush_by_ = SlowInstant::Never();
+
+  // Settle() has nothing to do until the next event or deadline.
+  bool is_settled_ = false;
 
   // A step that is late before then does not count as another stall.
   SlowInstant stall_remembered_until_;

@@ -394,6 +394,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.ended.reset();
   bootstrap_.SeekAgain(core_, metadata_, other);
   admission_.StartOver(core_.now.slow);
+  is_settled_ = false;
 }
 
 }  // namespace cachalot

@@ -32,6 +32,8 @@ constexpr size_t kAskedOfAGuess = 4;
 // So many replies fit a frame: each has at most a key, a name, a label and a
 // reason.
 constexpr size_t kRepliesPerFrame = 2048;
+// For one member, when its first reply of a turn comes.
+constexpr size_t kRepliesReserved = 64;
 constexpr size_t kReadsPerFrame = 1024;  // two keys each
 
 // As how many replies one counts in a frame.
@@ -195,7 +197,10 @@ void RequestRouter::Deliver(NodeCore& core, std::vector<Reply> replies) {
     if (reply.session.node == core.id()) {
       core.client.Receive(core.now.fast, reply);
     } else {
-      replies_[reply.session.node].replies.push_back(std::move(reply));
+      std::vector<Reply>& gathered = replies_[reply.session.node].replies;
+      if (gathered.empty())
+        gathered.reserve(std::min(replies.size(), kRepliesReserved));
+      gathered.push_back(std::move(reply));
     }
   }
 }
@@ -252,9 +257,23 @@ void RequestRouter::Follow(NodeCore& core, NodeId from,
   next_guess_ = core.now.slow + GuessInterval();
 }
 
+// Rule 32 of engine/consensus/README.md. The wait ends well before a retry.
+bool RequestRouter::WaitsForHeartbeat(const NodeCore& core) const {
+  const ConsensusOptions& options = core.options.consensus;
+  return core.table().session_count() >= options.portions.many_sessions &&
+         2 * options.heartbeat_interval <=
+             std::min(core.options.lease.retry_min, limits::TtlMin()) &&
+         proposals_.size() < options.portions.proposals_per_turn / 2 &&
+         std::all_of(proposals_.begin(), proposals_.end(),
+                     [](const LockCommand& command) {
+                       return std::holds_alternative<KeepAlive>(command);
+                     });
+}
+
 bool RequestRouter::NeedsFlush(const NodeCore& core) const {
   const bool has_proposals =
-      !proposals_.empty() && (!core.consensus.leads() || MayPropose(core));
+      !proposals_.empty() && (!core.consensus.leads() ||
+                              (MayPropose(core) && !WaitsForHeartbeat(core)));
   return has_proposals || !forward_.commands.empty() ||
          !forward_.reads.empty() || !replies_.empty();
 }
@@ -263,14 +282,23 @@ void RequestRouter::FlushRequests(NodeCore& core) {
   if (!core.consensus.leads()) {
     FlushForward(core);
     proposals_.clear();
-  } else if (MayPropose(core)) {
-    DropCommandsOfKicked(core);
-    AdmitLongSessions(core);
-    FlushProposals(core);
-    proposals_.clear();
-  }  // else they wait
+  } else if (!proposals_.empty() && !WaitsForHeartbeat(core)) {
+    ProposeAll(core);
+  }
   forward_.commands.clear();
   forward_.reads.clear();
+}
+
+void RequestRouter::FlushKeepAlives(NodeCore& core) {
+  if (!proposals_.empty() && WaitsForHeartbeat(core)) ProposeAll(core);
+}
+
+void RequestRouter::ProposeAll(NodeCore& core) {
+  if (!MayPropose(core)) return;  // they wait
+  DropCommandsOfKicked(core);
+  AdmitLongSessions(core);
+  FlushProposals(core);
+  proposals_.clear();
 }
 
 void RequestRouter::FlushForward(NodeCore& core) {
@@ -367,7 +395,7 @@ void RequestRouter::FlushProposals(NodeCore& core) {
   for (LockCommand& command : proposals_) {
     if (auto* const acquire = std::get_if<Acquire>(&command)) {
       acquire->is_fair = is_fair;
-      if (!is_fair) acquire->client.clear();
+      if (!is_fair) acquire->client = SharedBytes();
     }
   }
   const size_t entry_bytes =

@@ -47,6 +47,8 @@ class RequestRouter {
   void FlushRequests(NodeCore& core);
   void FlushReplies(NodeCore& core);
   bool NeedsFlush(const NodeCore& core) const;
+  // Just before a heartbeat, so that it carries them.
+  void FlushKeepAlives(NodeCore& core);
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
@@ -57,6 +59,8 @@ class RequestRouter {
   void NoteAsked(const NodeCore& core, NodeId leader);
   void DropCommandsOfKicked(const NodeCore& core);
   void AdmitLongSessions(NodeCore& core);
+  bool WaitsForHeartbeat(const NodeCore& core) const;
+  void ProposeAll(NodeCore& core);
   void FlushProposals(NodeCore& core);
 
   // Whom to ask while consensus knows no leader. One that answers is kept

@@ -5,7 +5,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
@@ -102,7 +101,7 @@ struct LeaveCompleted {};
 using Action = std::variant<SendDatagram, SendFrame, AnswerFrame, SaveState,
                             AnswerRequest, NotifyHolder, AnnounceStanding,
                             LeaveCompleted, AnnounceSession>;
-using Actions = absl::InlinedVector<Action, 4>;
+using Actions = std::vector<Action>;
 
 }  // namespace cachalot
 

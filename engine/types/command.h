@@ -84,7 +84,7 @@ struct Acquire {
   // The leader sets this once kFeatureFairClaims is enabled. Until then it
   // clears `client`.
   bool is_fair = false;
-  std::string client;
+  SharedBytes client;
   Portable portable;
   // How long the holder of a portable grant may believe in it without the
   // cluster. The leader raises Configuration::session_ttl_max to it first.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
@@ -54,7 +55,7 @@ struct AcquireRequest {
   // lock, without `holding` and `delay`.
   bool is_cached = false;
   // Who asks, for LockInfo::client. Cut to limits::kClientBytesMax bytes.
-  std::string client;
+  SharedBytes client;
   // Ignored until every member with a copy of the log supports it, except that
   // a request that resumes a grant gets kNotHeld. Not with `is_cached`.
   Portable portable;

@@ -1,5 +1,6 @@
 #include "engine/wire/command_codec.h"
 
+#include <utility>
 #include <variant>
 
 #include "absl/time/time.h"
@@ -78,7 +79,7 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
       acquire.holding,
       [](const FencingToken& token) { return wire::Token(token.number()); });
   const auto also = writer.Tables(acquire.also);
-  const auto client = writer.Text(acquire.client);
+  const auto client = writer.Text(acquire.client.view());
   return wire::CreateAcquire(
       writer.builder(), UnlessNone(acquire.session, ToWire(acquire.session)),
       acquire.sequence.value(), acquire.first_outstanding.value(),
@@ -111,8 +112,8 @@ Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
       .delay_ms = acquire.delay_ms(),
       .is_cached = acquire.is_cached(),
       .is_fair = acquire.is_fair(),
-      .client =
-          reader.Text(acquire.client(), limits::kClientBytesMax, "client"),
+      .client = reader.SharedText(acquire.client(), limits::kClientBytesMax,
+                                  "client"),
       .portable = {.holder = acquire.holder(),
                    .attempt = acquire.attempt(),
                    .resumes = reader.Token(acquire.resumes())},
@@ -285,7 +286,10 @@ EndCluster FromTable(Reader& reader, const wire::EndCluster& end) {
 template <typename Table>
 void AddTo(std::vector<LockCommand>& commands, Reader& reader,
            const void* table) {
-  commands.emplace_back(FromTable(reader, *static_cast<const Table*>(table)));
+  const auto read = [&] {
+    return FromTable(reader, *static_cast<const Table*>(table));
+  };
+  commands.emplace_back(std::in_place_type<decltype(read())>, InPlace(read));
 }
 
 void AddTo(std::vector<LockCommand>& commands, Reader& reader,

@@ -26,6 +26,15 @@ std::string Reader::Text(const flatbuffers::String* text, size_t size_max,
   return Copy(text->Data(), text->size(), size_max, field);
 }
 
+SharedBytes Reader::SharedText(const flatbuffers::String* text, size_t size_max,
+                               const char* field) {
+  if (text == nullptr || !Require(text->size() <= size_max, field) ||
+      !TakeBytes(text->size())) {
+    return {};
+  }
+  return last_shared_.Reuse({text->data(), text->size()});
+}
+
 std::vector<std::string> Reader::Texts(
     const Vector<Offset<flatbuffers::String>>* texts, size_t count_max,
     size_t size_max, const char* field) {

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/ids.h"
 #include "engine/types/limits.h"
@@ -21,6 +22,17 @@ namespace cachalot::codec {
 // in any real cluster. Greater ones are errors, since sums of them could
 // overflow.
 inline constexpr uint64_t kOrdinalMax = (uint64_t{1} << 48) - 1;
+
+// Converts to the result of `make`, so that emplace_back() constructs a large
+// value in its place instead of moving it there.
+template <typename Make>
+struct InPlace {
+  explicit InPlace(Make given) : make(given) {}
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  operator std::invoke_result_t<Make>() const { return make(); }
+
+  Make make;
+};
 
 // Turns verified bytes into typed values and checks them against the limits.
 //
@@ -48,6 +60,9 @@ class Reader {
                     const char* field);
   std::string Text(const flatbuffers::String* text, size_t size_max,
                    const char* field);
+  // Shares the memory of the previous one, if that is equal.
+  SharedBytes SharedText(const flatbuffers::String* text, size_t size_max,
+                         const char* field);
   // At most `count_max` texts, each of at most `size_max` bytes.
   std::vector<std::string> Texts(
       const Vector<Offset<flatbuffers::String>>* texts, size_t count_max,
@@ -101,7 +116,8 @@ class Reader {
     if (!Require(tables->size() <= count_max, field)) return values;
     values.reserve(tables->size());
     for (flatbuffers::uoffset_t i = 0; ok() && i < tables->size(); ++i) {
-      values.push_back(FromTable(*this, *tables->Get(i)));
+      values.emplace_back(
+          InPlace([&] { return FromTable(*this, *tables->Get(i)); }));
     }
     return values;
   }
@@ -135,6 +151,7 @@ class Reader {
   size_t unread_;
   // The first field that broke a limit; null: none did. Set once.
   const char* broken_field_ = nullptr;
+  SharedBytes last_shared_;
 };
 
 }  // namespace cachalot::codec

@@ -22,6 +22,7 @@ namespace cachalot {
 namespace {
 
 constexpr int kSavesPerTurnMax = 4;
+constexpr size_t kSpareActionsMax = 1024;
 
 // A disk that has not answered for so long is told of, and again after each
 // interval.
@@ -142,11 +143,17 @@ void Driver::Process() {
   loop_->WakeAfter(PrepareToWait());
 }
 
+// Within a turn the loop is awake, and looks at the queue before it sleeps.
+bool Driver::Post(Task task) {
+  const bool is_in_turn = IsOnThread() && (has_thread_ || is_processing_);
+  return tasks_->Post(std::move(task), /*may_be_asleep=*/!is_in_turn);
+}
+
 bool Driver::IsOnThread() const {
   return thread_id_.load() == std::this_thread::get_id();
 }
 
-void Driver::Learn(Event event) { learnt_.push_back(std::move(event)); }
+void Driver::Learn(Event&& event) { learnt_.push_back(std::move(event)); }
 
 void Driver::Run() {
   thread_id_.store(std::this_thread::get_id());
@@ -219,10 +226,13 @@ void Driver::EndTurn() {
 void Driver::Step(const Event& event) {
   has_stepped_ = true;
   Actions actions = recorder_ == nullptr || fork_guard_.IsForked()
-                        ? node_->Step(now_, event)
+                        ? node_->Step(now_, event, std::move(spare_actions_))
                         : recorder_->Step(*node_, now_, event);
   meter_->Stepped(*node_, event, actions);
   for (Action& action : actions) Perform(std::move(action));
+  actions.clear();
+  if (actions.capacity() <= kSpareActionsMax)
+    spare_actions_ = std::move(actions);
 }
 
 void Driver::Perform(Action&& action) {

@@ -89,11 +89,11 @@ class Driver : public NodeDriver, private Transport::Receiver {
 
   // Readable when Process() has something to do.
   int fd() const { return loop_->fd(); }
-  // One turn. Never blocks; what is left over keeps fd() readable. Always on
-  // one thread, and not within a callback.
+  // One turn. Never blocks; what is left over keeps fd() readable.
+  // Always on one thread, and not within a callback.
   void Process();
 
-  bool Post(Task task) override { return tasks_->Post(std::move(task)); }
+  bool Post(Task task) override;
   bool IsOnThread() const override;
   // Transport::UseSecurity(), unless it is null. `problem`: what is wrong with
   // the files, for Problems(). On the driver's thread.
@@ -101,7 +101,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
                    absl::Status problem);
   Now ReadClock() override { return clock_.Read(); }
 
-  void Learn(Event event) override;
+  void Learn(Event&& event) override;
   const Node& node() const override { return *node_; }
   const TransportStats& transport_stats() const override {
     return transport_->stats();
@@ -161,6 +161,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   absl::Status files_problem_;
   std::vector<Event> learnt_;
   std::vector<Event> stepping_;  // kept for its memory
+  Actions spare_actions_;        // the same
   SaveQueue saves_;
   std::optional<FastInstant> told_of_disk_;  // of the save that waits now
   bool has_stepped_ = false;                 // in this turn

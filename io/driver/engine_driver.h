@@ -56,7 +56,7 @@ class EngineDriver {
   // --- The driver's thread, or before Start() or after Stop() ---------------
 
   // Hands `event` to the node within this turn or the next.
-  virtual void Learn(Event event) = 0;
+  virtual void Learn(Event&& event) = 0;
 
   virtual const NodeOptions& options() const = 0;
   // Answers a GetRequest, ListLocksRequest or ListMembersRequest from this

@@ -201,9 +201,9 @@ Answer NodeDriver::Recover(bool is_confirmed) {
       is_confirmed ? "bootstraps" : "would bootstrap",
       " a new one, which grants locks after ",
       absl::FormatDuration(absl::Trunc(wait, absl::Milliseconds(100))),
-      ". The other members join it, including those that return later; if one "
-      "of them already has a cluster with a leader, this member joins that "
-      "cluster instead.");
+      ". The other members join it. Do not restart a majority of the old "
+      "voters with their logs: they would resume the old cluster, and this "
+      "member could then join that one.");
   if (is_confirmed) Learn(RecoveryOrdered{});
   return answer;
 }

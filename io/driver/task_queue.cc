@@ -14,11 +14,11 @@ constexpr size_t kTasksPerTurnMax = 128;
 
 }  // namespace
 
-bool TaskQueue::Post(Task task) {
+bool TaskQueue::Post(Task task, bool may_be_asleep) {
   const absl::MutexLock lock(&mutex_);
   if (is_stopped_) return false;
   tasks_.push_back(std::move(task));
-  if (std::exchange(is_asleep_, false)) loop_->Wake();
+  if (std::exchange(is_asleep_, false) && may_be_asleep) loop_->Wake();
   return true;
 }
 

@@ -21,7 +21,7 @@ class TaskQueue {
   explicit TaskQueue(EventLoop* loop) : loop_(loop) {}
 
   // Any thread. False, and `task` never runs, once the queue has stopped.
-  bool Post(Task task) ABSL_LOCKS_EXCLUDED(mutex_);
+  bool Post(Task task, bool may_be_asleep = true) ABSL_LOCKS_EXCLUDED(mutex_);
   // Any thread. The next Run() is the last; unless `is_running`, there is none.
   // False if the queue has stopped already.
   bool BeginStop(bool is_running) ABSL_LOCKS_EXCLUDED(mutex_);

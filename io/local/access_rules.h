@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/shared_bytes.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 
@@ -17,7 +18,7 @@ namespace cachalot {
 struct Caller {
   // "user:1000" and then each "group:100"; or "cert:NAME" alone.
   std::vector<std::string> names;
-  std::string description;  // AcquireRequest::client
+  SharedBytes description;  // AcquireRequest::client
 
   static Caller Of(const Peer& peer);
   static Caller OfCertificate(absl::string_view name);

@@ -300,6 +300,11 @@ absl::StatusOr<LocalReply> LocalClient::Receive(absl::Duration timeout) {
 }
 
 absl::Status LocalClient::ReadSome() {
+  return ReadSome(
+      [this](LocalReply& reply) { replies_.push_back(std::move(reply)); });
+}
+
+absl::Status LocalClient::ReadSome(absl::FunctionRef<void(LocalReply&)> take) {
   if (is_remote() && !secure_->problem().empty()) return Gone();
   const ssize_t count = recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return absl::OkStatus();
@@ -318,16 +323,15 @@ absl::Status LocalClient::ReadSome() {
     }
     bytes = plain;
   }
-  if (!reader_.Read(bytes, &frames_)) {
-    return absl::UnavailableError("the agent uses an incompatible protocol");
-  }
-  for (const std::string& frame : frames_) {
+  absl::Status status;
+  const bool is_sound = reader_.Read(bytes, [&](const std::string& frame) {
     absl::StatusOr<LocalReply> reply = DecodeLocalReply(frame);
-    if (!reply.ok()) return reply.status();
-    replies_.push_back(*std::move(reply));
-  }
-  frames_.clear();
-  return absl::OkStatus();
+    if (reply.ok()) take(*reply);
+    status = reply.status();
+    return status.ok();
+  });
+  if (is_sound || !status.ok()) return status;
+  return absl::UnavailableError("the agent uses an incompatible protocol");
 }
 
 }  // namespace cachalot

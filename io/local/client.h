@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -81,6 +82,8 @@ class LocalClient {
   // For an event loop; none of these waits. ReadSome() reads what has come, for
   // TakeReply(). Errors: Unavailable (the agent went away).
   absl::Status ReadSome();
+  // The same, but passes each reply to `take`, which may call Send().
+  absl::Status ReadSome(absl::FunctionRef<void(LocalReply&)> take);
   FrameWriter::Progress WriteSome();
   std::optional<LocalReply> TakeReply();
 
@@ -115,7 +118,6 @@ class LocalClient {
   FrameWriter writer_;
   std::deque<LocalReply> replies_;  // not yet received
   std::vector<char> buffer_;
-  std::vector<std::string> frames_;
 };
 
 }  // namespace cachalot

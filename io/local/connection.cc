@@ -107,15 +107,13 @@ void LocalServer::Connection::TakeBytes(absl::string_view bytes) {
     }
   }
   if (translator_ != nullptr) return Translate(bytes);
-  std::vector<std::string>& frames = server_->frames_;
-  bool is_well_formed = reader_.Read(bytes, &frames, &server_->spare_frames_);
-  for (const std::string& frame : frames) {
-    if (is_closed_) break;
-    is_well_formed = is_well_formed && Take(frame);
-    // One read may hold hundreds of requests, each with a long reply.
-    if (writer_.bytes() > kUnreadBytesMax) Flush();
-  }
-  server_->DropFrames();
+  const bool is_well_formed =
+      reader_.Read(bytes, [this](const std::string& frame) {
+        if (is_closed_ || !Take(frame)) return false;
+        // One read may hold hundreds of requests, each with a long reply.
+        if (writer_.bytes() > kUnreadBytesMax) Flush();
+        return true;
+      });
   if (is_well_formed || is_closed_) return;
   ++server_->malformed_;
   Close();
@@ -312,8 +310,7 @@ void LocalServer::Connection::OnAcquired(const Terms& terms, Answer&& answer,
                                          std::shared_ptr<Grant> grant) {
   acquires_.erase(terms.id);
   if (grant == nullptr) return Reply(terms.id, std::move(answer));
-  server_->taken_.Put(grant->token(), Taken());
-  Taken& taken = *server_->taken_.Find(grant->token());
+  Taken& taken = server_->taken_.Put(grant->token(), Taken());
   taken.grant = grant;
   taken.secret = terms.secret;
   taken.taker = caller_;

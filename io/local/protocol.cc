@@ -415,25 +415,13 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
   return reader.status();
 }
 
-}  // namespace
-
-absl::StatusOr<LocalRequest> DecodeLocalRequest(absl::string_view bytes) {
-  // Decoded in its place, and returned without being moved.
-  absl::StatusOr<LocalRequest> request;
-  request.emplace();
-  if (absl::Status status = Decode(bytes, *request); !status.ok()) {
-    request = std::move(status);
-  }
-  return request;
-}
-
-absl::StatusOr<LocalReply> DecodeLocalReply(absl::string_view bytes) {
+absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
   const local::wire::Message* message = Verify(bytes);
   const local::wire::Reply* body =
       message == nullptr ? nullptr : message->body_as_Reply();
   if (body == nullptr) return absl::InvalidArgumentError("not a reply");
   FieldReader reader;
-  LocalReply reply = {.id = body->id()};
+  reply.id = body->id();
   Answer& answer = reply.answer;
   answer.outcome = reader.Value(body->outcome(), Outcome::kDeadlock, "outcome");
   answer.text = reader.Text(body->text(), kTextBytesMax, "text");
@@ -477,9 +465,27 @@ absl::StatusOr<LocalReply> DecodeLocalReply(absl::string_view bytes) {
   reply.is_denied = body->is_denied();
   answer.term = Term(body->term());
   answer.remaining = absl::Nanoseconds(body->remaining_ns());
-  const absl::Status status = reader.status();
-  if (!status.ok()) return status;
-  return reply;
+  return reader.status();
+}
+
+// Decodes it in its place, and returns it without a move.
+template <typename Message>
+absl::StatusOr<Message> DecodeAs(absl::string_view bytes) {
+  absl::StatusOr<Message> message(absl::in_place);
+  if (absl::Status status = Decode(bytes, *message); !status.ok()) {
+    message = std::move(status);
+  }
+  return message;
+}
+
+}  // namespace
+
+absl::StatusOr<LocalRequest> DecodeLocalRequest(absl::string_view bytes) {
+  return DecodeAs<LocalRequest>(bytes);
+}
+
+absl::StatusOr<LocalReply> DecodeLocalReply(absl::string_view bytes) {
+  return DecodeAs<LocalReply>(bytes);
 }
 
 }  // namespace cachalot

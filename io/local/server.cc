@@ -34,9 +34,6 @@ constexpr size_t kSpareConnections = 4;
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 // Of one connection and turn.
 constexpr size_t kReadBytesMax = size_t{64} << 10;
-// So many frames' memory is kept for later ones, unless they are larger.
-constexpr size_t kSpareFramesMax = 256;
-constexpr size_t kSpareFrameBytesMax = 1024;
 
 uint64_t DrawSalt() {
   uint64_t salt = 0;
@@ -108,8 +105,8 @@ void LocalServer::OnReady(uint32_t) {
   const absl::StatusOr<Peer> peer = GetPeer(socket.get());
   if (!peer.ok() || !IsWelcome(*peer)) return;
   Caller caller = Caller::Of(*peer);
-  caller.description =
-      service_->process_names().Describe(peer->user, peer->process);
+  caller.description = SharedBytes(
+      service_->process_names().Describe(peer->user, peer->process));
   const auto connection =
       std::make_shared<Connection>(this, std::move(socket), std::move(caller));
   if (IsFull()) connection->MarkSpare();
@@ -200,10 +197,12 @@ void LocalServer::Flush() {
   if (is_left_alone && accept_at_ <= std::chrono::steady_clock::now()) {
     Watch(EPOLLIN);
   }
-  for (const std::shared_ptr<Connection>& connection :
-       std::exchange(unflushed_, {})) {
-    connection->Flush();
-  }
+  // A flush may add to the list: those wait for the next turn.
+  const size_t count = unflushed_.size();
+  for (size_t i = 0; i < count; ++i)
+    std::exchange(unflushed_[i], nullptr)->Flush();
+  unflushed_.erase(unflushed_.begin(),
+                   unflushed_.begin() + static_cast<ptrdiff_t>(count));
 }
 
 void LocalServer::RefuseSlowSenders() {
@@ -215,24 +214,14 @@ void LocalServer::RefuseSlowSenders() {
   }
 }
 
-void LocalServer::DropFrames() {
-  for (std::string& frame : frames_) {
-    if (spare_frames_.size() >= kSpareFramesMax) break;
-    if (frame.capacity() > kSpareFrameBytesMax) continue;
-    spare_frames_.push_back(std::move(frame));
-  }
-  frames_.clear();
-}
-
 void LocalServer::OnChange(const LockChange& change) {
   if (change.belief == Belief::kSuspect && change.reason != LossReason::kNone) {
     return OnRevoked(change);
   }
   if (change.belief != Belief::kLost) return;
-  Taken* const found = taken_.Find(change.token);
-  if (found == nullptr) return;
-  const Taken taken = std::move(*found);
-  taken_.Erase(change.token);
+  const std::optional<Taken> found = taken_.Take(change.token);
+  if (!found.has_value()) return;
+  const Taken& taken = *found;
   LockLoss loss = {.reason = change.reason, .text = change.text};
   // Not its taker has released it, but this server.
   if (taken.is_given_back) {

@@ -137,8 +137,6 @@ class LocalServer : private EventLoop::Handler {
   bool Add(const std::shared_ptr<Connection>& connection);
   void Flush();
   void Forget(Connection* connection);
-  // What was read is done with.
-  void DropFrames();
   void OnChange(const LockChange& change);
   void OnRevoked(const LockChange& change);
   // The lock that was taken here under `key` and `token`; null if it was not,
@@ -180,8 +178,6 @@ class LocalServer : private EventLoop::Handler {
   // Have something to write at the end of the turn.
   std::vector<std::shared_ptr<Connection>> unflushed_;
   std::vector<char> buffer_;  // for one read
-  std::vector<std::string> frames_;
-  std::vector<std::string> spare_frames_;  // empty, with memory for the next
   uint64_t malformed_ = 0;
   // By Translator::deadline(), which may have moved since.
   std::deque<std::pair<FastInstant, std::weak_ptr<Connection>>> receiving_;

@@ -66,8 +66,9 @@ void LocalServer::Welcome(ProvedStream client) {
                      " clients are connected, which is the limit"));
   }
   Caller caller = Caller::OfCertificate(client.secure->peer().name);
-  caller.description = absl::StrCat("certificate ", client.secure->peer().name,
-                                    " at ", client.from.ToString());
+  caller.description =
+      SharedBytes(absl::StrCat("certificate ", client.secure->peer().name,
+                               " at ", client.from.ToString()));
   const auto connection = std::make_shared<Connection>(
       this, std::move(client.socket), std::move(caller),
       std::move(client.secure), client.from);

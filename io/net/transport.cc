@@ -178,10 +178,11 @@ void Transport::AnswerFrame(const Address& to, std::string bytes) {
 }
 
 void Transport::Flush() {
-  for (const Address& peer : std::exchange(unflushed_, {})) {
-    const auto link = links_.find(peer);
+  for (size_t i = 0; i < unflushed_.size(); ++i) {
+    const auto link = links_.find(unflushed_[i]);
     if (link != links_.end()) link->second.link->Flush();
   }
+  unflushed_.clear();
   for (const Address& source : std::exchange(unflushed_answers_, {})) {
     const auto incoming = incoming_by_source_.find(source);
     if (incoming != incoming_by_source_.end()) Write(incoming->second);

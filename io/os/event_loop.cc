@@ -23,6 +23,9 @@ constexpr int kEventsPerWaitMax = 64;
 // No wait is longer, so that the arithmetic stays within 64 bits.
 constexpr int64_t kTimeoutMax = 24 * 3600 * kNanosecondsPerSecond;
 
+// The thread's CPU time is read after turns of this length in all.
+constexpr int64_t kUnmeteredMax = 200'000;
+
 // Suspension counts: who believes in a lock must learn at resume that it is
 // over.
 int64_t ReadClock(clockid_t clock) {
@@ -113,16 +116,19 @@ void EventLoop::Wait(absl::Duration timeout) {
 
 void EventLoop::NoteTurn() {
   if (awake_since_ == 0) return;
-  longest_turn_ = std::max(longest_turn_, BootTime() - awake_since_);
-  awake_since_ = 0;
+  const int64_t turn = BootTime() - std::exchange(awake_since_, 0);
+  longest_turn_ = std::max(longest_turn_, turn);
+  unmetered_ += turn;
+  if (unmetered_ < kUnmeteredMax) return;
+  unmetered_ = 0;
   const int64_t worked = ThreadTime();
-  busiest_turn_ = std::max(busiest_turn_, worked - worked_until_);
+  busiest_turn_ =
+      std::max(busiest_turn_, std::min(turn, worked - worked_until_));
   worked_until_ = worked;
 }
 
 void EventLoop::WakeAfter(absl::Duration timeout) {
   NoteTurn();
-  worked_until_ = 0;  // what follows is the owner's work
   if (timeout > absl::ZeroDuration()) {
     Arm(timeout);
   } else {

@@ -55,7 +55,8 @@ class EventLoop {
   }
 
   // The most CPU time that one of them took. If it is much shorter, the thread
-  // had to wait for a CPU.
+  // had to wait for a CPU. It may include up to 0.2 ms of earlier turns and,
+  // within another loop, the owner's work between them.
   absl::Duration busiest_turn() const {
     return absl::Nanoseconds(busiest_turn_);
   }
@@ -98,8 +99,9 @@ class EventLoop {
   // In CLOCK_BOOTTIME; 0: no turn is under way.
   int64_t awake_since_ = 0;
   int64_t longest_turn_ = 0;
-  // In the thread's CPU time, when the last turn ended; 0: not known.
+  // The last reading of the thread's CPU time (0: none), and the turns since.
   int64_t worked_until_ = 0;
+  int64_t unmetered_ = 0;
   int64_t busiest_turn_ = 0;
 };
 

@@ -4,31 +4,33 @@
 #include <utility>
 
 namespace cachalot {
-namespace {
-
-// Most frames are shorter; longer ones grow as they come.
-constexpr size_t kReserveMax = size_t{64} << 10;
-
-}  // namespace
 
 bool FrameReader::Read(absl::string_view bytes,
-                       std::vector<std::string>* frames,
-                       std::vector<std::string>* spare) {
+                       std::vector<std::string>* frames) {
+  return Read(bytes, [frames](std::string& frame) {
+    frames->push_back(std::move(frame));
+    return true;
+  });
+}
+
+bool FrameReader::Read(absl::string_view bytes,
+                       absl::FunctionRef<bool(std::string&)> take) {
+  std::string frame;
   while (!bytes.empty()) {
     if (length_bytes_read_ < length_bytes_.size()) {
       if (!ReadLength(&bytes)) return true;
       if (length_ == 0 || length_ > frame_bytes_max_) return false;
-      const bool is_whole = length_ <= bytes.size();
-      if (is_whole && spare != nullptr && !spare->empty()) {
-        body_ = std::move(spare->back());
-        body_.clear();
-        spare->pop_back();
-      }
-      body_.reserve(std::min({length_, kReserveMax, bytes.size()}));
     }
-    if (!ReadBody(&bytes)) return true;
-    frames->push_back(std::exchange(body_, std::string()));
+    if (body_.empty() && length_ <= bytes.size()) {
+      frame.assign(bytes.data(), length_);
+      bytes.remove_prefix(length_);
+    } else if (ReadBody(&bytes)) {
+      frame = std::exchange(body_, std::string());
+    } else {
+      return true;
+    }
     length_bytes_read_ = 0;
+    if (!take(frame)) return false;
   }
   return true;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/string_view.h"
 
 namespace cachalot {
@@ -24,11 +25,13 @@ class FrameReader {
 
   // Takes in `bytes` and appends the frames that they complete. False if a
   // length is out of bounds: there is no telling where the next frame begins,
-  // so the stream is of no more use. The memory of `spare`'s strings is used
-  // for frames that are complete, before any other; null: there is none.
+  // so the stream is of no more use.
   [[nodiscard]] bool Read(absl::string_view bytes,
-                          std::vector<std::string>* frames,
-                          std::vector<std::string>* spare = nullptr);
+                          std::vector<std::string>* frames);
+  // The same, but lends each frame to `take`, in memory that the next frame of
+  // these bytes uses again. Also false, at once, if `take` returns false.
+  [[nodiscard]] bool Read(absl::string_view bytes,
+                          absl::FunctionRef<bool(std::string&)> take);
 
   // What the frame that is not complete yet takes in memory; zero if there is
   // none.

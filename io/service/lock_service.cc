@@ -66,7 +66,7 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
       questions_({.in_engine_max = kQuestionsInEngineMax,
                   .questions_max = limits.calls_max,
                   .patience = driver_->options().lease.request_timeout},
-                 [this](RequestId request, Request body) {
+                 [this](RequestId request, Request&& body) {
                    Submit(request, std::move(body));
                  }),
       renewer_(*driver_,
@@ -347,7 +347,7 @@ AgentStatus LockService::Status() const {
   return status;
 }
 
-void LockService::Submit(RequestId request, Request body) {
+void LockService::Submit(RequestId request, Request&& body) {
   if (restore_ != nullptr &&
       restore_->HoldBack(ReadClock().fast, request, body))
     return;
@@ -374,7 +374,7 @@ void LockService::EndRestore(FastInstant now) {
   std::exchange(restore_, nullptr)->LetAllThrough(now);
 }
 
-void LockService::Ask(Request body, AnswerCallback done,
+void LockService::Ask(Request&& body, AnswerCallback done,
                       QuestionQueue::Limit limit) {
   if (shutdown_.has_left()) {
     done(Left());
@@ -449,10 +449,9 @@ void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (auto watch = watches_.extract(request); !watch.empty()) {
     return watch.mapped()(std::move(answer));
   }
-  Acquisition* const found = acquisitions_.Find(request);
-  if (found == nullptr) return;
-  Acquisition acquisition = std::move(*found);
-  acquisitions_.Erase(request);
+  std::optional<Acquisition> found = acquisitions_.Take(request);
+  if (!found.has_value()) return;
+  Acquisition& acquisition = *found;
   LogAcquired(driver_->log(), acquisition.key, acquisition.owner, answer);
   GrantCallback done = std::move(acquisition.done);
   std::shared_ptr<Grant> grant;

@@ -16,6 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/sharded_map.h"
+#include "engine/base/shared_bytes.h"
 #include "engine/types/action.h"
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
@@ -132,7 +133,7 @@ class LockService : private EngineDriver::Delegate {
   void SetValue(const HeldClaim& claim, std::string value, bool stays,
                 AnswerCallback done);
   // Any request that concerns no grant of this process.
-  void Ask(Request body, AnswerCallback done,
+  void Ask(Request&& body, AnswerCallback done,
            QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies);
   // `is_local`: see EngineDriver::ReadLocally().
   void Read(Request body, bool is_local, AnswerCallback done) {
@@ -194,7 +195,7 @@ class LockService : private EngineDriver::Delegate {
   LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
               CallerLimits limits);
 
-  void Submit(RequestId request, Request body);
+  void Submit(RequestId request, Request&& body);
   // Submits what has waited for the values of a backup.
   void EndRestore(FastInstant now);
   // Why an acquire is refused before it is asked; kOk if it is not.
@@ -234,7 +235,7 @@ class LockService : private EngineDriver::Delegate {
   const Address address_;
   const std::string name_;
   const ProcessNames process_names_;
-  const std::string own_client_;  // AcquireRequest::client of this process
+  const SharedBytes own_client_;  // AcquireRequest::client of this process
   std::atomic<uint64_t> last_request_{0};
   LockCache cache_;
 

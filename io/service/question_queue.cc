@@ -1,5 +1,6 @@
 #include "io/service/question_queue.h"
 
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -8,7 +9,7 @@
 namespace cachalot {
 
 void QuestionQueue::Ask(absl::FunctionRef<FastInstant()> clock,
-                        RequestId request, Request body, Limit limit,
+                        RequestId request, Request&& body, Limit limit,
                         Done done) {
   if (limit == Limit::kApplies && questions_.size() >= options_.questions_max) {
     done({.outcome = Outcome::kBusy,
@@ -36,13 +37,11 @@ void QuestionQueue::Ask(absl::FunctionRef<FastInstant()> clock,
 }
 
 bool QuestionQueue::OnAnswer(RequestId request, Answer& answer) {
-  Question* const found = questions_.Find(request);
-  if (found == nullptr) return false;
-  Done done = std::move(found->done);
-  questions_.Erase(request);
+  std::optional<Question> question = questions_.Take(request);
+  if (!question.has_value()) return false;
   --in_engine_;
   SubmitWaiting();
-  if (done != nullptr) done(std::move(answer));
+  if (question->done != nullptr) question->done(std::move(answer));
   return true;
 }
 

@@ -23,7 +23,7 @@ namespace cachalot {
 class QuestionQueue {
  public:
   using Done = absl::AnyInvocable<void(Answer&&)>;
-  using Submit = std::function<void(RequestId, Request)>;
+  using Submit = std::function<void(RequestId, Request&&)>;
 
   struct Options {
     size_t in_engine_max = 512;
@@ -44,7 +44,7 @@ class QuestionQueue {
   // `done` is called exactly once; here and now if there are too many. `clock`
   // is read only if the question has to wait.
   void Ask(absl::FunctionRef<FastInstant()> clock, RequestId request,
-           Request body, Limit limit, Done done);
+           Request&& body, Limit limit, Done done);
   // Passes the answer on; false if `request` is none of these.
   bool OnAnswer(RequestId request, Answer& answer);
   // Answers what has waited for too long.

@@ -65,12 +65,10 @@ void Meter::Stepped(const Node& node, const Event& event,
 
 void Meter::NoteAction(FastInstant now, const Action& action) {
   if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
-    const FastInstant* const asked = asked_.Find(answer->request);
-    if (asked == nullptr) return;
-    if (answer->answer.outcome == Outcome::kOk) {
+    const std::optional<FastInstant> asked = asked_.Take(answer->request);
+    if (asked.has_value() && answer->answer.outcome == Outcome::kOk) {
       Count(now - *asked, measures_.grants);
     }
-    asked_.Erase(answer->request);
   } else if (const auto* session = std::get_if<AnnounceSession>(&action)) {
     if (session->session == session_.session) {
       Count(session_.belief_end - now, measures_.slack);

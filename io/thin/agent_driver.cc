@@ -60,7 +60,7 @@ class AgentDriver final : public EngineDriver, private ThinClient::Output {
     return thread_id_.load() == std::this_thread::get_id();
   }
   Now ReadClock() override { return clock_.Read(); }
-  void Learn(Event event) override { learnt_.push_back(std::move(event)); }
+  void Learn(Event&& event) override { learnt_.push_back(std::move(event)); }
   const NodeOptions& options() const override { return options_; }
   Answer ReadLocally(const Request& request) override;
   AgentStatus Status() override;

@@ -245,7 +245,7 @@ void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
   const absl::Duration wait = request.wait;
   request.demand = DrawDemand(client.chance, client.key);
   request.holding = client.Tokens();
-  if (options_.has_features) request.client = client.name;
+  if (options_.has_features) request.client = SharedBytes(client.name);
   DrawExtras(client, request);
   request.releases_itself = UsesRarity(client);
   client.also = request.also;

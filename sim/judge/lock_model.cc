@@ -229,7 +229,7 @@ void LockModel::Do(const Acquire& command) {
                  .delay = absl::Milliseconds(command.delay_ms),
                  .is_cached = command.is_cached,
                  .is_fair = command.is_fair,
-                 .client = command.client,
+                 .client = command.client.ToString(),
                  .since = time_,
                  .holder = command.portable.holder,
                  .attempt = command.portable.attempt};

@@ -555,7 +555,7 @@ void World::Step(HostId id, const Now& now, const Event& event) {
   CHECK(!host.is_paused) << HostName(id) << " steps while it is paused";
   for (Watcher* listener : listeners_) listener->Stepping(*this, id, event);
   reading_ = now;
-  const Actions actions = host.node->Step(now, event);
+  Actions actions = host.node->Step(now, event, std::move(spare_actions_));
   // It has heard its leader after all, or agreed to a birth: whoever gave the
   // order sees that, and gives it again.
   if (std::holds_alternative<RecoveryOrdered>(event)) {
@@ -572,6 +572,7 @@ void World::Step(HostId id, const Now& now, const Event& event) {
   for (Watcher* watcher : watchers_) {
     watcher->Stepped(*this, id, event, actions);
   }
+  spare_actions_ = std::move(actions);
 }
 
 void World::Perform(HostId id, const Action& action) {

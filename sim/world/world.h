@@ -329,6 +329,7 @@ class World {
   bool memory_was_lost_ = false;      // of a machine that keeps one
   bool has_old_copies_ = false;       // RestoreDisk() was called
   std::vector<Notice> notices_;
+  Actions spare_actions_;  // kept for its memory
   uint64_t next_request_ = 1;
   bool line_is_traced_ = false;  // the current step has a line in the trace
 

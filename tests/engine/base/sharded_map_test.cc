@@ -28,6 +28,16 @@ TEST(ShardedMapTest, FindsWhatWasPutLastUnderAKey) {
   EXPECT_EQ(map.Find("a"), nullptr);
 }
 
+TEST(ShardedMapTest, TakeRemovesTheValueBeforeAndAfterTheSplit) {
+  for (const int size : {10, 5000}) {
+    ShardedMap<int, std::string> map;
+    for (int i = 0; i < size; ++i) map.Put(i, absl::StrCat(i));
+    EXPECT_EQ(map.Take(7), "7");
+    EXPECT_FALSE(map.Take(7).has_value());
+    EXPECT_EQ(map.size(), size - 1);
+  }
+}
+
 // Counts how often one of them is moved.
 struct Mover {
   explicit Mover(uint64_t* count) : moves(count) {}

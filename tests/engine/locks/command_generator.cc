@@ -155,7 +155,8 @@ LockCommand CommandGenerator::MakeAcquire() {
   acquire.demand = AnyDemandOf(acquire.key);
   acquire.holding = AnyHoldingOf(client);
   acquire.is_fair = random_.Chance(2, 3);
-  if (acquire.is_fair && random_.Chance(1, 2)) acquire.client = "ann@db1 pid 7";
+  if (acquire.is_fair && random_.Chance(1, 2))
+    acquire.client = SharedBytes("ann@db1 pid 7");
   const bool is_plain = acquire.demand.IsPlain() && acquire.holding.empty();
   acquire.is_cached = random_.Chance(1, is_plain ? 4 : 100);
   if (acquire.is_cached && !random_.Chance(1, 20)) return acquire;

@@ -145,21 +145,21 @@ TEST_F(FairClaimsTest, AnotherNumberOfPermitsWaitsForAllHolders) {
 
 TEST_F(FairClaimsTest, ListsShowEachClientAndItsAge) {
   Acquire holds = Fair(Try(kAlice, 1, "key"));
-  holds.client = "ann@db1 pid 7";
+  holds.client = SharedBytes("ann@db1 pid 7");
   const FencingToken token = Take(holds);
   Advance(absl::Seconds(1));
   Acquire waits = Fair(Wait(kBob, 1, "key"));
-  waits.client = "certificate web";
+  waits.client = SharedBytes("certificate web");
   Apply({waits, Extend(kAlice, 2, "key", token, absl::Minutes(5))});
   Advance(absl::Seconds(2));
   Reload();
   const Answer lock = table_.Get({.key = "key"}, time_);
-  EXPECT_EQ(lock.locks.at(0).client, holds.client);
+  EXPECT_EQ(lock.locks.at(0).client, holds.client.view());
   EXPECT_EQ(lock.locks.at(0).held_for, absl::Seconds(3));
-  EXPECT_EQ(lock.waiters.at(0).client, waits.client);
+  EXPECT_EQ(lock.waiters.at(0).client, waits.client.view());
   EXPECT_EQ(lock.waiters.at(0).waited, absl::Seconds(2));
   Apply({Free(kAlice, 3, "key", token)});
-  EXPECT_EQ(Find("key").client, waits.client);
+  EXPECT_EQ(Find("key").client, waits.client.view());
   EXPECT_EQ(Find("key").held_for, absl::ZeroDuration());
 }
 

@@ -408,8 +408,14 @@ TEST_F(PauseTest, TheLeaderHandsOverAndComesBackAsTheSameVoter) {
   EXPECT_LT(cluster_.now() - begun, absl::Milliseconds(100));
   cluster_.Run(absl::Seconds(10));
   EXPECT_TRUE(cluster_.node(other).consensus().IsVoter(id));
-  cluster_.StartWithDisk(leader, cluster_.DiskOf(leader), KeepLog);
+  cluster_.StartWithDisk(leader, cluster_.DiskOf(leader),
+                         [other](NodeOptions& options) {
+                           KeepLog(options);
+                           options.seeds = {TestCluster::AddressOf(other)};
+                         });
   EXPECT_EQ(cluster_.node(leader).id(), id);
+  EXPECT_EQ(cluster_.node(leader).options().seeds.size(), 2)
+      << "each voter once";
   EXPECT_TRUE(cluster_.RunUntil([this] {
     return AllVote(cluster_, {1, 2, 3});
   }));

@@ -258,7 +258,7 @@ TEST_F(RankingTest, AFeatureWaitsForEveryCopyOfTheLog) {
 TEST_F(RankingTest, ClientsAreRecordedOnlyOnceTheFeatureIsEnabled) {
   const auto recorded = [this](const std::string& key) {
     const AcquireRequest acquire = {
-        .key = key, .ttl = absl::Minutes(1), .client = "ann"};
+        .key = key, .ttl = absl::Minutes(1), .client = SharedBytes("ann")};
     EXPECT_EQ(cluster_.Ask(2, acquire).outcome, Outcome::kOk);
     return cluster_.Ask(2, GetRequest{.key = key}).locks.at(0).client;
   };
@@ -279,7 +279,7 @@ TEST_F(RankingTest, TheFirstGrantOfAClusterHasItsClient) {
   const AcquireRequest acquire = {.key = "k",
                                   .ttl = absl::Minutes(1),
                                   .wait = absl::Minutes(1),
-                                  .client = "ann"};
+                                  .client = SharedBytes("ann")};
   ASSERT_EQ(cluster_.Ask(1, acquire).outcome, Outcome::kOk);
   EXPECT_EQ(cluster_.Ask(1, GetRequest{.key = "k"}).locks.at(0).client, "ann");
 }

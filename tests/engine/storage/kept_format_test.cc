@@ -72,7 +72,7 @@ std::vector<LockCommand> CommandsOfFormat3() {
 std::vector<LockCommand> CommandsOfFormat4() {
   Acquire null = Try(kAlice, 6, "d");
   null.demand = {.mode = LockMode::kNull};
-  null.client = "ann@db1 pid 7";
+  null.client = SharedBytes("ann@db1 pid 7");
   Acquire other = Wait(kBob, 6, "d");
   other.is_fair = true;
   Acquire converts = Wait(kAlice, 7, "d");

@@ -66,7 +66,7 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
           .delay_ms = static_cast<uint16_t>(DrawNumber()),
           .is_cached = DrawBool(),
           .is_fair = DrawBool(),
-          .client = DrawBytes(0, limits::kClientBytesMax),
+          .client = SharedBytes(DrawBytes(0, limits::kClientBytesMax)),
           .portable = DrawBool()
                           ? Portable{DrawNumber(), DrawNumber(), DrawToken()}
                           : Portable(),

@@ -88,7 +88,7 @@ bool VirtualDriver::Post(Task task) {
   return true;
 }
 
-void VirtualDriver::Learn(Event event) {
+void VirtualDriver::Learn(Event&& event) {
   CHECK(!is_forbidden_) << "a child asks its parent's engine";
   watcher_->OnLearned(event);
   learnt_.push_back(std::move(event));

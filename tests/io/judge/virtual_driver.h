@@ -76,7 +76,7 @@ class VirtualDriver : public NodeDriver {
   bool IsOnThread() const override { return is_in_turn_; }
   Now ReadClock() override;
 
-  void Learn(Event event) override;
+  void Learn(Event&& event) override;
   const Node& node() const override { return node_; }
   const TransportStats& transport_stats() const override { return stats_; }
   EventLoop* loop() override { return loop_.get(); }

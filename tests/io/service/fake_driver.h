@@ -16,7 +16,7 @@ struct FakeDriver : EngineDriver {
   bool Post(Task) override { return false; }
   bool IsOnThread() const override { return true; }
   Now ReadClock() override { return {.fast = now}; }
-  void Learn(Event event) override { events.push_back(std::move(event)); }
+  void Learn(Event&& event) override { events.push_back(std::move(event)); }
   const NodeOptions& options() const override { return node; }
   Answer ReadLocally(const Request&) override { return {}; }
   AgentStatus Status() override { return {}; }

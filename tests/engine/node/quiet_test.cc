@@ -1,0 +1,112 @@
+// Rules 31 and 32 of engine/consensus/README.md: what no answer waits for is
+// sent later, and together.
+
+#include <map>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "engine/wire/codec.h"
+#include "gtest/gtest.h"
+#include "tests/engine/testing/test_cluster.h"
+
+namespace cachalot {
+namespace {
+
+class QuietTest : public testing::Test {
+ protected:
+  void Start(int members) {
+    for (int i = 1; i <= members; ++i) cluster_.Start(i, {1});
+    cluster_.Run(absl::Seconds(15));
+    ASSERT_EQ(cluster_.Leader(), 1);
+    cluster_.filter = [this](int, const Address& to, const std::string& bytes) {
+      const Message message = Decode(bytes).value().message;
+      if (std::holds_alternative<Append>(message)) ++appends_[to.ip.back()];
+      // TCP acknowledges each frame.
+      const bool is_datagram = std::holds_alternative<Ping>(message) ||
+                               std::holds_alternative<Ack>(message);
+      packets_ += is_datagram ? 1 : 2;
+      return true;
+    };
+  }
+
+  const Consensus& leader() { return cluster_.node(1).consensus(); }
+  bool Votes(int member) {
+    return leader().IsVoter(cluster_.node(member).id());
+  }
+  // Two entries in the same instant.
+  RequestId SubmitTwo() {
+    cluster_.Submit(1, Try("a"));
+    return cluster_.Submit(1, Try("b"));
+  }
+
+  TestCluster cluster_;
+  std::map<int, int> appends_;  // by receiver
+  int packets_ = 0;
+};
+
+TEST_F(QuietTest, OnlyAQuorumIsSentEachEntryAtOnce) {
+  Start(3);
+  SubmitTwo();
+  cluster_.Run(absl::Microseconds(100));
+  EXPECT_EQ(appends_[2] + appends_[3], 3);
+  cluster_.Run(absl::Milliseconds(2));
+  for (const int member : {2, 3}) {
+    EXPECT_EQ(cluster_.node(member).consensus().last_index(),
+              leader().last_index());
+  }
+}
+
+TEST_F(QuietTest, TheLossOfEitherFollowerDelaysACommitByAMillisecondAtMost) {
+  for (const int lost : {2, 3}) {
+    cluster_ = TestCluster();
+    Start(3);
+    cluster_.CutOff(lost);
+    const RequestId request = SubmitTwo();
+    cluster_.Run(absl::Microseconds(3100));  // a round trip takes 2 ms
+    EXPECT_TRUE(cluster_.AnswerTo(request).has_value()) << "without " << lost;
+  }
+}
+
+TEST_F(QuietTest, ALearnerThatLacksManyEntriesIsSentThemAtOnce) {
+  Start(4);
+  const int learner = !Votes(2) ? 2 : !Votes(3) ? 3 : 4;
+  appends_.clear();
+  for (uint32_t i = 1; i < Portions().deferred_entries; ++i) {
+    cluster_.Submit(1, Try(std::to_string(i)));
+  }
+  cluster_.Run(absl::ZeroDuration());
+  EXPECT_EQ(appends_[learner], 0);
+  cluster_.Submit(1, Try("last"));
+  cluster_.Run(absl::ZeroDuration());
+  EXPECT_EQ(appends_[learner], 1);
+}
+
+TEST_F(QuietTest, AHundredIdleMembersSendTwelvePacketsASecondEachAtMost) {
+  constexpr int kMembers = 100;
+  constexpr int kSeconds = 10;
+  Start(kMembers);
+  const auto learners = [this] {
+    std::map<int, SlowInstant> close_since;
+    for (int i = 2; i <= kMembers; ++i) {
+      const SlowInstant since = leader().CloseSince(cluster_.node(i).id());
+      if (!Votes(i) && since != SlowInstant::Never()) close_since[i] = since;
+    }
+    return close_since;
+  };
+  const auto before = learners();
+  cluster_.Run(absl::Seconds(kSeconds));
+  EXPECT_LE(packets_, 12 * kMembers * kSeconds);
+  // They stay fit to vote, and all members keep their sessions.
+  EXPECT_EQ(before.size(), 16);
+  EXPECT_EQ(learners(), before);
+  for (const auto& [member, since] : before) {
+    EXPECT_EQ(cluster_.node(member).consensus().leader(),
+              cluster_.node(1).id());
+  }
+  EXPECT_EQ(cluster_.node(1).table().session_count(), kMembers);
+}
+
+}  // namespace
+}  // namespace cachalot
