@@ -38,6 +38,20 @@ _RARE_COLLECTION = ["--param=ggc-min-heapsize=524288", "-Wno-unused-command-line
 # For code whose speed matters in no build.
 QUICK_TO_COMPILE = ["-Og"]
 
+# Every lock request passes through these rooms. g++ limits inlining to a share
+# of the unit's size, which a whole room uses up before its hot functions.
+_REQUEST_PATH = ["engine/" + name for name in ["client", "consensus", "core", "locks", "node", "requests", "wire"]] + [
+    "io/" + name
+    for name in ["driver", "local", "service"]
+]
+_MORE_INLINING = [
+    "--param=inline-unit-growth=200",
+    "--param=large-function-growth=400",
+    "--param=max-inline-insns-auto=30",
+    "--param=max-inline-insns-single=200",
+    "-Wno-unused-command-line-argument",
+]
+
 def _optimization(top):
     # The tests simulate thousands of clusters, so the engine and the simulator
     # are optimized by default, too. They keep their assertions.
@@ -50,6 +64,16 @@ def _optimization(top):
         # Mutants need the default: see tests/mutants/mutant.bzl.
         "//tools/build:opt": ["-fno-semantic-interposition"],
         "//conditions:default": [],
+    })
+
+def _headers_or_inlining():
+    if native.package_name() not in _REQUEST_PATH:
+        return ["$(PRECOMPILED)"]
+
+    # A precompiled header would silently restore its own parameters.
+    return select({
+        "//tools/build:opt": _MORE_INLINING,
+        "//conditions:default": ["$(PRECOMPILED)"],
     })
 
 def _join(name, srcs):
@@ -142,7 +166,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
             "//conditions:default": _joined(name, srcs, units),
         }),
         hdrs = hdrs,
-        copts = _optimization(top) + ["$(PRECOMPILED)"] + copts,
+        copts = _optimization(top) + _headers_or_inlining() + copts,
         linkstatic = True,
         toolchains = [precompiled],
         deps = ABSEIL + [precompiled] + deps,
