@@ -3,6 +3,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -107,6 +108,21 @@ void BM_LockAndRelease(benchmark::State& state) {
 }
 BENCHMARK(BM_LockAndRelease)->Arg(1)->Arg(64)->Arg(256);
 
+// A frame counts twice, because TCP acknowledges it.
+struct PacketCounter : sim::Watcher {
+  void Stepped(const sim::World&, sim::HostId, const Event&,
+               const Actions& actions) override {
+    for (const Action& action : actions) {
+      if (std::holds_alternative<SendDatagram>(action)) ++packets;
+      if (std::holds_alternative<SendFrame>(action) ||
+          std::holds_alternative<AnswerFrame>(action)) {
+        packets += 2;
+      }
+    }
+  }
+  double packets = 0;
+};
+
 // One second of a quiet cluster, without judges.
 void BM_SimulatedSecond(benchmark::State& state) {
   sim::ChoiceSource choices(/*seed=*/1);
@@ -122,13 +138,19 @@ void BM_SimulatedSecond(benchmark::State& state) {
     until = until + absl::Seconds(1);
     while (world.NextDue() <= until) world.RunNext();
   };
-  for (int i = 0; i < 10; ++i) run_second();
+  for (int i = 0; i < 20; ++i) run_second();
+  PacketCounter counter;
+  world.AddWatcher(&counter);
   const uint64_t steps = world.steps();
   for (auto _ : state) run_second();
   state.counters["events"] = benchmark::Counter(
       static_cast<double>(world.steps() - steps), benchmark::Counter::kIsRate);
+  state.counters["packets_per_member"] =
+      benchmark::Counter(counter.packets / static_cast<double>(state.range(0)),
+                         benchmark::Counter::kAvgIterations);
 }
 BENCHMARK(BM_SimulatedSecond)->Arg(3)->Arg(5);
+BENCHMARK(BM_SimulatedSecond)->Arg(100)->Arg(1000)->Iterations(10);
 
 }  // namespace
 }  // namespace cachalot

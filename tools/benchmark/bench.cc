@@ -35,6 +35,7 @@
 #include "tools/benchmark/embedded_workload.h"
 #include "tools/benchmark/held_workload.h"
 #include "tools/benchmark/histogram.h"
+#include "tools/benchmark/idle_workload.h"
 #include "tools/benchmark/outage_workload.h"
 #include "tools/benchmark/pair_workload.h"
 #include "tools/benchmark/peer_comparison.h"
@@ -59,6 +60,7 @@ struct Options {
   AgentCluster::Security security = AgentCluster::Security::kNone;
   bool records = false;
   int table = 0;
+  int agents = kAgents;
   bool json = false;
 
   bool wants_one_key() const {
@@ -449,6 +451,20 @@ absl::Status RunCrowd(const Options& options) {
   return absl::OkStatus();
 }
 
+absl::Status RunIdle(const Options& options) {
+  const auto figures =
+      MeasureIdle(options.agents, absl::Seconds(options.seconds));
+  if (!figures.ok()) return figures.status();
+  const nlohmann::ordered_json line = {
+      {"workload", options.workload},
+      {"agents", options.agents},
+      {"packets_per_agent_and_s", Rounded(figures->packets, 10)},
+      {"bytes_per_agent_and_s", std::round(figures->bytes)},
+      {"agents_cores", Rounded(figures->cores, 1000)}};
+  std::printf("%s\n", line.dump(options.json ? -1 : 2).c_str());
+  return absl::OkStatus();
+}
+
 void PrintCost(const Options& options, const char* name, int clients,
                const CostFigures& figures) {
   const Estimate& lost = figures.lost_percent;
@@ -523,6 +539,7 @@ absl::Status RunWorkload(const Options& options) {
   if (name == "reconnect") return RunReconnect(options);
   if (name == "interfaces") return RunInterfaces(options);
   if (name == "crowd") return RunCrowd(options);
+  if (name == "idle") return RunIdle(options);
   if (name == "costs") return RunCosts(options);
   if (name == "cached") return RunCached(options);
   if (name == "failover_kill") return RunOutage(options, Outage::kKillLeader);
@@ -549,10 +566,11 @@ ExitCode Main(int argc, char** argv) {
                  "record cost, side by side; interfaces: one client through "
                  "the local protocol, the thin "
                  "C++ client and HTTP; crowd: what --clients connections with "
-                 "a lock each cost one agent")
+                 "a lock each cost one agent; idle: the packets and CPU time "
+                 "of --agents without clients")
       ->check(CLI::IsMember({"uncontended", "contended", "shared", "mixed",
                              "cached", "held", "renewed", "reconnect", "costs",
-                             "interfaces", "crowd", "failover_kill",
+                             "interfaces", "crowd", "idle", "failover_kill",
                              "failover_stop", "restart_all"}));
   app.add_option("--mode", options.mode,
                  "where the agents keep the locks; disk: in a --data-dir in "
@@ -567,6 +585,8 @@ ExitCode Main(int argc, char** argv) {
                  "held, renewed: how many, each in turn")
       ->delimiter(',')
       ->check(CLI::Range(1, 1'000'000));
+  app.add_option("--agents", options.agents, "idle: how many")
+      ->check(CLI::Range(3, 500));
   app.add_option("--table", options.table,
                  "uncontended, contended, shared, mixed: so many other locks "
                  "are held meanwhile; says what they cost the agents")

@@ -1,11 +1,13 @@
 #include "tools/benchmark/pair_workload.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <set>
 #include <thread>
 #include <utility>
@@ -77,8 +79,8 @@ class Load {
 
   void BeginDue();
   void Begin(size_t client, Clock::time_point due);
-  void Send(size_t client, LocalRequest request) {
-    in_flight_[connection_->Send(std::move(request))] = client;
+  void Send(size_t client, const LocalRequest& request) {
+    in_flight_[connection_->Send(request)] = client;
   }
   absl::Status Take(const LocalReply& reply);
 
@@ -104,15 +106,27 @@ absl::Status Load::Run() {
     const Clock::time_point silent = heard + ToClock(ReplyTimeout());
     const Clock::time_point until =
         due_.empty() ? silent : std::min(silent, due_.begin()->first);
-    absl::StatusOr<LocalReply> reply = connection_->Receive(
-        std::max(absl::ZeroDuration(), absl::FromChrono(until - now)));
-    if (absl::IsDeadlineExceeded(reply.status()) && until < silent) continue;
-    if (!reply.ok()) return reply.status();
-    heard = Clock::now();
-    while (reply.ok()) {
-      if (absl::Status status = Take(*reply); !status.ok()) return status;
-      reply = connection_->Receive(absl::ZeroDuration());
+    absl::Status status;
+    const auto take = [&](const LocalReply& reply) {
+      status.Update(Take(reply));
+    };
+    // Flush() reads while the agent takes no more.
+    if (const std::optional<LocalReply> reply = connection_->TakeReply()) {
+      take(*reply);
+      if (!status.ok()) return status;
+      continue;
     }
+    pollfd watched = {.fd = connection_->fd(), .events = POLLIN};
+    const timespec timeout = absl::ToTimespec(
+        std::max(absl::ZeroDuration(), absl::FromChrono(until - now)));
+    if (ppoll(&watched, 1, &timeout, nullptr) == 0) {
+      if (until < silent) continue;
+      return absl::DeadlineExceededError("the agent did not reply in time");
+    }
+    heard = Clock::now();
+    const absl::Status read = connection_->ReadSome(take);
+    status.Update(read);
+    if (!status.ok()) return status;
   }
 }
 
@@ -197,14 +211,6 @@ double PeakMibOf(pid_t process) {
   return kib / 1024;
 }
 
-absl::Duration CpuTimeOfAll(AgentCluster& cluster) {
-  absl::Duration sum;
-  for (int i = 0; i < cluster.size(); ++i) {
-    sum += CpuTimeOf(cluster.ProcessOf(i).pid());
-  }
-  return sum;
-}
-
 Demand DemandOf(Wanted wanted, int client) {
   const bool reads = wanted == Wanted::kShared ||
                      (wanted == Wanted::kMixed && client % 10 != 0);
@@ -212,6 +218,14 @@ Demand DemandOf(Wanted wanted, int client) {
 }
 
 }  // namespace
+
+absl::Duration CpuTimeOfAll(AgentCluster& cluster) {
+  absl::Duration sum;
+  for (int i = 0; i < cluster.size(); ++i) {
+    sum += CpuTimeOf(cluster.ProcessOf(i).pid());
+  }
+  return sum;
+}
 
 absl::StatusOr<std::vector<int>> ChooseAgents(const AgentCluster& cluster,
                                               const std::string& via) {

@@ -56,6 +56,9 @@ absl::StatusOr<std::vector<int>> ChooseAgents(const AgentCluster& cluster,
 absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
                                          const PairOptions& options);
 
+// The CPU time that all agents have used so far.
+absl::Duration CpuTimeOfAll(AgentCluster& cluster);
+
 }  // namespace cachalot::tools
 
 #endif  // TOOLS_BENCHMARK_PAIR_WORKLOAD_H_

@@ -166,7 +166,8 @@ ChildProcess& AgentCluster::ProcessOf(int agent) {
 absl::Status AgentCluster::Start(int agent, std::vector<std::string> flags,
                                  std::vector<std::string> join) {
   std::vector<std::string> names;
-  for (int i = 0; i < size(); ++i) names.push_back(NameOf(i));
+  const int founders = options_.founders == 0 ? size() : options_.founders;
+  for (int i = 0; i < founders; ++i) names.push_back(NameOf(i));
   std::vector<std::string> arguments = {
       program_,
       "agent",
@@ -184,7 +185,7 @@ absl::Status AgentCluster::Start(int agent, std::vector<std::string> flags,
       absl::StrJoin(names, ","),
       "--join"};
   if (join.empty()) {
-    for (const Agent& each : agents_) join.push_back(each.address);
+    for (int i = 0; i < founders; ++i) join.push_back(AddressOf(i));
   }
   arguments.insert(arguments.end(), join.begin(), join.end());
   arguments.insert(arguments.end(), flags.begin(), flags.end());

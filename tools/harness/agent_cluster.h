@@ -30,6 +30,8 @@ class AgentCluster {
     bool records = false;
     // Their addresses; empty: all have 127.0.0.1.
     std::vector<std::string> hosts;
+    // So many of the first are founders and seeds; 0: all.
+    int founders = 0;
   };
 
   // Chooses ports and a folder for the agents' sockets; starts nobody.
