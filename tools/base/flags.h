@@ -16,6 +16,21 @@
 
 namespace cachalot::tools {
 
+// Adds a flag with a value, which its help calls `type`.
+template <typename Value>
+CLI::Option* AddOption(CLI::App& command, const std::string& flag,
+                       const std::string& type, Value& value,
+                       const std::string& description) {
+  return command.add_option(flag, value, description)->type_name(type);
+}
+
+// Adds an argument that is known by its position.
+template <typename Value>
+CLI::Option* AddOperand(CLI::App& command, const std::string& name,
+                        Value& value, const std::string& description) {
+  return AddOption(command, name, "", value, description);
+}
+
 // Adds a flag that reads "30s" or "1m30s". Its help ends with the default,
 // which `duration` has at the time of the call.
 CLI::Option* AddDuration(CLI::App& app, const std::string& name,

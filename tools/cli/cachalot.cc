@@ -78,17 +78,15 @@ void AddEscaped(CLI::App& command, std::vector<std::string*> texts,
 }
 
 void AddKey(CLI::App& command, LockArguments& lock) {
-  command.add_option("key", lock.key, "the name of the lock, 1 to 1024 bytes")
-      ->required()
-      ->type_name("");
+  AddOperand(command, "key", lock.key, "the name of the lock, 1 to 1024 bytes")
+      ->required();
   AddEscaped(command, {&lock.key, &lock.owner, &lock.heir}, "KEY and LABEL are",
              {&lock.also_exclusive, &lock.also_shared});
 }
 
 CLI::Option* AddOwner(CLI::App& command, LockArguments& lock,
                       const std::string& description) {
-  return command.add_option("--owner", lock.owner, description)
-      ->type_name("LABEL");
+  return AddOption(command, "--owner", "LABEL", lock.owner, description);
 }
 
 // For a proof that is given: "" is what a script passes that has none. It must
@@ -98,14 +96,21 @@ std::string RefuseEmpty(const std::string& text) {
   return text.empty() ? "the value is empty; was the lock acquired?" : "";
 }
 
+std::string RequireText(const std::string& text) {
+  return text.empty() ? "must not be empty" : "";
+}
+
+CLI::Option* AddLocal(CLI::App& command, bool& local) {
+  return command.add_flag("--local", local,
+                          "answer from this agent's state, which may be stale, "
+                          "without asking the leader");
+}
+
 // What proves that renew and release come from the holder.
 void AddProof(CLI::App& command, LockArguments& lock) {
-  command
-      .add_option(
-          "--token", lock.token,
-          "the fencing token that lock or try printed [$CACHALOT_TOKEN]")
-      ->check(RefuseEmpty)
-      ->type_name("TOKEN");
+  AddOption(command, "--token", "TOKEN", lock.token,
+            "the fencing token that lock or try printed [$CACHALOT_TOKEN]")
+      ->check(RefuseEmpty);
   AddOwner(command, lock,
            "instead of a token: the label with which the lock was acquired "
            "[$CACHALOT_OWNER]")
@@ -123,33 +128,26 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
                        {"null", LockMode::kNull}},
                       "exclusive, shared, protected-write, concurrent-write, "
                       "concurrent-read or null [exclusive]");
-  command
-      .add_option("--permits", lock.demand.permits,
-                  "make the lock a semaphore with N permits; all clients must "
-                  "give the same number")
+  AddOption(command, "--permits", "N", lock.demand.permits,
+            "make the lock a semaphore with N permits; all clients must "
+            "give the same number")
       ->check(CLI::Range(1, static_cast<int>(kPermitsMax)))
-      ->type_name("N")
       ->excludes("--mode");
-  command.add_option("--takes", lock.takes, "acquire N of the permits [1]")
+  AddOption(command, "--takes", "N", lock.takes, "acquire N of the permits [1]")
       ->check(CLI::Range(1, static_cast<int>(kPermitsMax)))
-      ->type_name("N")
       ->needs("--permits");
-  command
-      .add_option("--holding", lock.typed_holding,
-                  "tokens of locks that the caller keeps while it waits, for "
-                  "conversion and deadlock detection")
+  AddOption(command, "--holding", "TOKEN,...", lock.typed_holding,
+            "tokens of locks that the caller keeps while it waits, for "
+            "conversion and deadlock detection")
       ->check([](const std::string& text) {
         return FencingToken::Parse(text).has_value()
                    ? std::string()
                    : absl::StrCat(Escape(text), " is not a token");
       })
-      ->type_name("TOKEN,...")
       ->allow_extra_args(false);
   const auto add_keys = [&](const char* flag, std::vector<std::string>& keys,
                             const char* description) {
-    command.add_option(flag, keys, description)
-        ->type_name("KEY")
-        ->allow_extra_args(false);
+    AddOption(command, flag, "KEY", keys, description)->allow_extra_args(false);
   };
   add_keys("--also", lock.also_exclusive,
            "acquire this key too, exclusively and atomically with the first; "
@@ -180,11 +178,9 @@ void AddForce(CLI::App& release, CommandLine& line) {
       "revoke the lock from its holder, or from the grant of --token; an "
       "unreachable holder keeps it until its lease or session expires");
   CLI::Option* const reason =
-      release
-          .add_option("--reason", line.reason,
-                      "with --force: the explanation that the holder receives, "
-                      "1 to 256 bytes")
-          ->type_name("TEXT");
+      AddOption(release, "--reason", "TEXT", line.reason,
+                "with --force: the explanation that the holder receives, "
+                "1 to 256 bytes");
   force->needs(reason);
   reason->needs(force);
   force->excludes(release.get_option("--owner"));
@@ -217,9 +213,8 @@ CLI::Option* AddWhatToRun(CLI::App& command, RunArguments& run) {
   AddDuration(command, "--grace", run.grace,
               "the time between SIGTERM and SIGKILL; at most a third of the "
               "lease if that is expiring");
-  return command
-      .add_option("command", run.command, "the program and its arguments")
-      ->type_name("");
+  return AddOperand(command, "command", run.command,
+                    "the program and its arguments");
 }
 
 void AddRun(CLI::App& app, CommandLine& line) {
@@ -248,14 +243,10 @@ CLI::App& AddRecipe(CLI::App& app, CommandLine& line, const std::string& name,
   CLI::App& command =
       AddCommand(app, name, description, example, RunExitCodesHelp());
   AddAgentOptions(command, line.client);
-  command
-      .add_option("name", line.lead.lock.key,
-                  "the name that all candidates share")
+  AddOperand(command, "name", line.lead.lock.key,
+             "the name that all candidates share")
       ->required()
-      ->check([](const std::string& text) {
-        return text.empty() ? "must not be empty" : "";
-      })
-      ->type_name("");
+      ->check(RequireText);
   return command;
 }
 
@@ -269,11 +260,8 @@ void AddElect(CLI::App& app, CommandLine& line) {
   AddDuration(command, "--wait", line.lead.lock.wait,
               "how long to wait for the leadership");
   CLI::Option* const value =
-      command
-          .add_option(
-              "--value", line.value,
-              "a value for observers, such as the address of the leader")
-          ->type_name("TEXT");
+      AddOption(command, "--value", "TEXT", line.value,
+                "a value for observers, such as the address of the leader");
   CLI::Option* const json = command.add_flag(
       "--json", line.client.json,
       "without a command: print one line of JSON for each change");
@@ -294,16 +282,12 @@ void AddCron(CLI::App& app, CommandLine& line) {
       "processes with the same NAME, one runs each tick, and the command finds "
       "its time in CACHALOT_TICK. It continues until a signal ends it.",
       "cachalot cron backup '30 2 * * *' --zone Europe/Berlin -- ./backup");
-  command
-      .add_option("schedule", line.cron.schedule,
-                  "five fields as in crontab(5), a nickname such as @daily, or "
-                  "'@every 90s'")
-      ->required()
-      ->type_name("");
-  command
-      .add_option("--zone", line.cron.zone,
-                  "the time zone of the schedule [UTC]")
-      ->type_name("NAME");
+  AddOperand(command, "schedule", line.cron.schedule,
+             "five fields as in crontab(5), a nickname such as @daily, or "
+             "'@every 90s'")
+      ->required();
+  AddOption(command, "--zone", "NAME", line.cron.zone,
+            "the time zone of the schedule [UTC]");
   AddChoice<MissedTicks>(
       command, "--missed", line.cron.missed,
       {{"skip", MissedTicks::kSkip},
@@ -319,11 +303,6 @@ void AddCron(CLI::App& app, CommandLine& line) {
 
 // What looks at one lock, or writes its value.
 void AddInspectCommands(CLI::App& app, CommandLine& line) {
-  const auto add_local = [&line](CLI::App& command) {
-    return command.add_flag("--local", line.inspect.local,
-                            "answer from this agent's state, which may be "
-                            "stale, without asking the leader");
-  };
   const auto inspect = [&line](auto command) {
     line.inspect.key = line.lock.key;
     line.exit_code = command(line.client, line.inspect);
@@ -335,11 +314,10 @@ void AddInspectCommands(CLI::App& app, CommandLine& line) {
       "cachalot why nightly");
   AddKey(why, line.lock);
   CLI::Option* const record =
-      why.add_option("--record", line.inspect.record,
-                     "read the --record directory of an agent, which need not "
-                     "be running")
-          ->type_name("DIR")
-          ->excludes(add_local(why));
+      AddOption(why, "--record", "DIR", line.inspect.record,
+                "read the --record directory of an agent, which need not "
+                "be running")
+          ->excludes(AddLocal(why, line.inspect.local));
   AddMoment(why, "--at", line.inspect.at,
             "with --record: show the lock as it was at this time")
       ->needs(record);
@@ -353,9 +331,8 @@ void AddInspectCommands(CLI::App& app, CommandLine& line) {
   AddKey(watch, line.lock);
   watch.add_flag("--prefix", line.inspect.prefix,
                  "watch all keys that begin with KEY");
-  watch.add_option("--count", line.inspect.count, "exit after N events")
-      ->check(CLI::Range(uint64_t{1}, UINT64_MAX))
-      ->type_name("N");
+  AddOption(watch, "--count", "N", line.inspect.count, "exit after N events")
+      ->check(CLI::Range(uint64_t{1}, UINT64_MAX));
   watch.callback([inspect] { inspect(Watch); });
 
   CLI::App& value = AddClientCommand(
@@ -366,11 +343,9 @@ void AddInspectCommands(CLI::App& app, CommandLine& line) {
   AddKey(value, line.lock);
   AddProof(value, line.lock);
   CLI::Option* const set =
-      value
-          .add_option("--set", line.value,
-                      "the new value, up to 4096 bytes; '' erases it")
-          ->type_name("TEXT")
-          ->excludes(add_local(value));
+      AddOption(value, "--set", "TEXT", line.value,
+                "the new value, up to 4096 bytes; '' erases it")
+          ->excludes(AddLocal(value, line.inspect.local));
   value
       .add_flag(
           "--stay", line.stays,
@@ -386,9 +361,8 @@ void AddInspectCommands(CLI::App& app, CommandLine& line) {
                        "Ask the leader whether a token still holds a lock",
                        "cachalot verify nightly --token \"$token\"");
   AddKey(verify, line.lock);
-  verify.add_option("--token", line.lock.token, "the fencing token")
-      ->required()
-      ->type_name("TOKEN");
+  AddOption(verify, "--token", "TOKEN", line.lock.token, "the fencing token")
+      ->required();
   verify.callback([&line] { line.exit_code = Verify(line.client, line.lock); });
 }
 
@@ -437,12 +411,10 @@ void AddLockCommands(CLI::App& app, CommandLine& line) {
   AddKey(release, lock);
   AddProof(release, lock);
   AddForce(release, line);
-  release
-      .add_option("--to", lock.heir,
-                  "hand the lock to the first waiter with this owner or member "
-                  "name, ahead of the queue")
-      ->excludes("--force")
-      ->type_name("LABEL");
+  AddOption(release, "--to", "LABEL", lock.heir,
+            "hand the lock to the first waiter with this owner or member "
+            "name, ahead of the queue")
+      ->excludes("--force");
 }
 
 void AddListCommands(CLI::App& app, CommandLine& line) {
@@ -452,25 +424,18 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
       "the session of its holder's agent expires, whichever is first.",
       "cachalot locks --prefix nightly-\n"
       "  cachalot locks --waiters nightly-backup");
-  locks
-      .add_option("--prefix", line.list.prefix,
-                  "show only keys that begin with TEXT")
-      ->type_name("TEXT");
+  AddOption(locks, "--prefix", "TEXT", line.list.prefix,
+            "show only keys that begin with TEXT");
   CLI::Option* const waiters =
-      locks
-          .add_option(
-              "--waiters", line.list.waiters,
-              "list the waiters for KEY instead, in the order of the queue")
+      AddOption(locks, "--waiters", "KEY", line.list.waiters,
+                "list the waiters for KEY instead, in the order of the queue")
           ->check([](const std::string& key) -> std::string {
             return key.empty() ? "a key must have 1 to 1024 bytes" : "";
           })
-          ->excludes("--prefix")
-          ->type_name("KEY");
-  locks
-      .add_option("--holder", line.list.holder,
-                  "show only the locks of this member or owner")
-      ->excludes(waiters)
-      ->type_name("TEXT");
+          ->excludes("--prefix");
+  AddOption(locks, "--holder", "TEXT", line.list.holder,
+            "show only the locks of this member or owner")
+      ->excludes(waiters);
   locks
       .add_flag(
           "--unheld", line.list.unheld,
@@ -478,11 +443,7 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
       ->excludes(waiters, "--holder");
   AddEscaped(locks, {&line.list.prefix, &line.list.waiters, &line.list.holder},
              "TEXT or KEY is");
-  locks
-      .add_flag("--local", line.list.local,
-                "answer from this agent's state, which may be stale, without "
-                "asking the leader")
-      ->excludes(waiters);
+  AddLocal(locks, line.list.local)->excludes(waiters);
   locks.callback(
       [&line] { line.exit_code = ListLocks(line.client, line.list); });
 
@@ -492,9 +453,7 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
                        "cachalot members --json");
   members.add_flag("--all", line.list.all,
                    "include members that have failed or left");
-  members.add_flag("--local", line.list.local,
-                   "answer from this agent's state, which may be stale, "
-                   "without asking the leader");
+  AddLocal(members, line.list.local);
   members.callback(
       [&line] { line.exit_code = ListMembers(line.client, line.list); });
 
@@ -522,13 +481,9 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
       "maintenance on the machine of the leader.",
       "cachalot transfer-leader\n"
       "  cachalot transfer-leader lock2");
-  transfer
-      .add_option("member", admin.member,
-                  absl::StrCat(which, " [the most up-to-date voter]"))
-      ->check([](const std::string& member) -> std::string {
-        return member.empty() ? "must not be empty" : "";
-      })
-      ->type_name("");
+  AddOperand(transfer, "member", admin.member,
+             absl::StrCat(which, " [the most up-to-date voter]"))
+      ->check(RequireText);
   transfer.callback(
       [&line] { line.exit_code = TransferLeader(line.client, line.admin); });
 
@@ -539,7 +494,7 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
       "held until their leases expire.",
       "cachalot kick lock3\n"
       "  cachalot kick 1ea2f691");
-  kick.add_option("member", admin.member, which)->required()->type_name("");
+  AddOperand(kick, "member", admin.member, which)->required();
   kick.callback([&line] { line.exit_code = Kick(line.client, line.admin); });
 
   CLI::App& stop =

@@ -25,17 +25,14 @@ void AddJournal(CLI::App& app, CommandLine& line) {
                  "directory\n\n`verify` summarizes each file and fails if one "
                  "is damaged. `dump` also lists the records.",
                  "cachalot journal verify /var/lib/cachalot/locks");
-  command.add_option("action", journal.what, "verify or dump")
+  AddOperand(command, "action", journal.what, "verify or dump")
       ->required()
-      ->check(CLI::IsMember({"verify", "dump"}))
-      ->type_name("");
-  command
-      .add_option("directory", journal.directory, "the --data-dir of the agent")
-      ->required()
-      ->type_name("");
-  command
-      .add_option("--cluster", journal.cluster, "the cluster's name [cachalot]")
-      ->type_name("NAME");
+      ->check(CLI::IsMember({"verify", "dump"}));
+  AddOperand(command, "directory", journal.directory,
+             "the --data-dir of the agent")
+      ->required();
+  AddOption(command, "--cluster", "NAME", journal.cluster,
+            "the cluster's name [cachalot]");
   command.add_flag("--json", journal.json,
                    "print one line of JSON for each file and record");
   command.callback([&line] { line.exit_code = ShowJournal(line.journal); });
@@ -65,22 +62,15 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
                  "values that were set with --stay, and no locks.",
                  "cachalot snapshot save /backup/locks\n"
                  "  cachalot snapshot restore /backup/locks /var/lib/locks");
-  command.add_option("action", snapshot.what, "save or restore")
+  AddOperand(command, "action", snapshot.what, "save or restore")
       ->required()
-      ->check(CLI::IsMember({"save", "restore"}))
-      ->type_name("");
-  command.add_option("file", snapshot.file, "the backup file")
-      ->required()
-      ->type_name("");
-  command
-      .add_option("directory", snapshot.directory,
-                  "for restore: the --state-dir or --data-dir, which must be "
-                  "missing or empty")
-      ->type_name("");
-  command
-      .add_option("--cluster", snapshot.cluster,
-                  "for restore: the name of the cluster [cachalot]")
-      ->type_name("NAME");
+      ->check(CLI::IsMember({"save", "restore"}));
+  AddOperand(command, "file", snapshot.file, "the backup file")->required();
+  AddOperand(command, "directory", snapshot.directory,
+             "for restore: the --state-dir or --data-dir, which must be "
+             "missing or empty");
+  AddOption(command, "--cluster", "NAME", snapshot.cluster,
+            "for restore: the name of the cluster [cachalot]");
   AddAgentOptions(command, line.client);
   command.callback([&line] {
     const bool restores = line.snapshot.what == "restore";
@@ -97,9 +87,8 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
 // The word after a command that says what it is to do.
 CLI::Option* AddWhat(CLI::App& command, std::string& what,
                      const std::vector<std::string>& words) {
-  return command.add_option("action", what, absl::StrJoin(words, ", "))
-      ->check(CLI::IsMember(words))
-      ->type_name("");
+  return AddOperand(command, "action", what, absl::StrJoin(words, ", "))
+      ->check(CLI::IsMember(words));
 }
 
 void AddKeyCommand(CLI::App& app, CommandLine& line) {
@@ -111,14 +100,10 @@ void AddKeyCommand(CLI::App& app, CommandLine& line) {
       "cachalot key generate --key-file /etc/cachalot/key\n"
       "  cachalot key use 5d1c90a2e07b44f3 --key-file /etc/cachalot/key");
   AddWhat(command, line.key.what, {"generate", "add", "use", "remove", "list"});
-  command
-      .add_option("id", line.key.id,
-                  "for use and remove: the id that list prints")
-      ->type_name("");
-  command
-      .add_option("--key-file", line.key.file,
-                  "the file to change; without it, generate prints the key")
-      ->type_name("FILE");
+  AddOperand(command, "id", line.key.id,
+             "for use and remove: the id that list prints");
+  AddOption(command, "--key-file", "FILE", line.key.file,
+            "the file to change; without it, generate prints the key");
   command.callback([&line] { line.exit_code = EditKeys(line.key); });
 }
 
@@ -131,19 +116,13 @@ void AddCert(CLI::App& app, CommandLine& line) {
       "  cachalot cert client web-1 --dir pki");
   AddWhat(command, line.cert.what, {"ca", "node", "client", "revoke"})
       ->required();
-  command
-      .add_option("names", line.cert.names,
-                  "the names of the members or clients")
-      ->type_name("");
-  command
-      .add_option("--dir", line.cert.directory,
-                  "the directory of the authority and its certificates [.]")
-      ->type_name("DIR");
-  command
-      .add_option("--days", line.cert.days,
-                  "the validity in days [365; for an authority 3650]")
-      ->check(CLI::Range(1, 36500))
-      ->type_name("N");
+  AddOperand(command, "names", line.cert.names,
+             "the names of the members or clients");
+  AddOption(command, "--dir", "DIR", line.cert.directory,
+            "the directory of the authority and its certificates [.]");
+  AddOption(command, "--days", "N", line.cert.days,
+            "the validity in days [365; for an authority 3650]")
+      ->check(CLI::Range(1, 36500));
   command.callback([&line] { line.exit_code = MakeCertificates(line.cert); });
 }
 
@@ -158,16 +137,11 @@ void AddAccess(CLI::App& app, CommandLine& line) {
       ->required()
       ->type_name("")
       ->check(CLI::IsMember({"check"}));
-  command.add_option("file", access.file, "the access file")
-      ->required()
-      ->type_name("");
-  command.add_option("who", access.who, "user:NAME or cert:NAME")
-      ->type_name("");
-  command
-      .add_option("right", access.right, "read, acquire, force or administer")
-      ->type_name("");
-  command.add_option("key", access.keys, "a key, or PREFIX* [*]")
-      ->type_name("");
+  AddOperand(command, "file", access.file, "the access file")->required();
+  AddOperand(command, "who", access.who, "user:NAME or cert:NAME");
+  AddOperand(command, "right", access.right,
+             "read, acquire, force or administer");
+  AddOperand(command, "key", access.keys, "a key, or PREFIX* [*]");
   command.callback([&line] { line.exit_code = CheckAccess(line.access); });
 }
 
@@ -177,10 +151,8 @@ void AddTop(CLI::App& app, CommandLine& line) {
                                  "every second\n\nPress q to quit.",
                                  "cachalot top --prefix jobs/");
   AddAgentOptions(command, line.client);
-  command
-      .add_option("--prefix", line.list.prefix,
-                  "show only keys that begin with TEXT")
-      ->type_name("TEXT");
+  AddOption(command, "--prefix", "TEXT", line.list.prefix,
+            "show only keys that begin with TEXT");
   command.callback(
       [&line] { line.exit_code = ShowTop(line.client, line.list.prefix); });
 }
@@ -194,27 +166,21 @@ void AddReplay(CLI::App& app, CommandLine& line) {
       "from the recorded ones, or if a part cannot be read.",
       "cachalot replay /var/lib/cachalot/record --last 1m --trace\n"
       "  cachalot replay lock1 lock2 lock3 --last 30s --html outage.html");
-  command
-      .add_option("directories", replay.directories,
-                  "the --record directories, one for each agent")
-      ->required()
-      ->type_name("");
+  AddOperand(command, "directories", replay.directories,
+             "the --record directories, one for each agent")
+      ->required();
   CLI::Option* const from = AddMoment(command, "--from", replay.from,
                                       "start the output at this time");
   AddMoment(command, "--until", replay.until, "stop at this time");
   AddDuration(command, "--last", replay.last,
               "show only this period before the end; 0s shows everything")
       ->excludes(from);
-  command
-      .add_option("--until-token", replay.until_token,
-                  "stop at the grant of this token")
-      ->type_name("TOKEN");
+  AddOption(command, "--until-token", "TOKEN", replay.until_token,
+            "stop at the grant of this token");
   command.add_flag("--trace", replay.trace,
                    "print each event, decision and action");
-  command
-      .add_option("--html", replay.html,
-                  "write an interactive timeline to FILE")
-      ->type_name("FILE");
+  AddOption(command, "--html", "FILE", replay.html,
+            "write an interactive timeline to FILE");
   command.add_flag(
       "--repeat-failure", replay.repeats_failure,
       "also execute the step in which a CHECK failed, for a debugger");
@@ -285,24 +251,18 @@ CLI::App& AddCommand(CLI::App& app, const std::string& name,
 void AddAgentOptions(CLI::App& command, ClientOptions& options) {
   const std::string group = "Connection to the agent";
   CLI::Option* agent =
-      command
-          .add_option("--agent", options.socket,
-                      "the agent's socket or the HOST:PORT of its --clients; "
-                      "several, with commas, for failover "
-                      "[$CACHALOT_AGENT, else your own agent, else root's]")
-          ->type_name("PATH")
+      AddOption(command, "--agent", "PATH", options.socket,
+                "the agent's socket or the HOST:PORT of its --clients; "
+                "several, with commas, for failover "
+                "[$CACHALOT_AGENT, else your own agent, else root's]")
           ->group(group);
-  command
-      .add_option("--port", options.port,
-                  "find the agent at the default socket for this port [7946]")
+  AddOption(command, "--port", "PORT", options.port,
+            "find the agent at the default socket for this port [7946]")
       ->check(CLI::Range(1, 65535))
       ->excludes(agent)
-      ->type_name("PORT")
       ->group(group);
-  command
-      .add_option("--agent-user", options.agent_user,
-                  "trust an agent of this user, besides root's and your own")
-      ->type_name("USER")
+  AddOption(command, "--agent-user", "USER", options.agent_user,
+            "trust an agent of this user, besides root's and your own")
       ->group(group);
   AddDuration(command, "--timeout", options.timeout,
               "how long to wait for an answer")

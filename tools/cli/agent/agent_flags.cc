@@ -10,67 +10,46 @@
 namespace cachalot::tools {
 
 void AddMemberFlags(CLI::App& command, AgentOptions& options) {
-  command
-      .add_option("--bind", options.bind,
-                  "the address to listen on, TCP and UDP (required); port 0 "
-                  "picks a free one")
-      ->required()
-      ->type_name("HOST:PORT");
-  command
-      .add_option("--join", options.join,
-                  "addresses of members; the agent's own address alone "
-                  "bootstraps a cluster")
-      ->type_name("HOST:PORT,...");
-  command
-      .add_option("--advertise", options.advertise,
-                  "the address at which other members reach this agent, if it "
-                  "is not --bind")
-      ->type_name("HOST:PORT");
-  command
-      .add_option("--name", options.name,
-                  "the name of this member [the address]")
-      ->type_name("NAME");
-  command
-      .add_option("--cluster", options.cluster,
-                  "the name of the cluster; agents with another name are "
-                  "refused [cachalot]")
-      ->type_name("NAME");
-  command
-      .add_option("--founders", options.founders,
-                  "the names of the agents that bootstrap the cluster "
-                  "together; give each the same list")
-      ->type_name("NAME,...");
-  command
-      .add_option(
-          "--bootstrap-expect", options.bootstrap_expect,
-          "the older form of --founders: the number of founders, all of "
-          "which are in --join")
-      ->check(CLI::Range(0, 9))
-      ->type_name("N");
-  command
-      .add_option("--key-file", options.key_file,
-                  "the shared secret that authenticates and encrypts traffic "
-                  "between members; reloaded when it changes")
-      ->type_name("FILE");
+  AddOption(command, "--bind", "HOST:PORT", options.bind,
+            "the address to listen on, TCP and UDP (required); port 0 "
+            "picks a free one")
+      ->required();
+  AddOption(command, "--join", "HOST:PORT,...", options.join,
+            "addresses of members; the agent's own address alone "
+            "bootstraps a cluster");
+  AddOption(command, "--advertise", "HOST:PORT", options.advertise,
+            "the address at which other members reach this agent, if it "
+            "is not --bind");
+  AddOption(command, "--name", "NAME", options.name,
+            "the name of this member [the address]");
+  AddOption(command, "--cluster", "NAME", options.cluster,
+            "the name of the cluster; agents with another name are "
+            "refused [cachalot]");
+  AddOption(command, "--founders", "NAME,...", options.founders,
+            "the names of the agents that bootstrap the cluster "
+            "together; give each the same list");
+  AddOption(command, "--bootstrap-expect", "N", options.bootstrap_expect,
+            "the older form of --founders: the number of founders, all of "
+            "which are in --join")
+      ->check(CLI::Range(0, 9));
+  AddOption(command, "--key-file", "FILE", options.key_file,
+            "the shared secret that authenticates and encrypts traffic "
+            "between members; reloaded when it changes");
   command.add_flag("--insecure", options.insecure,
                    "allow a non-loopback address without --key-file or --cert; "
                    "anyone who reaches it can take any lock");
   command.add_flag(
       "--bootstrap", options.bootstrap,
       "bootstrap the cluster at once; only for its very first start");
-  command
-      .add_option(
-          "--state-dir", options.state_dir,
-          "the directory for persistent cluster metadata; empty for none "
-          "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else in "
-          "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the port]")
-      ->expected(0, 1)  // so that "--state-dir=" is an empty one
-      ->type_name("DIR");
-  command
-      .add_option("--data-dir", options.data_dir,
-                  "instead of --state-dir: also store the Raft log, so that "
-                  "locks and values survive a restart of all agents")
-      ->type_name("DIR");
+  AddOption(
+      command, "--state-dir", "DIR", options.state_dir,
+      "the directory for persistent cluster metadata; empty for none "
+      "[AGENT in /var/lib/cachalot/CLUSTER if root runs the agent, else in "
+      "$XDG_STATE_HOME/cachalot/CLUSTER; AGENT is the name or the port]")
+      ->expected(0, 1);  // so that "--state-dir=" is an empty one
+  AddOption(command, "--data-dir", "DIR", options.data_dir,
+            "instead of --state-dir: also store the Raft log, so that "
+            "locks and values survive a restart of all agents");
   AddChoice<bool>(
       command, "--fsync", options.fsync, {{"always", true}, {"none", false}},
       "with --data-dir: always (a grant waits for the disks of a quorum) or "
@@ -96,20 +75,14 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
       "after a minute without a quorum: wait, or recover (a majority of "
       "--founders bootstraps a new cluster; in a partition, both may grant a "
       "lock) [wait]");
-  command
-      .add_option("--socket", options.socket,
-                  "the local socket [PORT.sock in /run/cachalot if root runs "
-                  "the agent, else in /run/user/UID/cachalot or ~/.cachalot]")
-      ->type_name("PATH");
-  command
-      .add_option("--socket-group", options.socket_group,
-                  "a group that may use the local socket, besides the agent's "
-                  "user and root")
-      ->type_name("GROUP");
-  command
-      .add_option(
-          "--socket-mode", options.socket_mode,
-          "0600, or 0660 with --socket-group (the default in that case)")
+  AddOption(command, "--socket", "PATH", options.socket,
+            "the local socket [PORT.sock in /run/cachalot if root runs "
+            "the agent, else in /run/user/UID/cachalot or ~/.cachalot]");
+  AddOption(command, "--socket-group", "GROUP", options.socket_group,
+            "a group that may use the local socket, besides the agent's "
+            "user and root");
+  AddOption(command, "--socket-mode", "MODE", options.socket_mode,
+            "0600, or 0660 with --socket-group (the default in that case)")
       ->transform([](const std::string& mode) -> std::string {
         // The last of each is what TOML's octal number arrives as.
         for (const char* const form : {"0600", "600", "0o600", "384"}) {
@@ -119,8 +92,7 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
           if (mode == form) return "0660";
         }
         throw CLI::ValidationError("must be 0600 or 0660");
-      })
-      ->type_name("MODE");
+      });
 }
 
 void AddCertificateFlags(CLI::App& command, CertificateFiles& files,
@@ -142,27 +114,20 @@ void AddTrustFlags(CLI::App& command, AgentOptions& options) {
   const std::string group =
       "Certificates and access (files are reloaded when they change)";
   AddCertificateFlags(command, options.certificates, group);
-  command
-      .add_option(
-          "--clients", options.clients,
-          "with --cert: serve clients on other machines at this address")
-      ->type_name("HOST:PORT")
+  AddOption(command, "--clients", "HOST:PORT", options.clients,
+            "with --cert: serve clients on other machines at this address")
       ->group(group);
-  command
-      .add_option("--access-file", options.access_file,
-                  "the access rules [local users have all rights; remote "
-                  "clients may acquire and read locks]")
-      ->type_name("FILE")
+  AddOption(command, "--access-file", "FILE", options.access_file,
+            "the access rules [local users have all rights; remote "
+            "clients may acquire and read locks]")
       ->group(group);
 }
 
 void AddHttpFlags(CLI::App& command, MonitorArguments& monitor,
                   const std::string& group) {
-  command
-      .add_option("--http", monitor.http,
-                  "serve /metrics, /healthz, /readyz and a web page, without "
-                  "authentication; :PORT means all addresses")
-      ->type_name("HOST:PORT")
+  AddOption(command, "--http", "HOST:PORT", monitor.http,
+            "serve /metrics, /healthz, /readyz and a web page, without "
+            "authentication; :PORT means all addresses")
       ->group(group);
   command
       .add_flag("--no-page", monitor.no_page,
@@ -173,16 +138,11 @@ void AddHttpFlags(CLI::App& command, MonitorArguments& monitor,
 void AddSightFlags(CLI::App& command, AgentOptions& options) {
   const std::string group = "Monitoring";
   AddHttpFlags(command, options.monitor, group);
-  command
-      .add_option(
-          "--record", options.record,
-          "record the agent's latest steps in DIR, for `cachalot replay`")
-      ->type_name("DIR")
+  AddOption(command, "--record", "DIR", options.record,
+            "record the agent's latest steps in DIR, for `cachalot replay`")
       ->group(group);
-  command
-      .add_option("--record-size", options.record_bytes,
-                  "the disk space for --record [1GiB]")
-      ->type_name("SIZE")
+  AddOption(command, "--record-size", "SIZE", options.record_bytes,
+            "the disk space for --record [1GiB]")
       ->group(group);
 }
 
@@ -191,67 +151,50 @@ void AddProtocolFlags(CLI::App& command, AgentOptions& options) {
   LeaseOptions& lease = options.lease;
   ConsensusOptions& consensus = options.consensus;
   MembershipOptions& membership = options.membership;
+  const std::string usual_group = command.option_defaults()->get_group();
 
-  const std::string leases = "Leases";
+  command.option_defaults()->group("Leases");
   AddDuration(command, "--session-ttl", lease.session_ttl,
-              "the locks of a failed agent become free after this time")
-      ->group(leases);
+              "the locks of a failed agent become free after this time");
   AddDuration(command, "--request-timeout", lease.request_timeout,
-              "the timeout of a renewal, release or list")
-      ->group(leases);
+              "the timeout of a renewal, release or list");
   AddDuration(command, "--leave-timeout", lease.leave_timeout,
-              "the longest time that leaving the cluster may take")
-      ->group(leases);
-  command
-      .add_option("--clock-error", lease.rate_bound_ppm,
-                  "the bound on the rate error of every clock, in parts per "
-                  "million; the same on all members [1000]")
-      ->type_name("PPM")
-      ->group(leases);
+              "the longest time that leaving the cluster may take");
+  AddOption(command, "--clock-error", "PPM", lease.rate_bound_ppm,
+            "the bound on the rate error of every clock, in parts per "
+            "million; the same on all members [1000]");
 
-  const std::string elections = "Elections and voters";
+  command.option_defaults()->group("Elections and voters");
   AddDuration(command, "--heartbeat", consensus.heartbeat_interval,
-              "the interval of the leader's heartbeats")
-      ->group(elections);
+              "the interval of the leader's heartbeats");
   AddDuration(command, "--election-timeout", consensus.election_timeout,
               "a voter starts an election after one to two times this without "
-              "a leader; at least three heartbeats")
-      ->group(elections);
-  command
-      .add_option("--voters", consensus.voters_max,
-                  "the maximum number of voters, which must be odd; 3 tolerate "
-                  "one failure, 5 two [5]")
-      ->type_name("N")
-      ->group(elections);
+              "a leader; at least three heartbeats");
+  AddOption(command, "--voters", "N", consensus.voters_max,
+            "the maximum number of voters, which must be odd; 3 tolerate "
+            "one failure, 5 two [5]");
   AddDuration(command, "--promote-after", consensus.promote_after,
-              "how long a member must be up to date before it gets a vote")
-      ->group(elections);
+              "how long a member must be up to date before it gets a vote");
   AddDuration(command, "--replace-voter-after", consensus.replace_voter_after,
-              "a failed voter is replaced after this time")
-      ->group(elections);
+              "a failed voter is replaced after this time");
   AddDuration(
       command, "--replace-disk-voter-after", consensus.replace_disk_voter_after,
-      "the same for a voter with --data-dir, which may return with its log")
-      ->group(elections);
+      "the same for a voter with --data-dir, which may return with its log");
   AddDuration(command, "--birth-delay", options.birth_delay,
               "how long a founder looks for an existing cluster before it "
-              "bootstraps one")
-      ->group(elections);
+              "bootstraps one");
 
-  const std::string failures = "Failure detection";
+  command.option_defaults()->group("Failure detection");
   AddDuration(command, "--probe-interval", membership.probe_interval,
-              "the interval between probes")
-      ->group(failures);
+              "the interval between probes");
   AddDuration(command, "--probe-timeout", membership.probe_timeout,
               "the time after which other members repeat a probe; less than "
-              "half of the interval")
-      ->group(failures);
+              "half of the interval");
   AddDuration(command, "--pause-tolerance", membership.pause_tolerance,
-              "how long a member may be silent before it is declared failed")
-      ->group(failures);
+              "how long a member may be silent before it is declared failed");
   AddDuration(command, "--forget-after", membership.reap_after,
-              "how long members that have failed or left are listed")
-      ->group(failures);
+              "how long members that have failed or left are listed");
+  command.option_defaults()->group(usual_group);
 }
 
 void AddLogFlags(CLI::App& command, AgentOptions& options) {
