@@ -22,6 +22,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/time/time.h"
 #include "io/api/coordinator.h"
 #include "io/discovery/endpoints.h"
@@ -109,10 +110,9 @@ std::string StateDirectory(const AgentOptions& options) {
   if (place.empty()) return "";
   const absl::Status made = StateDir::MakeDirectory(place);
   if (made.ok()) return place;
-  std::fputs(absl::StrCat(kCommand, ": no cluster metadata will be stored: ",
-                          made.message(), " (--state-dir)\n")
-                 .c_str(),
-             stderr);
+  absl::FPrintF(stderr,
+                "%s: no cluster metadata will be stored: %s (--state-dir)\n",
+                kCommand, made.message());
   return "";
 }
 

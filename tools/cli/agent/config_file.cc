@@ -29,6 +29,8 @@
 #pragma push_macro("NDEBUG")
 #undef NDEBUG
 #define TOML_ASSERT(condition) static_assert(true)
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_format.h"
 #include "toml++/toml.h"
 #pragma pop_macro("NDEBUG")
 
@@ -47,9 +49,7 @@ std::string NameOf(const CLI::Option& option) {
 }
 
 bool MayBeInFiles(absl::string_view name) {
-  return !name.empty() &&
-         std::find(std::begin(kNotInFiles), std::end(kNotInFiles), name) ==
-             std::end(kNotInFiles);
+  return !name.empty() && !absl::c_linear_search(kNotInFiles, name);
 }
 
 // "; did you mean NAME?", or nothing.
@@ -131,10 +131,8 @@ void WarnAboutMisspeltVariables(const CLI::App& command) {
     const bool is_known = variable == VariableOf(name) &&
                           command.get_option_no_throw("--" + name) != nullptr;
     if (is_known || suggestion.empty()) continue;
-    std::fputs(absl::StrCat("cachalot agent: warning: ", Escape(variable),
-                            " is ignored", suggestion, "\n")
-                   .c_str(),
-               stderr);
+    absl::FPrintF(stderr, "cachalot agent: warning: %s is ignored%s\n",
+                  Escape(variable), suggestion);
   }
 }
 

@@ -6,7 +6,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -58,13 +57,12 @@ absl::string_view WithoutGroup(absl::string_view text) {
 
 // The flag of the field with whose name `text` begins, as a whole word; null.
 const FlagName* FindAt(absl::string_view text) {
-  const auto found = std::find_if(std::begin(kFlagNames), std::end(kFlagNames),
-                                  [&](const FlagName& name) {
-                                    return absl::StartsWith(text, name.field) &&
-                                           (text.size() == name.field.size() ||
-                                            !IsOfWord(text[name.field.size()]));
-                                  });
-  return found == std::end(kFlagNames) ? nullptr : found;
+  for (const FlagName& name : kFlagNames) {
+    absl::string_view rest = text;
+    if (!absl::ConsumePrefix(&rest, name.field)) continue;
+    if (rest.empty() || !IsOfWord(rest.front())) return &name;
+  }
+  return nullptr;
 }
 
 }  // namespace

@@ -116,11 +116,7 @@ Json StatusToJson(const AgentStatus& status) {
 
 std::vector<MemberInfo> MembersToShow(std::vector<MemberInfo> members,
                                       bool all) {
-  if (!all) {
-    members.erase(std::remove_if(members.begin(), members.end(),
-                                 [](const auto& m) { return !Counts(m); }),
-                  members.end());
-  }
+  if (!all) std::erase_if(members, [](const auto& m) { return !Counts(m); });
   std::sort(members.begin(), members.end(), [](const auto& a, const auto& b) {
     return std::tie(a.name, a.id) < std::tie(b.name, b.id);
   });

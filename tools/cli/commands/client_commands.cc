@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -120,14 +119,10 @@ ExitCode ListQueue(const ClientOptions& options, const std::string& key) {
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   if (options.json) {
-    Json list = Json::array();
-    for (const WaiterInfo& waiter : answer.waiters) {
-      list.push_back(WaiterToJson(waiter));
-    }
     Json body;
     AddText(body, "key", key);
     if (answer.holder.has_value()) body["lock"] = LockToJson(*answer.holder);
-    body["waiters"] = std::move(list);
+    body["waiters"] = ListToJson(answer.waiters, WaiterToJson);
     return Finish(WriteJson(body));
   }
   Table table({"PLACE", "WAITER", "MODE", "OWNER", "CLIENT"});
@@ -149,9 +144,7 @@ ExitCode ListLocks(const ClientOptions& options,
   if (!asked.reply.has_value()) return asked.exit_code;
   const std::vector<LockInfo>& locks = asked.reply->answer.locks;
   if (options.json) {
-    Json list = Json::array();
-    for (const LockInfo& lock : locks) list.push_back(LockToJson(lock));
-    return Finish(WriteJson({{"locks", list}}));
+    return Finish(WriteJson({{"locks", ListToJson(locks, LockToJson)}}));
   }
   if (arguments.unheld) return Finish(WriteOutput(UnheldInWords(locks)));
   Table table({"KEY", "HOLDER", "MODE", "LEASE LEFT", "SESSION LEFT", "WAITERS",
@@ -176,11 +169,7 @@ ExitCode ListMembers(const ClientOptions& options,
   const std::vector<MemberInfo> members =
       MembersToShow(asked.reply->answer.members, arguments.all);
   if (options.json) {
-    Json list = Json::array();
-    for (const MemberInfo& member : members) {
-      list.push_back(MemberToJson(member));
-    }
-    return Finish(WriteJson({{"members", list}}));
+    return Finish(WriteJson({{"members", ListToJson(members, MemberToJson)}}));
   }
   Table table({"NAME", "ADDRESS", "STATE", "ROLE", "ID"});
   for (const MemberInfo& member : members) {

@@ -1,7 +1,6 @@
 #include "tools/cli/commands/journal_command.h"
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 

@@ -9,9 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
-#include <optional>
 #include <string>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
