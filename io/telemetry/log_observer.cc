@@ -269,73 +269,69 @@ std::string LogObserver::NamesOf(const std::vector<NodeId>& ids) const {
   return absl::StrJoin(names, ", ");
 }
 
-void LogObserver::Tell(const LeaderLost& what) const {
-  LogTo(log_, LogEvent::kLeaderLost, [&] {
-    const std::string name = NameOf(what.leader);
-    return LogText{absl::StrCat("heard nothing from the leader, ", Escape(name),
-                                ", for ", InWords(what.silent)),
-                   {{"term", what.term.value()},
-                    {"leader", name},
-                    {"leader_id", what.leader.ToString()},
-                    {"silent_ms", Milliseconds(what.silent)}}};
+void LogObserver::Write(LogEvent event, std::string message,
+                        std::vector<LogField> fields) const {
+  LogTo(log_, event, [&] {
+    return LogText{std::move(message), std::move(fields)};
   });
+}
+
+void LogObserver::Tell(const LeaderLost& what) const {
+  const std::string name = NameOf(what.leader);
+  Write(LogEvent::kLeaderLost,
+        absl::StrCat("heard nothing from the leader, ", Escape(name), ", for ",
+                     InWords(what.silent)),
+        {{"term", what.term.value()},
+         {"leader", name},
+         {"leader_id", what.leader.ToString()},
+         {"silent_ms", Milliseconds(what.silent)}});
 }
 
 void LogObserver::Tell(const ElectionStarted& what) const {
-  LogTo(log_, LogEvent::kElectionStarted, [&] {
-    return LogText{absl::StrCat("starting an election in term ",
-                                what.term.value(), ": ", InWords(what.reason)),
-                   {{"term", what.term.value()},
-                    {"reason", ToText(InWords(what.reason))}}};
-  });
+  Write(
+      LogEvent::kElectionStarted,
+      absl::StrCat("starting an election in term ", what.term.value(), ": ",
+                   InWords(what.reason)),
+      {{"term", what.term.value()}, {"reason", ToText(InWords(what.reason))}});
 }
 
 void LogObserver::Tell(const LeadershipWon& what) const {
-  LogTo(log_, LogEvent::kLeadershipWon, [&] {
-    return LogText{
+  Write(LogEvent::kLeadershipWon,
         absl::StrCat("became the leader in term ", what.term.value()),
-        {{"term", what.term.value()}}};
-  });
+        {{"term", what.term.value()}});
 }
 
 void LogObserver::Tell(const LeadershipLost& what) const {
-  LogTo(log_, LogEvent::kLeadershipLost, [&] {
-    const std::string by = what.by.IsNone() ? "" : NameOf(what.by);
-    std::string message =
-        absl::StrCat("lost the leadership in term ", what.term.value(), ": ",
-                     InWords(what.reason));
-    if (!by.empty()) absl::StrAppend(&message, " (", Escape(by), ")");
-    return LogText{std::move(message),
-                   {{"term", what.term.value()},
-                    {"reason", ToText(InWords(what.reason))},
-                    {"other", by}}};
-  });
+  const std::string by = what.by.IsNone() ? "" : NameOf(what.by);
+  std::string message =
+      absl::StrCat("lost the leadership in term ", what.term.value(), ": ",
+                   InWords(what.reason));
+  if (!by.empty()) absl::StrAppend(&message, " (", Escape(by), ")");
+  Write(LogEvent::kLeadershipLost, std::move(message),
+        {{"term", what.term.value()},
+         {"reason", ToText(InWords(what.reason))},
+         {"other", by}});
 }
 
 void LogObserver::Tell(const LeaderFollowed& what) const {
-  LogTo(log_, LogEvent::kLeaderChanged, [&] {
-    const std::string name = NameOf(what.leader);
-    return LogText{absl::StrCat(Escape(name), " is the leader in term ",
-                                what.term.value()),
-                   {{"term", what.term.value()},
-                    {"leader", name},
-                    {"leader_id", what.leader.ToString()}}};
-  });
+  const std::string name = NameOf(what.leader);
+  Write(
+      LogEvent::kLeaderChanged,
+      absl::StrCat(Escape(name), " is the leader in term ", what.term.value()),
+      {{"term", what.term.value()},
+       {"leader", name},
+       {"leader_id", what.leader.ToString()}});
 }
 
 void LogObserver::Tell(const VotersChanged& what) const {
-  LogTo(log_, LogEvent::kVotersChanged, [&] {
-    const bool is_joint = !what.outgoing.empty();
-    std::string message = absl::StrCat("voters are ", NamesOf(what.voters));
-    if (is_joint) {
-      message =
-          absl::StrCat("voters are changing from ", NamesOf(what.outgoing),
-                       " to ", NamesOf(what.voters));
-    }
-    return LogText{
-        std::move(message),
-        {{"voters", IdsOf(what.voters)}, {"outgoing", IdsOf(what.outgoing)}}};
-  });
+  const bool is_joint = !what.outgoing.empty();
+  std::string message = absl::StrCat("voters are ", NamesOf(what.voters));
+  if (is_joint) {
+    message = absl::StrCat("voters are changing from ", NamesOf(what.outgoing),
+                           " to ", NamesOf(what.voters));
+  }
+  Write(LogEvent::kVotersChanged, std::move(message),
+        {{"voters", IdsOf(what.voters)}, {"outgoing", IdsOf(what.outgoing)}});
 }
 
 void LogObserver::Tell(const MemberChanged& what) {
@@ -381,88 +377,76 @@ std::string LogObserver::Describe(LogEvent event,
 }
 
 void LogObserver::Tell(const Isolated& what) const {
-  LogTo(log_, LogEvent::kIsolated, [&] {
-    return LogText{
+  Write(LogEvent::kIsolated,
         absl::StrCat("no contact with any member for ", InWords(what.silent),
                      ": this member is partitioned, or all others are down"),
-        {{"silent_ms", Milliseconds(what.silent)}}};
-  });
+        {{"silent_ms", Milliseconds(what.silent)}});
 }
 
 void LogObserver::Tell(const IsolationEnded& what) const {
-  LogTo(log_, LogEvent::kReconnected, [&] {
-    const std::string name = NameOf(what.heard);
-    return LogText{absl::StrCat("in contact with ", Escape(name), " again"),
-                   {{"member", name}, {"member_id", what.heard.ToString()}}};
-  });
+  const std::string name = NameOf(what.heard);
+  Write(LogEvent::kReconnected,
+        absl::StrCat("in contact with ", Escape(name), " again"),
+        {{"member", name}, {"member_id", what.heard.ToString()}});
 }
 
 void LogObserver::Tell(const MajorityLost& what) const {
-  LogTo(log_, LogEvent::kMajorityLost, [&] {
-    const Outage& outage = what.outage;
-    std::vector<NodeId> ids;
-    std::vector<std::string> names;
-    std::vector<std::string> addresses;
-    absl::Duration silent;
-    for (const MissingVoter& voter : outage.missing) {
-      ids.push_back(voter.id);
-      names.push_back(voter.name.empty() ? voter.id.ToShortString()
-                                         : Escape(voter.name));
-      addresses.push_back(voter.address.ToString());
-      silent = std::max(silent, voter.silent);
-    }
-    return LogText{DescribeOutage(outage),
-                   {{"leaderless_ms", Milliseconds(outage.leaderless)},
-                    {"hears_nobody", outage.hears_nobody},
-                    {"voters", outage.voters},
-                    {"missing", absl::StrJoin(names, ", ")},
-                    {"missing_ids", IdsOf(ids)},
-                    {"addresses", absl::StrJoin(addresses, " ")},
-                    {"silent_ms", Milliseconds(silent)}}};
-  });
+  const Outage& outage = what.outage;
+  std::vector<NodeId> ids;
+  std::vector<std::string> names;
+  std::vector<std::string> addresses;
+  absl::Duration silent;
+  for (const MissingVoter& voter : outage.missing) {
+    ids.push_back(voter.id);
+    names.push_back(voter.name.empty() ? voter.id.ToShortString()
+                                       : Escape(voter.name));
+    addresses.push_back(voter.address.ToString());
+    silent = std::max(silent, voter.silent);
+  }
+  Write(LogEvent::kMajorityLost, DescribeOutage(outage),
+        {{"leaderless_ms", Milliseconds(outage.leaderless)},
+         {"hears_nobody", outage.hears_nobody},
+         {"voters", outage.voters},
+         {"missing", absl::StrJoin(names, ", ")},
+         {"missing_ids", IdsOf(ids)},
+         {"addresses", absl::StrJoin(addresses, " ")},
+         {"silent_ms", Milliseconds(silent)}});
 }
 
 void LogObserver::Tell(const MajorityBack& what) const {
-  LogTo(log_, LogEvent::kMajorityBack, [&] {
-    return LogText{
+  Write(LogEvent::kMajorityBack,
         absl::StrCat("the quorum is restored after ", InWords(what.lost)),
-        {{"lost_ms", Milliseconds(what.lost)}}};
-  });
+        {{"lost_ms", Milliseconds(what.lost)}});
 }
 
 void LogObserver::Tell(const Stalled& what) const {
-  LogTo(log_, LogEvent::kStalled, [&] {
-    return LogText{
+  Write(LogEvent::kStalled,
         absl::StrCat("this process ran ", InWords(what.late),
                      " late: the machine or its container is overloaded, or "
                      "was paused"),
-        {{"late_ms", Milliseconds(what.late)}}};
-  });
+        {{"late_ms", Milliseconds(what.late)}});
 }
 
 void LogObserver::Tell(const ClusterFounded& what) const {
-  LogTo(log_, LogEvent::kClusterFounded, [&] {
-    std::string message =
-        absl::StrCat("bootstrapped cluster ", what.cluster.ToShortString(),
-                     " with ", NamesOf(what.voters));
-    if (what.quarantine > absl::ZeroDuration()) {
-      absl::StrAppend(&message, "; no lock is granted for ",
-                      InWords(what.quarantine),
-                      ": an earlier cluster may still have holders");
-    }
-    return LogText{std::move(message),
-                   {{"cluster", what.cluster.ToString()},
-                    {"token_base", what.token_base.number()},
-                    {"voters", IdsOf(what.voters)},
-                    {"quarantine_ms", Milliseconds(what.quarantine)}}};
-  });
+  std::string message =
+      absl::StrCat("bootstrapped cluster ", what.cluster.ToShortString(),
+                   " with ", NamesOf(what.voters));
+  if (what.quarantine > absl::ZeroDuration()) {
+    absl::StrAppend(&message, "; no lock is granted for ",
+                    InWords(what.quarantine),
+                    ": an earlier cluster may still have holders");
+  }
+  Write(LogEvent::kClusterFounded, std::move(message),
+        {{"cluster", what.cluster.ToString()},
+         {"token_base", what.token_base.number()},
+         {"voters", IdsOf(what.voters)},
+         {"quarantine_ms", Milliseconds(what.quarantine)}});
 }
 
 void LogObserver::Tell(const FoundersDiffer& what) const {
-  LogTo(log_, LogEvent::kFoundersDiffer, [&] {
-    const std::string theirs = TextsOf(what.theirs);
-    const std::string ours = TextsOf(what.ours);
-    return LogText{
+  const std::string theirs = TextsOf(what.theirs);
+  const std::string ours = TextsOf(what.ours);
+  Write(LogEvent::kFoundersDiffer,
         absl::StrCat("cannot bootstrap with ", Escape(what.name), " at ",
                      what.address.ToString(), ": its founders are ", theirs,
                      ", ours ", ours, "; give all of them the same list"),
@@ -470,117 +454,97 @@ void LogObserver::Tell(const FoundersDiffer& what) const {
          {"member_id", what.id.ToString()},
          {"address", what.address.ToString()},
          {"founders", ours},
-         {"other_founders", theirs}}};
-  });
+         {"other_founders", theirs}});
 }
 
 void LogObserver::Tell(const QuarantineMet& what) const {
-  LogTo(log_, LogEvent::kQuarantined, [&] {
-    return LogText{
+  Write(LogEvent::kQuarantined,
         absl::StrCat("no lock is granted for another ", InWords(what.remaining),
                      ": the cluster is new, and leases from an earlier cluster "
                      "may still be valid"),
-        {{"remaining_ms", Milliseconds(what.remaining)}}};
-  });
+        {{"remaining_ms", Milliseconds(what.remaining)}});
 }
 
 void LogObserver::Tell(const ClusterJoined& what) const {
-  LogTo(log_, LogEvent::kClusterJoined, [&] {
-    return LogText{
+  Write(LogEvent::kClusterJoined,
         absl::StrCat("joined cluster ", what.cluster.ToShortString()),
         {{"cluster", what.cluster.ToString()},
-         {"token_base", what.token_base.number()}}};
-  });
+         {"token_base", what.token_base.number()}});
 }
 
 void LogObserver::Tell(const ClusterDissolved& what) const {
-  LogTo(log_, LogEvent::kClusterDissolved, [&] {
-    std::string message =
-        absl::StrCat("abandoned cluster ", what.cluster.ToShortString());
-    if (!what.other.IsNone()) {
-      absl::StrAppend(&message, " for ", what.other.ToShortString());
-    }
-    absl::StrAppend(&message, ": ", InWords(what.reason));
-    return LogText{
-        std::move(message),
+  std::string message =
+      absl::StrCat("abandoned cluster ", what.cluster.ToShortString());
+  if (!what.other.IsNone()) {
+    absl::StrAppend(&message, " for ", what.other.ToShortString());
+  }
+  absl::StrAppend(&message, ": ", InWords(what.reason));
+  Write(LogEvent::kClusterDissolved, std::move(message),
         {{"cluster", what.cluster.ToString()},
          {"other_cluster", what.other.IsNone() ? "" : what.other.ToString()},
-         {"reason", ToText(InWords(what.reason))}}};
-  });
+         {"reason", ToText(InWords(what.reason))}});
 }
 
 void LogObserver::Tell(const SearchEnded& what) const {
-  LogTo(log_, LogEvent::kClusterEnded, [&] {
-    const std::string reason = what.is_lost
-                                   ? "too many of its voters have lost their "
-                                     "logs for a quorum to return"
-                                   : "its last member has left it";
-    return LogText{absl::StrCat("no longer looking for cluster ",
-                                what.cluster.ToShortString(),
-                                ", which has "
-                                "ended: ",
-                                reason),
-                   {{"cluster", what.cluster.ToString()}, {"reason", reason}}};
-  });
+  const std::string reason = what.is_lost
+                                 ? "too many of its voters have lost their "
+                                   "logs for a quorum to return"
+                                 : "its last member has left it";
+  Write(LogEvent::kClusterEnded,
+        absl::StrCat("no longer looking for cluster ",
+                     what.cluster.ToShortString(),
+                     ", which has "
+                     "ended: ",
+                     reason),
+        {{"cluster", what.cluster.ToString()}, {"reason", reason}});
 }
 
 void LogObserver::Tell(const SplitFound& what) const {
-  LogTo(log_, LogEvent::kSplitFound, [&] {
-    return LogText{DescribeSplit(what),
-                   {{"cluster", what.ours.ToString()},
-                    {"other_cluster", what.other.ToString()},
-                    {"address", what.address.ToString()},
-                    {"merges", what.merges}}};
-  });
+  Write(LogEvent::kSplitFound, DescribeSplit(what),
+        {{"cluster", what.ours.ToString()},
+         {"other_cluster", what.other.ToString()},
+         {"address", what.address.ToString()},
+         {"merges", what.merges}});
 }
 
 void LogObserver::Tell(const SplitOver& what) const {
-  LogTo(log_, LogEvent::kSplitOver, [&] {
-    return LogText{
+  Write(LogEvent::kSplitOver,
         absl::StrCat("no member of the other cluster, ",
                      what.other.ToShortString(), ", has been seen recently"),
-        {{"other_cluster", what.other.ToString()}}};
-  });
+        {{"other_cluster", what.other.ToString()}});
 }
 
 void LogObserver::Tell(const OtherNameMet& what) const {
-  LogTo(log_, LogEvent::kOtherClusterName, [&] {
-    return LogText{
+  Write(LogEvent::kOtherClusterName,
         absl::StrCat("ignoring messages from ", what.address.ToString(),
                      ": its cluster is named ", Escape(what.theirs), ", ours ",
                      Escape(what.ours),
                      "; one of the two has the other among its seeds"),
         {{"address", what.address.ToString()},
          {"name", Escape(what.ours)},
-         {"other_name", Escape(what.theirs)}}};
-  });
+         {"other_name", Escape(what.theirs)}});
 }
 
 void LogObserver::Tell(const Kicked&) const {
-  LogTo(log_, LogEvent::kKicked, [] {
-    return LogText{
+  Write(LogEvent::kKicked,
         "kicked out of the cluster by an administrator: releasing all locks "
         "and shutting down; after a restart, this process joins as a new "
         "member",
-        {}};
-  });
+        {});
 }
 
 void LogObserver::Tell(const SessionOpened& what) const {
-  LogTo(log_, LogEvent::kSessionOpened, [&] {
-    return LogText{absl::StrCat("opened session ", what.session.number),
-                   {{"session", ToText(what.session)}}};
-  });
+  Write(LogEvent::kSessionOpened,
+        absl::StrCat("opened session ", what.session.number),
+        {{"session", ToText(what.session)}});
 }
 
 void LogObserver::Tell(const SessionLost& what) const {
-  LogTo(log_, LogEvent::kSessionLost, [&] {
-    return LogText{
+  Write(LogEvent::kSessionLost,
         absl::StrCat("lost session ", what.session.number,
                      ", with all locks: ", LossReasonName(what.reason)),
         {{"session", ToText(what.session)},
-         {"reason", ToText(LossReasonName(what.reason))}}};
-  });
+         {"reason", ToText(LossReasonName(what.reason))}});
 }
 
 void LogObserver::Tell(const ExpiryProposed& what) const {

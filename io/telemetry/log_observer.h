@@ -43,6 +43,9 @@ class LogObserver : public Observer {
   static std::string TextsOf(const std::vector<std::string>& texts);
   std::string NamesOf(const std::vector<NodeId>& ids) const;
 
+  // For events so rare that their text may be made in vain.
+  void Write(LogEvent event, std::string message,
+             std::vector<LogField> fields) const;
   void Tell(const LeaderLost& what) const;
   void Tell(const ElectionStarted& what) const;
   void Tell(const LeadershipWon& what) const;
