@@ -2,7 +2,6 @@
 
 #include <array>
 #include <limits>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -23,15 +22,19 @@ namespace {
 using prometheus::ClientMetric;
 using prometheus::MetricType;
 
+// Prometheus has only doubles, and counts time in seconds.
+double ToSample(absl::Duration time) { return absl::ToDoubleSeconds(time); }
+double ToSample(auto number) { return static_cast<double>(number); }
+
 class Metrics {
  public:
-  void Gauge(absl::string_view name, absl::string_view help, double value) {
+  void Gauge(absl::string_view name, absl::string_view help, auto value) {
     Begin(name, help, MetricType::Gauge);
-    Add().gauge.value = value;
+    Add().gauge.value = ToSample(value);
   }
-  void Counter(absl::string_view name, absl::string_view help, double value) {
+  void Counter(absl::string_view name, absl::string_view help, auto value) {
     Begin(name, help, MetricType::Counter);
-    Add().counter.value = value;
+    Add().counter.value = ToSample(value);
   }
 
   // A metric, and then its values, each with its labels.
@@ -125,26 +128,25 @@ void AddMeasures(const Measures& measures, Metrics& metrics) {
       metrics);
   metrics.Counter("cachalot_suspicions_total",
                   "Times that another member was suspected of having failed.",
-                  static_cast<double>(measures.suspicions));
+                  measures.suspicions);
   metrics.Counter("cachalot_stalls_total",
                   "Times that this member's thread missed a deadline.",
-                  static_cast<double>(measures.stalls));
+                  measures.stalls);
   metrics.Counter(
       "cachalot_locks_lost_total",
       "Locks of this member's clients that ended without a release.",
-      static_cast<double>(measures.locks_lost));
+      measures.locks_lost);
   metrics.Counter("cachalot_denied_total",
-                  "Requests denied by the access rules.",
-                  static_cast<double>(measures.denied));
+                  "Requests denied by the access rules.", measures.denied);
   metrics.Counter("cachalot_clients_refused_total",
                   "Connections from remote clients that were refused.",
-                  static_cast<double>(measures.clients_refused));
+                  measures.clients_refused);
   metrics.Gauge(
       "cachalot_waiting_requests",
       "Requests of this member's clients that are waiting for a lock.",
-      static_cast<double>(measures.waiting));
+      measures.waiting);
   metrics.Gauge("cachalot_clients", "Open client connections.",
-                static_cast<double>(measures.clients));
+                measures.clients);
   metrics.Gauge("cachalot_clock_drift_ratio",
                 "Relative rate by which this member's clock runs faster than "
                 "the leader's.",
@@ -153,7 +155,7 @@ void AddMeasures(const Measures& measures, Metrics& metrics) {
   metrics.Gauge("cachalot_certificate_end_time_seconds",
                 "Unix time at which this member's certificate or its "
                 "authority's expires.",
-                static_cast<double>(measures.certificate_end));
+                measures.certificate_end);
 }
 
 void AddProcess(const ProcessUse& process, Metrics& metrics) {
@@ -162,16 +164,12 @@ void AddProcess(const ProcessUse& process, Metrics& metrics) {
                     "CPU time used by the member's process.",
                     *process.cpu_seconds);
   }
-  if (process.started_at.has_value()) {
-    metrics.Gauge("process_start_time_seconds",
-                  "Unix time at which the member's process started.",
-                  *process.started_at);
-  }
   const auto add = [&metrics](absl::string_view name, absl::string_view help,
-                              std::optional<uint64_t> value) {
-    if (value.has_value())
-      metrics.Gauge(name, help, static_cast<double>(*value));
+                              const auto& value) {
+    if (value.has_value()) metrics.Gauge(name, help, *value);
   };
+  add("process_start_time_seconds",
+      "Unix time at which the member's process started.", process.started_at);
   add("process_resident_memory_bytes",
       "Resident memory of the member's process.", process.resident_bytes);
   add("process_open_fds", "Open file descriptors.", process.open_files);
@@ -205,67 +203,60 @@ std::string FormatMetrics(const AgentStatus& status,
   metrics.Gauge(
       "cachalot_is_voter", "1 if this member is a voter or the leader.",
       status.role == MemberRole::kLeader || status.role == MemberRole::kVoter);
-  metrics.Gauge("cachalot_term", "The current Raft term.",
-                static_cast<double>(status.term.value()));
+  metrics.Gauge("cachalot_term", "The current Raft term.", status.term.value());
   metrics.Gauge("cachalot_members_alive",
                 "Members that are considered alive, including this one.",
-                static_cast<double>(status.members_alive));
+                status.members_alive);
   metrics.Gauge("cachalot_voters", "Voters known to this member.",
-                static_cast<double>(status.survival.voters.size()));
+                status.survival.voters.size());
   metrics.Gauge("cachalot_voters_alive", "Voters that are considered alive.",
-                static_cast<double>(status.survival.alive_count()));
+                status.survival.alive_count());
   metrics.Gauge("cachalot_voters_without_log",
                 "Voters without a data directory, if other members have one.",
-                static_cast<double>(status.survival.lacking_log_count()));
+                status.survival.lacking_log_count());
   metrics.Gauge("cachalot_deaths_survived",
                 "Number of voter failures the cluster can tolerate.",
-                static_cast<double>(status.survival.deaths));
+                status.survival.deaths);
   metrics.Gauge("cachalot_leaderless_seconds",
                 "Time for which this member has known no leader.",
-                absl::ToDoubleSeconds(status.outage.leaderless));
+                status.outage.leaderless);
   metrics.Gauge("cachalot_quarantine_seconds",
                 "Time until a new cluster starts to grant locks.",
-                absl::ToDoubleSeconds(status.quarantine));
+                status.quarantine);
   metrics.Gauge("cachalot_problems",
                 "Number of problems that `cachalot status` reports.",
-                static_cast<double>(status.problems.size()));
+                status.problems.size());
   metrics.Gauge("cachalot_locks", "Locks in this member's copy of the table.",
-                static_cast<double>(status.locks));
+                status.locks);
   metrics.Counter("cachalot_log_committed_total",
                   "Index of the last log entry known to be committed.",
-                  static_cast<double>(status.commit.value()));
+                  status.commit.value());
   metrics.Counter("cachalot_log_applied_total",
                   "Index of the last log entry applied.",
-                  static_cast<double>(status.applied.value()));
+                  status.applied.value());
   metrics.Counter("cachalot_elections_won_total",
-                  "Elections that this member has won.",
-                  static_cast<double>(status.elections_won));
+                  "Elections that this member has won.", status.elections_won);
   metrics.Counter("cachalot_snapshots_sent_total",
-                  "Snapshots sent to other members.",
-                  static_cast<double>(status.snapshots_sent));
+                  "Snapshots sent to other members.", status.snapshots_sent);
   metrics.Counter("cachalot_snapshots_installed_total",
                   "Snapshots received and installed.",
-                  static_cast<double>(status.snapshots_installed));
+                  status.snapshots_installed);
   metrics.Counter("cachalot_frames_received_total",
-                  "Messages received on streams.",
-                  static_cast<double>(status.frames_received));
+                  "Messages received on streams.", status.frames_received);
   metrics.Counter("cachalot_datagrams_received_total",
-                  "Messages received in datagrams.",
-                  static_cast<double>(status.datagrams_received));
+                  "Messages received in datagrams.", status.datagrams_received);
   metrics.Gauge("cachalot_longest_turn_seconds",
                 "Longest time between two polls of the event loop.",
-                absl::ToDoubleSeconds(status.longest_turn));
+                status.longest_turn);
   metrics.Gauge("cachalot_busiest_turn_seconds",
                 "Most CPU time used between two polls of the event loop.",
-                absl::ToDoubleSeconds(status.busiest_turn));
+                status.busiest_turn);
   metrics.Counter("cachalot_saves_total", "Completed writes to disk.",
-                  static_cast<double>(status.saves.saves));
+                  status.saves.saves);
   metrics.Counter("cachalot_saving_seconds_total",
-                  "Total time spent on writes to disk.",
-                  absl::ToDoubleSeconds(status.saves.total));
+                  "Total time spent on writes to disk.", status.saves.total);
   metrics.Gauge("cachalot_longest_save_seconds",
-                "Duration of the longest write to disk.",
-                absl::ToDoubleSeconds(status.saves.longest));
+                "Duration of the longest write to disk.", status.saves.longest);
   AddMeasures(status.measures, metrics);
   AddLimits(status, metrics);
   AddDropped(status, metrics);
