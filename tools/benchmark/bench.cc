@@ -22,6 +22,7 @@
 #include <vector>
 
 #include "CLI/CLI.hpp"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -201,24 +202,36 @@ void PrintStalls(const Options& options, const AgentCluster& cluster,
   std::printf("%s\n", line.dump(options.json ? -1 : 2).c_str());
 }
 
+// Measures and prints a line for each of --clients.
+absl::Status PrintPairs(
+    const Options& options,
+    absl::FunctionRef<absl::StatusOr<PairFigures>(const PairOptions&)>
+        measure) {
+  PrintTitles(options);
+  for (const int clients : options.clients) {
+    if (Interrupted()) return absl::CancelledError("interrupted");
+    const absl::StatusOr<PairFigures> figures =
+        measure({.wanted = WantedBy(options.workload),
+                 .clients = clients,
+                 .duration = absl::Seconds(options.seconds),
+                 .rate = options.rate,
+                 .via = options.via});
+    if (!figures.ok()) return figures.status();
+    Print(options, clients, *figures);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status RunPairs(const Options& options) {
   absl::StatusOr<AgentCluster> cluster = StartCluster(options);
   if (!cluster.ok()) return cluster.status();
   const int64_t first_term = Highest(*cluster, "term");
   const absl::Status filled = FillTable(cluster->AddressOf(0), options.table);
   if (!filled.ok()) return filled;
-  PrintTitles(options);
-  for (const int clients : options.clients) {
-    if (Interrupted()) return absl::CancelledError("interrupted");
-    const absl::StatusOr<PairFigures> figures =
-        MeasurePairs(*cluster, {.wanted = WantedBy(options.workload),
-                                .clients = clients,
-                                .duration = absl::Seconds(options.seconds),
-                                .rate = options.rate,
-                                .via = options.via});
-    if (!figures.ok()) return figures.status();
-    Print(options, clients, *figures);
-  }
+  const absl::Status measured = PrintPairs(
+      options,
+      [&](const PairOptions& pairs) { return MeasurePairs(*cluster, pairs); });
+  if (!measured.ok()) return measured;
   if (options.table > 0) PrintStalls(options, *cluster, first_term);
   return absl::OkStatus();
 }
@@ -315,15 +328,9 @@ absl::Status RunCached(const Options& options) {
     return absl::InvalidArgumentError(
         "the workload cached has no --rate, --table and --mode");
   }
-  PrintTitles(options);
-  for (const int clients : options.clients) {
-    if (Interrupted()) return absl::CancelledError("interrupted");
-    const absl::StatusOr<PairFigures> figures =
-        MeasureCached(clients, absl::Seconds(options.seconds));
-    if (!figures.ok()) return figures.status();
-    Print(options, clients, *figures);
-  }
-  return absl::OkStatus();
+  return PrintPairs(options, [](const PairOptions& pairs) {
+    return MeasureCached(pairs.clients, pairs.duration);
+  });
 }
 
 absl::Status RunEmbedded(const Options& options) {
@@ -335,17 +342,9 @@ absl::Status RunEmbedded(const Options& options) {
   }
   absl::StatusOr<EmbeddedCluster> cluster = EmbeddedCluster::Start();
   if (!cluster.ok()) return cluster.status();
-  PrintTitles(options);
-  for (const int clients : options.clients) {
-    if (Interrupted()) return absl::CancelledError("interrupted");
-    const absl::StatusOr<PairFigures> figures =
-        cluster->MeasurePairs({.wanted = WantedBy(options.workload),
-                               .clients = clients,
-                               .duration = absl::Seconds(options.seconds)});
-    if (!figures.ok()) return figures.status();
-    Print(options, clients, *figures);
-  }
-  return absl::OkStatus();
+  return PrintPairs(options, [&](const PairOptions& pairs) {
+    return cluster->MeasurePairs(pairs);
+  });
 }
 
 absl::Status RunPeer(Options options) {

@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <fstream>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -22,6 +21,7 @@
 #include "io/os/wait_deadline.h"
 #include "tools/base/interrupt.h"
 #include "tools/benchmark/histogram.h"
+#include "tools/benchmark/pair_workload.h"
 
 namespace cachalot::tools {
 namespace {
@@ -112,16 +112,6 @@ absl::StatusOr<double> MedianMicroseconds(
   return absl::ToDoubleMicroseconds(times.Quantile(0.5));
 }
 
-double ResidentKibOf(pid_t process) {
-  std::ifstream file(absl::StrCat("/proc/", process, "/status"));
-  std::string word;
-  while (file >> word && word != "VmRSS:") {
-  }
-  double kib = 0;
-  file >> kib;
-  return kib;
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<InterfaceFigures>> MeasureInterfaces(
@@ -175,7 +165,7 @@ absl::StatusOr<CrowdFigures> MeasureCrowd(AgentCluster& cluster, int clients,
   };
   const int64_t term = find_term();
   const pid_t agent = cluster.ProcessOf(0).pid();
-  const double kib_before = ResidentKibOf(agent);
+  const double kib_before = ReadKibOf(agent, "VmRSS:");
   std::vector<std::pair<std::unique_ptr<LocalClient>, LocalRequest>> crowd;
   for (int i = 0; i < clients; ++i) {
     auto client = LocalClient::Connect(cluster.SocketOf(0));
@@ -207,7 +197,7 @@ absl::StatusOr<CrowdFigures> MeasureCrowd(AgentCluster& cluster, int clients,
     if (!SleepUntil(next)) return absl::CancelledError("interrupted");
   } while (!end.has_passed());
   return CrowdFigures{
-      .kib_per_client = (ResidentKibOf(agent) - kib_before) / clients,
+      .kib_per_client = (ReadKibOf(agent, "VmRSS:") - kib_before) / clients,
       .elections = find_term() - term};
 }
 

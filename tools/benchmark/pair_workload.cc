@@ -60,12 +60,10 @@ class Load {
   // Blocks until all is over and all locks are released.
   absl::Status Run();
 
-  const Histogram& latencies() const { return latencies_; }
-  const Histogram& waits() const { return waits_; }
-  std::vector<uint64_t> pairs() const {
-    std::vector<uint64_t> pairs;
-    for (const Client& client : clients_) pairs.push_back(client.pairs);
-    return pairs;
+  void AddTo(PairFigures& figures) const {
+    figures.latencies.Merge(latencies_);
+    figures.waits.Merge(waits_);
+    for (const Client& client : clients_) figures.pairs.push_back(client.pairs);
   }
 
  private:
@@ -201,16 +199,6 @@ absl::Duration CpuTimeOf(pid_t process) {
                        static_cast<double>(sysconf(_SC_CLK_TCK)));
 }
 
-double PeakMibOf(pid_t process) {
-  std::ifstream file(absl::StrCat("/proc/", process, "/status"));
-  std::string word;
-  while (file >> word && word != "VmHWM:") {
-  }
-  double kib = 0;
-  file >> kib;
-  return kib / 1024;
-}
-
 Demand DemandOf(Wanted wanted, int client) {
   const bool reads = wanted == Wanted::kShared ||
                      (wanted == Wanted::kMixed && client % 10 != 0);
@@ -218,6 +206,16 @@ Demand DemandOf(Wanted wanted, int client) {
 }
 
 }  // namespace
+
+double ReadKibOf(pid_t process, const std::string& label) {
+  std::ifstream file(absl::StrCat("/proc/", process, "/status"));
+  std::string word;
+  while (file >> word && word != label) {
+  }
+  double kib = 0;
+  file >> kib;
+  return kib;
+}
 
 absl::Duration CpuTimeOfAll(AgentCluster& cluster) {
   absl::Duration sum;
@@ -282,15 +280,12 @@ absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
   figures.cores = absl::FDivDuration(CpuTimeOfAll(cluster) - cpu_before, taken);
   for (int i = 0; i < cluster.size(); ++i) {
     figures.largest_mib =
-        std::max(figures.largest_mib, PeakMibOf(cluster.ProcessOf(i).pid()));
+        std::max(figures.largest_mib,
+                 ReadKibOf(cluster.ProcessOf(i).pid(), "VmHWM:") / 1024);
   }
   for (size_t i = 0; i < loads.size(); ++i) {
     if (!statuses[i].ok()) return statuses[i];
-    figures.latencies.Merge(loads[i].latencies());
-    figures.waits.Merge(loads[i].waits());
-    for (const uint64_t pairs : loads[i].pairs()) {
-      figures.pairs.push_back(pairs);
-    }
+    loads[i].AddTo(figures);
   }
   return figures;
 }

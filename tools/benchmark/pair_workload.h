@@ -1,6 +1,8 @@
 #ifndef TOOLS_BENCHMARK_PAIR_WORKLOAD_H_
 #define TOOLS_BENCHMARK_PAIR_WORKLOAD_H_
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -55,6 +57,9 @@ absl::StatusOr<std::vector<int>> ChooseAgents(const AgentCluster& cluster,
 // Errors: those of an agent that goes away, is silent for 10 s, or refuses.
 absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
                                          const PairOptions& options);
+
+// The figure after `label` in /proc/PID/status.
+double ReadKibOf(pid_t process, const std::string& label);
 
 // The CPU time that all agents have used so far.
 absl::Duration CpuTimeOfAll(AgentCluster& cluster);

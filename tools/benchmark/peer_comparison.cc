@@ -9,7 +9,6 @@
 #include <chrono>
 #include <functional>
 #include <thread>
-#include <utility>
 
 #include "absl/status/status.h"
 #include "io/os/socket.h"
