@@ -63,25 +63,21 @@ void SayHowToReplay(int) {
 
 void AddOptions(CLI::App& app, Command& command) {
   SmallOptions& world = command.world;
+  const auto add = [&app](const char* name, auto& value, const char* text) {
+    return app.add_option(name, value, text)->capture_default_str();
+  };
   const auto add_budget = [&](const char* name, Bounded what,
                               const char* text) {
-    app.add_option(name, world.budget.left[static_cast<size_t>(what)], text)
-        ->capture_default_str()
-        ->group("World");
+    add(name, world.budget.left[static_cast<size_t>(what)], text);
   };
-  app.add_option("--from", command.from,
-                 "birth, founded, led or contended: where it begins")
-      ->capture_default_str()
-      ->group("World");
-  app.add_option("--machines", world.machines, "1 to 8")
-      ->capture_default_str()
-      ->group("World");
-  app.add_option("--clients", world.clients, "One on each of the first")
-      ->capture_default_str()
-      ->group("World");
-  app.add_option("--operations", world.operations, "Of each client")
-      ->capture_default_str()
-      ->group("World");
+
+  const std::string usual_group = app.option_defaults()->get_group();
+  app.option_defaults()->group("World");
+  add("--from", command.from,
+      "birth, founded, led or contended: where it begins");
+  add("--machines", world.machines, "1 to 8");
+  add("--clients", world.clients, "One on each of the first");
+  add("--operations", world.operations, "Of each client");
   add_budget("--wakes", Bounded::kWakes, "Deadlines, over all machines");
   add_budget("--late-wakes", Bounded::kLateWakes, "Machines held up");
   add_budget("--losses", Bounded::kLosses, "Datagrams lost");
@@ -91,61 +87,41 @@ void AddOptions(CLI::App& app, Command& command) {
   add_budget("--bends", Bounded::kBends, "Clocks bent to the bound");
   add_budget("--renewals", Bounded::kRenewals, "By clients");
   add_budget("--withdrawals", Bounded::kWithdrawals, "By clients");
-  app.add_option("--bend-ppm", world.bend_ppm, "How far clocks are bent")
-      ->capture_default_str()
-      ->group("World");
+  add("--bend-ppm", world.bend_ppm, "How far clocks are bent");
   app.add_flag("--saves", command.saves_are_choices,
-               "When a save is done is a choice, too")
-      ->group("World");
+               "When a save is done is a choice, too");
   tools::AddChoice<Wants>(
       app, "--wants", world.wants,
       {{"one-lock", Wants::kOneLock},
        {"two-keys", Wants::kTwoKeys},
        {"upgrade", Wants::kUpgrade},
        {"recall", Wants::kRecall}},
-      "one-lock, two-keys, upgrade or recall: what the clients do [one-lock]")
-      .group("World");
-  app.add_option("--keeps", command.keeps,
-                 "disk, memory or nothing: what a process that starts again "
-                 "finds of the last one")
-      ->check(CLI::IsMember({"disk", "memory", "nothing"}))
-      ->capture_default_str()
-      ->group("World");
+      "one-lock, two-keys, upgrade or recall: what the clients do [one-lock]");
+  add("--keeps", command.keeps,
+      "disk, memory or nothing: what a process that starts again "
+      "finds of the last one")
+      ->check(CLI::IsMember({"disk", "memory", "nothing"}));
 
-  app.add_option("--states", command.explore.states_max, "At most so many")
-      ->capture_default_str()
-      ->group("Exploring");
-  app.add_option("--layer", command.explore.layer_max,
-                 "States in memory, at most so many")
-      ->capture_default_str()
-      ->group("Exploring");
-  app.add_option("--turns", command.explore.turns_max,
-                 "Turns remembered, at most so many")
-      ->capture_default_str()
-      ->group("Exploring");
+  app.option_defaults()->group("Exploring");
+  add("--states", command.explore.states_max, "At most so many");
+  add("--layer", command.explore.layer_max,
+      "States in memory, at most so many");
+  add("--turns", command.explore.turns_max,
+      "Turns remembered, at most so many");
   app.add_option("--depth", command.explore.depth_max,
                  "Choices in a row, at most so many; with --pct: changes of "
-                 "priority and one more [3]")
-      ->group("Exploring");
-  app.add_option("--progress-every", command.explore.progress_every,
-                 "One state in so many is healed, and must make progress")
-      ->capture_default_str()
-      ->group("Exploring");
+                 "priority and one more [3]");
+  add("--progress-every", command.explore.progress_every,
+      "One state in so many is healed, and must make progress");
 
-  app.add_flag("--pct", command.by_priorities, "Walks by priorities")
-      ->group("Walking");
-  app.add_flag("--random", command.by_even_draws, "Walks by even draws")
-      ->group("Walking");
-  app.add_option("--schedules", command.walk.schedules, "Walks")
-      ->capture_default_str()
-      ->group("Walking");
-  app.add_option("--length", command.walk.length, "Choices in a walk")
-      ->capture_default_str()
-      ->group("Walking");
-  app.add_option("--seed", command.walk.seed, "Of the walks")
-      ->capture_default_str()
-      ->group("Walking");
+  app.option_defaults()->group("Walking");
+  app.add_flag("--pct", command.by_priorities, "Walks by priorities");
+  app.add_flag("--random", command.by_even_draws, "Walks by even draws");
+  add("--schedules", command.walk.schedules, "Walks");
+  add("--length", command.walk.length, "Choices in a walk");
+  add("--seed", command.walk.seed, "Of the walks");
 
+  app.option_defaults()->group(usual_group);
   app.add_option("--path", command.path, "Tells what happens on this path");
   app.add_flag("--json", command.as_json, "One line of JSON in the end");
 }

@@ -195,14 +195,11 @@ std::optional<uint64_t> Shrink(const Mutant& mutant, uint64_t seed) {
 
 // A sweep without a failure may yet be refused: hardly anything happened in it.
 Verdict ReadGate(const CommandResult& run) {
-  Verdict verdict;
   for (absl::string_view line : absl::StrSplit(run.output, '\n')) {
     if (!absl::ConsumePrefix(&line, "FAILED: ")) continue;
-    verdict.is_caught = true;
-    verdict.sentence = Shorten(line);
-    break;
+    return {.is_caught = true, .sentence = Shorten(line)};
   }
-  return verdict;
+  return {};
 }
 
 // The program is a test; else it is the simulator.
@@ -280,38 +277,6 @@ std::string Sentence(const Verdict& verdict) {
   return verdict.is_caught ? verdict.sentence : "NOT CAUGHT";
 }
 
-class Tally {
- public:
-  void Add(const Mutant& mutant, const Verdict& verdict) {
-    ++mutants_;
-    caught_ += verdict.is_caught ? 1 : 0;
-    if (verdict.seeds.has_value()) seeds_.push_back(*verdict.seeds);
-    if (verdict.choices.has_value()) choices_.push_back(*verdict.choices);
-    table_.Add({mutant.name, KindName(mutant.kind), Sentence(verdict),
-                Text(verdict.seeds), Text(verdict.choices)});
-  }
-
-  bool all_caught() const { return caught_ == mutants_; }
-  std::string ToTable() const { return table_.ToString(); }
-  std::string ToJson() const {
-    const uint64_t seeds_max =
-        seeds_.empty() ? 0 : *std::max_element(seeds_.begin(), seeds_.end());
-    const nlohmann::ordered_json line = {{"mutants", mutants_},
-                                         {"caught", caught_},
-                                         {"median_seeds", Median(seeds_)},
-                                         {"max_seeds", seeds_max},
-                                         {"median_choices", Median(choices_)}};
-    return line.dump();
-  }
-
- private:
-  uint64_t mutants_ = 0;
-  uint64_t caught_ = 0;
-  std::vector<uint64_t> seeds_;
-  std::vector<uint64_t> choices_;
-  Table table_ = Table({"MUTANT", "KIND", "CAUGHT BY", "SEEDS", "CHOICES"});
-};
-
 // As many at a time as there may be processes, each of which has one.
 std::vector<Verdict> TryAll(const std::vector<Mutant>& mutants,
                             const Arguments& arguments) {
@@ -349,13 +314,30 @@ bool PassesUnmutated(const std::vector<Mutant>& mutants,
 
 int RunMutants(const std::vector<Mutant>& mutants, const Arguments& arguments) {
   const std::vector<Verdict> verdicts = TryAll(mutants, arguments);
-  Tally tally;
+  Table table({"MUTANT", "KIND", "CAUGHT BY", "SEEDS", "CHOICES"});
+  uint64_t caught = 0;
+  std::vector<uint64_t> seeds;
+  std::vector<uint64_t> choices;
   for (size_t i = 0; i < mutants.size(); ++i) {
-    tally.Add(mutants[i], verdicts[i]);
+    const Verdict& verdict = verdicts[i];
+    if (verdict.is_caught) ++caught;
+    if (verdict.seeds.has_value()) seeds.push_back(*verdict.seeds);
+    if (verdict.choices.has_value()) choices.push_back(*verdict.choices);
+    table.Add({mutants[i].name, KindName(mutants[i].kind), Sentence(verdict),
+               Text(verdict.seeds), Text(verdict.choices)});
   }
-  std::cout << tally.ToTable();
-  if (arguments.as_json) std::cout << tally.ToJson() << "\n";
-  return tally.all_caught() ? kAllCaught : kSomeUncaught;
+  std::cout << table.ToString();
+  if (arguments.as_json) {
+    const uint64_t seeds_max =
+        seeds.empty() ? 0 : *std::max_element(seeds.begin(), seeds.end());
+    const nlohmann::ordered_json line = {{"mutants", mutants.size()},
+                                         {"caught", caught},
+                                         {"median_seeds", Median(seeds)},
+                                         {"max_seeds", seeds_max},
+                                         {"median_choices", Median(choices)}};
+    std::cout << line.dump() << "\n";
+  }
+  return caught == mutants.size() ? kAllCaught : kSomeUncaught;
 }
 
 int Main(int argc, char** argv) {
