@@ -221,7 +221,6 @@ absl::StatusOr<LockMode> ToMode(const char* name) {
 // How a lock is taken.
 struct Terms {
   absl::Duration ttl;
-  bool waits = true;
   LockOptions options;
 };
 
@@ -229,8 +228,8 @@ absl::StatusOr<Terms> ToTerms(const cachalot_lock_options* options) {
   const absl::StatusOr<cachalot_lock_options> given = Read(options);
   if (!given.ok()) return given.status();
   Terms terms = {.ttl = given->ttl_ms == 0 ? DefaultTtl()
-                                           : absl::Milliseconds(given->ttl_ms),
-                 .waits = given->wait_ms >= 0};
+                                           : absl::Milliseconds(given->ttl_ms)};
+  if (given->wait_ms < 0) terms.options.wait = absl::ZeroDuration();
   if (given->wait_ms > 0) {
     terms.options.wait = absl::Milliseconds(given->wait_ms);
   }
@@ -347,12 +346,9 @@ cachalot_status cachalot_lock_acquire(cachalot_member* member, const char* key,
   *lock = nullptr;
   absl::StatusOr<Terms> terms = ToTerms(options);
   if (!terms.ok()) return Return(terms.status());
-  Coordinator& coordinator = *member->coordinator;
-  LockOptions& how = terms->options;
-  return Return(
-      terms->waits ? coordinator.Lock(Text(key), terms->ttl, std::move(how))
-                   : coordinator.TryLock(Text(key), terms->ttl, std::move(how)),
-      lock);
+  return Return(member->coordinator->Lock(Text(key), terms->ttl,
+                                          std::move(terms->options)),
+                lock);
 }
 
 cachalot_call* cachalot_lock_begin(cachalot_member* member, const char* key,
@@ -366,14 +362,9 @@ cachalot_call* cachalot_lock_begin(cachalot_member* member, const char* key,
     done(terms.status());
     return call;
   }
-  Coordinator& coordinator = *member->coordinator;
-  LockOptions& how = terms->options;
-  how.stop = call->stop.get_token();
-  if (terms->waits) {
-    coordinator.LockAsync(Text(key), terms->ttl, std::move(how), done);
-  } else {
-    coordinator.TryLockAsync(Text(key), terms->ttl, std::move(how), done);
-  }
+  terms->options.stop = call->stop.get_token();
+  member->coordinator->LockAsync(Text(key), terms->ttl,
+                                 std::move(terms->options), done);
   return call;
 }
 
