@@ -1,7 +1,6 @@
 #include "io/service/question_queue.h"
 
 #include <optional>
-#include <string>
 #include <variant>
 
 #include "absl/strings/str_cat.h"

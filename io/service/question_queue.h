@@ -5,7 +5,6 @@
 #include <deque>
 #include <functional>
 #include <utility>
-#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"

@@ -13,8 +13,13 @@ std::string KeyInWords(absl::string_view key, absl::string_view owner) {
   return absl::StrCat(Escape(key), " (owner ", Escape(owner), ")");
 }
 
-int64_t Milliseconds(absl::Duration duration) {
-  return absl::ToInt64Milliseconds(duration);
+LogText DescribeGrant(absl::string_view doing, absl::string_view key,
+                      absl::string_view owner, FencingToken token) {
+  return {
+      absl::StrCat(doing, KeyInWords(key, owner), ", token ", token.ToString()),
+      {{"key", std::string(key)},
+       {"owner", std::string(owner)},
+       {"token", token.ToString()}}};
 }
 
 // Whether this process ended the grant by itself.
@@ -91,20 +96,15 @@ void LogWaiting(Logger* log, const AcquireRequest& request) {
                      absl::FormatDuration(request.wait)),
         {{"key", request.key},
          {"owner", request.owner},
-         {"wait_ms", Milliseconds(request.wait)}}};
+         {"wait_ms", absl::ToInt64Milliseconds(request.wait)}}};
   });
 }
 
 void LogAcquired(Logger* log, absl::string_view key, absl::string_view owner,
                  const Answer& answer) {
   if (answer.outcome == Outcome::kOk) {
-    LogTo(log, LogEvent::kLockGranted, [&] {
-      return LogText{absl::StrCat("granted ", KeyInWords(key, owner),
-                                  ", token ", answer.token.ToString()),
-                     {{"key", std::string(key)},
-                      {"owner", std::string(owner)},
-                      {"token", answer.token.ToString()}}};
-    });
+    LogTo(log, LogEvent::kLockGranted,
+          [&] { return DescribeGrant("granted ", key, owner, answer.token); });
     return;
   }
   LogTo(log, LogEvent::kLockRefused, [&] {
@@ -139,7 +139,7 @@ void LogRenewed(Logger* log, absl::string_view key, FencingToken token,
     return LogText{std::move(message),
                    {{"key", std::string(key)},
                     {"token", token.ToString()},
-                    {"ttl_ms", Milliseconds(ttl)},
+                    {"ttl_ms", absl::ToInt64Milliseconds(ttl)},
                     {"outcome", std::string(OutcomeName(answer.outcome))}}};
   });
 }
@@ -148,12 +148,7 @@ void LogBelief(Logger* log, absl::string_view key, absl::string_view owner,
                FencingToken token, Belief belief, LossReason reason,
                absl::string_view words) {
   const auto text = [&](absl::string_view doing) {
-    LogText made{absl::StrCat(doing, KeyInWords(key, owner), ", token ",
-                              token.ToString()),
-                 {{"key", std::string(key)},
-                  {"owner", std::string(owner)},
-                  {"token", token.ToString()}}};
-    return made;
+    return DescribeGrant(doing, key, owner, token);
   };
   switch (belief) {
     case Belief::kHeld:

@@ -2,7 +2,6 @@
 #define IO_SERVICE_SERVICE_LOG_H_
 
 #include <cstddef>
-#include <string>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
