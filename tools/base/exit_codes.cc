@@ -1,7 +1,6 @@
 #include "tools/base/exit_codes.h"
 
 #include <cstdio>
-#include <string>
 
 #include "absl/strings/str_cat.h"
 #include "io/os/escape.h"

@@ -5,7 +5,6 @@
 // step is checked by what the agents then say; the program ends with 0 only if
 // every one was observed.
 
-#include <algorithm>
 #include <cstdio>
 #include <optional>
 #include <string>
@@ -270,11 +269,8 @@ class Demo {
   // One line: the time since the start, a word for what was done, what was
   // seen.
   void Tell(absl::string_view step, absl::string_view seen) {
-    std::fputs(
-        absl::StrFormat("%8.2f s  %-7s %s\n",
-                        absl::ToDoubleSeconds(absl::Now() - start_), step, seen)
-            .c_str(),
-        stdout);
+    absl::PrintF("%8.2f s  %-7s %s\n",
+                 absl::ToDoubleSeconds(absl::Now() - start_), step, seen);
     std::fflush(stdout);
   }
 
@@ -398,9 +394,7 @@ int Main() {
     return 130;  // as a shell has it: 128 + SIGINT
   }
   if (!status.ok()) {
-    std::fputs(
-        absl::StrCat("demo: not observed: ", status.message(), "\n").c_str(),
-        stderr);
+    absl::FPrintF(stderr, "demo: not observed: %s\n", status.message());
     return 1;
   }
   std::fputs("\nEvery step was observed.\n", stdout);

@@ -1,12 +1,10 @@
 #include "tools/examples/lock_time.h"
 
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -21,11 +19,7 @@ namespace {
 std::optional<int> TwoDigits(absl::string_view text, int limit) {
   int number = 0;
   if (text.empty() || text.size() > 2) return std::nullopt;
-  for (const char c : text) {
-    if (!absl::ascii_isdigit(static_cast<unsigned char>(c))) {
-      return std::nullopt;
-    }
-  }
+  if (text.find_first_not_of("0123456789") != text.npos) return std::nullopt;
   if (!absl::SimpleAtoi(text, &number) || number >= limit) return std::nullopt;
   return number;
 }

@@ -236,13 +236,6 @@ absl::Status AgentCluster::AwaitVoters(int agent, absl::Duration timeout) {
 
 void AgentCluster::Kill(int agent) { ProcessOf(agent).Kill(); }
 
-std::vector<std::string> AgentCluster::CommandLine(
-    int agent, std::vector<std::string> command) const {
-  command.insert(command.begin(), program_);
-  command.insert(command.end(), {"--json", "--agent", SocketOf(agent)});
-  return command;
-}
-
 AgentCluster::Reply AgentCluster::Ask(int agent,
                                       std::vector<std::string> command,
                                       absl::Duration timeout) const {
@@ -257,7 +250,9 @@ AgentCluster::Reply AgentCluster::Ask(int agent,
 
 absl::StatusOr<ChildProcess> AgentCluster::Begin(
     int agent, std::vector<std::string> command) const {
-  return ChildProcess::Start(CommandLine(agent, std::move(command)));
+  command.insert(command.begin(), program_);
+  command.insert(command.end(), {"--json", "--agent", SocketOf(agent)});
+  return ChildProcess::Start(std::move(command));
 }
 
 AgentCluster::Reply AgentCluster::Finish(ChildProcess& command,

@@ -106,8 +106,6 @@ class AgentCluster {
   AgentCluster() = default;
   absl::Status MakeSecrets();
   bool AllVote(int agent) const;
-  std::vector<std::string> CommandLine(int agent,
-                                       std::vector<std::string> command) const;
 
   Options options_;
   std::string program_;
