@@ -294,9 +294,7 @@ absl::StatusOr<LocalReply> LocalClient::Receive(absl::Duration timeout) {
     const absl::Status read = ReadSome();
     if (!read.ok()) return read;
   }
-  LocalReply reply = std::move(replies_.front());
-  replies_.pop_front();
-  return reply;
+  return *TakeReply();
 }
 
 absl::Status LocalClient::ReadSome() {

@@ -614,12 +614,9 @@ LockService::AnswerCallback LocalServer::Connection::PassOn(uint64_t id) {
 void LocalServer::Connection::KeepUntilClosed(std::shared_ptr<Grant> grant) {
   grants_.push_back(std::move(grant));
   if (grants_.size() < sweep_at_) return;
-  grants_.erase(std::remove_if(grants_.begin(), grants_.end(),
-                               [](const std::shared_ptr<Grant>& grant) {
-                                 return grant->loss_reason() !=
-                                        LossReason::kNone;
-                               }),
-                grants_.end());
+  std::erase_if(grants_, [](const std::shared_ptr<Grant>& grant) {
+    return grant->loss_reason() != LossReason::kNone;
+  });
   sweep_at_ = std::max<size_t>(64, 2 * grants_.size());
 }
 
@@ -667,9 +664,7 @@ void LocalServer::Connection::Close(bool by_peer) {
     const auto is_ours = [this](const Watcher& watcher) {
       return watcher.connection.get() == this;
     };
-    auto& watchers = server_->taken_.Find(*it)->watchers;
-    watchers.erase(std::remove_if(watchers.begin(), watchers.end(), is_ours),
-                   watchers.end());
+    std::erase_if(server_->taken_.Find(*it)->watchers, is_ours);
   }
   awaited_.clear();
   for (const std::shared_ptr<Grant>& grant : grants_) {

@@ -1,6 +1,5 @@
 #include "io/net/peer_watch.h"
 
-#include <algorithm>
 #include <utility>
 #include <variant>
 

@@ -1,7 +1,6 @@
 #ifndef IO_SECURE_SEALED_DATAGRAMS_H_
 #define IO_SECURE_SEALED_DATAGRAMS_H_
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>

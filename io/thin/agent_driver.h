@@ -2,7 +2,6 @@
 #define IO_THIN_AGENT_DRIVER_H_
 
 #include <memory>
-#include <string>
 
 #include "absl/status/statusor.h"
 #include "engine/types/options.h"

@@ -1,7 +1,6 @@
 #include "io/thin/thin_client.h"
 
 #include <algorithm>
-#include <variant>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"

@@ -1,6 +1,5 @@
 #include "io/thin/translation.h"
 
-#include <string>
 #include <utility>
 #include <variant>
 
