@@ -1,7 +1,6 @@
 #include "engine/birth/merge.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "engine/locks/token_counter.h"
 #include "engine/types/limits.h"

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "engine/consensus/quorum.h"
 #include "engine/locks/token_counter.h"
 
 namespace cachalot {

@@ -1,7 +1,5 @@
 #include "engine/membership/member_list.h"
 
-#include <algorithm>
-
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 

@@ -1,7 +1,5 @@
 #include "engine/membership/member_proofs.h"
 
-#include "absl/strings/string_view.h"
-
 namespace cachalot {
 
 bool MemberProofs::MayIntroduce(const Address& source) const {

@@ -1,6 +1,5 @@
 #include "engine/storage/change_codec.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 #include <vector>
