@@ -583,7 +583,9 @@ void Workload::NoteCluster(HostId host, ClusterId before, ClusterId cluster) {
     if (client.state != State::kAsking) return;
     const Operation open = history_[client.operation];
     if (open.kind == OperationKind::kRenew) return;
-    history_[client.operation].key = LockName(client.key, cluster);
+    // Until it joins another, only the old cluster can have answered.
+    if (!cluster.IsNone())
+      history_[client.operation].key = LockName(client.key, cluster);
     if (open.IsAcquire()) RecordOtherKeys(client, cluster);
     if (before.IsNone() || !open.IsAcquire()) return;
     history_.push_back(open);

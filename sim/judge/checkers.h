@@ -158,6 +158,7 @@ class NewsSupersedes {
  public:
   Complaint ObserveMember(NodeId member, uint64_t incarnation,
                           MemberState state);
+  void Forget(NodeId member) { known_.erase(member); }
 
  private:
   absl::btree_map<NodeId, std::pair<uint64_t, MemberState>> known_;

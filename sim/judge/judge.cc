@@ -105,6 +105,12 @@ void Judge::Observed(const World& world, HostId host,
       !processes_.at(host).is_outdated) {
     Complain(world, host, "takes its disk for an old copy, and it is none");
   }
+  // A clock that jumps by reap_after makes a node forget members early.
+  const auto* const member = std::get_if<MemberChanged>(&observation);
+  if (member != nullptr && member->is_new && !options_.clocks_in_bound &&
+      processes_.contains(host)) {
+    processes_.at(host).news.Forget(member->id);
+  }
   const bool is_lost = std::holds_alternative<MajorityLost>(observation);
   if (!is_lost && !std::holds_alternative<MajorityBack>(observation)) return;
   const auto found = processes_.find(host);
@@ -151,7 +157,7 @@ void Judge::Stepped(const World& world, HostId host, const Event& event,
         process.vote.Observe(node.consensus().term(), node.consensus().vote()));
   Check(step,
         process.incarnation.Observe(node.membership().self().incarnation));
-  if (!node.consensus().leader().IsNone()) process.led_at = world.now();
+  if (!node.consensus().leader().IsNone()) process.led_at = world.read_at();
   CheckAnnounced(step);
   NoteMajority(step);
   // Nobody forges here (engine/README.md, D6).

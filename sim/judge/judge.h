@@ -256,7 +256,7 @@ class Judge : public Watcher {
     Term led;  // the last term
     uint64_t snapshots = 0;
     MajorityReports majority;
-    std::optional<RealInstant> led_at;  // it last knew a leader then
+    std::optional<RealInstant> led_at;  // by its last reading with a leader
     // Whether it is a learner of the leader that it knew last.
     bool has_followed = false;
     bool is_outdated = false;  // it has the id from an old copy of a disk

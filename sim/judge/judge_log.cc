@@ -248,9 +248,11 @@ absl::btree_set<NodeId> Judge::FindAble(const World& world,
       continue;
     }
     const std::optional<SavedState> kept = world.disk(host).Kept();
-    const bool comes_back =
-        kept.has_value() && kept->identity.cluster == cluster &&
-        !(kept->memory.has_value() && kept->memory->has_no_votes());
+    const bool comes_back = kept.has_value() &&
+                            kept->identity.cluster == cluster &&
+                            !(kept->memory.has_value() &&
+                              (kept->memory->has_no_votes() ||
+                               kept->memory->HasGivenUp(kept->identity.node)));
     if (comes_back) able.insert(kept->identity.node);
   }
   return able;
