@@ -144,7 +144,7 @@ class Locks {
   Locks& operator=(const Locks& other) { return *this = Locks(other); }
   Locks& operator=(Locks&&) = default;
 
-  size_t size() const { return slots_.size(); }
+  size_t size() const { return by_key_.size() + unordered_.size(); }
   // What they take in a snapshot: 40 for each lock and the bytes of its key, 24
   // for each holder and waiter and the bytes of its owner; 12 more if it wants
   // anything but the lock for itself, and 12 if it HasTerms(); 32 for each

@@ -219,6 +219,7 @@ Actions Node::Step(const Now& now, const Event& event, Actions spare) {
   if (core_.phase == Phase::kLeft) return StepAfterLeaving(now, event);
   spare.clear();
   const bool is_due = deadline_.IsDue(now);
+  // Most turns end with nothing to send.
   if (std::holds_alternative<TurnEnded>(event) && !is_due && is_settled_ &&
       flush_by_ == SlowInstant::Never() &&
       core_.turn.next == SlowInstant::Never()) {
@@ -234,8 +235,8 @@ Actions Node::Step(const Now& now, const Event& event, Actions spare) {
   FireTimers(now);                                       // 1. time
   std::visit([&](const auto& e) { Handle(e); }, event);  // 2. news
   is_only_request ? DrainClient() : Settle();            // 3. effects
+  sender_.Emit(core_, witness_, actions_);               // 4. orders
   ScheduleFlush();
-  sender_.Emit(core_, witness_, actions_);  // 4. orders
   if (std::holds_alternative<TurnEnded>(event)) EndTurn();
   deadline_ = FindDeadline();
   CHECK(!deadline_.IsDue(core_.now)) << "the driver would spin";
@@ -378,6 +379,7 @@ void Node::Settle() {
   if (const std::optional<PushPull> own =
           recovery_.AskForFormerVotes(core_, metadata_, monitor_)) {
     NoteFormerVoter(core_.id(), *own);
+    DrainClient();  // if it has started over, its holders are told in this step
   }
   AskWitnesses();
   metadata_.NoteMemory(core_, bootstrap_.founders());
