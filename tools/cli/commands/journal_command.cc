@@ -35,11 +35,11 @@ std::string InWords(const StateChange& change) {
   }
   for (const SnapshotPart& part : change.parts) {
     parts.push_back(absl::StrCat("bytes ", part.offset, " to ", part.end(),
-                                 " of the snapshot at entry ",
+                                 " of the locks as of entry ",
                                  part.snapshot.index.value()));
   }
   if (change.snapshot.has_value()) {
-    parts.push_back(absl::StrCat("snapshot at entry ",
+    parts.push_back(absl::StrCat("locks as of entry ",
                                  change.snapshot->index.value(), ", ",
                                  change.snapshot->table.size(), " bytes"));
   }
@@ -55,7 +55,7 @@ std::string InWords(const StateChange& change) {
                      change.vote.IsNone() ? "" : change.vote.ToShortString()));
   }
   if (change.memory.has_value()) {
-    parts.push_back(absl::StrCat("metadata of start ", change.memory->starts));
+    parts.push_back(absl::StrCat("memory of start ", change.memory->starts));
   }
   for (const Witnessed& other : change.witnessed) {
     parts.push_back(absl::StrCat(other.id.ToShortString(), " has saved term ",
