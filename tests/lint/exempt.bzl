@@ -57,7 +57,7 @@ EXEMPT = {
     "engine/locks/deadlock.h": "",
     "engine/locks/holders.cc": "",
     "engine/locks/holders.h": "",
-    "engine/locks/label.h": "",
+    "engine/locks/label.h": "deleted",
     "engine/locks/lock.cc": "",
     "engine/locks/lock.h": "",
     "engine/locks/lock_history.cc": "",

@@ -449,6 +449,13 @@ mutants(
             ],
             "//engine/core:voter_health.cc": ["disk_voter_replaced_soon"],
         },
+        "//tests/engine/node:quiet_test": {
+            "//engine/consensus:consensus.cc": ["deferred_entries_compacted"],
+            "//engine/consensus:consensus_leader.cc": [
+                "deferred_entries_wait_for_a_heartbeat",
+                "rarely_asked_learner_counts_as_silent",
+            ],
+        },
         "//tests/engine/node:orders_test": {
             "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
             "//engine/requests:admin_requests.cc": ["kicked_members_locks_are_free_at_once"],

@@ -1,6 +1,7 @@
 // Rules 31 and 32 of engine/consensus/README.md: what no answer waits for is
 // sent later, and together.
 
+#include <cstdint>
 #include <map>
 #include <string>
 #include <variant>
@@ -29,6 +30,12 @@ class QuietTest : public testing::Test {
       packets_ += is_datagram ? 1 : 2;
       return true;
     };
+    // Between two heartbeats.
+    appends_.clear();
+    ASSERT_TRUE(cluster_.RunUntil([this] { return !appends_.empty(); }));
+    cluster_.Run(absl::Milliseconds(10));
+    appends_.clear();
+    packets_ = 0;
   }
 
   const Consensus& leader() { return cluster_.node(1).consensus(); }
@@ -72,7 +79,6 @@ TEST_F(QuietTest, TheLossOfEitherFollowerDelaysACommitByAMillisecondAtMost) {
 TEST_F(QuietTest, ALearnerThatLacksManyEntriesIsSentThemAtOnce) {
   Start(4);
   const int learner = !Votes(2) ? 2 : !Votes(3) ? 3 : 4;
-  appends_.clear();
   for (uint32_t i = 1; i < Portions().deferred_entries; ++i) {
     cluster_.Submit(1, Try(std::to_string(i)));
   }
@@ -81,6 +87,21 @@ TEST_F(QuietTest, ALearnerThatLacksManyEntriesIsSentThemAtOnce) {
   cluster_.Submit(1, Try("last"));
   cluster_.Run(absl::ZeroDuration());
   EXPECT_EQ(appends_[learner], 1);
+}
+
+TEST_F(QuietTest, CompactionMakesNoFollowerNeedASnapshot) {
+  for (int i = 1; i <= 4; ++i) {
+    cluster_.Start(i, {1}, [](NodeOptions& options) {
+      options.consensus.compact_after_bytes = 2000;
+    });
+  }
+  cluster_.Run(absl::Seconds(5));
+  const uint64_t sent = leader().counters().snapshots_sent;
+  const LogIndex first = leader().first_index();
+  for (int i = 0; i < 100; ++i) cluster_.Ask(1, Try(std::to_string(i)));
+  cluster_.Run(absl::Seconds(1));
+  EXPECT_GT(leader().first_index(), first);
+  EXPECT_EQ(leader().counters().snapshots_sent, sent);
 }
 
 TEST_F(QuietTest, AHundredIdleMembersSendTwelvePacketsASecondEachAtMost) {
