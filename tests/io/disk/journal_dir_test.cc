@@ -160,8 +160,7 @@ TEST_F(JournalDirTest, AChildHasNoneOfItsFiles) {
     int files = 0;
     for (const auto& fd : fs::directory_iterator("/proc/self/fd")) {
       std::error_code error;
-      const std::string path = fs::read_symlink(fd.path(), error).string();
-      if (path.find("/journal.1") != path.npos) ++files;
+      if (fs::read_symlink(fd.path(), error).filename() == "journal.1") ++files;
     }
     _exit(files);
   }
