@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """An agent among the habits of operators: cleaners, limits, volumes and certificates."""
 
+import contextlib
 import os
 import pathlib
 import pwd
@@ -197,6 +198,42 @@ class OperationsTest(unittest.TestCase):
         other.await_grants()
         self.assertEqual(other.ask("value", "item")["value"], "")
         self.assertFalse((late / "values").exists())
+
+    def save_backup(self):
+        agent = self.start("--state-dir", self.data)
+        self.store(agent, "kept")
+        agent.run("snapshot", "save", self.folder / "backup").check_returncode()
+        return self.folder / "backup"
+
+    def test_restored_files_belong_to_the_owner_of_the_directory(self):
+        backup, target = self.save_backup(), self.folder / "target"
+        target.mkdir(0o700)
+        # Only root can give it away, and only where other users exist.
+        with contextlib.suppress(OSError):
+            os.chown(target, 65534, 65534)
+
+        def owners():
+            found = [path.stat() for path in [target, *target.iterdir()]]
+            return {(each.st_uid, each.st_gid) for each in found}
+
+        before = owners()
+        failed = run(PROGRAM, "snapshot", "restore", self.folder / "missing", target)
+        self.assertEqual(failed.returncode, 2, failed.stderr)
+        self.assertEqual(owners(), before)
+
+        result = run(PROGRAM, "snapshot", "restore", backup, target)
+        self.assertEqual(result.returncode, 0, result.stderr)
+        self.assertTrue((target / "memory").exists() and (target / "values").exists())
+        self.assertEqual(owners(), before)
+        self.assertEqual("chown" in result.stderr, target.stat().st_uid == 0, result.stderr)
+
+    def test_a_restore_by_root_names_the_directory_to_give_to_the_agent(self):
+        result = run(PROGRAM, "snapshot", "restore", self.save_backup(), self.folder / "new/7946")
+        self.assertEqual(result.returncode, 0, result.stderr)
+        if os.geteuid() == 0:
+            self.assertIn(f"chown -R USER: {self.folder}/new\n", result.stderr)
+        else:
+            self.assertEqual(result.stderr, "")
 
     def test_jobs_and_waiters_outlive_a_certificate_that_was_renewed(self):
         for words in (["ca"], ["node", "n1"]):

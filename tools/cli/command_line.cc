@@ -68,7 +68,7 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
   AddOperand(command, "file", snapshot.file, "the backup file")->required();
   AddOperand(command, "directory", snapshot.directory,
              "for restore: the --state-dir or --data-dir, which must be "
-             "missing or empty");
+             "missing or empty; if it exists, its owner gets the files");
   AddOption(command, "--cluster", "NAME", snapshot.cluster,
             "for restore: the name of the cluster [cachalot]");
   AddAgentOptions(command, line.client);
