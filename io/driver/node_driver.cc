@@ -21,7 +21,9 @@ bool FoundsNoOther(const Node& node) {
 // Of a node that may bootstrap a cluster with others; empty if none is missing.
 std::string DescribeMissingFounders(const Node& node) {
   if (!node.identity().cluster.IsNone() || FoundsNoOther(node)) return "";
-  std::vector<std::string> missing = node.options().founders;
+  // The founders that the node announces, not those of its options: after
+  // `cachalot recover` it bootstraps alone and announces none.
+  std::vector<std::string> missing = node.membership().IntroduceSelf().founders;
   for (const MemberInfo& member : node.Members()) {
     if (member.state == MemberState::kAlive) std::erase(missing, member.name);
   }

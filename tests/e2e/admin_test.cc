@@ -199,6 +199,23 @@ TEST_F(AdminTest, ASurvivorRecoversWhenItIsToldTo) {
   EXPECT_EQ(Ask(dead[0], {"try", "job"}).exit_status.value, 1) << "held";
 }
 
+TEST_F(AdminTest, ASurvivorThatRecoversMissesNoFounder) {
+  const int survivor = (leader_ + 1) % 3;
+  for (int i = 0; i < 3; ++i) {
+    if (i != survivor) cluster_->ProcessOf(i).Signal(SIGKILL);
+  }
+  ASSERT_TRUE(
+      Eventually("a recovery that is accepted", Patience(), [&] {
+        return Ask(survivor, {"recover", "--yes"}).exit_status.value == 0;
+      }).ok());
+  ASSERT_TRUE(Eventually("a new cluster", Patience(), [&] {
+                const Reply status = Ask(survivor, {"status"});
+                EXPECT_THAT(status.text,
+                            testing::Not(HasSubstr("all founders")));
+                return status.body["has_leader"] == true;
+              }).ok());
+}
+
 // It waits for the command of `run`, which does not end.
 TEST_F(AdminTest, StopEndsAnAgentThatCannotLeave) {
   const int stuck = (leader_ + 1) % 3;
