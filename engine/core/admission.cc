@@ -55,6 +55,13 @@ bool SpeaksForItself(const Speaker& speaker, const Envelope& envelope) {
 
 }  // namespace
 
+void SendBack(NodeCore& core, NodeId to, const Origin& origin, PushPull list) {
+  core.out.Send({.to = to,
+                 .address = origin.source,
+                 .channel = Outgoing::Channel::kSameStream,
+                 .message = std::move(list)});
+}
+
 Admission::Verdict Admission::Classify(NodeCore& core, const Envelope& envelope,
                                        const Speaker& speaker, Origin& origin) {
   if (speaker.id_mark != 0 && !SpeaksForItself(speaker, envelope)) {
@@ -172,10 +179,7 @@ void Admission::AnswerStranger(NodeCore& core, NodeId stranger,
     return;
   }
   ++introductions_;
-  core.out.Send({.to = stranger,
-                 .address = origin.source,
-                 .channel = Outgoing::Channel::kSameStream,
-                 .message = std::move(answer)});
+  SendBack(core, stranger, origin, std::move(answer));
 }
 
 bool Admission::TakeTurnToAsk(SlowInstant now) {
@@ -189,9 +193,7 @@ void Admission::AskToJoin(NodeCore& core, const Origin& origin) {
   PushPull introduction{.is_join = true};
   introduction.members.push_back(core.membership.self());
   if (origin.on_stream) {
-    core.out.Send({.address = origin.source,
-                   .channel = Outgoing::Channel::kSameStream,
-                   .message = std::move(introduction)});
+    SendBack(core, NodeId(), origin, std::move(introduction));
   } else {
     core.out.Send({.address = origin.SourceListener(),
                    .message = std::move(introduction)});

@@ -12,6 +12,9 @@
 
 namespace cachalot {
 
+// Sends `list` on the stream on which a message came from `origin`.
+void SendBack(NodeCore& core, NodeId to, const Origin& origin, PushPull list);
+
 // Checks each message before any machine sees it, and limits how much this node
 // says to processes outside its cluster.
 //

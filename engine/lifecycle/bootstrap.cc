@@ -214,10 +214,7 @@ void Bootstrap::AnswerSeeker(NodeCore& core, const Metadata& metadata,
   PushPull votes = core.membership.IntroduceSelf();
   votes.is_reply = true;  // to be noted, not answered
   if (!metadata.TellPast(core, list.sought, votes)) return;
-  core.out.Send({.to = envelope.from,
-                 .address = origin.source,
-                 .channel = Outgoing::Channel::kSameStream,
-                 .message = std::move(votes)});
+  SendBack(core, envelope.from, origin, std::move(votes));
 }
 
 // A member of the cluster that this node has been in knows no leader. It may
@@ -237,10 +234,7 @@ void Bootstrap::TellVotes(NodeCore& core, const Metadata& metadata,
     votes.sought = envelope.cluster;
     votes.votes = *past;
   }
-  core.out.Send({.to = envelope.from,
-                 .address = origin.source,
-                 .channel = Outgoing::Channel::kSameStream,
-                 .message = std::move(votes)});
+  SendBack(core, envelope.from, origin, std::move(votes));
 }
 
 // Whether the cluster that this node looks for is lost (B8).
