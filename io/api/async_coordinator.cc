@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <iterator>
-#include <limits>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -30,64 +29,52 @@ HeldClaim ByToken(absl::string_view key, FencingToken token) {
   return {.key = std::string(key), .token = token};
 }
 
-// Collects a list that comes in pages, one after the other. `ask(last, count,
-// done)` asks for the page after the `count` items that were read; `page` is
+// Collects a list that comes in pages, one after the other. `ask(last, count)`
+// is the request for the page after the `count` items that were read; `page` is
 // where an answer has it.
 template <typename Item>
-class PageReader : public std::enable_shared_from_this<PageReader<Item>> {
- public:
+struct PageReader {
   using Done = absl::AnyInvocable<void(absl::StatusOr<std::vector<Item>>)>;
-  using Ask = absl::AnyInvocable<void(const Item& last, size_t count,
-                                      LockService::AnswerCallback done)>;
-  struct Source {
-    Ask ask;
-    std::vector<Item> Answer::*page;
-    size_t items_max = std::numeric_limits<size_t>::max();
-    std::function<bool(const Item&)> accepts;  // null: all
-  };
 
-  static void Read(Source source, Done done) {
-    std::make_shared<PageReader>(std::move(source), std::move(done))->ReadOn();
+  // Each call moves the reader on, into the callback that it leaves behind.
+  void Read(LockService& service, Done done) && {
+    PostCall(service, std::move(done),
+             [&service, self = std::move(*this)](Done done) mutable {
+               std::move(self).ReadOn(service, std::move(done));
+             });
   }
 
-  PageReader(Source source, Done done)
-      : source_(std::move(source)), done_(std::move(done)) {}
-
- private:
-  void ReadOn() {
-    source_.ask(last_, count_,
-                [self = this->shared_from_this()](Answer answer) {
-                  self->Take(std::move(answer));
-                });
+  void ReadOn(LockService& service, Done done) && {
+    Request request = ask(last, count);
+    auto take = [&service, self = std::move(*this),
+                 done = std::move(done)](Answer answer) mutable {
+      if (answer.outcome != Outcome::kOk) return done(ToStatus(answer));
+      if (self.Take(answer)) return done(std::move(self.items));
+      std::move(self).ReadOn(service, std::move(done));
+    };
+    service.Ask(std::move(request), std::move(take));
   }
 
-  void Take(Answer answer) {
-    if (answer.outcome != Outcome::kOk) {
-      done_(ToStatus(answer));
-      return;
+  // True if the list is complete.
+  bool Take(Answer& answer) {
+    std::vector<Item>& taken = answer.*page;
+    const bool is_last = !answer.more || taken.empty();
+    if (!is_last) last = taken.back();
+    count += taken.size();
+    for (Item& item : taken) {
+      if (items.size() == items_max) break;
+      if (accepts == nullptr || accepts(item)) items.push_back(std::move(item));
     }
-    std::vector<Item>& page = answer.*source_.page;
-    const bool is_last = !answer.more || page.empty();
-    if (!is_last) last_ = page.back();
-    count_ += page.size();
-    for (Item& item : page) {
-      if (items_.size() == source_.items_max) break;
-      if (source_.accepts == nullptr || source_.accepts(item)) {
-        items_.push_back(std::move(item));
-      }
-    }
-    if (is_last || items_.size() >= source_.items_max) {
-      done_(std::move(items_));
-    } else {
-      ReadOn();
-    }
+    return is_last || items.size() >= items_max;
   }
 
-  Source source_;
-  Item last_;
-  size_t count_ = 0;
-  std::vector<Item> items_;
-  Done done_;
+  std::function<Request(const Item& last, size_t count)> ask;
+  std::vector<Item> Answer::*page;
+  size_t items_max;
+  std::function<bool(const Item&)> accepts;  // null: all
+  Item last;
+  size_t count = 0;
+  std::vector<Item> items;
 };
 
 // The engine checks the rest.
@@ -355,23 +342,15 @@ void AsyncCoordinator::GetLocksAsync(absl::string_view prefix,
 }
 
 void AsyncCoordinator::FindLocksAsync(LockFilter filter, LocksCallback done) {
-  auto ask = [service = service().get(), prefix = filter.prefix](
-                 const LockInfo& last, size_t,
-                 LockService::AnswerCallback answer) {
-    service->Ask(
-        ListLocksRequest{
-            .prefix = prefix, .after = last.key, .after_token = last.token},
-        std::move(answer));
+  const auto ask = [prefix = filter.prefix](const LockInfo& last, size_t) {
+    return ListLocksRequest{
+        .prefix = prefix, .after = last.key, .after_token = last.token};
   };
-  PageReader<LockInfo>::Source source = {
-      .ask = std::move(ask),
-      .page = &Answer::locks,
-      .items_max = filter.limit,
-      .accepts = std::bind_front(&LockFilter::Accepts, filter)};
-  PostCall(*service(), std::move(done),
-           [source = std::move(source)](LocksCallback done) mutable {
-             PageReader<LockInfo>::Read(std::move(source), std::move(done));
-           });
+  PageReader<LockInfo>{.ask = ask,
+                       .page = &Answer::locks,
+                       .items_max = filter.limit,
+                       .accepts = std::bind_front(&LockFilter::Accepts, filter)}
+      .Read(*service(), std::move(done));
 }
 
 void AsyncCoordinator::GetAsync(absl::string_view key, GetOptions options,
@@ -414,23 +393,13 @@ void AsyncCoordinator::WatchAsync(absl::string_view key, WatchOptions options,
 
 void AsyncCoordinator::GetWaitersAsync(absl::string_view key,
                                        WaitersCallback done) {
-  PostCall(
-      *service(), std::move(done),
-      [service = service().get(),
-       key = std::string(key)](WaitersCallback done) {
-        PageReader<WaiterInfo>::Read(
-            {.ask =
-                 [service, key](const WaiterInfo&, size_t count,
-                                LockService::AnswerCallback answer) {
-                   service->Ask(
-                       ListWaitersRequest{.key = key,
-                                          .skip = static_cast<uint32_t>(count)},
-                       std::move(answer));
-                 },
-             .page = &Answer::waiters,
-             .items_max = limits::kWaitersPerLockMax},
-            std::move(done));
-      });
+  const auto ask = [key = std::string(key)](const WaiterInfo&, size_t count) {
+    return ListWaitersRequest{.key = key, .skip = static_cast<uint32_t>(count)};
+  };
+  PageReader<WaiterInfo>{.ask = ask,
+                         .page = &Answer::waiters,
+                         .items_max = limits::kWaitersPerLockMax}
+      .Read(*service(), std::move(done));
 }
 
 void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,

@@ -1,6 +1,5 @@
 #include "io/api/coordinator.h"
 
-#include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
