@@ -1,9 +1,7 @@
 #include "io/discovery/background_lookup.h"
 
-#include <condition_variable>
+#include <future>
 #include <memory>
-#include <mutex>
-#include <optional>
 #include <thread>
 #include <utility>
 
@@ -14,13 +12,6 @@ namespace cachalot {
 namespace {
 
 using Result = absl::StatusOr<std::vector<Address>>;
-
-// Shared with a lookup that may outlast whoever waits for it.
-struct Waiting {
-  std::mutex mutex;
-  std::condition_variable is_answered;
-  std::optional<Result> result;
-};
 
 }  // namespace
 
@@ -40,18 +31,17 @@ Result ResolveWithin(const HostPort& name, EmptyHost empty_host,
   // What needs no lookup needs no thread.
   const bool is_lookup_free = name.literal.has_value() || name.host.empty();
   if (is_lookup_free) return Resolve(name, empty_host, lookup);
-  auto waiting = std::make_shared<Waiting>();
-  const absl::Status started =
-      ResolveInBackground(name, empty_host, lookup, [waiting](Result result) {
-        const std::lock_guard<std::mutex> lock(waiting->mutex);
-        waiting->result = std::move(result);
-        waiting->is_answered.notify_all();
-      });
+  // Shared with a lookup that may outlast whoever waits for it.
+  auto promise = std::make_shared<std::promise<Result>>();
+  std::future<Result> answer = promise->get_future();
+  const absl::Status started = ResolveInBackground(
+      name, empty_host, lookup,
+      [promise](Result result) { promise->set_value(std::move(result)); });
   if (!started.ok()) return started;
-  std::unique_lock<std::mutex> lock(waiting->mutex);
-  waiting->is_answered.wait_for(lock, absl::ToChronoNanoseconds(timeout),
-                                [&] { return waiting->result.has_value(); });
-  if (waiting->result.has_value()) return *waiting->result;
+  if (answer.wait_for(absl::ToChronoNanoseconds(timeout)) ==
+      std::future_status::ready) {
+    return answer.get();
+  }
   return absl::UnavailableError(
       absl::StrCat("\"", name.text, "\": host \"", name.host,
                    "\": the name service did not answer in ",

@@ -24,10 +24,6 @@ Address FarAway(bool is_v4) {
       .port = 9};
 }
 
-struct FreeInterfaces {
-  void operator()(ifaddrs* list) const { freeifaddrs(list); }
-};
-
 bool IsV4LinkLocal(const Address& address) {
   return address.IsV4() && address.ip[12] == 169 && address.ip[13] == 254;
 }
@@ -40,7 +36,7 @@ bool IsUseful(const Address& address) {
 std::vector<Address> InterfaceAddresses() {
   ifaddrs* raw = nullptr;
   if (getifaddrs(&raw) != 0) return {};
-  const std::unique_ptr<ifaddrs, FreeInterfaces> list(raw);
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> list(raw, freeifaddrs);
   std::vector<Address> addresses;
   for (const ifaddrs* item = raw; item != nullptr; item = item->ifa_next) {
     if (item->ifa_addr == nullptr || (item->ifa_flags & IFF_UP) == 0) continue;

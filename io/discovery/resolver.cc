@@ -15,10 +15,6 @@
 namespace cachalot {
 namespace {
 
-struct FreeAddresses {
-  void operator()(addrinfo* list) const { freeaddrinfo(list); }
-};
-
 absl::Status LookupError(int error, int error_number) {
   char buffer[128];
   switch (error) {
@@ -70,7 +66,7 @@ absl::StatusOr<std::vector<Address>> LookUpHost(const std::string& host) {
   addrinfo* raw = nullptr;
   const int error = getaddrinfo(host.c_str(), nullptr, &hints, &raw);
   if (error != 0) return LookupError(error, errno);
-  const std::unique_ptr<addrinfo, FreeAddresses> list(raw);
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(raw, freeaddrinfo);
   std::vector<Address> addresses;
   for (const addrinfo* item = raw; item != nullptr; item = item->ai_next) {
     SocketAddress socket_address;
