@@ -1,12 +1,10 @@
 #include "io/discovery/endpoints.h"
 
-#include <algorithm>
-
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "io/discovery/background_lookup.h"
-#include "io/os/socket.h"
 
 namespace cachalot {
 namespace {
@@ -62,9 +60,8 @@ absl::StatusOr<Address> ResolveAdvertised(const std::string& text,
     const absl::StatusOr<std::vector<Address>> found =
         ResolveWithin(*name, EmptyHost::kThisMachine, lookup, LookupMax());
     if (!found.ok()) return Within("advertised address", found.status());
-    const auto best =
-        std::find_if(found->begin(), found->end(),
-                     [&](const Address& a) { return a.IsV4() == bind.IsV4(); });
+    const auto best = absl::c_find_if(
+        *found, [&](const Address& a) { return a.IsV4() == bind.IsV4(); });
     const bool any_will_do = bind.IsWildcard() || best == found->end();
     address = any_will_do ? found->front() : *best;
   }
@@ -77,24 +74,14 @@ absl::StatusOr<Address> ResolveAdvertised(const std::string& text,
   return address;
 }
 
-// A seed's address on another machine, if there is any.
-const Address* FindRemote(const std::vector<Address>& seeds,
-                          const LocalNetwork& network) {
-  for (const Address& seed : seeds) {
-    if (!seed.IsLoopback() && !network.IsLocal(seed)) return &seed;
-  }
-  return nullptr;
-}
-
 absl::Status CheckSeeds(const std::vector<SeedLookup>& lookups,
                         const SeedAddresses& sorted) {
   for (const SeedLookup& lookup : lookups) {
     // Port 0 can only mean this member itself, whose port is not known yet.
     const bool may_be_own =
         !lookup.addresses.empty() &&
-        std::find_first_of(sorted.others.begin(), sorted.others.end(),
-                           lookup.addresses.begin(),
-                           lookup.addresses.end()) == sorted.others.end();
+        absl::c_find_first_of(sorted.others, lookup.addresses) ==
+            sorted.others.end();
     if (lookup.name.port != 0 || may_be_own) continue;
     return absl::InvalidArgumentError(
         absl::StrCat("seed \"", lookup.name.text,
@@ -115,9 +102,12 @@ absl::Status CheckSeeds(const std::vector<SeedLookup>& lookups,
 absl::Status CheckLoopback(const HostPort& bind, const std::string& advertise,
                            const SeedAddresses& seeds,
                            const LocalNetwork& network, Endpoints* endpoints) {
-  const Address* remote = FindRemote(seeds.others, network);
+  // A seed's address on another machine, if there is any.
+  const auto remote = absl::c_find_if(seeds.others, [&](const Address& seed) {
+    return !seed.IsLoopback() && !network.IsLocal(seed);
+  });
   const std::string port = absl::StrCat(":", endpoints->bind.port);
-  if (remote != nullptr && endpoints->advertise.IsLoopback()) {
+  if (remote != seeds.others.end() && endpoints->advertise.IsLoopback()) {
     const bool is_told = !advertise.empty();
     return absl::InvalidArgumentError(absl::StrCat(
         is_told ? "advertised address \"" : "bind address \"",
@@ -129,7 +119,7 @@ absl::Status CheckLoopback(const HostPort& bind, const std::string& advertise,
         is_told ? "" : absl::StrCat(", or \"", port, "\" for all addresses")));
   }
   if (!endpoints->bind.IsLoopback()) return absl::OkStatus();
-  if (remote != nullptr) {
+  if (remote != seeds.others.end()) {
     endpoints->warnings.push_back(absl::StrCat(
         "bound to ", endpoints->bind.ToString(),
         ", from which datagrams to other machines (seed ", remote->ToString(),
@@ -152,8 +142,7 @@ void WarnOfLoopbackSeeds(const std::vector<SeedLookup>& seeds,
   if (endpoints->bind.IsWildcard() || endpoints->bind.IsLoopback()) return;
   for (const SeedLookup& seed : seeds) {
     for (const Address& address : seed.addresses) {
-      const bool is_own = std::find(sorted.own.begin(), sorted.own.end(),
-                                    address) != sorted.own.end();
+      const bool is_own = absl::c_linear_search(sorted.own, address);
       if (is_own || !address.IsLoopback()) continue;
       if (address.port != endpoints->bind.port) continue;
       endpoints->warnings.push_back(absl::StrCat(

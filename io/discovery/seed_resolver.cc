@@ -8,6 +8,7 @@
 #include <mutex>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
@@ -47,12 +48,10 @@ struct SeedResolver::State : std::enable_shared_from_this<State> {
 
   // All with `mutex` held.
   absl::Duration IntervalFor(const SeedLookup& seed);
-  void BeginDue(SteadyTime now);
   void Begin(size_t index);
   void Take(size_t index, absl::StatusOr<std::vector<Address>> found);
   SteadyTime NextDue() const;
   std::vector<SeedLookup> Seeds() const;
-  bool IsAnswered() const;
 
   void Run();
 
@@ -78,12 +77,6 @@ absl::Duration SeedResolver::State::IntervalFor(const SeedLookup& seed) {
   }
   if (pace == Pace::kSeeking) interval = std::min(interval, timing.seeking);
   return random.Between(interval / 2, interval);
-}
-
-void SeedResolver::State::BeginDue(SteadyTime now) {
-  for (size_t i = 0; i < entries.size(); ++i) {
-    if (!entries[i].is_under_way && entries[i].due <= now) Begin(i);
-  }
 }
 
 void SeedResolver::State::Begin(size_t index) {
@@ -132,16 +125,13 @@ std::vector<SeedLookup> SeedResolver::State::Seeds() const {
   return seeds;
 }
 
-bool SeedResolver::State::IsAnswered() const {
-  return std::all_of(entries.begin(), entries.end(),
-                     [](const Entry& entry) { return entry.seed.is_answered; });
-}
-
 void SeedResolver::State::Run() {
   std::unique_lock<std::mutex> lock(mutex);
   while (!is_stopping) {
     const SteadyTime now = ReadTime();
-    BeginDue(now);
+    for (size_t i = 0; i < entries.size(); ++i) {
+      if (!entries[i].is_under_way && entries[i].due <= now) Begin(i);
+    }
     const bool is_check_due = next_check <= now;
     // Only this thread calls the watcher, which is set once.
     if (watcher != nullptr && (has_news || is_check_due)) {
@@ -197,9 +187,9 @@ SeedResolver::~SeedResolver() {
 
 bool SeedResolver::has_names() const {
   const std::lock_guard<std::mutex> lock(state_->mutex);
-  return std::any_of(
-      state_->entries.begin(), state_->entries.end(),
-      [](const State::Entry& e) { return !e.seed.name.literal.has_value(); });
+  return absl::c_any_of(state_->entries, [](const State::Entry& e) {
+    return !e.seed.name.literal.has_value();
+  });
 }
 
 absl::Status SeedResolver::Start() {
@@ -212,10 +202,11 @@ absl::Status SeedResolver::Start() {
 }
 
 std::vector<SeedLookup> SeedResolver::WaitForFirstAnswers() {
+  const auto is_answered = [](const auto& e) { return e.seed.is_answered; };
   std::unique_lock<std::mutex> lock(state_->mutex);
   state_->has_changed.wait_for(
       lock, absl::ToChronoNanoseconds(state_->timing.first_answer_max),
-      [this] { return state_->IsAnswered(); });
+      [&] { return absl::c_all_of(state_->entries, is_answered); });
   return state_->Seeds();
 }
 

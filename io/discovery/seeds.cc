@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/types/limits.h"
-#include "io/os/socket.h"
 
 namespace cachalot {
 namespace {
