@@ -69,8 +69,6 @@ void SealedDatagrams::BeginToSpeak() {
   count_ = 0;
 }
 
-SealedDatagrams::~SealedDatagrams() = default;
-
 SealedDatagrams::Cipher SealedDatagrams::MakeCipher(const KeyRing::Key& key,
                                                     absl::string_view sender,
                                                     bool seals) {

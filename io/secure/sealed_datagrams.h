@@ -38,8 +38,6 @@ class SealedDatagrams {
   static constexpr size_t kSendersMax = 8192;
 
   explicit SealedDatagrams(KeyRing ring, size_t senders_max = kSendersMax);
-  SealedDatagrams(SealedDatagrams&& other) = default;
-  ~SealedDatagrams();
 
   // Speaks with these keys from here on. What others have sent under keys that
   // stay is still taken only once.

@@ -45,21 +45,13 @@ constexpr uint64_t kBusyUses = 256;
 // stream may live for months. OpenSSL 3.0 never changes a key by itself.
 constexpr uint64_t kRecordsPerKeyMax = uint64_t{1} << 16;
 
-int IndexOfSecurity() {
-  static const int index =
-      SSL_CTX_get_ex_new_index(0, nullptr, nullptr, nullptr, nullptr);
-  return index;
-}
-
 SecureStream& Of(const SSL* stream) {
   return *static_cast<SecureStream*>(SSL_get_app_data(stream));
 }
 
 const KeyRing& RingOf(SSL* stream) {
   const SSL_CTX* const context = SSL_get_SSL_CTX(stream);
-  return *static_cast<StreamSecurity*>(
-              SSL_CTX_get_ex_data(context, IndexOfSecurity()))
-              ->ring();
+  return *static_cast<StreamSecurity*>(SSL_CTX_get_app_data(context))->ring();
 }
 
 // As if both sides had met before, and agreed on a secret: an external key is
@@ -123,14 +115,10 @@ const char* ExplainRefusal(int reason) {
 
 }  // namespace
 
-void StreamSecurity::FreeContext::operator()(SSL_CTX* context) const {
-  SSL_CTX_free(context);
-}
-
 StreamSecurity::StreamSecurity(KeyRing ring)
-    : ring_(std::move(ring)), context_(NewContext()) {
+    : ring_(std::move(ring)), context_(NewContext(), SSL_CTX_free) {
   SSL_CTX* const context = context_.get();
-  CHECK(SSL_CTX_set_ex_data(context, IndexOfSecurity(), this) == 1);
+  CHECK(SSL_CTX_set_app_data(context, this) == 1);
   SSL_CTX_set_psk_use_session_callback(context, UseKey);
   SSL_CTX_set_psk_find_session_callback(context, SecureStream::FindKey);
 }
@@ -139,7 +127,7 @@ StreamSecurity::StreamSecurity(std::shared_ptr<const Certificates> certificates,
                                StreamUse use)
     : certificates_(std::move(certificates)),
       use_(use),
-      context_(NewContext()) {
+      context_(NewContext(), SSL_CTX_free) {
   SSL_CTX* const context = context_.get();
   CHECK(certificates_->ShowIn(context));
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
@@ -151,18 +139,12 @@ StreamSecurity::StreamSecurity(std::shared_ptr<const Certificates> certificates,
   }
 }
 
-StreamSecurity::~StreamSecurity() = default;
-
-void SecureStream::FreeStream::operator()(SSL* stream) const {
-  SSL_free(stream);
-}
-
 SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
                            Side side)
     : security_(std::move(security)),
       trust_(security_),
       side_(side),
-      stream_(SSL_new(security_->context())) {
+      stream_(SSL_new(security_->context()), SSL_free) {
   CHECK(stream_ != nullptr);
   BIO* const channel = NewChannel();
   SSL_set_bio(stream_.get(), channel, channel);
@@ -182,8 +164,6 @@ SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
   SSL_do_handshake(stream_.get());  // says hello, and waits for the answer
   ERR_clear_error();
 }
-
-SecureStream::~SecureStream() = default;
 
 BIO* SecureStream::NewChannel() {
   static const BIO_METHOD* const kind = [] {

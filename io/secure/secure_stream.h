@@ -39,7 +39,6 @@ class StreamSecurity {
   explicit StreamSecurity(KeyRing ring);
   StreamSecurity(std::shared_ptr<const Certificates> certificates,
                  StreamUse use);
-  ~StreamSecurity();
   StreamSecurity(const StreamSecurity&) = delete;
   StreamSecurity& operator=(const StreamSecurity&) = delete;
 
@@ -50,14 +49,10 @@ class StreamSecurity {
   SSL_CTX* context() const { return context_.get(); }
 
  private:
-  struct FreeContext {
-    void operator()(SSL_CTX* context) const;
-  };
-
   const std::optional<KeyRing> ring_;
   const std::shared_ptr<const Certificates> certificates_;
   const StreamUse use_ = StreamUse::kMembers;
-  const std::unique_ptr<SSL_CTX, FreeContext> context_;
+  const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> context_;
 };
 
 // With this a process ends a stream of somebody who has another key, or none: a
@@ -71,7 +66,6 @@ class SecureStream {
   enum class Side { kOpened, kAccepted };
 
   SecureStream(std::shared_ptr<const StreamSecurity> security, Side side);
-  ~SecureStream();
   SecureStream(const SecureStream&) = delete;
   SecureStream& operator=(const SecureStream&) = delete;
 
@@ -107,10 +101,6 @@ class SecureStream {
   size_t bytes_waiting() const { return sealed_.size() - written_; }
 
  private:
-  struct FreeStream {
-    void operator()(SSL* stream) const;
-  };
-
   friend class StreamSecurity;
 
   // Through which OpenSSL reads arrived_, and appends to sealed_.
@@ -136,7 +126,7 @@ class SecureStream {
   std::string key_id_;        // of the ring, once it is known
   Speaker peer_;
   absl::Time peer_end_ = absl::InfiniteFuture();
-  std::unique_ptr<SSL, FreeStream> stream_;
+  std::unique_ptr<SSL, void (*)(SSL*)> stream_;
   absl::string_view arrived_;  // during Receive(): what is not read yet
   uint64_t uses_ = 0;          // reads and writes
   uint64_t records_ = 0;       // that were written
