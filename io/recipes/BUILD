@@ -8,5 +8,6 @@ room(
         "//io/api",
         "//io/os",
         "//io/service",
+        "@com_google_absl//absl/cleanup",
     ],
 )

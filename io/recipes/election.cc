@@ -110,10 +110,7 @@ absl::Status Election::Resign() {
   return lock->Release();
 }
 
-bool Election::is_leader() const {
-  const absl::MutexLock lock(&mutex_);
-  return lock_ != nullptr && lock_->state() != Belief::kLost;
-}
+bool Election::is_leader() const { return !token().IsNone(); }
 
 FencingToken Election::token() const {
   const absl::MutexLock lock(&mutex_);
@@ -157,10 +154,8 @@ absl::Status Election::Observe(absl::FunctionRef<void(const Leadership&)> tell,
 }
 
 std::shared_ptr<HeldLock> Election::TakeLock() {
-  std::shared_ptr<HeldLock> taken;
   const absl::MutexLock lock(&mutex_);
-  taken.swap(lock_);
-  return taken;
+  return std::exchange(lock_, nullptr);
 }
 
 }  // namespace cachalot

@@ -7,6 +7,7 @@
 
 #include <optional>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -27,29 +28,6 @@ absl::Status TooLate(FencingToken token, FencingToken highest) {
       " was already seen, so another client has acquired the lock since"));
 }
 
-absl::Status Lock(int fd) {
-  while (flock(fd, LOCK_EX) != 0) {
-    if (errno != EINTR) return DiskError("cannot lock the fence", errno);
-  }
-  return absl::OkStatus();
-}
-
-// Closing it is not enough: a child of fork() may have it open, too.
-class Unlocker {
- public:
-  explicit Unlocker(int fd) : fd_(fd) {}
-  ~Unlocker() {
-    // Such a child may come by here, too, while its parent still writes.
-    if (getpid() == process_) flock(fd_, LOCK_UN);
-  }
-  Unlocker(const Unlocker&) = delete;
-  Unlocker& operator=(const Unlocker&) = delete;
-
- private:
-  const int fd_;
-  const pid_t process_ = getpid();
-};
-
 }  // namespace
 
 absl::Status FenceGuard::Write(FencingToken token,
@@ -68,8 +46,14 @@ absl::Status FenceGuard::WriteInFile(FencingToken token,
   const FileDescriptor file(
       open(path_.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0666));
   if (file.get() < 0) return DiskError(doing, errno);
-  if (absl::Status locked = Lock(file.get()); !locked.ok()) return locked;
-  const Unlocker unlocker(file.get());
+  while (flock(file.get(), LOCK_EX) != 0) {
+    if (errno != EINTR) return DiskError("cannot lock the fence", errno);
+  }
+  // Closing it is not enough: a child of fork() may have it open, too.
+  const absl::Cleanup unlocker = [&file, process = getpid()] {
+    // Such a child may come by here, too, while its parent still writes.
+    if (getpid() == process) flock(file.get(), LOCK_UN);
+  };
   const absl::StatusOr<std::string> text =
       ReadBytes(file.get(), kFileBytes + 1, doing);
   if (!text.ok()) return text.status();
