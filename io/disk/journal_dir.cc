@@ -101,21 +101,6 @@ absl::StatusOr<std::vector<std::string>> ListNames(
   return names;
 }
 
-// The numbers of those that have one, the highest first.
-absl::StatusOr<std::vector<uint64_t>> ListFiles(int directory,
-                                                const std::string& path) {
-  const absl::StatusOr<std::vector<std::string>> names =
-      ListNames(directory, path);
-  if (!names.ok()) return names.status();
-  std::vector<uint64_t> files;
-  for (const std::string& name : *names) {
-    const std::optional<uint64_t> file = NumberOf(name);
-    if (file.has_value()) files.push_back(*file);
-  }
-  std::sort(files.begin(), files.end(), std::greater<>());
-  return files;
-}
-
 // Closes a file. If it has no name, its room is given back piece by piece: a
 // disk that is told of all at once holds up every sync meanwhile.
 void Discard(FileDescriptor file) {
@@ -133,6 +118,27 @@ absl::StatusOr<FileDescriptor> OpenJournalDirectory(const std::string& path) {
     return DiskError(absl::StrCat("cannot open ", Escape(path)), errno);
   }
   return directory;
+}
+
+struct Listing {
+  FileDescriptor directory;
+  // The numbers of the files that have one, the highest first.
+  std::vector<uint64_t> files;
+};
+
+absl::StatusOr<Listing> ListFiles(const std::string& path) {
+  absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
+  if (!directory.ok()) return directory.status();
+  const absl::StatusOr<std::vector<std::string>> names =
+      ListNames(directory->get(), path);
+  if (!names.ok()) return names.status();
+  std::vector<uint64_t> files;
+  for (const std::string& name : *names) {
+    const std::optional<uint64_t> file = NumberOf(name);
+    if (file.has_value()) files.push_back(*file);
+  }
+  std::sort(files.begin(), files.end(), std::greater<>());
+  return Listing{*std::move(directory), std::move(files)};
 }
 
 absl::StatusOr<JournalDir::File> ReadFile(int directory,
@@ -222,25 +228,20 @@ absl::StatusOr<SavedState> ReadState(int directory, const std::string& path,
 }  // namespace
 
 absl::StatusOr<bool> JournalDir::HasFiles(const std::string& path) {
-  const absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
-  if (!directory.ok()) return directory.status();
-  const absl::StatusOr<std::vector<uint64_t>> files =
-      ListFiles(directory->get(), path);
-  if (!files.ok()) return files.status();
-  return !files->empty();
+  const absl::StatusOr<Listing> listing = ListFiles(path);
+  if (!listing.ok()) return listing.status();
+  return !listing->files.empty();
 }
 
 absl::Status JournalDir::PutAside(const std::string& path,
                                   absl::string_view label) {
-  const absl::StatusOr<FileDescriptor> opened = OpenJournalDirectory(path);
-  if (!opened.ok()) return opened.status();
-  const int directory = opened->get();
-  absl::StatusOr<std::vector<uint64_t>> files = ListFiles(directory, path);
-  if (!files.ok()) return files.status();
+  absl::StatusOr<Listing> listing = ListFiles(path);
+  if (!listing.ok()) return listing.status();
+  const int directory = listing->directory.get();
   // The last one, which says that there is damage, goes last: an older one
   // alone would look like the present state.
-  std::reverse(files->begin(), files->end());
-  for (const uint64_t file : *files) {
+  absl::c_reverse(listing->files);
+  for (const uint64_t file : listing->files) {
     const std::string name = NameOf(file);
     const std::string aside = absl::StrCat(label, "-", name);
     if (renameat(directory, name.c_str(), directory, aside.c_str()) != 0 ||
@@ -254,14 +255,12 @@ absl::Status JournalDir::PutAside(const std::string& path,
 
 absl::StatusOr<std::vector<JournalDir::File>> JournalDir::ReadFiles(
     const std::string& path) {
-  const absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
-  if (!directory.ok()) return directory.status();
-  const absl::StatusOr<std::vector<uint64_t>> numbers =
-      ListFiles(directory->get(), path);
-  if (!numbers.ok()) return numbers.status();
+  const absl::StatusOr<Listing> listing = ListFiles(path);
+  if (!listing.ok()) return listing.status();
   std::vector<File> files;
-  for (const uint64_t number : *numbers) {
-    absl::StatusOr<File> file = ReadFile(directory->get(), path, number);
+  for (const uint64_t number : listing->files) {
+    absl::StatusOr<File> file =
+        ReadFile(listing->directory.get(), path, number);
     if (!file.ok()) return file.status();
     files.push_back(*std::move(file));
   }
@@ -273,28 +272,26 @@ absl::StatusOr<std::vector<JournalDir::File>> JournalDir::ReadFiles(
 absl::StatusOr<std::unique_ptr<JournalDir>> JournalDir::Open(
     const std::string& path, absl::string_view cluster_name,
     const Options& options) {
-  absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
-  if (!directory.ok()) return directory.status();
-  const absl::StatusOr<std::vector<uint64_t>> numbers =
-      ListFiles(directory->get(), path);
-  if (!numbers.ok()) return numbers.status();
+  absl::StatusOr<Listing> listing = ListFiles(path);
+  if (!listing.ok()) return listing.status();
+  auto& [directory, numbers] = *listing;
   SavedState state;
-  const uint64_t last = numbers->empty() ? 0 : numbers->front();
+  const uint64_t last = numbers.empty() ? 0 : numbers.front();
   if (last != 0) {
     absl::StatusOr<SavedState> found =
-        ReadState(directory->get(), path, cluster_name, last);
+        ReadState(directory.get(), path, cluster_name, last);
     if (!found.ok()) return found.status();
     state = *std::move(found);
   }
   std::string given_up;
-  if (numbers->size() > 1) {
-    const uint64_t before = (*numbers)[1];
+  if (numbers.size() > 1) {
+    const uint64_t before = numbers[1];
     const absl::StatusOr<SavedState> former =
-        ReadState(directory->get(), path, cluster_name, before);
+        ReadState(directory.get(), path, cluster_name, before);
     if (former.ok() && WasGivenUp(*former, state)) given_up = NameOf(before);
   }
   return std::unique_ptr<JournalDir>(new JournalDir(
-      path, *std::move(directory), options.syncs,
+      path, std::move(directory), options.syncs,
       Journal(std::string(cluster_name), std::move(state), last, options.salt),
       last, std::move(given_up)));
 }
@@ -324,26 +321,24 @@ absl::Status JournalDir::Save(absl::Span<const StateChange> changes) {
   unwritten_ = JournalWrite();
   if (write.bytes.empty()) return absl::OkStatus();
   // It may be what fills the disk, and was overtaken.
-  if (write.offset == 0) DropUnfinished();
+  if (write.offset == 0) {
+    GiveUpSuccessor();
+    DropSuccessors(directory_.get());  // also that of an earlier process
+  }
   const auto error = [this](const absl::Status& status) {
     return absl::Status(status.code(),
                         absl::StrCat("cannot save the log of this member in ",
                                      Escape(path_), ": ", status.message()));
   };
-  if (write.offset != 0) {
+  const absl::Status reserved =
+      write.offset != 0 ? MakeRoom(write) : absl::OkStatus();
+  if (absl::IsResourceExhausted(reserved)) {
     // Nothing is written yet: this file stays good, and a little room is enough
     // to go on.
-    const absl::Status reserved = MakeRoom(write);
-    if (absl::IsResourceExhausted(reserved)) {
-      unwritten_ = std::move(write);
-      return error(reserved);
-    }
-    if (!reserved.ok()) {
-      journal_.NoteFailed();
-      return error(reserved);
-    }
+    unwritten_ = std::move(write);
+    return error(reserved);
   }
-  const absl::Status written = Write(write);
+  const absl::Status written = reserved.ok() ? Write(write) : reserved;
   if (!written.ok()) {
     journal_.NoteFailed();
     return error(written);
@@ -577,12 +572,6 @@ void JournalDir::GiveUpSuccessor() {
            0);
   successor_->output.Take();
   successor_.reset();
-}
-
-// Also that of an earlier process.
-void JournalDir::DropUnfinished() {
-  GiveUpSuccessor();
-  DropSuccessors(directory_.get());
 }
 
 void JournalDir::DropSuccessors(int directory) {

@@ -145,7 +145,6 @@ class JournalDir {
   void CloseElsewhere(FileDescriptor file);
   void AwaitCloser();
   void GiveUpSuccessor();
-  void DropUnfinished();
   void RemoveOthers(uint64_t file);
   bool SetAside();
 

@@ -10,7 +10,6 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "engine/storage/memory_file.h"
-#include "engine/types/ids.h"
 #include "engine/types/saved_state.h"
 #include "io/disk/journal_dir.h"
 #include "io/disk/state_dir.h"
