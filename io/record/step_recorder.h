@@ -1,7 +1,6 @@
 #ifndef IO_RECORD_STEP_RECORDER_H_
 #define IO_RECORD_STEP_RECORDER_H_
 
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <thread>

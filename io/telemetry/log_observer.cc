@@ -125,8 +125,6 @@ absl::string_view InWords(ClusterDissolved::Reason reason) {
   return "";
 }
 
-std::string ToText(absl::string_view text) { return std::string(text); }
-
 std::string ToText(const SessionId& session) {
   return absl::StrCat(session.node.ToString(), "/", session.number);
 }
@@ -140,7 +138,7 @@ bool LogObserver::WantsNotes() const {
 
 void LogObserver::Note(absl::string_view decision) {
   LogTo(log_, LogEvent::kDecision, [&] {
-    return LogText{ToText(decision), {}};
+    return LogText{std::string(decision), {}};
   });
   if (next_ != nullptr && next_->WantsNotes()) next_->Note(decision);
 }
@@ -288,11 +286,11 @@ void LogObserver::Tell(const LeaderLost& what) const {
 }
 
 void LogObserver::Tell(const ElectionStarted& what) const {
-  Write(
-      LogEvent::kElectionStarted,
-      absl::StrCat("starting an election in term ", what.term.value(), ": ",
-                   InWords(what.reason)),
-      {{"term", what.term.value()}, {"reason", ToText(InWords(what.reason))}});
+  Write(LogEvent::kElectionStarted,
+        absl::StrCat("starting an election in term ", what.term.value(), ": ",
+                     InWords(what.reason)),
+        {{"term", what.term.value()},
+         {"reason", std::string(InWords(what.reason))}});
 }
 
 void LogObserver::Tell(const LeadershipWon& what) const {
@@ -309,7 +307,7 @@ void LogObserver::Tell(const LeadershipLost& what) const {
   if (!by.empty()) absl::StrAppend(&message, " (", Escape(by), ")");
   Write(LogEvent::kLeadershipLost, std::move(message),
         {{"term", what.term.value()},
-         {"reason", ToText(InWords(what.reason))},
+         {"reason", std::string(InWords(what.reason))},
          {"other", by}});
 }
 
@@ -482,7 +480,7 @@ void LogObserver::Tell(const ClusterDissolved& what) const {
   Write(LogEvent::kClusterDissolved, std::move(message),
         {{"cluster", what.cluster.ToString()},
          {"other_cluster", what.other.IsNone() ? "" : what.other.ToString()},
-         {"reason", ToText(InWords(what.reason))}});
+         {"reason", std::string(InWords(what.reason))}});
 }
 
 void LogObserver::Tell(const SearchEnded& what) const {
@@ -544,7 +542,7 @@ void LogObserver::Tell(const SessionLost& what) const {
         absl::StrCat("lost session ", what.session.number,
                      ", with all locks: ", LossReasonName(what.reason)),
         {{"session", ToText(what.session)},
-         {"reason", ToText(LossReasonName(what.reason))}});
+         {"reason", std::string(LossReasonName(what.reason))}});
 }
 
 void LogObserver::Tell(const ExpiryProposed& what) const {
