@@ -81,7 +81,6 @@ class Birth {
   // Another founder is here, and knows of a cluster that was lost.
   bool hears_of_loss() const;
   bool takes_part() const { return takes_part_; }
-  const std::vector<std::string>& founders() const { return founders_; }
 
   // A node without a cluster, alive, has introduced itself on a stream.
   void Meet(NodeId id, const Address& address, absl::string_view name,

@@ -77,7 +77,6 @@ class Merge {
   bool NoteMet(ClusterId cluster, const Contact& contact);
   // The way to a cluster that was met; null: there is none.
   const Contact* Find(ClusterId cluster) const;
-  bool has_met_any() const { return !contacts_.empty(); }
   // Forgets the clusters that have not been met for Memory(), and returns them.
   std::vector<ClusterId> TakeGone(SlowInstant now);
   // When TakeGone() next has something to do.

@@ -175,8 +175,7 @@ bool Departure::MayComeBack(const NodeCore& core,
       core.now.slow - core.membership.GoneSince(fact.id) < ReturnPatience() &&
       !deserted_.contains(fact.address);
   if (!is_awaited || fact.address == core.options.address) return false;
-  const auto& members = core.membership.others();
-  return std::none_of(members.begin(), members.end(), [&](const auto& other) {
+  return absl::c_none_of(core.membership.others(), [&](const auto& other) {
     return other.second.address == fact.address &&
            other.second.state != MemberState::kFailed;
   });

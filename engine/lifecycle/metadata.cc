@@ -185,8 +185,7 @@ void Metadata::AddRememberedSeeds(NodeCore& core) {
   for (const Address& peer : memory_.peers) {
     if (seeds.size() == limits::kSeedsMax) return;
     const bool is_known =
-        peer == core.options.address ||
-        std::find(seeds.begin(), seeds.end(), peer) != seeds.end();
+        peer == core.options.address || absl::c_linear_search(seeds, peer);
     if (!is_known) seeds.push_back(peer);
   }
 }

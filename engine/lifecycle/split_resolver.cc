@@ -91,10 +91,7 @@ bool SplitResolver::MeetOtherCluster(
                   .token_base = core.identity.token_base,
                   .is_led = monitor.introduced_as_led()};
   answer.members.push_back(core.membership.self());
-  core.out.Send({.to = envelope.from,
-                 .address = origin.source,
-                 .channel = Outgoing::Channel::kSameStream,
-                 .message = std::move(answer)});
+  SendBack(core, envelope.from, origin, std::move(answer));
   return false;
 }
 
@@ -261,10 +258,8 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
 }
 
 bool SplitResolver::SettleMerge(NodeCore& core) {
-  if (merge_.has_met_any()) {
-    for (const ClusterId& gone : merge_.TakeGone(core.now.slow)) {
-      core.Observe([&] { return SplitOver{gone}; });
-    }
+  for (const ClusterId& gone : merge_.TakeGone(core.now.slow)) {
+    core.Observe([&] { return SplitOver{gone}; });
   }
   if (!core.consensus.leads()) {
     merge_.StopLeading();
@@ -362,8 +357,7 @@ bool SplitResolver::HasSeenEnd(ClusterId cluster) const {
 }
 
 SlowInstant SplitResolver::NextDeadline(const NodeCore& core) const {
-  const SlowInstant next =
-      merge_.has_met_any() ? merge_.NextDeadline() : SlowInstant::Never();
+  const SlowInstant next = merge_.NextDeadline();
   if (!core.ended.has_value()) return next;
   return std::min({next, farewell_.until, farewell_.next_telling});
 }
