@@ -67,16 +67,15 @@ void AdminRequests::FireOrders(NodeCore& core) {
   next_order_look_ = core.now.slow + OrderInterval();
   for (auto order = orders_.begin(); order != orders_.end();) {
     // Its caller has been told by now that the outcome is not known.
-    const bool is_late =
-        core.now.slow - order->came >= core.options.lease.request_timeout;
-    std::optional<ReadResult> result;
-    if (!is_late) result = CarryOut(core, *order);
-    const bool is_over = is_late || result.has_value();
-    if (result.has_value()) {
+    if (core.now.slow - order->came >= core.options.lease.request_timeout) {
+      order = orders_.erase(order);
+    } else if (std::optional<ReadResult> result = CarryOut(core, *order)) {
       result->number = order->read.number;
       core.AnswerRead(order->from, *std::move(result));
+      order = orders_.erase(order);
+    } else {
+      ++order;
     }
-    order = is_over ? orders_.erase(order) : order + 1;
   }
 }
 

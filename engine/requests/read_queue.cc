@@ -70,7 +70,7 @@ void ReadQueue::AnswerReads(NodeCore& core) {
   watches_.Notice(core.now.slow, core.replica.history());
   // Half of a turn: busy watches must not keep other reads waiting.
   while (watches_.has_due() && core.turn.listed < kListedPerTurn / 2) {
-    Watches::Watch watch = *watches_.TakeDue();
+    Watches::Watch watch = watches_.TakeDue();
     CarryOutRead(core, watch.from, {watch.number, std::move(watch.request)});
   }
   if (watches_.has_due()) core.GoOnNextTurn();

@@ -46,8 +46,7 @@ void Watches::Notice(SlowInstant now, const LockHistory& history) {
   while (NextDeadline() <= now) Wake(deadlines_.begin()->second, seen_);
 }
 
-std::optional<Watches::Watch> Watches::TakeDue() {
-  if (due_.empty()) return std::nullopt;
+Watches::Watch Watches::TakeDue() {
   Watch watch = std::move(due_.front());
   due_.pop_front();
   return watch;

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -38,7 +37,8 @@ class Watches {
   void Notice(SlowInstant now, const LockHistory& history);
   // One that is to be answered. Its cursor has moved past the events of other
   // locks, so that it misses nothing when those are forgotten.
-  std::optional<Watch> TakeDue();
+  // REQUIRES: has_due().
+  Watch TakeDue();
 
   bool has_due() const { return !due_.empty(); }
   size_t size() const { return waiting_.size() + due_.size(); }
