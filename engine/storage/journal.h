@@ -1,13 +1,11 @@
 #ifndef ENGINE_STORAGE_JOURNAL_H_
 #define ENGINE_STORAGE_JOURNAL_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -31,20 +32,6 @@ constexpr uint8_t kHasGivenUp = 8;
 constexpr uint64_t kFlags[] = {0, 3, 15, 15, 15};
 static_assert(std::size(kFlags) == kMemoryFormat + 1);
 
-void WriteAddress(const Address& address, ByteWriter& writer) {
-  for (const uint8_t byte : address.ip) writer.Number(byte, 1);
-  writer.Number(address.port, 2);
-}
-
-Address ReadAddress(ByteReader& reader) {
-  Address address;
-  for (uint8_t& byte : address.ip) {
-    byte = static_cast<uint8_t>(reader.Number(1));
-  }
-  address.port = static_cast<uint16_t>(reader.Number(2));
-  return address;
-}
-
 std::vector<NodeId> ReadIds(uint64_t count, size_t count_max,
                             ByteReader& reader) {
   std::vector<NodeId> ids;
@@ -59,7 +46,9 @@ std::vector<Address> ReadPeers(uint64_t count, ByteReader& reader) {
   std::vector<Address> peers;
   if (count > limits::kSeedsMax) reader.Fail();
   for (uint64_t i = 0; i < count && reader.is_whole(); ++i) {
-    peers.push_back(ReadAddress(reader));
+    Address& peer = peers.emplace_back();
+    for (uint8_t& byte : peer.ip) byte = static_cast<uint8_t>(reader.Number(1));
+    peer.port = static_cast<uint16_t>(reader.Number(2));
   }
   return peers;
 }
@@ -78,7 +67,8 @@ bool AreVoters(const std::vector<NodeId>& ids) {
              ids.end();
 }
 
-bool AreDistinct(std::vector<NodeId> ids) {
+template <typename Id>
+bool AreDistinct(std::vector<Id> ids) {
   std::sort(ids.begin(), ids.end());
   return std::adjacent_find(ids.begin(), ids.end()) == ids.end();
 }
@@ -90,17 +80,12 @@ bool AreVotes(const VotingRecord& votes) {
 
 // Each is of a cluster, which is there once.
 bool IsPast(const std::vector<PastCluster>& past) {
-  if (past.size() > Memory::kPastMax) return false;
-  for (auto before = past.begin(); before != past.end(); ++before) {
-    const bool is_known =
-        std::any_of(past.begin(), before, [&](const PastCluster& earlier) {
-          return earlier.cluster == before->cluster;
-        });
-    if (before->cluster.IsNone() || is_known || !AreVotes(before->votes)) {
-      return false;
-    }
+  std::vector<ClusterId> clusters;
+  for (const PastCluster& before : past) {
+    if (before.cluster.IsNone() || !AreVotes(before.votes)) return false;
+    clusters.push_back(before.cluster);
   }
-  return true;
+  return past.size() <= Memory::kPastMax && AreDistinct(std::move(clusters));
 }
 
 bool IsValid(const Memory& memory) {
@@ -241,7 +226,10 @@ std::string EncodeMemory(absl::string_view cluster_name, const Memory& memory) {
   writer.Id(memory.tokens_told_to);
   writer.Number(memory.past.size(), 1);
   writer.Text(cluster_name);
-  for (const Address& peer : memory.peers) WriteAddress(peer, writer);
+  for (const Address& peer : memory.peers) {
+    for (const uint8_t byte : peer.ip) writer.Number(byte, 1);
+    writer.Number(peer.port, 2);
+  }
   WriteVotes(memory.votes, writer);
   for (const PastCluster& before : memory.past) {
     writer.Id(before.cluster);
