@@ -39,13 +39,20 @@ class ShardedMap {
     return const_cast<ShardedMap*>(this)->Find(key);
   }
 
-  // In place of what was there, if there was.
-  Value& Put(const Key& key, Value value) {
+  // Adds Value(arguments...) if there is none, and says whether it did.
+  template <typename... Arguments>
+  std::pair<Value&, bool> TryEmplace(const Key& key, Arguments&&... arguments) {
     if (size_ == kSplitAt && shards_.empty()) Split();
     const auto [place, is_new] =
-        ShardOf(key).insert_or_assign(key, std::move(value));
+        ShardOf(key).try_emplace(key, std::forward<Arguments>(arguments)...);
     size_ += is_new ? 1 : 0;
-    return place->second;
+    return {place->second, is_new};
+  }
+  // In place of what was there, if there was.
+  Value& Put(const Key& key, Value value) {
+    const auto [place, is_new] = TryEmplace(key, std::move(value));
+    if (!is_new) place = std::move(value);  // NOLINT(*use-after-move)
+    return place;
   }
   template <typename Lookup>
   void Erase(const Lookup& key) {

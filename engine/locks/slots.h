@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/locks/boxed.h"
+#include "engine/base/boxed.h"
 
 namespace cachalot {
 

@@ -33,7 +33,12 @@ struct Address {
   // Without the port: "127.0.0.1", "[::1]".
   std::string HostToString() const;
 
-  friend constexpr auto operator<=>(const Address&, const Address&) = default;
+  friend constexpr bool operator==(const Address&, const Address&) = default;
+  friend constexpr std::strong_ordering operator<=>(const Address& a,
+                                                    const Address& b) {
+    // Equality is much cheaper than the order of the bytes.
+    return a.ip == b.ip ? a.port <=> b.port : a.ip <=> b.ip;
+  }
   friend std::ostream& operator<<(std::ostream& out, const Address& address) {
     return out << address.ToString();
   }

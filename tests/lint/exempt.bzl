@@ -50,7 +50,7 @@ EXEMPT = {
     "engine/limits.h": "engine/types/limits.h",
     "engine/lock_event.cc": "engine/types/lock_event.cc",
     "engine/lock_event.h": "engine/types/lock_event.h",
-    "engine/locks/boxed.h": "",
+    "engine/locks/boxed.h": "engine/base/boxed.h",
     "engine/locks/closed_sessions.cc": "",
     "engine/locks/closed_sessions.h": "",
     "engine/locks/deadlock.cc": "",

@@ -1,5 +1,5 @@
-#ifndef ENGINE_LOCKS_BOXED_H_
-#define ENGINE_LOCKS_BOXED_H_
+#ifndef ENGINE_BASE_BOXED_H_
+#define ENGINE_BASE_BOXED_H_
 
 #include <memory>
 
@@ -27,4 +27,4 @@ class Boxed : public std::unique_ptr<Value> {
 
 }  // namespace cachalot
 
-#endif  // ENGINE_LOCKS_BOXED_H_
+#endif  // ENGINE_BASE_BOXED_H_
