@@ -222,7 +222,7 @@ Offset<wire::Value> ToTable(Writer& writer, const SharedBytes& value) {
 
 SharedBytes FromTable(Reader& reader, const wire::Value& value) {
   return SharedBytes(
-      reader.Bytes(value.bytes(), limits::kValueBytesMax, "value"));
+      reader.View(value.bytes(), limits::kValueBytesMax, "value"));
 }
 
 Offset<wire::MemberInfo> ToTable(Writer& writer, const MemberInfo& member) {
@@ -288,8 +288,8 @@ ReadResult FromTable(Reader& reader, const wire::ReadResult& result) {
 Offset<wire::Forward> ToTable(Writer& writer, const Forward& forward) {
   const CommandVectors commands = ToVectors(writer, forward.commands);
   const auto reads = writer.Tables(forward.reads);
-  return wire::CreateForward(writer.builder(), commands.kinds, commands.tables,
-                             reads);
+  return writer.Table(wire::CreateForward, commands.kinds, commands.tables,
+                      reads);
 }
 
 Forward FromTable(Reader& reader, const wire::Forward& forward) {
@@ -305,8 +305,8 @@ Offset<wire::Reply> ToTable(Writer& writer, const Reply& reply) {
   const auto owner = writer.Text(reply.owner);
   const auto text = writer.Text(reply.text);
   const auto values = writer.Tables(reply.values);
-  return wire::CreateReply(
-      writer.builder(), UnlessNone(reply.session, ToWire(reply.session)),
+  return writer.Table(
+      wire::CreateReply, UnlessNone(reply.session, ToWire(reply.session)),
       reply.sequence.value(), reply.renewal, reply.token.number(),
       reply.index.value(), reply.granted_at.value(), key,
       absl::ToInt64Nanoseconds(reply.lease_remaining),
@@ -319,7 +319,7 @@ Offset<wire::Reply> ToTable(Writer& writer, const Reply& reply) {
       reply.part, values, reply.features);
 }
 
-Reply FromTable(Reader& reader, const wire::Reply& reply) {
+[[gnu::flatten]] Reply FromTable(Reader& reader, const wire::Reply& reply) {
   return {
       .kind = reader.Enum<Reply::Kind>(reply.kind(), wire::ReplyKind::MAX,
                                        "kind of reply"),
@@ -351,7 +351,7 @@ Reply FromTable(Reader& reader, const wire::Reply& reply) {
 Offset<wire::Replies> ToTable(Writer& writer, const Replies& replies) {
   const auto list = writer.Tables(replies.replies);
   const auto reads = writer.Tables(replies.reads);
-  return wire::CreateReplies(writer.builder(), list, reads);
+  return writer.Table(wire::CreateReplies, list, reads);
 }
 
 Replies FromTable(Reader& reader, const wire::Replies& replies) {

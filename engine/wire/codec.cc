@@ -107,7 +107,8 @@ class Aligned {
 // The root table of `bytes`; null if a part of it would lie outside of them, or
 // if verifying it would take more than linear time.
 template <typename Root>
-const Root* Verified(const Aligned& bytes, const char* identifier) {
+[[gnu::flatten]] const Root* Verified(const Aligned& bytes,
+                                      const char* identifier) {
   flatbuffers::Verifier::Options options;
   options.max_depth = kDepthMax;
   options.max_tables =
@@ -278,8 +279,8 @@ std::string Encode(const Envelope& envelope) {
   const UnionOfMessage message = ToUnion(writer, envelope.message);
   const auto failing = writer.Structs(
       envelope.failing, [](const NodeId& id) { return codec::ToWire(id); });
-  const auto root = wire::CreateEnvelope(
-      writer.builder(), VersionFor(envelope.needs),
+  const auto root = writer.Table(
+      wire::CreateEnvelope, VersionFor(envelope.needs),
       codec::UnlessNone(envelope.cluster, codec::ToWire(envelope.cluster)),
       codec::UnlessNone(envelope.from, codec::ToWire(envelope.from)),
       codec::UnlessNone(envelope.to, codec::ToWire(envelope.to)),
@@ -326,7 +327,7 @@ std::string EncodeCommands(absl::Span<const LockCommand> commands) {
   Writer writer(size + kEnvelopeBytesMax);
   const codec::CommandVectors vectors = codec::ToVectors(writer, commands);
   const auto root =
-      wire::CreateCommands(writer.builder(), vectors.kinds, vectors.tables);
+      writer.Table(wire::CreateCommands, vectors.kinds, vectors.tables);
   return std::string(writer.Finish(root, kCommandsIdentifier));
 }
 

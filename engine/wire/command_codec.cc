@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/container/fixed_array.h"
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
@@ -51,9 +52,9 @@ OpenSession FromTable(Reader& reader, const wire::OpenSession& open) {
 }
 
 Offset<wire::KeepAlive> ToTable(Writer& writer, const KeepAlive& keep) {
-  return wire::CreateKeepAlive(writer.builder(),
-                               UnlessNone(keep.session, ToWire(keep.session)),
-                               keep.renewal, keep.first_outstanding.value());
+  return writer.Table(wire::CreateKeepAlive,
+                      UnlessNone(keep.session, ToWire(keep.session)),
+                      keep.renewal, keep.first_outstanding.value());
 }
 
 KeepAlive FromTable(Reader& reader, const wire::KeepAlive& keep) {
@@ -80,8 +81,8 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
       [](const FencingToken& token) { return wire::Token(token.number()); });
   const auto also = writer.Tables(acquire.also);
   const auto client = writer.Text(acquire.client.view());
-  return wire::CreateAcquire(
-      writer.builder(), UnlessNone(acquire.session, ToWire(acquire.session)),
+  return writer.Table(
+      wire::CreateAcquire, UnlessNone(acquire.session, ToWire(acquire.session)),
       acquire.sequence.value(), acquire.first_outstanding.value(),
       absl::ToInt64Nanoseconds(acquire.ttl), key, owner, acquire.waits,
       UnlessNone(acquire.demand, ToWire(acquire.demand)), holding, also,
@@ -91,7 +92,8 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
       absl::ToInt64Nanoseconds(acquire.promise));
 }
 
-Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
+[[gnu::flatten]] Acquire FromTable(Reader& reader,
+                                   const wire::Acquire& acquire) {
   return {
       .session = ToSession(reader, acquire.session()),
       .sequence = reader.Ordinal<Sequence>(acquire.sequence()),
@@ -122,11 +124,11 @@ Acquire FromTable(Reader& reader, const wire::Acquire& acquire) {
 
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
   const auto key = writer.Bytes(renew.key);
-  return wire::CreateRenew(
-      writer.builder(), UnlessNone(renew.session, ToWire(renew.session)),
-      renew.sequence.value(), renew.first_outstanding.value(),
-      renew.token.number(), absl::ToInt64Nanoseconds(renew.ttl), key,
-      absl::ToInt64Nanoseconds(renew.promise));
+  return writer.Table(wire::CreateRenew,
+                      UnlessNone(renew.session, ToWire(renew.session)),
+                      renew.sequence.value(), renew.first_outstanding.value(),
+                      renew.token.number(), absl::ToInt64Nanoseconds(renew.ttl),
+                      key, absl::ToInt64Nanoseconds(renew.promise));
 }
 
 Renew FromTable(Reader& reader, const wire::Renew& renew) {
@@ -143,13 +145,14 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
 Offset<wire::Release> ToTable(Writer& writer, const Release& release) {
   const auto key = writer.Bytes(release.key);
   const auto heir = writer.Text(release.heir);
-  return wire::CreateRelease(
-      writer.builder(), UnlessNone(release.session, ToWire(release.session)),
+  return writer.Table(
+      wire::CreateRelease, UnlessNone(release.session, ToWire(release.session)),
       release.sequence.value(), release.first_outstanding.value(),
       release.token.number(), key, heir, release.is_lost, release.holder);
 }
 
-Release FromTable(Reader& reader, const wire::Release& release) {
+[[gnu::flatten]] Release FromTable(Reader& reader,
+                                   const wire::Release& release) {
   return {.session = ToSession(reader, release.session()),
           .sequence = reader.Ordinal<Sequence>(release.sequence()),
           .first_outstanding =
@@ -178,7 +181,7 @@ SetValue FromTable(Reader& reader, const wire::SetValue& set) {
       .key = reader.Key(set.key()),
       .token = reader.Token(set.token()),
       .value = SharedBytes(
-          reader.Bytes(set.value(), limits::kValueBytesMax, "value")),
+          reader.View(set.value(), limits::kValueBytesMax, "value")),
       .stays = set.stays()};
 }
 
@@ -331,17 +334,12 @@ void AddTo(std::vector<LockCommand>& commands, Reader& reader,
 
 CommandVectors ToVectors(Writer& writer,
                          absl::Span<const LockCommand> commands) {
-  std::vector<wire::LockCommand> kinds;
-  std::vector<Offset<void>> tables;
-  kinds.reserve(commands.size());
-  tables.reserve(commands.size());
+  absl::FixedArray<wire::LockCommand> kinds(commands.size());
+  absl::FixedArray<Offset<void>> tables(commands.size());
+  size_t next = 0;
   const auto add = [&]<typename Table>(Offset<Table> table) {
-    // A copy: push_back() takes a reference, and the generated constant has no
-    // definition to refer to.
-    constexpr wire::LockCommand kKind =
-        wire::LockCommandTraits<Table>::enum_value;
-    kinds.push_back(kKind);
-    tables.push_back(table.Union());
+    kinds[next] = wire::LockCommandTraits<Table>::enum_value;
+    tables[next++] = table.Union();
   };
   for (const LockCommand& command : commands) {
     std::visit([&](const auto& body) { add(ToTable(writer, body)); }, command);

@@ -61,9 +61,9 @@ Configuration FromTable(Reader& reader,
 
 Offset<wire::Entry> ToTable(Writer& writer, const Entry& entry) {
   const auto payload = writer.Bytes(entry.payload.view());
-  return wire::CreateEntry(writer.builder(), entry.term.value(),
-                           entry.time.nanoseconds(), payload,
-                           static_cast<wire::EntryKind>(entry.kind));
+  return writer.Table(wire::CreateEntry, entry.term.value(),
+                      entry.time.nanoseconds(), payload,
+                      static_cast<wire::EntryKind>(entry.kind));
 }
 
 Entry FromTable(Reader& reader, const wire::Entry& entry) {
@@ -71,8 +71,8 @@ Entry FromTable(Reader& reader, const wire::Entry& entry) {
           .time = reader.Time(entry.time_ns()),
           .kind = reader.Enum<EntryKind>(entry.kind(), wire::EntryKind::MAX,
                                          "kind"),
-          .payload = SharedBytes(reader.Bytes(
-              entry.payload(), limits::kEntryBytesMax, "payload"))};
+          .payload = SharedBytes(
+              reader.View(entry.payload(), limits::kEntryBytesMax, "payload"))};
 }
 
 Offset<wire::VoteRequest> ToTable(Writer& writer, const VoteRequest& request) {
@@ -102,13 +102,13 @@ VoteReply FromTable(Reader& reader, const wire::VoteReply& reply) {
 
 Offset<wire::Append> ToTable(Writer& writer, const Append& append) {
   const auto entries = writer.Tables(append.entries);
-  return wire::CreateAppend(
-      writer.builder(), append.term.value(), append.previous_index.value(),
-      append.previous_term.value(), append.commit.value(), append.read_round,
-      entries, append.acknowledged.value());
+  return writer.Table(wire::CreateAppend, append.term.value(),
+                      append.previous_index.value(),
+                      append.previous_term.value(), append.commit.value(),
+                      append.read_round, entries, append.acknowledged.value());
 }
 
-Append FromTable(Reader& reader, const wire::Append& append) {
+[[gnu::flatten]] Append FromTable(Reader& reader, const wire::Append& append) {
   Append result = {
       .term = reader.Ordinal<Term>(append.term()),
       .previous_index = reader.Ordinal<LogIndex>(append.previous_index()),
@@ -125,13 +125,13 @@ Append FromTable(Reader& reader, const wire::Append& append) {
 }
 
 Offset<wire::AppendReply> ToTable(Writer& writer, const AppendReply& reply) {
-  return wire::CreateAppendReply(writer.builder(), reply.term.value(),
-                                 reply.index.value(), reply.hint_term.value(),
-                                 reply.rejected.value(), reply.read_round,
-                                 reply.accepted);
+  return writer.Table(wire::CreateAppendReply, reply.term.value(),
+                      reply.index.value(), reply.hint_term.value(),
+                      reply.rejected.value(), reply.read_round, reply.accepted);
 }
 
-AppendReply FromTable(Reader& reader, const wire::AppendReply& reply) {
+[[gnu::flatten]] AppendReply FromTable(Reader& reader,
+                                       const wire::AppendReply& reply) {
   return {.term = reader.Ordinal<Term>(reply.term()),
           .accepted = reply.accepted(),
           .index = reader.Ordinal<LogIndex>(reply.index()),

@@ -20,15 +20,16 @@ Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact) {
   // Zeros are written too, so that all facts share one vtable and each takes
   // no more than EncodedSizeMax() says.
   writer.builder().ForceDefaults(true);
-  const auto table = wire::CreateMemberFact(
-      writer.builder(), UnlessNone(fact.id, ToWire(fact.id)),
+  const auto table = writer.Table(
+      wire::CreateMemberFact, UnlessNone(fact.id, ToWire(fact.id)),
       UnlessNone(fact.address, ToWire(fact.address)), fact.incarnation, name,
       static_cast<wire::MemberState>(fact.state));
   writer.builder().ForceDefaults(false);
   return table;
 }
 
-MemberFact FromTable(Reader& reader, const wire::MemberFact& fact) {
+[[gnu::flatten]] MemberFact FromTable(Reader& reader,
+                                      const wire::MemberFact& fact) {
   return {.id = ToId<NodeId>(fact.id()),
           .address = ToAddress(fact.address()),
           .name = reader.Text(fact.name(), limits::kNameBytesMax, "name"),
@@ -39,7 +40,7 @@ MemberFact FromTable(Reader& reader, const wire::MemberFact& fact) {
 
 Offset<wire::Ping> ToTable(Writer& writer, const Ping& ping) {
   const auto facts = writer.Tables(ping.facts);
-  return wire::CreatePing(writer.builder(), ping.probe, facts);
+  return writer.Table(wire::CreatePing, ping.probe, facts);
 }
 
 Ping FromTable(Reader& reader, const wire::Ping& ping) {
@@ -68,7 +69,7 @@ PingRequest FromTable(Reader& reader, const wire::PingRequest& request) {
 
 Offset<wire::Ack> ToTable(Writer& writer, const Ack& ack) {
   const auto facts = writer.Tables(ack.facts);
-  return wire::CreateAck(writer.builder(), ack.probe, facts);
+  return writer.Table(wire::CreateAck, ack.probe, facts);
 }
 
 Ack FromTable(Reader& reader, const wire::Ack& ack) {
@@ -88,7 +89,7 @@ Nack FromTable(Reader& reader, const wire::Nack& nack) {
 
 Offset<wire::Gossip> ToTable(Writer& writer, const Gossip& gossip) {
   const auto facts = writer.Tables(gossip.facts);
-  return wire::CreateGossip(writer.builder(), facts);
+  return writer.Table(wire::CreateGossip, facts);
 }
 
 Gossip FromTable(Reader& reader, const wire::Gossip& gossip) {

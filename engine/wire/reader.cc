@@ -17,22 +17,19 @@ absl::Status Reader::status() const {
 std::string Reader::Bytes(const Vector<uint8_t>* bytes, size_t size_max,
                           const char* field) {
   if (bytes == nullptr) return {};
-  return Copy(bytes->data(), bytes->size(), size_max, field);
+  return std::string(View(bytes, size_max, field));
 }
 
 std::string Reader::Text(const flatbuffers::String* text, size_t size_max,
                          const char* field) {
   if (text == nullptr) return {};
-  return Copy(text->Data(), text->size(), size_max, field);
+  return std::string(View(text, size_max, field));
 }
 
 SharedBytes Reader::SharedText(const flatbuffers::String* text, size_t size_max,
                                const char* field) {
-  if (text == nullptr || !Require(text->size() <= size_max, field) ||
-      !TakeBytes(text->size())) {
-    return {};
-  }
-  return last_shared_.Reuse({text->data(), text->size()});
+  if (text == nullptr) return {};
+  return last_shared_.Reuse(View(text, size_max, field));
 }
 
 std::vector<std::string> Reader::Texts(
@@ -74,12 +71,6 @@ bool Reader::TakeBytes(size_t size) {
   if (!Require(size <= unread_, "shared parts")) return false;
   unread_ -= size;
   return true;
-}
-
-std::string Reader::Copy(const uint8_t* data, size_t size, size_t size_max,
-                         const char* field) {
-  if (!Require(size <= size_max, field) || !TakeBytes(size)) return {};
-  return std::string(reinterpret_cast<const char*>(data), size);
 }
 
 }  // namespace cachalot::codec

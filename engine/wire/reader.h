@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/types/cluster_time.h"
@@ -56,6 +57,16 @@ class Reader {
     return condition;
   }
 
+  // Of bytes or a string; borrowed from the message.
+  template <typename Byte>
+  absl::string_view View(const Vector<Byte>* bytes, size_t size_max,
+                         const char* field) {
+    if (bytes == nullptr || !Require(bytes->size() <= size_max, field) ||
+        !TakeBytes(bytes->size())) {
+      return {};
+    }
+    return {reinterpret_cast<const char*>(bytes->Data()), bytes->size()};
+  }
   std::string Bytes(const Vector<uint8_t>* bytes, size_t size_max,
                     const char* field);
   std::string Text(const flatbuffers::String* text, size_t size_max,
@@ -144,8 +155,6 @@ class Reader {
  private:
   // Counts `size` bytes as read; an error if fewer are left.
   bool TakeBytes(size_t size);
-  std::string Copy(const uint8_t* data, size_t size, size_t size_max,
-                   const char* field);
 
   // How many bytes may still be read. Falls.
   size_t unread_;

@@ -4,9 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <type_traits>
 #include <vector>
 
+#include "absl/container/fixed_array.h"
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
+#include "engine/wire/table_layout.h"
 #include "flatbuffers/flatbuffers.h"
 
 // The parts of the codec. Each typed value X has a ToTable(Writer&, const X&)
@@ -44,14 +49,27 @@ class Writer {
   flatbuffers::FlatBufferBuilder& builder() { return builder_; }
 
   Offset<Vector<uint8_t>> Bytes(absl::string_view bytes) {
-    if (bytes.empty()) return 0;
-    return builder_.CreateVector(reinterpret_cast<const uint8_t*>(bytes.data()),
-                                 bytes.size());
+    return bytes.empty() ? 0 : PushBytes(bytes, /*terminators=*/0);
   }
 
   Offset<flatbuffers::String> Text(absl::string_view text) {
-    if (text.empty()) return 0;
-    return builder_.CreateString(text.data(), text.size());
+    return text.empty() ? 0 : PushBytes(text, /*terminators=*/1);
+  }
+
+  // The same as create(builder(), fields...), for the tables that every request
+  // needs. See TableLayout.
+  template <typename Wire, typename... Fields>
+  [[gnu::flatten]] Offset<Wire> Table(
+      Offset<Wire> (* /*create*/)(flatbuffers::FlatBufferBuilder&, Fields...),
+      std::type_identity_t<Fields>... fields) {
+    typename TableLayout<Fields...>::Memory memory;
+    TableLayout<Fields...> table(memory, builder_.GetSize(), fields...);
+    builder_.TrackMinAlign(table.alignment());
+    const absl::Span<const uint8_t> vtable = table.vtable();
+    const size_t known = FindVtable(vtable);
+    PushTable(table.Finish(known != 0 ? known : table.offset() + vtable.size()),
+              known != 0 ? absl::Span<const uint8_t>() : vtable);
+    return static_cast<flatbuffers::uoffset_t>(table.offset());
   }
 
   Offset<Vector<Offset<flatbuffers::String>>> Texts(
@@ -64,9 +82,10 @@ class Writer {
   template <typename Item>
   auto Tables(const std::vector<Item>& items) {
     using TableOffset = decltype(ToTable(*this, items.front()));
-    std::vector<TableOffset> offsets;
-    offsets.reserve(items.size());
-    for (const Item& item : items) offsets.push_back(ToTable(*this, item));
+    if (items.empty()) return Offset<Vector<TableOffset>>();
+    absl::FixedArray<TableOffset> offsets(items.size());
+    for (size_t i = 0; i < items.size(); ++i)
+      offsets[i] = ToTable(*this, items[i]);
     return Elements(offsets);
   }
 
@@ -74,17 +93,17 @@ class Writer {
   template <typename Item, typename ToStruct>
   auto Structs(const std::vector<Item>& items, ToStruct to_struct) {
     using Struct = decltype(to_struct(items.front()));
+    if (items.empty()) return Offset<Vector<const Struct*>>();
     std::vector<Struct> structs;
     structs.reserve(items.size());
     for (const Item& item : items) structs.push_back(to_struct(item));
-    return structs.empty() ? Offset<Vector<const Struct*>>(0)
-                           : builder_.CreateVectorOfStructs(structs);
+    return builder_.CreateVectorOfStructs(structs);
   }
 
   template <typename Element>
-  Offset<Vector<Element>> Elements(const std::vector<Element>& elements) {
+  Offset<Vector<Element>> Elements(const absl::FixedArray<Element>& elements) {
     if (elements.empty()) return 0;
-    return builder_.CreateVector(elements);
+    return builder_.CreateVector(elements.data(), elements.size());
   }
 
   // The whole buffer; valid as long as the writer lives.
@@ -96,8 +115,16 @@ class Writer {
   }
 
  private:
+  // Writes a vector of bytes, and so many zeros after it.
+  flatbuffers::uoffset_t PushBytes(absl::string_view bytes, size_t terminators);
+  // Where Table() has written an equal vtable; 0 if it has not.
+  size_t FindVtable(absl::Span<const uint8_t> vtable) const;
+  void PushTable(absl::Span<const uint8_t> table,
+                 absl::Span<const uint8_t> new_vtable);
+
   WriterMemory memory_;
   flatbuffers::FlatBufferBuilder builder_;
+  absl::InlinedVector<flatbuffers::uoffset_t, 16> vtables_;
 };
 
 // The field for `value`: a pointer to `as_struct`, or null if `value` is none,

@@ -7,6 +7,7 @@ ABSEIL = ["@com_google_absl//absl/" + name for name in [
     "algorithm:container",
     "base:core_headers",
     "container:btree",
+    "container:fixed_array",
     "container:flat_hash_map",
     "container:flat_hash_set",
     "container:inlined_vector",
