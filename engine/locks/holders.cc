@@ -127,7 +127,7 @@ bool Holders::Admits(const Demand& demand,
   return AreAllCompatible(modes, demand.mode);
 }
 
-void Holders::Add(Holder holder) {
+void Holders::Add(Holder&& holder) {
   if (empty()) {
     first_ = std::move(holder);
     return;

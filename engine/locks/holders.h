@@ -85,7 +85,7 @@ class Holders {
   bool Admits(const Demand& demand, absl::Span<const FencingToken> own) const;
 
   // REQUIRES: its token is above all others.
-  void Add(Holder holder);
+  void Add(Holder&& holder);
   // REQUIRES: Find(token).
   void Remove(FencingToken token);
   // Gives the grant to another Acquire. REQUIRES: Find(token).

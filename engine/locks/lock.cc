@@ -169,10 +169,7 @@ std::optional<LockSlot> Locks::Find(absl::string_view key) const {
 }
 
 LockSlot Locks::FindOrAdd(absl::string_view key) {
-  if (const LockSlot* const found = slots_.Find(key)) return *found;
-  if (frozen_.has_value() && key > frozen_->visited) {
-    frozen_->changed.try_emplace(std::string(key));
-  }
+  // Most locks are new. The index borrows the key, so the lock is made first.
   const LockSlot slot = locks_.Add();
   Lock& lock = locks_[slot];
   if (key.size() <= lock.key.capacity()) {
@@ -180,7 +177,13 @@ LockSlot Locks::FindOrAdd(absl::string_view key) {
   } else {
     lock.key = std::string(key);  // append() would take room to grow
   }
-  slots_.Put(lock.key, slot);
+  if (const auto [known, is_new] = slots_.TryEmplace(lock.key, slot); !is_new) {
+    Recycle(slot);
+    return known;
+  }
+  if (frozen_.has_value() && key > frozen_->visited) {
+    frozen_->changed.try_emplace(std::string(key));
+  }
   if (unordered_.size() == kUnorderedMax) by_key();
   lock.unordered_at = static_cast<uint32_t>(unordered_.size());
   unordered_.push_back(slot);
@@ -202,9 +205,14 @@ void Locks::Remove(LockSlot slot) {
   } else {
     by_key_.erase(by_key_.find(lock.key));
   }
-  lock.key.clear();
-  if (lock.key.capacity() > kReusedKeyBytesMax) lock.key.shrink_to_fit();
   lock.extras.reset();
+  Recycle(slot);
+}
+
+void Locks::Recycle(LockSlot slot) {
+  std::string& key = locks_[slot].key;
+  key.clear();
+  if (key.capacity() > kReusedKeyBytesMax) key.shrink_to_fit();
   locks_.Recycle(slot);
 }
 
@@ -235,7 +243,7 @@ Places Locks::PlacesOfSeveral(const Claim& claim) const {
   return places;
 }
 
-void Locks::Add(LockSlot slot, Holder holder) {
+void Locks::Add(LockSlot slot, Holder&& holder) {
   KeepFrozen(slot);
   Holders& holders = locks_[slot].holders;
   if (holder.claim.parts > 1) parts_[KeyOf(holder.claim)] = {.lock = slot};
@@ -281,7 +289,7 @@ void Locks::Revoke(LockSlot slot, FencingToken token,
   KeepFrozen(slot);
   Holder& holder = *locks_[slot].holders.Find(token);
   bytes_ += reason.size() - holder.revoke_reason.size();
-  holder.revoke_reason = SharedBytes(std::string(reason));
+  holder.revoke_reason = SharedBytes(reason);
 }
 
 void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,

@@ -187,7 +187,7 @@ class Locks {
   const absl::btree_set<Place>& waiting_parts() const { return waiting_parts_; }
 
   // REQUIRES: there is room for it, and its token is above all others.
-  void Add(LockSlot slot, Holder holder);
+  void Add(LockSlot slot, Holder&& holder);
   // REQUIRES of these: `token` holds the lock.
   void End(LockSlot slot, FencingToken token);
   // Moves the deadline, never to an earlier time.
@@ -275,6 +275,8 @@ class Locks {
   // Lock, holder and attempt.
   using AttemptKey = std::tuple<LockSlot, uint64_t, uint64_t>;
 
+  // Frees the slot of a lock that is in no index.
+  void Recycle(LockSlot slot);
   void AddAttempt(LockSlot slot, const Claim& claim, Attempt attempt);
   void RemoveAttempt(LockSlot slot, const Claim& claim);
   Places PlacesOfSeveral(const Claim& claim) const;

@@ -37,7 +37,8 @@ void LockHistory::Add(const Event& event) {
   uint16_t* end = kept.ends.data();
   for (const absl::string_view text :
        {event.key, event.member, event.owner, event.text}) {
-    written += text.copy(kept.bytes.data() + written, text.size());
+    if (!text.empty())
+      written += text.copy(kept.bytes.data() + written, text.size());
     *end++ = static_cast<uint16_t>(written);
   }
 }

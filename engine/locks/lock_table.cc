@@ -490,7 +490,11 @@ std::optional<SessionSlot> LockTable::Admit(const Command& command,
                                             Turn& turn) {
   const SessionId& id = command.session;
   const Sequence sequence = command.sequence;
-  const std::optional<SessionSlot> session = sessions_.FindOpen(id);
+  const bool is_last = turn.session.has_value() &&
+                       sessions_[*turn.session].id == id && !id.IsNone() &&
+                       !sessions_[*turn.session].is_over;
+  if (!is_last) turn.session = sessions_.FindOpen(id);
+  const std::optional<SessionSlot> session = turn.session;
   if (!session.has_value()) {
     turn.Tell(Reply::Kind::kSessionGone, id);
     return std::nullopt;
@@ -537,13 +541,12 @@ void LockTable::RepeatForgotten(SessionSlot session, const Acquire& command,
 std::optional<LockSlot> LockTable::FindHeld(SessionSlot session,
                                             absl::string_view key,
                                             FencingToken token) const {
-  // By the token: the session's own grants are fewer than all locks.
-  const auto& held = sessions_[session].held;
-  const auto found = held.find(token);
-  if (found == held.end() || locks_[found->second].key != key) {
-    return std::nullopt;
-  }
-  return found->second;
+  const std::optional<LockSlot> lock = locks_.Find(key);
+  const Holder* const holder =
+      lock.has_value() ? locks_[*lock].holders.Find(token) : nullptr;
+  const bool is_held = holder != nullptr && holder->claim.session == session &&
+                       holder->claim.part == 0;
+  return is_held ? lock : std::nullopt;
 }
 
 std::optional<LockSlot> LockTable::FindReleased(SessionSlot session,

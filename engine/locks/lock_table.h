@@ -219,6 +219,8 @@ class LockTable {
     size_t other_work = 0;
     // How far it may still look for deadlocks.
     size_t deadlock_steps = limits::kDeadlockStepsMax;
+    // Of the last command. The next is usually of the same session.
+    std::optional<SessionSlot> session;
 
     // A reply, to be filled in before the next one; null if nobody is to be
     // told.
@@ -330,7 +332,7 @@ class LockTable {
   // Grants the locks to those who wait, in their order, as far as they are
   // admitted and the entry may. Removes those that are not in use then.
   // `are_freed`: a grant of them has ended, which has paid for the next one.
-  void Serve(Places locks, Turn& turn, bool are_freed = false);
+  void Serve(Places&& locks, Turn& turn, bool are_freed = false);
   void RemoveIfUnused(LockSlot lock, Turn& turn);
   // Ends a grant, one of whose locks is `lock`, and serves those who wait.
   void PassOn(LockSlot lock, FencingToken token, LockEvent::Kind how,
@@ -339,7 +341,7 @@ class LockTable {
   // ends the waits of those who were to hold `token` meanwhile.
   Places EndGrant(LockSlot lock, FencingToken token, LockEvent::Kind how,
                   Turn& turn);
-  void ServeAfter(FencingToken token, Places freed, Turn& turn);
+  void ServeAfter(FencingToken token, Places&& freed, Turn& turn);
   void BeginDelay(LockSlot lock, const Holder& loser, ClusterTime time);
   // Where the heir of a release waits.
   std::optional<Place> FindHeir(LockSlot lock, const Release& release) const;

@@ -142,20 +142,21 @@ LockTable::Parts LockTable::MakeParts(SessionSlot session,
     Part& part = parts[i];
     part.lock =
         locks_.FindOrAdd(i == 0 ? command.key : command.also[i - 1].key);
-    part.waiter.claim = {
-        .session = session,
-        .part = static_cast<uint8_t>(i),
-        .parts = static_cast<uint8_t>(parts.size()),
-        .delay_ms = command.delay_ms,
-        .ttl = command.ttl,
-        .acquire = command.sequence,
-        .demand = i == 0 ? command.demand : command.also[i - 1].demand,
-        .is_cached = command.is_cached,
-        .owner = last_owner_.Reuse(command.owner),
-        .client = command.client,
-        .since = command.client.empty() ? ClusterTime() : time,
-        .holder = command.portable.holder,
-        .attempt = command.portable.attempt};
+    Claim& claim = part.waiter.claim;
+    claim.session = session;
+    claim.part = static_cast<uint8_t>(i);
+    claim.parts = static_cast<uint8_t>(parts.size());
+    claim.delay_ms = command.delay_ms;
+    claim.ttl = command.ttl;
+    claim.acquire = command.sequence;
+    claim.demand = i == 0 ? command.demand : command.also[i - 1].demand;
+    claim.is_cached = command.is_cached;
+    claim.owner = last_owner_.Reuse(command.owner);
+    claim.client = command.client;
+    if (!command.client.empty()) claim.since = time;
+    claim.holder = command.portable.holder;
+    claim.attempt = command.portable.attempt;
+    if (command.holding.empty()) continue;
     part.waiter.holding = command.holding;
     part.waiter.keeps_turn =
         command.is_fair && locks_[part.lock].CanKeepTurn(part.waiter);
@@ -338,7 +339,7 @@ void LockTable::Grant(Parts&& parts, Turn& turn) {
   }
 }
 
-void LockTable::Serve(Places locks, Turn& turn, bool are_freed) {
+void LockTable::Serve(Places&& locks, Turn& turn, bool are_freed) {
   // Grows: who is granted several locks makes room in several queues.
   for (size_t i = 0; i < locks.size(); ++i) {
     const LockSlot slot = locks[i].lock;
@@ -397,7 +398,7 @@ Places LockTable::EndGrant(LockSlot lock, FencingToken token,
   return freed;
 }
 
-void LockTable::ServeAfter(FencingToken token, Places freed, Turn& turn) {
+void LockTable::ServeAfter(FencingToken token, Places&& freed, Turn& turn) {
   const Locks::Keepers& keepers = locks_.keepers();
   Places left;
   while (!keepers.empty()) {

@@ -44,7 +44,7 @@ const Memo& Memos::Find(Sequence sequence) const {
   return kept_[forgotten_ + (sequence.value() - first_.value())];
 }
 
-void Memos::Put(Sequence sequence, Memo memo) {
+void Memos::Put(Sequence sequence, Memo&& memo) {
   if (std::holds_alternative<Waiting>(memo)) ++waiting_;
   if (sequence == end() && HasRoomFor(sequence)) {
     kept_.push_back(std::move(memo));  // the usual case
@@ -76,7 +76,9 @@ void Memos::ForgetAll() {
 void Memos::ForgetBelow(Sequence first) {
   if (first <= first_) return;
   const Sequence kept_end = std::min(first, end());
-  for (Sequence next = first_; next < kept_end; next = next.Next()) {
+  for (Sequence next = first_;
+       next < kept_end && waiting_ > waiting_below_.size();
+       next = next.Next()) {
     const Memo& memo = Find(next);
     if (std::holds_alternative<Waiting>(memo)) {
       waiting_below_.emplace_hint(waiting_below_.end(), next, memo);

@@ -85,7 +85,7 @@ class Memos {
   size_t waiting() const { return waiting_; }
   // Below the window only what waits is kept.
   // REQUIRES: IsForgotten(sequence) or HasRoomFor(sequence).
-  void Put(Sequence sequence, Memo memo);
+  void Put(Sequence sequence, Memo&& memo);
   // Moves the beginning of the window; never back. What waits is kept.
   void ForgetBelow(Sequence first);
   // Also what waits.
