@@ -219,7 +219,6 @@ void Client::OnSessionGone(FastInstant now) {
       std::make_move_iterator(operations_.begin()),
       std::make_move_iterator(operations_.end()));
   operations_.clear();
-  undecided_.clear();
   by_request_.clear();
   for (auto& [sequence, operation] : old) {
     const auto* const release = std::get_if<Release>(&operation.command);
@@ -233,8 +232,8 @@ void Client::OnSessionGone(FastInstant now) {
     if (auto* acquire = std::get_if<Acquire>(&operation.command)) {
       TryAgain(now, operation.request, std::move(*acquire),
                operation.answer_by);
-    } else if (operation.confirms.has_value()) {
-      TryAgain(now, operation.request, *std::move(operation.confirms),
+    } else if (operation.confirms != nullptr) {
+      TryAgain(now, operation.request, std::move(*operation.confirms),
                operation.answer_by);
     } else if (std::holds_alternative<SetValue>(operation.command) &&
                operation.first_sent != FastInstant::Never()) {
@@ -273,11 +272,14 @@ void Client::NoteBusy(FastInstant now) {
 // What is sent again while its answer is on its way only adds to the load that
 // delays it (Jacobson and Karels 1988).
 absl::Duration Client::FirstRetry() const {
-  return std::clamp(2 * answer_time_, options_.retry_min, options_.retry_max);
+  return std::clamp(answer_time_ + answer_time_, options_.retry_min,
+                    options_.retry_max);
 }
 
 void Client::NoteAnswerTime(absl::Duration took) {
-  answer_time_ += (took - answer_time_) / 8;
+  // In nanoseconds, because to divide a Duration takes 128 bits.
+  answer_time_ +=
+      absl::Nanoseconds(absl::ToInt64Nanoseconds(took - answer_time_) / 8);
 }
 
 // Sends all that is open again: at once, or LeaderPatience() after the last
@@ -306,7 +308,7 @@ void Client::AskAgain(FastInstant now) {
 // else as much, since this node's answers to the leader wait behind it. Only
 // the first answer to a request counts.
 void Client::MakeRoom(FastInstant now, Sequence answered) {
-  const auto found = operations_.find(answered);
+  const auto found = FindOperation(answered);
   if (found == operations_.end() || found->second.abandoned) return;
   const bool is_soon = now - found->second.last_sent < options_.retry_min;
   again_left_ =
@@ -328,9 +330,18 @@ void Client::ResetRoom(FastInstant from) {
   room_wanted_ = 0;
 }
 
-Sequence Client::FirstOutstanding() const {
-  return undecided_.empty() ? Sequence(last_sequence_ + 1)
-                            : *undecided_.begin();
+Sequence Client::FirstOutstanding() {
+  auto next = operations_.begin();
+  if (next != operations_.end() && next->first < first_outstanding_) {
+    next = operations_.lower_bound(first_outstanding_);
+  }
+  while (next != operations_.end() &&
+         (next->second.queued || next->second.abandoned)) {
+    ++next;
+  }
+  first_outstanding_ =
+      next == operations_.end() ? Sequence(last_sequence_ + 1) : next->first;
+  return first_outstanding_;
 }
 
 void Client::SendDue(FastInstant now) {
@@ -488,17 +499,19 @@ void Client::Receive(FastInstant now, const Reply& reply) {
       return;
     case Reply::Kind::kQueued: {
       MakeRoom(now, reply.sequence);
-      const auto found = operations_.find(reply.sequence);
+      const auto found = FindOperation(reply.sequence);
       if (found == operations_.end() || found->second.abandoned) return;
       Operation& operation = found->second;
       const auto* acquire = std::get_if<Acquire>(&operation.command);
       if (acquire == nullptr || !acquire->waits) return;
       operation.queued = true;
-      operation.holder = HolderOf(*acquire, reply);
+      operation.holder.reset();
+      if (std::optional<LockInfo> holder = HolderOf(*acquire, reply)) {
+        operation.holder.Make() = *std::move(holder);
+      }
       operation.holder_seen = now;
       operation.next_send = NextLook(now, operation);
       next_send_ = std::min(next_send_, operation.next_send);
-      undecided_.erase(reply.sequence);
       return;
     }
     case Reply::Kind::kSessionGone:
@@ -509,7 +522,7 @@ void Client::Receive(FastInstant now, const Reply& reply) {
     case Reply::Kind::kRevoked:
       if (const Grant* grant = FindGrant(reply.key, reply.token);
           grant != nullptr) {
-        Lose(SequenceOf(*grant), LossReason::kRevoked);
+        Lose(grant->sequence, LossReason::kRevoked);
       }
       return;
     case Reply::Kind::kMustRelease:
@@ -563,7 +576,7 @@ void Client::OnKept(FastInstant now, const Reply& reply) {
 }
 
 void Client::OnAnswered(FastInstant now, const Reply& reply) {
-  const auto found = operations_.find(reply.sequence);
+  const auto found = FindOperation(reply.sequence);
   if (found == operations_.end()) {
     // It was answered before; or this is about the session itself.
     const bool is_refusal =
@@ -587,7 +600,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
     return;
   }
   const bool grants = std::holds_alternative<Acquire>(operation.command) ||
-                      operation.confirms.has_value();
+                      operation.confirms != nullptr;
   if (grants && ending_.has_value()) return;  // asked again in the next session
   if (auto* acquire = std::get_if<Acquire>(&operation.command)) {
     if (operation.abandoned) return;  // its Withdraw undoes it
@@ -665,7 +678,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
     return;
   }
   if (auto* renew = std::get_if<Renew>(&operation.command)) {
-    if (operation.confirms.has_value()) {
+    if (operation.confirms != nullptr) {
       if (reply.outcome == Outcome::kBusy) return;  // sent again
       OnConfirmed(now, reply.sequence, reply.outcome);
       return;
@@ -677,7 +690,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
       grant->lease_end =
           std::max(grant->lease_end,
                    operation.first_sent + BeliefSpan(renew->ttl, options_));
-      Reconsider(now, SequenceOf(*grant));
+      Reconsider(now, *grant);
       grant = FindGrant(renew->key, renew->token);
       // A caller that still waits learns the lease's end from the answer.
       if (grant != nullptr && request == RequestId()) TellLeaseMoved(*grant);
@@ -685,11 +698,11 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
                self_releasing_.contains(grant->request) &&
                !grant->is_portable) {
       // The reason may have been lost. Its holder counts on its lease.
-      TellRevoked(now, SequenceOf(*grant), "its renewal was refused");
+      TellRevoked(now, grant->sequence, "its renewal was refused");
       grant = FindGrant(renew->key, renew->token);
     } else if (grant != nullptr && reply.outcome == Outcome::kNotHeld &&
                grant->revoke_reason.empty()) {
-      Lose(SequenceOf(*grant), LossReason::kRevoked);
+      Lose(grant->sequence, LossReason::kRevoked);
       grant = nullptr;
       // If it was revoked, nobody gets it before it is released.
       GiveBack(now, renew->key, renew->token, /*is_lost=*/true);

@@ -13,6 +13,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/base/boxed.h"
 #include "engine/base/recycling_map.h"
 #include "engine/base/sharded_map.h"
 #include "engine/types/action.h"
@@ -205,17 +206,18 @@ class Client {
     bool abandoned = false;  // Acquire: its caller no longer waits for it
     // Acquire: who held the lock when the leader was last asked, at
     // `holder_seen`.
-    std::optional<LockInfo> holder;
+    Boxed<LockInfo> holder;
     FastInstant holder_seen;
     // Renew: it renews a grant of which too little is left before the grant is
     // handed out; the caller of this Acquire is answered when it is done.
-    std::optional<Acquire> confirms;
+    Boxed<Acquire> confirms;
     std::vector<SharedBytes> values;  // that came with that grant
   };
 
   // A grant whose caller was told.
   struct Grant {
     RequestId request;  // the Acquire's; by_grant_
+    Sequence sequence;  // the Acquire's; its place in grants_
     std::string key;
     FencingToken token;
     bool is_shared = false;  // others may have the lock, too; shared_
@@ -309,7 +311,16 @@ class Client {
   void SendSession(FastInstant now);
   // No session is closed before all its holders are told (lemma 5).
   FastInstant NextSessionSend() const;
-  Sequence FirstOutstanding() const;
+  // The first operation, except Acquires that are known to wait in a queue, or
+  // are abandoned. Commands carry it as first_outstanding.
+  Sequence FirstOutstanding();
+  // operations_.find(), which is fast for the oldest: answers come in order.
+  RecyclingMap<Sequence, Operation>::iterator FindOperation(Sequence sequence) {
+    const auto first = operations_.begin();
+    return first != operations_.end() && first->first == sequence
+               ? first
+               : operations_.find(sequence);
+  }
 
   // Answers.
   void OnAnswered(FastInstant now, const Reply& reply);
@@ -339,7 +350,7 @@ class Client {
   FastInstant SessionSuspectFrom() const;
   void TellLeaseMoved(const Grant& grant);
   // Tells the holder if belief in the grant has changed.
-  void Reconsider(FastInstant now, Sequence sequence);
+  void Reconsider(FastInstant now, Grant& grant);
   void FireBelief(FastInstant now);
   // The session became suspect, or sure again: tells the holders, some at a
   // time.
@@ -351,10 +362,6 @@ class Client {
   // REQUIRES: belief in the session is over, or its end is asked for.
   void LoseInParts(FastInstant now, LossReason reason);
   void LoseMore(FastInstant now);
-  // REQUIRES: it is one of grants_.
-  Sequence SequenceOf(const Grant& grant) const {
-    return *by_grant_.Find(grant.request);
-  }
   // Null if `token` is not believed to hold `key`.
   Grant* FindGrant(absl::string_view key, FencingToken token);
 
@@ -438,9 +445,8 @@ class Client {
   // The requests whose outcome is not known. Each keeps its place in memory,
   // since it is large.
   RecyclingMap<Sequence, Operation> operations_;
-  // All of them except Acquires that are known to wait in a queue, or are
-  // abandoned. Commands carry the first one as first_outstanding.
-  absl::btree_set<Sequence> undecided_;
+  // The last result of FirstOutstanding(). Never falls.
+  Sequence first_outstanding_;
   // The Acquires whose callers are not answered yet, and the renewals that
   // confirm their grants.
   absl::btree_map<RequestId, Sequence> by_request_;

@@ -55,7 +55,7 @@ FastInstant Client::EarnedBefore(FastInstant first_sent, LogIndex grant) const {
 void Client::OnGranted(FastInstant now, const Reply& reply) {
   const Sequence sequence = reply.sequence;
   const FencingToken token = reply.token;
-  Operation& operation = operations_.at(sequence);
+  Operation& operation = FindOperation(sequence)->second;
   const Acquire acquire = std::get<Acquire>(std::move(operation.command));
   const RequestId request = operation.request;
   const FastInstant answer_by = operation.answer_by;
@@ -81,7 +81,7 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
   renew.ttl = acquire.ttl;
   renew.promise = acquire.promise;
   const Sequence renewal = Begin(now, request, std::move(renew), answer_by);
-  operations_.at(renewal).confirms = acquire;
+  operations_.at(renewal).confirms.Make() = acquire;
   operations_.at(renewal).values = reply.values;
   by_request_[request] = renewal;
 }
@@ -89,7 +89,7 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
 void Client::OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome) {
   Operation& operation = operations_.at(sequence);
   const Renew renew = std::get<Renew>(operation.command);
-  Acquire acquire = *std::move(operation.confirms);
+  Acquire acquire = std::move(*operation.confirms);
   const std::vector<SharedBytes> values = std::move(operation.values);
   const RequestId request = operation.request;
   const FastInstant answer_by = operation.answer_by;
@@ -137,6 +137,7 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   const Sequence sequence = acquire.sequence;
   Grant& grant = grants_.try_emplace(grants_.end(), sequence)->second;
   grant.request = request;
+  grant.sequence = sequence;
   grant.key = acquire.key;
   grant.token = token;
   grant.is_shared = is_shared;
@@ -153,7 +154,7 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
     by_key_.Put(acquire.key, sequence);
   }
   by_grant_.Put(request, sequence);
-  Reconsider(now, sequence);
+  Reconsider(now, grant);
 }
 
 void Client::OnWanted(const Reply& reply) {
@@ -172,7 +173,7 @@ void Client::OnWanted(const Reply& reply) {
 void Client::OnMustRelease(FastInstant now, const Reply& reply) {
   if (const Grant* grant = FindGrant(reply.key, reply.token);
       grant != nullptr) {
-    const Sequence sequence = SequenceOf(*grant);
+    const Sequence sequence = grant->sequence;
     if (self_releasing_.contains(grant->request)) {
       TellRevoked(now, sequence, reply.text);
     } else {
@@ -185,7 +186,7 @@ void Client::OnMustRelease(FastInstant now, const Reply& reply) {
   // been told of it, and is put into the queue again.
   for (const auto& [sequence, operation] : operations_) {
     const auto* renew = std::get_if<Renew>(&operation.command);
-    if (renew == nullptr || !operation.confirms.has_value() ||
+    if (renew == nullptr || operation.confirms == nullptr ||
         renew->token != reply.token) {
       continue;
     }
@@ -214,7 +215,7 @@ void Client::TellRevoked(FastInstant now, Sequence sequence,
                                          .reason = LossReason::kRevoked,
                                          .text = reason,
                                          .lease_end = grant.lease_end});
-  Reconsider(now, sequence);
+  Reconsider(now, grant);
 }
 
 FastInstant Client::BeliefEnd(const Grant& grant) const {
@@ -227,8 +228,8 @@ FastInstant Client::SessionSuspectFrom() const {
 
 // Compares the grant's ends with `now`: loses it, or tells its holder if belief
 // has changed, and sets when the lease is checked next.
-void Client::Reconsider(FastInstant now, Sequence sequence) {
-  Grant& grant = grants_.at(sequence);
+void Client::Reconsider(FastInstant now, Grant& grant) {
+  const Sequence sequence = grant.sequence;
   if (BeliefEnd(grant) <= now) {
     const std::string key = grant.key;
     const FencingToken token = grant.token;
@@ -256,7 +257,8 @@ void Client::Reconsider(FastInstant now, Sequence sequence) {
   const FastInstant next_check =
       lease_is_suspect ? grant.lease_end : lease_suspect_from;
   if (next_check == grant.next_check) return;
-  checks_.erase({grant.next_check, sequence});
+  if (grant.next_check != FastInstant::Never())
+    checks_.erase({grant.next_check, sequence});
   grant.next_check = next_check;
   checks_.insert(checks_.end(), {next_check, sequence});
 }
@@ -280,10 +282,10 @@ void Client::FireBelief(FastInstant now) {
     if (grants_.size() > options_.losses_per_step) {
       return LoseInParts(now, LossReason::kExpired);
     }
-    while (!grants_.empty()) Reconsider(now, grants_.begin()->first);
+    while (!grants_.empty()) Reconsider(now, grants_.begin()->second);
   }
   while (!checks_.empty() && checks_.begin()->first <= now) {
-    Reconsider(now, checks_.begin()->second);
+    Reconsider(now, grants_.at(checks_.begin()->second));
   }
   NoteSessionBelief(now);
   if (tell_at_ <= now) TellHolders(now);
@@ -306,7 +308,7 @@ void Client::TellHolders(FastInstant now) {
   for (size_t told = 0; told < kHoldersToldPerStep; ++told) {
     if (next == grants_.end()) break;
     const Sequence sequence = next->first;
-    Reconsider(now, sequence);
+    Reconsider(now, next->second);
     next = grants_.upper_bound(sequence);
   }
   if (next == grants_.end()) {
@@ -413,8 +415,8 @@ void Client::CheckInvariants() const {
     CHECK(operations_.at(sequence).request == request);
   }
   for (const auto& [sequence, operation] : operations_) {
-    CHECK(undecided_.contains(sequence) !=
-          (operation.queued || operation.abandoned));
+    CHECK(sequence >= first_outstanding_ || operation.queued ||
+          operation.abandoned);
   }
   if (state_ == State::kNone || state_ == State::kClosed) {
     CHECK(grants_.empty());

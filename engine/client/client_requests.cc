@@ -69,7 +69,7 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
   acquire.key = body.key;
   acquire.ttl = body.ttl;
   acquire.waits = waits;
-  acquire.owner = body.owner;
+  if (!body.owner.empty()) acquire.owner = body.owner;
   acquire.demand = body.demand;
   acquire.holding = body.holding;
   absl::c_sort(acquire.holding);
@@ -119,12 +119,12 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
   if (is_portable != (body.holder != 0)) {
     // Only its holder knows when belief in a portable grant has ended.
     if (grant != nullptr && is_portable)
-      Lose(SequenceOf(*grant), LossReason::kClosed);
+      Lose(grant->sequence, LossReason::kClosed);
     Answer(request, Outcome::kNotHeld);
     return;
   }
   // Belief ends before the release is sent (lemma 5).
-  if (grant != nullptr) Lose(SequenceOf(*grant), LossReason::kReleased);
+  if (grant != nullptr) Lose(grant->sequence, LossReason::kReleased);
   Release release;
   release.holder = body.holder;
   release.key = body.key;
@@ -169,7 +169,6 @@ Sequence Client::Begin(FastInstant now, RequestId request,
   operation.next_send = now;
   operation.backoff = FirstRetry();
   operation.answer_by = answer_by;
-  undecided_.insert(undecided_.end(), sequence);
   next_answer_by_ = std::min(next_answer_by_, answer_by);
   // Otherwise it is sent when the session opens or a leader is known.
   if (CanSend() && IsServed()) {
@@ -179,14 +178,13 @@ Sequence Client::Begin(FastInstant now, RequestId request,
 }
 
 void Client::Finish(Sequence sequence) {
-  const auto found = operations_.find(sequence);
+  const auto found = FindOperation(sequence);
   if (found == operations_.end()) return;
   const auto named = by_request_.find(found->second.request);
   if (named != by_request_.end() && named->second == sequence) {
     by_request_.erase(named);
   }
   operations_.erase(found);
-  undecided_.erase(sequence);
 }
 
 void Client::Answer(RequestId request, Outcome outcome, std::string text) {
@@ -224,8 +222,8 @@ void Client::AnswerAllAsLeaving(FastInstant now) {
             (release != nullptr && release->holder != 0)) &&
                operation.first_sent != FastInstant::Never());
     const Acquire* const acquire =
-        operation.confirms.has_value()
-            ? &*operation.confirms
+        operation.confirms != nullptr
+            ? operation.confirms.get()
             : std::get_if<Acquire>(&operation.command);
     if (acquire != nullptr && acquire->portable.is_set() &&
         !operation.abandoned) {
@@ -239,7 +237,6 @@ void Client::AnswerAllAsLeaving(FastInstant now) {
     answer(pending.request, pending.read.IsOrder() && pending.was_sent);
   }
   operations_.clear();
-  undecided_.clear();
   by_request_.clear();
   reads_.clear();
   watches_.clear();
@@ -258,7 +255,7 @@ void Client::Abandon(FastInstant now, Sequence sequence) {
   Operation& operation = operations_.at(sequence);
   by_request_.erase(operation.request);
   operation.request = RequestId();
-  if (operation.confirms.has_value()) {
+  if (operation.confirms != nullptr) {
     const Renew renew = std::get<Renew>(operation.command);
     Finish(sequence);
     GiveBack(now, renew.key, renew.token);
@@ -268,11 +265,10 @@ void Client::Abandon(FastInstant now, Sequence sequence) {
     Finish(sequence);
     return;
   }
-  operation.abandoned = true;
-  operation.next_send = FastInstant::Never();
   // Its Withdraw decides it, and has to find room in the cluster's memory,
   // however many requests are between them.
-  undecided_.erase(sequence);
+  operation.abandoned = true;
+  operation.next_send = FastInstant::Never();
   cachalot::Withdraw withdraw;
   withdraw.key = std::get<Acquire>(operation.command).key;
   withdraw.acquire = sequence;
@@ -300,7 +296,7 @@ void Client::OnDeadline(FastInstant now, Sequence sequence) {
   }
   const bool was_sent = operation.first_sent != FastInstant::Never();
   const bool is_acquire = std::holds_alternative<Acquire>(operation.command);
-  if (is_acquire || operation.confirms.has_value()) {
+  if (is_acquire || operation.confirms != nullptr) {
     AnswerLate(now, operation);
     Abandon(now, sequence);
     return;
@@ -329,7 +325,7 @@ std::string Client::NotSentText() const {
 // Answers the caller of an Acquire that has waited for as long as it wanted to.
 void Client::AnswerLate(FastInstant now, const Operation& operation) {
   const RequestId request = operation.request;
-  if (operation.confirms.has_value()) {
+  if (operation.confirms != nullptr) {
     if (operation.confirms->waits) {
       return Answer(request, Outcome::kTimedOut,
                     "timed out waiting for the lock");
@@ -345,10 +341,10 @@ void Client::AnswerLate(FastInstant now, const Operation& operation) {
   const bool waits = std::get<Acquire>(operation.command).waits;
   if (operation.queued) {
     Answer(request, Outcome::kTimedOut, "timed out waiting for the lock");
-    if (!operation.holder.has_value() || request == RequestId()) return;
+    if (operation.holder == nullptr || request == RequestId()) return;
     cachalot::Answer& answer = output_.answers.back().answer;
     std::optional<LockInfo>& holder = answer.holder;
-    holder = operation.holder;
+    holder = *operation.holder;
     if (answer.outcome == Outcome::kHeld) answer.token = holder->token;
     for (absl::Duration* left : {&holder->remaining, &holder->lease_remaining,
                                  &holder->session_remaining}) {
