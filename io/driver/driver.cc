@@ -216,6 +216,9 @@ void Driver::EndTurn() {
       Step(StateSaved{*save});
     }
     Step(TurnEnded{});
+    // The followers' answers take longest, so their entries leave first.
+    if (node_->consensus().leads() && !fork_guard_.IsForked())
+      transport_->Flush();
   } while (saves_.has_done() && ++rounds < kSavesPerTurnMax);
   if (fork_guard_.IsForked()) return;
   transport_->Flush();
@@ -262,7 +265,7 @@ void Driver::Perform(Action&& action) {
       action);
 }
 
-void Driver::Save(SaveState order) {
+void Driver::Save(SaveState&& order) {
   StateChange& change = order.change;
   const bool waits =
       save_writer_ != nullptr && (keeps_log_ || change.memory.has_value());

@@ -124,7 +124,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   void EndTurn();
   void Step(const Event& event);
   void Perform(Action&& action);
-  void Save(SaveState order);
+  void Save(SaveState&& order);
   // Tells that the disk does not answer.
   void WatchDisk();
   void StopWriters();

@@ -14,6 +14,7 @@ room(
         "//engine/base",
         "//engine/storage",
         "//engine/types",
+        "//engine/wire",
         "//io/discovery",
         "//io/os",
         "//io/secure",

@@ -22,6 +22,7 @@ constexpr size_t kRequestsInFlightMax = limits::kRequestsPerSessionMax;
 // The last acquires that the member takes are for programs with few of them:
 // one that waits for thousands of locks does not keep the others from theirs.
 constexpr size_t kFewAcquires = 64;
+constexpr size_t kWaitsKeptMax = 256;
 // A program that does not read what it asked for is cut off.
 constexpr size_t kUnreadBytesMax = size_t{16} << 20;
 
@@ -268,7 +269,8 @@ void LocalServer::Connection::Acquire(LocalRequest&& request,
     return;
   }
   const RequestId number = service()->NewRequest();
-  if (!BeginWait(request.id, number)) return;
+  Wait* const wait = BeginWait(request.id, number);
+  if (wait == nullptr) return;
   request.lock.client = caller_->description;
   if (request.is_portable) {
     const std::string& retry = request.idempotency_key;
@@ -284,8 +286,7 @@ void LocalServer::Connection::Acquire(LocalRequest&& request,
           request.lock.ttl, std::max(lease.promise_max, lease.session_ttl));
     }
   }
-  const Terms terms = {
-      .id = request.id,
+  wait->terms = {
       .ttl = request.lock.ttl,
       .secret = request.secret,
       .holder = request.lock.portable.holder,
@@ -293,24 +294,26 @@ void LocalServer::Connection::Acquire(LocalRequest&& request,
       .releases_itself = request.lock.releases_itself,
       .keep_renewed = request.keep_renewed,
       .may_be_known = !resumes.IsNone() || !request.idempotency_key.empty()};
+  BeginCall();
   service()->Acquire(
       number, std::move(request.lock),
       {.scope = LockScope::kLocalSocket,
        .on_change = [server = server_](
                         const LockChange& change) { server->OnChange(change); },
        .releases_itself =
-           terms.releases_itself || request.is_portable || is_remote()},
-      [self = shared_from_this(), terms](Answer&& answer,
-                                         std::shared_ptr<Grant> grant) {
-        self->OnAcquired(terms, std::move(answer), std::move(grant));
+           wait->terms.releases_itself || request.is_portable || is_remote()},
+      [this, id = request.id](Answer&& answer, std::shared_ptr<Grant> grant) {
+        const std::shared_ptr<Connection> self = EndCall();
+        OnAcquired(id, std::move(answer), std::move(grant));
       });
 }
 
-void LocalServer::Connection::OnAcquired(const Terms& terms, Answer&& answer,
+void LocalServer::Connection::OnAcquired(uint64_t id, Answer&& answer,
                                          std::shared_ptr<Grant> grant) {
-  acquires_.erase(terms.id);
-  if (grant == nullptr) return Reply(terms.id, std::move(answer));
-  Taken& taken = server_->taken_.Put(grant->token(), Taken());
+  const Terms terms = EndWait(id).terms;
+  if (grant == nullptr) return Reply(id, std::move(answer));
+  const auto [taken, is_new] = server_->taken_.TryEmplace(grant->token());
+  if (!is_new) taken = Taken();
   taken.grant = grant;
   taken.secret = terms.secret;
   taken.taker = caller_;
@@ -338,8 +341,8 @@ void LocalServer::Connection::OnAcquired(const Terms& terms, Answer&& answer,
     taken.bound_to = number_;
     KeepUntilClosed(std::move(grant));
   }
-  if (terms.holder != 0) return ReplyHeld(terms.id, std::move(answer), taken);
-  Reply(terms.id, std::move(answer));
+  if (terms.holder != 0) return ReplyHeld(id, std::move(answer), taken);
+  Reply(id, std::move(answer));
 }
 
 void LocalServer::Connection::RenewOrMove(LocalRequest&& request) {
@@ -402,20 +405,22 @@ void LocalServer::Connection::Move(LocalRequest&& request) {
 }
 
 void LocalServer::Connection::Release(LocalRequest&& request) {
-  if (server_->LacksSecret(request)) {
+  const HeldClaim claim = {.key = std::move(request.lock.key),
+                           .owner = std::move(request.lock.owner),
+                           .token = request.token,
+                           .scope = LockScope::kLocalSocket};
+  const Taken* const taken =
+      server_->taken_.Find(service()->Find(claim).value_or(FencingToken()));
+  if (taken != nullptr && taken->secret != 0 &&
+      taken->secret != request.secret) {
     return Reply(request.id,
                  {.outcome = Outcome::kNotHeld,
                   .text = "a running job holds it; end that job, or "
                           "use `release --force --reason TEXT`"});
   }
-  const HeldClaim claim = {.key = std::move(request.lock.key),
-                           .owner = std::move(request.lock.owner),
-                           .token = request.token,
-                           .scope = LockScope::kLocalSocket};
   ReleaseRequest how = {.heir = std::move(request.member),
                         .is_lost = request.is_lost};
-  if (const Taken* const taken = server_->taken_.Find(
-          service()->Find(claim).value_or(FencingToken()))) {
+  if (taken != nullptr) {
     how.holder = taken->holder;
   } else if (request.is_portable) {
     how.holder = HolderId(request.secret);
@@ -450,22 +455,32 @@ uint64_t LocalServer::Connection::HolderId(uint64_t secret) {
 
 void LocalServer::Connection::AwaitEvents(LocalRequest&& request) {
   const RequestId number = service()->NewRequest();
-  if (!BeginWait(request.id, number)) return;
+  if (BeginWait(request.id, number) == nullptr) return;
   service()->Watch(
       number,
       {std::move(request.lock.key), request.is_prefix, request.from,
        request.lock.wait},
       [self = shared_from_this(), id = request.id](Answer&& answer) {
-        self->acquires_.erase(id);
+        self->EndWait(id);
         self->Reply(id, std::move(answer));
       });
 }
 
-bool LocalServer::Connection::BeginWait(uint64_t id, RequestId number) {
-  if (acquires_.emplace(id, number).second) return true;
+LocalServer::Connection::Wait* LocalServer::Connection::BeginWait(
+    uint64_t id, RequestId number) {
+  const auto [wait, is_new] = acquires_.try_emplace(id, Wait{number});
+  if (is_new) return &wait->second;
   Reply(id, {.outcome = Outcome::kInvalid,
              .text = "the request id is already in use"});
-  return false;
+  return nullptr;
+}
+
+LocalServer::Connection::Wait LocalServer::Connection::EndWait(uint64_t id) {
+  const Wait wait = acquires_.extract(id).mapped();
+  // Thousands of connections may each have waited for thousands of locks once.
+  if (acquires_.empty() && acquires_.capacity() > kWaitsKeptMax)
+    acquires_.rehash(0);
+  return wait;
 }
 
 void LocalServer::Connection::Withdraw(const LocalRequest& request) {
@@ -476,7 +491,7 @@ void LocalServer::Connection::Withdraw(const LocalRequest& request) {
            .text = "no such request is pending on this connection"});
     return;
   }
-  service()->Withdraw(acquire->second);
+  service()->Withdraw(acquire->second.request);
   Reply(request.id, {.outcome = Outcome::kOk});
 }
 
@@ -599,6 +614,16 @@ void LocalServer::Connection::Reply(LocalReply&& reply) {
   FlushAtEndOfTurn();
 }
 
+void LocalServer::Connection::Reply(uint64_t id, Answer&& answer) {
+  if (is_closed_ || translator_ != nullptr) {
+    return Reply(LocalReply{.id = id, .answer = std::move(answer)});
+  }
+  --in_flight_;
+  EncodeLocal(id, answer,
+              [this](absl::string_view bytes) { writer_.Copy(bytes); });
+  FlushAtEndOfTurn();
+}
+
 void LocalServer::Connection::FlushAtEndOfTurn() {
   if (!std::exchange(is_flush_due_, true)) {
     server_->unflushed_.push_back(shared_from_this());
@@ -606,8 +631,10 @@ void LocalServer::Connection::FlushAtEndOfTurn() {
 }
 
 LockService::AnswerCallback LocalServer::Connection::PassOn(uint64_t id) {
-  return [self = shared_from_this(), id](Answer&& answer) {
-    self->Reply(id, std::move(answer));
+  BeginCall();
+  return [this, id](Answer&& answer) {
+    const std::shared_ptr<Connection> self = EndCall();
+    Reply(id, std::move(answer));
   };
 }
 
@@ -657,7 +684,7 @@ void LocalServer::Connection::Watch(uint32_t events) {
 void LocalServer::Connection::Close(bool by_peer) {
   is_closed_ = true;
   has_program_ended_ = by_peer && !is_remote();
-  for (const auto& [id, request] : acquires_) service()->Withdraw(request);
+  for (const auto& [id, wait] : acquires_) service()->Withdraw(wait.request);
   // Each lock once, however often this connection waits for its loss.
   for (auto it = awaited_.begin(); it != awaited_.end();
        it = awaited_.upper_bound(*it)) {

@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "io/local/protocol.h"
@@ -71,7 +71,6 @@ class LocalServer::Connection
 
   // What an acquire has asked for besides the lock.
   struct Terms {
-    uint64_t id = 0;
     absl::Duration ttl;
     uint64_t secret = 0;
     uint64_t holder = 0;  // zero unless LocalRequest::is_portable
@@ -80,6 +79,12 @@ class LocalServer::Connection
     bool keep_renewed = false;
     // The program may learn of the grant through another request.
     bool may_be_known = false;
+  };
+
+  // An acquire or a watch that has not been answered.
+  struct Wait {
+    RequestId request;
+    Terms terms;  // of an acquire
   };
 
   void Read();
@@ -93,8 +98,7 @@ class LocalServer::Connection
   void Carry(LocalRequest&& request);
   // `resumes`: see Portable.
   void Acquire(LocalRequest&& request, FencingToken resumes = {});
-  void OnAcquired(const Terms& terms, Answer&& answer,
-                  std::shared_ptr<Grant> grant);
+  void OnAcquired(uint64_t id, Answer&& answer, std::shared_ptr<Grant> grant);
   // Of LocalRequest::is_portable.
   void RenewOrMove(LocalRequest&& request);
   void Move(LocalRequest&& request);
@@ -105,8 +109,10 @@ class LocalServer::Connection
   void ReplyHeld(uint64_t id, Answer&& answer, Taken& taken);
   uint64_t HolderId(uint64_t secret);
   void AwaitEvents(LocalRequest&& request);
-  // Notes a request that can be withdrawn. Refuses it if its number is in use.
-  bool BeginWait(uint64_t id, RequestId number);
+  // Notes a request that can be withdrawn. Refuses it, and returns null, if
+  // its number is in use.
+  Wait* BeginWait(uint64_t id, RequestId number);
+  Wait EndWait(uint64_t id);
   void Withdraw(const LocalRequest& request);
   void Keep(const LocalRequest& request);
   void Check(const LocalRequest& request);
@@ -119,8 +125,14 @@ class LocalServer::Connection
   void ReplyNotHeld(uint64_t id, const LockLoss& loss = {});
   void ReplyRevoked(uint64_t id, Taken& taken);
   void Reply(LocalReply&& reply);
-  void Reply(uint64_t id, Answer&& answer) {
-    Reply(LocalReply{.id = id, .answer = std::move(answer)});
+  void Reply(uint64_t id, Answer&& answer);
+  // Keeps this object alive for a callback, which is then small enough to need
+  // no memory of its own. The callback keeps what EndCall() returns.
+  void BeginCall() {
+    if (calls_++ == 0) kept_for_calls_ = shared_from_this();
+  }
+  [[nodiscard]] std::shared_ptr<Connection> EndCall() {
+    return --calls_ == 0 ? std::move(kept_for_calls_) : nullptr;
   }
   // An answer to the request `id`, to be passed on.
   LockService::AnswerCallback PassOn(uint64_t id);
@@ -153,7 +165,9 @@ class LocalServer::Connection
   std::pair<uint64_t, uint64_t> holder_;
   size_t in_flight_ = 0;
   // Acquires and watches that wait for their answer, by the program's number.
-  absl::btree_map<uint64_t, RequestId> acquires_;
+  absl::flat_hash_map<uint64_t, Wait> acquires_;
+  size_t calls_ = 0;  // between BeginCall() and EndCall()
+  std::shared_ptr<Connection> kept_for_calls_;
   // To be released when the connection ends. Some may be lost already: those
   // are dropped when the list has doubled.
   std::vector<std::shared_ptr<Grant>> grants_;

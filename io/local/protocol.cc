@@ -101,7 +101,7 @@ std::string WhyRefused(const LocalRequest& request) {
                         " bytes, but a key has ", limits::kKeyBytesMax,
                         " at most");
   }
-  return "";
+  return {};
 }
 
 template <typename Id>
@@ -344,7 +344,8 @@ AgentStatus ToStatus(FieldReader& reader, const local::wire::Status& status) {
 }
 
 // Null if `bytes` are no message of ours.
-const local::wire::Message* Verify(absl::string_view bytes) {
+[[gnu::flatten, gnu::noinline]] const local::wire::Message* Verify(
+    absl::string_view bytes) {
   flatbuffers::Verifier verifier(reinterpret_cast<const uint8_t*>(bytes.data()),
                                  bytes.size(), kTableDepthMax);
   if (!local::wire::VerifyMessageBuffer(verifier)) return nullptr;
@@ -401,7 +402,9 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
                          ToDemand(wanted.demand())};
       });
   request.lock.delay = absl::Nanoseconds(body->delay_ns());
-  request.value = reader.Bytes(body->value(), kValueReadBytesMax, "value");
+  if (body->value() != nullptr) {
+    request.value = reader.Bytes(body->value(), kValueReadBytesMax, "value");
+  }
   request.stays = body->stays();
   request.with_events = body->with_events();
   request.is_prefix = body->is_prefix();
@@ -411,7 +414,9 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
             request.idempotency_key);
   request.is_lost = body->is_lost();
   request.from = ToCursor(body->from());
-  request.refusal = WhyRefused(request);
+  if (std::string why = WhyRefused(request); !why.empty()) {
+    request.refusal = std::move(why);
+  }
   return reader.status();
 }
 
@@ -424,7 +429,8 @@ absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
   reply.id = body->id();
   Answer& answer = reply.answer;
   answer.outcome = reader.Value(body->outcome(), Outcome::kDeadlock, "outcome");
-  answer.text = reader.Text(body->text(), kTextBytesMax, "text");
+  if (body->text() != nullptr)
+    answer.text = reader.Text(body->text(), kTextBytesMax, "text");
   answer.token = ToToken(reader, body->token());
   if (body->holder() != nullptr)
     answer.holder = ToLock(reader, *body->holder());
@@ -461,7 +467,8 @@ absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
   reply.belief = absl::Nanoseconds(body->belief_ns());
   reply.loss = reader.Value(body->loss(), LossReason::kKicked, "loss");
   reply.is_portable = body->is_portable();
-  reply.loss_text = reader.Text(body->loss_text(), kTextBytesMax, "reason");
+  if (body->loss_text() != nullptr)
+    reply.loss_text = reader.Text(body->loss_text(), kTextBytesMax, "reason");
   reply.is_denied = body->is_denied();
   answer.term = Term(body->term());
   answer.remaining = absl::Nanoseconds(body->remaining_ns());

@@ -141,6 +141,9 @@ std::string EncodeLocal(const LocalReply& reply);
 // Hands the bytes to `take` instead, for as long as that runs.
 void EncodeLocal(const LocalReply& reply,
                  absl::FunctionRef<void(absl::string_view)> take);
+// The same for a reply that has only these two.
+void EncodeLocal(uint64_t id, const Answer& answer,
+                 absl::FunctionRef<void(absl::string_view)> take);
 // The same for a request, with `id` in place of its own.
 void EncodeLocal(const LocalRequest& request, uint64_t id,
                  absl::FunctionRef<void(absl::string_view)> take);

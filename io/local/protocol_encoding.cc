@@ -3,9 +3,9 @@
 #include <cstddef>
 #include <vector>
 
-#include "absl/base/attributes.h"
 #include "absl/functional/function_ref.h"
 #include "engine/types/address.h"
+#include "engine/wire/writer.h"
 #include "flatbuffers/flatbuffers.h"
 #include "io/local/local_generated.h"
 #include "io/local/protocol.h"
@@ -13,53 +13,8 @@
 namespace cachalot {
 namespace {
 
-using flatbuffers::FlatBufferBuilder;
+using codec::Writer;
 using flatbuffers::Offset;
-using flatbuffers::Vector;
-
-// Memory for one message, on the stack unless the message is large.
-class StackMemory : public flatbuffers::Allocator {
- public:
-  static constexpr size_t kSize = 1024;
-
-  uint8_t* allocate(size_t size) override;
-  void deallocate(uint8_t* memory, size_t size) override;
-
- private:
-  alignas(std::max_align_t) uint8_t bytes_[kSize];
-  bool is_used_ = false;
-};
-
-// Not inline, so that the compiler inlines the builder's small functions
-// instead.
-ABSL_ATTRIBUTE_NOINLINE uint8_t* StackMemory::allocate(size_t size) {
-  if (is_used_ || size > kSize) return new uint8_t[size];
-  is_used_ = true;
-  return bytes_;
-}
-
-ABSL_ATTRIBUTE_NOINLINE void StackMemory::deallocate(uint8_t* memory,
-                                                     size_t /*size*/) {
-  if (memory == bytes_) {
-    is_used_ = false;
-  } else {
-    delete[] memory;
-  }
-}
-
-// What is empty is left out.
-Offset<Vector<uint8_t>> ToWire(FlatBufferBuilder& builder,
-                               absl::string_view bytes) {
-  if (bytes.empty()) return 0;
-  return builder.CreateVector(reinterpret_cast<const uint8_t*>(bytes.data()),
-                              bytes.size());
-}
-
-Offset<flatbuffers::String> TextToWire(FlatBufferBuilder& builder,
-                                       absl::string_view text) {
-  if (text.empty()) return 0;
-  return builder.CreateString(text.data(), text.size());
-}
 
 template <typename Kind>
 local::wire::WideId ToWire(const WideId<Kind>& id) {
@@ -78,19 +33,18 @@ local::wire::Demand ToWire(const Demand& demand) {
   return {static_cast<uint8_t>(demand.mode), demand.permits, demand.takes};
 }
 
-Offset<local::wire::Lock> ToWire(FlatBufferBuilder& builder,
-                                 const LockInfo& lock) {
-  const auto key = ToWire(builder, lock.key);
-  const auto holder_name = TextToWire(builder, lock.holder_name);
-  const auto owner = TextToWire(builder, lock.owner);
-  const auto reason = TextToWire(builder, lock.revoke_reason);
+Offset<local::wire::Lock> ToWire(Writer& writer, const LockInfo& lock) {
+  const auto key = writer.Bytes(lock.key);
+  const auto holder_name = writer.Text(lock.holder_name);
+  const auto owner = writer.Text(lock.owner);
+  const auto reason = writer.Text(lock.revoke_reason);
   const local::wire::WideId node = ToWire(lock.holder.node);
   const local::wire::Demand demand = ToWire(lock.demand);
-  const auto waits_for = ToWire(builder, lock.waits_for);
-  const auto client = TextToWire(builder, lock.client);
+  const auto waits_for = writer.Bytes(lock.waits_for);
+  const auto client = writer.Text(lock.client);
   return local::wire::CreateLock(
-      builder, key, lock.token.number(), &node, lock.holder.number, holder_name,
-      owner, absl::ToInt64Nanoseconds(lock.lease_remaining),
+      writer.builder(), key, lock.token.number(), &node, lock.holder.number,
+      holder_name, owner, absl::ToInt64Nanoseconds(lock.lease_remaining),
       absl::ToInt64Nanoseconds(lock.session_remaining), lock.waiters, reason,
       lock.demand.IsPlain() ? nullptr : &demand, lock.is_cached, lock.has_value,
       lock.value_stays, absl::ToInt64Nanoseconds(lock.delay_remaining),
@@ -98,26 +52,24 @@ Offset<local::wire::Lock> ToWire(FlatBufferBuilder& builder,
       absl::ToInt64Nanoseconds(lock.portable_ttl));
 }
 
-Offset<local::wire::Waiter> ToWire(FlatBufferBuilder& builder,
-                                   const WaiterInfo& waiter) {
-  const auto name = TextToWire(builder, waiter.name);
-  const auto owner = TextToWire(builder, waiter.owner);
+Offset<local::wire::Waiter> ToWire(Writer& writer, const WaiterInfo& waiter) {
+  const auto name = writer.Text(waiter.name);
+  const auto owner = writer.Text(waiter.owner);
   const local::wire::WideId node = ToWire(waiter.session.node);
   const local::wire::Demand demand = ToWire(waiter.demand);
-  const auto waits_for = ToWire(builder, waiter.waits_for);
-  const auto client = TextToWire(builder, waiter.client);
+  const auto waits_for = writer.Bytes(waiter.waits_for);
+  const auto client = writer.Text(waiter.client);
   return local::wire::CreateWaiter(
-      builder, &node, waiter.session.number, name, owner,
+      writer.builder(), &node, waiter.session.number, name, owner,
       waiter.demand.IsPlain() ? nullptr : &demand, waits_for, client,
       absl::ToInt64Nanoseconds(waiter.waited));
 }
 
-Offset<local::wire::Member> ToWire(FlatBufferBuilder& builder,
-                                   const MemberInfo& member) {
-  const auto name = TextToWire(builder, member.name);
+Offset<local::wire::Member> ToWire(Writer& writer, const MemberInfo& member) {
+  const auto name = writer.Text(member.name);
   const local::wire::WideId id = ToWire(member.id);
   const local::wire::Address address = ToWire(member.address);
-  return local::wire::CreateMember(builder, &id, name, &address,
+  return local::wire::CreateMember(writer.builder(), &id, name, &address,
                                    static_cast<uint8_t>(member.state),
                                    static_cast<uint8_t>(member.role));
 }
@@ -127,36 +79,36 @@ local::wire::Cursor ToWire(const EventCursor& cursor) {
           cursor.place.count};
 }
 
-Offset<local::wire::KeyDemand> ToWire(FlatBufferBuilder& builder,
-                                      const KeyDemand& wanted) {
+Offset<local::wire::KeyDemand> ToWire(Writer& writer, const KeyDemand& wanted) {
   const local::wire::Demand demand = ToWire(wanted.demand);
-  return local::wire::CreateKeyDemand(builder, ToWire(builder, wanted.key),
-                                      &demand);
+  return local::wire::CreateKeyDemand(writer.builder(),
+                                      writer.Bytes(wanted.key), &demand);
 }
 
-Offset<local::wire::Event> ToWire(FlatBufferBuilder& builder,
-                                  const LockEvent& event) {
-  const auto key = ToWire(builder, event.key);
-  const auto member = TextToWire(builder, event.member);
-  const auto owner = TextToWire(builder, event.owner);
-  const auto text = ToWire(builder, event.text);
+Offset<local::wire::Event> ToWire(Writer& writer, const LockEvent& event) {
+  const auto key = writer.Bytes(event.key);
+  const auto member = writer.Text(event.member);
+  const auto owner = writer.Text(event.owner);
+  const auto text = writer.Bytes(event.text);
   const local::wire::Demand demand = ToWire(event.demand);
-  return local::wire::CreateEvent(
-      builder, static_cast<uint8_t>(event.kind), key, event.token.number(),
-      member, owner, &demand, text, absl::ToInt64Nanoseconds(event.age));
+  return local::wire::CreateEvent(writer.builder(),
+                                  static_cast<uint8_t>(event.kind), key,
+                                  event.token.number(), member, owner, &demand,
+                                  text, absl::ToInt64Nanoseconds(event.age));
 }
 
-Offset<local::wire::LimitUse> ToWire(FlatBufferBuilder& builder,
-                                     const LimitUse& use) {
-  return local::wire::CreateLimitUse(builder, TextToWire(builder, use.name),
+Offset<local::wire::LimitUse> ToWire(Writer& writer, const LimitUse& use) {
+  return local::wire::CreateLimitUse(writer.builder(), writer.Text(use.name),
                                      use.used, use.max);
 }
 
 template <typename Item>
-auto ListToWire(FlatBufferBuilder& builder, const std::vector<Item>& items) {
-  std::vector<decltype(ToWire(builder, items.front()))> tables;
-  for (const Item& item : items) tables.push_back(ToWire(builder, item));
-  return tables.empty() ? 0 : builder.CreateVector(tables);
+auto ListToWire(Writer& writer, const std::vector<Item>& items) {
+  using Table = decltype(ToWire(writer, items.front()));
+  if (items.empty()) return Offset<flatbuffers::Vector<Table>>();
+  std::vector<Table> tables;
+  for (const Item& item : items) tables.push_back(ToWire(writer, item));
+  return writer.builder().CreateVector(tables);
 }
 
 local::wire::Operation OperationOf(const LocalRequest& request) {
@@ -172,59 +124,59 @@ local::wire::Operation OperationOf(const LocalRequest& request) {
   return static_cast<local::wire::Operation>(request.operation);
 }
 
-Offset<local::wire::Survival> ToWire(FlatBufferBuilder& builder,
-                                     const Survival& survival) {
+Offset<local::wire::Survival> ToWire(Writer& writer, const Survival& survival) {
   std::vector<Offset<local::wire::Voter>> voters;
   for (const Survival::Voter& voter : survival.voters) {
-    const auto name = TextToWire(builder, voter.name);
+    const auto name = writer.Text(voter.name);
     const local::wire::WideId id = ToWire(voter.id);
     const local::wire::Address address = ToWire(voter.address);
-    voters.push_back(local::wire::CreateVoter(builder, &id, name, &address,
-                                              voter.is_alive, voter.lacks_log));
+    voters.push_back(local::wire::CreateVoter(writer.builder(), &id, name,
+                                              &address, voter.is_alive,
+                                              voter.lacks_log));
   }
-  return local::wire::CreateSurvival(builder, builder.CreateVector(voters),
+  return local::wire::CreateSurvival(writer.builder(),
+                                     writer.builder().CreateVector(voters),
                                      survival.has_majority, survival.deaths);
 }
 
-Offset<local::wire::Outage> ToWire(FlatBufferBuilder& builder,
-                                   const Outage& outage) {
+Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
   std::vector<Offset<local::wire::MissingVoter>> missing;
   for (const MissingVoter& voter : outage.missing) {
-    const auto name = TextToWire(builder, voter.name);
+    const auto name = writer.Text(voter.name);
     const local::wire::WideId id = ToWire(voter.id);
     const local::wire::Address address = ToWire(voter.address);
     missing.push_back(local::wire::CreateMissingVoter(
-        builder, &id, name, &address, absl::ToInt64Nanoseconds(voter.silent)));
+        writer.builder(), &id, name, &address,
+        absl::ToInt64Nanoseconds(voter.silent)));
   }
-  return local::wire::CreateOutage(builder, static_cast<uint8_t>(outage.kind),
-                                   absl::ToInt64Nanoseconds(outage.leaderless),
-                                   outage.hears_nobody, outage.voters,
-                                   builder.CreateVector(missing));
+  return local::wire::CreateOutage(
+      writer.builder(), static_cast<uint8_t>(outage.kind),
+      absl::ToInt64Nanoseconds(outage.leaderless), outage.hears_nobody,
+      outage.voters, writer.builder().CreateVector(missing));
 }
 
-Offset<local::wire::Status> ToWire(FlatBufferBuilder& builder,
-                                   const AgentStatus& status) {
-  const auto name = TextToWire(builder, status.name);
-  const auto survival = ToWire(builder, status.survival);
-  const auto outage = ToWire(builder, status.outage);
-  const auto cluster_name = TextToWire(builder, status.cluster_name);
-  const auto problems = builder.CreateVectorOfStrings(status.problems);
+Offset<local::wire::Status> ToWire(Writer& writer, const AgentStatus& status) {
+  const auto name = writer.Text(status.name);
+  const auto survival = ToWire(writer, status.survival);
+  const auto outage = ToWire(writer, status.outage);
+  const auto cluster_name = writer.Text(status.cluster_name);
+  const auto problems = writer.builder().CreateVectorOfStrings(status.problems);
   const local::wire::WideId id = ToWire(status.id);
   const local::wire::WideId cluster = ToWire(status.cluster);
   const local::wire::WideId leader = ToWire(status.leader);
   const local::wire::Address address = ToWire(status.address);
-  const auto state_dir = TextToWire(builder, status.memory.state_dir);
+  const auto state_dir = writer.Text(status.memory.state_dir);
   const local::wire::WideId remembered = ToWire(status.memory.cluster);
   std::vector<local::wire::Address> seed_list;
   for (const Address& seed : status.seeds) seed_list.push_back(ToWire(seed));
-  const auto seeds = builder.CreateVectorOfStructs(seed_list);
-  const auto limits = ListToWire(builder, status.limits);
+  const auto seeds = writer.builder().CreateVectorOfStructs(seed_list);
+  const auto limits = ListToWire(writer, status.limits);
   std::vector<int64_t> numbers;
   Measures(status.measures).VisitNumbers([&](int64_t n) {
     numbers.push_back(n);
   });
-  const auto measures = builder.CreateVector(numbers);
-  local::wire::StatusBuilder out(builder);
+  const auto measures = writer.builder().CreateVector(numbers);
+  local::wire::StatusBuilder out(writer.builder());
   out.add_measures(measures);
   out.add_limits(limits);
   out.add_id(&id);
@@ -283,14 +235,44 @@ Offset<local::wire::Status> ToWire(FlatBufferBuilder& builder,
   return out.Finish();
 }
 
-// Valid as long as the builder.
+// Most messages take less.
+constexpr size_t kUsualMessageBytes = 1024;
+
+// Valid as long as the writer.
 template <typename Body>
-absl::string_view Finish(FlatBufferBuilder& builder, local::wire::Body kind,
-                         Offset<Body> body) {
-  local::wire::FinishMessageBuffer(
-      builder, local::wire::CreateMessage(builder, kind, body.Union()));
-  return {reinterpret_cast<const char*>(builder.GetBufferPointer()),
-          builder.GetSize()};
+absl::string_view Finish(Writer& writer, Offset<Body> body) {
+  return writer.Finish(
+      writer.Table(local::wire::CreateMessage,
+                   local::wire::BodyTraits<Body>::enum_value, body.Union()),
+      local::wire::MessageIdentifier());
+}
+
+// With `id` and `answer` in place of those of `reply`.
+void EncodeReply(uint64_t id, const Answer& answer, const LocalReply& reply,
+                 absl::FunctionRef<void(absl::string_view)> take) {
+  Writer writer(kUsualMessageBytes);
+  // It may repeat what was asked for.
+  const auto text =
+      writer.Text(absl::string_view(answer.text).substr(0, kLocalTextBytesMax));
+  Offset<local::wire::Lock> holder;
+  if (answer.holder.has_value()) holder = ToWire(writer, *answer.holder);
+  Offset<local::wire::Status> status;
+  if (reply.status.has_value()) status = ToWire(writer, *reply.status);
+  const auto locks = ListToWire(writer, answer.locks);
+  const auto waiters = ListToWire(writer, answer.waiters);
+  const auto members = ListToWire(writer, answer.members);
+  const auto events = ListToWire(writer, answer.news.events);
+  const auto values = writer.Texts(answer.values);
+  const auto loss_text = writer.Text(reply.loss_text);
+  const auto body = writer.Table(
+      local::wire::CreateReply, id, static_cast<uint8_t>(answer.outcome), text,
+      answer.token.number(), holder, locks, answer.more, members, status,
+      absl::ToInt64Nanoseconds(reply.belief), static_cast<uint8_t>(reply.loss),
+      waiters, answer.term.value(), absl::ToInt64Nanoseconds(answer.remaining),
+      values, events, answer.news.missed,
+      codec::UnlessNone(answer.news.next, ToWire(answer.news.next)),
+      reply.is_portable, reply.is_denied, loss_text);
+  take(Finish(writer, body));
 }
 
 }  // namespace
@@ -305,60 +287,33 @@ std::string EncodeLocal(const LocalRequest& request) {
 
 void EncodeLocal(const LocalRequest& request, uint64_t id,
                  absl::FunctionRef<void(absl::string_view)> take) {
-  StackMemory memory;
-  FlatBufferBuilder builder(StackMemory::kSize, &memory);
-  const auto key = ToWire(builder, request.lock.key);
-  const auto owner = TextToWire(builder, request.lock.owner);
-  const auto prefix = ToWire(builder, request.list.prefix);
-  const auto after = ToWire(builder, request.list.after);
-  const auto reason = TextToWire(builder, request.reason);
-  const auto member = TextToWire(builder, request.member);
-  const local::wire::Demand demand = ToWire(request.lock.demand);
-  std::vector<local::wire::Token> tokens;
-  for (const FencingToken& token : request.lock.holding) {
-    tokens.emplace_back(token.number());
-  }
-  const auto holding =
-      tokens.empty() ? 0 : builder.CreateVectorOfStructs(tokens);
-  const auto also = ListToWire(builder, request.lock.also);
-  const auto value = ToWire(builder, request.value);
-  const local::wire::Cursor from = ToWire(request.from);
-  const auto idempotency_key = TextToWire(builder, request.idempotency_key);
-  local::wire::RequestBuilder body(builder);
-  body.add_id(id);
-  body.add_operation(OperationOf(request));
-  body.add_key(key);
-  body.add_owner(owner);
-  body.add_ttl_ns(absl::ToInt64Nanoseconds(request.lock.ttl));
-  body.add_wait_ns(absl::ToInt64Nanoseconds(request.lock.wait));
-  body.add_token(request.token.number());
-  body.add_release_on_disconnect(request.release_on_disconnect);
-  body.add_is_local(request.is_local);
-  body.add_prefix(prefix);
-  body.add_after(after);
-  body.add_limit(request.list.limit);
-  body.add_withdrawn(request.withdrawn);
-  body.add_keep_renewed(request.keep_renewed);
-  body.add_releases_itself(request.lock.releases_itself);
-  body.add_reason(reason);
-  body.add_skip(request.skip);
-  body.add_member(member);
-  body.add_is_forced(request.is_forced);
-  if (!request.lock.demand.IsPlain()) body.add_demand(&demand);
-  body.add_after_token(request.list.after_token.number());
-  body.add_holding(holding);
-  body.add_also(also);
-  body.add_delay_ns(absl::ToInt64Nanoseconds(request.lock.delay));
-  body.add_value(value);
-  body.add_stays(request.stays);
-  body.add_with_events(request.with_events);
-  body.add_is_prefix(request.is_prefix);
-  if (request.from != EventCursor()) body.add_from(&from);
-  body.add_secret(request.secret);
-  body.add_is_portable(request.is_portable);
-  body.add_idempotency_key(idempotency_key);
-  body.add_is_lost(request.is_lost);
-  take(Finish(builder, local::wire::Body::Request, body.Finish()));
+  Writer writer(kUsualMessageBytes);
+  const AcquireRequest& lock = request.lock;
+  const auto key = writer.Bytes(lock.key);
+  const auto owner = writer.Text(lock.owner);
+  const auto prefix = writer.Bytes(request.list.prefix);
+  const auto after = writer.Bytes(request.list.after);
+  const auto reason = writer.Text(request.reason);
+  const auto member = writer.Text(request.member);
+  const auto holding = writer.Structs(lock.holding, [](FencingToken token) {
+    return local::wire::Token(token.number());
+  });
+  const auto also = ListToWire(writer, lock.also);
+  const auto value = writer.Bytes(request.value);
+  const auto idempotency_key = writer.Text(request.idempotency_key);
+  const auto body = writer.Table(
+      local::wire::CreateRequest, id, OperationOf(request), key, owner,
+      absl::ToInt64Nanoseconds(lock.ttl), absl::ToInt64Nanoseconds(lock.wait),
+      request.token.number(), request.release_on_disconnect, request.is_local,
+      prefix, after, request.list.limit, request.withdrawn,
+      request.keep_renewed, reason, request.skip, lock.releases_itself, member,
+      request.is_forced, codec::UnlessNone(lock.demand, ToWire(lock.demand)),
+      request.list.after_token.number(), holding, also,
+      absl::ToInt64Nanoseconds(lock.delay), value, request.stays,
+      request.with_events, request.is_prefix,
+      codec::UnlessNone(request.from, ToWire(request.from)), request.secret,
+      request.is_portable, idempotency_key, request.is_lost);
+  take(Finish(writer, body));
 }
 
 std::string EncodeLocal(const LocalReply& reply) {
@@ -371,47 +326,14 @@ std::string EncodeLocal(const LocalReply& reply) {
 
 void EncodeLocal(const LocalReply& reply,
                  absl::FunctionRef<void(absl::string_view)> take) {
-  StackMemory memory;
-  FlatBufferBuilder builder(StackMemory::kSize, &memory);
-  const Answer& answer = reply.answer;
-  // It may repeat what was asked for.
-  const auto text = TextToWire(
-      builder, absl::string_view(answer.text).substr(0, kLocalTextBytesMax));
-  Offset<local::wire::Lock> holder;
-  if (answer.holder.has_value()) holder = ToWire(builder, *answer.holder);
-  Offset<local::wire::Status> status;
-  if (reply.status.has_value()) status = ToWire(builder, *reply.status);
-  const auto lock_list = ListToWire(builder, answer.locks);
-  const auto waiter_list = ListToWire(builder, answer.waiters);
-  const auto member_list = ListToWire(builder, answer.members);
-  const auto events = ListToWire(builder, answer.news.events);
-  const auto values =
-      answer.values.empty() ? 0 : builder.CreateVectorOfStrings(answer.values);
-  const local::wire::Cursor next = ToWire(answer.news.next);
-  const auto loss_text = TextToWire(builder, reply.loss_text);
-  local::wire::ReplyBuilder body(builder);
-  body.add_loss_text(loss_text);
-  body.add_id(reply.id);
-  body.add_outcome(static_cast<uint8_t>(answer.outcome));
-  body.add_text(text);
-  body.add_token(answer.token.number());
-  body.add_holder(holder);
-  body.add_locks(lock_list);
-  body.add_more(answer.more);
-  body.add_members(member_list);
-  body.add_waiters(waiter_list);
-  body.add_status(status);
-  body.add_belief_ns(absl::ToInt64Nanoseconds(reply.belief));
-  body.add_loss(static_cast<uint8_t>(reply.loss));
-  body.add_term(answer.term.value());
-  body.add_remaining_ns(absl::ToInt64Nanoseconds(answer.remaining));
-  body.add_values(values);
-  body.add_events(events);
-  body.add_missed(answer.news.missed);
-  body.add_is_portable(reply.is_portable);
-  body.add_is_denied(reply.is_denied);
-  if (answer.news.next != EventCursor()) body.add_next(&next);
-  take(Finish(builder, local::wire::Body::Reply, body.Finish()));
+  EncodeReply(reply.id, reply.answer, reply, take);
+}
+
+void EncodeLocal(uint64_t id, const Answer& answer,
+                 absl::FunctionRef<void(absl::string_view)> take) {
+  // Never destroyed, because an agent may run while its process exits.
+  static const LocalReply& nothing_else = *new LocalReply();
+  EncodeReply(id, answer, nothing_else, take);
 }
 
 }  // namespace cachalot

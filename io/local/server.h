@@ -148,8 +148,6 @@ class LocalServer : private EventLoop::Handler {
   // The refusal, if `caller` may not ask for this.
   std::optional<Answer> FindDenial(const Caller& caller, const Address& from,
                                    const LocalRequest& request);
-  // Whether the release lacks the secret with which its lock was taken.
-  bool LacksSecret(const LocalRequest& release);
   // Whether the lock that `token` names is the caller's own.
   bool IsTakenBy(const Caller& caller, FencingToken token);
 

@@ -75,15 +75,6 @@ std::optional<Answer> LocalServer::FindDenial(const Caller& caller,
                            caller.name())};
 }
 
-bool LocalServer::LacksSecret(const LocalRequest& release) {
-  const absl::StatusOr<FencingToken> token =
-      service_->Find({release.lock.key, release.lock.owner, release.token,
-                      LockScope::kLocalSocket});
-  const Taken* const taken = token.ok() ? taken_.Find(*token) : nullptr;
-  return taken != nullptr && taken->secret != 0 &&
-         taken->secret != release.secret;
-}
-
 // Tokens and owners are no secrets: whoever may read a lock sees them.
 bool LocalServer::IsTakenBy(const Caller& caller, FencingToken token) {
   const Taken* const taken = taken_.Find(token);

@@ -67,7 +67,10 @@ FrameWriter::Progress FrameWriter::WriteTo(int socket) {
     msghdr message = {};
     message.msg_iov = parts.data();
     message.msg_iovlen = count;
-    const ssize_t written = sendmsg(socket, &message, MSG_NOSIGNAL);
+    const ssize_t written =
+        count == 1
+            ? send(socket, parts[0].iov_base, parts[0].iov_len, MSG_NOSIGNAL)
+            : sendmsg(socket, &message, MSG_NOSIGNAL);
     if (written < 0) {
       if (errno == EINTR) continue;
       const bool is_full = errno == EAGAIN || errno == EWOULDBLOCK;

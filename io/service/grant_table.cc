@@ -43,12 +43,12 @@ std::shared_ptr<Grant> GrantTable::Add(Grant::Identity&& identity,
   auto grant = std::make_shared<Grant>(std::move(identity), lease_end,
                                        session_end_, std::move(on_change));
   if (releases_itself) self_releasing_.insert(grant->request());
-  grants_.Put(grant->request(), grant);
-  GrantsOfKey* held = grants_by_key_.Find(grant->key());
-  if (held == nullptr) {
-    grants_by_key_.Put(grant->key(), {grant});
+  grants_.TryEmplace(grant->request(), grant);
+  GrantsOfKey& held = grants_by_key_.TryEmplace(grant->key()).first;
+  if (held.empty()) {
+    held.push_back(grant);
   } else {
-    held->insert(PlaceOf(*held, grant->token()), grant);
+    held.insert(PlaceOf(held, grant->token()), grant);
   }
   return grant;
 }
@@ -77,13 +77,7 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(
 }
 
 void GrantTable::CountOwner(LockScope scope, const std::string& owner) {
-  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
-  size_t* const locks = owners.Find(owner);
-  if (locks != nullptr) {
-    ++*locks;
-  } else {
-    owners.Put(owner, 1);
-  }
+  ++locks_of_owners_[static_cast<size_t>(scope)].TryEmplace(owner).first;
 }
 
 void GrantTable::UncountOwner(LockScope scope, const std::string& owner) {

@@ -83,8 +83,8 @@ void LockService::Stop() {
   AbandonGrants();
 }
 
-Answer LockService::CheckAcquire(const AcquireRequest& body,
-                                 const HoldTerms& terms) const {
+std::optional<Answer> LockService::CheckAcquire(const AcquireRequest& body,
+                                                const HoldTerms& terms) const {
   if (shutdown_.has_left()) return Left();
   if (shutdown_.has_begun()) {
     return Refused(Outcome::kLeaving, "this member is leaving the cluster");
@@ -119,29 +119,26 @@ Answer LockService::CheckAcquire(const AcquireRequest& body,
                      limits_.locks_per_owner_max,
                      " locks here, which is the limit for one owner"));
   }
-  return {.outcome = Outcome::kOk};
+  return std::nullopt;
 }
 
-void LockService::Acquire(RequestId request, AcquireRequest body,
-                          HoldTerms terms, GrantCallback done) {
-  Answer refusal = CheckAcquire(body, terms);
-  if (refusal.outcome != Outcome::kOk) {
-    done(std::move(refusal), nullptr);
-    return;
+void LockService::Acquire(RequestId request, AcquireRequest&& body,
+                          HoldTerms&& terms, GrantCallback done) {
+  if (std::optional<Answer> refusal = CheckAcquire(body, terms)) {
+    return done(*std::move(refusal), nullptr);
   }
   LogWaiting(driver_->log(), body);
   grants_.CountOwner(terms.scope, body.owner);
   body.releases_itself = terms.releases_itself;
   if (body.client.empty()) body.client = own_client_;
   for (FencingToken& token : body.holding) token = cache_.Resolve(token);
-  Acquisition acquisition;
+  Acquisition& acquisition = acquisitions_.TryEmplace(request).first;
   acquisition.is_cached = body.is_cached;
   acquisition.key = body.key;
   acquisition.owner = body.owner;
   acquisition.ttl = body.ttl;
   acquisition.terms = std::move(terms);
   acquisition.done = std::move(done);
-  acquisitions_.Put(request, std::move(acquisition));
   Submit(request, std::move(body));
 }
 
@@ -176,7 +173,7 @@ void LockService::KeepRenewed(const Grant& grant, FastInstant granted,
 }
 
 void LockService::Release(const HeldClaim& claim, AnswerCallback done,
-                          ReleaseRequest how) {
+                          ReleaseRequest&& how) {
   const absl::StatusOr<FencingToken> token = Find(claim);
   if (!token.ok()) {
     done(Refusal(token.status()));
@@ -185,9 +182,8 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
   how.key = claim.key;
   how.token = *token;
   // Before the lock is taken off the schedule: it stays held.
-  if (std::string fault = how.heir.empty() ? "" : FindFault(how);
-      !fault.empty()) {
-    return done(Refused(Outcome::kInvalid, std::move(fault)));
+  if (!how.heir.empty() && !FindFault(how).empty()) {
+    return done(Refused(Outcome::kInvalid, FindFault(how)));
   }
   // The engine ends belief, says so in a notice, and then sends the release.
   const std::shared_ptr<Grant> grant = grants_.FindGrant(claim.key, *token);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -111,7 +112,7 @@ class LockService : private EngineDriver::Delegate {
 
   // --- The driver's thread --------------------------------------------------
 
-  void Acquire(RequestId request, AcquireRequest body, HoldTerms terms,
+  void Acquire(RequestId request, AcquireRequest&& body, HoldTerms&& terms,
                GrantCallback done);
   void Withdraw(RequestId request);
   void Renew(const HeldClaim& claim, absl::Duration ttl, AnswerCallback done);
@@ -129,7 +130,7 @@ class LockService : private EngineDriver::Delegate {
   // Never refused for there being too much at once, the first time.
   // Of `how`, the key and the token are not read.
   void Release(const HeldClaim& claim, AnswerCallback done,
-               ReleaseRequest how = {});
+               ReleaseRequest&& how = {});
   void SetValue(const HeldClaim& claim, std::string value, bool stays,
                 AnswerCallback done);
   // Any request that concerns no grant of this process.
@@ -198,8 +199,9 @@ class LockService : private EngineDriver::Delegate {
   void Submit(RequestId request, Request&& body);
   // Submits what has waited for the values of a backup.
   void EndRestore(FastInstant now);
-  // Why an acquire is refused before it is asked; kOk if it is not.
-  Answer CheckAcquire(const AcquireRequest& body, const HoldTerms& terms) const;
+  // Why an acquire is refused before it is asked; nothing if it is not.
+  std::optional<Answer> CheckAcquire(const AcquireRequest& body,
+                                     const HoldTerms& terms) const;
   void GiveBack(const Grant& grant);
   std::shared_ptr<Grant> AddGrant(RequestId request, Acquisition&& acquisition,
                                   const Answer& answer);
