@@ -45,8 +45,8 @@ namespace cachalot {
 // Learners are not part of the configuration: a leader may replicate to any
 // node.
 //
-// Flush() sends what was appended within a turn: one order to save, and one
-// append to each follower.
+// Flush() sends what was appended within a turn: one order to save, and the
+// new entries to the followers that are due them (rule 31).
 //
 // Not thread-safe. A value: a copy is independent of the original.
 class Consensus {

@@ -465,6 +465,7 @@ void Consensus::BeginRound(SlowInstant now) {
 // remembered.
 const Consensus::Leader::Round& Consensus::RoundOf(uint64_t read_round) const {
   const Leader& leader = std::get<Leader>(role_);
+  if (leader.rounds.back().number <= read_round) return leader.rounds.back();
   // `rounds` has those of heartbeats alone. A round of reads began after the
   // round of heartbeats before it.
   const auto after = std::upper_bound(

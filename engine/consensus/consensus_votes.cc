@@ -194,6 +194,13 @@ void Consensus::Handle(SlowInstant now, NodeId from, const VoteRequest& m,
                                         : "refuse");
     });
     Send(from, reply, SaveId(), out);
+    // It was refused only for its log, perhaps because its entries were
+    // deferred: this node can win in its place (rule 31).
+    if (!reply.granted && m.term > term_ && !sticks && MayStand() &&
+        !leader_.IsNone()) {
+      ObserveSilence(now);
+      Campaign(now, /*is_pre_vote=*/true, /*is_transfer=*/false, out);
+    }
     return;
   }
   if (m.term > term_ && !sticks) {

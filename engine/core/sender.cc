@@ -43,14 +43,15 @@ void Sender::Emit(NodeCore& core, const Witness& witness, Actions& actions) {
 
 void Sender::Release(NodeCore& core, const Witness& witness, Actions& actions,
                      SaveId save) {
-  while (!withheld_.empty() && withheld_.front().after <= save) {
-    Send(core, witness, actions, std::move(withheld_.front()));
-    withheld_.pop_front();
+  auto next = withheld_.begin();
+  for (; next != withheld_.end() && next->after <= save; ++next) {
+    Send(core, witness, actions, std::move(*next));
   }
+  withheld_.erase(withheld_.begin(), next);
 }
 
 void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
-                  Outgoing outgoing) {
+                  Outgoing&& outgoing) {
   const Address address = outgoing.address.IsNone()
                               ? core.AddressOf(outgoing.to).value_or(Address())
                               : outgoing.address;

@@ -2,7 +2,7 @@
 #define ENGINE_CORE_SENDER_H_
 
 #include <cstdint>
-#include <deque>
+#include <vector>
 
 #include "engine/birth/witness.h"
 #include "engine/core/node_core.h"
@@ -32,13 +32,13 @@ class Sender {
   friend struct FieldAccess;  // engine/record/README.md
 
   void Send(NodeCore& core, const Witness& witness, Actions& actions,
-            Outgoing outgoing);
+            Outgoing&& outgoing);
 
   uint64_t cluster_name_;  // fixed
   // Messages that promise something which is not saved yet, in the order of the
   // saves they wait for (engine/consensus/README.md, rule 11). All wait for a
   // save above Consensus::saved().
-  std::deque<Outgoing> withheld_;
+  std::vector<Outgoing> withheld_;
 };
 
 }  // namespace cachalot

@@ -55,6 +55,15 @@ absl::Status Validate(const SavedState& saved) {
   return absl::OkStatus();
 }
 
+// Whether the event can leave a node in its SteadyState. Of a frame, the
+// message decides.
+bool MayBeRoutine(const Event& event) {
+  return std::holds_alternative<FrameReceived>(event) ||
+         std::holds_alternative<RequestSubmitted>(event) ||
+         std::holds_alternative<StateSaved>(event) ||
+         std::holds_alternative<TurnEnded>(event);
+}
+
 // A holder is told that its lock is lost before another caller of this process
 // may be told that it has the lock. Notices about a grant of this step come
 // after the grant. The notices about one grant keep their order.
@@ -229,12 +238,13 @@ Actions Node::Step(const Now& now, const Event& event, Actions spare) {
   }
   actions_ = std::move(spare);
   is_settled_ = false;
+  if (is_due || !MayBeRoutine(event)) steady_.End();
   // A request concerns the client alone, and the end of the turn follows.
   const bool is_only_request =
       std::holds_alternative<RequestSubmitted>(event) && !is_due;
   FireTimers(now);                                       // 1. time
   std::visit([&](const auto& e) { Handle(e); }, event);  // 2. news
-  is_only_request ? DrainClient() : Settle();            // 3. effects
+  is_only_request ? DrainClient() : SettleRequests();    // 3. effects
   sender_.Emit(core_, witness_, actions_);               // 4. orders
   ScheduleFlush();
   if (std::holds_alternative<TurnEnded>(event)) EndTurn();
@@ -316,13 +326,29 @@ Deadline Node::FindDeadline() const {
                 read_queue_.watches().NextDeadline(), admin_.NextDeadline(),
                 router_.NextDeadline(core_), resolver_.NextDeadline(core_),
                 metadata_.NextDeadline(core_), departure_.NextDeadline(core_),
-                bootstrap_.NextDeadline(core_), recovery_.NextDeadline()});
+                bootstrap_.NextDeadline(core_), recovery_.NextDeadline(),
+                steady_.NextDeadline(core_)});
   return deadline;
+}
+
+// The part of Settle() that callers wait for, or all of it if the node is not
+// in its SteadyState.
+void Node::SettleRequests() {
+  const bool applies = core_.consensus.leads() &&
+                       !core_.consensus.HasAppliedAll() && steady_.Holds(core_);
+  if (applies) ApplyCommitted();
+  if (!steady_.Holds(core_)) return Settle();
+  is_settled_ = true;
+  read_queue_.AnswerReads(core_);
+  if (applies) duties_.ProposeExpiry(core_);
+  AnnounceSessionEnd();
+  DrainClient();
 }
 
 // Passes the results of each machine to the next, in one fixed order.
 void Node::Settle() {
   is_settled_ = true;
+  steady_.Begin(core_);
   for (const Membership::Change& change : core_.membership.TakeChanges()) {
     if (change.fact.state != MemberState::kAlive) {
       bootstrap_.Forget(change.fact.id);
@@ -418,7 +444,8 @@ void Node::ApplyCommitted() {
     if (applied.is_configuration) {
       core_.client.NoteFeatures(core_.consensus.committed_features());
     }
-    router_.Deliver(core_, std::move(applied.replies));
+    if (!applied.replies.empty())
+      router_.Deliver(core_, std::move(applied.replies));
     if (applied.is_configuration && core_.consensus.WasKicked(core_.id())) {
       departure_.NoteKicked(core_);
     }
@@ -488,6 +515,7 @@ void Node::DrainClient() {
 // A read waits for proof that this node leads, an order for what it takes.
 void Node::TakeRead(NodeId from, Read&& read) {
   if (read.IsOrder()) {
+    steady_.End();
     admin_.AddOrder(core_, from, std::move(read));
   } else {
     read_queue_.AddRead(core_, from, std::move(read));

@@ -19,6 +19,7 @@
 #include "engine/core/node_core.h"
 #include "engine/core/quorum_monitor.h"
 #include "engine/core/sender.h"
+#include "engine/core/steady_state.h"
 #include "engine/core/voter_health.h"
 #include "engine/lifecycle/bootstrap.h"
 #include "engine/lifecycle/departure.h"
@@ -165,6 +166,7 @@ class Node {
   void EndTurn();
   void NoteStall(absl::Duration lateness);
   Deadline FindDeadline() const;
+  void SettleRequests();
   void Settle();
   void ScheduleFlush();
   void ApplyCommitted();
@@ -190,7 +192,7 @@ class Node {
   void Handle(const RecoveryOrdered&);
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
   bool Admit(const Envelope& envelope, const Speaker& speaker, Origin& origin);
-  void Dispatch(Envelope envelope, const Origin& origin);
+  void Dispatch(Envelope&& envelope, const Origin& origin);
   bool IsOfLatestProcess(const Envelope& envelope, const Origin& origin);
   void GiveUpOldId(const Origin& origin);
   void NoteFormerVoter(NodeId from, const PushPull& list);
@@ -214,6 +216,7 @@ class Node {
   Departure departure_;
   Bootstrap bootstrap_;
   LossRecovery recovery_;
+  SteadyState steady_;
 
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;

@@ -38,6 +38,14 @@ std::string DissolutionInWords(ClusterDissolved::Reason reason,
   return "";
 }
 
+// Whether the message can leave a node in its SteadyState.
+bool IsRoutine(const Message& message) {
+  return std::holds_alternative<Append>(message) ||
+         std::holds_alternative<AppendReply>(message) ||
+         std::holds_alternative<Forward>(message) ||
+         std::holds_alternative<Replies>(message);
+}
+
 }  // namespace
 
 // --- Events -----------------------------------------------------------------
@@ -135,6 +143,7 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
                                                 : core_.stats.undecodable);
     return;
   }
+  if (!IsRoutine(envelope->message)) steady_.End();
   if (!Admit(*envelope, speaker, origin)) return;
   if ((envelope->needs & ~core_.options.features) != 0) {
     ++core_.stats.other_version;
@@ -205,16 +214,17 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
   return false;
 }
 
-void Node::Dispatch(Envelope envelope, const Origin& origin) {
+void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
   const NodeId from = envelope.from;
   const auto to_membership = [&](auto m) {
     core_.membership.Receive(core_.now.slow, from, origin, std::move(m),
                              core_.out);
   };
-  const auto to_consensus = [&](auto m) {
+  const auto to_consensus = [&](auto&& m) {
     core_.membership.NoteSpeaker(core_.now.slow, from, origin);
     if (witness_.IsInDoubt(core_.now.slow)) return;  // as if it were lost (D5)
-    core_.consensus.Receive(core_.now.slow, from, std::move(m), core_.out);
+    core_.consensus.Receive(core_.now.slow, from, std::forward<decltype(m)>(m),
+                            core_.out);
     if (core_.consensus.has_lost_entries()) GiveUpOldId(origin);
   };
   std::visit(

@@ -18,8 +18,8 @@ namespace cachalot {
 struct TimeAdvanced {};
 
 // The driver has handed over all events that had arrived and is about to sleep.
-// The node now sends what it has gathered: one order to save, and one append to
-// each follower. Comes after every batch of other events.
+// The node now sends what it has gathered: one order to save, and the new
+// entries to its followers. Comes after every batch of other events.
 struct TurnEnded {};
 
 // Who has sent a message, if the driver has proof of that (README.md, D6).

@@ -74,7 +74,8 @@ struct Portions {
   uint32_t commands_per_turn = 1024;  // applied; the last entry counts in full
   uint32_t events_kept = 16384;       // the latest, for watches (LockHistory)
   // A follower for which no commit waits is sent the entries at once when it
-  // lacks so many (engine/consensus/README.md, rule 31).
+  // lacks so many, and applies so many at once (engine/consensus/README.md,
+  // rules 31 and 33).
   uint32_t deferred_entries = 64;
   // From so many sessions on, keep-alives wait for the next heartbeat (rule
   // 32).

@@ -207,11 +207,11 @@ mutants(
             ],
         },
         "//tests/engine/client:client_requests_test": {
-            "//engine/client:client.cc": ["all_sent_again_at_once"],
-            "//engine/client:client_requests.cc": [
-                "release_refused_for_what_is_open",
+            "//engine/client:client.cc": [
+                "all_sent_again_at_once",
                 "withdrawal_waits_for_itself",
             ],
+            "//engine/client:client_requests.cc": ["release_refused_for_what_is_open"],
         },
         "//tests/engine/client:portable_client_test": {
             "//engine/client:client.cc": ["move_refused_on_old_news"],
@@ -455,6 +455,10 @@ mutants(
                 "deferred_entries_wait_for_a_heartbeat",
                 "rarely_asked_learner_counts_as_silent",
             ],
+            "//engine/core:steady_state.cc": [
+                "committed_entries_wait_for_a_message",
+                "steady_state_overlooks_new_voters",
+            ],
         },
         "//tests/engine/node:orders_test": {
             "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
@@ -655,7 +659,7 @@ mutants(
             "//io/net:transport.cc": ["unfinished_input_uncounted"],
         },
         "//tests/io/local:local_test": {
-            "//io/local:server_access.cc": ["job_released_by_another_client"],
+            "//io/local:connection.cc": ["job_released_by_another_client"],
         },
         "//tests/io/recipes:cron_schedule_test": {
             "//io/recipes:cron_schedule.cc": [

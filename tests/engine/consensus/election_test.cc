@@ -421,6 +421,20 @@ TEST(ElectionTest, RefusesEverybodyWhileItHearsALeader) {
   EXPECT_TRUE(Grants(lone, 3, Standing(6)));
 }
 
+TEST(ElectionTest, AVoterThatRefusesAShorterLogCampaignsAtOnce) {
+  LoneConsensus lone = Voter1();
+  lone.Receive(2, Heartbeat(5));
+  lone.Ignore();
+  EXPECT_FALSE(Grants(lone, 3, Asking(6, /*last_index=*/1)));
+  EXPECT_EQ(lone.machine().role(), Role::kFollower) << "it hears its leader";
+  lone.Pass(kPatience);
+  lone.Receive(3, Asking(6, /*last_index=*/1));
+  EXPECT_EQ(lone.Take<VoteRequest>(3), Asking(6));
+  // Once: it does not disturb the election that follows.
+  lone.Receive(3, Asking(6, /*last_index=*/1));
+  EXPECT_EQ(lone.Take<VoteRequest>(3), std::nullopt);
+}
+
 TEST(ElectionTest, ALeaderDoesNotGiveWayToWhoeverStands) {
   LoneConsensus lone;
   lone.Lead({1, 2, 3});

@@ -1,5 +1,5 @@
-// Rules 31 and 32 of engine/consensus/README.md: what no answer waits for is
-// sent later, and together.
+// Rules 31 to 33 of engine/consensus/README.md: what no answer waits for is
+// done later, and together.
 
 #include <cstdint>
 #include <map>
@@ -102,6 +102,37 @@ TEST_F(QuietTest, CompactionMakesNoFollowerNeedASnapshot) {
   cluster_.Run(absl::Seconds(1));
   EXPECT_GT(leader().first_index(), first);
   EXPECT_EQ(leader().counters().snapshots_sent, sent);
+}
+
+TEST_F(QuietTest, ABusyFollowerAppliesLaterButWithinAMillisecond) {
+  Start(3);
+  bool has_put_off = false;
+  for (int i = 0; i < 30; ++i) {
+    cluster_.Submit(1, Try(std::to_string(i)));
+    cluster_.Run(absl::Microseconds(170));
+    for (const int member : {2, 3}) {
+      has_put_off |= !cluster_.node(member).consensus().HasAppliedAll();
+    }
+  }
+  EXPECT_TRUE(has_put_off);
+  // The last entries arrive, and nothing follows until the next heartbeat.
+  cluster_.Run(absl::Milliseconds(4));
+  for (const int member : {2, 3}) {
+    EXPECT_TRUE(cluster_.node(member).consensus().HasAppliedAll());
+  }
+}
+
+TEST_F(QuietTest, ABusyFollowerRecordsNewVotersInTheStepThatAppendsThem) {
+  Start(3);
+  const Node& follower = cluster_.node(2);
+  const auto configured_at = [&] {
+    return follower.consensus().log().configuration_index();
+  };
+  const LogIndex before = configured_at();
+  cluster_.Submit(1, Try("a"));
+  cluster_.Submit(1, KickRequest{cluster_.node(3).id()});
+  ASSERT_TRUE(cluster_.RunUntil([&] { return configured_at() > before; }));
+  EXPECT_EQ(follower.memory().votes.configured_at, configured_at());
 }
 
 TEST_F(QuietTest, AHundredIdleMembersSendTwelvePacketsASecondEachAtMost) {
