@@ -11,6 +11,8 @@
 #include "benchmark/benchmark.h"
 #include "engine/base/check.h"
 #include "engine/node/node.h"
+#include "engine/wire/codec.h"
+#include "engine/wire/message.h"
 #include "sim/world/choices.h"
 #include "sim/world/host.h"
 #include "sim/world/world.h"
@@ -113,7 +115,11 @@ struct PacketCounter : sim::Watcher {
   void Stepped(const sim::World&, sim::HostId, const Event&,
                const Actions& actions) override {
     for (const Action& action : actions) {
-      if (std::holds_alternative<SendDatagram>(action)) ++packets;
+      if (const auto* const datagram = std::get_if<SendDatagram>(&action)) {
+        ++packets;
+        if (KindOfEncoded(datagram->bytes) == Message(Gossip()).index())
+          ++gossip;
+      }
       if (std::holds_alternative<SendFrame>(action) ||
           std::holds_alternative<AnswerFrame>(action)) {
         packets += 2;
@@ -121,6 +127,7 @@ struct PacketCounter : sim::Watcher {
     }
   }
   double packets = 0;
+  int64_t gossip = 0;
 };
 
 // One second of a quiet cluster, without judges.
@@ -138,9 +145,14 @@ void BM_SimulatedSecond(benchmark::State& state) {
     until = until + absl::Seconds(1);
     while (world.NextDue() <= until) world.RunNext();
   };
-  for (int i = 0; i < 20; ++i) run_second();
   PacketCounter counter;
   world.AddWatcher(&counter);
+  // The news of a thousand joins takes about a minute to spread.
+  for (int i = 0; i < 20 || counter.gossip > 0; ++i) {
+    counter = PacketCounter();
+    run_second();
+  }
+  counter = PacketCounter();
   const uint64_t steps = world.steps();
   for (auto _ : state) run_second();
   state.counters["events"] = benchmark::Counter(

@@ -19,23 +19,23 @@ namespace {
 // The first rounds fill the history of events, which is then used again.
 CountedCluster::Costs SteadyCosts(size_t clients) {
   CountedCluster cluster;
-  cluster.RunPairs(256, 33);
-  return cluster.RunPairs(clients, 1024 / clients);
+  cluster.RunPairs(256, 64);
+  return cluster.RunPairs(clients, 8192 / clients);
 }
 
 TEST(BudgetTest, OneClient) {
   const CountedCluster::Costs costs = SteadyCosts(1);
   EXPECT_GT(costs.allocations, 0) << "operator new is not replaced";
-  EXPECT_LE(costs.allocations, 62);
+  EXPECT_LE(costs.allocations, 43);
   EXPECT_LE(costs.messages, 4.3);
-  EXPECT_LE(costs.bytes, 1950);
+  EXPECT_LE(costs.bytes, 1750);
 }
 
 TEST(BudgetTest, ManyClients) {
   const CountedCluster::Costs costs = SteadyCosts(256);
-  EXPECT_LE(costs.allocations, 4.9);
+  EXPECT_LE(costs.allocations, 2);
   EXPECT_LE(costs.messages, 0.085);
-  EXPECT_LE(costs.bytes, 800);
+  EXPECT_LE(costs.bytes, 620);
 }
 
 // Only the B-trees of the deadlines and of the session allocate, when they
