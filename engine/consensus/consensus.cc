@@ -399,14 +399,8 @@ Promised Consensus::promised() const {
 
 void Consensus::ObserveVoters(const Configuration& configuration) const {
   Observe([&] {
-    VotersChanged changed;
-    for (const Voter& voter : configuration.voters) {
-      changed.voters.push_back(voter.id);
-    }
-    for (const Voter& voter : configuration.outgoing) {
-      changed.outgoing.push_back(voter.id);
-    }
-    return changed;
+    return VotersChanged{.voters = IdsOf(configuration.voters),
+                         .outgoing = IdsOf(configuration.outgoing)};
   });
 }
 

@@ -11,7 +11,6 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/strings/cord.h"
-#include "absl/strings/string_view.h"
 #include "engine/base/random.h"
 #include "engine/consensus/log.h"
 #include "engine/consensus/progress.h"
@@ -138,14 +137,22 @@ class Consensus {
   // REQUIRES: leads().
   void RequestRead(uint64_t read);
   // Since when a follower has been close behind; never if it is not.
-  SlowInstant CloseSince(NodeId peer) const;
+  SlowInstant CloseSince(NodeId peer) const {
+    return InstantOf(peer, &Progress::close_since);
+  }
   // When the follower last answered; never if it is not one. A new leader
   // counts every voter as if it had just answered.
-  SlowInstant LastAnswer(NodeId peer) const;
+  SlowInstant LastAnswer(NodeId peer) const {
+    return InstantOf(peer, &Progress::last_answer);
+  }
   // When it last had saved all that it had been sent; never if it is not a
   // follower. A new leader counts every voter as above.
-  SlowInstant LastKept(NodeId peer) const;
-  SlowInstant LastSaved(NodeId peer) const;
+  SlowInstant LastKept(NodeId peer) const {
+    return InstantOf(peer, &Progress::last_kept);
+  }
+  SlowInstant LastSaved(NodeId peer) const {
+    return InstantOf(peer, &Progress::last_saved);
+  }
   bool IsHeartbeatDue(SlowInstant now) const;
   // A disk that has saved nothing for longer hangs.
   absl::Duration SavePatience() const;
@@ -376,6 +383,9 @@ class Consensus {
   // Replication, leader's side.
   void AppendOwn(SlowInstant now, EntryKind kind, SharedBytes payload,
                  const Configuration* configuration);
+  void AppendConfiguration(SlowInstant now, const Configuration& next);
+  // Never if `peer` is no follower.
+  SlowInstant InstantOf(NodeId peer, SlowInstant Progress::*field) const;
   // Of the payload. REQUIRES: the log has the entry.
   uint64_t BytesOf(LogIndex index) const;
   void SyncFollowers(SlowInstant now);

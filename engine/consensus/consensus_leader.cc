@@ -74,9 +74,7 @@ void Consensus::BecomeLeader(SlowInstant now, Outbox& out) {
   // The first leader of a cluster logs the founders' configuration, so that
   // nodes which receive only the log learn of the voters.
   if (log_.configuration_index() == LogIndex()) {
-    const Configuration founders = configuration();
-    AppendOwn(now, EntryKind::kConfiguration,
-              SharedBytes(EncodeConfiguration(founders)), &founders);
+    AppendConfiguration(now, Configuration(configuration()));
   }
   // Rule 1: entries of former terms commit through one of this term.
   AppendOwn(now, EntryKind::kCommands, opening_, nullptr);
@@ -120,24 +118,10 @@ void Consensus::SetLearners(SlowInstant now,
   flush_requested_ = true;
 }
 
-SlowInstant Consensus::CloseSince(NodeId peer) const {
+SlowInstant Consensus::InstantOf(NodeId peer,
+                                 SlowInstant Progress::*field) const {
   const Progress* progress = FindProgress(std::get_if<Leader>(&role_), peer);
-  return progress == nullptr ? SlowInstant::Never() : progress->close_since;
-}
-
-SlowInstant Consensus::LastAnswer(NodeId peer) const {
-  const Progress* progress = FindProgress(std::get_if<Leader>(&role_), peer);
-  return progress == nullptr ? SlowInstant::Never() : progress->last_answer;
-}
-
-SlowInstant Consensus::LastKept(NodeId peer) const {
-  const Progress* progress = FindProgress(std::get_if<Leader>(&role_), peer);
-  return progress == nullptr ? SlowInstant::Never() : progress->last_kept;
-}
-
-SlowInstant Consensus::LastSaved(NodeId peer) const {
-  const Progress* progress = FindProgress(std::get_if<Leader>(&role_), peer);
-  return progress == nullptr ? SlowInstant::Never() : progress->last_saved;
+  return progress == nullptr ? SlowInstant::Never() : progress->*field;
 }
 
 bool Consensus::HasAnswered(NodeId peer) const {
@@ -160,6 +144,12 @@ void Consensus::AppendOwn(SlowInstant now, EntryKind kind, SharedBytes payload,
   anchor_ = now;
   std::get<Leader>(role_).uncommitted_bytes += BytesOf(log_.last_index());
   NoteAppended(log_.last_index());
+}
+
+void Consensus::AppendConfiguration(SlowInstant now,
+                                    const Configuration& next) {
+  AppendOwn(now, EntryKind::kConfiguration,
+            SharedBytes(EncodeConfiguration(next)), &next);
 }
 
 uint64_t Consensus::BytesOf(LogIndex index) const {
@@ -211,8 +201,7 @@ void Consensus::ChangeVoters(SlowInstant now, std::vector<Voter> voters,
   Note([&] {
     return (std::ostringstream() << "change of voters " << joint).str();
   });
-  AppendOwn(now, EntryKind::kConfiguration,
-            SharedBytes(EncodeConfiguration(joint)), &joint);
+  AppendConfiguration(now, joint);
   SyncFollowers(now);
 }
 
@@ -226,8 +215,7 @@ void Consensus::AllowSessions(SlowInstant now, absl::Duration ttl_max) {
     return absl::StrCat("sessions of up to ", absl::FormatDuration(ttl_max),
                         " from here on");
   });
-  AppendOwn(now, EntryKind::kConfiguration,
-            SharedBytes(EncodeConfiguration(next)), &next);
+  AppendConfiguration(now, next);
 }
 
 // As above.
@@ -237,8 +225,7 @@ void Consensus::EnableFeatures(SlowInstant now, uint32_t features) {
   next.features |= features;
   Note(
       [&] { return absl::StrCat("features ", next.features, " are enabled"); });
-  AppendOwn(now, EntryKind::kConfiguration,
-            SharedBytes(EncodeConfiguration(next)), &next);
+  AppendConfiguration(now, next);
 }
 
 // As above.
@@ -250,8 +237,7 @@ void Consensus::MoveVoters(SlowInstant now, std::vector<Voter> voters) {
   Note([&] {
     return (std::ostringstream() << "voters have moved " << next).str();
   });
-  AppendOwn(now, EntryKind::kConfiguration,
-            SharedBytes(EncodeConfiguration(next)), &next);
+  AppendConfiguration(now, next);
 }
 
 // --- Sending ----------------------------------------------------------------
@@ -730,9 +716,8 @@ void Consensus::AdvanceCommit(SlowInstant now, Outbox& out) {
   const LogIndex agreed =
       QuorumValue<LogIndex>(configuration(), [&](NodeId id) {
         if (id == self_) return stable_;
-        const auto found = leader.followers.find(id);
-        return found == leader.followers.end() ? LogIndex()
-                                               : found->second.match;
+        const Progress* found = FindProgress(&leader, id);
+        return found == nullptr ? LogIndex() : found->match;
       });
   // Rule 1 (Raft, figure 8): counting commits entries of this term only.
   if (agreed <= commit_ || log_.TermAt(agreed) != term_) return;
@@ -761,8 +746,7 @@ void Consensus::OnCommitted(SlowInstant now, LogIndex from, LogIndex to,
     next.outgoing.clear();
     ObserveVoters(next);
     Note([&] { return (std::ostringstream() << "voters are " << next).str(); });
-    AppendOwn(now, EntryKind::kConfiguration,
-              SharedBytes(EncodeConfiguration(next)), &next);
+    AppendConfiguration(now, next);
     SyncFollowers(now);
     return;
   }
@@ -796,9 +780,8 @@ void Consensus::ConfirmReads() {
   const uint64_t confirmed =
       QuorumValue<uint64_t>(configuration(), [&](NodeId id) {
         if (id == self_) return leader.read_round;
-        const auto found = leader.followers.find(id);
-        return found == leader.followers.end() ? uint64_t{0}
-                                               : found->second.read_round;
+        const Progress* found = FindProgress(&leader, id);
+        return found == nullptr ? uint64_t{0} : found->read_round;
       });
   while (!leader.reads.empty() && leader.reads.front().first <= confirmed) {
     // commit_ covers all that was committed when the read arrived.

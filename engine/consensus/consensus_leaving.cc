@@ -1,6 +1,3 @@
-#include <iterator>
-#include <variant>
-
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/consensus/consensus.h"
@@ -64,10 +61,9 @@ bool Consensus::MayGo() const {
 }
 
 void Consensus::ForgetSilentLeavers(SlowInstant now) {
-  for (auto it = leaving_.begin(); it != leaving_.end();) {
-    it = now - it->second.heard > LeaverMemory() ? leaving_.erase(it)
-                                                 : std::next(it);
-  }
+  absl::erase_if(leaving_, [now](const auto& leaver) {
+    return now - leaver.second.heard > LeaverMemory();
+  });
 }
 
 // This leader is no longer a voter: another takes over, so that no election
