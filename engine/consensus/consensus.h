@@ -430,8 +430,6 @@ class Consensus {
   bool IsSecondLeader(NodeId from, Term term) const;
   bool IsSound(const SnapshotChunk& m) const;
   bool FitsLog(LogIndex index, Term term, ClusterTime time) const;
-  void ReplyToAppend(NodeId to, AppendReply reply, bool is_promise,
-                     Outbox& out);
   void ShowThatItHears(NodeId leader, AppendReply reply, Outbox& out);
 
   void NoteAppended(LogIndex index);

@@ -31,7 +31,7 @@ void Consensus::Handle(SlowInstant now, NodeId from, const Append& m,
     // From a leader of an earlier term: ours tells it to step down (rule 8).
     reply.term = term_;
     reply.rejected = m.previous_index;
-    ReplyToAppend(from, reply, /*is_promise=*/false, out);
+    Send(from, reply, SaveId(), out);
     return;
   }
   if (IsSecondLeader(from, m.term)) {
@@ -52,7 +52,7 @@ void Consensus::Handle(SlowInstant now, NodeId from, const Append& m,
     reply.rejected = m.previous_index;
     reply.index = log_.LastNotAbove(m.previous_index, m.previous_term);
     reply.hint_term = log_.TermAt(reply.index);
-    ReplyToAppend(from, reply, /*is_promise=*/false, out);
+    Send(from, reply, SaveId(), out);
     return;
   }
   if (proven > log_.base_index() && !TakeEntries(now, m)) {
@@ -63,16 +63,13 @@ void Consensus::Handle(SlowInstant now, NodeId from, const Append& m,
   // compacted was committed, so every leader's log has it.
   reply.index = std::max(proven, log_.base_index());
   const LogIndex commit = std::min(m.commit, reply.index);
-  if (commit > commit_) {
-    const LogIndex before = commit_;
-    commit_ = commit;
-    OnCommitted(now, before, commit_, out);
-  }
+  commit_ = std::max(commit_, commit);
   reply.accepted = true;
   if (m.read_round > std::exchange(heard_round_, m.read_round)) {
     ShowThatItHears(from, reply, out);
   }
-  ReplyToAppend(from, reply, /*is_promise=*/true, out);
+  // Only an accepted append is a promise and waits for its save (rule 11).
+  Send(from, reply, PendingSave(), out);
 }
 
 // Truncates what contradicts the append, then appends what is new. False, and
@@ -148,13 +145,7 @@ void Consensus::ShowThatItHears(NodeId leader, AppendReply reply, Outbox& out) {
   if (saves_in_flight_.empty() || saved_ < term_save_) return;
   if (stable_ < log_.first_index()) return;
   reply.index = std::min(reply.index, stable_);
-  ReplyToAppend(leader, reply, /*is_promise=*/false, out);
-}
-
-// Only an accepted append is a promise and waits for its save (rule 11).
-void Consensus::ReplyToAppend(NodeId to, AppendReply reply, bool is_promise,
-                              Outbox& out) {
-  Send(to, std::move(reply), is_promise ? PendingSave() : SaveId(), out);
+  Send(leader, reply, SaveId(), out);
 }
 
 // A term has one leader: whoever else claims to lead it is none.

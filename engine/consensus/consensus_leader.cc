@@ -731,7 +731,6 @@ void Consensus::AdvanceCommit(SlowInstant now, Outbox& out) {
 
 void Consensus::OnCommitted(SlowInstant now, LogIndex from, LogIndex to,
                             Outbox& out) {
-  if (!leads()) return;
   const Leader& leader = std::get<Leader>(role_);
   if (!leader.new_reads.empty()) flush_requested_ = true;
   const LogIndex changed_at = log_.configuration_index();
