@@ -403,11 +403,6 @@ class Consensus {
                   bool with_entries, Outbox& out);
   void SendChunk(SlowInstant now, NodeId peer, Progress& progress, Outbox& out);
   void BeginSnapshot(NodeId peer, Progress& progress);
-  enum class Pace : uint8_t { kFast, kFair, kSlow };
-  Pace PaceOf(absl::Duration took, const Progress& progress) const;
-  void AdaptChunks(absl::Duration answer_took, Progress& progress) const;
-  void AdaptWindow(SlowInstant now, const Progress::Flight& answered,
-                   Progress& progress) const;
   bool IsSendingSnapshots() const;
   void BeginRound(SlowInstant now);
   const Leader::Round& RoundOf(uint64_t read_round) const;

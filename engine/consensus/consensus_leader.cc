@@ -29,9 +29,8 @@ constexpr int kChunkRepeatsMax = 6;
 // or a voter that has only that could be elected, and open the cluster without
 // its quarantine (engine/birth/README.md, B5).
 constexpr LogIndex kFirstOpening(2);
-// The first chunk of a snapshot, and the smallest one.
+// The first chunk of a snapshot.
 constexpr size_t kFirstChunkBytes = size_t{16} << 10;
-constexpr size_t kSmallChunkBytes = size_t{4} << 10;
 
 // The least time between two appends to a voter for which no commit waits. If
 // another voter stops, one commit is late by this much.
@@ -539,7 +538,7 @@ void Consensus::Handle(SlowInstant now, NodeId from, const AppendReply& m,
            progress.in_flight.front().last <= progress.match) {
       const Progress::Flight& answered = progress.in_flight.front();
       progress.last_saved = std::max(progress.last_saved, answered.sent);
-      AdaptWindow(now, answered, progress);
+      progress.AdaptWindow(now, answered, log_.last_index(), options_);
       progress.bytes_in_flight -= answered.bytes;
       progress.in_flight.pop_front();
     }
@@ -610,7 +609,7 @@ void Consensus::Handle(SlowInstant now, NodeId from, const SnapshotReply& m,
     // What it said before: the answer to a chunk that was sent twice. If each
     // of these brought another chunk, all would be sent twice from then on.
     if (m.received == progress.snapshot_received) return;
-    AdaptChunks(now - progress.last_sent, progress);
+    progress.AdaptChunks(now - progress.last_sent, options_);
     progress.snapshot_received = m.received;
     progress.awaits_answer = false;
     flush_requested_ = true;
@@ -626,50 +625,6 @@ void Consensus::Handle(SlowInstant now, NodeId from, const SnapshotReply& m,
   progress.catches_up = true;
   NoteCloseness(now, progress, m.read_round);
   AdvanceCommit(now, out);
-}
-
-// Whether heartbeats behind something that was answered after `took` are late
-// by no more than a quarter of what an election leaves for that, or by more
-// than half of it. The distance itself makes none of them late.
-Consensus::Pace Consensus::PaceOf(absl::Duration took,
-                                  const Progress& progress) const {
-  const absl::Duration trip = progress.trip == absl::InfiniteDuration()
-                                  ? absl::ZeroDuration()
-                                  : std::min(progress.trip, took);
-  const absl::Duration late = took - trip;
-  const absl::Duration patience = options_.election_timeout - trip;
-  if (4 * late < patience) return Pace::kFast;
-  return 2 * late > patience ? Pace::kSlow : Pace::kFair;
-}
-
-// Each chunk delays the heartbeats behind it, so on a slow link they are small.
-void Consensus::AdaptChunks(absl::Duration answer_took,
-                            Progress& progress) const {
-  const size_t largest = options_.portions.snapshot_chunk_bytes;
-  const Pace pace = PaceOf(answer_took, progress);
-  if (pace == Pace::kFast) {
-    progress.chunk_bytes = std::min(largest, 2 * progress.chunk_bytes);
-  } else if (pace == Pace::kSlow) {
-    progress.chunk_bytes = std::max(kSmallChunkBytes, progress.chunk_bytes / 2);
-  }
-}
-
-// As above. It grows by what was answered, while there is more to send: so it
-// doubles with each round trip. A disk that is slow is no slow link.
-void Consensus::AdaptWindow(SlowInstant now, const Progress::Flight& answered,
-                            Progress& progress) const {
-  const absl::Duration took = answered.link > absl::ZeroDuration()
-                                  ? answered.link
-                                  : now - answered.sent;
-  const Pace pace = PaceOf(took, progress);
-  if (pace == Pace::kSlow) {
-    progress.window_bytes =
-        std::max(Progress::kWindowBytesMin, progress.window_bytes / 2);
-  } else if (pace == Pace::kFast && progress.next <= log_.last_index()) {
-    progress.window_bytes =
-        std::min(Progress::kWindowBytesMax,
-                 progress.window_bytes + static_cast<size_t>(answered.bytes));
-  }
 }
 
 // The log goes on from what they are being sent, or were sent last.

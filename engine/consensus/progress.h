@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/options.h"
 #include "engine/types/saved_state.h"
 
 namespace cachalot {
@@ -117,6 +118,15 @@ struct Progress {
     BecomeProbe();
     mode = Mode::kSnapshot;
   }
+
+  // Each chunk delays the heartbeats behind it, so on a slow link they are
+  // small.
+  void AdaptChunks(absl::Duration answer_took, const ConsensusOptions& options);
+  // As above. It grows by what was answered, while the leader's log, which ends
+  // at `last_index`, has more to send: so it doubles with each round trip. A
+  // disk that is slow is no slow link.
+  void AdaptWindow(SlowInstant now, const Flight& answered, LogIndex last_index,
+                   const ConsensusOptions& options);
 
   friend bool operator==(const Progress&, const Progress&) = default;
 };
