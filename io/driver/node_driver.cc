@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "io/os/escape.h"
-#include "io/telemetry/split_text.h"
 #include "io/telemetry/survival_text.h"
 
 namespace cachalot {

@@ -11,7 +11,6 @@
 #include "engine/types/member.h"
 #include "engine/types/request.h"
 #include "io/os/escape.h"
-#include "io/telemetry/split_text.h"
 #include "io/telemetry/survival_text.h"
 
 namespace cachalot {

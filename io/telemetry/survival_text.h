@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "engine/types/observer.h"
 #include "engine/types/survival.h"
 
 namespace cachalot {
@@ -27,6 +28,10 @@ inline constexpr size_t kOutageTextBytesMax = 3500;
 
 // "majority_lost". Stable: scripts may match it.
 absl::string_view OutageKindName(Outage::Kind kind);
+
+// That there are two clusters of one name, which and where, and what to do
+// about it. A sentence for people.
+std::string DescribeSplit(const SplitFound& split);
 
 }  // namespace cachalot
 

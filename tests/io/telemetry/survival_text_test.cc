@@ -7,6 +7,7 @@
 
 #include "absl/time/time.h"
 #include "engine/types/address.h"
+#include "engine/types/observer.h"
 #include "engine/types/survival.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -16,6 +17,7 @@ namespace {
 
 using testing::AllOf;
 using testing::HasSubstr;
+using testing::Not;
 
 Survival Of(std::vector<std::pair<std::string, bool>> voters, uint64_t deaths) {
   Survival survival{.has_majority = true, .deaths = deaths};
@@ -84,6 +86,21 @@ TEST(OutageTextTest, IsBounded) {
   }
   EXPECT_LE(DescribeOutage(lost).size(), kOutageTextBytesMax);
   EXPECT_THAT(DescribeOutage(lost), HasSubstr(", 13 more. "));
+}
+
+TEST(SplitTextTest, SaysWhichClustersThereAreAndWhatToDo) {
+  SplitFound split = {.ours = {.high = 0x1111111100000000},
+                      .other = {.high = 0x2222222200000000},
+                      .address = Address::V4(10, 0, 0, 4, 7946)};
+  const auto names_both =
+      AllOf(HasSubstr("11111111 here"), HasSubstr("22222222 at 10.0.0.4:7946"));
+  EXPECT_THAT(DescribeSplit(split),
+              AllOf(names_both, HasSubstr("cachalot leave"),
+                    HasSubstr("--join 10.0.0.4:7946")));
+  split.merges = true;
+  EXPECT_THAT(DescribeSplit(split),
+              AllOf(names_both, HasSubstr("dissolves automatically"),
+                    Not(HasSubstr("--join"))));
 }
 
 }  // namespace
