@@ -172,36 +172,18 @@ absl::Status StateDir::MakeDirectory(const std::string& path) {
 
 absl::Status StateDir::Load() {
   const std::string name = absl::StrCat(Escape(path_), "/", kFile);
-  Memory memory;
-  const FileDescriptor file(openat(
-      directory_.get(), kFile, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (!file.is_open()) {
-    if (errno != ENOENT) {
-      return DiskError(absl::StrCat("cannot open ", name), errno);
-    }
-  } else {
-    struct stat status;
-    if (fstat(file.get(), &status) != 0) {
-      return DiskError(absl::StrCat("cannot stat ", name), errno);
-    }
-    if (!S_ISREG(status.st_mode)) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(name, " is not a regular file: use another directory"));
-    }
-    const absl::StatusOr<std::string> bytes =
-        ReadBytes(file.get(), kMemoryFileBytesMax + 1,
-                  absl::StrCat("cannot read ", name));
-    if (absl::IsDataLoss(bytes.status())) {
-      return absl::DataLossError(
-          absl::StrCat(bytes.status().message(), kDamaged));
-    }
-    if (!bytes.ok()) return bytes.status();
-    const absl::StatusOr<Memory> read = DecodeMemory(cluster_name_, *bytes);
-    if (!read.ok()) return UnusableFile(read.status(), name);
-    memory = *read;
-    if (memory.starts < kStartsMax) ++memory.starts;
+  const absl::StatusOr<std::string> bytes =
+      ReadRegularFile(directory_.get(), kFile, name, kMemoryFileBytesMax + 1);
+  if (absl::IsNotFound(bytes.status())) return Save(Memory());
+  if (absl::IsDataLoss(bytes.status())) {
+    return absl::DataLossError(
+        absl::StrCat(bytes.status().message(), kDamaged));
   }
-  return Save(memory);
+  if (!bytes.ok()) return bytes.status();
+  absl::StatusOr<Memory> memory = DecodeMemory(cluster_name_, *bytes);
+  if (!memory.ok()) return UnusableFile(memory.status(), name);
+  if (memory->starts < kStartsMax) ++memory->starts;
+  return Save(*memory);
 }
 
 absl::Status StateDir::Save(const Memory& memory) {
