@@ -72,8 +72,7 @@ void Membership::Introduce(const Introduction& introduction) {
 }
 
 void Membership::SetSeeds(SlowInstant now, std::vector<Address> seeds) {
-  seeds.erase(std::remove(seeds.begin(), seeds.end(), self_.address),
-              seeds.end());
+  std::erase(seeds, self_.address);
   if (seeds == seeds_) return;
   seeds_ = std::move(seeds);
   join_retry_ = options_.join_retry_min;

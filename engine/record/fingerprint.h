@@ -1,7 +1,6 @@
 #ifndef ENGINE_RECORD_FINGERPRINT_H_
 #define ENGINE_RECORD_FINGERPRINT_H_
 
-#include <cstddef>
 #include <cstdint>
 #include <string>
 

@@ -13,7 +13,6 @@
 #include "absl/time/clock.h"
 #include "engine/base/check.h"
 #include "engine/base/overloaded.h"
-#include "engine/types/memory.h"
 #include "io/os/quiet_thread.h"
 #include "io/secure/certificates.h"
 

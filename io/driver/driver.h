@@ -14,7 +14,6 @@
 #include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
-#include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/types/options.h"
 #include "engine/types/saved_state.h"

@@ -12,14 +12,10 @@
 namespace cachalot {
 namespace {
 
-// Because it remembers one.
-bool FoundsNoOther(const Node& node) {
-  return node.memory().remembers_cluster();
-}
-
 // Of a node that may bootstrap a cluster with others; empty if none is missing.
 std::string DescribeMissingFounders(const Node& node) {
-  if (!node.identity().cluster.IsNone() || FoundsNoOther(node)) return "";
+  if (!node.identity().cluster.IsNone() || node.memory().remembers_cluster())
+    return "";
   // The founders that the node announces, not those of its options: after
   // `cachalot recover` it bootstraps alone and announces none.
   std::vector<std::string> missing = node.membership().IntroduceSelf().founders;
@@ -77,8 +73,9 @@ AgentStatus NodeDriver::Status() {
       .leader = node.leader(),
       .commit = node.consensus().commit(),
       .applied = node.consensus().applied(),
-      .memory = {.cluster =
-                     FoundsNoOther(node) ? node.memory().cluster : ClusterId(),
+      .memory = {.cluster = node.memory().remembers_cluster()
+                                ? node.memory().cluster
+                                : ClusterId(),
                  .has_left = node.memory().has_left,
                  .awaited_voters = node.identity().cluster.IsNone()
                                        ? node.FindLoss().missing
