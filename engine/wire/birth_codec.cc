@@ -1,13 +1,11 @@
-#include "engine/wire/birth_codec.h"
-
 #include <algorithm>
 #include <functional>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
-#include "engine/wire/consensus_codec.h"
 #include "engine/wire/parts.h"
+#include "engine/wire/tables.h"
 
 namespace cachalot::codec {
 namespace {

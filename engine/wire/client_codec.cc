@@ -1,5 +1,3 @@
-#include "engine/wire/client_codec.h"
-
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -7,8 +5,8 @@
 
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
-#include "engine/wire/command_codec.h"
 #include "engine/wire/parts.h"
+#include "engine/wire/tables.h"
 
 namespace cachalot::codec {
 namespace {

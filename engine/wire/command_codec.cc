@@ -1,5 +1,3 @@
-#include "engine/wire/command_codec.h"
-
 #include <utility>
 #include <variant>
 
@@ -7,6 +5,7 @@
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
+#include "engine/wire/tables.h"
 
 namespace cachalot::codec {
 

@@ -1,9 +1,8 @@
-#include "engine/wire/consensus_codec.h"
-
 #include <algorithm>
 
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
+#include "engine/wire/tables.h"
 
 namespace cachalot::codec {
 namespace {

@@ -1,9 +1,7 @@
-#include "engine/wire/membership_codec.h"
-
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
-#include "engine/wire/birth_codec.h"
 #include "engine/wire/parts.h"
+#include "engine/wire/tables.h"
 
 namespace cachalot::codec {
 namespace {

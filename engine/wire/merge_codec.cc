@@ -1,9 +1,8 @@
-#include "engine/wire/merge_codec.h"
-
 #include <cstdint>
 
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
+#include "engine/wire/tables.h"
 
 namespace cachalot::codec {
 namespace {
