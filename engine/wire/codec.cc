@@ -1,5 +1,6 @@
 #include "engine/wire/codec.h"
 
+#include <array>
 #include <cstring>
 #include <utility>
 #include <variant>
@@ -151,61 +152,24 @@ UnionOfMessage ToUnion(Writer& writer, const Message& message) {
       [&](const auto& body) { return erase(ToTable(writer, body)); }, message);
 }
 
-Message FromUnion(Reader& reader, const wire::Envelope& envelope) {
-  switch (envelope.message_type()) {
-    case wire::Message::NONE:
-      break;
-    case wire::Message::Ping:
-      return FromTable(reader, *envelope.message_as_Ping());
-    case wire::Message::PingRequest:
-      return FromTable(reader, *envelope.message_as_PingRequest());
-    case wire::Message::Ack:
-      return FromTable(reader, *envelope.message_as_Ack());
-    case wire::Message::Nack:
-      return FromTable(reader, *envelope.message_as_Nack());
-    case wire::Message::Gossip:
-      return FromTable(reader, *envelope.message_as_Gossip());
-    case wire::Message::PushPull:
-      return FromTable(reader, *envelope.message_as_PushPull());
-    case wire::Message::VoteRequest:
-      return FromTable(reader, *envelope.message_as_VoteRequest());
-    case wire::Message::VoteReply:
-      return FromTable(reader, *envelope.message_as_VoteReply());
-    case wire::Message::Append:
-      return FromTable(reader, *envelope.message_as_Append());
-    case wire::Message::AppendReply:
-      return FromTable(reader, *envelope.message_as_AppendReply());
-    case wire::Message::SnapshotChunk:
-      return FromTable(reader, *envelope.message_as_SnapshotChunk());
-    case wire::Message::SnapshotReply:
-      return FromTable(reader, *envelope.message_as_SnapshotReply());
-    case wire::Message::TimeoutNow:
-      return FromTable(reader, *envelope.message_as_TimeoutNow());
-    case wire::Message::LeaveIntent:
-      return FromTable(reader, *envelope.message_as_LeaveIntent());
-    case wire::Message::LeaveReply:
-      return FromTable(reader, *envelope.message_as_LeaveReply());
-    case wire::Message::Forward:
-      return FromTable(reader, *envelope.message_as_Forward());
-    case wire::Message::Replies:
-      return FromTable(reader, *envelope.message_as_Replies());
-    case wire::Message::Redirect:
-      return FromTable(reader, *envelope.message_as_Redirect());
-    case wire::Message::BirthInvitation:
-      return FromTable(reader, *envelope.message_as_BirthInvitation());
-    case wire::Message::BirthAcceptance:
-      return FromTable(reader, *envelope.message_as_BirthAcceptance());
-    case wire::Message::ClusterMet:
-      return FromTable(reader, *envelope.message_as_ClusterMet());
-    case wire::Message::MergeQuestion:
-      return FromTable(reader, *envelope.message_as_MergeQuestion());
-    case wire::Message::MergeAnswer:
-      return FromTable(reader, *envelope.message_as_MergeAnswer());
-    case wire::Message::ClusterEnded:
-      return FromTable(reader, *envelope.message_as_ClusterEnded());
-  }
-  reader.Require(false, "kind of message");
-  return {};
+// REQUIRES: `table` is of that kind, as the verifier has checked.
+template <size_t kKind>
+Message FromKind(Reader& reader, const void* table) {
+  using Table = decltype(codec::TableAt(
+      ToTable(std::declval<Writer&>(), std::get<kKind>(Message()))));
+  static_assert(wire::MessageTraits<Table>::enum_value ==
+                wire::Message{kKind + 1});
+  return FromTable(reader, *static_cast<const Table*>(table));
+}
+
+template <size_t... kKinds>
+Message FromUnion(Reader& reader, const wire::Envelope& envelope,
+                  std::index_sequence<kKinds...> /*kinds*/) {
+  static constexpr std::array kReaders = {&FromKind<kKinds>...};
+  // NONE wraps around.
+  const size_t kind = static_cast<size_t>(envelope.message_type()) - 1;
+  if (!reader.Require(kind < kReaders.size(), "kind of message")) return {};
+  return kReaders[kind](reader, envelope.message());
 }
 
 uint16_t VersionFor(uint32_t needs) {
@@ -243,7 +207,9 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
           [](const wire::WideId& id) { return codec::ToId<NodeId>(&id); })};
   // The verifier accepts a kind without its table.
   if (reader.Require(envelope.message() != nullptr, "message")) {
-    result.message = FromUnion(reader, envelope);
+    result.message =
+        FromUnion(reader, envelope,
+                  std::make_index_sequence<std::variant_size_v<Message>>());
   }
   return result;
 }

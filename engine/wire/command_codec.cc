@@ -1,3 +1,4 @@
+#include <array>
 #include <utility>
 #include <variant>
 
@@ -284,49 +285,29 @@ EndCluster FromTable(Reader& reader, const wire::EndCluster& end) {
           .address = ToAddress(end.address())};
 }
 
-// REQUIRES: `table` is a `Table`, as the verifier has checked.
-template <typename Table>
-void AddTo(std::vector<LockCommand>& commands, Reader& reader,
-           const void* table) {
+// REQUIRES: `table` is of that kind, as the verifier has checked.
+template <size_t kKind>
+void AddKindTo(std::vector<LockCommand>& commands, Reader& reader,
+               const void* table) {
+  using Table = decltype(TableAt(
+      ToTable(std::declval<Writer&>(), std::get<kKind>(LockCommand()))));
+  static_assert(wire::LockCommandTraits<Table>::enum_value ==
+                wire::LockCommand{kKind + 1});
   const auto read = [&] {
     return FromTable(reader, *static_cast<const Table*>(table));
   };
-  commands.emplace_back(std::in_place_type<decltype(read())>, InPlace(read));
+  commands.emplace_back(std::in_place_index<kKind>, InPlace(read));
 }
 
+template <size_t... kKinds>
 void AddTo(std::vector<LockCommand>& commands, Reader& reader,
-           wire::LockCommand kind, const void* table) {
-  switch (kind) {
-    case wire::LockCommand::NONE:
-      break;
-    case wire::LockCommand::OpenSession:
-      return AddTo<wire::OpenSession>(commands, reader, table);
-    case wire::LockCommand::KeepAlive:
-      return AddTo<wire::KeepAlive>(commands, reader, table);
-    case wire::LockCommand::CloseSession:
-      return AddTo<wire::CloseSession>(commands, reader, table);
-    case wire::LockCommand::Acquire:
-      return AddTo<wire::Acquire>(commands, reader, table);
-    case wire::LockCommand::Renew:
-      return AddTo<wire::Renew>(commands, reader, table);
-    case wire::LockCommand::Release:
-      return AddTo<wire::Release>(commands, reader, table);
-    case wire::LockCommand::SetValue:
-      return AddTo<wire::SetValue>(commands, reader, table);
-    case wire::LockCommand::Withdraw:
-      return AddTo<wire::Withdraw>(commands, reader, table);
-    case wire::LockCommand::Expire:
-      return AddTo<wire::Expire>(commands, reader, table);
-    case wire::LockCommand::BeginTerm:
-      return AddTo<wire::BeginTerm>(commands, reader, table);
-    case wire::LockCommand::Revoke:
-      return AddTo<wire::Revoke>(commands, reader, table);
-    case wire::LockCommand::WelcomeCluster:
-      return AddTo<wire::WelcomeCluster>(commands, reader, table);
-    case wire::LockCommand::EndCluster:
-      return AddTo<wire::EndCluster>(commands, reader, table);
-  }
-  reader.Require(false, "kind of command");
+           wire::LockCommand kind, const void* table,
+           std::index_sequence<kKinds...> /*kinds*/) {
+  static constexpr std::array kReaders = {&AddKindTo<kKinds>...};
+  // NONE wraps around.
+  const size_t index = static_cast<size_t>(kind) - 1;
+  if (!reader.Require(index < kReaders.size(), "kind of command")) return;
+  kReaders[index](commands, reader, table);
 }
 
 }  // namespace
@@ -359,7 +340,8 @@ std::vector<LockCommand> FromVectors(Reader& reader,
   commands.reserve(tables->size());
   for (flatbuffers::uoffset_t i = 0; reader.ok() && i < tables->size(); ++i) {
     AddTo(commands, reader, kinds->GetEnum<wire::LockCommand>(i),
-          tables->Get(i));
+          tables->Get(i),
+          std::make_index_sequence<std::variant_size_v<LockCommand>>());
   }
   return commands;
 }

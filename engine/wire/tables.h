@@ -15,6 +15,10 @@
 // Messages, and the parts that several files need, as tables and back.
 namespace cachalot::codec {
 
+// Only for decltype: the table that a ToTable() writes.
+template <typename Table>
+Table TableAt(Offset<Table> offset);
+
 // Membership: membership_codec.cc.
 Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact);
 Offset<wire::Ping> ToTable(Writer& writer, const Ping& ping);
