@@ -48,6 +48,7 @@ class Reader {
   explicit Reader(size_t size) : unread_(size) {}
 
   bool ok() const { return broken_field_ == nullptr; }
+  const char* broken_field() const { return broken_field_; }
   // InvalidArgument, naming the first field that broke a limit, if one did.
   absl::Status status() const;
 
@@ -118,19 +119,28 @@ class Reader {
                                                                 : Theirs{});
   }
 
-  // A value for each table, by its FromTable().
-  template <typename Table>
+  // A value for each table, made by `from_table`.
+  template <typename Table, typename Read>
   auto Tables(const Vector<Offset<Table>>* tables, size_t count_max,
-              const char* field) {
-    std::vector<decltype(FromTable(*this, *tables->Get(0)))> values;
+              const char* field, Read from_table) {
+    std::vector<decltype(from_table(*this, *tables->Get(0)))> values;
     if (tables == nullptr) return values;
     if (!Require(tables->size() <= count_max, field)) return values;
     values.reserve(tables->size());
     for (flatbuffers::uoffset_t i = 0; ok() && i < tables->size(); ++i) {
       values.emplace_back(
-          InPlace([&] { return FromTable(*this, *tables->Get(i)); }));
+          InPlace([&] { return from_table(*this, *tables->Get(i)); }));
     }
     return values;
+  }
+  // A value for each table, by its FromTable().
+  template <typename Table>
+  auto Tables(const Vector<Offset<Table>>* tables, size_t count_max,
+              const char* field) {
+    return Tables(tables, count_max, field,
+                  [](Reader& reader, const Table& table) {
+                    return FromTable(reader, table);
+                  });
   }
 
   // A value for each struct, made by `from_struct`. The verifier does not check

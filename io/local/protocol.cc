@@ -2,70 +2,25 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <cstring>
+#include <cstdint>
 #include <utility>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "engine/storage/bytes.h"
 #include "engine/types/address.h"
 #include "engine/types/limits.h"
+#include "engine/wire/reader.h"
 #include "flatbuffers/flatbuffers.h"
 #include "io/local/local_generated.h"
 
 namespace cachalot {
 namespace {
 
-using flatbuffers::Offset;
-using flatbuffers::Vector;
+using codec::Reader;
 
-// Reads fields of verified bytes; the first that breaks a limit is kept.
-class FieldReader {
- public:
-  absl::Status status() const {
-    return breach_ == nullptr ? absl::OkStatus()
-                              : absl::InvalidArgumentError(
-                                    absl::StrCat("local message: ", breach_));
-  }
-  bool Require(bool condition, const char* field) {
-    if (!condition && breach_ == nullptr) breach_ = field;
-    return condition;
-  }
-
-  std::string Text(const flatbuffers::String* text, size_t size_max,
-                   const char* field) {
-    if (text == nullptr || !Require(text->size() <= size_max, field)) return {};
-    return text->str();
-  }
-  std::string Bytes(const Vector<uint8_t>* bytes, size_t size_max,
-                    const char* field) {
-    if (bytes == nullptr) return {};
-    if (!Require(bytes->size() <= size_max, field)) return {};
-    return std::string(reinterpret_cast<const char*>(bytes->data()),
-                       bytes->size());
-  }
-  template <typename Enum>
-  Enum Value(uint8_t value, Enum last, const char* field) {
-    const bool is_known = Require(value <= static_cast<uint8_t>(last), field);
-    return is_known ? static_cast<Enum>(value) : Enum{};
-  }
-  // Items read by `read`, at most `count_max`.
-  template <typename Table, typename Read>
-  auto Items(const Vector<Offset<Table>>* tables, size_t count_max,
-             const char* field, Read read) {
-    std::vector<decltype(read(*tables->Get(0)))> items;
-    if (tables == nullptr) return items;
-    if (!Require(tables->size() <= count_max, field)) return items;
-    items.reserve(tables->size());
-    for (const Table* table : *tables) items.push_back(read(*table));
-    return items;
-  }
-
- private:
-  const char* breach_ = nullptr;
-};
-
+// For a Reader: the fields of a local message may share their parts.
+constexpr size_t kAnyReadBytes = SIZE_MAX;
 constexpr size_t kTextBytesMax = kLocalTextBytesMax;
 constexpr int kTableDepthMax = 8;
 constexpr size_t kProblemsMax = 1024;  // seeds and peers
@@ -104,12 +59,23 @@ std::string WhyRefused(const LocalRequest& request) {
   return {};
 }
 
+absl::Status StatusAfter(const Reader& reader) {
+  if (reader.ok()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("local message: ", reader.broken_field()));
+}
+
+template <typename Enum>
+Enum ToEnum(Reader& reader, uint8_t value, Enum last, const char* field) {
+  return reader.Enum<Enum>(value, static_cast<uint8_t>(last), field);
+}
+
 template <typename Id>
 Id ToId(const local::wire::WideId* id) {
   return id == nullptr ? Id() : Id{.high = id->high(), .low = id->low()};
 }
 
-FencingToken ToToken(FieldReader& reader, uint64_t number) {
+FencingToken ToToken(Reader& reader, uint64_t number) {
   if (!reader.Require(number <= FencingToken::kMax, "token")) return {};
   return FencingToken(number);
 }
@@ -125,22 +91,6 @@ Address ToAddress(const local::wire::Address* address) {
   return result;
 }
 
-// What `from_struct` makes of each struct, of which there may be `count_max`.
-template <typename Struct, typename FromStruct>
-auto ToList(FieldReader& reader, const Vector<const Struct*>* structs,
-            size_t count_max, const char* field, FromStruct from_struct) {
-  std::vector<decltype(from_struct(Struct()))> list;
-  if (structs == nullptr) return list;
-  if (!reader.Require(structs->size() <= count_max, field)) return list;
-  // Verifying does not prove that they are aligned.
-  for (size_t i = 0; i < structs->size(); ++i) {
-    Struct aligned;
-    std::memcpy(&aligned, structs->Data() + i * sizeof(Struct), sizeof(Struct));
-    list.push_back(from_struct(aligned));
-  }
-  return list;
-}
-
 // Perhaps not a valid one.
 Demand ToDemand(const local::wire::Demand* demand) {
   if (demand == nullptr) return {};
@@ -149,13 +99,13 @@ Demand ToDemand(const local::wire::Demand* demand) {
           .takes = demand->takes()};
 }
 
-Demand ToDemand(FieldReader& reader, const local::wire::Demand* demand) {
+Demand ToDemand(Reader& reader, const local::wire::Demand* demand) {
   const Demand read = ToDemand(demand);
   reader.Require(read.IsValid(), "demand");
   return read;
 }
 
-LockInfo ToLock(FieldReader& reader, const local::wire::Lock& lock) {
+LockInfo ToLock(Reader& reader, const local::wire::Lock& lock) {
   const absl::Duration lease = absl::Nanoseconds(lock.lease_remaining_ns());
   const absl::Duration session = absl::Nanoseconds(lock.session_remaining_ns());
   return {.key = reader.Bytes(lock.key(), kKeyBytesMax, "key"),
@@ -181,7 +131,7 @@ LockInfo ToLock(FieldReader& reader, const local::wire::Lock& lock) {
           .portable_ttl = absl::Nanoseconds(lock.portable_ttl_ns())};
 }
 
-WaiterInfo ToWaiter(FieldReader& reader, const local::wire::Waiter& waiter) {
+WaiterInfo ToWaiter(Reader& reader, const local::wire::Waiter& waiter) {
   return {.session = {.node = ToId<NodeId>(waiter.session_node()),
                       .number = waiter.session_number()},
           .name = reader.Text(waiter.name(), kTextBytesMax, "name"),
@@ -192,9 +142,9 @@ WaiterInfo ToWaiter(FieldReader& reader, const local::wire::Waiter& waiter) {
           .waited = absl::Nanoseconds(waiter.waited_ns())};
 }
 
-LockEvent ToEvent(FieldReader& reader, const local::wire::Event& event) {
-  return {.kind = reader.Value(event.kind(), LockEvent::Kind::kSessionEnded,
-                               "event"),
+LockEvent ToEvent(Reader& reader, const local::wire::Event& event) {
+  return {.kind = ToEnum(reader, event.kind(), LockEvent::Kind::kSessionEnded,
+                         "event"),
           .key = reader.Bytes(event.key(), kKeyBytesMax, "key"),
           .token = ToToken(reader, event.token()),
           .member = reader.Text(event.member(), kTextBytesMax, "name"),
@@ -210,29 +160,28 @@ EventCursor ToCursor(const local::wire::Cursor* cursor) {
           {LogIndex(cursor->index()), cursor->count()}};
 }
 
-LocalOperation ToOperation(FieldReader& reader,
-                           local::wire::Operation operation) {
+LocalOperation ToOperation(Reader& reader, local::wire::Operation operation) {
   using Wire = local::wire::Operation;
   if (operation == Wire::AcquireWithTerms) return LocalOperation::kAcquire;
   if (operation == Wire::HandOver) return LocalOperation::kRelease;
-  return reader.Value(static_cast<uint8_t>(operation), LocalOperation::kWatch,
-                      "operation");
+  return ToEnum(reader, static_cast<uint8_t>(operation), LocalOperation::kWatch,
+                "operation");
 }
 
-MemberInfo ToMember(FieldReader& reader, const local::wire::Member& member) {
+MemberInfo ToMember(Reader& reader, const local::wire::Member& member) {
   return {.id = ToId<NodeId>(member.id()),
           .name = reader.Text(member.name(), kTextBytesMax, "name"),
           .address = ToAddress(member.address()),
-          .state = reader.Value(member.state(), MemberState::kLeft, "state"),
-          .role = reader.Value(member.role(), MemberRole::kLeader, "role")};
+          .state = ToEnum(reader, member.state(), MemberState::kLeft, "state"),
+          .role = ToEnum(reader, member.role(), MemberRole::kLeader, "role")};
 }
 
-Survival ToSurvival(FieldReader& reader,
-                    const local::wire::Survival* survival) {
+Survival ToSurvival(Reader& reader, const local::wire::Survival* survival) {
   if (survival == nullptr) return {};
-  return {.voters = reader.Items(
+  return {.voters = reader.Tables(
               survival->voters(), 2 * limits::kVotersMax, "voters",
-              [&reader](const local::wire::Voter& voter) -> Survival::Voter {
+              [](Reader& reader,
+                 const local::wire::Voter& voter) -> Survival::Voter {
                 return {
                     .id = ToId<NodeId>(voter.id()),
                     .name = reader.Text(voter.name(), kTextBytesMax, "name"),
@@ -244,17 +193,18 @@ Survival ToSurvival(FieldReader& reader,
           .deaths = survival->deaths()};
 }
 
-Outage ToOutage(FieldReader& reader, const local::wire::Outage* outage) {
+Outage ToOutage(Reader& reader, const local::wire::Outage* outage) {
   if (outage == nullptr) return {};
   return {
       .kind =
-          reader.Value(outage->kind(), Outage::Kind::kMajorityLost, "outage"),
+          ToEnum(reader, outage->kind(), Outage::Kind::kMajorityLost, "outage"),
       .leaderless = absl::Nanoseconds(outage->leaderless_ns()),
       .hears_nobody = outage->hears_nobody(),
       .voters = outage->voters(),
-      .missing = reader.Items(
+      .missing = reader.Tables(
           outage->missing(), 2 * limits::kVotersMax, "missing",
-          [&reader](const local::wire::MissingVoter& voter) -> MissingVoter {
+          [](Reader& reader,
+             const local::wire::MissingVoter& voter) -> MissingVoter {
             return {.id = ToId<NodeId>(voter.id()),
                     .name = reader.Text(voter.name(), kTextBytesMax, "name"),
                     .address = ToAddress(voter.address()),
@@ -262,7 +212,7 @@ Outage ToOutage(FieldReader& reader, const local::wire::Outage* outage) {
           })};
 }
 
-MemoryStatus ToMemory(FieldReader& reader, const local::wire::Status& status) {
+MemoryStatus ToMemory(Reader& reader, const local::wire::Status& status) {
   return {
       .state_dir = reader.Text(status.state_dir(), kTextBytesMax, "state_dir"),
       .cluster = ToId<ClusterId>(status.remembered()),
@@ -282,7 +232,7 @@ Measures ToMeasures(const flatbuffers::Vector<int64_t>* numbers) {
   return measures;
 }
 
-AgentStatus ToStatus(FieldReader& reader, const local::wire::Status& status) {
+AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
   return {.id = ToId<NodeId>(status.id()),
           .name = reader.Text(status.name(), kTextBytesMax, "name"),
           .address = ToAddress(status.address()),
@@ -295,17 +245,17 @@ AgentStatus ToStatus(FieldReader& reader, const local::wire::Status& status) {
                        .has_session = status.has_session(),
                        .was_kicked = status.was_kicked()},
           .is_leaving = status.is_leaving(),
-          .role = reader.Value(status.role(), MemberRole::kLeader, "role"),
+          .role = ToEnum(reader, status.role(), MemberRole::kLeader, "role"),
           .term = Term(status.term()),
           .leader = ToId<NodeId>(status.leader()),
           .commit = LogIndex(status.commit()),
           .applied = LogIndex(status.applied()),
           .members_alive = status.members_alive(),
           .memory = ToMemory(reader, status),
-          .seeds = ToList(reader, status.seeds(), limits::kSeedsMax, "seeds",
-                          [](const local::wire::Address& address) {
-                            return ToAddress(&address);
-                          }),
+          .seeds = reader.Structs(status.seeds(), limits::kSeedsMax, "seeds",
+                                  [](const local::wire::Address& address) {
+                                    return ToAddress(&address);
+                                  }),
           .quarantine = absl::Nanoseconds(status.quarantine_ns()),
           .session_ttl_max = absl::Nanoseconds(status.session_ttl_max_ns()),
           .survival = ToSurvival(reader, status.survival()),
@@ -336,11 +286,11 @@ AgentStatus ToStatus(FieldReader& reader, const local::wire::Status& status) {
                     .total = absl::Nanoseconds(status.saving_ns()),
                     .longest = absl::Nanoseconds(status.longest_save_ns())},
           .local_malformed = status.local_malformed(),
-          .problems = reader.Items(status.problems(), kProblemsMax, "problems",
-                                   [&](const flatbuffers::String& problem) {
-                                     return reader.Text(&problem, kTextBytesMax,
-                                                        "problem");
-                                   })};
+          .problems = reader.Tables(
+              status.problems(), kProblemsMax, "problems",
+              [](Reader& reader, const flatbuffers::String& problem) {
+                return reader.Text(&problem, kTextBytesMax, "problem");
+              })};
 }
 
 // Null if `bytes` are no message of ours.
@@ -357,25 +307,20 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
   const local::wire::Request* body =
       message == nullptr ? nullptr : message->body_as_Request();
   if (body == nullptr) return absl::InvalidArgumentError("not a request");
-  FieldReader reader;
+  Reader reader(kAnyReadBytes);
   request.id = body->id();
   request.operation = ToOperation(reader, body->operation());
   // Most requests lack most of these.
-  const auto read_bytes = [&reader](const Vector<uint8_t>* bytes,
-                                    const char* field, std::string& into) {
-    if (bytes != nullptr) into = reader.Bytes(bytes, kKeyBytesMax, field);
+  const auto read_text = [&reader](const auto* text, size_t size_max,
+                                   const char* field, std::string& into) {
+    if (text != nullptr) into = std::string(reader.View(text, size_max, field));
   };
-  const auto read_text = [&reader](const flatbuffers::String* text,
-                                   size_t size_max, const char* field,
-                                   std::string& into) {
-    if (text != nullptr) into = reader.Text(text, size_max, field);
-  };
-  read_bytes(body->key(), "key", request.lock.key);
+  read_text(body->key(), kKeyBytesMax, "key", request.lock.key);
   read_text(body->owner(), kOwnerBytesMax, "owner", request.lock.owner);
   request.token = ToToken(reader, body->token());
   read_text(body->reason(), kTextBytesMax, "reason", request.reason);
-  read_bytes(body->prefix(), "prefix", request.list.prefix);
-  read_bytes(body->after(), "after", request.list.after);
+  read_text(body->prefix(), kKeyBytesMax, "prefix", request.list.prefix);
+  read_text(body->after(), kKeyBytesMax, "after", request.list.after);
   request.lock.ttl = absl::Nanoseconds(body->ttl_ns());
   request.lock.wait = absl::Nanoseconds(std::clamp<int64_t>(
       body->wait_ns(), 0, absl::ToInt64Nanoseconds(limits::WaitMax())));
@@ -391,20 +336,18 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
   request.lock.demand = ToDemand(body->demand());
   request.list.after_token = ToToken(reader, body->after_token());
   request.lock.holding =
-      ToList(reader, body->holding(), kHoldingReadMax, "holding",
-             [&](const local::wire::Token& token) {
-               return ToToken(reader, token.number());
-             });
-  request.lock.also = reader.Items(
+      reader.Structs(body->holding(), kHoldingReadMax, "holding",
+                     [&](const local::wire::Token& token) {
+                       return ToToken(reader, token.number());
+                     });
+  request.lock.also = reader.Tables(
       body->also(), kKeysReadMax, "also",
-      [&](const local::wire::KeyDemand& wanted) {
+      [](Reader& reader, const local::wire::KeyDemand& wanted) {
         return KeyDemand{reader.Bytes(wanted.key(), kKeyBytesMax, "key"),
                          ToDemand(wanted.demand())};
       });
   request.lock.delay = absl::Nanoseconds(body->delay_ns());
-  if (body->value() != nullptr) {
-    request.value = reader.Bytes(body->value(), kValueReadBytesMax, "value");
-  }
+  read_text(body->value(), kValueReadBytesMax, "value", request.value);
   request.stays = body->stays();
   request.with_events = body->with_events();
   request.is_prefix = body->is_prefix();
@@ -417,7 +360,7 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
   if (std::string why = WhyRefused(request); !why.empty()) {
     request.refusal = std::move(why);
   }
-  return reader.status();
+  return StatusAfter(reader);
 }
 
 absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
@@ -425,54 +368,51 @@ absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
   const local::wire::Reply* body =
       message == nullptr ? nullptr : message->body_as_Reply();
   if (body == nullptr) return absl::InvalidArgumentError("not a reply");
-  FieldReader reader;
+  Reader reader(kAnyReadBytes);
   reply.id = body->id();
   Answer& answer = reply.answer;
-  answer.outcome = reader.Value(body->outcome(), Outcome::kDeadlock, "outcome");
+  answer.outcome =
+      ToEnum(reader, body->outcome(), Outcome::kDeadlock, "outcome");
   if (body->text() != nullptr)
     answer.text = reader.Text(body->text(), kTextBytesMax, "text");
   answer.token = ToToken(reader, body->token());
   if (body->holder() != nullptr)
     answer.holder = ToLock(reader, *body->holder());
-  answer.locks = reader.Items(
-      body->locks(), limits::kListLocksMax, "locks",
-      [&](const local::wire::Lock& lock) { return ToLock(reader, lock); });
+  answer.locks =
+      reader.Tables(body->locks(), limits::kListLocksMax, "locks", ToLock);
   answer.more = body->more();
-  answer.members = reader.Items(
-      body->members(), limits::kMembersMax, "members",
-      [&](const local::wire::Member& m) { return ToMember(reader, m); });
-  answer.waiters = reader.Items(
-      body->waiters(), limits::kListWaitersMax, "waiters",
-      [&](const local::wire::Waiter& w) { return ToWaiter(reader, w); });
+  answer.members =
+      reader.Tables(body->members(), limits::kMembersMax, "members", ToMember);
+  answer.waiters = reader.Tables(body->waiters(), limits::kListWaitersMax,
+                                 "waiters", ToWaiter);
   if (body->status() != nullptr) {
     reply.status = ToStatus(reader, *body->status());
     reply.status->measures = ToMeasures(body->status()->measures());
-    reply.status->limits = reader.Items(
+    reply.status->limits = reader.Tables(
         body->status()->limits(), kProblemsMax, "limits",
-        [&](const local::wire::LimitUse& use) {
+        [](Reader& reader, const local::wire::LimitUse& use) {
           return LimitUse{reader.Text(use.name(), kTextBytesMax, "name"),
                           use.used(), use.max()};
         });
   }
-  answer.values = reader.Items(body->values(), limits::kKeysPerClaimMax,
-                               "values", [&](const flatbuffers::String& value) {
-                                 return reader.Text(
-                                     &value, limits::kValueBytesMax, "value");
-                               });
-  answer.news.events = reader.Items(
-      body->events(), limits::kListEventsMax, "events",
-      [&](const local::wire::Event& e) { return ToEvent(reader, e); });
+  answer.values = reader.Tables(
+      body->values(), limits::kKeysPerClaimMax, "values",
+      [](Reader& reader, const flatbuffers::String& value) {
+        return reader.Text(&value, limits::kValueBytesMax, "value");
+      });
+  answer.news.events =
+      reader.Tables(body->events(), limits::kListEventsMax, "events", ToEvent);
   answer.news.missed = body->missed();
   answer.news.next = ToCursor(body->next());
   reply.belief = absl::Nanoseconds(body->belief_ns());
-  reply.loss = reader.Value(body->loss(), LossReason::kKicked, "loss");
+  reply.loss = ToEnum(reader, body->loss(), LossReason::kKicked, "loss");
   reply.is_portable = body->is_portable();
   if (body->loss_text() != nullptr)
     reply.loss_text = reader.Text(body->loss_text(), kTextBytesMax, "reason");
   reply.is_denied = body->is_denied();
   answer.term = Term(body->term());
   answer.remaining = absl::Nanoseconds(body->remaining_ns());
-  return reader.status();
+  return StatusAfter(reader);
 }
 
 // Decodes it in its place, and returns it without a move.
