@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
-#include "engine/base/overloaded.h"
 #include "engine/client/refusals.h"
 #include "engine/types/demand.h"
 #include "engine/types/limits.h"

@@ -348,6 +348,8 @@ class Client {
   FastInstant BeliefEnd(const Grant& grant) const;
   // From when on the session is suspect, unless a keep-alive is answered.
   FastInstant SessionSuspectFrom() const;
+  // Tells the holder its present belief. The caller may add to the notice.
+  NotifyHolder& Notify(const Grant& grant);
   void TellLeaseMoved(const Grant& grant);
   // Tells the holder if belief in the grant has changed.
   void Reconsider(FastInstant now, Grant& grant);

@@ -160,12 +160,7 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
 void Client::OnWanted(const Reply& reply) {
   const Grant* const grant = FindGrant(reply.key, reply.token);
   if (grant == nullptr) return;
-  output_.notices.push_back(NotifyHolder{.request = grant->request,
-                                         .key = grant->key,
-                                         .token = grant->token,
-                                         .belief = grant->belief,
-                                         .is_wanted = true,
-                                         .lease_end = grant->lease_end});
+  Notify(*grant).is_wanted = true;
 }
 
 // An administrator took the lock. Nobody else is granted it before this node
@@ -208,13 +203,9 @@ void Client::TellRevoked(FastInstant now, Sequence sequence,
   if (!grant.revoke_reason.empty()) return;  // told before
   grant.revoke_reason = reason;
   grant.belief = Belief::kSuspect;
-  output_.notices.push_back(NotifyHolder{.request = grant.request,
-                                         .key = grant.key,
-                                         .token = grant.token,
-                                         .belief = Belief::kSuspect,
-                                         .reason = LossReason::kRevoked,
-                                         .text = reason,
-                                         .lease_end = grant.lease_end});
+  NotifyHolder& notice = Notify(grant);
+  notice.reason = LossReason::kRevoked;
+  notice.text = reason;
   Reconsider(now, grant);
 }
 
@@ -248,11 +239,7 @@ void Client::Reconsider(FastInstant now, Grant& grant) {
           : Belief::kHeld;
   if (belief != grant.belief) {
     grant.belief = belief;
-    output_.notices.push_back(NotifyHolder{.request = grant.request,
-                                           .key = grant.key,
-                                           .token = grant.token,
-                                           .belief = belief,
-                                           .lease_end = grant.lease_end});
+    Notify(grant);
   }
   const FastInstant next_check =
       lease_is_suspect ? grant.lease_end : lease_suspect_from;
@@ -263,13 +250,17 @@ void Client::Reconsider(FastInstant now, Grant& grant) {
   checks_.insert(checks_.end(), {next_check, sequence});
 }
 
+NotifyHolder& Client::Notify(const Grant& grant) {
+  return output_.notices.emplace_back(
+      NotifyHolder{.request = grant.request,
+                   .key = grant.key,
+                   .token = grant.token,
+                   .belief = grant.belief,
+                   .lease_end = grant.lease_end});
+}
+
 void Client::TellLeaseMoved(const Grant& grant) {
-  output_.notices.push_back(NotifyHolder{.request = grant.request,
-                                         .key = grant.key,
-                                         .token = grant.token,
-                                         .belief = grant.belief,
-                                         .lease_moved = true,
-                                         .lease_end = grant.lease_end});
+  Notify(grant).lease_moved = true;
 }
 
 void Client::FireBelief(FastInstant now) {
