@@ -145,9 +145,15 @@ absl::StatusOr<JournalDir::File> ReadFile(int directory,
                                           const std::string& path,
                                           uint64_t file) {
   const std::string name = absl::StrCat(Escape(path), "/", NameOf(file));
+  const FileDescriptor opened(
+      openat(directory, NameOf(file).c_str(),
+             O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (!opened.is_open()) {
+    return DiskError(absl::StrCat("cannot open ", name), errno);
+  }
   // DataLoss: as damage, for which there are the others.
-  absl::StatusOr<std::string> bytes = ReadRegularFile(
-      directory, NameOf(file), name, std::numeric_limits<size_t>::max());
+  absl::StatusOr<std::string> bytes =
+      ReadRegularFile(opened.get(), std::numeric_limits<size_t>::max(), name);
   if (!bytes.ok()) return bytes.status();
   return JournalDir::File{
       .number = file, .name = name, .bytes = *std::move(bytes)};

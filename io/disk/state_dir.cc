@@ -172,9 +172,14 @@ absl::Status StateDir::MakeDirectory(const std::string& path) {
 
 absl::Status StateDir::Load() {
   const std::string name = absl::StrCat(Escape(path_), "/", kFile);
+  const FileDescriptor file(openat(
+      directory_.get(), kFile, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (!file.is_open()) {
+    if (errno == ENOENT) return Save(Memory());
+    return DiskError(absl::StrCat("cannot open ", name), errno);
+  }
   const absl::StatusOr<std::string> bytes =
-      ReadRegularFile(directory_.get(), kFile, name, kMemoryFileBytesMax + 1);
-  if (absl::IsNotFound(bytes.status())) return Save(Memory());
+      ReadRegularFile(file.get(), kMemoryFileBytesMax + 1, name);
   if (absl::IsDataLoss(bytes.status())) {
     return absl::DataLossError(
         absl::StrCat(bytes.status().message(), kDamaged));

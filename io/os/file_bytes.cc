@@ -48,24 +48,17 @@ absl::StatusOr<std::string> ReadBytes(int fd, size_t size_max,
   return bytes;
 }
 
-absl::StatusOr<std::string> ReadRegularFile(int directory,
-                                            const std::string& file,
-                                            absl::string_view name,
-                                            size_t size_max) {
-  const FileDescriptor opened(openat(
-      directory, file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (!opened.is_open()) {
-    return DiskError(absl::StrCat("cannot open ", name), errno);
-  }
+absl::StatusOr<std::string> ReadRegularFile(int fd, size_t size_max,
+                                            absl::string_view name) {
   struct stat status;
-  if (fstat(opened.get(), &status) != 0) {
+  if (fstat(fd, &status) != 0) {
     return DiskError(absl::StrCat("cannot stat ", name), errno);
   }
   if (!S_ISREG(status.st_mode)) {
     return absl::InvalidArgumentError(
         absl::StrCat(name, " is not a regular file: use another directory"));
   }
-  return ReadBytes(opened.get(), size_max, absl::StrCat("cannot read ", name));
+  return ReadBytes(fd, size_max, absl::StrCat("cannot read ", name));
 }
 
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path,

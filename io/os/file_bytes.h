@@ -17,13 +17,10 @@ namespace cachalot {
 absl::StatusOr<std::string> ReadBytes(int fd, size_t size_max,
                                       absl::string_view doing);
 
-// As ReadBytes(), of the file `file` in the open `directory`, and not through a
-// symbolic link. `name` is for errors, which are also: NotFound if there is no
-// such file; InvalidArgument if it is no regular file.
-absl::StatusOr<std::string> ReadRegularFile(int directory,
-                                            const std::string& file,
-                                            absl::string_view name,
-                                            size_t size_max);
+// As ReadBytes(), and InvalidArgument if `fd` is no regular file. `name` is for
+// errors.
+absl::StatusOr<std::string> ReadRegularFile(int fd, size_t size_max,
+                                            absl::string_view name);
 
 enum class Secrecy { kPublic, kSecret };
 inline constexpr size_t kSmallFileBytesMax = size_t{4} << 20;
