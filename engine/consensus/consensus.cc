@@ -94,7 +94,6 @@ void Consensus::Restore(SlowInstant now, const SavedState& saved) {
     snapshot_ = saved.snapshot;
     log_.Reset(*saved.snapshot);
     commit_ = applied_ = snapshot_->index;
-    applied_time_ = snapshot_->time;
   }
   for (const Entry& entry : saved.entries) {
     if (entry.kind == EntryKind::kCommands) {
@@ -375,7 +374,6 @@ const Entry* Consensus::NextCommitted() const {
 void Consensus::AdvanceApplied() {
   CHECK(applied_ < commit_);
   applied_ = applied_.Next();
-  applied_time_ = log_.TimeAt(applied_);
   ++counters_.entries_committed;
 }
 

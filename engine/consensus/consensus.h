@@ -248,7 +248,7 @@ class Consensus {
   }
   // Cluster time now, as a leader would stamp it.
   ClusterTime TimeAt(SlowInstant now) const;
-  ClusterTime applied_time() const { return applied_time_; }
+  ClusterTime applied_time() const { return log_.TimeAt(applied_); }
   const Counters& counters() const { return counters_; }
   // The address of a voter or learner, if it is one.
   std::optional<Address> AddressOf(NodeId id) const;
@@ -473,19 +473,17 @@ class Consensus {
   // never falls. Raised by AdvanceCommit() of a leader, by Append, and by
   // InstallSnapshot(). applied_ <= commit_ <= log_.last_index().
   LogIndex commit_;
-  // The last entry that the node has applied, and its cluster time.
-  // AdvanceApplied(), one by one, and InstallSnapshot().
+  // The last entry that the node has applied. AdvanceApplied(), one by one, and
+  // InstallSnapshot().
   LogIndex applied_;
-  ClusterTime applied_time_;
   // The local time at which the last entry became the last: cluster time goes
   // on from there (engine/client/README.md, lemma 1). Set whenever the end of
   // the log changes, and at a start. An earlier value would make cluster time
   // run fast; a later one only delays expiries.
   SlowInstant anchor_;
   // When an append or a chunk of a snapshot last came from a leader of a term
-  // that was not over; counts if has_heard_leader_. HearLeader() only.
+  // that was not over; counts while it follows leader_. HearLeader() only.
   SlowInstant last_heard_leader_;
-  bool has_heard_leader_ = false;
   // The last round of leader_ that an append named (rule 26).
   uint64_t heard_round_ = 0;
   // When this node stands for election or, as a learner, gives up its leader.

@@ -263,7 +263,6 @@ void Consensus::InstallSnapshot(SlowInstant now, Outbox& out) {
     saves_in_flight_.clear();
   }
   commit_ = applied_ = snapshot.index;
-  applied_time_ = snapshot.time;
   snapshot_ = snapshot;
   KeepSnapshot(snapshot);
   ResetElectionTimer(now);

@@ -73,7 +73,8 @@ void Consensus::BecomeLeader(SlowInstant now, Outbox& out) {
   // The first leader of a cluster logs the founders' configuration, so that
   // nodes which receive only the log learn of the voters.
   if (log_.configuration_index() == LogIndex()) {
-    AppendConfiguration(now, Configuration(configuration()));
+    const Configuration founders = configuration();
+    AppendConfiguration(now, founders);
   }
   // Rule 1: entries of former terms commit through one of this term.
   AppendOwn(now, EntryKind::kCommands, opening_, nullptr);

@@ -68,7 +68,6 @@ void Consensus::HearLeader(SlowInstant now, Term term, NodeId leader) {
     BecomeFollower(now, term, leader);
   }
   last_heard_leader_ = now;
-  has_heard_leader_ = true;
   ResetElectionTimer(now);
 }
 
@@ -95,7 +94,7 @@ void Consensus::NoteEnded(SlowInstant now, NodeId peer) {
 // 4.2.3).
 bool Consensus::HearsLeader(SlowInstant now) const {
   if (leads()) return true;
-  return has_heard_leader_ && !leader_.IsNone() &&
+  return !leader_.IsNone() &&
          now - last_heard_leader_ < options_.election_timeout;
 }
 
