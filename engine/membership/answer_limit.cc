@@ -14,9 +14,7 @@ constexpr absl::Duration kStrangersPeriod = absl::Seconds(2);
 
 bool AnswerLimit::Allow(SlowInstant now, NodeId peer) {
   if (again_at_.size() >= forget_at_) {
-    for (auto it = again_at_.begin(); it != again_at_.end();) {
-      it = it->second <= now ? again_at_.erase(it) : ++it;
-    }
+    absl::erase_if(again_at_, [now](const auto& a) { return a.second <= now; });
     // Twice as many as are still needed: looking through them costs little
     // each time, taken together.
     forget_at_ = std::clamp(2 * again_at_.size(), kForgetAtMin, kMax);

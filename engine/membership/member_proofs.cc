@@ -43,12 +43,6 @@ SlowInstant MemberProofs::ProvenSince(NodeId member) const {
                                  : found->second.proven_since;
 }
 
-size_t MemberProofs::unproven() const {
-  size_t sum = 0;
-  for (const auto& [source, count] : unproven_) sum += count;
-  return sum;
-}
-
 void MemberProofs::StopCounting(const Record& record) {
   if (record.proven_since != SlowInstant::Never()) return;
   const auto found = unproven_.find(record.introduced_by);

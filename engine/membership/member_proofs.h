@@ -36,7 +36,6 @@ class MemberProofs {
   // Since when `member` is proven; never if it is not.
   SlowInstant ProvenSince(NodeId member) const;
   // Present and not proven.
-  size_t unproven() const;
   size_t size() const { return members_.size(); }
 
  private:

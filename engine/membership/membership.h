@@ -126,6 +126,8 @@ class Membership {
   // A hash of the ids of all that are alive or suspect, this node's too: two
   // nodes that have the same one know the same members.
   uint64_t HashOfPresent() const;
+  // The name of another member; the short id if none is known.
+  std::string NameOf(NodeId id) const;
   // Since when a member has been failed or left; never if it is present.
   SlowInstant GoneSince(NodeId id) const { return list_.GoneSince(id); }
   // All known members and this node, as an introduction.
@@ -231,7 +233,6 @@ class Membership {
   absl::Duration AtHealth(absl::Duration d) const { return d * (health_ + 1); }
   absl::Duration JitterUpTo(absl::Duration max);
   std::vector<NodeId> PresentMembers() const;
-  std::string NameOf(NodeId id) const;
   std::string NamesOf(const std::vector<NodeId>& ids) const;
   // `text` is called only if somebody watches.
   template <typename Text>

@@ -46,9 +46,7 @@ SlowInstant Relays::NextDeadline() const {
 }
 
 void Relays::Forget(SlowInstant now) {
-  for (auto relay = relays_.begin(); relay != relays_.end();) {
-    relay = relay->second.end <= now ? relays_.erase(relay) : ++relay;
-  }
+  absl::erase_if(relays_, [now](const auto& r) { return r.second.end <= now; });
 }
 
 }  // namespace cachalot

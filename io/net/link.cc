@@ -35,12 +35,6 @@ bool IsAlarm(absl::string_view arrived) {
          arrived[3] == '\0' && arrived[4] == '\x02' && arrived[5] == '\x02';
 }
 
-// Connecting to a free port of the kernel's ephemeral range on this machine
-// may choose that very port to connect from, and then succeeds: with itself.
-bool IsConnectedToItself(int fd, const Address& peer) {
-  return LocalAddress(fd) == peer;
-}
-
 }  // namespace
 
 Link::Link(const Address& peer, const LinkOptions& options,
@@ -271,7 +265,9 @@ void Link::FinishConnecting() {
   int error = 0;
   socklen_t length = sizeof(error);
   getsockopt(socket_.get(), SOL_SOCKET, SO_ERROR, &error, &length);
-  if (error == 0 && IsConnectedToItself(socket_.get(), peer_)) {
+  // Connecting to a free port of the kernel's ephemeral range on this machine
+  // may choose that very port to connect from, and then succeeds: with itself.
+  if (error == 0 && LocalAddress(socket_.get()) == peer_) {
     error = ECONNREFUSED;
   }
   if (error != 0) {

@@ -103,7 +103,7 @@ PeerWatch::Problem PeerWatch::Describe(
     const Reachability::Unreachable& peer) const {
   Problem problem = {.key = peer.address,
                      .member = peer.member,
-                     .name = NameOf(peer.member),
+                     .name = node_->membership().NameOf(peer.member),
                      .source = peer.source,
                      .reason = peer.reason};
   problem.text =
@@ -128,8 +128,9 @@ PeerWatch::Problem PeerWatch::Describe(const AddressRefused& refused) const {
   problem.reason =
       refused.reported_by == refused.id
           ? absl::StrCat("it advertises ", address, ", but sends from ", source)
-          : absl::StrCat(NameOf(refused.reported_by), ", which sends from ",
-                         source, ", reports that it is at ", address);
+          : absl::StrCat(node_->membership().NameOf(refused.reported_by),
+                         ", which sends from ", source,
+                         ", reports that it is at ", address);
   absl::StrAppend(&problem.reason, ": start it with --advertise ",
                   there.ToString());
   problem.text =
@@ -143,26 +144,27 @@ PeerWatch::Problem PeerWatch::Describe(const AddressRefused& refused) const {
 
 PeerWatch::Problem PeerWatch::Describe(
     const Reachability::Unreached& unreached) const {
-  Problem problem;
-  problem.text = absl::StrCat(
-      "other members declared this member failed ", unreached.times,
-      " times within a minute, most recently ", NameOf(unreached.by),
-      ": can they reach it at ", node_->options().address.ToString(),
-      "? Check --advertise, NAT and firewalls");
-  return problem;
+  return Problem{.text = absl::StrCat(
+                     "other members declared this member failed ",
+                     unreached.times, " times within a minute, most recently ",
+                     node_->membership().NameOf(unreached.by),
+                     ": can they reach it at ",
+                     node_->options().address.ToString(),
+                     "? Check --advertise, NAT and firewalls")};
 }
 
 PeerWatch::Problem PeerWatch::Describe(
     const Reachability::Streamless& streamless) const {
-  Problem problem;
-  problem.text = absl::StrCat(
-      "no leader has contacted this member, and no peer has opened a stream to "
-      "it, although ",
-      NameOf(streamless.heard), " was heard for ",
-      absl::FormatDuration(absl::Trunc(streamless.time, absl::Seconds(1))),
-      ": can other members connect to ", node_->options().address.ToString(),
-      "? Check --advertise, NAT and firewalls");
-  return problem;
+  return Problem{
+      .text = absl::StrCat(
+          "no leader has contacted this member, and no peer has opened a "
+          "stream to "
+          "it, although ",
+          node_->membership().NameOf(streamless.heard), " was heard for ",
+          absl::FormatDuration(absl::Trunc(streamless.time, absl::Seconds(1))),
+          ": can other members connect to ",
+          node_->options().address.ToString(),
+          "? Check --advertise, NAT and firewalls")};
 }
 
 std::optional<PeerWatch::Problem> PeerWatch::FindOwnLoopback() const {
@@ -171,22 +173,14 @@ std::optional<PeerWatch::Problem> PeerWatch::FindOwnLoopback() const {
   for (const auto& [id, fact] : node_->membership().others()) {
     if (fact.state > MemberState::kSuspect) continue;
     if (node_->IsOfThisMachine(fact.address)) continue;
-    Problem problem;
-    problem.text = absl::StrCat("this member advertises ", own.ToString(),
-                                ", where ", NameOf(id), " on another machine (",
-                                fact.address.ToString(),
-                                ") cannot reach it: set --advertise to the "
-                                "address by which others reach this machine");
-    return problem;
+    return Problem{
+        .text = absl::StrCat("this member advertises ", own.ToString(),
+                             ", where ", node_->membership().NameOf(id),
+                             " on another machine (", fact.address.ToString(),
+                             ") cannot reach it: set --advertise to the "
+                             "address by which others reach this machine")};
   }
   return std::nullopt;
-}
-
-std::string PeerWatch::NameOf(NodeId id) const {
-  const auto found = node_->membership().others().find(id);
-  const bool has_name = found != node_->membership().others().end() &&
-                        !found->second.name.empty();
-  return has_name ? found->second.name : id.ToShortString();
 }
 
 }  // namespace cachalot

@@ -65,7 +65,6 @@ class PeerWatch : public Observer {
   // none.
   std::optional<Problem> FindOwnLoopback() const;
   void Write(const Problem& problem);
-  std::string NameOf(NodeId id) const;
 
   Logger* const log_;
   Observer* const next_;

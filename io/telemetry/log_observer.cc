@@ -241,10 +241,7 @@ void LogObserver::LookAtSurvival() {
 std::string LogObserver::NameOf(NodeId id) const {
   if (node_ == nullptr) return id.ToShortString();
   if (id == node_->id()) return node_->options().name;
-  const auto found = node_->membership().others().find(id);
-  const bool has_name = found != node_->membership().others().end() &&
-                        !found->second.name.empty();
-  return has_name ? found->second.name : id.ToShortString();
+  return node_->membership().NameOf(id);
 }
 
 std::string LogObserver::TextsOf(const std::vector<std::string>& texts) {
