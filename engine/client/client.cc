@@ -29,13 +29,6 @@ constexpr int kNumbersTakenByChance = 3;
 // time, all that is open is looked through.
 constexpr absl::Duration LookTogether() { return absl::Milliseconds(50); }
 
-// The part that all numbered commands have.
-template <typename Command>
-void SetHeader(Command& command, SessionId session, Sequence sequence) {
-  command.session = session;
-  command.sequence = sequence;
-}
-
 // Who holds `key`, as `reply` says.
 LockInfo HolderOf(const std::string& key, const Reply& reply) {
   return {.key = key,
@@ -457,7 +450,8 @@ void Client::SendOperation(FastInstant now, Sequence sequence,
                         c.first_outstanding;
                         c.sequence;
                       }) {
-          SetHeader(command, session_, sequence);
+          command.session = session_;
+          command.sequence = sequence;
           command.first_outstanding = FirstOutstanding();
         }
       },
