@@ -72,8 +72,7 @@ BirthInvitation FromTable(Reader& reader,
       .cluster = ToId<ClusterId>(invitation.cluster()),
       .token_base = reader.TokenFloor(invitation.token_base()),
       .quarantine =
-          reader.Nanoseconds(invitation.quarantine_ns(), absl::ZeroDuration(),
-                             limits::TtlMax(), "quarantine")};
+          reader.UpToTtlMax(invitation.quarantine_ns(), "quarantine")};
   if (reader.Require(invitation.founders() != nullptr, "founders")) {
     result.voters = FromTable(reader, *invitation.founders()).voters;
   }

@@ -32,11 +32,6 @@ KeyDemand FromTable(Reader& reader, const wire::KeyDemand& wanted) {
 
 namespace {
 
-absl::Duration ReadPromise(Reader& reader, int64_t value) {
-  return reader.Nanoseconds(value, absl::ZeroDuration(), limits::TtlMax(),
-                            "promise");
-}
-
 Offset<wire::OpenSession> ToTable(Writer& writer, const OpenSession& open) {
   const auto name = writer.Text(open.name);
   return wire::CreateOpenSession(
@@ -119,7 +114,7 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
       .portable = {.holder = acquire.holder(),
                    .attempt = acquire.attempt(),
                    .resumes = reader.Token(acquire.resumes())},
-      .promise = ReadPromise(reader, acquire.promise_ns())};
+      .promise = reader.UpToTtlMax(acquire.promise_ns(), "promise")};
 }
 
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
@@ -139,7 +134,7 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
       .key = reader.Key(renew.key()),
       .token = reader.Token(renew.token()),
       .ttl = reader.Ttl(renew.ttl_ns()),
-      .promise = ReadPromise(reader, renew.promise_ns())};
+      .promise = reader.UpToTtlMax(renew.promise_ns(), "promise")};
 }
 
 Offset<wire::Release> ToTable(Writer& writer, const Release& release) {
@@ -230,12 +225,9 @@ Offset<wire::BeginTerm> ToTable(Writer& writer, const BeginTerm& begin) {
 }
 
 BeginTerm FromTable(Reader& reader, const wire::BeginTerm& begin) {
-  return {.grace = reader.Nanoseconds(begin.grace_ns(), absl::ZeroDuration(),
-                                      limits::TtlMax(), "grace"),
+  return {.grace = reader.UpToTtlMax(begin.grace_ns(), "grace"),
           .token_base = reader.TokenFloor(begin.token_base()),
-          .quarantine =
-              reader.Nanoseconds(begin.quarantine_ns(), absl::ZeroDuration(),
-                                 limits::TtlMax(), "quarantine"),
+          .quarantine = reader.UpToTtlMax(begin.quarantine_ns(), "quarantine"),
           .frees_per_entry = reader.Positive(
               begin.frees_per_entry(), limits::kFreesPerEntryMax, "frees"),
           .lock_bytes_max = reader.Positive(

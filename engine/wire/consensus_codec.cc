@@ -52,9 +52,8 @@ Configuration FromTable(Reader& reader,
           .kicked = reader.Structs(
               configuration.kicked(), limits::kKickedMax, "kicked",
               [](const wire::WideId& id) { return ToId<NodeId>(&id); }),
-          .session_ttl_max = reader.Nanoseconds(
-              configuration.session_ttl_max_ns(), absl::ZeroDuration(),
-              limits::TtlMax(), "session_ttl_max"),
+          .session_ttl_max = reader.UpToTtlMax(
+              configuration.session_ttl_max_ns(), "session_ttl_max"),
           .features = configuration.features()};
 }
 

@@ -126,9 +126,8 @@ PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
           .votes = push_pull.votes() == nullptr
                        ? VotingRecord()
                        : FromTable(reader, *push_pull.votes()),
-          .session_ttl_max = reader.Nanoseconds(
-              push_pull.session_ttl_max_ns(), absl::ZeroDuration(),
-              limits::TtlMax(), "session_ttl_max"),
+          .session_ttl_max = reader.UpToTtlMax(push_pull.session_ttl_max_ns(),
+                                               "session_ttl_max"),
           .founds_by_order = push_pull.founds_by_order(),
           .members = ReadFacts(reader, push_pull.members()),
           .cluster_name = reader.Text(push_pull.cluster_name(),

@@ -61,6 +61,10 @@ absl::Duration Reader::Ttl(int64_t value) {
   return Nanoseconds(value, limits::TtlMin(), limits::TtlMax(), "ttl");
 }
 
+absl::Duration Reader::UpToTtlMax(int64_t value, const char* field) {
+  return Nanoseconds(value, absl::ZeroDuration(), limits::TtlMax(), field);
+}
+
 ClusterTime Reader::Time(uint64_t nanoseconds) {
   // Half of the range, 292 years, so that differences fit a signed number.
   constexpr uint64_t kMax = INT64_MAX;

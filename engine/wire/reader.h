@@ -85,6 +85,7 @@ class Reader {
   absl::Duration Nanoseconds(int64_t value, absl::Duration low,
                              absl::Duration high, const char* field);
   absl::Duration Ttl(int64_t value);
+  absl::Duration UpToTtlMax(int64_t value, const char* field);
   ClusterTime Time(uint64_t nanoseconds);
 
   // A StrongId that counts up.
