@@ -35,7 +35,6 @@ class MemberProofs {
 
   // Since when `member` is proven; never if it is not.
   SlowInstant ProvenSince(NodeId member) const;
-  // Present and not proven.
   size_t size() const { return members_.size(); }
 
  private:
