@@ -236,6 +236,8 @@ mutants(
             "//engine/consensus:consensus_leader.cc": [
                 "first_entry_comes_alone",
                 "last_heartbeat_measures_the_link",
+            ],
+            "//engine/consensus:progress.cc": [
                 "long_link_taken_for_a_slow_one",
                 "window_as_large_on_slow_links",
                 "window_follows_the_disk",
