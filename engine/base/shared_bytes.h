@@ -1,9 +1,7 @@
 #ifndef ENGINE_BASE_SHARED_BYTES_H_
 #define ENGINE_BASE_SHARED_BYTES_H_
 
-#include <atomic>
-#include <cstddef>
-#include <new>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -16,42 +14,23 @@ namespace cachalot {
 class SharedBytes {
  public:
   SharedBytes() = default;
-  explicit SharedBytes(absl::string_view bytes) {
+  explicit SharedBytes(std::string bytes) {
     if (bytes.empty()) return;
-    block_ = new (::operator new(sizeof(Block) + bytes.size()))
-        Block{{1}, bytes.size()};
-    bytes.copy(block_->bytes(), bytes.size());
-  }
-  SharedBytes(const SharedBytes& other) : block_(other.block_) {
-    if (block_ != nullptr)
-      block_->owners.fetch_add(1, std::memory_order_relaxed);
-  }
-  SharedBytes(SharedBytes&& other) noexcept
-      : block_(std::exchange(other.block_, nullptr)) {}
-  SharedBytes& operator=(SharedBytes other) noexcept {
-    std::swap(block_, other.block_);
-    return *this;
-  }
-  ~SharedBytes() {
-    if (block_ != nullptr &&
-        block_->owners.fetch_sub(1, std::memory_order_acq_rel) == 1) {
-      ::operator delete(block_);
-    }
+    bytes_ = std::make_shared<const std::string>(std::move(bytes));
   }
 
   // Becomes `bytes`, and allocates only if it differs from them. Copies of the
   // result share a text that many requests repeat.
   const SharedBytes& Reuse(absl::string_view bytes) {
-    if (view() != bytes) *this = SharedBytes(bytes);
+    if (view() != bytes) *this = SharedBytes(std::string(bytes));
     return *this;
   }
 
   absl::string_view view() const {
-    return block_ == nullptr ? absl::string_view()
-                             : absl::string_view(block_->bytes(), block_->size);
+    return bytes_ == nullptr ? absl::string_view() : *bytes_;
   }
   size_t size() const { return view().size(); }
-  bool empty() const { return block_ == nullptr; }
+  bool empty() const { return bytes_ == nullptr; }
   std::string ToString() const { return std::string(view()); }
 
   friend bool operator==(const SharedBytes& a, const SharedBytes& b) {
@@ -59,16 +38,7 @@ class SharedBytes {
   }
 
  private:
-  // The bytes follow it in the same allocation. Each lock has three
-  // SharedBytes, and a std::shared_ptr would take twice the space.
-  struct Block {
-    std::atomic<size_t> owners;
-    size_t size;
-
-    char* bytes() { return reinterpret_cast<char*>(this + 1); }
-  };
-
-  Block* block_ = nullptr;  // null if there are no bytes
+  std::shared_ptr<const std::string> bytes_;  // null if there are none
 };
 
 }  // namespace cachalot

@@ -289,7 +289,7 @@ void Locks::Revoke(LockSlot slot, FencingToken token,
   KeepFrozen(slot);
   Holder& holder = *locks_[slot].holders.Find(token);
   bytes_ += reason.size() - holder.revoke_reason.size();
-  holder.revoke_reason = SharedBytes(reason);
+  holder.revoke_reason = SharedBytes(std::string(reason));
 }
 
 void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,

@@ -220,7 +220,7 @@ Offset<wire::Value> ToTable(Writer& writer, const SharedBytes& value) {
 
 SharedBytes FromTable(Reader& reader, const wire::Value& value) {
   return SharedBytes(
-      reader.View(value.bytes(), limits::kValueBytesMax, "value"));
+      reader.Bytes(value.bytes(), limits::kValueBytesMax, "value"));
 }
 
 Offset<wire::MemberInfo> ToTable(Writer& writer, const MemberInfo& member) {

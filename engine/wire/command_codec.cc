@@ -176,7 +176,7 @@ SetValue FromTable(Reader& reader, const wire::SetValue& set) {
       .key = reader.Key(set.key()),
       .token = reader.Token(set.token()),
       .value = SharedBytes(
-          reader.View(set.value(), limits::kValueBytesMax, "value")),
+          reader.Bytes(set.value(), limits::kValueBytesMax, "value")),
       .stays = set.stays()};
 }
 

@@ -69,8 +69,8 @@ Entry FromTable(Reader& reader, const wire::Entry& entry) {
           .time = reader.Time(entry.time_ns()),
           .kind = reader.Enum<EntryKind>(entry.kind(), wire::EntryKind::MAX,
                                          "kind"),
-          .payload = SharedBytes(
-              reader.View(entry.payload(), limits::kEntryBytesMax, "payload"))};
+          .payload = SharedBytes(reader.Bytes(
+              entry.payload(), limits::kEntryBytesMax, "payload"))};
 }
 
 Offset<wire::VoteRequest> ToTable(Writer& writer, const VoteRequest& request) {
