@@ -18,8 +18,8 @@ Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact) {
   // Zeros are written too, so that all facts share one vtable and each takes
   // no more than EncodedSizeMax() says.
   writer.builder().ForceDefaults(true);
-  const auto table = writer.Table(
-      wire::CreateMemberFact, UnlessNone(fact.id, ToWire(fact.id)),
+  const auto table = wire::CreateMemberFact(
+      writer.builder(), UnlessNone(fact.id, ToWire(fact.id)),
       UnlessNone(fact.address, ToWire(fact.address)), fact.incarnation, name,
       static_cast<wire::MemberState>(fact.state));
   writer.builder().ForceDefaults(false);

@@ -21,7 +21,7 @@ namespace cachalot::codec {
 //
 // `Fields` are the parameters of that function: scalars, offsets and pointers
 // to structs. A field that is zero is left out, so no field of the table may
-// have another default.
+// have another default, and ForceDefaults() has no effect.
 template <typename... Fields>
 class TableLayout {
  public:

@@ -24,23 +24,24 @@ Writer::Writer(size_t size_hint) : builder_(size_hint, &memory_) {}
 
 Writer::~Writer() = default;
 
-[[gnu::noinline, gnu::flatten]] flatbuffers::uoffset_t Writer::PushBytes(
+[[gnu::noinline, gnu::flatten]] flatbuffers::uoffset_t Builder::PushVector(
     absl::string_view bytes, size_t terminators) {
   constexpr size_t kLength = sizeof(flatbuffers::uoffset_t);
   const size_t size = bytes.size() + terminators;
-  builder_.Pad(terminators +
-               flatbuffers::PaddingBytes(builder_.GetSize() + size, kLength));
-  builder_.PushBytes(reinterpret_cast<const uint8_t*>(bytes.data()),
-                     bytes.size());
-  return builder_.PushElement(
-      static_cast<flatbuffers::uoffset_t>(bytes.size()));
+  Pad(terminators + flatbuffers::PaddingBytes(GetSize() + size, kLength));
+  PushBytes(reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
+  return PushElement(static_cast<flatbuffers::uoffset_t>(bytes.size()));
 }
 
-[[gnu::noinline]] size_t Writer::FindVtable(
+// Between tables, the library's scratch area lists the offsets of all vtables.
+[[gnu::noinline]] size_t Builder::FindVtable(
     absl::Span<const uint8_t> vtable) const {
-  for (const size_t offset : vtables_) {
-    const uint8_t* const known =
-        builder_.GetCurrentBufferPointer() + builder_.GetSize() - offset;
+  if (buf_.scratch_size() == 0) return 0;
+  for (const uint8_t* next = buf_.scratch_data(); next < buf_.scratch_end();
+       next += sizeof(flatbuffers::uoffset_t)) {
+    flatbuffers::uoffset_t offset = 0;
+    std::memcpy(&offset, next, sizeof(offset));
+    const uint8_t* const known = buf_.data_at(offset);
     if (flatbuffers::ReadScalar<flatbuffers::voffset_t>(known) ==
             vtable.size() &&
         std::memcmp(known, vtable.data(), vtable.size()) == 0) {
@@ -50,12 +51,12 @@ Writer::~Writer() = default;
   return 0;
 }
 
-[[gnu::noinline, gnu::flatten]] void Writer::PushTable(
+[[gnu::noinline, gnu::flatten]] void Builder::PushTable(
     absl::Span<const uint8_t> table, absl::Span<const uint8_t> new_vtable) {
-  builder_.PushBytes(table.data(), table.size());
+  PushBytes(table.data(), table.size());
   if (new_vtable.empty()) return;
-  builder_.PushBytes(new_vtable.data(), new_vtable.size());
-  vtables_.push_back(builder_.GetSize());
+  PushBytes(new_vtable.data(), new_vtable.size());
+  buf_.scratch_push_small(GetSize());
 }
 
 }  // namespace cachalot::codec

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/container/fixed_array.h"
-#include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "engine/wire/table_layout.h"
@@ -36,6 +35,21 @@ class WriterMemory : public flatbuffers::Allocator {
   bool inline_is_used_ = false;
 };
 
+// The library's builder, which also takes a whole TableLayout. Tables that are
+// written in either way share their vtables.
+class Builder : public flatbuffers::FlatBufferBuilder {
+ public:
+  using FlatBufferBuilder::FlatBufferBuilder;
+
+  // Writes a vector of bytes, and so many zeros after it.
+  flatbuffers::uoffset_t PushVector(absl::string_view bytes,
+                                    size_t terminators);
+  // The offset of an equal vtable; 0 if there is none.
+  size_t FindVtable(absl::Span<const uint8_t> vtable) const;
+  void PushTable(absl::Span<const uint8_t> table,
+                 absl::Span<const uint8_t> new_vtable);
+};
+
 // Writes typed values as one FlatBuffer. Values that are empty or none are left
 // out.
 class Writer {
@@ -49,11 +63,11 @@ class Writer {
   flatbuffers::FlatBufferBuilder& builder() { return builder_; }
 
   Offset<Vector<uint8_t>> Bytes(absl::string_view bytes) {
-    return bytes.empty() ? 0 : PushBytes(bytes, /*terminators=*/0);
+    return bytes.empty() ? 0 : builder_.PushVector(bytes, /*terminators=*/0);
   }
 
   Offset<flatbuffers::String> Text(absl::string_view text) {
-    return text.empty() ? 0 : PushBytes(text, /*terminators=*/1);
+    return text.empty() ? 0 : builder_.PushVector(text, /*terminators=*/1);
   }
 
   // The same as create(builder(), fields...), for the tables that every request
@@ -66,9 +80,10 @@ class Writer {
     TableLayout<Fields...> table(memory, builder_.GetSize(), fields...);
     builder_.TrackMinAlign(table.alignment());
     const absl::Span<const uint8_t> vtable = table.vtable();
-    const size_t known = FindVtable(vtable);
-    PushTable(table.Finish(known != 0 ? known : table.offset() + vtable.size()),
-              known != 0 ? absl::Span<const uint8_t>() : vtable);
+    const size_t known = builder_.FindVtable(vtable);
+    builder_.PushTable(
+        table.Finish(known != 0 ? known : table.offset() + vtable.size()),
+        known != 0 ? absl::Span<const uint8_t>() : vtable);
     return static_cast<flatbuffers::uoffset_t>(table.offset());
   }
 
@@ -115,16 +130,8 @@ class Writer {
   }
 
  private:
-  // Writes a vector of bytes, and so many zeros after it.
-  flatbuffers::uoffset_t PushBytes(absl::string_view bytes, size_t terminators);
-  // Where Table() has written an equal vtable; 0 if it has not.
-  size_t FindVtable(absl::Span<const uint8_t> vtable) const;
-  void PushTable(absl::Span<const uint8_t> table,
-                 absl::Span<const uint8_t> new_vtable);
-
   WriterMemory memory_;
-  flatbuffers::FlatBufferBuilder builder_;
-  absl::InlinedVector<flatbuffers::uoffset_t, 16> vtables_;
+  Builder builder_;
 };
 
 // The field for `value`: a pointer to `as_struct`, or null if `value` is none,

@@ -33,7 +33,8 @@ local::wire::Demand ToWire(const Demand& demand) {
   return {static_cast<uint8_t>(demand.mode), demand.permits, demand.takes};
 }
 
-Offset<local::wire::Lock> ToWire(Writer& writer, const LockInfo& lock) {
+[[gnu::noinline]] Offset<local::wire::Lock> ToWire(Writer& writer,
+                                                   const LockInfo& lock) {
   const auto key = writer.Bytes(lock.key);
   const auto holder_name = writer.Text(lock.holder_name);
   const auto owner = writer.Text(lock.owner);
@@ -103,7 +104,8 @@ Offset<local::wire::LimitUse> ToWire(Writer& writer, const LimitUse& use) {
 }
 
 template <typename Item>
-auto ListToWire(Writer& writer, const std::vector<Item>& items) {
+[[gnu::noinline]] auto ListToWire(Writer& writer,
+                                  const std::vector<Item>& items) {
   using Table = decltype(ToWire(writer, items.front()));
   if (items.empty()) return Offset<flatbuffers::Vector<Table>>();
   std::vector<Table> tables;
@@ -155,7 +157,8 @@ Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
       outage.voters, writer.builder().CreateVector(missing));
 }
 
-Offset<local::wire::Status> ToWire(Writer& writer, const AgentStatus& status) {
+[[gnu::noinline]] Offset<local::wire::Status> ToWire(
+    Writer& writer, const AgentStatus& status) {
   const auto name = writer.Text(status.name);
   const auto survival = ToWire(writer, status.survival);
   const auto outage = ToWire(writer, status.outage);
@@ -248,8 +251,9 @@ absl::string_view Finish(Writer& writer, Offset<Body> body) {
 }
 
 // With `id` and `answer` in place of those of `reply`.
-void EncodeReply(uint64_t id, const Answer& answer, const LocalReply& reply,
-                 absl::FunctionRef<void(absl::string_view)> take) {
+[[gnu::flatten]] void EncodeReply(
+    uint64_t id, const Answer& answer, const LocalReply& reply,
+    absl::FunctionRef<void(absl::string_view)> take) {
   Writer writer(kUsualMessageBytes);
   // It may repeat what was asked for.
   const auto text =
@@ -264,15 +268,30 @@ void EncodeReply(uint64_t id, const Answer& answer, const LocalReply& reply,
   const auto events = ListToWire(writer, answer.news.events);
   const auto values = writer.Texts(answer.values);
   const auto loss_text = writer.Text(reply.loss_text);
-  const auto body = writer.Table(
-      local::wire::CreateReply, id, static_cast<uint8_t>(answer.outcome), text,
-      answer.token.number(), holder, locks, answer.more, members, status,
-      absl::ToInt64Nanoseconds(reply.belief), static_cast<uint8_t>(reply.loss),
-      waiters, answer.term.value(), absl::ToInt64Nanoseconds(answer.remaining),
-      values, events, answer.news.missed,
-      codec::UnlessNone(answer.news.next, ToWire(answer.news.next)),
-      reply.is_portable, reply.is_denied, loss_text);
-  take(Finish(writer, body));
+  const local::wire::Cursor next = ToWire(answer.news.next);
+  local::wire::ReplyBuilder body(writer.builder());
+  body.add_loss_text(loss_text);
+  body.add_id(id);
+  body.add_outcome(static_cast<uint8_t>(answer.outcome));
+  body.add_text(text);
+  body.add_token(answer.token.number());
+  body.add_holder(holder);
+  body.add_locks(locks);
+  body.add_more(answer.more);
+  body.add_members(members);
+  body.add_waiters(waiters);
+  body.add_status(status);
+  body.add_belief_ns(absl::ToInt64Nanoseconds(reply.belief));
+  body.add_loss(static_cast<uint8_t>(reply.loss));
+  body.add_term(answer.term.value());
+  body.add_remaining_ns(absl::ToInt64Nanoseconds(answer.remaining));
+  body.add_values(values);
+  body.add_events(events);
+  body.add_missed(answer.news.missed);
+  body.add_is_portable(reply.is_portable);
+  body.add_is_denied(reply.is_denied);
+  if (answer.news.next != EventCursor()) body.add_next(&next);
+  take(Finish(writer, body.Finish()));
 }
 
 }  // namespace
@@ -285,8 +304,9 @@ std::string EncodeLocal(const LocalRequest& request) {
   return encoded;
 }
 
-void EncodeLocal(const LocalRequest& request, uint64_t id,
-                 absl::FunctionRef<void(absl::string_view)> take) {
+[[gnu::flatten]] void EncodeLocal(
+    const LocalRequest& request, uint64_t id,
+    absl::FunctionRef<void(absl::string_view)> take) {
   Writer writer(kUsualMessageBytes);
   const AcquireRequest& lock = request.lock;
   const auto key = writer.Bytes(lock.key);
@@ -301,19 +321,43 @@ void EncodeLocal(const LocalRequest& request, uint64_t id,
   const auto also = ListToWire(writer, lock.also);
   const auto value = writer.Bytes(request.value);
   const auto idempotency_key = writer.Text(request.idempotency_key);
-  const auto body = writer.Table(
-      local::wire::CreateRequest, id, OperationOf(request), key, owner,
-      absl::ToInt64Nanoseconds(lock.ttl), absl::ToInt64Nanoseconds(lock.wait),
-      request.token.number(), request.release_on_disconnect, request.is_local,
-      prefix, after, request.list.limit, request.withdrawn,
-      request.keep_renewed, reason, request.skip, lock.releases_itself, member,
-      request.is_forced, codec::UnlessNone(lock.demand, ToWire(lock.demand)),
-      request.list.after_token.number(), holding, also,
-      absl::ToInt64Nanoseconds(lock.delay), value, request.stays,
-      request.with_events, request.is_prefix,
-      codec::UnlessNone(request.from, ToWire(request.from)), request.secret,
-      request.is_portable, idempotency_key, request.is_lost);
-  take(Finish(writer, body));
+  const local::wire::Demand demand = ToWire(lock.demand);
+  const local::wire::Cursor from = ToWire(request.from);
+  local::wire::RequestBuilder body(writer.builder());
+  body.add_id(id);
+  body.add_operation(OperationOf(request));
+  body.add_key(key);
+  body.add_owner(owner);
+  body.add_ttl_ns(absl::ToInt64Nanoseconds(lock.ttl));
+  body.add_wait_ns(absl::ToInt64Nanoseconds(lock.wait));
+  body.add_token(request.token.number());
+  body.add_release_on_disconnect(request.release_on_disconnect);
+  body.add_is_local(request.is_local);
+  body.add_prefix(prefix);
+  body.add_after(after);
+  body.add_limit(request.list.limit);
+  body.add_withdrawn(request.withdrawn);
+  body.add_keep_renewed(request.keep_renewed);
+  body.add_releases_itself(lock.releases_itself);
+  body.add_reason(reason);
+  body.add_skip(request.skip);
+  body.add_member(member);
+  body.add_is_forced(request.is_forced);
+  if (!lock.demand.IsPlain()) body.add_demand(&demand);
+  body.add_after_token(request.list.after_token.number());
+  body.add_holding(holding);
+  body.add_also(also);
+  body.add_delay_ns(absl::ToInt64Nanoseconds(lock.delay));
+  body.add_value(value);
+  body.add_stays(request.stays);
+  body.add_with_events(request.with_events);
+  body.add_is_prefix(request.is_prefix);
+  if (request.from != EventCursor()) body.add_from(&from);
+  body.add_secret(request.secret);
+  body.add_is_portable(request.is_portable);
+  body.add_idempotency_key(idempotency_key);
+  body.add_is_lost(request.is_lost);
+  take(Finish(writer, body.Finish()));
 }
 
 std::string EncodeLocal(const LocalReply& reply) {

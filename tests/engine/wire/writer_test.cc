@@ -29,9 +29,12 @@ std::string WriteAcquires(uint64_t seed, bool by_library) {
     if (!by_library || size == 0) return writer.Text(std::string(size, 't'));
     return builder.CreateString(std::string(size, 't'));
   };
+  int tables = 0;
   const auto table = [&](const auto&... fields) {
-    return by_library ? wire::CreateAcquire(builder, fields...)
-                      : writer.Table(wire::CreateAcquire, fields...);
+    // Tables that are written in either way share vtables.
+    return by_library || ++tables % 3 == 0
+               ? wire::CreateAcquire(builder, fields...)
+               : writer.Table(wire::CreateAcquire, fields...);
   };
   const wire::SessionId session({1, 2}, 3);
   const wire::Demand demand(wire::LockMode::Shared, 4, 5);
