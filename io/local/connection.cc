@@ -684,7 +684,9 @@ void LocalServer::Connection::Watch(uint32_t events) {
 void LocalServer::Connection::Close(bool by_peer) {
   is_closed_ = true;
   has_program_ended_ = by_peer && !is_remote();
-  for (const auto& [id, wait] : acquires_) service()->Withdraw(wait.request);
+  absl::btree_set<RequestId> waits;  // in the order of their arrival
+  for (const auto& [id, wait] : acquires_) waits.insert(wait.request);
+  for (const RequestId request : waits) service()->Withdraw(request);
   // Each lock once, however often this connection waits for its loss.
   for (auto it = awaited_.begin(); it != awaited_.end();
        it = awaited_.upper_bound(*it)) {
