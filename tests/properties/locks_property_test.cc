@@ -68,7 +68,7 @@ RC_GTEST_PROP(MemosProperty, DoesWhatAMapDoes, ()) {
       memos.ForgetBelow(Sequence(sequence));
     } else {
       const Memo memo = DrawMemo();
-      memos.Put(Sequence(sequence), memo);
+      memos.Put(Sequence(sequence), Memo(memo));
       model[sequence] = memo;
     }
     // Below the window only what waits is remembered.
