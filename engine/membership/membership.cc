@@ -359,7 +359,8 @@ void Membership::FireReconnect(SlowInstant now, Outbox& out) {
   // answers each time with the whole list.
   const uint64_t crowd = isolated() ? 1 : members() / kSeedAskers;
   if (crowd > 1 && random_.Below(crowd) > 0) return;
-  for (const Address& seed : LostSeeds()) {
+  for (const Address& seed : seeds_) {
+    if (!isolated() && list_.HasPresentAt(seed)) continue;
     SendIntroduction(seed, /*is_join=*/false, out);
   }
 }
@@ -369,11 +370,7 @@ void Membership::ReapGone(SlowInstant now) {
     gossip_.Drop(id);
     ghosts_.erase(id);
   }
-  ReapGhosts(now);
-}
-
-// Invented members must not be remembered for long.
-void Membership::ReapGhosts(SlowInstant now) {
+  // Invented members must not be remembered for long.
   for (auto it = ghosts_.begin(); it != ghosts_.end();) {
     if (now - it->second < kGhostMemory) {
       ++it;
@@ -400,18 +397,9 @@ std::vector<Address> Membership::LostAddresses() const {
     const bool is_lost =
         member.state == MemberState::kFailed
             ? member.address != self_.address && !ghosts_.contains(id) &&
-                  !std::binary_search(present.begin(), present.end(),
-                                      member.address)
+                  !absl::c_binary_search(present, member.address)
             : isolated() && IsPresent(member.state);
     if (is_lost) lost.push_back(member.address);
-  }
-  return lost;
-}
-
-std::vector<Address> Membership::LostSeeds() const {
-  std::vector<Address> lost;
-  for (const Address& seed : seeds_) {
-    if (isolated() || !list_.HasPresentAt(seed)) lost.push_back(seed);
   }
   return lost;
 }

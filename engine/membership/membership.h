@@ -214,9 +214,7 @@ class Membership {
   void FirePushPull(SlowInstant now, Outbox& out);
   void FireReconnect(SlowInstant now, Outbox& out);
   void ReapGone(SlowInstant now);
-  void ReapGhosts(SlowInstant now);
   std::vector<Address> LostAddresses() const;
-  std::vector<Address> LostSeeds() const;
   std::vector<MemberFact> FactsFor(NodeId receiver);
   void SendTo(NodeId to, const Address& address, Outgoing::Channel channel,
               Message message, Outbox& out) const;
@@ -265,7 +263,7 @@ class Membership {
   // One for each that is present.
   MemberProofs proofs_;
   // Members that failed without ever having proven that they exist, and since
-  // when. ReapGhosts() forgets them.
+  // when. ReapGone() forgets them.
   absl::btree_map<NodeId, SlowInstant> ghosts_;
   // The news that is still to be spread. Of each member it has the fact that is
   // in list_ or self_. Spread() adds.
