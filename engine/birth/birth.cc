@@ -67,11 +67,9 @@ bool Birth::MissesFounder(NodeId id, absl::string_view name) const {
 }
 
 void Birth::Forget(NodeId id) {
-  for (auto it = candidates_.begin(); it != candidates_.end(); ++it) {
-    if (it->second.id != id) continue;
-    candidates_.erase(it);
-    return;
-  }
+  const auto found = absl::c_find_if(
+      candidates_, [id](const auto& it) { return it.second.id == id; });
+  if (found != candidates_.end()) candidates_.erase(found);
 }
 
 void Birth::Defer(SlowInstant until) {

@@ -1,7 +1,8 @@
 #include "engine/core/node_core.h"
 
-#include <algorithm>
 #include <utility>
+
+#include "absl/algorithm/container.h"
 
 namespace cachalot {
 
@@ -19,8 +20,8 @@ NodeCore::NodeCore(NodeOptions given, const Now& start, const Identity& self)
       replica(options),
       client(options.lease, id(), options.name, options.observer) {
   for (Address& address : options.local_addresses) address.port = 0;
-  std::sort(options.local_addresses.begin(), options.local_addresses.end());
-  std::sort(options.founders.begin(), options.founders.end());
+  absl::c_sort(options.local_addresses);
+  absl::c_sort(options.founders);
 }
 
 NodeId NodeCore::leader() const {
@@ -47,17 +48,15 @@ std::vector<MemberInfo> NodeCore::Members() const {
   };
   add(membership.self());
   for (const auto& [id, fact] : membership.others()) add(fact);
-  std::sort(
-      members.begin(), members.end(),
-      [](const MemberInfo& a, const MemberInfo& b) { return a.id < b.id; });
+  absl::c_sort(members,
+               [](const auto& a, const auto& b) { return a.id < b.id; });
   return members;
 }
 
 bool NodeCore::IsOfThisMachine(const Address& address) const {
   if (address.IsLoopback() || address.ip == options.address.ip) return true;
-  return std::binary_search(options.local_addresses.begin(),
-                            options.local_addresses.end(),
-                            Address{.ip = address.ip});
+  return absl::c_binary_search(options.local_addresses,
+                               Address{.ip = address.ip});
 }
 
 std::optional<Address> NodeCore::AddressOf(NodeId id) const {

@@ -227,17 +227,16 @@ Survival FindSurvival(const NodeCore& core) {
     }
   }
   const auto is_alive = [&survival](NodeId id) {
-    return std::any_of(
-        survival.voters.begin(), survival.voters.end(),
-        [id](const auto& voter) { return voter.id == id && voter.is_alive; });
+    return absl::c_any_of(survival.voters, [id](const auto& voter) {
+      return voter.id == id && voter.is_alive;
+    });
   };
   survival.has_majority = HasQuorum(configuration, is_alive);
   if (!survival.has_majority) return survival;
   // The worst case: all deaths hit the list that survives fewer of them.
   const auto spare = [&is_alive](const std::vector<Voter>& voters) {
-    const auto alive =
-        std::count_if(voters.begin(), voters.end(),
-                      [&](const Voter& voter) { return is_alive(voter.id); });
+    const auto alive = absl::c_count_if(
+        voters, [&](const Voter& voter) { return is_alive(voter.id); });
     return static_cast<uint64_t>(alive) - MajorityOf(voters.size());
   };
   survival.deaths = spare(configuration.voters);

@@ -152,14 +152,13 @@ void Bootstrap::IntroduceSeeker(NodeCore& core, const Metadata& metadata) {
     introduction.ended = metadata.memory().cluster;
     introduction.is_lost = metadata.memory().is_lost;
     // Others may look for one of these. Who does, and asks, is answered.
-    const VotingRecord* const past =
-        metadata.memory().past.empty()
-            ? nullptr
-            : metadata.FindPastVotes(core,
-                                     metadata.memory().past.back().cluster);
-    if (past != nullptr) {
-      introduction.sought = metadata.memory().past.back().cluster;
-      introduction.votes = *past;
+    if (!metadata.memory().past.empty()) {
+      const ClusterId last = metadata.memory().past.back().cluster;
+      if (const VotingRecord* const votes =
+              metadata.FindPastVotes(core, last)) {
+        introduction.sought = last;
+        introduction.votes = *votes;
+      }
     }
   }
   core.membership.Introduce(introduction);
@@ -373,13 +372,10 @@ void Bootstrap::FoundCluster(NodeCore& core, Metadata& metadata,
                         " with ", founding.voters.size(), " voters");
   });
   core.Observe([&] {
-    ClusterFounded founded{.cluster = core.identity.cluster,
-                           .token_base = core.identity.token_base,
-                           .quarantine = core.identity.quarantine};
-    for (const Voter& voter : founding.voters) {
-      founded.voters.push_back(voter.id);
-    }
-    return founded;
+    return ClusterFounded{.cluster = core.identity.cluster,
+                          .token_base = core.identity.token_base,
+                          .quarantine = core.identity.quarantine,
+                          .voters = IdsOf(founding.voters)};
   });
   EnterCluster(core, metadata, FounderPatience());
   founders_ = HashFounders(FounderNames(core));

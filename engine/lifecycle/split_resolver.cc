@@ -10,7 +10,6 @@
 #include "absl/time/time.h"
 #include "engine/base/overloaded.h"
 #include "engine/types/limits.h"
-#include "engine/wire/outbox.h"
 
 namespace cachalot {
 namespace {

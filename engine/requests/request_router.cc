@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
 #include "engine/types/limits.h"
@@ -151,9 +152,7 @@ void RequestRouter::Submit(const NodeCore& core,
                            std::vector<LockCommand>& own) {
   std::vector<LockCommand>& commands =
       core.consensus.leads() ? proposals_ : forward_.commands;
-  for (LockCommand& command : own) {
-    commands.push_back(std::move(command));
-  }
+  std::move(own.begin(), own.end(), std::back_inserter(commands));
 }
 
 bool RequestRouter::OnForward(NodeCore& core, NodeId from, Forward& forward) {
@@ -264,10 +263,9 @@ bool RequestRouter::WaitsForHeartbeat(const NodeCore& core) const {
          2 * options.heartbeat_interval <=
              std::min(core.options.lease.retry_min, limits::TtlMin()) &&
          proposals_.size() < options.portions.proposals_per_turn / 2 &&
-         std::all_of(proposals_.begin(), proposals_.end(),
-                     [](const LockCommand& command) {
-                       return std::holds_alternative<KeepAlive>(command);
-                     });
+         absl::c_all_of(proposals_, [](const LockCommand& command) {
+           return std::holds_alternative<KeepAlive>(command);
+         });
 }
 
 bool RequestRouter::NeedsFlush(const NodeCore& core) const {
@@ -331,13 +329,9 @@ void RequestRouter::FlushForward(NodeCore& core) {
 }
 
 void RequestRouter::NoteAsked(const NodeCore& core, NodeId leader) {
-  const auto place = std::find(asked_.begin(), asked_.end(), leader);
-  if (place != asked_.end()) {
-    std::rotate(asked_.begin(), place, place + 1);
-  } else {
-    asked_.insert(asked_.begin(), leader);
-    if (asked_.size() > kAskedMax) asked_.pop_back();
-  }
+  std::erase(asked_, leader);
+  asked_.insert(asked_.begin(), leader);
+  Shorten(asked_, kAskedMax);
   // A leader lets a watch wait.
   const bool is_answer_due =
       !forward_.commands.empty() ||
