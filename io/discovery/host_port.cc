@@ -74,23 +74,18 @@ absl::StatusOr<Address> ParseV6(absl::string_view text,
                    "write a global or unique local address (fd00::...) of the "
                    "machine, or its IPv4 address");
   }
-  in6_addr bytes;
-  if (inet_pton(AF_INET6, std::string(host).c_str(), &bytes) != 1) {
+  Address address;
+  if (inet_pton(AF_INET6, std::string(host).c_str(), address.ip.data()) != 1) {
     return BadForm(text, "the text between the brackets is not an IPv6 address",
                    "brackets are for addresses only, as in [::1]:7946");
   }
-  Address address;
-  std::copy(std::begin(bytes.s6_addr), std::end(bytes.s6_addr),
-            address.ip.begin());
   return address;
 }
 
 // "1.2.3" and "010.0.0.1" are addresses to some programs (inet_aton), and not
 // the ones that a person expects.
 bool LooksLikeV4(absl::string_view host) {
-  return !host.empty() && std::all_of(host.begin(), host.end(), [](char c) {
-    return absl::ascii_isdigit(Byte(c)) || c == '.';
-  });
+  return !host.empty() && host.find_first_not_of("0123456789.") == host.npos;
 }
 
 absl::StatusOr<Address> ParseV4(absl::string_view text,
@@ -105,8 +100,7 @@ absl::StatusOr<Address> ParseV4(absl::string_view text,
 }
 
 absl::Status CheckName(absl::string_view text, absl::string_view host) {
-  if (std::any_of(host.begin(), host.end(),
-                  [](char c) { return !absl::ascii_isascii(Byte(c)); })) {
+  if (!std::all_of(host.begin(), host.end(), absl::ascii_isascii)) {
     return BadForm(text, "non-ASCII characters in the host",
                    "write an internationalized name in its ASCII form, which "
                    "begins with xn--");

@@ -6,9 +6,11 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include <algorithm>
+#include <functional>
+#include <iterator>
 #include <memory>
 
+#include "absl/algorithm/container.h"
 #include "io/discovery/host_port.h"
 #include "io/os/socket.h"
 
@@ -69,10 +71,9 @@ class KernelNetwork : public LocalNetwork {
     // Where addresses move between machines, every one can be bound
     // (net.ipv4.ip_nonlocal_bind, ip(7)), and that says nothing.
     if (!CanBind(FarAway(address.IsV4()))) return true;
-    const std::vector<Address> own = InterfaceAddresses();
     return address.IsLoopback() || address.IsWildcard() ||
-           std::find(own.begin(), own.end(), Address{.ip = address.ip}) !=
-               own.end();
+           absl::c_linear_search(InterfaceAddresses(),
+                                 Address{.ip = address.ip});
   }
 
   Address SourceTowards(const Address& peer) const override {
@@ -90,20 +91,15 @@ class KernelNetwork : public LocalNetwork {
   std::vector<Address> Addresses() const override {
     std::vector<Address> found = {SourceTowards(FarAway(/*is_v4=*/true)),
                                   SourceTowards(FarAway(/*is_v4=*/false))};
-    for (const Address& address : InterfaceAddresses()) {
-      found.push_back(address);
-    }
+    absl::c_copy(InterfaceAddresses(), std::back_inserter(found));
     std::vector<Address> addresses;
     for (const Address& address : found) {
-      const bool is_new = std::find(addresses.begin(), addresses.end(),
-                                    address) == addresses.end();
+      const bool is_new = !absl::c_linear_search(addresses, address);
       if (is_new && IsUseful(address)) addresses.push_back(address);
     }
-    std::stable_partition(addresses.begin(), addresses.end(),
-                          [](const Address& a) { return a.IsV4(); });
+    absl::c_stable_partition(addresses, std::mem_fn(&Address::IsV4));
     // What a machine gave itself because nobody else did.
-    std::stable_partition(addresses.begin(), addresses.end(),
-                          [](const Address& a) { return !IsV4LinkLocal(a); });
+    absl::c_stable_partition(addresses, std::not_fn(IsV4LinkLocal));
     return addresses;
   }
 };

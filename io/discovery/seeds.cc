@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/types/limits.h"
 
@@ -58,9 +59,8 @@ absl::StatusOr<std::vector<HostPort>> ParseSeeds(
                        "machine write localhost",
                        text));
     }
-    const bool is_new =
-        std::none_of(seeds.begin(), seeds.end(),
-                     [&](const HostPort& s) { return s.text == text; });
+    const bool is_new = absl::c_none_of(
+        seeds, [&](const HostPort& s) { return s.text == text; });
     if (is_new) seeds.push_back(*std::move(seed));
   }
   if (seeds.size() > limits::kSeedsMax) {
@@ -87,9 +87,7 @@ SeedAddresses SortSeeds(const std::vector<SeedLookup>& lookups,
   for (size_t i = 0; i < longest; ++i) {
     for (const auto& found : by_name) {
       if (i >= found.size()) continue;
-      const bool is_new = std::find(result.others.begin(), result.others.end(),
-                                    found[i]) == result.others.end();
-      if (!is_new) continue;
+      if (absl::c_linear_search(result.others, found[i])) continue;
       if (result.others.size() < limits::kSeedsMax) {
         result.others.push_back(found[i]);
       } else {
