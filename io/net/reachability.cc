@@ -232,10 +232,9 @@ void Reachability::Forget(FastInstant now) {
         peer.streams.failures == 0 && peer.datagrams.failures == 0;
     it = is_over ? peers_.erase(it) : std::next(it);
   }
-  for (auto it = refused_.begin(); it != refused_.end();) {
-    it = now - it->second.at > RefusedMemory() ? refused_.erase(it)
-                                               : std::next(it);
-  }
+  absl::erase_if(refused_, [now](const auto& refusal) {
+    return now - refusal.second.at > RefusedMemory();
+  });
   while (!accusations_.empty() &&
          now - accusations_.front().at > options_.accusations_within) {
     accusations_.pop_front();

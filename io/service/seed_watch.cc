@@ -14,10 +14,7 @@ namespace cachalot {
 namespace {
 
 std::string Join(const std::vector<Address>& addresses) {
-  return absl::StrJoin(addresses, " ",
-                       [](std::string* text, const Address& address) {
-                         absl::StrAppend(text, address.ToString());
-                       });
+  return absl::StrJoin(addresses, " ", absl::StreamFormatter());
 }
 
 }  // namespace
@@ -27,7 +24,7 @@ absl::StatusOr<std::unique_ptr<SeedWatch>> SeedWatch::Create(
     const SeedTiming& timing, uint64_t random_seed) {
   const absl::StatusOr<std::vector<HostPort>> names = ParseSeeds(texts);
   if (!names.ok()) return names.status();
-  std::unique_ptr<SeedWatch> watch(new SeedWatch(timing));
+  std::unique_ptr<SeedWatch> watch(new SeedWatch());
   watch->resolver_.emplace(*names, std::move(lookup), timing, random_seed);
   const absl::Status started = watch->resolver_->Start();
   if (!started.ok()) return started;

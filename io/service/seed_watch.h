@@ -62,7 +62,7 @@ class SeedWatch {
   std::string Describe() const ABSL_LOCKS_EXCLUDED(mutex_);
 
  private:
-  explicit SeedWatch(const SeedTiming& timing) : timing_(timing) {}
+  SeedWatch() = default;
 
   // On the resolver's thread.
   void Take(const std::vector<SeedLookup>& seeds) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -80,7 +80,6 @@ class SeedWatch {
     std::string error;
   };
 
-  const SeedTiming timing_;
   std::vector<SeedLookup> first_;
   Target target_ = {};
 

@@ -170,10 +170,8 @@ void LogObserver::LookForCluster(FastInstant now) {
   if (now < *next_seeking_) return;
   next_seeking_ = now + SeekingInterval();
   LogTo(log_, LogEvent::kStillSeeking, [&] {
-    const std::string seeds = absl::StrJoin(
-        node_->options().seeds, ", ", [](std::string* text, const Address& a) {
-          absl::StrAppend(text, a.ToString());
-        });
+    const std::string seeds =
+        absl::StrJoin(node_->options().seeds, ", ", absl::StreamFormatter());
     std::vector<NodeId> met;
     for (const auto& [id, fact] : node_->membership().others()) {
       if (fact.state == MemberState::kAlive) met.push_back(id);

@@ -14,11 +14,9 @@ std::string WhereItLooks(const AgentStatus& status) {
   if (status.seeds.empty()) {
     return "the agent knows no address of another member";
   }
-  return absl::StrCat("the agent is looking for its cluster at ",
-                      absl::StrJoin(status.seeds, ", ",
-                                    [](std::string* text, const Address& seed) {
-                                      absl::StrAppend(text, seed.ToString());
-                                    }));
+  return absl::StrCat(
+      "the agent is looking for its cluster at ",
+      absl::StrJoin(status.seeds, ", ", absl::StreamFormatter()));
 }
 
 }  // namespace
