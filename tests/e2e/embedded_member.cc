@@ -14,11 +14,11 @@
 #include "absl/status/status.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
+#include "absl/time/time.h"
 #include "engine/base/check.h"
 #include "io/api/embedded_coordinator.h"
 #include "tools/base/exit_codes.h"
 #include "tools/base/interrupt.h"
-#include "tools/base/words.h"
 
 namespace cachalot::tools {
 namespace {
@@ -44,7 +44,7 @@ CoordinatorOptions ToOptions(const std::vector<std::string>& words) {
       .local_socket = one("--socket"),
       .clients = one("--clients"),
       .record_dir = one("--record")};
-  CHECK(ReadDuration(one("--session-ttl"), options.lease.session_ttl));
+  CHECK(absl::ParseDuration(one("--session-ttl"), &options.lease.session_ttl));
   options.log = [](const LogRecord& record) {
     std::cerr << ToLine(record, absl::UTCTimeZone()) + "\n";
   };

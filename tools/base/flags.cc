@@ -5,6 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "io/os/typed_text.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 
@@ -17,12 +18,14 @@ CLI::Option* AddDuration(CLI::App& app, const std::string& name,
       .add_option_function<std::string>(
           name,
           [name, &duration](const std::string& text) {
-            if (!ReadDuration(text, duration)) {
+            const auto read = ParseTypedDuration(text);
+            if (!read.has_value()) {
               throw CLI::ValidationError(
                   name, absl::StrCat("\"", text,
                                      "\" is not a duration; write a number and "
                                      "a unit, as in 30s or 1m30s"));
             }
+            duration = *read;
           },
           absl::StrCat(description, " [", Words(duration), "]"))
       ->type_name("DURATION");

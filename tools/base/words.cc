@@ -1,11 +1,9 @@
 #include "tools/base/words.h"
 
 #include <cstdio>
-#include <optional>
 
 #include "absl/strings/str_cat.h"
 #include "io/os/escape.h"
-#include "io/os/typed_text.h"
 
 namespace cachalot::tools {
 
@@ -36,13 +34,6 @@ std::string TimesLeftInWords(const LockInfo& lock) {
 std::string ClientInWords(absl::string_view client, absl::Duration age) {
   return client.empty() ? ""
                         : absl::StrCat(Escape(client), " for ", Words(age));
-}
-
-bool ReadDuration(const std::string& text, absl::Duration& duration) {
-  const std::optional<absl::Duration> read = ParseTypedDuration(text);
-  if (!read.has_value()) return false;
-  duration = *read;
-  return true;
 }
 
 }  // namespace cachalot::tools

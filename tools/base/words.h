@@ -25,9 +25,6 @@ std::string TimesLeftInWords(const LockInfo& lock);
 // "alice@db1 pid 4711 (python3) for 4.2s"; empty without a client.
 std::string ClientInWords(absl::string_view client, absl::Duration age);
 
-// As ParseTypedDuration(). On failure `duration` is unchanged.
-bool ReadDuration(const std::string& text, absl::Duration& duration);
-
 }  // namespace cachalot::tools
 
 #endif  // TOOLS_BASE_WORDS_H_

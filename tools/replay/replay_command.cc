@@ -14,10 +14,10 @@
 #include "absl/time/clock.h"
 #include "engine/wire/codec.h"
 #include "io/os/escape.h"
+#include "io/os/typed_text.h"
 #include "sim/report/page/page.h"
 #include "sim/report/record.h"
 #include "sim/world/describe.h"
-#include "tools/base/words.h"
 
 namespace cachalot::tools {
 namespace {
@@ -311,8 +311,7 @@ absl::StatusOr<std::unique_ptr<Replay>> ReplayUntil(
 }
 
 std::optional<absl::Time> ReadMoment(const std::string& text) {
-  absl::Duration ago;
-  if (ReadDuration(text, ago)) return absl::Now() - ago;
+  if (const auto ago = ParseTypedDuration(text)) return absl::Now() - *ago;
   for (const char* const form :
        {absl::RFC3339_full, "%Y-%m-%d %H:%M:%E*S%Ez", "%Y-%m-%d %H:%M:%E*S",
         "%Y-%m-%d%ET%H:%M:%E*S", "%Y-%m-%d %H:%M", "%Y-%m-%d%ET%H:%M",

@@ -24,21 +24,5 @@ TEST(WordsTest, ShowsTheLeaseAndTheSessionApart) {
             "renewed");
 }
 
-TEST(WordsTest, ReadsDurationsWithUnits) {
-  absl::Duration duration;
-  EXPECT_TRUE(ReadDuration("1m30s", duration));
-  EXPECT_EQ(duration, absl::Seconds(90));
-  EXPECT_TRUE(ReadDuration("0", duration));
-  EXPECT_EQ(duration, absl::ZeroDuration());
-}
-
-TEST(WordsTest, RefusesDurationsWithoutUnitSignOrEnd) {
-  absl::Duration duration = absl::Seconds(7);
-  for (const char* text : {"", "30", "-1s", "inf", "1 month", "s"}) {
-    EXPECT_FALSE(ReadDuration(text, duration)) << text;
-  }
-  EXPECT_EQ(duration, absl::Seconds(7));
-}
-
 }  // namespace
 }  // namespace cachalot::tools
