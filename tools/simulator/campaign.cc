@@ -84,7 +84,6 @@ class Campaign {
   void StartWorker(Worker& worker);
   [[noreturn]] void Work(uint64_t seed, int pipe);
   void Read(Worker& worker);
-  void TakeLines(Worker& worker);
   void Take(const std::string& line);
   void Reap(Worker& worker);
   void StopIfUnwanted(Worker& worker);
@@ -170,10 +169,6 @@ void Campaign::Read(Worker& worker) {
     return;
   }
   worker.received.append(buffer, static_cast<size_t>(count));
-  TakeLines(worker);
-}
-
-void Campaign::TakeLines(Worker& worker) {
   size_t end;
   while ((end = worker.received.find('\n')) != std::string::npos) {
     if (IsWanted(worker.next_seed)) Take(worker.received.substr(0, end));
@@ -233,7 +228,8 @@ void Campaign::PrintFailure(uint64_t seed, const std::string& reason) {
     result_.first_failed = seed;
   }
   std::cerr << "seed " << seed << " FAILED: " << reason << "\n"
-            << "  replay: " << ReplayCommand(seed) << "\n";
+            << "  replay: tools/bazel run -c opt //tools:simulate -- --seed="
+            << seed << " --trace\n";
 }
 
 void Campaign::PrintProgress() {
@@ -253,11 +249,6 @@ bool ParseRange(absl::string_view text, SeedRange* range) {
   if (!absl::SimpleAtoi(parts.front(), &range->first)) return false;
   if (!absl::SimpleAtoi(parts.back(), &range->last)) return false;
   return range->first <= range->last;
-}
-
-std::string ReplayCommand(uint64_t seed) {
-  return absl::StrCat(
-      "tools/bazel run -c opt //tools:simulate -- --seed=", seed, " --trace");
 }
 
 std::string Reason(const sim::Violation& violation) {

@@ -23,8 +23,6 @@ struct SeedRange {
 // Parses "7" or "1..1000". Returns false if it is neither.
 bool ParseRange(absl::string_view text, SeedRange* range);
 
-// The command that replays a seed.
-std::string ReplayCommand(uint64_t seed);
 // Describes the violation in one line.
 std::string Reason(const sim::Violation& violation);
 
