@@ -126,8 +126,7 @@ bool WaitUntilReadable(int fd, absl::Time deadline) {
 }
 
 bool Pause(absl::Duration duration) {
-  WaitUntilReadable(-1, WaitDeadline::After(duration));
-  return !Interrupted();
+  return SleepUntil(WaitDeadline::After(duration));
 }
 
 bool SleepUntil(const WaitDeadline& deadline) {

@@ -211,7 +211,6 @@ absl::StatusOr<std::optional<LocalReply>> Await(LocalClient& client,
 
 ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
                 const Answer& answer) {
-  ExitCode code = ExitCodeOf(answer.outcome);
   if (options.json) {
     // The exit code says more than that nobody reads the rest.
     static_cast<void>(
@@ -223,9 +222,9 @@ ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
   if (const std::optional<int> signal = InterruptSignal();
       signal.has_value() && (answer.outcome == Outcome::kWithdrawn ||
                              answer.outcome == Outcome::kUnknown)) {
-    code = ExitCodeOfSignal(*signal);
+    return ExitCodeOfSignal(*signal);
   }
-  return code;
+  return ExitCodeOf(answer.outcome);
 }
 
 Answer NoAnswer(const absl::Status& status) {
