@@ -10,7 +10,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/types/ids.h"
 #include "io/record/replay.h"
 
 namespace cachalot::tools {

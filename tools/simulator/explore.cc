@@ -5,7 +5,6 @@
 
 #include <chrono>
 #include <csignal>
-#include <cstdint>
 #include <ctime>
 #include <functional>
 #include <iostream>
@@ -16,7 +15,6 @@
 #include "CLI/CLI.hpp"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "absl/time/time.h"
 #include "nlohmann/json.hpp"
 #include "sim/explore/beginning.h"
 #include "sim/explore/choice.h"

@@ -11,7 +11,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "engine/types/address.h"
 #include "engine/types/demand.h"
 #include "engine/types/member.h"
 #include "engine/types/request.h"

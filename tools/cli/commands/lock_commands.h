@@ -9,12 +9,10 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
-#include "io/os/wait_deadline.h"
 #include "tools/base/exit_codes.h"
 #include "tools/cli/client/ask.h"
 

@@ -16,7 +16,6 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/types/request.h"
-#include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
 #include "io/os/wait_deadline.h"
