@@ -30,6 +30,7 @@ class ShardedMap {
   // Null if there is none. Valid until the next change.
   template <typename Lookup>
   Value* Find(const Lookup& key) {
+    if (empty()) return nullptr;
     auto& shard = ShardOf(key);
     const auto found = shard.find(key);
     return found == shard.end() ? nullptr : &found->second;

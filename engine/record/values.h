@@ -15,6 +15,7 @@
 #include "absl/strings/cord.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/base/chunked_map.h"
 #include "engine/base/sharded_map.h"
 #include "engine/record/fields.h"
 #include "engine/storage/bytes.h"
@@ -157,6 +158,13 @@ class ValueReader {
   }
   template <typename Key, typename Value>
   void operator()(ShardedMap<Key, Value>& map) {
+    map = {};
+    for (auto& [key, value] : Take<std::vector<std::pair<Key, Value>>>()) {
+      map.Put(key, std::move(value));
+    }
+  }
+  template <typename Key, typename Value>
+  void operator()(ChunkedMap<Key, Value>& map) {
     map = {};
     for (auto& [key, value] : Take<std::vector<std::pair<Key, Value>>>()) {
       map.Put(key, std::move(value));

@@ -4,6 +4,7 @@
 
 #include "absl/container/fixed_array.h"
 #include "absl/time/time.h"
+#include "engine/base/in_place.h"
 #include "engine/types/limits.h"
 #include "engine/wire/parts.h"
 #include "engine/wire/tables.h"

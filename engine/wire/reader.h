@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/base/in_place.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/ids.h"
@@ -23,17 +24,6 @@ namespace cachalot::codec {
 // in any real cluster. Greater ones are errors, since sums of them could
 // overflow.
 inline constexpr uint64_t kOrdinalMax = (uint64_t{1} << 48) - 1;
-
-// Converts to the result of `make`, so that emplace_back() constructs a large
-// value in its place instead of moving it there.
-template <typename Make>
-struct InPlace {
-  explicit InPlace(Make given) : make(given) {}
-  // NOLINTNEXTLINE(google-explicit-constructor)
-  operator std::invoke_result_t<Make>() const { return make(); }
-
-  Make make;
-};
 
 // Turns verified bytes into typed values and checks them against the limits.
 //
