@@ -247,10 +247,7 @@ void Locks::Add(LockSlot slot, Holder&& holder) {
   KeepFrozen(slot);
   Holders& holders = locks_[slot].holders;
   if (holder.claim.parts > 1) parts_[KeyOf(holder.claim)] = {.lock = slot};
-  if (holder.claim.part == 0) {
-    // Most often the latest of all.
-    deadlines_.insert(deadlines_.end(), DeadlineOf(slot, holder));
-  }
+  if (holder.claim.part == 0) deadlines_.Put(DeadlineOf(holder), slot);
   AddAttempt(slot, holder.claim, {.token = holder.token});
   if (holder.claim.is_portable()) ++portable_grants_;
   bytes_ += BytesOf(holder.claim) + holder.revoke_reason.size();
@@ -264,9 +261,7 @@ void Locks::End(LockSlot slot, FencingToken token) {
   Holders& holders = locks_[slot].holders;
   const Holder& holder = *holders.Find(token);
   if (holder.claim.parts > 1) parts_.erase(KeyOf(holder.claim));
-  if (holder.claim.part == 0) {
-    deadlines_.erase(deadlines_.find(DeadlineOf(slot, holder)));
-  }
+  if (holder.claim.part == 0) deadlines_.Erase(DeadlineOf(holder));
   RemoveAttempt(slot, holder.claim);
   if (holder.claim.is_portable()) --portable_grants_;
   bytes_ -= BytesOf(holder.claim) + holder.revoke_reason.size();
@@ -279,9 +274,9 @@ void Locks::Extend(LockSlot slot, FencingToken token, ClusterTime deadline) {
   Holder& holder = *locks_[slot].holders.Find(token);
   if (deadline <= holder.deadline) return;
   KeepFrozen(slot);
-  deadlines_.erase(DeadlineOf(slot, holder));
+  if (holder.claim.part == 0) deadlines_.Erase(DeadlineOf(holder));
   holder.deadline = deadline;
-  if (holder.claim.part == 0) deadlines_.insert(DeadlineOf(slot, holder));
+  if (holder.claim.part == 0) deadlines_.Put(DeadlineOf(holder), slot);
 }
 
 void Locks::Revoke(LockSlot slot, FencingToken token,
@@ -371,10 +366,8 @@ Waiter Locks::Dequeue(LockSlot slot, Ticket ticket) {
   return waiter;
 }
 
-bool Locks::CanServe(LockSlot slot) const {
-  const auto& queue = locks_[slot].queue;
-  if (queue.empty()) return false;
-  const auto& [ticket, first] = *queue.begin();
+bool Locks::IsFirstReady(LockSlot slot) const {
+  const auto& [ticket, first] = *locks_[slot].queue.begin();
   const Places places = PlacesOf(first.claim, {slot, ticket});
   return places.size() == first.claim.parts &&
          std::all_of(places.begin(), places.end(), [this](const Place& place) {
@@ -403,7 +396,7 @@ void Locks::MarkUnserved(LockSlot slot, bool is_unserved) {
 
 std::optional<ClusterTime> Locks::NextDeadline() const {
   std::optional<ClusterTime> next;
-  if (!deadlines_.empty()) next = deadlines_.begin()->time;
+  if (!deadlines_.empty()) next = deadlines_.front().first.first;
   if (delays_.empty()) return next;
   const ClusterTime delay_end = delays_.begin()->first;
   return std::min(next.value_or(delay_end), delay_end);
@@ -411,9 +404,9 @@ std::optional<ClusterTime> Locks::NextDeadline() const {
 
 std::vector<GrantOfLock> Locks::Due(ClusterTime time, size_t limit) const {
   std::vector<GrantOfLock> due;
-  for (const Deadline& deadline : deadlines_) {
-    if (deadline.time > time || due.size() == limit) break;
-    due.push_back({deadline.slot, deadline.token});
+  for (const auto& [deadline, slot] : deadlines_) {
+    if (deadline.first > time || due.size() == limit) break;
+    due.push_back({slot, deadline.second});
   }
   return due;
 }
@@ -519,7 +512,8 @@ absl::Status Locks::Audit() const {
          holder != nullptr; holder = holders.After(holder->token)) {
       bytes += BytesOf(holder->claim) + holder->revoke_reason.size();
       if (holder->claim.part > 0) continue;
-      if (!deadlines_.contains(DeadlineOf(slot, *holder))) {
+      const LockSlot* const due = deadlines_.Find(DeadlineOf(*holder));
+      if (due == nullptr || *due != slot) {
         return absl::InternalError("a grant without its deadline");
       }
       tokens.push_back(holder->token);
@@ -556,10 +550,6 @@ absl::Status Locks::Audit() const {
     return absl::InternalError("a token twice");
   }
   return absl::OkStatus();
-}
-
-Locks::Deadline Locks::DeadlineOf(LockSlot slot, const Holder& holder) {
-  return {holder.deadline, holder.token, slot};
 }
 
 }  // namespace cachalot

@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "engine/base/boxed.h"
+#include "engine/base/chunked_map.h"
 #include "engine/base/sharded_map.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/base/strong_id.h"
@@ -212,7 +213,9 @@ class Locks {
   // REQUIRES: `ticket` is in the queue.
   Waiter Dequeue(LockSlot slot, Ticket ticket);
   // Whether the first who waits can be granted all that it waits for.
-  bool CanServe(LockSlot slot) const;
+  bool CanServe(LockSlot slot) const {
+    return !locks_[slot].queue.empty() && IsFirstReady(slot);
+  }
 
   // Who waits and holds something meanwhile: by the token of that, and the
   // number of the Acquire. The place is that of its first key.
@@ -258,13 +261,7 @@ class Locks {
   };
 
   // Ordered by time; the token breaks ties in the same way on every node.
-  struct Deadline {
-    ClusterTime time;
-    FencingToken token;
-    LockSlot slot{};
-
-    friend auto operator<=>(const Deadline&, const Deadline&) = default;
-  };
+  using Deadline = std::pair<ClusterTime, FencingToken>;
 
   // Session, number and part of a claim.
   using PartKey = std::tuple<SessionSlot, Sequence, uint8_t>;
@@ -280,10 +277,13 @@ class Locks {
   void AddAttempt(LockSlot slot, const Claim& claim, Attempt attempt);
   void RemoveAttempt(LockSlot slot, const Claim& claim);
   Places PlacesOfSeveral(const Claim& claim) const;
+  bool IsFirstReady(LockSlot slot) const;
   // Of all locks for which the first waiter of this one waits.
   void MarkUnserved(LockSlot slot, bool is_unserved);
 
-  static Deadline DeadlineOf(LockSlot slot, const Holder& holder);
+  static Deadline DeadlineOf(const Holder& holder) {
+    return {holder.deadline, holder.token};
+  }
   // To be called before each change of what the lock says.
   void KeepFrozen(LockSlot slot);
 
@@ -299,7 +299,7 @@ class Locks {
   size_t values_ = 0;
   size_t value_bytes_ = 0;
   // One for each grant, with the lock of its first key.
-  absl::btree_set<Deadline> deadlines_;
+  ChunkedMap<Deadline, LockSlot> deadlines_;
   Delays delays_;
   // Of claims with several keys. Never walked beyond one claim: slots differ
   // from one replica to another.

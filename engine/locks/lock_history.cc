@@ -33,14 +33,14 @@ void LockHistory::Add(const Event& event) {
   if (kept.bytes.size() < size || kept.bytes.size() > 4 * size) {
     kept.bytes = std::vector<char>(size);
   }
-  size_t written = 0;
-  uint16_t* end = kept.ends.data();
-  for (const absl::string_view text :
-       {event.key, event.member, event.owner, event.text}) {
-    if (!text.empty())
-      written += text.copy(kept.bytes.data() + written, text.size());
-    *end++ = static_cast<uint16_t>(written);
-  }
+  char* const bytes = kept.bytes.data();
+  char* next = bytes;
+  const auto append = [&](absl::string_view text) {
+    next = std::copy(text.begin(), text.end(), next);
+    return static_cast<uint16_t>(next - bytes);
+  };
+  kept.ends = {append(event.key), append(event.member), append(event.owner),
+               append(event.text)};
 }
 
 void LockHistory::VisitKeys(

@@ -239,7 +239,7 @@ void LockTable::Do(const KeepAlive& command, Turn& turn) {
   size_t room = kRepeatedPerKeepAlive;
   for (const FencingToken& token : kept.revoked) {
     if (room-- == 0) break;
-    TellRevoked(kept.held.at(token), token, turn);
+    TellRevoked(*kept.held.Find(token), token, turn);
   }
   RepeatDecided(*session, turn);
 }
@@ -269,7 +269,8 @@ void LockTable::Do(const Renew& command, Turn& turn) {
   const std::optional<SessionSlot> holder = sessions_.FindOpen(command.session);
   if (holder.has_value() &&
       sessions_[*holder].revoked.contains(command.token)) {
-    TellRevoked(sessions_[*holder].held.at(command.token), command.token, turn);
+    TellRevoked(*sessions_[*holder].held.Find(command.token), command.token,
+                turn);
   }
   const std::optional<SessionSlot> session = Admit(command, turn);
   if (!session.has_value()) return;
@@ -501,6 +502,7 @@ std::optional<SessionSlot> LockTable::Admit(const Command& command,
   }
   sessions_.memos(*session).ForgetBelow(command.first_outstanding);
   const Memos& memos = sessions_[*session].memos;
+  if (memos.IsNext(sequence)) return session;
   const Memo& memo = memos.Find(sequence);
   if (std::holds_alternative<Unseen>(memo)) {
     if (memos.IsForgotten(sequence)) {
@@ -541,12 +543,9 @@ void LockTable::RepeatForgotten(SessionSlot session, const Acquire& command,
 std::optional<LockSlot> LockTable::FindHeld(SessionSlot session,
                                             absl::string_view key,
                                             FencingToken token) const {
-  const std::optional<LockSlot> lock = locks_.Find(key);
-  const Holder* const holder =
-      lock.has_value() ? locks_[*lock].holders.Find(token) : nullptr;
-  const bool is_held = holder != nullptr && holder->claim.session == session &&
-                       holder->claim.part == 0;
-  return is_held ? lock : std::nullopt;
+  const LockSlot* const lock = sessions_[session].held.Find(token);
+  if (lock == nullptr || locks_[*lock].key != key) return std::nullopt;
+  return *lock;
 }
 
 std::optional<LockSlot> LockTable::FindReleased(SessionSlot session,
@@ -601,13 +600,14 @@ void LockTable::End(SessionSlot session, Turn& turn) {
 void LockTable::FreeLocksOf(SessionSlot session, Turn& turn) {
   const auto& held = sessions_[session].held;
   for (auto next = held.begin(); next != held.end();) {
-    const auto [token, lock] = *next++;
+    const auto [token, lock] = *next;
+    ++next;
     const Claim& claim = locks_[lock].holders.Find(token)->claim;
     if (claim.is_portable()) continue;
     if (turn.frees == 0) return;
     turn.frees -= std::min<size_t>(turn.frees, claim.parts);
     PassOn(lock, token, LockEvent::Kind::kSessionEnded, turn);
-    next = held.upper_bound(token);
+    next = held.After(token);
   }
   sessions_.Park(session);
   RemoveIfDeserted(session);
@@ -655,10 +655,10 @@ void LockTable::TellDecided(SessionSlot session, Sequence sequence,
 std::vector<SharedBytes> LockTable::ValuesOf(SessionSlot session,
                                              const Decided& decided) const {
   if (decided.granted_at == LogIndex()) return {};
-  const auto held = sessions_[session].held.find(decided.token);
-  if (held == sessions_[session].held.end()) return {};
-  const Claim& claim = locks_[held->second].holders.Find(decided.token)->claim;
-  const Places places = locks_.PlacesOf(claim, {held->second});
+  const LockSlot* const lock = sessions_[session].held.Find(decided.token);
+  if (lock == nullptr) return {};
+  const Claim& claim = locks_[*lock].holders.Find(decided.token)->claim;
+  const Places places = locks_.PlacesOf(claim, {*lock});
   std::vector<SharedBytes> values;
   for (size_t i = 0; i < places.size(); ++i) {
     SharedBytes value = locks_[places[i].lock].value().bytes;

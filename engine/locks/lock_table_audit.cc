@@ -47,9 +47,9 @@ absl::Status LockTable::AuditSession(SessionSlot slot) const {
     }
   }
   for (const FencingToken& token : session.revoked) {
-    const auto held = session.held.find(token);
-    if (held == session.held.end() ||
-        locks_[held->second].holders.Find(token)->revoke_reason.empty()) {
+    const LockSlot* const held = session.held.Find(token);
+    if (held == nullptr ||
+        locks_[*held].holders.Find(token)->revoke_reason.empty()) {
       return absl::InternalError("a session lists a lock that is not revoked");
     }
   }
@@ -134,8 +134,8 @@ absl::Status LockTable::AuditHolder(LockSlot slot, const Holder& holder) const {
     return absl::InternalError("a lock that outlives every ttl");
   }
   const Session& session = sessions_[holder.claim.session];
-  const auto held = session.held.find(holder.token);
-  if (held == session.held.end() || held->second != slot) {
+  const LockSlot* const held = session.held.Find(holder.token);
+  if (held == nullptr || *held != slot) {
     return absl::InternalError("a holder that does not list its lock");
   }
   if (session.is_parked && !holder.claim.is_portable()) {

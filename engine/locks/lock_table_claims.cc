@@ -97,9 +97,9 @@ void LockTable::MoveGrant(LockSlot lock, FencingToken token,
     locks_.Move(place.lock, token, session, command.sequence, turn.index);
     locks_.Extend(place.lock, token, turn.time + command.ttl);
   }
-  sessions_.held(from).erase(token);
+  sessions_.held(from).Erase(token);
   sessions_.more_keys(from) -= places.size() - 1;
-  sessions_.held(session).emplace(token, lock);
+  sessions_.held(session).Put(token, lock);
   sessions_.more_keys(session) += places.size() - 1;
   Decide(session, command.sequence,
          {.outcome = Outcome::kOk, .token = token, .granted_at = turn.index},
@@ -317,8 +317,7 @@ void LockTable::Grant(Parts&& parts, Turn& turn) {
   const ClusterTime deadline = turn.time + first.ttl;
   // So last_token() is above the tokens that its node gives out, too.
   if (first.is_cached) tokens_.Next();
-  auto& held = sessions_.held(session);
-  held.emplace_hint(held.end(), token, parts.front().lock);
+  sessions_.held(session).Put(token, parts.front().lock);
   sessions_.more_keys(session) += parts.size() - 1;
   for (auto& [lock, waiter] : parts) {
     Record(LockEvent::Kind::kGranted, lock, waiter.claim, token, turn);
@@ -383,8 +382,7 @@ Places LockTable::EndGrant(LockSlot lock, FencingToken token,
   const bool delays =
       holder.claim.delay_ms > 0 && how != LockEvent::Kind::kReleased;
   Places freed = locks_.PlacesOf(holder.claim, {lock});
-  auto& held = sessions_.held(session);
-  held.erase(held.find(token));
+  sessions_.held(session).Erase(token);
   sessions_.more_keys(session) -= freed.size() - 1;
   turn.other_work += freed.size() - 1;
   if (!holder.revoke_reason.empty()) sessions_.revoked(session).erase(token);

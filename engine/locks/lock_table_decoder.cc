@@ -593,7 +593,7 @@ absl::Status LockTableDecoder::LoadHolder(LockSlot slot, Holder holder,
     }
     awaited_.erase(awaited);
   }
-  table_.sessions_.held(session).emplace(token, slot);
+  table_.sessions_.held(session).TryEmplace(token, slot);
   if (!holder.revoke_reason.empty()) {
     table_.sessions_.revoked(session).insert(token);
   }

@@ -1,11 +1,9 @@
 #include "engine/locks/memos.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <utility>
 
 #include "engine/base/check.h"
-#include "engine/types/limits.h"
 
 namespace cachalot {
 
@@ -22,17 +20,6 @@ void HolderSeen::ShowIn(Reply& reply) const {
   reply.part = part;
 }
 
-Sequence Memos::end() const {
-  return Sequence(first_.value() + kept_.size() - forgotten_);
-}
-
-bool Memos::HasRoomFor(Sequence sequence) const {
-  // end() must be above `sequence`.
-  if (sequence == Sequence(UINT64_MAX)) return false;
-  return !IsForgotten(sequence) &&
-         sequence.value() - first_.value() < limits::kRequestsPerSessionMax;
-}
-
 const Memo& Memos::Find(Sequence sequence) const {
   // Never destroyed, because a member may run while its process exits.
   static const Memo& unseen = *new Memo();
@@ -46,8 +33,8 @@ const Memo& Memos::Find(Sequence sequence) const {
 
 void Memos::Put(Sequence sequence, Memo&& memo) {
   if (std::holds_alternative<Waiting>(memo)) ++waiting_;
-  if (sequence == end() && HasRoomFor(sequence)) {
-    kept_.push_back(std::move(memo));  // the usual case
+  if (IsNext(sequence)) {
+    kept_.push_back(std::move(memo));
     return;
   }
   if (std::holds_alternative<Waiting>(Find(sequence))) --waiting_;

@@ -2,6 +2,7 @@
 #define ENGINE_LOCKS_MEMOS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <variant>
@@ -14,6 +15,7 @@
 #include "engine/types/command.h"
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
+#include "engine/types/limits.h"
 #include "engine/types/request.h"
 
 namespace cachalot {
@@ -73,11 +75,22 @@ class Memos {
  public:
   Sequence first() const { return first_; }
   // One above the last sequence with a memo; first() if there is none.
-  Sequence end() const;
+  Sequence end() const {
+    return Sequence(first_.value() + kept_.size() - forgotten_);
+  }
 
   bool IsForgotten(Sequence sequence) const { return sequence < first_; }
   // Whether there is room in the window for a memo of `sequence`.
-  bool HasRoomFor(Sequence sequence) const;
+  bool HasRoomFor(Sequence sequence) const {
+    // end() must be above `sequence`.
+    if (sequence == Sequence(UINT64_MAX)) return false;
+    return !IsForgotten(sequence) &&
+           sequence.value() - first_.value() < limits::kRequestsPerSessionMax;
+  }
+  // The usual case: it follows the last memo, and there is room for it.
+  bool IsNext(Sequence sequence) const {
+    return sequence == end() && HasRoomFor(sequence);
+  }
 
   // Unseen unless something was put there. Valid until the next change.
   const Memo& Find(Sequence sequence) const;

@@ -13,6 +13,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "engine/base/chunked_map.h"
 #include "engine/locks/memos.h"
 #include "engine/locks/slots.h"
 #include "engine/types/cluster_time.h"
@@ -44,7 +45,7 @@ struct Session {
   bool is_parked = false;
   // What it holds, in the order of the grants. At most
   // limits::kLocksPerSessionMax unless queues grant it more.
-  absl::btree_map<FencingToken, LockSlot> held;
+  ChunkedMap<FencingToken, LockSlot> held;
   // How many keys these grants have besides their first: they count, too.
   size_t more_keys = 0;
   // The same of the requests that wait.
@@ -68,7 +69,7 @@ class Sessions {
 
   const Session& operator[](SessionSlot slot) const { return sessions_[slot]; }
   Memos& memos(SessionSlot slot) { return sessions_[slot].memos; }
-  absl::btree_map<FencingToken, LockSlot>& held(SessionSlot slot) {
+  ChunkedMap<FencingToken, LockSlot>& held(SessionSlot slot) {
     return sessions_[slot].held;
   }
   size_t& more_keys(SessionSlot slot) { return sessions_[slot].more_keys; }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "engine/base/boxed.h"
+#include "engine/base/chunked_map.h"
 
 namespace cachalot {
 
@@ -79,6 +80,11 @@ bool DestroyMore(Ordered& ordered, size_t limit) {
   for (; limit > 0 && end != ordered.end(); --limit) ++end;
   ordered.erase(ordered.begin(), end);
   return ordered.empty();
+}
+template <typename Key, typename Value>
+bool DestroyMore(ChunkedMap<Key, Value>& map, size_t limit) {
+  for (; limit > 0 && !map.empty(); --limit) map.Erase(Key(map.front().first));
+  return map.empty();
 }
 
 }  // namespace cachalot

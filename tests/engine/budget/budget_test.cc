@@ -38,8 +38,8 @@ TEST(BudgetTest, ManyClients) {
   EXPECT_LE(costs.bytes, 620);
 }
 
-// Only the B-trees of the deadlines and of the session allocate, when they
-// split a node.
+// Only the maps of the deadlines and of the session allocate, when they begin a
+// chunk.
 TEST(BudgetTest, TheTableAllocatesNothingForEachLock) {
   const SessionId session = {NodeId{0, 1}, 1};
   LockTable table;
