@@ -776,7 +776,7 @@ FastInstant Client::NextDeadline() const {
   FastInstant next = std::min(next_answer_by_, tell_at_);
   if (!grants_.empty() && !ending_.has_value()) {
     next = std::min(
-        {next, checks_.begin()->first,
+        {next, checks_.front().first.first,
          session_is_suspect_ ? session_belief_end_ : SessionSuspectFrom()});
   }
   if (state_ == State::kClosing) next = std::min(next, close_by_);

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -14,6 +15,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/boxed.h"
+#include "engine/base/chunked_map.h"
+#include "engine/base/in_place.h"
 #include "engine/base/recycling_map.h"
 #include "engine/base/sharded_map.h"
 #include "engine/types/action.h"
@@ -259,8 +262,23 @@ class Client {
                     const RevokeRequest& body);
   void SubmitSetValue(FastInstant now, RequestId request,
                       const SetValueRequest& body);
-  Sequence Begin(FastInstant now, RequestId request, LockCommand&& command,
-                 FastInstant answer_by);
+  // `command` is a LockCommand or one of its alternatives, and is moved from.
+  template <typename Command>
+  Sequence Begin(FastInstant now, RequestId request, Command&& command,
+                 FastInstant answer_by) {
+    const InPlace made([&] {
+      return Operation{.request = request,
+                       .command = std::forward<Command>(command),
+                       .next_send = now,
+                       .backoff = FirstRetry(),
+                       .answer_by = answer_by};
+    });
+    const Sequence sequence(++last_sequence_);
+    Start(now, sequence,
+          operations_.try_emplace(operations_.end(), sequence, made)->second);
+    return sequence;
+  }
+  void Start(FastInstant now, Sequence sequence, Operation& operation);
   void Answer(RequestId request, Outcome outcome, std::string text = {});
   void AnswerAllAsLeaving(FastInstant now);
   void Abandon(FastInstant now, Sequence sequence);
@@ -451,7 +469,7 @@ class Client {
   Sequence first_outstanding_;
   // The Acquires whose callers are not answered yet, and the renewals that
   // confirm their grants.
-  absl::btree_map<RequestId, Sequence> by_request_;
+  ChunkedMap<RequestId, Sequence> by_request_;
   // The AcquireRequests with releases_itself whose callers are not answered
   // yet, or hold the lock.
   absl::btree_set<RequestId> self_releasing_;
@@ -487,9 +505,9 @@ class Client {
   // Of locks that nobody else may have there is one grant for each key: of all
   // others, by token.
   ShardedMap<std::string, Sequence> by_key_;
-  ShardedMap<FencingToken, Sequence> shared_;
-  ShardedMap<RequestId, Sequence> by_grant_;
-  absl::btree_set<std::pair<FastInstant, Sequence>> checks_;
+  ChunkedMap<FencingToken, Sequence> shared_;
+  ChunkedMap<RequestId, Sequence> by_grant_;
+  ChunkedMap<std::pair<FastInstant, Sequence>, std::monostate> checks_;
   // Whether less than a third of session_ttl is left until session_belief_end_,
   // as of the last NoteSessionBelief().
   bool session_is_suspect_ = false;

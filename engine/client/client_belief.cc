@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
+#include "engine/base/in_place.h"
 #include "engine/client/client.h"
 #include "engine/types/limits.h"
 
@@ -83,7 +84,7 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
   const Sequence renewal = Begin(now, request, std::move(renew), answer_by);
   operations_.at(renewal).confirms.Make() = acquire;
   operations_.at(renewal).values = reply.values;
-  by_request_[request] = renewal;
+  by_request_.Put(request, renewal);
 }
 
 void Client::OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome) {
@@ -135,19 +136,20 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   tokens_seen_ =
       std::max(tokens_seen_, FencingToken(std::min(last, FencingToken::kMax)));
   const Sequence sequence = acquire.sequence;
-  Grant& grant = grants_.try_emplace(grants_.end(), sequence)->second;
-  grant.request = request;
-  grant.sequence = sequence;
-  grant.key = acquire.key;
-  grant.token = token;
-  grant.is_shared = is_shared;
-  grant.is_portable = is_portable;
+  const InPlace made([&] {
+    return Grant{.request = request,
+                 .sequence = sequence,
+                 .key = acquire.key,
+                 .token = token,
+                 .is_shared = is_shared,
+                 .is_portable = is_portable,
+                 .ttl = acquire.ttl,
+                 .lease_end = lease_end,
+                 .next_check = FastInstant::Never()};
+  });
+  Grant& grant = grants_.try_emplace(grants_.end(), sequence, made)->second;
   // Its holder must be able to release it after a revocation.
   if (is_portable) self_releasing_.insert(request);
-  grant.ttl = acquire.ttl;
-  grant.lease_end = lease_end;
-  grant.belief = Belief::kHeld;
-  grant.next_check = FastInstant::Never();
   if (is_shared) {
     shared_.Put(token, sequence);
   } else {
@@ -245,9 +247,9 @@ void Client::Reconsider(FastInstant now, Grant& grant) {
       lease_is_suspect ? grant.lease_end : lease_suspect_from;
   if (next_check == grant.next_check) return;
   if (grant.next_check != FastInstant::Never())
-    checks_.erase({grant.next_check, sequence});
+    checks_.Erase({grant.next_check, sequence});
   grant.next_check = next_check;
-  checks_.insert(checks_.end(), {next_check, sequence});
+  checks_.TryEmplace({next_check, sequence});
 }
 
 NotifyHolder& Client::Notify(const Grant& grant) {
@@ -275,8 +277,8 @@ void Client::FireBelief(FastInstant now) {
     }
     while (!grants_.empty()) Reconsider(now, grants_.begin()->second);
   }
-  while (!checks_.empty() && checks_.begin()->first <= now) {
-    Reconsider(now, grants_.at(checks_.begin()->second));
+  while (!checks_.empty() && checks_.front().first.first <= now) {
+    Reconsider(now, grants_.at(checks_.front().first.second));
   }
   NoteSessionBelief(now);
   if (tell_at_ <= now) TellHolders(now);
@@ -315,13 +317,15 @@ void Client::Lose(Sequence sequence, LossReason reason,
   const auto found = grants_.find(sequence);
   CHECK(found != grants_.end());
   Grant& grant = found->second;
-  output_.notices.push_back(NotifyHolder{.request = grant.request,
-                                         .key = grant.key,
-                                         .token = grant.token,
-                                         .belief = Belief::kLost,
-                                         .reason = reason,
-                                         .text = std::string(text)});
-  checks_.erase({grant.next_check, sequence});
+  output_.notices.emplace_back(InPlace([&] {
+    return NotifyHolder{.request = grant.request,
+                        .key = grant.key,
+                        .token = grant.token,
+                        .belief = Belief::kLost,
+                        .reason = reason,
+                        .text = std::string(text)};
+  }));
+  checks_.Erase({grant.next_check, sequence});
   if (grant.is_shared) {
     shared_.Erase(grant.token);
   } else {

@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/in_place.h"
 #include "engine/base/overloaded.h"
 #include "engine/client/client.h"
 #include "engine/client/refusals.h"
@@ -65,27 +66,26 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
   const bool waits = body.wait > absl::ZeroDuration();
   const absl::Duration patience =
       waits ? std::min(body.wait, limits::WaitMax()) : options_.request_timeout;
-  Acquire acquire;
-  acquire.key = body.key;
-  acquire.ttl = body.ttl;
-  acquire.waits = waits;
-  if (!body.owner.empty()) acquire.owner = body.owner;
-  acquire.demand = body.demand;
-  acquire.holding = body.holding;
+  Acquire acquire = {.key = body.key,
+                     .ttl = body.ttl,
+                     .waits = waits,
+                     .owner = body.owner,
+                     .demand = body.demand,
+                     .holding = body.holding,
+                     .also = body.also,
+                     .is_cached = body.is_cached,
+                     .client = body.client,
+                     .portable = body.portable};
   absl::c_sort(acquire.holding);
   acquire.holding.erase(
       std::unique(acquire.holding.begin(), acquire.holding.end()),
       acquire.holding.end());
-  acquire.also = body.also;
   // Rounded up.
   acquire.delay_ms = static_cast<uint16_t>(
       absl::ToInt64Milliseconds(body.delay + absl::Nanoseconds(999'999)));
-  acquire.is_cached = body.is_cached;
-  acquire.client = body.client;
   if (body.client.size() > limits::kClientBytesMax) {
     acquire.client.Reuse(body.client.view().substr(0, limits::kClientBytesMax));
   }
-  acquire.portable = body.portable;
   if (body.portable.is_set()) acquire.promise = PromiseOf(body.ttl);
   if (body.releases_itself) self_releasing_.insert(request);
   TryAgain(now, request, std::move(acquire), now + patience);
@@ -94,7 +94,7 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
 void Client::TryAgain(FastInstant now, RequestId request, Acquire&& acquire,
                       FastInstant answer_by) {
   const Sequence sequence = Begin(now, request, std::move(acquire), answer_by);
-  by_request_.insert_or_assign(by_request_.end(), request, sequence);
+  by_request_.Put(request, sequence);
 }
 
 void Client::SubmitRenew(FastInstant now, RequestId request,
@@ -125,12 +125,11 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
   }
   // Belief ends before the release is sent (lemma 5).
   if (grant != nullptr) Lose(grant->sequence, LossReason::kReleased);
-  Release release;
-  release.holder = body.holder;
-  release.key = body.key;
-  release.token = body.token;
-  release.heir = body.heir;
-  release.is_lost = body.is_lost;
+  Release release = {.key = body.key,
+                     .token = body.token,
+                     .heir = body.heir,
+                     .is_lost = body.is_lost,
+                     .holder = body.holder};
   Begin(now, request, std::move(release), now + options_.request_timeout);
 }
 
@@ -159,31 +158,20 @@ void Client::SubmitRevoke(FastInstant now, RequestId request,
   Begin(now, request, std::move(revoke), now + options_.request_timeout);
 }
 
-Sequence Client::Begin(FastInstant now, RequestId request,
-                       LockCommand&& command, FastInstant answer_by) {
-  const Sequence sequence(++last_sequence_);
-  Operation& operation =
-      operations_.try_emplace(operations_.end(), sequence)->second;
-  operation.request = request;
-  operation.command = std::move(command);
-  operation.next_send = now;
-  operation.backoff = FirstRetry();
-  operation.answer_by = answer_by;
-  next_answer_by_ = std::min(next_answer_by_, answer_by);
+void Client::Start(FastInstant now, Sequence sequence, Operation& operation) {
+  next_answer_by_ = std::min(next_answer_by_, operation.answer_by);
   // Otherwise it is sent when the session opens or a leader is known.
   if (CanSend() && IsServed()) {
     SendOperation(now, sequence, operation);
   }
-  return sequence;
 }
 
 void Client::Finish(Sequence sequence) {
   const auto found = FindOperation(sequence);
   if (found == operations_.end()) return;
-  const auto named = by_request_.find(found->second.request);
-  if (named != by_request_.end() && named->second == sequence) {
-    by_request_.erase(named);
-  }
+  const RequestId request = found->second.request;
+  const Sequence* const named = by_request_.Find(request);
+  if (named != nullptr && *named == sequence) by_request_.Erase(request);
   operations_.erase(found);
 }
 
@@ -195,10 +183,10 @@ void Client::Answer(RequestId request, Outcome outcome, std::string text) {
     outcome = Outcome::kHeld;
     text = "it was cached, and did not become free";
   }
-  AnswerRequest& answer = output_.answers.emplace_back();
-  answer.request = request;
-  answer.answer.outcome = outcome;
-  answer.answer.text = std::move(text);
+  output_.answers.emplace_back(InPlace([&] {
+    return AnswerRequest{request,
+                         {.outcome = outcome, .text = std::move(text)}};
+  }));
   if (outcome != Outcome::kOk) self_releasing_.erase(request);
 }
 
@@ -243,17 +231,17 @@ void Client::AnswerAllAsLeaving(FastInstant now) {
 }
 
 void Client::Withdraw(FastInstant now, RequestId request) {
-  const auto named = by_request_.find(request);
-  if (named == by_request_.end()) return WithdrawWatch(request);
+  const Sequence* const named = by_request_.Find(request);
+  if (named == nullptr) return WithdrawWatch(request);
   Answer(request, Outcome::kWithdrawn);
-  Abandon(now, named->second);
+  Abandon(now, *named);
 }
 
 // The caller of an Acquire has been answered without the lock. If the lock is
 // granted later, it is released.
 void Client::Abandon(FastInstant now, Sequence sequence) {
   Operation& operation = operations_.at(sequence);
-  by_request_.erase(operation.request);
+  by_request_.Erase(operation.request);
   operation.request = RequestId();
   if (operation.confirms != nullptr) {
     const Renew renew = std::get<Renew>(operation.command);
