@@ -123,15 +123,11 @@ std::optional<Address> Address::Parse(absl::string_view text) {
 }
 
 bool Address::IsV4() const {
-  for (size_t i = 0; i < 10; ++i) {
-    if (ip[i] != 0) return false;
-  }
-  return ip[10] == 0xff && ip[11] == 0xff;
+  return HasIpOf(V4(ip[12], ip[13], ip[14], ip[15], port));
 }
 
 bool Address::IsWildcard() const {
-  return std::all_of(ip.begin() + (IsV4() ? 12 : 0), ip.end(),
-                     [](uint8_t byte) { return byte == 0; });
+  return HasIpOf(Address()) || HasIpOf(V4(0, 0, 0, 0, port));
 }
 
 bool Address::IsLoopback() const {

@@ -2,6 +2,7 @@
 #define ENGINE_TYPES_ADDRESS_H_
 
 #include <array>
+#include <bit>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -33,11 +34,21 @@ struct Address {
   // Without the port: "127.0.0.1", "[::1]".
   std::string HostToString() const;
 
-  friend constexpr bool operator==(const Address&, const Address&) = default;
+  // Two comparisons, where the arrays' own operator calls memcmp().
+  constexpr bool HasIpOf(const Address& other) const {
+    using Halves = std::array<uint64_t, 2>;
+    const auto ours = std::bit_cast<Halves>(ip);
+    const auto theirs = std::bit_cast<Halves>(other.ip);
+    return ours[0] == theirs[0] && ours[1] == theirs[1];
+  }
+
+  friend constexpr bool operator==(const Address& a, const Address& b) {
+    return a.port == b.port && a.HasIpOf(b);
+  }
   friend constexpr std::strong_ordering operator<=>(const Address& a,
                                                     const Address& b) {
     // Equality is much cheaper than the order of the bytes.
-    return a.ip == b.ip ? a.port <=> b.port : a.ip <=> b.ip;
+    return a.HasIpOf(b) ? a.port <=> b.port : a.ip <=> b.ip;
   }
   friend std::ostream& operator<<(std::ostream& out, const Address& address) {
     return out << address.ToString();

@@ -26,7 +26,7 @@ SessionId ToSession(Reader& reader, const wire::SessionId* id) {
 Address ToAddress(const wire::Address* address) {
   Address result;
   if (address == nullptr) return result;
-  std::copy(address->ip()->begin(), address->ip()->end(), result.ip.begin());
+  std::copy_n(address->ip()->data(), result.ip.size(), result.ip.begin());
   result.port = address->port();
   return result;
 }

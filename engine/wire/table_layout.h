@@ -15,7 +15,7 @@
 
 namespace cachalot::codec {
 
-// One FlatBuffers table, laid out on the stack exactly as its generated Create
+// One FlatBuffers table, laid out exactly as its generated Create
 // function would write it. That function checks and grows the buffer for each
 // field, which costs several times as much.
 //
@@ -28,19 +28,19 @@ class TableLayout {
   static constexpr size_t kVtableHeader = 2;
   static constexpr size_t kPaddingMax = 8;
 
-  // Apart from the layout, so that the compiler keeps that in registers.
-  struct Memory {  // NOLINT(*-member-init): only the end of `table` is written
-    // Until the table is complete, its size after each field was pushed.
-    std::array<flatbuffers::voffset_t, kVtableHeader + sizeof...(Fields)>
-        vtable = {};
-    std::array<uint8_t, ((sizeof(std::remove_pointer_t<Fields>) + kPaddingMax) +
-                         ... + (2 * kPaddingMax))>
-        table;
-  };
+  static constexpr size_t kBytesMax =
+      ((sizeof(std::remove_pointer_t<Fields>) + kPaddingMax) + ... +
+       (2 * kPaddingMax));
+  // Apart from the layout, so that the compiler keeps that in registers. Until
+  // the table is complete it has the table's size after each field was pushed.
+  using Vtable =
+      std::array<flatbuffers::voffset_t, kVtableHeader + sizeof...(Fields)>;
 
-  // The buffer, which grows downwards, has `buffer_size` bytes so far.
-  TableLayout(Memory& memory, size_t buffer_size, const Fields&... fields)
-      : memory_(memory), buffer_size_(buffer_size) {
+  // The buffer grows downwards. So far it has `buffer_size` bytes, which begin
+  // at `end`, and room for kBytesMax. `vtable` has only zeros.
+  TableLayout(uint8_t* end, size_t buffer_size, Vtable& vtable,
+              const Fields&... fields)
+      : end_(end), vtable_(vtable), buffer_size_(buffer_size) {
     const std::tuple<const Fields&...> all(fields...);
     PushAll<8>(all, std::index_sequence_for<Fields...>());
     PushAll<4>(all, std::index_sequence_for<Fields...>());
@@ -48,24 +48,23 @@ class TableLayout {
     PushAll<1>(all, std::index_sequence_for<Fields...>());
     Grow<flatbuffers::soffset_t>();
     for (size_t i = kVtableHeader; i < slots_; ++i) {
-      memory_.vtable[i] =
-          ToSlot(memory_.vtable[i] == 0 ? 0 : size_ - memory_.vtable[i]);
+      vtable_[i] = ToSlot(vtable_[i] == 0 ? 0 : size_ - vtable_[i]);
     }
-    memory_.vtable[0] = ToSlot(slots_ * sizeof(flatbuffers::voffset_t));
-    memory_.vtable[1] = ToSlot(size_);
+    vtable_[0] = ToSlot(slots_ * sizeof(flatbuffers::voffset_t));
+    vtable_[1] = ToSlot(size_);
   }
 
   size_t alignment() const { return alignment_; }
   // Where the table begins, counted from the end of the buffer.
   size_t offset() const { return buffer_size_ + size_; }
   absl::Span<const uint8_t> vtable() const {
-    return {reinterpret_cast<const uint8_t*>(memory_.vtable.data()),
+    return {reinterpret_cast<const uint8_t*>(vtable_.data()),
             slots_ * sizeof(flatbuffers::voffset_t)};
   }
-  // The bytes of the table, given the offset() of its vtable.
-  absl::Span<const uint8_t> Finish(size_t vtable_offset) {
+  // Takes the offset() of its vtable, and returns the size of the table.
+  size_t Finish(size_t vtable_offset) {
     Store(static_cast<flatbuffers::soffset_t>(vtable_offset - offset()));
-    return {front(), size_};
+    return size_;
   }
 
  private:
@@ -74,9 +73,7 @@ class TableLayout {
         static_cast<flatbuffers::voffset_t>(value));
   }
 
-  uint8_t* front() {
-    return memory_.table.data() + memory_.table.size() - size_;
-  }
+  uint8_t* front() { return end_ - size_; }
 
   // flatc orders fields by size, the last one first, and counts a struct as 4.
   template <size_t kSize, typename Tuple, size_t... kIndex>
@@ -89,7 +86,7 @@ class TableLayout {
   void Push(size_t index, const Field& field) {
     if constexpr ((std::is_pointer_v<Field> ? 4 : sizeof(Field)) == kSize) {
       if (!PushUnlessZero(field)) return;
-      memory_.vtable[kVtableHeader + index] =
+      vtable_[kVtableHeader + index] =
           static_cast<flatbuffers::voffset_t>(size_);
       slots_ = std::max(slots_, kVtableHeader + index + 1);
     }
@@ -129,7 +126,8 @@ class TableLayout {
     std::memcpy(front(), &value, sizeof(value));
   }
 
-  Memory& memory_;
+  uint8_t* end_;
+  Vtable& vtable_;
   size_t buffer_size_;
   size_t size_ = 0;  // of the table
   size_t alignment_ = 1;

@@ -28,9 +28,15 @@ Writer::~Writer() = default;
     absl::string_view bytes, size_t terminators) {
   constexpr size_t kLength = sizeof(flatbuffers::uoffset_t);
   const size_t size = bytes.size() + terminators;
-  Pad(terminators + flatbuffers::PaddingBytes(GetSize() + size, kLength));
-  PushBytes(reinterpret_cast<const uint8_t*>(bytes.data()), bytes.size());
-  return PushElement(static_cast<flatbuffers::uoffset_t>(bytes.size()));
+  const size_t padded =
+      size + flatbuffers::PaddingBytes(GetSize() + size, kLength);
+  TrackMinAlign(kLength);
+  uint8_t* const vector = buf_.make_space(kLength + padded);
+  std::memset(vector + padded, 0, kLength);  // the terminator and the padding
+  flatbuffers::WriteScalar(vector,
+                           static_cast<flatbuffers::uoffset_t>(bytes.size()));
+  std::memcpy(vector + kLength, bytes.data(), bytes.size());
+  return GetSize();
 }
 
 // Between tables, the library's scratch area lists the offsets of all vtables.
@@ -51,12 +57,14 @@ Writer::~Writer() = default;
   return 0;
 }
 
-[[gnu::noinline, gnu::flatten]] void Builder::PushTable(
-    absl::Span<const uint8_t> table, absl::Span<const uint8_t> new_vtable) {
-  PushBytes(table.data(), table.size());
-  if (new_vtable.empty()) return;
-  PushBytes(new_vtable.data(), new_vtable.size());
+[[gnu::noinline]] void Builder::PushVtable(absl::Span<const uint8_t> vtable) {
+  PushBytes(vtable.data(), vtable.size());
   buf_.scratch_push_small(GetSize());
+}
+
+[[gnu::noinline]] uint8_t* Builder::Reserve(size_t size) {
+  buf_.ensure_space(size);
+  return buf_.data();
 }
 
 }  // namespace cachalot::codec

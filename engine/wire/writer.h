@@ -41,13 +41,16 @@ class Builder : public flatbuffers::FlatBufferBuilder {
  public:
   using FlatBufferBuilder::FlatBufferBuilder;
 
-  // Writes a vector of bytes, and so many zeros after it.
+  // Writes a vector of bytes, and no zero or one after it.
   flatbuffers::uoffset_t PushVector(absl::string_view bytes,
                                     size_t terminators);
   // The offset of an equal vtable; 0 if there is none.
   size_t FindVtable(absl::Span<const uint8_t> vtable) const;
-  void PushTable(absl::Span<const uint8_t> table,
-                 absl::Span<const uint8_t> new_vtable);
+  void PushVtable(absl::Span<const uint8_t> vtable);
+  // The beginning of the buffer, below which `size` bytes may be written.
+  uint8_t* Reserve(size_t size);
+  // Adds so many of those bytes to the buffer.
+  void Commit(size_t size) { buf_.make_space(size); }
 };
 
 // Writes typed values as one FlatBuffer. Values that are empty or none are left
@@ -76,14 +79,16 @@ class Writer {
   [[gnu::flatten]] Offset<Wire> Table(
       Offset<Wire> (* /*create*/)(flatbuffers::FlatBufferBuilder&, Fields...),
       std::type_identity_t<Fields>... fields) {
-    typename TableLayout<Fields...>::Memory memory;
-    TableLayout<Fields...> table(memory, builder_.GetSize(), fields...);
+    using Layout = TableLayout<Fields...>;
+    typename Layout::Vtable slots = {};
+    Layout table(builder_.Reserve(Layout::kBytesMax), builder_.GetSize(), slots,
+                 fields...);
     builder_.TrackMinAlign(table.alignment());
     const absl::Span<const uint8_t> vtable = table.vtable();
     const size_t known = builder_.FindVtable(vtable);
-    builder_.PushTable(
-        table.Finish(known != 0 ? known : table.offset() + vtable.size()),
-        known != 0 ? absl::Span<const uint8_t>() : vtable);
+    builder_.Commit(
+        table.Finish(known != 0 ? known : table.offset() + vtable.size()));
+    if (known == 0) builder_.PushVtable(vtable);
     return static_cast<flatbuffers::uoffset_t>(table.offset());
   }
 
