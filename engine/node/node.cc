@@ -70,8 +70,9 @@ bool MayBeRoutine(const Event& event) {
 void TellCallers(absl::Span<AnswerRequest> answers,
                  absl::Span<NotifyHolder> notices, Actions& actions) {
   actions.reserve(actions.size() + answers.size() + notices.size());
-  if (notices.empty()) {  // the usual case, for speed
-    std::move(answers.begin(), answers.end(), std::back_inserter(actions));
+  if (notices.empty() || answers.empty()) {  // the usual cases, for speed
+    for (NotifyHolder& it : notices) actions.emplace_back(std::move(it));
+    for (AnswerRequest& it : answers) actions.emplace_back(std::move(it));
     return;
   }
   absl::InlinedVector<RequestId, 16> granted;
@@ -244,11 +245,18 @@ Actions Node::Step(const Now& now, const Event& event, Actions spare) {
       std::holds_alternative<RequestSubmitted>(event) && !is_due;
   FireTimers(now);                                       // 1. time
   std::visit([&](const auto& e) { Handle(e); }, event);  // 2. news
-  is_only_request ? DrainClient() : SettleRequests();    // 3. effects
-  sender_.Emit(core_, witness_, actions_);               // 4. orders
+  const bool asks_for_read = !core_.client.output().reads.empty();
+  is_only_request ? DrainClient() : SettleRequests();  // 3. effects
+  sender_.Emit(core_, witness_, actions_);             // 4. orders
   ScheduleFlush();
   if (std::holds_alternative<TurnEnded>(event)) EndTurn();
-  deadline_ = FindDeadline();
+  if (is_only_request && !asks_for_read) {
+    // No other deadline has moved.
+    deadline_ = {.slow = std::min(deadline_.slow, flush_by_),
+                 .fast = core_.client.NextDeadline()};
+  } else {
+    deadline_ = FindDeadline();
+  }
   CHECK(!deadline_.IsDue(core_.now)) << "the driver would spin";
   return std::exchange(actions_, {});
 }
