@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/check.h"
+#include "engine/base/in_place.h"
 #include "engine/base/overloaded.h"
 #include "io/os/quiet_thread.h"
 #include "io/secure/certificates.h"
@@ -152,6 +153,13 @@ bool Driver::IsOnThread() const {
 }
 
 void Driver::Learn(Event&& event) { learnt_.push_back(std::move(event)); }
+
+void Driver::Submit(RequestId request, Request&& body) {
+  const InPlace made([&] {
+    return RequestSubmitted{request, std::move(body)};
+  });
+  learnt_.emplace_back(std::in_place_type<RequestSubmitted>, made);
+}
 
 void Driver::Run() {
   thread_id_.store(std::this_thread::get_id());

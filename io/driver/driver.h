@@ -100,6 +100,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   Now ReadClock() override { return clock_.Read(); }
 
   void Learn(Event&& event) override;
+  void Submit(RequestId request, Request&& body) override;
   const Node& node() const override { return *node_; }
   const TransportStats& transport_stats() const override {
     return transport_->stats();

@@ -1,6 +1,8 @@
 #ifndef IO_DRIVER_ENGINE_DRIVER_H_
 #define IO_DRIVER_ENGINE_DRIVER_H_
 
+#include <utility>
+
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "engine/types/action.h"
@@ -57,6 +59,10 @@ class EngineDriver {
 
   // Hands `event` to the node within this turn or the next.
   virtual void Learn(Event&& event) = 0;
+  // The same for the most frequent one, which a driver may do with fewer moves.
+  virtual void Submit(RequestId request, Request&& body) {
+    Learn(RequestSubmitted{request, std::move(body)});
+  }
 
   virtual const NodeOptions& options() const = 0;
   // Answers a GetRequest, ListLocksRequest or ListMembersRequest from this

@@ -15,7 +15,7 @@ constexpr size_t kTasksPerTurnMax = 128;
 }  // namespace
 
 bool TaskQueue::Post(Task task, bool may_be_asleep) {
-  const absl::MutexLock lock(&mutex_);
+  const std::lock_guard lock(mutex_);
   if (is_stopped_) return false;
   tasks_.push_back(std::move(task));
   if (std::exchange(is_asleep_, false) && may_be_asleep) loop_->Wake();
@@ -23,7 +23,7 @@ bool TaskQueue::Post(Task task, bool may_be_asleep) {
 }
 
 bool TaskQueue::BeginStop(bool is_running) {
-  const absl::MutexLock lock(&mutex_);
+  const std::lock_guard lock(mutex_);
   if (is_stopped_) return false;
   is_stopping_ = true;
   is_stopped_ = !is_running;
@@ -32,7 +32,7 @@ bool TaskQueue::BeginStop(bool is_running) {
 }
 
 bool TaskQueue::MaySleep() {
-  const absl::MutexLock lock(&mutex_);
+  const std::lock_guard lock(mutex_);
   is_asleep_ = tasks_.empty() && !is_stopping_;
   return is_asleep_;
 }
@@ -40,7 +40,7 @@ bool TaskQueue::MaySleep() {
 bool TaskQueue::Run(const ForkGuard& fork_guard) {
   bool is_running = true;
   {
-    const absl::MutexLock lock(&mutex_);
+    const std::lock_guard lock(mutex_);
     is_asleep_ = false;
     size_t count = std::min(tasks_.size(), kTasksPerTurnMax);
     if (is_stopping_) {

@@ -22,7 +22,6 @@ constexpr size_t kRequestsInFlightMax = limits::kRequestsPerSessionMax;
 // The last acquires that the member takes are for programs with few of them:
 // one that waits for thousands of locks does not keep the others from theirs.
 constexpr size_t kFewAcquires = 64;
-constexpr size_t kWaitsKeptMax = 256;
 // A program that does not read what it asked for is cut off.
 constexpr size_t kUnreadBytesMax = size_t{16} << 20;
 
@@ -310,7 +309,7 @@ void LocalServer::Connection::Acquire(LocalRequest&& request,
 
 void LocalServer::Connection::OnAcquired(uint64_t id, Answer&& answer,
                                          std::shared_ptr<Grant> grant) {
-  const Terms terms = EndWait(id).terms;
+  const Terms terms = acquires_.Take(id)->terms;
   if (grant == nullptr) return Reply(id, std::move(answer));
   const auto [taken, is_new] = server_->taken_.TryEmplace(grant->token());
   if (!is_new) taken = Taken();
@@ -461,37 +460,29 @@ void LocalServer::Connection::AwaitEvents(LocalRequest&& request) {
       {std::move(request.lock.key), request.is_prefix, request.from,
        request.lock.wait},
       [self = shared_from_this(), id = request.id](Answer&& answer) {
-        self->EndWait(id);
+        self->acquires_.Erase(id);
         self->Reply(id, std::move(answer));
       });
 }
 
 LocalServer::Connection::Wait* LocalServer::Connection::BeginWait(
     uint64_t id, RequestId number) {
-  const auto [wait, is_new] = acquires_.try_emplace(id, Wait{number});
-  if (is_new) return &wait->second;
+  const auto [wait, is_new] = acquires_.TryEmplace(id, Wait{number});
+  if (is_new) return &wait;
   Reply(id, {.outcome = Outcome::kInvalid,
              .text = "the request id is already in use"});
   return nullptr;
 }
 
-LocalServer::Connection::Wait LocalServer::Connection::EndWait(uint64_t id) {
-  const Wait wait = acquires_.extract(id).mapped();
-  // Thousands of connections may each have waited for thousands of locks once.
-  if (acquires_.empty() && acquires_.capacity() > kWaitsKeptMax)
-    acquires_.rehash(0);
-  return wait;
-}
-
 void LocalServer::Connection::Withdraw(const LocalRequest& request) {
-  const auto acquire = acquires_.find(request.withdrawn);
-  if (acquire == acquires_.end()) {
+  const Wait* const acquire = acquires_.Find(request.withdrawn);
+  if (acquire == nullptr) {
     Reply(request.id,
           {.outcome = Outcome::kInvalid,
            .text = "no such request is pending on this connection"});
     return;
   }
-  service()->Withdraw(acquire->second.request);
+  service()->Withdraw(acquire->request);
   Reply(request.id, {.outcome = Outcome::kOk});
 }
 

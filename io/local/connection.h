@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/container/btree_set.h"
-#include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/base/chunked_map.h"
 #include "io/local/protocol.h"
 #include "io/local/server.h"
 #include "io/local/translator.h"
@@ -112,7 +112,6 @@ class LocalServer::Connection
   // Notes a request that can be withdrawn. Refuses it, and returns null, if
   // its number is in use.
   Wait* BeginWait(uint64_t id, RequestId number);
-  Wait EndWait(uint64_t id);
   void Withdraw(const LocalRequest& request);
   void Keep(const LocalRequest& request);
   void Check(const LocalRequest& request);
@@ -165,7 +164,7 @@ class LocalServer::Connection
   std::pair<uint64_t, uint64_t> holder_;
   size_t in_flight_ = 0;
   // Acquires and watches that wait for their answer, by the program's number.
-  absl::flat_hash_map<uint64_t, Wait> acquires_;
+  ChunkedMap<uint64_t, Wait> acquires_;
   size_t calls_ = 0;  // between BeginCall() and EndCall()
   std::shared_ptr<Connection> kept_for_calls_;
   // To be released when the connection ends. Some may be lost already: those

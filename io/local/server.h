@@ -16,7 +16,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "engine/base/sharded_map.h"
+#include "engine/base/chunked_map.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "io/local/access_rules.h"
@@ -172,7 +172,7 @@ class LocalServer : private EventLoop::Handler {
   std::chrono::steady_clock::time_point accept_at_;
   uint64_t spoken_ = 0;
   absl::flat_hash_set<std::shared_ptr<Connection>> connections_;
-  ShardedMap<FencingToken, Taken> taken_;
+  ChunkedMap<FencingToken, Taken> taken_;
   // Have something to write at the end of the turn.
   std::vector<std::shared_ptr<Connection>> unflushed_;
   std::vector<char> buffer_;  // for one read

@@ -50,7 +50,7 @@ Clock::Clock() : pair_(ReadKernel()) {}
 Now Clock::Read() {
   // Read under the lock: a reading older than the one before would count its
   // interval twice.
-  const absl::MutexLock lock(&mutex_);
+  const std::lock_guard lock(mutex_);
   return pair_.Advance(ReadKernel());
 }
 

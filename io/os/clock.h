@@ -2,9 +2,8 @@
 #define IO_OS_CLOCK_H_
 
 #include <cstdint>
+#include <mutex>
 
-#include "absl/base/thread_annotations.h"
-#include "absl/synchronization/mutex.h"
 #include "engine/types/instant.h"
 
 namespace cachalot {
@@ -67,11 +66,12 @@ class Clock {
   Clock& operator=(const Clock&) = delete;
 
   // Not before the reads of any call that has returned.
-  Now Read() ABSL_LOCKS_EXCLUDED(mutex_);
+  Now Read();
 
  private:
-  absl::Mutex mutex_;
-  ClockPair pair_ ABSL_GUARDED_BY(mutex_);
+  // Guards what follows. Debian's absl::Mutex looks for deadlocks at each use.
+  std::mutex mutex_;
+  ClockPair pair_;
 };
 
 }  // namespace cachalot

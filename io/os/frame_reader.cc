@@ -1,6 +1,10 @@
 #include "io/os/frame_reader.h"
 
+#include <endian.h>
+
 #include <algorithm>
+#include <bit>
+#include <cstdint>
 #include <utility>
 
 namespace cachalot {
@@ -36,15 +40,13 @@ bool FrameReader::Read(absl::string_view bytes,
 }
 
 bool FrameReader::ReadLength(absl::string_view* bytes) {
-  while (length_bytes_read_ < length_bytes_.size()) {
-    if (bytes->empty()) return false;
-    length_bytes_[length_bytes_read_++] = static_cast<uint8_t>(bytes->front());
-    bytes->remove_prefix(1);
-  }
-  length_ = 0;
-  for (size_t i = length_bytes_.size(); i-- > 0;) {
-    length_ = length_ << 8 | length_bytes_[i];
-  }
+  const size_t taken =
+      std::min(length_bytes_.size() - length_bytes_read_, bytes->size());
+  std::copy_n(bytes->data(), taken, length_bytes_.data() + length_bytes_read_);
+  bytes->remove_prefix(taken);
+  length_bytes_read_ += taken;
+  if (length_bytes_read_ < length_bytes_.size()) return false;
+  length_ = le32toh(std::bit_cast<uint32_t>(length_bytes_));
   return true;
 }
 

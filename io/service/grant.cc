@@ -65,20 +65,19 @@ LockLoss Grant::loss() const {
 }
 
 // The first reason stands, and its text with it.
-LockLoss Grant::LoseBecause(LossReason reason, absl::string_view text) {
+void Grant::LoseBecause(LossReason reason, absl::string_view text) {
+  if (text.empty()) return Lose(reason);
   const absl::MutexLock lock(&mutex_);
   LossReason none = LossReason::kNone;
   if (loss_reason_.compare_exchange_strong(none, reason)) {
     loss_text_ = std::string(text);
   }
   belief_.store(Belief::kLost);
-  return {.reason = loss_reason_.load(), .text = loss_text_};
 }
 
 void Grant::Change(Belief belief, LossReason reason, absl::string_view text) {
-  LockLoss why = {.reason = reason};
   if (belief == Belief::kLost) {
-    why = LoseBecause(reason, text);
+    LoseBecause(reason, text);
     Trip();
     if (is_loss_told_) return;
     is_loss_told_ = true;
@@ -90,9 +89,10 @@ void Grant::Change(Belief belief, LossReason reason, absl::string_view text) {
     }
     if (current == Belief::kLost) return;
     if (belief == Belief::kSuspect) Trip();
-    why.text = std::string(text);
   }
   if (on_change_ == nullptr) return;
+  LockLoss why =
+      belief == Belief::kLost ? loss() : LockLoss{reason, std::string(text)};
   Tell({.key = key(),
         .token = token(),
         .belief = belief,

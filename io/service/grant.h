@@ -146,8 +146,7 @@ class Grant {
   const Identity& granted() const {
     return is_use() ? cached_->identity_ : identity_;  // NOLINT(*UndefReturn)
   }
-  // Returns the reason that stands.
-  LockLoss LoseBecause(LossReason reason, absl::string_view text)
+  void LoseBecause(LossReason reason, absl::string_view text)
       ABSL_LOCKS_EXCLUDED(mutex_);
   void Tell(const LockChange& change) ABSL_LOCKS_EXCLUDED(mutex_);
 

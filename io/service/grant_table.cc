@@ -1,6 +1,7 @@
 #include "io/service/grant_table.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -45,11 +46,7 @@ std::shared_ptr<Grant> GrantTable::Add(Grant::Identity&& identity,
   if (releases_itself) self_releasing_.insert(grant->request());
   grants_.TryEmplace(grant->request(), grant);
   GrantsOfKey& held = grants_by_key_.TryEmplace(grant->key()).first;
-  if (held.empty()) {
-    held.push_back(grant);
-  } else {
-    held.insert(PlaceOf(held, grant->token()), grant);
-  }
+  held.insert(PlaceOf(held, grant->token()), grant.get());
   return grant;
 }
 
@@ -64,7 +61,7 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(
   if (held == nullptr) {
     return absl::FailedPreconditionError("not held by this process");
   }
-  for (const std::shared_ptr<Grant>& grant : *held) {
+  for (const Grant* const grant : *held) {
     if (grant->is_cached()) {
       return absl::FailedPreconditionError(
           "a cached lock can be identified only by its token");
@@ -77,16 +74,21 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(
 }
 
 void GrantTable::CountOwner(LockScope scope, const std::string& owner) {
-  ++locks_of_owners_[static_cast<size_t>(scope)].TryEmplace(owner).first;
+  const auto number = static_cast<size_t>(scope);
+  ++(owner.empty() ? locks_without_owner_[number]
+                   : locks_of_owners_[number].TryEmplace(owner).first);
 }
 
 void GrantTable::UncountOwner(LockScope scope, const std::string& owner) {
-  auto& owners = locks_of_owners_[static_cast<size_t>(scope)];
-  if (--*owners.Find(owner) == 0) owners.Erase(owner);
+  const auto number = static_cast<size_t>(scope);
+  if (owner.empty()) {
+    --locks_without_owner_[number];
+  } else if (--*locks_of_owners_[number].Find(owner) == 0) {
+    locks_of_owners_[number].Erase(owner);
+  }
 }
 
-std::shared_ptr<Grant> GrantTable::FindGrant(absl::string_view key,
-                                             FencingToken token) const {
+Grant* GrantTable::FindGrant(absl::string_view key, FencingToken token) const {
   const GrantsOfKey* const held = grants_by_key_.Find(key);
   if (held == nullptr) return nullptr;
   const auto place = PlaceOf(*held, token);
@@ -98,12 +100,11 @@ void GrantTable::DropGrant(const Grant& grant) {
   UncountOwner(grant.scope(), grant.owner());
   grants_.Erase(grant.request());
   self_releasing_.erase(grant.request());
-  GrantsOfKey* const held = grants_by_key_.Find(grant.key());
-  if (held == nullptr) return;
+  std::optional<GrantsOfKey> held = grants_by_key_.Take(grant.key());
+  if (!held.has_value()) return;
   const auto place = PlaceOf(*held, grant.token());
-  if (place == held->end() || place->get() != &grant) return;
-  held->erase(place);
-  if (held->empty()) grants_by_key_.Erase(grant.key());
+  if (place != held->end() && *place == &grant) held->erase(place);
+  if (!held->empty()) grants_by_key_.Put(grant.key(), *std::move(held));
 }
 
 void GrantTable::OnSession(const AnnounceSession& session) {

@@ -10,6 +10,7 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/base/chunked_map.h"
 #include "engine/base/sharded_map.h"
 #include "engine/types/action.h"
 #include "io/service/grant.h"
@@ -46,9 +47,8 @@ class GrantTable {
     const std::shared_ptr<Grant>* const found = grants_.Find(request);
     return found == nullptr ? nullptr : *found;
   }
-  // The grant of `key` that `token` names, or null.
-  std::shared_ptr<Grant> FindGrant(absl::string_view key,
-                                   FencingToken token) const;
+  // The grant of `key` that `token` names, or null. Valid until it is dropped.
+  Grant* FindGrant(absl::string_view key, FencingToken token) const;
   // Errors: those of LockService::Find().
   absl::StatusOr<FencingToken> FindByOwner(const HeldClaim& claim) const;
   size_t size() const { return grants_.size(); }
@@ -62,18 +62,20 @@ class GrantTable {
   void CountOwner(LockScope scope, const std::string& owner);
   void UncountOwner(LockScope scope, const std::string& owner);
   size_t CountOf(LockScope scope, const std::string& owner) const {
+    if (owner.empty()) return locks_without_owner_[static_cast<size_t>(scope)];
     const size_t* const held =
         locks_of_owners_[static_cast<size_t>(scope)].Find(owner);
     return held == nullptr ? 0 : *held;
   }
 
  private:
-  ShardedMap<RequestId, std::shared_ptr<Grant>> grants_;
+  ChunkedMap<RequestId, std::shared_ptr<Grant>> grants_;
   // By token: of one key several may be held (engine/types/demand.h).
-  using GrantsOfKey = absl::InlinedVector<std::shared_ptr<Grant>, 1>;
+  using GrantsOfKey = absl::InlinedVector<Grant*, 1>;
   ShardedMap<std::string, GrantsOfKey> grants_by_key_;
   // How many each owner holds or asks for, by LockScope.
   std::array<ShardedMap<std::string, size_t>, 2> locks_of_owners_;
+  std::array<size_t, 2> locks_without_owner_ = {};
   // What the grants of this session read. Those of an earlier one keep theirs,
   // so that it never moves again.
   SessionId session_;

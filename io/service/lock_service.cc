@@ -8,6 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/in_place.h"
 #include "engine/client/refusals.h"
 #include "engine/types/limits.h"
 #include "engine/types/survival.h"
@@ -132,13 +133,15 @@ void LockService::Acquire(RequestId request, AcquireRequest&& body,
   body.releases_itself = terms.releases_itself;
   if (body.client.empty()) body.client = own_client_;
   for (FencingToken& token : body.holding) token = cache_.Resolve(token);
-  Acquisition& acquisition = acquisitions_.TryEmplace(request).first;
-  acquisition.is_cached = body.is_cached;
-  acquisition.key = body.key;
-  acquisition.owner = body.owner;
-  acquisition.ttl = body.ttl;
-  acquisition.terms = std::move(terms);
-  acquisition.done = std::move(done);
+  const InPlace acquisition([&] {
+    return Acquisition{.key = body.key,
+                       .owner = body.owner,
+                       .ttl = body.ttl,
+                       .terms = std::move(terms),
+                       .is_cached = body.is_cached,
+                       .done = std::move(done)};
+  });
+  acquisitions_.TryEmplace(request, acquisition);
   Submit(request, std::move(body));
 }
 
@@ -154,7 +157,9 @@ void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
     done(Refusal(token.status()));
     return;
   }
-  const std::shared_ptr<Grant> grant = grants_.FindGrant(claim.key, *token);
+  const Grant* const named = grants_.FindGrant(claim.key, *token);
+  const std::shared_ptr<Grant> grant =
+      named == nullptr ? nullptr : grants_.Find(named->request());
   Ask(RenewRequest{.key = claim.key, .token = *token, .ttl = ttl},
       [this, grant, key = claim.key, token = *token, ttl,
        done = std::move(done)](Answer answer) mutable {
@@ -186,7 +191,7 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
     return done(Refused(Outcome::kInvalid, FindFault(how)));
   }
   // The engine ends belief, says so in a notice, and then sends the release.
-  const std::shared_ptr<Grant> grant = grants_.FindGrant(claim.key, *token);
+  Grant* const grant = grants_.FindGrant(claim.key, *token);
   if (grant != nullptr && how.holder != 0 && !grant->is_portable()) {
     return done({.outcome = Outcome::kNotHeld});
   }
@@ -209,8 +214,7 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
   const absl::StatusOr<FencingToken> token = Find(claim);
   if (!token.ok()) return done(Refusal(token.status()));
   // Lists show the token of a cached grant, but it is no caller's.
-  const std::shared_ptr<Grant> named =
-      grants_.FindGrant(claim.key, claim.token);
+  const Grant* const named = grants_.FindGrant(claim.key, claim.token);
   if (named != nullptr && named->is_cached()) {
     return done({.outcome = Outcome::kNotHeld});
   }
@@ -347,7 +351,7 @@ void LockService::Submit(RequestId request, Request&& body) {
   if (restore_ != nullptr &&
       restore_->HoldBack(ReadClock().fast, request, body))
     return;
-  driver_->Learn(RequestSubmitted{request, std::move(body)});
+  driver_->Submit(request, std::move(body));
 }
 
 void LockService::RestoreValues(ValueRestore::Options options) {
@@ -357,7 +361,7 @@ void LockService::RestoreValues(ValueRestore::Options options) {
           .new_request = [this] { return NewRequest(); },
           .submit =
               [this](RequestId request, Request body) {
-                driver_->Learn(RequestSubmitted{request, std::move(body)});
+                driver_->Submit(request, std::move(body));
               },
           .answer =
               [this](RequestId request, Answer answer) {

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/base/sharded_map.h"
+#include "engine/base/chunked_map.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/types/action.h"
 #include "engine/types/address.h"
@@ -242,7 +242,7 @@ class LockService : private EngineDriver::Delegate {
   LockCache cache_;
 
   // Of the driver's thread.
-  ShardedMap<RequestId, Acquisition> acquisitions_;
+  ChunkedMap<RequestId, Acquisition> acquisitions_;
   QuestionQueue questions_;
   // The engine limits their number.
   absl::btree_map<RequestId, AnswerCallback> watches_;

@@ -18,14 +18,15 @@ void QuestionQueue::Ask(absl::FunctionRef<FastInstant()> clock,
     return;
   }
   const bool is_asked = in_engine_ < options_.in_engine_max;
-  questions_.Put(request,
-                 {.is_read = std::holds_alternative<ListLocksRequest>(body) ||
-                             std::holds_alternative<ListWaitersRequest>(body) ||
-                             std::holds_alternative<GetRequest>(body) ||
-                             std::holds_alternative<ListMembersRequest>(body),
-                  .is_release = std::holds_alternative<ReleaseRequest>(body),
-                  .is_asked = is_asked,
-                  .done = std::move(done)});
+  questions_.TryEmplace(
+      request,
+      Question{.is_read = std::holds_alternative<ListLocksRequest>(body) ||
+                          std::holds_alternative<ListWaitersRequest>(body) ||
+                          std::holds_alternative<GetRequest>(body) ||
+                          std::holds_alternative<ListMembersRequest>(body),
+               .is_release = std::holds_alternative<ReleaseRequest>(body),
+               .is_asked = is_asked,
+               .done = std::move(done)});
   if (is_asked) {
     ++in_engine_;
     submit_(request, std::move(body));

@@ -9,7 +9,7 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
-#include "engine/base/sharded_map.h"
+#include "engine/base/chunked_map.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/types/request.h"
@@ -66,7 +66,7 @@ class QuestionQueue {
 
   const Options options_;
   const Submit submit_;
-  ShardedMap<RequestId, Question> questions_;
+  ChunkedMap<RequestId, Question> questions_;
   size_t in_engine_ = 0;
   std::deque<std::pair<RequestId, Request>> waiting_;
   // When each that had to wait is answered at the latest; some are by now.

@@ -7,7 +7,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/time/time.h"
-#include "engine/base/sharded_map.h"
+#include "engine/base/chunked_map.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 
@@ -52,7 +52,7 @@ class RenewalSchedule {
 
   void Queue(RequestId grant, Kept& kept, FastInstant due);
 
-  ShardedMap<RequestId, Kept> kept_;
+  ChunkedMap<RequestId, Kept> kept_;
   absl::btree_set<std::pair<FastInstant, RequestId>> queue_;
 };
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "engine/base/sharded_map.h"
+#include "engine/base/chunked_map.h"
 #include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -66,7 +66,7 @@ class Meter : public Observer {
 
   Observer* const next_;
   Measures measures_;
-  ShardedMap<RequestId, FastInstant> asked_;  // acquires without an answer
+  ChunkedMap<RequestId, FastInstant> asked_;  // acquires without an answer
   AnnounceSession session_;
   std::optional<Proposed> proposed_;  // one entry at a time is timed
   LogIndex last_index_;

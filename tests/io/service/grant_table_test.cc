@@ -22,7 +22,7 @@ class GrantTableTest : public testing::Test {
 TEST_F(GrantTableTest, FindsEachGrantOfASharedKeyUntilItIsDropped) {
   const std::shared_ptr<Grant> second = Add(2, "b");
   const std::shared_ptr<Grant> first = Add(1, "a");
-  EXPECT_EQ(table_.FindGrant("key", FencingToken(1)), first);
+  EXPECT_EQ(table_.FindGrant("key", FencingToken(1)), first.get());
   EXPECT_EQ(table_.FindByOwner({.key = "key", .owner = "b"}).value(),
             second->token());
   table_.DropGrant(*second);
