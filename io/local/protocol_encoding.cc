@@ -1,5 +1,6 @@
 // Requests and replies as bytes. protocol.cc reads them.
 
+#include <array>
 #include <cstddef>
 #include <vector>
 
@@ -294,6 +295,44 @@ absl::string_view Finish(Writer& writer, Offset<Body> body) {
   take(Finish(writer, body.Finish()));
 }
 
+// Whether a reply needs no more of `answer` than its token. The binding stops
+// compiling when Answer gets another field.
+bool IsPlain(const Answer& answer) {
+  const auto& [outcome, token, lease_end, holder, locks, waiters, more, members,
+               text, term, remaining, values, news, is_portable] = answer;
+  return outcome == Outcome::kOk && !holder.has_value() && locks.empty() &&
+         waiters.empty() && !more && members.empty() && text.empty() &&
+         term == Term() && remaining == absl::ZeroDuration() &&
+         values.empty() && news.events.empty() && !news.missed &&
+         news.next == EventCursor();
+}
+
+// The replies to acquires and releases differ only in two numbers, so they are
+// copied from a pattern. REQUIRES: `id` is not zero, which would be left out.
+void EncodePlainReply(uint64_t id, FencingToken token,
+                      absl::FunctionRef<void(absl::string_view)> take) {
+  struct Pattern {
+    explicit Pattern(FencingToken token) {
+      EncodeLocal(
+          LocalReply{.id = 1,
+                     .answer = {.outcome = Outcome::kOk, .token = token}},
+          [this](absl::string_view encoded) {
+            size = encoded.copy(bytes.data(), bytes.size());
+          });
+    }
+    alignas(uint64_t) std::array<char, 96> bytes = {};
+    size_t size = 0;
+  };
+  static const std::array kPatterns = {Pattern(FencingToken()),
+                                       Pattern(FencingToken(1))};
+  Pattern reply = kPatterns[token.IsNone() ? 0 : 1];
+  auto* const body = static_cast<flatbuffers::Table*>(
+      const_cast<void*>(local::wire::GetMessage(reply.bytes.data())->body()));
+  body->SetField(local::wire::Reply::VT_ID, id);
+  body->SetField(local::wire::Reply::VT_TOKEN, token.number());
+  take({reply.bytes.data(), reply.size});
+}
+
 }  // namespace
 
 std::string EncodeLocal(const LocalRequest& request) {
@@ -375,6 +414,8 @@ void EncodeLocal(const LocalReply& reply,
 
 void EncodeLocal(uint64_t id, const Answer& answer,
                  absl::FunctionRef<void(absl::string_view)> take) {
+  if (id != 0 && IsPlain(answer))
+    return EncodePlainReply(id, answer.token, take);
   // Never destroyed, because an agent may run while its process exits.
   static const LocalReply& nothing_else = *new LocalReply();
   EncodeReply(id, answer, nothing_else, take);

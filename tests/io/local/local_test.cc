@@ -781,6 +781,34 @@ TEST(LocalProtocolTest, RepliesSurviveTheTrip) {
   EXPECT_EQ(read->loss, reply.loss);
 }
 
+TEST(LocalProtocolTest, AnAnswerAloneHasTheBytesOfItsReply) {
+  const Answer answers[] = {
+      {.outcome = Outcome::kOk},
+      {.outcome = Outcome::kOk, .token = FencingToken(FencingToken::kMax)},
+      {.outcome = Outcome::kNotHeld},
+      {.outcome = Outcome::kOk, .holder = LockInfo()},
+      {.outcome = Outcome::kOk, .locks = {{}}},
+      {.outcome = Outcome::kOk, .waiters = {{}}},
+      {.outcome = Outcome::kOk, .more = true},
+      {.outcome = Outcome::kOk, .members = {{}}},
+      {.outcome = Outcome::kOk, .text = "text"},
+      {.outcome = Outcome::kOk, .term = Term(1)},
+      {.outcome = Outcome::kOk, .remaining = absl::Seconds(1)},
+      {.outcome = Outcome::kOk, .values = {"value"}},
+      {.outcome = Outcome::kOk, .news = {.events = {{}}}},
+      {.outcome = Outcome::kOk, .news = {.next = {ClusterId{1, 1}}}},
+      {.outcome = Outcome::kOk, .news = {.missed = true}}};
+  for (const Answer& answer : answers) {
+    for (const uint64_t id : {uint64_t{0}, uint64_t{1}, UINT64_MAX}) {
+      std::string bytes;
+      EncodeLocal(id, answer,
+                  [&](absl::string_view it) { bytes = std::string(it); });
+      EXPECT_EQ(bytes, EncodeLocal(LocalReply{.id = id, .answer = answer}))
+          << id << " " << &answer - answers;
+    }
+  }
+}
+
 TEST(LocalProtocolTest, RequestsSurviveTheTrip) {
   const LocalRequest request = {
       .id = 1,
