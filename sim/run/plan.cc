@@ -61,6 +61,8 @@ WorldOptions DrawWorld(ChoiceSource* choices) {
   options.network = DrawNetwork(Chance(choices, "plan-network"));
   options.network.datagrams_pass_cuts =
       Chance(choices, "plan-firewalls").Happens(Rate::Percent(10));
+  options.network.answers_return =
+      Chance(choices, "plan-answers").Happens(Rate::Percent(30));
   options.scheduling = {
       absl::Microseconds(1),
       chance.Between(absl::Microseconds(10), absl::Milliseconds(2)),

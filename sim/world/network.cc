@@ -139,9 +139,41 @@ void Network::CountReordering(const DatagramDue& due) {
 
 void Network::SendFrame(RealInstant now, const Address& from, const Address& to,
                         std::string bytes) {
+  Send(now, StreamFor(now, {from, to}), std::move(bytes));
+}
+
+void Network::AnswerFrame(RealInstant now, const Address& from,
+                          const Address& to, std::string bytes) {
+  Stream* const asked =
+      options_.answers_return ? FindOpen({to, from}) : nullptr;
+  if (asked == nullptr) {
+    if (!options_.answers_return || FindOpen({from, to}) != nullptr) {
+      return SendFrame(now, from, to, std::move(bytes));
+    }
+    ++counters_.frames_sent;
+    ++counters_.frames_lost;
+    return;
+  }
+  if (!streams_.contains(asked->answers)) asked->answers = next_stream_++;
+  const StreamId id = asked->answers;
+  // Without a sender it ends when it is empty, and nobody hears of its break.
+  streams_.try_emplace(id, Stream{.link = {from, to},
+                                  .state = StreamState::kOpen,
+                                  .sender_is_gone = true});
+  Send(now, id, std::move(bytes));
+}
+
+Network::Stream* Network::FindOpen(const Link& link) {
+  const auto found = current_.find(link);
+  if (found == current_.end()) return nullptr;
+  Stream& stream = streams_.at(found->second);
+  return stream.state == StreamState::kOpen ? &stream : nullptr;
+}
+
+void Network::Send(RealInstant now, StreamId id, std::string bytes) {
   ++counters_.frames_sent;
-  const StreamId id = StreamFor(now, {from, to});
   Stream& stream = streams_.at(id);
+  const auto [from, to] = stream.link;
   if (stream.state == StreamState::kBroken) {
     ++counters_.frames_lost;
     return;

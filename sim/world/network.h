@@ -34,6 +34,9 @@ struct NetworkOptions {
   // A link that is cut still carries datagrams, as behind a firewall that
   // blocks TCP alone.
   bool datagrams_pass_cuts = false;
+  // Answers return on the stream of their question, as with TCP, and so
+  // overtake other frames of their sender. Otherwise they go with those.
+  bool answers_return = false;
   Rate loss;              // of datagrams
   Rate duplication;       // of datagrams
   Rate corruption;        // of datagrams: a byte changes
@@ -99,6 +102,11 @@ class Network {
                     std::string bytes);
   void SendFrame(RealInstant now, const Address& from, const Address& to,
                  std::string bytes);
+  // With NetworkOptions::answers_return, on the stream from `to`; if that has
+  // ended, on an open one to it; or else not at all. The sender is not told
+  // when an answer is lost.
+  void AnswerFrame(RealInstant now, const Address& from, const Address& to,
+                   std::string bytes);
 
   // A process starts or stops listening at `address`. After Exit() everything
   // that it has sent is delivered.
@@ -180,6 +188,7 @@ class Network {
     bool is_stalled = false;          // by a cut or clogged link
     bool give_up_is_planned = false;  // a GiveUpDue is on the agenda
     bool is_refused = false;          // nobody listens at the other end
+    StreamId answers = 0;  // carries what is answered on this one, if it exists
   };
 
   struct DatagramDue {
@@ -214,6 +223,9 @@ class Network {
   // The choices for the next change of a stream of the link.
   Chance& StreamChance(const Link& link);
   StreamId StreamFor(RealInstant now, const Link& link);
+  // Null unless the link has a stream that is open.
+  Stream* FindOpen(const Link& link);
+  void Send(RealInstant now, StreamId id, std::string bytes);
   bool IsClogged(const Link& link) const;
   // True if no frame passes.
   bool IsBlocked(const Link& link) const;

@@ -589,11 +589,10 @@ void World::Perform(HostId id, const Action& action) {
             network_.SendDatagram(now_, self, send.to,
                                   InVersionOf(host, send.to, send.bytes));
           },
-          // The simulated network has one stream in each direction.
           [&](const AnswerFrame& answer) {
             if (!MayTalk(id, answer.to)) return;
-            network_.SendFrame(now_, self, answer.to,
-                               InVersionOf(host, answer.to, answer.bytes));
+            network_.AnswerFrame(now_, self, answer.to,
+                                 InVersionOf(host, answer.to, answer.bytes));
           },
           [&](const SendFrame& send) {
             if (!MayTalk(id, send.to)) return;

@@ -330,5 +330,35 @@ TEST_F(NetworkTest, StreamsAreResetAtTheConfiguredRate) {
   EXPECT_EQ(frames_.size() + network_->counters().frames_lost, 1000u);
 }
 
+TEST_F(NetworkTest, AnswersKeepTheirOrderButOvertakeTheirSendersOwnFrames) {
+  NetworkOptions options = NoFaults();
+  options.answers_return = true;
+  Build(options);
+  network_->SendFrame(now_, kB, kA, "question");
+  RunUntil(absl::Seconds(1));
+  frames_.clear();
+  network_->SendFrame(now_, kA, kB, "own");
+  for (const std::string& number : Numbers(20)) {
+    network_->AnswerFrame(now_, kA, kB, number);
+  }
+  RunUntil(absl::Seconds(2));
+  EXPECT_EQ(frames_.front(), "0");
+  EXPECT_EQ(std::erase(frames_, "own"), 1u);
+  EXPECT_EQ(frames_, Numbers(20));
+}
+
+TEST_F(NetworkTest, AnAnswerIsLostInSilenceWithTheStreamOfItsQuestion) {
+  NetworkOptions options = NoFaults();
+  options.answers_return = true;
+  Build(options);
+  network_->SendFrame(now_, kB, kA, "question");
+  RunUntil(absl::Seconds(1));
+  ASSERT_TRUE(network_->Reset(now_, kB, kA));
+  network_->AnswerFrame(now_, kA, kB, "answer");
+  RunUntil(absl::Seconds(2));
+  EXPECT_EQ(frames_, std::vector<std::string>{"question"});
+  EXPECT_EQ(links_, (std::vector<std::string>{"up", "down"}));
+}
+
 }  // namespace
 }  // namespace cachalot::sim
