@@ -62,6 +62,17 @@ void SendBack(NodeCore& core, NodeId to, const Origin& origin, PushPull list) {
                  .message = std::move(list)});
 }
 
+void SendAppendRepliesBack(NodeCore& core, const Origin& origin) {
+  // Keep-alives show that this node can open a stream, which its votes need.
+  const bool reaches_leader = core.now.fast < core.client.session_belief_end();
+  if (!origin.on_stream || !reaches_leader) return;
+  for (Outgoing& outgoing : core.out.sends) {
+    if (!std::holds_alternative<AppendReply>(outgoing.message)) continue;
+    outgoing.address = origin.source;
+    outgoing.channel = Outgoing::Channel::kSameStream;
+  }
+}
+
 Admission::Verdict Admission::Classify(NodeCore& core, const Envelope& envelope,
                                        const Speaker& speaker, Origin& origin) {
   if (speaker.id_mark != 0 && !SpeaksForItself(speaker, envelope)) {

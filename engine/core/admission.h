@@ -14,6 +14,9 @@ namespace cachalot {
 
 // Sends `list` on the stream on which a message came from `origin`.
 void SendBack(NodeCore& core, NodeId to, const Origin& origin, PushPull list);
+// The same for what Consensus has just answered to an Append with entries from
+// `origin` (engine/consensus/README.md, rule 34).
+void SendAppendRepliesBack(NodeCore& core, const Origin& origin);
 
 // Checks each message before any machine sees it, and limits how much this node
 // says to processes outside its cluster.

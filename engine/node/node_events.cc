@@ -246,7 +246,9 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
             }
           },
           [&](Append&& m) {
+            const bool has_entries = !m.entries.empty();
             to_consensus(std::move(m));
+            if (has_entries) SendAppendRepliesBack(core_, origin);
             if (from == core_.consensus.leader()) {
               core_.roster.Report(from, envelope.failing);
             }

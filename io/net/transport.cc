@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
@@ -178,15 +179,16 @@ void Transport::AnswerFrame(const Address& to, std::string bytes) {
 }
 
 void Transport::Flush() {
+  for (const Address& source : unflushed_answers_) {
+    const auto incoming = incoming_by_source_.find(source);
+    if (incoming != incoming_by_source_.end()) Write(incoming->second);
+  }
+  unflushed_answers_.clear();
   for (size_t i = 0; i < unflushed_.size(); ++i) {
     const auto link = links_.find(unflushed_[i]);
     if (link != links_.end()) link->second.link->Flush();
   }
   unflushed_.clear();
-  for (const Address& source : std::exchange(unflushed_answers_, {})) {
-    const auto incoming = incoming_by_source_.find(source);
-    if (incoming != incoming_by_source_.end()) Write(incoming->second);
-  }
   BoundAnswers();
 }
 
@@ -269,6 +271,7 @@ Transport::Incoming* Transport::Accept(FileDescriptor socket,
     Close(victim, &stats_.streams_evicted, "too many streams");
   }
   ProbeWhenSilent(socket.get());
+  SetOption(socket.get(), IPPROTO_TCP, TCP_NODELAY, 1);
   Incoming& incoming = incoming_.emplace_back(this, std::move(socket), from);
   incoming.position = std::prev(incoming_.end());
   incoming_by_source_[from] = &incoming;

@@ -82,8 +82,8 @@ struct TransportStats {
 // Datagrams and streams of frames between nodes, on one port.
 //
 // Each side opens its own stream towards the other, at its first frame, and
-// opens it anew with growing delays when it breaks. Answers to what somebody
-// said who may not be a member, or not reachable, go back on the same stream.
+// opens it anew with growing delays when it breaks. The receiver may also
+// answer on the stream on which a frame came.
 // Datagrams leave at once, frames with Flush(), all of one turn in one write.
 //
 // Whoever has opened a stream is a stranger until it has sent a frame that the

@@ -457,6 +457,7 @@ mutants(
                 "deferred_entries_wait_for_a_heartbeat",
                 "rarely_asked_learner_counts_as_silent",
             ],
+            "//engine/core:admission.cc": ["unreachable_follower_counts_as_healthy"],
             "//engine/core:steady_state.cc": [
                 "committed_entries_wait_for_a_message",
                 "steady_state_overlooks_new_voters",

@@ -1,4 +1,4 @@
-// Rules 31 to 33 of engine/consensus/README.md: what no answer waits for is
+// Rules 31 to 34 of engine/consensus/README.md: what no answer waits for is
 // done later, and together.
 
 #include <cstdint>
@@ -133,6 +133,53 @@ TEST_F(QuietTest, ABusyFollowerRecordsNewVotersInTheStepThatAppendsThem) {
   cluster_.Submit(1, KickRequest{cluster_.node(3).id()});
   ASSERT_TRUE(cluster_.RunUntil([&] { return configured_at() > before; }));
   EXPECT_EQ(follower.memory().votes.configured_at, configured_at());
+}
+
+// What a copy of `follower` sends when it has saved the frame `append`, which
+// came from `source`.
+Action AnswerOf(Node follower, const Now& now, const Address& source,
+                const std::string& append) {
+  std::vector<Event> events = {FrameReceived{source, append}, TurnEnded()};
+  for (size_t i = 0; i < events.size(); ++i) {
+    for (Action& action : follower.Step(now, events[i])) {
+      if (const auto* order = std::get_if<SaveState>(&action)) {
+        events.emplace_back(StateSaved{order->save});
+      }
+      const auto* const sent = std::get_if<SendFrame>(&action);
+      if (std::holds_alternative<AnswerFrame>(action) ||
+          (sent != nullptr && std::holds_alternative<AppendReply>(
+                                  Decode(sent->bytes).value().message))) {
+        return action;
+      }
+    }
+  }
+  return LeaveCompleted();
+}
+
+TEST_F(QuietTest, EntriesAreAcknowledgedOnTheLeadersStreamWhileOwnOnesArrive) {
+  Start(3);
+  // The first of each kind that member 2 does not get.
+  std::map<bool, std::string> lost;
+  cluster_.filter = [&](int, const Address& to, const std::string& bytes) {
+    const Message message = Decode(bytes).value().message;
+    const auto* const append = std::get_if<Append>(&message);
+    if (append == nullptr || to != TestCluster::AddressOf(2)) return true;
+    lost.try_emplace(!append->entries.empty(), bytes);
+    return false;
+  };
+  cluster_.Submit(1, Try("a"));
+  ASSERT_TRUE(cluster_.RunUntil([&] { return lost.size() == 2; }));
+  const Node& follower = cluster_.node(2);
+  const Address source = {TestCluster::AddressOf(1).ip, 40000};
+  Now now = cluster_.NowAt();
+  const Action answer = AnswerOf(follower, now, source, lost[true]);
+  ASSERT_TRUE(std::holds_alternative<AnswerFrame>(answer));
+  EXPECT_EQ(std::get<AnswerFrame>(answer).to, source);
+  EXPECT_TRUE(std::holds_alternative<SendFrame>(
+      AnswerOf(follower, now, source, lost[false])));
+  now.fast = follower.client().session_belief_end();
+  EXPECT_TRUE(std::holds_alternative<SendFrame>(
+      AnswerOf(follower, now, source, lost[true])));
 }
 
 TEST_F(QuietTest, AHundredIdleMembersSendTwelvePacketsASecondEachAtMost) {
