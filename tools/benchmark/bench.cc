@@ -361,11 +361,13 @@ absl::Status RunPeer(Options options) {
   const absl::StatusOr<absl::Duration> floor = MeasureRoundTrip(turn);
   if (!floor.ok()) return floor.status();
   if (!options.json)
-    std::printf("%-38s %9s %9s  %s\n", "", "cachalot", "peer", "ratio");
-  for (const auto& [name, ours, peers, ratio] : *figures) {
+    std::printf("%-35s %-22s %9s %9s  %s\n", "", "against", "cachalot", "peer",
+                "ratio");
+  for (const auto& [name, peer, ours, peers, ratio] : *figures) {
     if (options.json) {
       const nlohmann::ordered_json line = {
           {"figure", name},
+          {"against", peer},
           {"cachalot", ours.median},
           {"peer", peers.median},
           {"ratio", ratio.median},
@@ -373,9 +375,9 @@ absl::Status RunPeer(Options options) {
           {"round_trip_us", InMicroseconds(*floor)}};
       std::printf("%s\n", line.dump().c_str());
     } else {
-      std::printf("%-38s %9.0f %9.0f  %.2f (%.2f to %.2f)\n", name.c_str(),
-                  ours.median, peers.median, ratio.median, ratio.low,
-                  ratio.high);
+      std::printf("%-35s %-22s %9.0f %9.0f  %.2f (%.2f to %.2f)\n",
+                  name.c_str(), peer.c_str(), ours.median, peers.median,
+                  ratio.median, ratio.low, ratio.high);
     }
   }
   if (!options.json)

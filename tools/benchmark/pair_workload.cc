@@ -9,12 +9,11 @@
 #include <memory>
 #include <optional>
 #include <set>
-#include <thread>
 #include <utility>
 
-#include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/chunked_map.h"
 #include "engine/types/demand.h"
 #include "engine/types/request.h"
 #include "io/local/client.h"
@@ -41,20 +40,24 @@ struct Schedule {
   Clock::duration interval;  // of one client; 0: when the last one is done
 };
 
-// --- One connection ----------------------------------------------------------
+// --- The clients -------------------------------------------------------------
 
-// Clients that share one connection to one agent. Each has one request in
-// flight; what the connection has read at once is answered at once, in one
-// write.
+// All clients, on one thread like those of Redlock. Those of one agent share a
+// connection, and each has one request in flight. What a connection has read at
+// once is answered at once, in one write.
 class Load {
  public:
-  Load(std::unique_ptr<LocalClient> connection, const Schedule& schedule)
-      : connection_(std::move(connection)), schedule_(schedule) {}
+  explicit Load(const Schedule& schedule) : schedule_(schedule) {}
 
+  void Connect(std::unique_ptr<LocalClient> connection) {
+    watched_.push_back({.fd = connection->fd(), .events = POLLIN});
+    agents_.push_back({.connection = std::move(connection)});
+  }
   // Its first pair is due `delay` after those of the others.
-  void Add(std::string key, const Demand& demand, Clock::duration delay) {
+  void Add(const std::string& key, const Demand& demand,
+           Clock::duration delay) {
     due_.insert({schedule_.first + delay, clients_.size()});
-    clients_.push_back({.key = std::move(key), .demand = demand});
+    clients_.push_back({.key = key, .demand = demand});
   }
 
   // Blocks until all is over and all locks are released.
@@ -67,6 +70,10 @@ class Load {
   }
 
  private:
+  struct Agent {
+    std::unique_ptr<LocalClient> connection;
+    ChunkedMap<uint64_t, size_t> in_flight;  // request -> client
+  };
   struct Client {
     std::string key;
     Demand demand;
@@ -75,18 +82,27 @@ class Load {
     uint64_t pairs = 0;  // that count
   };
 
-  void BeginDue();
-  void Begin(size_t client, Clock::time_point due);
+  void BeginDue(Clock::time_point now);
+  void Begin(size_t client, Clock::time_point due, Clock::time_point now);
   void Send(size_t client, const LocalRequest& request) {
-    in_flight_[connection_->Send(request)] = client;
+    Agent& agent = agents_[client % agents_.size()];
+    agent.in_flight.Put(agent.connection->Send(request), client);
+    ++in_flight_;
   }
-  absl::Status Take(const LocalReply& reply);
+  // Writes the requests, and takes the replies that are read meanwhile.
+  absl::Status Flush(Agent& agent);
+  absl::Status Read(Agent& agent);
+  absl::Status Take(Agent& agent, const LocalReply& reply);
 
-  std::unique_ptr<LocalClient> connection_;
   const Schedule schedule_;
+  std::vector<Agent> agents_;
+  std::vector<pollfd> watched_;  // for each agent
   std::vector<Client> clients_;
   std::set<std::pair<Clock::time_point, size_t>> due_;  // clients that wait
-  absl::flat_hash_map<uint64_t, size_t> in_flight_;     // request -> client
+  size_t in_flight_ = 0;
+  LocalRequest acquire_ = {.operation = LocalOperation::kAcquire,
+                           .lock = {.ttl = Ttl(), .wait = ReplyTimeout()}};
+  LocalRequest release_ = {.operation = LocalOperation::kRelease};
   Histogram latencies_;
   Histogram waits_;
 };
@@ -94,81 +110,84 @@ class Load {
 absl::Status Load::Run() {
   Clock::time_point heard = Clock::now();
   for (;;) {
-    BeginDue();
-    if (in_flight_.empty() && due_.empty()) return absl::OkStatus();
-    if (absl::Status status = connection_->Flush(); !status.ok()) {
-      return status;
-    }
     const Clock::time_point now = Clock::now();
-    if (in_flight_.empty()) heard = now;
+    if (in_flight_ == 0) heard = now;
+    BeginDue(now);
+    for (Agent& agent : agents_) {
+      if (absl::Status status = Flush(agent); !status.ok()) return status;
+    }
+    if (in_flight_ == 0 && due_.empty()) return absl::OkStatus();
     const Clock::time_point silent = heard + ToClock(ReplyTimeout());
     const Clock::time_point until =
         due_.empty() ? silent : std::min(silent, due_.begin()->first);
-    absl::Status status;
-    const auto take = [&](const LocalReply& reply) {
-      status.Update(Take(reply));
-    };
-    // Flush() reads while the agent takes no more.
-    if (const std::optional<LocalReply> reply = connection_->TakeReply()) {
-      take(*reply);
-      if (!status.ok()) return status;
-      continue;
-    }
-    pollfd watched = {.fd = connection_->fd(), .events = POLLIN};
     const timespec timeout = absl::ToTimespec(
-        std::max(absl::ZeroDuration(), absl::FromChrono(until - now)));
-    if (ppoll(&watched, 1, &timeout, nullptr) == 0) {
+        std::max(absl::ZeroDuration(), absl::FromChrono(until - Clock::now())));
+    if (ppoll(watched_.data(), watched_.size(), &timeout, nullptr) == 0) {
       if (until < silent) continue;
       return absl::DeadlineExceededError("the agent did not reply in time");
     }
     heard = Clock::now();
-    const absl::Status read = connection_->ReadSome(take);
-    status.Update(read);
-    if (!status.ok()) return status;
+    for (size_t i = 0; i < agents_.size(); ++i) {
+      if (watched_[i].revents == 0) continue;
+      if (absl::Status status = Read(agents_[i]); !status.ok()) return status;
+    }
   }
 }
 
-void Load::BeginDue() {
-  const Clock::time_point now = Clock::now();
+absl::Status Load::Flush(Agent& agent) {
+  absl::Status status = agent.connection->Flush();
+  while (status.ok()) {
+    const std::optional<LocalReply> reply = agent.connection->TakeReply();
+    if (!reply.has_value()) break;
+    status = Take(agent, *reply);
+    status.Update(agent.connection->Flush());
+  }
+  return status;
+}
+
+absl::Status Load::Read(Agent& agent) {
+  absl::Status status;
+  const absl::Status read = agent.connection->ReadSome(
+      [&](const LocalReply& reply) { status.Update(Take(agent, reply)); });
+  status.Update(read);
+  return status.ok() ? Flush(agent) : status;
+}
+
+void Load::BeginDue(Clock::time_point now) {
   while (!due_.empty() && due_.begin()->first <= now) {
     const auto [due, client] = *due_.begin();
     due_.erase(due_.begin());
-    Begin(client, due);
+    Begin(client, due, now);
   }
 }
 
-void Load::Begin(size_t client, Clock::time_point due) {
+void Load::Begin(size_t client, Clock::time_point due, Clock::time_point now) {
   // More than the agents can do is not waited for.
-  if (std::max(due, Clock::now()) >= schedule_.end) return;
+  if (now >= schedule_.end) return;
   clients_[client].begun = due;
-  Send(client, {.operation = LocalOperation::kAcquire,
-                .lock = {.key = clients_[client].key,
-                         .ttl = Ttl(),
-                         .wait = ReplyTimeout(),
-                         .demand = clients_[client].demand}});
+  acquire_.lock.key = clients_[client].key;
+  acquire_.lock.demand = clients_[client].demand;
+  Send(client, acquire_);
 }
 
-absl::Status Load::Take(const LocalReply& reply) {
-  const auto found = in_flight_.find(reply.id);
-  if (found == in_flight_.end()) {
-    return absl::InternalError("a reply to nothing");
-  }
-  const size_t client = found->second;
-  in_flight_.erase(found);
+absl::Status Load::Take(Agent& agent, const LocalReply& reply) {
+  const std::optional<size_t> client = agent.in_flight.Take(reply.id);
+  if (!client.has_value()) return absl::InternalError("a reply to nothing");
+  --in_flight_;
   if (reply.answer.outcome != Outcome::kOk) {
     return absl::UnavailableError(
         absl::StrCat("the agent answered: ", OutcomeName(reply.answer.outcome),
                      " ", reply.answer.text));
   }
-  Client& it = clients_[client];
+  Client& it = clients_[*client];
   it.holds = !it.holds;
   const Clock::time_point now = Clock::now();
   const bool counts = it.begun >= schedule_.counted_from;
   if (it.holds) {
     if (counts) waits_.Record(absl::FromChrono(now - it.begun));
-    Send(client, {.operation = LocalOperation::kRelease,
-                  .lock = {.key = it.key},
-                  .token = reply.answer.token});
+    release_.lock.key = it.key;
+    release_.token = reply.answer.token;
+    Send(*client, release_);
     return absl::OkStatus();
   }
   if (counts) {
@@ -176,9 +195,9 @@ absl::Status Load::Take(const LocalReply& reply) {
     ++it.pairs;
   }
   if (schedule_.interval == Clock::duration::zero()) {
-    Begin(client, now);
+    Begin(*client, now, now);
   } else {
-    due_.insert({it.begun + schedule_.interval, client});
+    due_.insert({it.begun + schedule_.interval, *client});
   }
   return absl::OkStatus();
 }
@@ -253,27 +272,21 @@ absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
   if (options.rate > 0) {
     schedule.interval = ToClock(absl::Seconds(options.clients / options.rate));
   }
-  std::vector<Load> loads;
-  for (size_t i = 0; i < agents->size(); ++i) {
+  Load load(schedule);
+  for (const int agent : *agents) {
     absl::StatusOr<std::unique_ptr<LocalClient>> connection =
-        LocalClient::Connect(cluster.SocketOf((*agents)[i]));
+        LocalClient::Connect(cluster.SocketOf(agent));
     if (!connection.ok()) return connection.status();
-    loads.emplace_back(*std::move(connection), schedule);
+    load.Connect(*std::move(connection));
   }
   for (int i = 0; i < options.clients; ++i) {
     const int key = options.wanted == Wanted::kOwn ? i : 0;
-    loads[static_cast<size_t>(i) % loads.size()].Add(
-        absl::StrCat("bench-", key), DemandOf(options.wanted, i),
-        schedule.interval / options.clients * i);
+    load.Add(absl::StrCat("bench-", key), DemandOf(options.wanted, i),
+             schedule.interval / options.clients * i);
   }
 
   const absl::Duration cpu_before = CpuTimeOfAll(cluster);
-  std::vector<absl::Status> statuses(loads.size());
-  std::vector<std::thread> threads;
-  for (size_t i = 0; i < loads.size(); ++i) {
-    threads.emplace_back([&, i] { statuses[i] = loads[i].Run(); });
-  }
-  for (std::thread& thread : threads) thread.join();
+  if (absl::Status status = load.Run(); !status.ok()) return status;
 
   PairFigures figures;
   const absl::Duration taken = absl::FromChrono(Clock::now() - schedule.first);
@@ -283,10 +296,7 @@ absl::StatusOr<PairFigures> MeasurePairs(AgentCluster& cluster,
         std::max(figures.largest_mib,
                  ReadKibOf(cluster.ProcessOf(i).pid(), "VmHWM:") / 1024);
   }
-  for (size_t i = 0; i < loads.size(); ++i) {
-    if (!statuses[i].ok()) return statuses[i];
-    loads[i].AddTo(figures);
-  }
+  load.AddTo(figures);
   return figures;
 }
 

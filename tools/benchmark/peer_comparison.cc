@@ -23,11 +23,16 @@ namespace {
 using Contestant =
     std::function<absl::StatusOr<PairFigures>(const PairOptions&)>;
 
+struct Rival {
+  const char* name;
+  Contestant measure;
+};
+
 struct Contest {
   const char* name;
   PairOptions options;
   Contestant ours;
-  Contestant peer;
+  std::vector<Rival> peers;
 };
 
 // The latency of a single client; else the pairs or hand-offs in a second.
@@ -43,16 +48,48 @@ absl::StatusOr<double> Score(const Contestant& contestant,
          absl::ToDoubleSeconds(options.duration);
 }
 
+// Adds one figure for each peer.
+absl::Status RunContest(const Contest& contest, int turns,
+                        std::vector<ComparedFigure>& figures) {
+  std::vector<double> ours;
+  std::vector<std::vector<double>> theirs(contest.peers.size());
+  for (int turn = 0; turn < turns; ++turn) {
+    if (Interrupted()) return absl::CancelledError("interrupted");
+    for (size_t i = 0; i < theirs.size(); ++i) {
+      const auto score = Score(contest.peers[i].measure, contest.options);
+      if (!score.ok()) return score.status();
+      theirs[i].push_back(*score);
+      // Between the peers, because the speed of a machine changes.
+      if (i > 0) continue;
+      const absl::StatusOr<double> our = Score(contest.ours, contest.options);
+      if (!our.ok()) return our.status();
+      ours.push_back(*our);
+    }
+  }
+  for (size_t i = 0; i < theirs.size(); ++i) {
+    std::vector<double> ratios(ours.size());
+    for (size_t turn = 0; turn < ours.size(); ++turn) {
+      ratios[turn] = ours[turn] / std::max(1.0, theirs[i][turn]);
+    }
+    figures.push_back({contest.name, contest.peers[i].name, Estimate::Of(ours),
+                       Estimate::Of(theirs[i]), Estimate::Of(ratios)});
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
     AgentCluster& in_memory, AgentCluster& on_disks, int turns,
     absl::Duration duration) {
-  const absl::StatusOr<Redlock> servers = Redlock::Start();
-  if (!servers.ok()) return servers.status();
-  const Contestant redlock = [&](const PairOptions& options) {
-    return servers->MeasurePairs(options);
-  };
+  const auto logging = Redlock::Start(Redlock::Log::kInMemory);
+  if (!logging.ok()) return logging.status();
+  const auto bare = Redlock::Start(Redlock::Log::kNone);
+  if (!bare.ok()) return bare.status();
+  const std::vector<Rival> redlock = {
+      {"Redlock, log in memory",
+       std::bind_front(&Redlock::MeasurePairs, &*logging)},
+      {"Redlock, no log", std::bind_front(&Redlock::MeasurePairs, &*bare)}};
   const Contestant agents = [&](const PairOptions& options) {
     return MeasurePairs(in_memory, options);
   };
@@ -77,29 +114,16 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
        {.wanted = Wanted::kOne, .clients = 16},
        agents,
        redlock},
-      {"pairs/s, 256 clients, disks to memory",
+      {"pairs/s, 256 clients, with disks",
        {.clients = 256},
        durable,
-       agents}};
+       {{"Cachalot in memory", agents}}}};
   std::vector<ComparedFigure> figures;
   for (Contest& contest : contests) {
     contest.options.duration = duration;
     contest.options.warm_up = duration / 4;
-    std::vector<double> ours;
-    std::vector<double> peers;
-    std::vector<double> ratios;
-    for (int turn = 0; turn < turns; ++turn) {
-      if (Interrupted()) return absl::CancelledError("interrupted");
-      const absl::StatusOr<double> our = Score(contest.ours, contest.options);
-      if (!our.ok()) return our.status();
-      const absl::StatusOr<double> peer = Score(contest.peer, contest.options);
-      if (!peer.ok()) return peer.status();
-      ours.push_back(*our);
-      peers.push_back(*peer);
-      ratios.push_back(*our / std::max(1.0, *peer));
-    }
-    figures.push_back({contest.name, Estimate::Of(ours), Estimate::Of(peers),
-                       Estimate::Of(ratios)});
+    const absl::Status status = RunContest(contest, turns, figures);
+    if (!status.ok()) return status;
   }
   return figures;
 }

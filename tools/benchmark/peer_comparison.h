@@ -13,13 +13,15 @@ namespace cachalot::tools {
 
 struct ComparedFigure {
   std::string name;
+  std::string peer;
   Estimate ours;
   Estimate peers;
   Estimate ratio;  // ours to the peer's, turn by turn
 };
 
-// Runs each workload on `in_memory` and on Redlock in turns, `turns` times for
-// `duration` each. The last figure compares `on_disks` with `in_memory`.
+// Runs each workload in turns on `in_memory` and on Redlock with either kind of
+// Redlock::Log, `turns` times for `duration` each. The last figure compares
+// `on_disks` with `in_memory`.
 // Errors: those of Redlock and of MeasurePairs(); Cancelled.
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
     AgentCluster& in_memory, AgentCluster& on_disks, int turns,

@@ -10,10 +10,13 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <cstdlib>
 #include <deque>
+#include <filesystem>
 #include <optional>
 #include <set>
 #include <string>
+#include <system_error>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -225,14 +228,28 @@ absl::StatusOr<PairFigures> RedlockLoad::Run() {
 
 }  // namespace
 
-absl::StatusOr<Redlock> Redlock::Start() {
+void Redlock::RemoveFolder::operator()(const std::string* path) const {
+  std::error_code ignored;
+  std::filesystem::remove_all(*path, ignored);
+  delete path;
+}
+
+absl::StatusOr<Redlock> Redlock::Start(Log log) {
   const absl::StatusOr<std::vector<int>> ports = FreePorts(kServers);
   if (!ports.ok()) return ports.status();
+  std::string folder = "/dev/shm/cachalot-redlock-XXXXXX";
+  if (mkdtemp(folder.data()) == nullptr) {
+    return absl::ErrnoToStatus(errno, folder);
+  }
   Redlock redlock;
+  redlock.folder_.reset(new std::string(folder));
   for (const int port : *ports) {
+    const std::string number = absl::StrCat(port);
     absl::StatusOr<ChildProcess> server = ChildProcess::Start(
-        {"/usr/bin/redis-server", "--bind", "127.0.0.1", "--port",
-         absl::StrCat(port), "--save", "", "--appendonly", "no"});
+        {"/usr/bin/redis-server", "--bind", "127.0.0.1", "--port", number,
+         "--save", "", "--appendonly", log == Log::kNone ? "no" : "yes",
+         "--appendfsync", "always", "--dir", folder, "--appenddirname",
+         number});
     if (!server.ok()) {
       return absl::NotFoundError(absl::StrCat(
           server.status().message(), "; install the package redis-server"));

@@ -1,6 +1,8 @@
 #ifndef TOOLS_BENCHMARK_REDLOCK_H_
 #define TOOLS_BENCHMARK_REDLOCK_H_
 
+#include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -10,12 +12,18 @@
 
 namespace cachalot::tools {
 
-// Three of Debian's redis-server on loopback, without persistence, and clients
-// that use them as Redlock does. The servers end when this is destroyed.
+// Three of Debian's redis-server on loopback, and clients that use them as
+// Redlock does. The servers end when this is destroyed.
 class Redlock {
  public:
-  // Errors: NotFound (no redis-server), Unavailable (one did not start).
-  static absl::StatusOr<Redlock> Start();
+  enum class Log {
+    kNone,
+    kInMemory,  // an append-only file in /dev/shm, synced before each answer
+  };
+
+  // Errors: NotFound (no redis-server), Unavailable (one did not start), and
+  // those of mkdtemp().
+  static absl::StatusOr<Redlock> Start(Log log);
 
   // A client sends SET NX PX to all servers and has the lock when two agree. It
   // releases it with a script that compares and deletes, and is done when two
@@ -27,8 +35,13 @@ class Redlock {
   absl::StatusOr<PairFigures> MeasurePairs(const PairOptions& options) const;
 
  private:
+  struct RemoveFolder {
+    void operator()(const std::string* path) const;
+  };
+
   Redlock() = default;
 
+  std::unique_ptr<const std::string, RemoveFolder> folder_;  // of the logs
   std::vector<ChildProcess> servers_;
   std::vector<Address> addresses_;
 };

@@ -30,9 +30,11 @@ void ExpectPairs(Locks& locks) {
 }
 
 TEST(PeersTest, RedlockClientsTakeAndReleaseLocks) {
-  const absl::StatusOr<Redlock> redlock = Redlock::Start();
-  ASSERT_TRUE(redlock.ok()) << redlock.status();
-  ExpectPairs(*redlock);
+  for (const auto log : {Redlock::Log::kNone, Redlock::Log::kInMemory}) {
+    const absl::StatusOr<Redlock> redlock = Redlock::Start(log);
+    ASSERT_TRUE(redlock.ok()) << redlock.status();
+    ExpectPairs(*redlock);
+  }
 }
 
 TEST(PeersTest, EmbeddedClientsTakeAndReleaseLocks) {
