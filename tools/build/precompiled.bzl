@@ -31,6 +31,7 @@ def _precompiled_header_impl(ctx):
     toolchain = find_cpp_toolchain(ctx)
     files = []
     flags = ""
+    copying = ""
 
     # Not in other workspaces, whose toolchains are unknown.
     if "clang" not in toolchain.compiler_executable and not ctx.label.workspace_name:
@@ -38,14 +39,19 @@ def _precompiled_header_impl(ctx):
         ctx.actions.write(header, "".join(["#include <%s>\n" % name for name in ctx.attr.headers]))
         files = [header, _precompile(ctx, toolchain, header)]
         flags = "-include " + header.path
+        if toolchain.cpu == "k8":
+            copying = "-mstringop-strategy=libcall"
     return [
         CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset(files))),
-        platform_common.TemplateVariableInfo({"PRECOMPILED": flags}),
+        platform_common.TemplateVariableInfo({"FAST_COPIES": copying, "PRECOMPILED": flags}),
     ]
 
 # A target that has this rule in `deps` and `toolchains` uses the headers with
 # the compiler option $(PRECOMPILED). If its other options differ too much, g++
 # parses the headers as usual. With clang the variable is empty.
+#
+# With $(FAST_COPIES), g++ on x86-64 clears and copies a struct of a few hundred
+# bytes with the C library instead of `rep stos`, which is slow to start.
 precompiled_header = rule(
     implementation = _precompiled_header_impl,
     attrs = {

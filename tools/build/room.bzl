@@ -73,7 +73,7 @@ def _headers_or_inlining():
 
     # A precompiled header would silently restore its own parameters.
     return select({
-        "//tools/build:opt": _MORE_INLINING,
+        "//tools/build:opt": _MORE_INLINING + ["$(FAST_COPIES)"],
         "//conditions:default": ["$(PRECOMPILED)"],
     })
 
