@@ -78,7 +78,7 @@ class Runner {
   void JudgeClients(const Complaint& complaint);
 
   void Heal();
-  void AwaitLeaversAmongOld();
+  void AwaitLateLeavers();
   void StartAll();
   // Why the healed world need not make progress.
   struct Excuse {
@@ -153,7 +153,7 @@ RunResult Runner::Run() {
   if (judge_.violations().empty()) {
     Heal();
     RunUntil(world_.now() + absl::Seconds(2), /*with_nemesis=*/false);
-    AwaitLeaversAmongOld();
+    AwaitLateLeavers();
     // A process that was stopping has ended only now, and has its disk.
     if (MustKeepItsLog()) StartAll();
     const Excuse excuse = FindExcuse();
@@ -330,10 +330,10 @@ void Runner::Heal() {
   roaming_.Stop();
 }
 
-// Once a feature is enabled, a member of 0.9.0 cannot take the last vote. Its
-// voter then leaves at its timeout, and only that shows that the cluster is
-// lost.
-void Runner::AwaitLeaversAmongOld() {
+// Once a feature is enabled, a member of 0.9.0 cannot take the last vote. Nor
+// can one that lags behind, and gets little of the log at a time. The voter may
+// then leave at its timeout, and only that shows that the cluster is lost.
+void Runner::AwaitLateLeavers() {
   bool has_old = false;
   bool has_leaver = false;
   for (const HostId host : world_.hosts()) {
@@ -341,7 +341,9 @@ void Runner::AwaitLeaversAmongOld() {
     has_old |= world_.IsOld(host);
     has_leaver |= node != nullptr && node->is_leaving();
   }
-  if (!has_old || !has_leaver) return;
+  const auto [shortest, longest] = FindLogLengths();
+  const bool lags = SendsLittle() && shortest < longest;
+  if (!has_leaver || (!has_old && !lags)) return;
   RunUntil(world_.now() + plan_.hosts[0].node.lease.leave_timeout,
            /*with_nemesis=*/false);
 }
@@ -651,6 +653,12 @@ void Runner::LeaveInTheEnd() {
 
 // The world is healed, so no leaver may need to wait for a timeout.
 void Runner::LeaveTogether(const std::vector<HostId>& leavers, Chance& chance) {
+  // A save that has met a full disk waits as long as it would have without the
+  // healing.
+  for (const HostId host : world_.hosts()) {
+    const RealInstant has_room = world_.disk(host).full_until();
+    if (has_room > world_.now()) RunUntil(has_room, /*with_nemesis=*/false);
+  }
   AwaitLogs();
   if (!judge_.violations().empty()) return;
   const absl::Duration spread = chance.Happens(Rate::Percent(50))

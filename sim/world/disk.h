@@ -79,6 +79,7 @@ class Disk {
   void set_bytes_per_second(uint64_t rate) { bytes_per_second_ = rate; }
   // No save that is ordered from now on is done before `until`.
   void Fill(RealInstant until) { full_until_ = until; }
+  RealInstant full_until() const { return full_until_; }
   // How often the disk returns other bytes than it was given, after a crash:
   // with a bit that differs, a sector of zeros or from elsewhere, or a whole
   // record in the wrong place.
