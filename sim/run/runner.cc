@@ -10,7 +10,6 @@
 #include "engine/birth/majority_watch.h"
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
-#include "engine/consensus/log.h"
 #include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/ids.h"
@@ -21,9 +20,10 @@
 #include "sim/clients/roaming_clients.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/checkers.h"
-#include "sim/judge/departure.h"
 #include "sim/judge/majority_reports.h"
+#include "sim/run/excuse.h"
 #include "sim/run/nemesis.h"
+#include "sim/run/operator.h"
 #include "sim/world/chance.h"
 #include "sim/world/host.h"
 #include "sim/world/instant.h"
@@ -56,7 +56,8 @@ class Runner {
         judge_(plan.judge),
         workload_(plan.workload, choices),
         roaming_(plan.roaming, choices, &workload_, &judge_),
-        nemesis_(plan.nemesis, choices, RealInstant() + plan.quiet) {
+        nemesis_(plan.nemesis, choices, RealInstant() + plan.quiet),
+        operator_(plan, choices, &world_, &judge_) {
     world_.AddWatcher(&judge_);
     world_.AddWatcher(&workload_);
     world_.AddWatcher(&roaming_);
@@ -80,34 +81,15 @@ class Runner {
   void Heal();
   void AwaitLateLeavers();
   void StartAll();
-  // Why the healed world need not make progress.
-  struct Excuse {
-    std::string text;  // empty: it must
-    // All missing voters have left in time. This is a violation, not an excuse.
-    bool by_leaving = false;
-    bool has_lost_quorum = false;  // of a cluster that had one
-  };
   bool CanFoundAgain() const;
   bool MustKeepItsLog() const;
-  Excuse FindExcuse() const;
-  Excuse FindExcuse(ClusterId cluster) const;
-  Excuse DescribeMissing(const std::vector<Voter>& voters, ClusterId cluster,
-                         const char* when) const;
-  bool IsAliveSomewhere(NodeId id, ClusterId cluster) const;
-  bool HasMajority(const std::vector<Voter>& voters, ClusterId cluster) const;
-  const Node* LiveNode(HostId host) const;
   void AwaitReports();
   void DemandProgress();
   bool TakesPortableGrants(HostId host) const;
   void DemandMoves();
   void RunRelay(size_t members);
-  bool MayBeTold(HostId host) const;
-  bool MustAssumePromises(HostId host, ClusterId cluster) const;
-  bool CanRecover() const;
-  bool HasUnbornCluster(HostId host) const;
-  void OrderRecovery();
   void KillForGood(HostId host);
-  bool CanLose(HostId host);
+  bool CanLose(HostId host) const;
   bool LockEverywhere();
   bool HasConverged();
   bool VotesAreWellGiven(const Configuration& configuration) const;
@@ -128,11 +110,9 @@ class Runner {
   Workload workload_;
   RoamingClients roaming_;
   Nemesis nemesis_;
+  Operator operator_;
   std::optional<Relay> relay_;  // in the healed world
   std::set<HostId> gone_;       // left or were killed, for good
-  uint64_t recoveries_ = 0;     // that were ordered
-  // CanLose() asks whether the cluster would survive without this machine.
-  std::optional<HostId> assumed_dead_;
   // In the healed world: the open acquire of each machine, and the machines
   // that have held the lock.
   std::map<HostId, RequestId> final_requests_;
@@ -147,7 +127,7 @@ RunResult Runner::Run() {
   while (judge_.violations().empty() && world_.now() < healed) {
     RunUntil(std::min(healed, world_.now() + RecoveryInterval()),
              /*with_nemesis=*/true);
-    OrderRecovery();
+    operator_.OrderRecovery(gone_);
   }
   RunResult result;
   if (judge_.violations().empty()) {
@@ -156,9 +136,9 @@ RunResult Runner::Run() {
     AwaitLateLeavers();
     // A process that was stopping has ended only now, and has its disk.
     if (MustKeepItsLog()) StartAll();
-    const Excuse excuse = FindExcuse();
+    const Excuse excuse = FindExcuse(world_, judge_);
     const bool comes_back =
-        CanFoundAgain() || CanRecover() || plan_.recovers_by_itself;
+        CanFoundAgain() || operator_.CanRecover() || plan_.recovers_by_itself;
     if (excuse.by_leaving) {
       judge_.Complain(world_, HostId(1),
                       absl::StrCat("lost by leaving alone: ", excuse.text));
@@ -374,86 +354,6 @@ bool Runner::MustKeepItsLog() const {
          judge_.counters().sessions_opened > 0;
 }
 
-// A cluster that keeps its state in memory is lost with the majority of its
-// voters. If there is no other cluster, and none must be founded, the run is
-// excused, and counted as such.
-Runner::Excuse Runner::FindExcuse() const {
-  Excuse excuse{.text = "no cluster was born"};
-  for (const ClusterId cluster : judge_.clusters()) {
-    if (judge_.committed(cluster) == LogIndex()) continue;
-    excuse = FindExcuse(cluster);
-    if (excuse.text.empty()) break;
-  }
-  return excuse;
-}
-
-Runner::Excuse Runner::FindExcuse(ClusterId cluster) const {
-  const Configuration& agreed = judge_.configuration(cluster);
-  if (!HasMajority(agreed.voters, cluster)) {
-    return DescribeMissing(agreed.voters, cluster, "");
-  }
-  if (agreed.IsJoint() && !HasMajority(agreed.outgoing, cluster)) {
-    return DescribeMissing(agreed.outgoing, cluster, ", in a change of voters");
-  }
-  for (const HostId host : world_.hosts()) {
-    const Node* node = LiveNode(host);
-    if (node == nullptr || node->identity().cluster != cluster) continue;
-    // What is not agreed yet binds those who have it. An older configuration is
-    // of a node that lags.
-    const Log& log = node->consensus().log();
-    if (log.configuration_index() <= judge_.committed(cluster)) continue;
-    const Configuration& own = log.configuration();
-    if (!own.voters.empty() && !HasMajority(own.voters, cluster)) {
-      return DescribeMissing(own.voters, cluster,
-                             ", before a change was agreed");
-    }
-    if (own.IsJoint() && !HasMajority(own.outgoing, cluster)) {
-      return DescribeMissing(own.outgoing, cluster, ", in a change of voters");
-    }
-  }
-  return {};
-}
-
-Runner::Excuse Runner::DescribeMissing(const std::vector<Voter>& voters,
-                                       ClusterId cluster,
-                                       const char* when) const {
-  Excuse excuse{.by_leaving = true, .has_lost_quorum = true};
-  for (const Voter& voter : voters) {
-    if (IsAliveSomewhere(voter.id, cluster)) continue;
-    const Judge::Ending ending = judge_.EndingOf(voter.id);
-    if (ending.fate != Fate::kLeft) excuse.by_leaving = false;
-    absl::StrAppend(&excuse.text, excuse.text.empty() ? "" : ", ",
-                    world_.NameOf(voter.address), " ", FateName(ending.fate));
-  }
-  excuse.text = absl::StrCat("the majority of ", voters.size(),
-                             voters.size() == 1 ? " voter" : " voters",
-                             " was lost for good", when, ": ", excuse.text);
-  return excuse;
-}
-
-const Node* Runner::LiveNode(HostId host) const {
-  return host == assumed_dead_ ? nullptr : world_.node(host);
-}
-
-// Whether a process with this identity runs and is in `cluster`. It may be in
-// another one, which was founded and then lost.
-bool Runner::IsAliveSomewhere(NodeId id, ClusterId cluster) const {
-  for (const HostId host : world_.hosts()) {
-    const Node* node = LiveNode(host);
-    if (node == nullptr || node->identity().cluster != cluster) continue;
-    if (node->id() == id) return true;
-  }
-  return false;
-}
-
-bool Runner::HasMajority(const std::vector<Voter>& voters,
-                         ClusterId cluster) const {
-  const auto alive = std::count_if(
-      voters.begin(), voters.end(),
-      [&](const Voter& voter) { return IsAliveSomewhere(voter.id, cluster); });
-  return static_cast<size_t>(alive) > voters.size() / 2;
-}
-
 // Those who are left must report that the majority is lost: the judge demands
 // it.
 void Runner::AwaitReports() {
@@ -467,7 +367,7 @@ void Runner::DemandProgress() {
   const RealInstant deadline = world_.now() + plan_.recovery;
   while (judge_.violations().empty() && world_.now() < deadline) {
     if (LockEverywhere() && HasConverged()) return;
-    OrderRecovery();
+    operator_.OrderRecovery(gone_);
     RunUntil(world_.now() + absl::Milliseconds(200), /*with_nemesis=*/false);
     StartAll();  // including those that left before the world was healed
   }
@@ -520,88 +420,6 @@ void Runner::RunRelay(size_t members) {
   if (relay_.has_value() && relay_->is_done()) relay_.reset();
 }
 
-// A person who knows what tools/docs/recovery.md says tells one of the
-// founders, if they are named; if not, the one that founded alone, and may do
-// so again by itself; and one that was in the last cluster and knows how long
-// its sessions were.
-bool Runner::MayBeTold(HostId host) const {
-  const Node* const node = world_.node(host);
-  if (node == nullptr || node->memory().cluster.IsNone()) return false;
-  const bool has_founders = !plan_.hosts[0].node.founders.empty();
-  if (has_founders && node->options().founders.empty()) return false;
-  if (!has_founders && host != HostId(1)) {
-    const Node* const founder = world_.node(HostId(1));
-    if (founder == nullptr || founder->options().bootstrap ||
-        founder->options().is_own_seed) {
-      return false;
-    }
-  }
-  ClusterId last;
-  absl::Duration longest;
-  for (const ClusterId cluster : judge_.clusters()) {
-    if (judge_.committed(cluster) == LogIndex()) continue;
-    last = cluster;
-    longest = std::max(longest, judge_.configuration(cluster).session_ttl_max);
-  }
-  return node->memory().cluster == last &&
-         (node->FindSessionTtlMax() >= longest ||
-          MustAssumePromises(host, last));
-}
-
-// A member that was served without the log cannot know what was promised, and
-// that is no excuse. It must only know how long the sessions were.
-bool Runner::MustAssumePromises(HostId host, ClusterId cluster) const {
-  const Node& node = *world_.node(host);
-  const auto is_covered = [&node](const HostOptions& other) {
-    return other.node.lease.session_ttl <= node.FindSessionTtlMax();
-  };
-  return !plan_.roaming.clocks.empty() && !world_.IsOld(host) &&
-         node.identity().cluster == cluster && node.client().has_session() &&
-         node.consensus().configuration().voters.empty() &&
-         std::all_of(plan_.hosts.begin(), plan_.hosts.end(), is_covered);
-}
-
-// Whether a survivor can be told to found another cluster, now or soon.
-bool Runner::CanRecover() const {
-  if (!plan_.recovers || judge_.MayGoOn(world_)) return false;
-  for (const HostId host : world_.hosts()) {
-    if (MayBeTold(host)) return true;
-  }
-  return false;
-}
-
-// Whether it has founded a cluster that nobody has committed anything in, and
-// can go on with that when it starts again.
-bool Runner::HasUnbornCluster(HostId host) const {
-  if (gone_.contains(host)) return false;
-  const ClusterId founded = world_.disk(host).contents().identity.cluster;
-  if (founded.IsNone()) return false;
-  for (const ClusterId cluster : judge_.clusters()) {
-    if (cluster == founded) return judge_.committed(cluster) == LogIndex();
-  }
-  return true;
-}
-
-// One machine is told, and no other until that one has a cluster, though it may
-// have crashed meanwhile.
-void Runner::OrderRecovery() {
-  if (!plan_.recovers || !judge_.violations().empty()) return;
-  std::vector<HostId> able;
-  for (const HostId host : world_.hosts()) {
-    const Node* const node = world_.node(host);
-    if (node == nullptr && HasUnbornCluster(host)) return;
-    if (node == nullptr) continue;
-    if (world_.IsRecovering(host)) return;
-    if (!world_.IsPaused(host) && MayBeTold(host) &&
-        node->FindRecovery() == Recovery::kPossible) {
-      able.push_back(host);
-    }
-  }
-  if (able.empty() || judge_.MayGoOn(world_)) return;
-  Chance chance(choices_, "recovery", recoveries_++);
-  world_.Recover(chance.Pick(able));
-}
-
 // The others must remove it: as a member, as a voter and as a holder.
 void Runner::KillForGood(HostId host) {
   world_.NoteIntervention(absl::StrCat(HostName(host), " is dead for good"));
@@ -613,14 +431,11 @@ void Runner::KillForGood(HostId host) {
 
 // Whether the cluster keeps a majority without this machine. Voters that died
 // before may still be in the configuration.
-bool Runner::CanLose(HostId host) {
+bool Runner::CanLose(HostId host) const {
   if (!judge_.violations().empty() || world_.node(host) == nullptr) {
     return false;
   }
-  assumed_dead_ = host;
-  const bool can = FindExcuse().text.empty();
-  assumed_dead_.reset();
-  return can;
+  return FindExcuse(world_, judge_, host).text.empty();
 }
 
 // Machines leave a healed cluster, one or several at a time, and the others
