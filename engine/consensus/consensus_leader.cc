@@ -652,6 +652,9 @@ void Consensus::NoteLinkDown(NodeId peer) {
   // heartbeat.
   progress.awaits_answer = true;
   progress.chunk_repeats = 0;
+  // Its process may have ended, and then a change that gives it a vote might
+  // never be committed.
+  progress.close_since = SlowInstant::Never();
 }
 
 // CheckQuorum (rule 8; dissertation, 6.2).

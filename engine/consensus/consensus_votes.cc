@@ -72,15 +72,7 @@ void Consensus::HearLeader(SlowInstant now, Term term, NodeId leader) {
 }
 
 void Consensus::NoteEnded(SlowInstant now, NodeId peer) {
-  if (Leader* const leader = std::get_if<Leader>(&role_)) {
-    // A change that gives it a vote might never be committed.
-    const auto follower = leader->followers.find(peer);
-    if (follower != leader->followers.end()) {
-      follower->second.close_since = SlowInstant::Never();
-    }
-    return;
-  }
-  if (peer != leader_) return;
+  if (leads() || peer != leader_) return;
   ObserveSilence(now);
   leader_ = NodeId();
   // All followers see it at about the same time: they must not all stand then.

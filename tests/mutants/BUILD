@@ -218,8 +218,10 @@ mutants(
             "//engine/client:client_requests.cc": ["releases_elsewhere_without_bound"],
         },
         "//tests/engine/consensus:change_test": {
-            "//engine/consensus:consensus_leader.cc": ["late_answers_measured_by_later_rounds"],
-            "//engine/consensus:consensus_votes.cc": ["ended_learner_is_given_a_vote"],
+            "//engine/consensus:consensus_leader.cc": [
+                "ended_learner_is_given_a_vote",
+                "late_answers_measured_by_later_rounds",
+            ],
         },
         "//tests/engine/consensus:election_test": {
             "//engine/consensus:consensus.cc": ["stands_again_before_its_vote_is_saved"],

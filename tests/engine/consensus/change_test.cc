@@ -291,16 +291,16 @@ TEST(LearnerTest, IsNotThoughtToHearUsForAnAnswerThatWasLongOnItsWay) {
 }
 
 // Or a sole voter could hand its vote to a process that it knows to be gone.
-TEST(LearnerTest, IsNotCloseOnceItsProcessHasEnded) {
+TEST(LearnerTest, IsNotCloseOnceItsStreamHasBroken) {
   LoneConsensus lone;
   lone.Lead({1});
   lone.machine().SetLearners(lone.now(), VotersOf({4}));
   lone.Flush();
   lone.AcknowledgeAll({4});
   ASSERT_EQ(lone.machine().CloseSince(IdOf(4)), lone.now());
-  lone.machine().NoteEnded(lone.now(), IdOf(4));
+  lone.machine().NoteLinkDown(IdOf(4));
   EXPECT_EQ(lone.machine().CloseSince(IdOf(4)), SlowInstant::Never());
-  // The refusal may have come from a firewall.
+  // A firewall may have reset the stream.
   lone.Pass(kHeartbeat);
   lone.AcknowledgeAll({4});
   EXPECT_EQ(lone.machine().CloseSince(IdOf(4)), lone.now());
