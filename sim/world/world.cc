@@ -555,6 +555,7 @@ void World::Step(HostId id, const Now& now, const Event& event) {
   CHECK(!host.is_paused) << HostName(id) << " steps while it is paused";
   for (Watcher* listener : listeners_) listener->Stepping(*this, id, event);
   reading_ = now;
+  const bool was_outdated = has_old_copies_ && IsOutdated(id);
   Actions actions = host.node->Step(now, event, std::move(spare_actions_));
   // It has heard its leader after all, or agreed to a birth: whoever gave the
   // order sees that, and gives it again.
@@ -568,7 +569,13 @@ void World::Step(HostId id, const Now& now, const Event& event) {
   hash_.Add(id.value());
   hash_.Add(event);
   hash_.Add(actions);
-  for (const Action& action : actions) Perform(id, action);
+  // An old copy that takes a new id has sent this step's first frames under the
+  // old one, which MayTalk() can no longer tell.
+  const bool has_new_id = was_outdated && !IsOutdated(id);
+  for (const Action& action : actions) {
+    if (has_new_id && std::holds_alternative<SendFrame>(action)) continue;
+    Perform(id, action);
+  }
   for (Watcher* watcher : watchers_) {
     watcher->Stepped(*this, id, event, actions);
   }
