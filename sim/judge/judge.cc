@@ -244,9 +244,8 @@ void Judge::NoteEvent(const Step& step) {
     const Now& now = step.world.reading();
     if (!step.process.leaves) {
       step.process.leave_by = {now.slow + timeout, now.fast + timeout};
-      step.process.comes_back =
-          step.node.options().keeps_log &&
-          !step.node.memory().has_left;  // of an earlier cluster
+      step.process.comes_back = step.node.options().keeps_log;
+      step.process.left_before = step.node.memory().has_left;
     }
     // Whoever says so last wants it to leave for good.
     step.process.comes_back &= leave->comes_back;
@@ -581,7 +580,7 @@ void Judge::NoteDeparture(const Step& step) {
   departure.is_led = options_.clocks_in_bound && process.led_at.has_value() &&
                      step.world.now() - *process.led_at <
                          3 * step.node.options().consensus.election_timeout;
-  departure.has_given_up = step.node.memory().has_left;
+  departure.has_given_up = step.node.memory().has_left && !process.left_before;
   departure.was_kicked =
       cluster != clusters_.end() &&
       cluster->second.configurations.last().HasKicked(process.node);

@@ -285,6 +285,7 @@ class Judge : public Watcher {
     Deadline leave_by;
     bool leaves = false;
     bool comes_back = false;     // it was asked to keep its place
+    bool left_before = false;    // Memory::has_left is about an earlier id
     Fate fate = Fate::kCrashed;  // should it stop now
   };
 
