@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "commands",
     deps = [
+        "//engine/base",
         "//engine/storage",
         "//engine/types",
         "//io/api",
