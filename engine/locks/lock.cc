@@ -148,9 +148,10 @@ Locks::Locks(const Locks& other)
       frozen_(other.frozen_) {
   for (const auto& [key, slot] : other.by_key_) {
     by_key_.emplace_hint(by_key_.end(), locks_[slot].key, slot);
-    slots_.Put(locks_[slot].key, slot);
+    slots_.Add(KeyIndex::HashOf(locks_[slot].key), slot);
   }
-  for (const LockSlot slot : unordered_) slots_.Put(locks_[slot].key, slot);
+  for (const LockSlot slot : unordered_)
+    slots_.Add(KeyIndex::HashOf(locks_[slot].key), slot);
 }
 
 const Locks::ByKey& Locks::by_key() const {
@@ -163,13 +164,18 @@ const Locks::ByKey& Locks::by_key() const {
 }
 
 std::optional<LockSlot> Locks::Find(absl::string_view key) const {
-  const LockSlot* const found = slots_.Find(key);
-  if (found == nullptr) return std::nullopt;
-  return *found;
+  return Find(KeyIndex::HashOf(key), key);
+}
+
+inline std::optional<LockSlot> Locks::Find(uint32_t hash,
+                                           absl::string_view key) const {
+  return slots_.Find(hash,
+                     [&](LockSlot slot) { return locks_[slot].key == key; });
 }
 
 LockSlot Locks::FindOrAdd(absl::string_view key) {
-  // Most locks are new. The index borrows the key, so the lock is made first.
+  const uint32_t hash = KeyIndex::HashOf(key);
+  if (const std::optional<LockSlot> known = Find(hash, key)) return *known;
   const LockSlot slot = locks_.Add();
   Lock& lock = locks_[slot];
   if (key.size() <= lock.key.capacity()) {
@@ -177,10 +183,7 @@ LockSlot Locks::FindOrAdd(absl::string_view key) {
   } else {
     lock.key = std::string(key);  // append() would take room to grow
   }
-  if (const auto [known, is_new] = slots_.TryEmplace(lock.key, slot); !is_new) {
-    Recycle(slot);
-    return known;
-  }
+  slots_.Add(hash, slot);
   if (frozen_.has_value() && key > frozen_->visited) {
     frozen_->changed.try_emplace(std::string(key));
   }
@@ -197,7 +200,7 @@ void Locks::Remove(LockSlot slot) {
   if (lock.extras != nullptr) SetValue(slot, {});
   KeepFrozen(slot);
   bytes_ -= BytesOf(lock);
-  slots_.Erase(absl::string_view(lock.key));
+  slots_.Remove(KeyIndex::HashOf(lock.key), slot);
   if (lock.unordered_at.has_value()) {
     locks_[unordered_.back()].unordered_at = lock.unordered_at;
     unordered_[*lock.unordered_at] = unordered_.back();
@@ -206,13 +209,8 @@ void Locks::Remove(LockSlot slot) {
     by_key_.erase(by_key_.find(lock.key));
   }
   lock.extras.reset();
-  Recycle(slot);
-}
-
-void Locks::Recycle(LockSlot slot) {
-  std::string& key = locks_[slot].key;
-  key.clear();
-  if (key.capacity() > kReusedKeyBytesMax) key.shrink_to_fit();
+  lock.key.clear();
+  if (lock.key.capacity() > kReusedKeyBytesMax) lock.key.shrink_to_fit();
   locks_.Recycle(slot);
 }
 

@@ -18,10 +18,10 @@
 #include "absl/strings/string_view.h"
 #include "engine/base/boxed.h"
 #include "engine/base/chunked_map.h"
-#include "engine/base/sharded_map.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/base/strong_id.h"
 #include "engine/locks/holders.h"
+#include "engine/locks/key_index.h"
 #include "engine/locks/slots.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/ids.h"
@@ -87,7 +87,7 @@ struct Lock {
   // Otherwise it is removed within the entry.
   bool IsInUse() const {
     return !holders.empty() || !queue.empty() || delay() != nullptr ||
-           value().stays;
+           (extras != nullptr && extras->value.stays);
   }
   // Whether those who hold it or wait say the same number of permits.
   bool AgreesWith(const Demand& demand) const;
@@ -272,8 +272,7 @@ class Locks {
   // Lock, holder and attempt.
   using AttemptKey = std::tuple<LockSlot, uint64_t, uint64_t>;
 
-  // Frees the slot of a lock that is in no index.
-  void Recycle(LockSlot slot);
+  std::optional<LockSlot> Find(uint32_t hash, absl::string_view key) const;
   void AddAttempt(LockSlot slot, const Claim& claim, Attempt attempt);
   void RemoveAttempt(LockSlot slot, const Claim& claim);
   Places PlacesOfSeveral(const Claim& claim) const;
@@ -288,8 +287,7 @@ class Locks {
   void KeepFrozen(LockSlot slot);
 
   SlotPool<LockSlot, Lock> locks_;
-  // The keys of both are borrowed from the locks.
-  ShardedMap<absl::string_view, LockSlot> slots_;
+  KeyIndex slots_;
   // Only lists and snapshots need the order, and most locks are removed before
   // the next one. So a new lock waits in `unordered_` until by_key() is called,
   // or until there are too many to insert within one turn.

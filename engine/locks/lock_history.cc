@@ -11,6 +11,7 @@ namespace {
 // The texts of most events fit. Memory of more than four times as much is given
 // back when a short event takes its place.
 constexpr size_t kUsualBytes = 56;
+constexpr size_t kEventsAhead = 2;
 
 }  // namespace
 
@@ -20,6 +21,13 @@ void LockHistory::Add(const Event& event) {
   if (is_full) {
     begin_ = {kept.place.index, kept.place.count + 1};
     if (++oldest_ == capacity_) oldest_ = 0;
+    // The ring is larger than the caches of a core.
+    if (oldest_ + 2 * kEventsAhead < capacity_) {
+      const Kept& later = ring_[oldest_ + 2 * kEventsAhead];
+      __builtin_prefetch(&later);
+      __builtin_prefetch(&later.bytes);
+      __builtin_prefetch(ring_[oldest_ + kEventsAhead].bytes.data());
+    }
   }
   kept.place = next_;
   ++next_.count;

@@ -296,6 +296,7 @@ void LockTable::Do(const Renew& command, Turn& turn) {
 void LockTable::Do(const Release& command, Turn& turn) {
   const std::optional<SessionSlot> session = Admit(command, turn);
   if (!session.has_value()) return;
+  if (ReleaseUncontended(*session, command, turn)) return;
   const std::optional<LockSlot> lock = FindReleased(*session, command);
   if (!lock.has_value()) {
     return Decide(*session, command.sequence, {.outcome = Outcome::kNotHeld},

@@ -310,6 +310,9 @@ class LockTable {
   bool HoldsAll(SessionSlot session,
                 const std::vector<FencingToken>& tokens) const;
   Limit FindLockLimit(SessionSlot session, const Acquire& command) const;
+  // The claim for the first key.
+  Claim MakeClaim(SessionSlot session, const Acquire& command,
+                  ClusterTime time);
   // Adds the locks that are not in the table.
   Parts MakeParts(SessionSlot session, const Acquire& command,
                   ClusterTime time);
@@ -329,6 +332,15 @@ class LockTable {
   std::string DescribeRing(const std::vector<GrantOfLock>& ring,
                            const Place& place) const;
   void Grant(Parts&& parts, Turn& turn);
+  // Draws the token for a claim whose first key is `lock`, and adds the grant
+  // to its session.
+  FencingToken BeginGrant(LockSlot lock, const Claim& claim);
+  // The usual acquire and release, which concern one lock and no queue. They
+  // return false, and have no effect, in any other case.
+  bool GrantUncontended(SessionSlot session, const Acquire& command,
+                        Turn& turn);
+  bool ReleaseUncontended(SessionSlot session, const Release& command,
+                          Turn& turn);
   // Grants the locks to those who wait, in their order, as far as they are
   // admitted and the entry may. Removes those that are not in use then.
   // `are_freed`: a grant of them has ended, which has paid for the next one.

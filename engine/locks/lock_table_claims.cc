@@ -42,6 +42,7 @@ void LockTable::TakeClaim(SessionSlot session, const Acquire& command,
   }
   const Limit limit = FindLockLimit(session, command);
   if (limit != Limit::kNone) return decide(Busy(limit));
+  if (GrantUncontended(session, command, turn)) return;
   Parts parts = MakeParts(session, command, turn.time);
   turn.other_work += command.also.size();
   const auto blocked = absl::c_find_if_not(parts, [&](const Part& part) {
@@ -134,6 +135,22 @@ Limit LockTable::FindLockLimit(SessionSlot session,
   return has_room ? Limit::kNone : Limit::kLocks;
 }
 
+inline Claim LockTable::MakeClaim(SessionSlot session, const Acquire& command,
+                                  ClusterTime time) {
+  return {.session = session,
+          .parts = static_cast<uint8_t>(1 + command.also.size()),
+          .delay_ms = command.delay_ms,
+          .ttl = command.ttl,
+          .acquire = command.sequence,
+          .demand = command.demand,
+          .is_cached = command.is_cached,
+          .owner = last_owner_.Reuse(command.owner),
+          .client = command.client,
+          .since = command.client.empty() ? ClusterTime() : time,
+          .holder = command.portable.holder,
+          .attempt = command.portable.attempt};
+}
+
 LockTable::Parts LockTable::MakeParts(SessionSlot session,
                                       const Acquire& command,
                                       ClusterTime time) {
@@ -143,19 +160,9 @@ LockTable::Parts LockTable::MakeParts(SessionSlot session,
     part.lock =
         locks_.FindOrAdd(i == 0 ? command.key : command.also[i - 1].key);
     Claim& claim = part.waiter.claim;
-    claim.session = session;
+    claim = MakeClaim(session, command, time);
     claim.part = static_cast<uint8_t>(i);
-    claim.parts = static_cast<uint8_t>(parts.size());
-    claim.delay_ms = command.delay_ms;
-    claim.ttl = command.ttl;
-    claim.acquire = command.sequence;
-    claim.demand = i == 0 ? command.demand : command.also[i - 1].demand;
-    claim.is_cached = command.is_cached;
-    claim.owner = last_owner_.Reuse(command.owner);
-    claim.client = command.client;
-    if (!command.client.empty()) claim.since = time;
-    claim.holder = command.portable.holder;
-    claim.attempt = command.portable.attempt;
+    if (i > 0) claim.demand = command.also[i - 1].demand;
     if (command.holding.empty()) continue;
     part.waiter.holding = command.holding;
     part.waiter.keeps_turn =
@@ -309,16 +316,38 @@ std::string LockTable::DescribeRing(const std::vector<GrantOfLock>& ring,
 
 // --- Grants -----------------------------------------------------------------
 
-void LockTable::Grant(Parts&& parts, Turn& turn) {
+FencingToken LockTable::BeginGrant(LockSlot lock, const Claim& claim) {
   const FencingToken token = tokens_.Next();
+  // So last_token() is above the tokens that its node gives out, too.
+  if (claim.is_cached) tokens_.Next();
+  sessions_.held(claim.session).Put(token, lock);
+  sessions_.more_keys(claim.session) += claim.parts - 1u;
+  return token;
+}
+
+bool LockTable::GrantUncontended(SessionSlot session, const Acquire& command,
+                                 Turn& turn) {
+  if (!command.also.empty()) return false;
+  const LockSlot lock = locks_.FindOrAdd(command.key);
+  if (locks_[lock].IsInUse()) return false;
+  Holder holder = {.granted_at = turn.index,
+                   .deadline = turn.time + command.ttl,
+                   .claim = MakeClaim(session, command, turn.time)};
+  const FencingToken token = holder.token = BeginGrant(lock, holder.claim);
+  Record(LockEvent::Kind::kGranted, lock, holder.claim, token, turn);
+  locks_.Add(lock, std::move(holder));
+  Decide(session, command.sequence,
+         {.outcome = Outcome::kOk, .token = token, .granted_at = turn.index},
+         turn);
+  return true;
+}
+
+void LockTable::Grant(Parts&& parts, Turn& turn) {
   const Claim& first = parts.front().waiter.claim;
+  const FencingToken token = BeginGrant(parts.front().lock, first);
   const SessionSlot session = first.session;
   const Sequence acquire = first.acquire;
   const ClusterTime deadline = turn.time + first.ttl;
-  // So last_token() is above the tokens that its node gives out, too.
-  if (first.is_cached) tokens_.Next();
-  sessions_.held(session).Put(token, parts.front().lock);
-  sessions_.more_keys(session) += parts.size() - 1;
   for (auto& [lock, waiter] : parts) {
     Record(LockEvent::Kind::kGranted, lock, waiter.claim, token, turn);
     if (!waiter.claim.client.empty()) waiter.claim.since = turn.time;
@@ -369,6 +398,27 @@ void LockTable::RemoveIfUnused(LockSlot slot, Turn& turn) {
 }
 
 // --- The end of a grant -----------------------------------------------------
+
+bool LockTable::ReleaseUncontended(SessionSlot session, const Release& command,
+                                   Turn& turn) {
+  const LockSlot* const held = sessions_[session].held.Find(command.token);
+  if (held == nullptr || !locks_.keepers().empty()) return false;
+  const LockSlot slot = *held;
+  const Lock& lock = locks_[slot];
+  const Holder& holder = *lock.holders.Find(command.token);
+  if (lock.key != command.key || holder.claim.holder != command.holder ||
+      !lock.queue.empty() || holder.claim.parts > 1 || command.is_lost ||
+      !holder.revoke_reason.empty()) {
+    return false;
+  }
+  sessions_.held(session).Erase(command.token);
+  Record(LockEvent::Kind::kReleased, slot, holder.claim, command.token, turn);
+  locks_.End(slot, command.token);
+  Decide(session, command.sequence, {.outcome = Outcome::kOk}, turn);
+  locks_.NoteServed(slot);
+  RemoveIfUnused(slot, turn);
+  return true;
+}
 
 void LockTable::PassOn(LockSlot lock, FencingToken token, LockEvent::Kind how,
                        Turn& turn) {

@@ -51,13 +51,14 @@ class LockTable::Hasher {
 
   void Add(absl::string_view bytes) {
     Add(bytes.size());
-    while (!bytes.empty()) {
-      uint64_t word = 0;
-      const size_t size = std::min(bytes.size(), sizeof word);
-      std::memcpy(&word, bytes.data(), size);
-      bytes.remove_prefix(size);
+    uint64_t word = 0;
+    for (; bytes.size() >= sizeof word; bytes.remove_prefix(sizeof word)) {
+      std::memcpy(&word, bytes.data(), sizeof word);
       Add(word);
     }
+    if (bytes.empty()) return;
+    for (const char byte : bytes) word = word << 8 | static_cast<uint8_t>(byte);
+    Add(word);
   }
 
   void Add(ClusterTime time) { Add(time.nanoseconds()); }

@@ -16,6 +16,7 @@ room(
     exclude = ["fingerprint.cc"],
     deps = [
         "//engine/base",
+        "//engine/locks",
         "//engine/node",
         "//engine/storage",
         "//engine/types",

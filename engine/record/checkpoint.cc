@@ -56,7 +56,8 @@ absl::StatusOr<Node> DecodeCheckpoint(absl::string_view bytes,
   if (!rest.IsDone()) {
     return absl::DataLossError("the checkpoint is of another version");
   }
-  // The index of the keys borrows from `bytes`; that of a copy does not.
+  // A copy builds the indexes of the keys, which are missing or borrow from
+  // `bytes`.
   return Node(node);
 }
 

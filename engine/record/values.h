@@ -17,6 +17,7 @@
 #include "absl/time/time.h"
 #include "engine/base/chunked_map.h"
 #include "engine/base/sharded_map.h"
+#include "engine/locks/key_index.h"
 #include "engine/record/fields.h"
 #include "engine/storage/bytes.h"
 #include "engine/types/observer.h"
@@ -71,7 +72,8 @@ class ValueWriter {
   explicit ValueWriter(Sink& sink) : sink_(sink) {}
 
   void operator()(Observer*) {}
-  void operator()(const Outbox&) {}  // empty between steps
+  void operator()(const Outbox&) {}    // empty between steps
+  void operator()(const KeyIndex&) {}  // a copy of the table builds its own
   void operator()(const absl::Cord& value) { sink_.Sized(value); }
   void operator()(absl::Duration value) {
     const int64_t seconds = absl::ToInt64Seconds(value);
@@ -148,6 +150,7 @@ class ValueReader {
 
   void operator()(Observer*& value) { value = observer_; }
   void operator()(Outbox&) {}
+  void operator()(KeyIndex&) {}
   void operator()(bool& value) { value = bytes_.Number(1) != 0; }
   void operator()(absl::Cord& value) { value = TakeText(); }
   void operator()(absl::string_view& value) { value = TakeText(); }

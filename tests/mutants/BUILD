@@ -106,7 +106,9 @@ mutants(
                 "withdrawal_leaves_what_was_granted",
             ],
             "//engine/locks:lock_table_claims.cc": [
+                "delayed_lock_counts_as_uncontended",
                 "grant_moved_by_any_holder",
+                "loss_counts_as_an_uncontended_release",
                 "move_does_not_extend_the_lease",
                 "moved_grant_repeated_without_its_value",
                 "token_from_a_counter_in_the_lock",
