@@ -9,7 +9,7 @@
 
 namespace cachalot {
 
-Log::Log() { configurations_.emplace(LogIndex(), Configuration()); }
+Log::Log() { configurations_.emplace_back(); }
 
 Term Log::last_term() const {
   return entries_.empty() ? base_term_ : entries_.back().term;
@@ -58,14 +58,21 @@ bool Log::HasMoreThanOpenings() const {
   return std::adjacent_find(from, entries_.end(), same_term) != entries_.end();
 }
 
+Log::Configurations::const_iterator Log::ConfigurationAfter(
+    LogIndex index) const {
+  return std::partition_point(
+      configurations_.begin(), configurations_.end(),
+      [index](const auto& at) { return at.first <= index; });
+}
+
 const Configuration& Log::ConfigurationAt(LogIndex index) const {
-  auto after = configurations_.upper_bound(index);
+  auto after = ConfigurationAfter(index);
   CHECK(after != configurations_.begin()) << index << " is below the base";
   return std::prev(after)->second;
 }
 
 bool Log::VotesSince(LogIndex index, NodeId id) const {
-  const auto after = configurations_.upper_bound(index);
+  const auto after = ConfigurationAfter(index);
   CHECK(after != configurations_.begin()) << index << " is below the base";
   return std::any_of(std::prev(after), configurations_.end(),
                      [id](const auto& at) { return at.second.Contains(id); });
@@ -80,7 +87,8 @@ void Log::Append(Entry entry, const Configuration* configuration) {
   FreeDropped(2);
   bytes_ += entry.payload.size();
   entries_.push_back(std::move(entry));
-  if (configuration != nullptr) configurations_[last_index()] = *configuration;
+  if (configuration != nullptr)
+    configurations_.emplace_back(last_index(), *configuration);
 }
 
 void Log::Truncate(LogIndex from) {
@@ -89,7 +97,7 @@ void Log::Truncate(LogIndex from) {
     bytes_ -= entries_.back().payload.size();
     entries_.pop_back();
   }
-  configurations_.erase(configurations_.lower_bound(from),
+  configurations_.erase(ConfigurationAfter(from.Previous()),
                         configurations_.end());
 }
 
@@ -111,9 +119,8 @@ void Log::Compact(LogIndex index) {
   DropEntries();
   entries_ = std::move(rest);
   base_index_ = index;
-  configurations_.erase(configurations_.begin(),
-                        configurations_.upper_bound(index));
-  configurations_[index] = std::move(in_force);
+  configurations_.erase(configurations_.begin(), ConfigurationAfter(index));
+  configurations_.emplace(configurations_.begin(), index, std::move(in_force));
 }
 
 void Log::Reset(const Snapshot& snapshot) {
@@ -123,7 +130,7 @@ void Log::Reset(const Snapshot& snapshot) {
   DropEntries();
   bytes_ = 0;
   configurations_.clear();
-  configurations_[snapshot.index] = snapshot.configuration;
+  configurations_.emplace_back(snapshot.index, snapshot.configuration);
 }
 
 void Log::DropEntries() {

@@ -3,9 +3,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/ids.h"
 #include "engine/types/saved_state.h"
@@ -51,11 +51,9 @@ class Log {
   // The newest configuration, and the index of the entry that set it: the
   // base's if that entry was compacted.
   const Configuration& configuration() const {
-    return configurations_.rbegin()->second;
+    return configurations_.back().second;
   }
-  LogIndex configuration_index() const {
-    return configurations_.rbegin()->first;
-  }
+  LogIndex configuration_index() const { return configurations_.back().first; }
   // The one in force at `index`. REQUIRES: base_index() <= index.
   const Configuration& ConfigurationAt(LogIndex index) const;
   // True if `id` votes at `index`, or in any configuration after it.
@@ -85,6 +83,9 @@ class Log {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
+  using Configurations = std::vector<std::pair<LogIndex, Configuration>>;
+
+  Configurations::const_iterator ConfigurationAfter(LogIndex index) const;
   void DropEntries();
   size_t Offset(LogIndex index) const {
     return static_cast<size_t>(index.value() - base_index_.value() - 1);
@@ -104,7 +105,7 @@ class Log {
   std::vector<Entry> dropped_;
   // By the entry that set it: the configuration in force at the base, and those
   // of the kept entries. Never empty; the last one is in force now.
-  absl::btree_map<LogIndex, Configuration> configurations_;
+  Configurations configurations_;
 };
 
 }  // namespace cachalot
