@@ -60,6 +60,14 @@ template <typename Key, typename Value>
 using RecyclingMap =
     std::map<Key, Value, std::less<>, Recycler<std::pair<const Key, Value>>>;
 
+// map.find(), which is fast for the first entry: most end in the order in which
+// they began.
+template <typename Key, typename Value>
+auto FindOldestFirst(RecyclingMap<Key, Value>& map, const Key& key) {
+  const auto first = map.begin();
+  return first != map.end() && first->first == key ? first : map.find(key);
+}
+
 }  // namespace cachalot
 
 #endif  // ENGINE_BASE_RECYCLING_MAP_H_

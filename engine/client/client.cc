@@ -440,7 +440,8 @@ void Client::SendOperation(FastInstant now, Sequence sequence,
   if (operation.first_sent == FastInstant::Never()) operation.first_sent = now;
   operation.last_sent = now;
   operation.next_send = now + operation.backoff;
-  operation.backoff = std::min(operation.backoff * 2, options_.retry_max);
+  operation.backoff =
+      std::min(operation.backoff + operation.backoff, options_.retry_max);
   if (operation.queued) operation.next_send = NextLook(now, operation);
   next_send_ = std::min(next_send_, operation.next_send);
   std::visit(

@@ -332,12 +332,8 @@ class Client {
   // The first operation, except Acquires that are known to wait in a queue, or
   // are abandoned. Commands carry it as first_outstanding.
   Sequence FirstOutstanding();
-  // operations_.find(), which is fast for the oldest: answers come in order.
   RecyclingMap<Sequence, Operation>::iterator FindOperation(Sequence sequence) {
-    const auto first = operations_.begin();
-    return first != operations_.end() && first->first == sequence
-               ? first
-               : operations_.find(sequence);
+    return FindOldestFirst(operations_, sequence);
   }
 
   // Answers.

@@ -26,8 +26,11 @@ absl::Duration BeliefSpan(absl::Duration ttl, const LeaseOptions& options) {
   constexpr int64_t kMillion = 1'000'000;
   // ttl * (1 - rho) / (1 + rho), rounded down. The grantor's clock may be fast
   // by rho, the holder's slow by rho.
-  return ttl * (kMillion - options.rate_bound_ppm) /
-             (kMillion + options.rate_bound_ppm) -
+  const int64_t slow = kMillion - options.rate_bound_ppm;
+  const int64_t fast = kMillion + options.rate_bound_ppm;
+  const int64_t length = absl::ToInt64Nanoseconds(ttl);
+  // In two parts, so that the product fits.
+  return absl::Nanoseconds(length / fast * slow + length % fast * slow / fast) -
          options.slack;
 }
 
@@ -65,7 +68,8 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
       EarnedBefore(operation.first_sent, reply.granted_at) + span;
   Finish(sequence);
   const FastInstant end = std::min(lease_end, session_belief_end_);
-  if (lease_end - now >= span / 2 && end > now) {
+  const absl::Duration left = lease_end - now;
+  if (left + left >= span && end > now) {
     Hold(now, request, acquire, token, lease_end, reply.values);
     return;
   }
@@ -314,7 +318,7 @@ void Client::TellHolders(FastInstant now) {
 
 void Client::Lose(Sequence sequence, LossReason reason,
                   absl::string_view text) {
-  const auto found = grants_.find(sequence);
+  const auto found = FindOldestFirst(grants_, sequence);
   CHECK(found != grants_.end());
   Grant& grant = found->second;
   output_.notices.emplace_back(InPlace([&] {
@@ -366,6 +370,10 @@ void Client::LoseMore(FastInstant now) {
 }
 
 Client::Grant* Client::FindGrant(absl::string_view key, FencingToken token) {
+  if (grants_.empty()) return nullptr;
+  // Short locks are mostly released in the order of their grants.
+  Grant& oldest = grants_.begin()->second;
+  if (oldest.token == token && oldest.key == key) return &oldest;
   for (const Sequence* const named : {by_key_.Find(key), shared_.Find(token)}) {
     if (named == nullptr) continue;
     Grant& grant = grants_.at(*named);

@@ -34,7 +34,7 @@ constexpr size_t kAskedOfAGuess = 4;
 // reason.
 constexpr size_t kRepliesPerFrame = 2048;
 // For one member, when its first reply of a turn comes.
-constexpr size_t kRepliesReserved = 64;
+constexpr size_t kRepliesReserved = 128;
 constexpr size_t kReadsPerFrame = 1024;  // two keys each
 
 // As how many replies one counts in a frame.
