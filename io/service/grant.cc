@@ -60,6 +60,8 @@ void Grant::Lose(LossReason reason) {
 }
 
 LockLoss Grant::loss() const {
+  // The usual end has no text.
+  if (loss_reason() == LossReason::kReleased) return {LossReason::kReleased};
   const absl::MutexLock lock(&mutex_);
   return {.reason = loss_reason_.load(), .text = loss_text_};
 }
@@ -124,6 +126,8 @@ void Grant::Trip() {
 }
 
 void Grant::Tell(const LockChange& change) {
+  // No other thread has this grant, so none can silence it.
+  if (scope() == LockScope::kLocalSocket) return on_change_(change);
   {
     const absl::MutexLock lock(&mutex_);
     if (is_silent_) return;

@@ -9,6 +9,9 @@
 namespace cachalot {
 namespace {
 
+// To index them takes a fraction of a millisecond.
+constexpr size_t kUnindexedMax = 1024;
+
 // Why `claim` is not good for `grant`, and what would be.
 std::string HeldByAnother(const Grant& grant, const HeldClaim& claim) {
   if (grant.scope() != claim.scope) {
@@ -45,18 +48,30 @@ std::shared_ptr<Grant> GrantTable::Add(Grant::Identity&& identity,
                                        session_end_, std::move(on_change));
   if (releases_itself) self_releasing_.insert(grant->request());
   grants_.TryEmplace(grant->request(), grant);
-  GrantsOfKey& held = grants_by_key_.TryEmplace(grant->key()).first;
-  held.insert(PlaceOf(held, grant->token()), grant.get());
+  // A portable grant that moves here again has the same token.
+  if (unindexed_.size() == kUnindexedMax ||
+      unindexed_.contains(grant->token())) {
+    IndexByKey();
+  }
+  unindexed_.Put(grant->token(), grant.get());
   return grant;
 }
 
-absl::StatusOr<FencingToken> GrantTable::FindByOwner(
-    const HeldClaim& claim) const {
+void GrantTable::IndexByKey() {
+  for (const auto& [token, grant] : unindexed_) {
+    GrantsOfKey& held = grants_by_key_.TryEmplace(grant->key()).first;
+    held.insert(PlaceOf(held, token), grant);
+  }
+  unindexed_.clear();
+}
+
+absl::StatusOr<FencingToken> GrantTable::FindByOwner(const HeldClaim& claim) {
   if (claim.owner.empty()) {
     return absl::InvalidArgumentError(
         "only the holder can renew or release a lock: pass the token or the "
         "owner");
   }
+  IndexByKey();
   const GrantsOfKey* const held = grants_by_key_.Find(claim.key);
   if (held == nullptr) {
     return absl::FailedPreconditionError("not held by this process");
@@ -89,6 +104,8 @@ void GrantTable::UncountOwner(LockScope scope, const std::string& owner) {
 }
 
 Grant* GrantTable::FindGrant(absl::string_view key, FencingToken token) const {
+  Grant* const* const recent = unindexed_.Find(token);
+  if (recent != nullptr && (*recent)->key() == key) return *recent;
   const GrantsOfKey* const held = grants_by_key_.Find(key);
   if (held == nullptr) return nullptr;
   const auto place = PlaceOf(*held, token);
@@ -100,10 +117,15 @@ void GrantTable::DropGrant(const Grant& grant) {
   UncountOwner(grant.scope(), grant.owner());
   grants_.Erase(grant.request());
   self_releasing_.erase(grant.request());
+  Grant* const* const recent = unindexed_.Find(grant.token());
+  if (recent != nullptr && *recent == &grant) {
+    return unindexed_.Erase(grant.token());
+  }
   std::optional<GrantsOfKey> held = grants_by_key_.Take(grant.key());
   if (!held.has_value()) return;
-  const auto place = PlaceOf(*held, grant.token());
-  if (place != held->end() && *place == &grant) held->erase(place);
+  const auto place =
+      std::find(PlaceOf(*held, grant.token()), held->end(), &grant);
+  if (place != held->end()) held->erase(place);
   if (!held->empty()) grants_by_key_.Put(grant.key(), *std::move(held));
 }
 

@@ -37,6 +37,7 @@ class GrantTable {
   // `grant`.
   void DropGrant(const Grant& grant);
   auto TakeAll() {
+    unindexed_.clear();
     grants_by_key_.TakeAll();
     return grants_.TakeAll();
   }
@@ -50,7 +51,7 @@ class GrantTable {
   // The grant of `key` that `token` names, or null. Valid until it is dropped.
   Grant* FindGrant(absl::string_view key, FencingToken token) const;
   // Errors: those of LockService::Find().
-  absl::StatusOr<FencingToken> FindByOwner(const HeldClaim& claim) const;
+  absl::StatusOr<FencingToken> FindByOwner(const HeldClaim& claim);
   size_t size() const { return grants_.size(); }
   const absl::btree_set<RequestId>& self_releasing() const {
     return self_releasing_;
@@ -69,7 +70,12 @@ class GrantTable {
   }
 
  private:
+  void IndexByKey();
+
   ChunkedMap<RequestId, std::shared_ptr<Grant>> grants_;
+  // The latest grants, which are not in `grants_by_key_` yet. Most are released
+  // by their token before anybody looks for an owner.
+  ChunkedMap<FencingToken, Grant*> unindexed_;
   // By token: of one key several may be held (engine/types/demand.h).
   using GrantsOfKey = absl::InlinedVector<Grant*, 1>;
   ShardedMap<std::string, GrantsOfKey> grants_by_key_;

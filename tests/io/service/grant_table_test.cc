@@ -1,5 +1,8 @@
 #include "io/service/grant_table.h"
 
+#include <memory>
+#include <vector>
+
 #include "gtest/gtest.h"
 
 namespace cachalot {
@@ -31,6 +34,37 @@ TEST_F(GrantTableTest, FindsEachGrantOfASharedKeyUntilItIsDropped) {
       table_.FindByOwner({.key = "key", .owner = "b"}).status()));
   EXPECT_EQ(table_.CountOf(LockScope::kEmbedder, "b"), 0);
   EXPECT_EQ(table_.self_releasing().size(), 1);
+}
+
+TEST_F(GrantTableTest, FindsGrantsBeforeAndAfterTheyAreIndexedByKey) {
+  std::vector<std::shared_ptr<Grant>> grants;
+  for (uint64_t number = 1; number <= 2500; ++number)
+    grants.push_back(Add(number, "a"));
+  for (const std::shared_ptr<Grant>& grant : grants) {
+    ASSERT_EQ(table_.FindGrant("key", grant->token()), grant.get());
+    ASSERT_EQ(table_.FindGrant("other", grant->token()), nullptr);
+    table_.DropGrant(*grant);
+    ASSERT_EQ(table_.FindGrant("key", grant->token()), nullptr);
+  }
+  EXPECT_TRUE(absl::IsFailedPrecondition(
+      table_.FindByOwner({.key = "key", .owner = "a"}).status()));
+}
+
+TEST_F(GrantTableTest, TwoGrantsWithOneTokenAreDroppedSeparately) {
+  for (const bool drops_older : {true, false}) {
+    const std::shared_ptr<Grant> older = Add(1, "a");
+    table_.CountOwner(LockScope::kEmbedder, "");
+    const std::shared_ptr<Grant> newer = table_.Add(
+        {.request = RequestId(2), .key = "key", .token = older->token()},
+        FastInstant::Never(), nullptr, /*releases_itself=*/false);
+    EXPECT_EQ(table_.FindGrant("key", older->token()), newer.get());
+    EXPECT_TRUE(table_.FindByOwner({.key = "key", .owner = "a"}).ok());
+    table_.DropGrant(drops_older ? *older : *newer);
+    Grant& left = drops_older ? *newer : *older;
+    EXPECT_EQ(table_.FindGrant("key", older->token()), &left);
+    table_.DropGrant(left);
+    ASSERT_EQ(table_.FindGrant("key", older->token()), nullptr);
+  }
 }
 
 TEST_F(GrantTableTest, TheNextSessionDoesNotExtendAGrant) {
