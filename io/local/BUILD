@@ -5,6 +5,7 @@ flatbuffer_cc_library(
     name = "local_fbs",
     srcs = ["local.fbs"],
     flatc_args = ["--scoped-enums"],
+    visibility = ["//tools/benchmark:__pkg__"],
 )
 
 room(

@@ -298,11 +298,6 @@ absl::StatusOr<LocalReply> LocalClient::Receive(absl::Duration timeout) {
 }
 
 absl::Status LocalClient::ReadSome() {
-  return ReadSome(
-      [this](LocalReply& reply) { replies_.push_back(std::move(reply)); });
-}
-
-absl::Status LocalClient::ReadSome(absl::FunctionRef<void(LocalReply&)> take) {
   if (is_remote() && !secure_->problem().empty()) return Gone();
   const ssize_t count = recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return absl::OkStatus();
@@ -324,8 +319,8 @@ absl::Status LocalClient::ReadSome(absl::FunctionRef<void(LocalReply&)> take) {
   absl::Status status;
   const bool is_sound = reader_.Read(bytes, [&](const std::string& frame) {
     absl::StatusOr<LocalReply> reply = DecodeLocalReply(frame);
-    if (reply.ok()) take(*reply);
     status = reply.status();
+    if (reply.ok()) replies_.push_back(*std::move(reply));
     return status.ok();
   });
   if (is_sound || !status.ok()) return status;

@@ -11,7 +11,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
@@ -82,8 +81,6 @@ class LocalClient {
   // For an event loop; none of these waits. ReadSome() reads what has come, for
   // TakeReply(). Errors: Unavailable (the agent went away).
   absl::Status ReadSome();
-  // The same, but passes each reply to `take`, which may call Send().
-  absl::Status ReadSome(absl::FunctionRef<void(LocalReply&)> take);
   FrameWriter::Progress WriteSome();
   std::optional<LocalReply> TakeReply();
 

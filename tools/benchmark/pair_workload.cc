@@ -1,9 +1,12 @@
 #include "tools/benchmark/pair_workload.h"
 
 #include <poll.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <chrono>
 #include <fstream>
 #include <memory>
@@ -13,11 +16,14 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "engine/base/chunked_map.h"
 #include "engine/types/demand.h"
 #include "engine/types/request.h"
+#include "flatbuffers/flatbuffers.h"
 #include "io/local/client.h"
+#include "io/local/local_generated.h"
 #include "io/local/protocol.h"
+#include "io/os/frame_reader.h"
+#include "io/os/frame_writer.h"
 #include "nlohmann/json.hpp"
 
 namespace cachalot::tools {
@@ -32,6 +38,10 @@ Clock::duration ToClock(absl::Duration duration) {
   return absl::ToChronoNanoseconds(duration);
 }
 
+absl::Status AgentGone() {
+  return absl::UnavailableError("the agent closed the connection");
+}
+
 // When pairs begin.
 struct Schedule {
   Clock::time_point first;
@@ -42,7 +52,17 @@ struct Schedule {
 
 // --- The clients -------------------------------------------------------------
 
-// All clients, on one thread like those of Redlock. Those of one agent share a
+// Overwrites a number in an encoded request. REQUIRES: it was not zero.
+void SetNumber(std::string& request, flatbuffers::voffset_t field,
+               uint64_t number) {
+  const void* const body = local::wire::GetMessage(request.data())->body();
+  static_cast<flatbuffers::Table*>(const_cast<void*>(body))
+      ->SetField(field, number);
+}
+
+// All clients. Like those of Redlock they run on one thread, encode their
+// requests once, and read replies in place, so that the servers are measured.
+// Those of one agent share a
 // connection, and each has one request in flight. What a connection has read at
 // once is answered at once, in one write.
 class Load {
@@ -57,7 +77,19 @@ class Load {
   void Add(const std::string& key, const Demand& demand,
            Clock::duration delay) {
     due_.insert({schedule_.first + delay, clients_.size()});
-    clients_.push_back({.key = key, .demand = demand});
+    const LocalRequest acquire = {.id = 1,
+                                  .operation = LocalOperation::kAcquire,
+                                  .lock = {.key = key,
+                                           .ttl = Ttl(),
+                                           .wait = ReplyTimeout(),
+                                           .demand = demand}};
+    const LocalRequest release = {.id = 1,
+                                  .operation = LocalOperation::kRelease,
+                                  .lock = {.key = key},
+                                  .token = FencingToken(1)};
+    clients_.push_back({.agent = clients_.size() % agents_.size(),
+                        .acquire = EncodeLocal(acquire),
+                        .release = EncodeLocal(release)});
   }
 
   // Blocks until all is over and all locks are released.
@@ -72,11 +104,14 @@ class Load {
  private:
   struct Agent {
     std::unique_ptr<LocalClient> connection;
-    ChunkedMap<uint64_t, size_t> in_flight;  // request -> client
+    FrameReader reader{kLocalFrameBytesMax};
+    FrameWriter writer;
   };
   struct Client {
-    std::string key;
-    Demand demand;
+    size_t agent = 0;
+    std::string acquire;  // the requests
+    std::string release;
+    uint64_t asked = 0;       // the id of the one in flight
     Clock::time_point begun;  // or when it was due
     bool holds = false;
     uint64_t pairs = 0;  // that count
@@ -84,15 +119,18 @@ class Load {
 
   void BeginDue(Clock::time_point now);
   void Begin(size_t client, Clock::time_point due, Clock::time_point now);
-  void Send(size_t client, const LocalRequest& request) {
-    Agent& agent = agents_[client % agents_.size()];
-    agent.in_flight.Put(agent.connection->Send(request), client);
+  void Send(size_t client, std::string& request) {
+    Client& it = clients_[client];
+    it.asked = ++requests_ * kClientsMax + client;
+    SetNumber(request, local::wire::Request::VT_ID, it.asked);
+    agents_[it.agent].writer.Copy(request);
     ++in_flight_;
   }
-  // Writes the requests, and takes the replies that are read meanwhile.
-  absl::Status Flush(Agent& agent);
-  absl::Status Read(Agent& agent);
-  absl::Status Take(Agent& agent, const LocalReply& reply);
+  absl::Status Flush(size_t agent);
+  absl::Status Read(size_t agent);
+  absl::Status Take(const local::wire::Reply& reply);
+
+  static constexpr uint64_t kClientsMax = uint64_t{1} << 20;
 
   const Schedule schedule_;
   std::vector<Agent> agents_;
@@ -100,9 +138,7 @@ class Load {
   std::vector<Client> clients_;
   std::set<std::pair<Clock::time_point, size_t>> due_;  // clients that wait
   size_t in_flight_ = 0;
-  LocalRequest acquire_ = {.operation = LocalOperation::kAcquire,
-                           .lock = {.ttl = Ttl(), .wait = ReplyTimeout()}};
-  LocalRequest release_ = {.operation = LocalOperation::kRelease};
+  uint64_t requests_ = 0;
   Histogram latencies_;
   Histogram waits_;
 };
@@ -113,8 +149,8 @@ absl::Status Load::Run() {
     const Clock::time_point now = Clock::now();
     if (in_flight_ == 0) heard = now;
     BeginDue(now);
-    for (Agent& agent : agents_) {
-      if (absl::Status status = Flush(agent); !status.ok()) return status;
+    for (size_t i = 0; i < agents_.size(); ++i) {
+      if (absl::Status status = Flush(i); !status.ok()) return status;
     }
     if (in_flight_ == 0 && due_.empty()) return absl::OkStatus();
     const Clock::time_point silent = heard + ToClock(ReplyTimeout());
@@ -129,28 +165,34 @@ absl::Status Load::Run() {
     heard = Clock::now();
     for (size_t i = 0; i < agents_.size(); ++i) {
       if (watched_[i].revents == 0) continue;
-      if (absl::Status status = Read(agents_[i]); !status.ok()) return status;
+      if (absl::Status status = Read(i); !status.ok()) return status;
     }
   }
 }
 
-absl::Status Load::Flush(Agent& agent) {
-  absl::Status status = agent.connection->Flush();
-  while (status.ok()) {
-    const std::optional<LocalReply> reply = agent.connection->TakeReply();
-    if (!reply.has_value()) break;
-    status = Take(agent, *reply);
-    status.Update(agent.connection->Flush());
-  }
-  return status;
+absl::Status Load::Flush(size_t agent) {
+  using enum FrameWriter::Progress;
+  const auto progress = agents_[agent].writer.WriteTo(watched_[agent].fd);
+  if (progress == kBroken) return AgentGone();
+  watched_[agent].events = progress == kBlocked ? POLLIN | POLLOUT : POLLIN;
+  return absl::OkStatus();
 }
 
-absl::Status Load::Read(Agent& agent) {
+absl::Status Load::Read(size_t agent) {
+  std::array<char, 65536> buffer;
+  const ssize_t count =
+      recv(watched_[agent].fd, buffer.data(), buffer.size(), 0);
+  if (count < 0 && (errno == EAGAIN || errno == EINTR)) return absl::OkStatus();
+  if (count <= 0) return AgentGone();
   absl::Status status;
-  const absl::Status read = agent.connection->ReadSome(
-      [&](const LocalReply& reply) { status.Update(Take(agent, reply)); });
-  status.Update(read);
-  return status.ok() ? Flush(agent) : status;
+  const bool is_whole = agents_[agent].reader.Read(
+      {buffer.data(), static_cast<size_t>(count)},
+      [&](const std::string& frame) {
+        status = Take(*local::wire::GetMessage(frame.data())->body_as_Reply());
+        return status.ok();
+      });
+  if (is_whole) return Flush(agent);
+  return status.ok() ? absl::InternalError("a reply is malformed") : status;
 }
 
 void Load::BeginDue(Clock::time_point now) {
@@ -165,29 +207,29 @@ void Load::Begin(size_t client, Clock::time_point due, Clock::time_point now) {
   // More than the agents can do is not waited for.
   if (now >= schedule_.end) return;
   clients_[client].begun = due;
-  acquire_.lock.key = clients_[client].key;
-  acquire_.lock.demand = clients_[client].demand;
-  Send(client, acquire_);
+  Send(client, clients_[client].acquire);
 }
 
-absl::Status Load::Take(Agent& agent, const LocalReply& reply) {
-  const std::optional<size_t> client = agent.in_flight.Take(reply.id);
-  if (!client.has_value()) return absl::InternalError("a reply to nothing");
-  --in_flight_;
-  if (reply.answer.outcome != Outcome::kOk) {
-    return absl::UnavailableError(
-        absl::StrCat("the agent answered: ", OutcomeName(reply.answer.outcome),
-                     " ", reply.answer.text));
+absl::Status Load::Take(const local::wire::Reply& reply) {
+  const size_t client = reply.id() % kClientsMax;
+  if (client >= clients_.size() ||
+      std::exchange(clients_[client].asked, 0) != reply.id()) {
+    return absl::InternalError("a reply to nothing");
   }
-  Client& it = clients_[*client];
+  --in_flight_;
+  if (const Outcome outcome{reply.outcome()}; outcome != Outcome::kOk) {
+    return absl::UnavailableError(
+        absl::StrCat("the agent answered: ", OutcomeName(outcome), " ",
+                     flatbuffers::GetCstring(reply.text())));
+  }
+  Client& it = clients_[client];
   it.holds = !it.holds;
   const Clock::time_point now = Clock::now();
   const bool counts = it.begun >= schedule_.counted_from;
   if (it.holds) {
     if (counts) waits_.Record(absl::FromChrono(now - it.begun));
-    release_.lock.key = it.key;
-    release_.token = reply.answer.token;
-    Send(*client, release_);
+    SetNumber(it.release, local::wire::Request::VT_TOKEN, reply.token());
+    Send(client, it.release);
     return absl::OkStatus();
   }
   if (counts) {
@@ -195,9 +237,9 @@ absl::Status Load::Take(Agent& agent, const LocalReply& reply) {
     ++it.pairs;
   }
   if (schedule_.interval == Clock::duration::zero()) {
-    Begin(*client, now, now);
+    Begin(client, now, now);
   } else {
-    due_.insert({it.begun + schedule_.interval, *client});
+    due_.insert({it.begun + schedule_.interval, client});
   }
   return absl::OkStatus();
 }
