@@ -1,6 +1,8 @@
 #ifndef ENGINE_STORAGE_BYTES_H_
 #define ENGINE_STORAGE_BYTES_H_
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -15,12 +17,15 @@ namespace cachalot {
 // Builds the bytes of a file. Numbers have their least significant byte first.
 class ByteWriter {
  public:
+  // REQUIRES: size <= 8.
   void Number(uint64_t value, size_t size) {
-    for (size_t i = 0; i < size; ++i) {
-      bytes_.push_back(static_cast<char>(value >> (8 * i) & 0xff));
+    std::array<char, sizeof value> bytes;
+    for (size_t i = 0; i < bytes.size(); ++i) {
+      bytes[i] = static_cast<char>(value >> (8 * i) & 0xff);
     }
+    bytes_.append(bytes.data(), std::min(size, bytes.size()));
   }
-  void Text(absl::string_view text) { bytes_.append(text.begin(), text.end()); }
+  void Text(absl::string_view text) { bytes_.append(text.data(), text.size()); }
   template <typename Kind>
   void Id(const WideId<Kind>& id) {
     Number(id.high, 8);

@@ -34,7 +34,7 @@ constexpr size_t kKeysReadMax = 4 * limits::kKeysPerClaimMax;
 constexpr size_t kValueReadBytesMax = 64 * limits::kValueBytesMax;
 
 // What no message between members can say. Empty: nothing.
-std::string WhyRefused(const LocalRequest& request) {
+[[gnu::noinline]] std::string WhyRefused(const LocalRequest& request) {
   const Demand& demand = request.lock.demand;
   if (!demand.IsValid()) {
     return demand.permits == 0 && demand.takes == 0
@@ -302,7 +302,8 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
   return local::wire::GetMessage(bytes.data());
 }
 
-absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
+[[gnu::flatten]] absl::Status Decode(absl::string_view bytes,
+                                     LocalRequest& request) {
   const local::wire::Message* message = Verify(bytes);
   const local::wire::Request* body =
       message == nullptr ? nullptr : message->body_as_Request();
@@ -313,7 +314,8 @@ absl::Status Decode(absl::string_view bytes, LocalRequest& request) {
   // Most requests lack most of these.
   const auto read_text = [&reader](const auto* text, size_t size_max,
                                    const char* field, std::string& into) {
-    if (text != nullptr) into = std::string(reader.View(text, size_max, field));
+    if (text != nullptr)
+      absl::StrAppend(&into, reader.View(text, size_max, field));
   };
   read_text(body->key(), kKeyBytesMax, "key", request.lock.key);
   read_text(body->owner(), kOwnerBytesMax, "owner", request.lock.owner);

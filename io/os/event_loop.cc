@@ -24,7 +24,7 @@ constexpr int kEventsPerWaitMax = 64;
 constexpr int64_t kTimeoutMax = 24 * 3600 * kNanosecondsPerSecond;
 
 // The thread's CPU time is read after turns of this length in all.
-constexpr int64_t kUnmeteredMax = 200'000;
+constexpr int64_t kUnmeteredMax = 1'000'000;
 
 // Suspension counts: who believes in a lock must learn at resume that it is
 // over.
@@ -103,9 +103,12 @@ void EventLoop::Remove(int fd) {
 }
 
 void EventLoop::Wait(absl::Duration timeout) {
-  NoteTurn();
   const bool may_sleep = timeout > absl::ZeroDuration();
-  if (may_sleep) Arm(timeout);
+  if (may_sleep) {
+    WakeAfter(timeout);
+  } else if (awake_since_ != 0) {
+    NoteTurn(BootTime());
+  }
   std::array<epoll_event, kEventsPerWaitMax> events;
   const int count = epoll_wait(epoll_.get(), events.data(), kEventsPerWaitMax,
                                may_sleep ? -1 : 0);
@@ -114,9 +117,9 @@ void EventLoop::Wait(absl::Duration timeout) {
   for (int i = 0; i < count; ++i) Dispatch(events[static_cast<size_t>(i)]);
 }
 
-void EventLoop::NoteTurn() {
+void EventLoop::NoteTurn(int64_t now) {
   if (awake_since_ == 0) return;
-  const int64_t turn = BootTime() - std::exchange(awake_since_, 0);
+  const int64_t turn = now - std::exchange(awake_since_, 0);
   longest_turn_ = std::max(longest_turn_, turn);
   unmetered_ += turn;
   if (unmetered_ < kUnmeteredMax) return;
@@ -128,9 +131,10 @@ void EventLoop::NoteTurn() {
 }
 
 void EventLoop::WakeAfter(absl::Duration timeout) {
-  NoteTurn();
+  const int64_t now = BootTime();
+  NoteTurn(now);
   if (timeout > absl::ZeroDuration()) {
-    Arm(timeout);
+    Arm(now, timeout);
   } else {
     Wake();
   }
@@ -145,9 +149,8 @@ void EventLoop::Wake() {
 // A timer that fires early costs one empty turn; moving it on each time that a
 // deadline moves back, as a follower's does with each heartbeat, would cost a
 // system call in every turn.
-void EventLoop::Arm(absl::Duration timeout) {
+void EventLoop::Arm(int64_t now, absl::Duration timeout) {
   if (timeout == absl::InfiniteDuration()) return;
-  const int64_t now = BootTime();
   const int64_t target =
       now +
       std::clamp<int64_t>(absl::ToInt64Nanoseconds(timeout), 1, kTimeoutMax);

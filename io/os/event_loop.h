@@ -54,7 +54,7 @@ class EventLoop {
   }
 
   // The most CPU time that one of them took. If it is much shorter, the thread
-  // had to wait for a CPU. It may include up to 0.2 ms of earlier turns and,
+  // had to wait for a CPU. It may include up to 1 ms of earlier turns and,
   // within another loop, the owner's work between them.
   absl::Duration busiest_turn() const {
     return absl::Nanoseconds(busiest_turn_);
@@ -83,9 +83,9 @@ class EventLoop {
   EventLoop(FileDescriptor epoll, FileDescriptor timer, FileDescriptor waker);
 
   // The turn that began with the last wait has ended.
-  void NoteTurn();
+  void NoteTurn(int64_t now);
   // Sees to it that the timer fires no later than `timeout` from now.
-  void Arm(absl::Duration timeout);
+  void Arm(int64_t now, absl::Duration timeout);
   void Dispatch(const epoll_event& event);
 
   const FileDescriptor epoll_;

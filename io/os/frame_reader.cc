@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstdint>
+#include <cstring>
 #include <utility>
 
 namespace cachalot {
@@ -42,7 +43,12 @@ bool FrameReader::Read(absl::string_view bytes,
 bool FrameReader::ReadLength(absl::string_view* bytes) {
   const size_t taken =
       std::min(length_bytes_.size() - length_bytes_read_, bytes->size());
-  std::copy_n(bytes->data(), taken, length_bytes_.data() + length_bytes_read_);
+  if (taken == length_bytes_.size()) {  // one instruction
+    std::memcpy(length_bytes_.data(), bytes->data(), length_bytes_.size());
+  } else {
+    std::copy_n(bytes->data(), taken,
+                length_bytes_.data() + length_bytes_read_);
+  }
   bytes->remove_prefix(taken);
   length_bytes_read_ += taken;
   if (length_bytes_read_ < length_bytes_.size()) return false;

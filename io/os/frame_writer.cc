@@ -1,11 +1,13 @@
 #include "io/os/frame_writer.h"
 
+#include <endian.h>
 #include <errno.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <utility>
 
 namespace cachalot {
@@ -17,12 +19,8 @@ constexpr size_t kOpenChunkBytesMax = size_t{64} << 10;
 constexpr size_t kPartsPerWriteMax = 64;
 
 std::array<char, 4> EncodeLength(size_t length) {
-  std::array<char, 4> bytes;
-  for (char& byte : bytes) {
-    byte = static_cast<char>(length & 0xff);
-    length >>= 8;
-  }
-  return bytes;
+  return std::bit_cast<std::array<char, 4>>(
+      htole32(static_cast<uint32_t>(length)));
 }
 
 }  // namespace
