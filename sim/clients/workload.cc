@@ -13,9 +13,11 @@
 namespace cachalot::sim {
 namespace {
 
-constexpr absl::Duration SlotLength() { return absl::Milliseconds(10); }
+constexpr int64_t SlotNanoseconds() { return 10'000'000; }
 
-int64_t SlotNanoseconds() { return absl::ToInt64Nanoseconds(SlotLength()); }
+constexpr absl::Duration SlotLength() {
+  return absl::Nanoseconds(SlotNanoseconds());
+}
 
 uint64_t SlotNumber(RealInstant now) {
   return static_cast<uint64_t>(now.nanoseconds() / SlotNanoseconds());
@@ -23,7 +25,8 @@ uint64_t SlotNumber(RealInstant now) {
 
 // The rate per slot of something that happens once per `mean`.
 Rate OncePer(absl::Duration mean) {
-  const int64_t ppm = 1000000 * SlotLength() / std::max(mean, SlotLength());
+  const int64_t ppm = 1000000 * SlotNanoseconds() /
+                      absl::ToInt64Nanoseconds(std::max(mean, SlotLength()));
   return {static_cast<uint32_t>(ppm)};
 }
 

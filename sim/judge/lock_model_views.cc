@@ -249,11 +249,10 @@ Complaint LockModel::Compare(const LockTable& table) const {
 
 Complaint CheckReplies(LogIndex index, const std::vector<Reply>& model,
                        const std::vector<Reply>& table) {
-  const auto is_same = [](const Reply& ours, Reply theirs) {
-    const bool has_words = theirs.outcome == Outcome::kDeadlock &&
-                           !std::exchange(theirs.text, {}).empty();
-    return ours == theirs &&
-           has_words == (theirs.outcome == Outcome::kDeadlock);
+  const auto is_same = [](const Reply& ours, const Reply& theirs) {
+    if (theirs.outcome != Outcome::kDeadlock) return ours == theirs;
+    Reply wordless = theirs;
+    return !std::exchange(wordless.text, {}).empty() && ours == wordless;
   };
   const auto [expected, actual] = std::mismatch(
       model.begin(), model.end(), table.begin(), table.end(), is_same);

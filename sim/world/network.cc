@@ -157,9 +157,11 @@ void Network::AnswerFrame(RealInstant now, const Address& from,
   if (!streams_.contains(asked->answers)) asked->answers = next_stream_++;
   const StreamId id = asked->answers;
   // Without a sender it ends when it is empty, and nobody hears of its break.
-  streams_.try_emplace(id, Stream{.link = {from, to},
-                                  .state = StreamState::kOpen,
-                                  .sender_is_gone = true});
+  if (const auto [stream, is_new] = streams_.try_emplace(id); is_new) {
+    stream->second.link = {from, to};
+    stream->second.state = StreamState::kOpen;
+    stream->second.sender_is_gone = true;
+  }
   Send(now, id, std::move(bytes));
 }
 
@@ -325,7 +327,6 @@ void Network::Break(RealInstant now, StreamId id, Stream& stream) {
   agenda_.Add(now + StreamChance(stream.link).Draw(options_.delay),
               BreakDue{id});
   if (stragglers.frames.empty()) return;
-  // Comes last, because the insertion may invalidate `stream`.
   const StreamId tail = next_stream_++;
   Stream& added = streams_[tail] = std::move(stragglers);
   PlanHead(now, tail, added);

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -260,7 +261,7 @@ class Network {
   absl::btree_set<Address> side_;  // Partition()
   // Clogged links, each with the datagrams that it holds back.
   absl::btree_map<Link, std::vector<DatagramDue>> clogs_;
-  absl::btree_map<StreamId, Stream> streams_;
+  std::map<StreamId, Stream> streams_;
   absl::flat_hash_map<Link, StreamId, HashOfLink>
       current_;  // the stream on which a live sender sends
   StreamId next_stream_ = 1;
