@@ -16,7 +16,8 @@ void SetCheckHook(void (*hook)()) { g_hook = hook; }
 
 namespace internal {
 
-CheckFailure::CheckFailure(const char* file, int line, const char* condition) {
+CheckFailure::CheckFailure(const char* file, int line, const char* condition)
+    : stream_(*new std::ostringstream()) {
   stream_ << file << ":" << line << ": CHECK(" << condition << ") failed. ";
 }
 

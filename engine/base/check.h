@@ -26,7 +26,7 @@ namespace internal {
 // Collects the message and aborts when the statement ends.
 class CheckFailure {
  public:
-  CheckFailure(const char* file, int line, const char* condition);
+  [[gnu::cold]] CheckFailure(const char* file, int line, const char* condition);
   CheckFailure(const CheckFailure&) = delete;
   CheckFailure& operator=(const CheckFailure&) = delete;
   [[noreturn]] ~CheckFailure();
@@ -34,7 +34,8 @@ class CheckFailure {
   std::ostream& stream() { return stream_; }
 
  private:
-  std::ostringstream stream_;
+  // On the heap: a function with a large stack frame is not inlined.
+  std::ostringstream& stream_;
 };
 
 // Makes both arms of the macro's choice void; binds weaker than <<.

@@ -36,16 +36,22 @@ _USERS = {
 # Lets g++ grow to 512 MiB before it collects garbage. clang ignores the parameter.
 _RARE_COLLECTION = ["--param=ggc-min-heapsize=524288", "-Wno-unused-command-line-argument"]
 
-# For code whose speed matters in no build.
-QUICK_TO_COMPILE = ["-Og"]
+# For code whose speed does not matter. Not with -c opt: the linker keeps its
+# first copy of an inline function for all rooms, however that was compiled.
+QUICK_TO_COMPILE = select({
+    "//tools/build:opt": [],
+    "//conditions:default": ["-Og"],
+})
 
-# Every lock request passes through these rooms. g++ limits inlining to a share
-# of the unit's size, which a whole room uses up before its hot functions.
+# Every lock request, real or simulated, passes through these rooms. g++ limits
+# inlining to a share of the unit's size, which a whole room uses up before its
+# hot functions. Early inlining does not count against that share.
 _REQUEST_PATH = ["engine/" + name for name in ["client", "consensus", "core", "locks", "node", "requests", "wire"]] + [
     "io/" + name
-    for name in ["driver", "local", "service"]
-]
+    for name in ["driver", "local", "os", "service"]
+] + ["sim/" + name for name in ["clients", "judge", "world"]]
 _MORE_INLINING = [
+    "--param=early-inlining-insns=30",
     "--param=inline-unit-growth=200",
     "--param=large-function-growth=400",
     "--param=max-inline-insns-auto=30",
@@ -73,7 +79,7 @@ def _headers_or_inlining():
 
     # A precompiled header would silently restore its own parameters.
     return select({
-        "//tools/build:opt": _MORE_INLINING + ["$(FAST_COPIES)"],
+        "//tools/build:opt": _MORE_INLINING + ["-fomit-frame-pointer", "-fno-plt", "$(FAST_COPIES)"],
         "//conditions:default": ["$(PRECOMPILED)"],
     })
 
@@ -121,7 +127,7 @@ def joined_program(name, units, deps):
     native.cc_binary(
         name = name,
         srcs = srcs,
-        copts = QUICK_TO_COMPILE + _RARE_COLLECTION + ["$(PRECOMPILED)"],
+        copts = ["-Og"] + _RARE_COLLECTION + ["$(PRECOMPILED)"],
         # The includes are checked in the rooms.
         features = ["-layering_check"],
         tags = ["manual"],
