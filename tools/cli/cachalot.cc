@@ -127,8 +127,8 @@ void AddDemand(CLI::App& command, LockArguments& lock) {
                       "exclusive, shared, protected-write, concurrent-write, "
                       "concurrent-read or null [exclusive]");
   AddOption(command, "--permits", "N", lock.demand.permits,
-            "make the lock a semaphore with N permits; all clients must "
-            "give the same number")
+            "make the lock a semaphore with N permits; a client with "
+            "another N waits until the holders are gone")
       ->check(CLI::Range(1, static_cast<int>(kPermitsMax)))
       ->excludes("--mode");
   AddOption(command, "--takes", "N", lock.takes, "acquire N of the permits [1]")
@@ -419,7 +419,9 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
   CLI::App& locks = AddClientCommand(
       app, line.client, "locks",
       "List the locks that are held\n\nA lock becomes free when its lease or "
-      "the session of its holder's agent expires, whichever is first.",
+      "the session of its member expires. A lock that outlives its agent, such "
+      "as that of `run`, depends only on its lease and shows it in both "
+      "columns.",
       "cachalot locks --prefix nightly-\n"
       "  cachalot locks --waiters nightly-backup");
   AddOption(locks, "--prefix", "TEXT", line.list.prefix,
@@ -459,19 +461,19 @@ void AddListCommands(CLI::App& app, CommandLine& line) {
       app, line.client, "status", "Show the state of the agent and its cluster",
       "cachalot status --port 7947");
   status.callback([&line] { line.exit_code = ShowStatus(line.client); });
+}
+
+// What an operator does to a running cluster.
+void AddAdminCommands(CLI::App& app, CommandLine& line) {
+  AdminArguments& admin = line.admin;
+  const std::string which =
+      "the name or id of a member, as `cachalot members` prints it";
 
   CLI::App& leave = AddClientCommand(
       app, line.client, "leave",
       "Make the agent release its locks, leave the cluster and exit",
       "cachalot leave --port 7947");
   leave.callback([&line] { line.exit_code = Leave(line.client); });
-}
-
-// What an operator does to a running cluster, besides `leave`.
-void AddAdminCommands(CLI::App& app, CommandLine& line) {
-  AdminArguments& admin = line.admin;
-  const std::string which =
-      "the name or id of a member, as `cachalot members` prints it";
 
   CLI::App& transfer = AddClientCommand(
       app, line.client, "transfer-leader",

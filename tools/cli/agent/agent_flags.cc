@@ -154,12 +154,15 @@ void AddProtocolFlags(CLI::App& command, AgentOptions& options) {
   const std::string usual_group = command.option_defaults()->get_group();
 
   command.option_defaults()->group("Leases");
-  AddDuration(command, "--session-ttl", lease.session_ttl,
-              "the locks of a failed agent become free after this time");
+  AddDuration(
+      command, "--session-ttl", lease.session_ttl,
+      "if the agent fails, the locks of plain `lock` and `try` commands become "
+      "free after this time; others last for their leases");
   AddDuration(command, "--request-timeout", lease.request_timeout,
               "the timeout of a renewal, release or list");
   AddDuration(command, "--leave-timeout", lease.leave_timeout,
-              "the longest time that leaving the cluster may take");
+              "when the agent leaves, the time for clients to release their "
+              "locks, and again for its vote to be reassigned");
   AddOption(command, "--clock-error", "PPM", lease.rate_bound_ppm,
             "the bound on the rate error of every clock, in parts per "
             "million; the same on all members [1000]");
