@@ -4,6 +4,7 @@
 package(default_visibility = ["//tests:__subpackages__"])
 
 exports_files([
+    "ARCHITECTURE.md",
     "BUILD",
     "bazel",
 ])

@@ -143,7 +143,7 @@ sh_test(
         "machines.py",
         "stand_in.sh",
         "//:README.md",
-        "//tests/io/api:c_program_test.c",
+        "//tools:ARCHITECTURE.md",
         "//tools:BUILD",
         "//tools:install",
         "//tools/docs",

@@ -5,7 +5,8 @@ import pathlib
 import re
 import textwrap
 
-PAGES = [pathlib.Path("README.md"), *sorted(pathlib.Path("tools/docs").glob("*.md"))]
+PAGES = [pathlib.Path("README.md"), pathlib.Path("tools/ARCHITECTURE.md"),
+         *sorted(pathlib.Path("tools/docs").glob("*.md"))]
 PROGRAMS_AND_FILES = {"c", "cmake", "cpp", "go", "python", "toml"}
 DIAGRAMS_AND_OUTPUT = {"", "text"}
 

@@ -9,7 +9,6 @@ import concurrent.futures
 import datetime
 import json
 import os
-import pathlib
 import re
 import shutil
 import signal
@@ -221,9 +220,12 @@ def programs_link():
     machine, = network("laptop")
     machine.write("service.cc", block("top", "int main()").text)
     machine.run(script("installation", "g++ service.cc") + "\n./service")
-    program = pathlib.Path("tests/io/api/c_program_test.c").read_text()
-    machine.write("program.c", program.replace("io/api/cachalot.h", "cachalot/cachalot.h"))
-    machine.run(script("c", "gcc -c") + "\n./a.out")
+    machine.write("program.c", block("c", "int main(").text)
+    machine.run(script("c", "gcc -c"))
+    machine.start("cachalot agent --bind localhost:7946 --join localhost:7946")
+    machine.await_ready()
+    assert int(machine.run("./a.out").split()[-1]) > int(machine.ask("status")["token_base"])
+    assert holders(machine) == {}
 
 
 def a_shared_key():
