@@ -80,5 +80,12 @@ TEST_F(ServiceTest, HearsThatItIsReadyThatItLivesAndThatItStops) {
   EXPECT_TRUE(Hears("STOPPING=1"));
 }
 
+TEST_F(ServiceTest, ReportsItsStatusBeforeItFindsACluster) {
+  ASSERT_TRUE(is_bound_);
+  AgentCluster cluster = AgentCluster::Create({.size = 3}).value();
+  ASSERT_TRUE(cluster.Start(0).ok());
+  EXPECT_TRUE(Hears("STATUS=looking for the cluster"));
+}
+
 }  // namespace
 }  // namespace cachalot::tools

@@ -342,6 +342,7 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
                                        : "STATUS=looking for the cluster");
     }
   };
+  options.on_standing(Standing{});  // the member reports only changes
   options.client_codec = MakeHttpCodec;
   options.on_left = [&end] { end.Raise(); };
   options.on_stop = [&end] { end.Raise(); };
