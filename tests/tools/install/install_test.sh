@@ -171,12 +171,15 @@ has_the_python_package() {
     /usr/bin/python3 -c "import cachalot; print(cachalot.version)"
 }
 
-cmake_refuses_another_minor_version() {
+cmake_accepts_an_earlier_version_and_refuses_a_later_one() {
   cd "${work}/cmake"
-  sed -i 's/find_package(cachalot/& 0.1/' CMakeLists.txt
   local output
+  sed -i 's/find_package(cachalot/& 0.1/' CMakeLists.txt
+  output="$(cmake -S . -B other -DCMAKE_PREFIX_PATH="${prefix}" 2>&1)" ||
+    fail "0.1 is not found: ${output}"
+  sed -i 's/cachalot 0.1/cachalot 99/' CMakeLists.txt
   output="$(cmake -S . -B other -DCMAKE_PREFIX_PATH="${prefix}" 2>&1)" &&
-    fail "0.1 is found: ${output}"
+    fail "99 is found: ${output}"
   [[ "${output}" == *cachalot* ]] || fail "${output}"
 }
 
@@ -221,7 +224,7 @@ programs_are_there_with_their_pages
 completes_commands_and_their_options
 builds_with_pkg_config
 builds_with_cmake
-cmake_refuses_another_minor_version
+cmake_accepts_an_earlier_version_and_refuses_a_later_one
 exports_what_the_c_header_declares
 exports_nothing_but_the_api
 exports_the_whole_api
