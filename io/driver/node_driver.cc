@@ -191,11 +191,13 @@ Answer NodeDriver::Recover(bool is_confirmed) {
   }
   const absl::Duration wait =
       node.options().birth_delay + node.FindSessionTtlMax();
+  const size_t locks = node.table().lock_count();
   Answer answer = {.outcome = Outcome::kOk, .remaining = wait};
   answer.text = absl::StrCat(
       is_confirmed ? "" : DescribeLoss(node), is_confirmed ? "" : "\n",
       "This member ", is_confirmed ? "abandons" : "would abandon",
-      " that cluster, with its ", node.table().lock_count(), " locks, and ",
+      " the old cluster, with its ", locks, locks == 1 ? " lock" : " locks",
+      " and all its values, and ",
       is_confirmed ? "bootstraps" : "would bootstrap",
       " a new one, which grants locks after ",
       absl::FormatDuration(absl::Trunc(wait, absl::Milliseconds(100))),

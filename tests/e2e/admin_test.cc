@@ -183,7 +183,7 @@ TEST_F(AdminTest, ASurvivorRecoversWhenItIsToldTo) {
   ASSERT_EQ(plan.exit_status.value, 0) << plan.text;
   EXPECT_FALSE(plan.body["is_done"]);
   EXPECT_THAT(plan.text, HasSubstr(AgentCluster::NameOf(dead[0])));
-  EXPECT_THAT(plan.text, HasSubstr("would abandon that cluster"));
+  EXPECT_THAT(plan.text, HasSubstr("would abandon the old cluster"));
   const Reply done = Ask(survivor, {"recover", "--yes"});
   ASSERT_EQ(done.exit_status.value, 0) << done.text;
   EXPECT_TRUE(done.body["is_done"]);
