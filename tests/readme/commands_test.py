@@ -110,16 +110,15 @@ def packaged_cluster():
         machine.run(script("deployment", "apt install"))
     machines[0].run(script("deployment", "cert ca"))
     copy("pki", machines[0], machines[1:])
-    start, status = block("deployment", "systemctl enable").commands()
     for machine in machines:
         machine.run(as_on(machine, script("deployment", "install -m")))
         config = machine.path("/etc/cachalot/cachalot.toml")
         rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
         config.write_text(rest + as_on(machine, block("deployment", "founders =").text))
-        machine.run(start)
+        machine.run(script("deployment", "systemctl enable"))
     for machine in machines:
         machine.await_ready(failures=1)
-        machine.run(status)
+        machine.run(script("deployment", "cachalot status"))
     return machines
 
 
@@ -130,7 +129,7 @@ def jobs_survive_a_rolling_restart():
     assert first.path("backed-up").read_text() == "backup\n"
 
     for machine in machines:
-        machine.start(script("deployment", "cachalot cron"))
+        machine.start(re.search("ExecStart=(.*)", block("deployment", "cachalot cron").text)[1])
     lock = first.await_true("one runner and two waiters", lambda: [
         lock for lock in holders(first).values() if lock["waiters"] == 2])[0]
     for machine in machines:
