@@ -40,6 +40,7 @@ class Child {
     EXPECT_EQ(pipe(ends), 0);
     process_ = fork();
     if (process_ == 0) {
+      alarm(120);  // a child that hangs must fail the test, not block it
       const std::string text = report();
       const bool is_written = write(ends[1], text.data(), text.size()) ==
                               static_cast<ssize_t>(text.size());
