@@ -177,10 +177,13 @@ cmake_accepts_an_earlier_version_and_refuses_a_later_one() {
   sed -i 's/find_package(cachalot/& 0.1/' CMakeLists.txt
   output="$(cmake -S . -B other -DCMAKE_PREFIX_PATH="${prefix}" 2>&1)" ||
     fail "0.1 is not found: ${output}"
-  sed -i 's/cachalot 0.1/cachalot 99/' CMakeLists.txt
-  output="$(cmake -S . -B other -DCMAKE_PREFIX_PATH="${prefix}" 2>&1)" &&
-    fail "99 is found: ${output}"
-  [[ "${output}" == *cachalot* ]] || fail "${output}"
+  local wanted
+  for wanted in 99 0.1...0.8 '0.1...<0.9'; do
+    sed -i "s/\(find_package(cachalot\) [^ ]*/\1 ${wanted}/" CMakeLists.txt
+    output="$(cmake -S . -B other -DCMAKE_PREFIX_PATH="${prefix}" 2>&1)" &&
+      fail "${wanted} is found: ${output}"
+    [[ "${output}" == *"considered but not accepted"* ]] || fail "${output}"
+  done
 }
 
 programs_are_there_with_their_pages() {
