@@ -1,4 +1,5 @@
 #include <fcntl.h>
+#include <semaphore.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -31,14 +32,53 @@
 namespace cachalot {
 namespace {
 
+// Under ASan, keeps the thread of a member in a callback. Unlike glibc, the
+// ASan of g++ 12 does not take its allocator's locks around fork(), so a child
+// hangs if another thread was allocating. Other builds fork beside running
+// members.
+class AllocatorPause {
+ public:
+  explicit AllocatorPause([[maybe_unused]] Coordinator& member) {
+#if defined(__SANITIZE_ADDRESS__)
+    member.GetMembersAsync(
+        [gate = gate_](absl::StatusOr<std::vector<MemberInfo>>) {
+          sem_post(&gate->entered);
+          EXPECT_TRUE(Await(gate->opened));
+        });
+    EXPECT_TRUE(Await(gate_->entered));
+#endif
+  }
+  ~AllocatorPause() { sem_post(&gate_->opened); }
+
+ private:
+  struct Gate {
+    Gate() {
+      sem_init(&entered, 0, 0);
+      sem_init(&opened, 0, 0);
+    }
+    sem_t entered;
+    sem_t opened;
+  };
+
+  // Does not allocate.
+  [[maybe_unused]] static bool Await(sem_t& semaphore) {
+    const timespec deadline =
+        absl::ToTimespec(absl::FromTimeT(time(nullptr)) + LongWait());
+    return sem_timedwait(&semaphore, &deadline) == 0;
+  }
+
+  std::shared_ptr<Gate> gate_ = std::make_shared<Gate>();
+};
+
 // A child that reports what went wrong.
 class Child {
  public:
   // Runs `report` in the child.
-  explicit Child(const std::function<std::string()>& report) {
+  explicit Child(const std::function<std::string()>& report,
+                 const std::function<pid_t()>& start = fork) {
     int ends[2];
     EXPECT_EQ(pipe(ends), 0);
-    process_ = fork();
+    process_ = start();
     if (process_ == 0) {
       alarm(120);  // a child that hangs must fail the test, not block it
       const std::string text = report();
@@ -76,6 +116,16 @@ struct Cluster {
     lock = first->Lock("key", LongTtl(), std::move(options)).value();
   }
 
+  pid_t Fork() {
+    const AllocatorPause follower(*second);
+    const AllocatorPause leader(*first);
+    return fork();
+  }
+
+  Child StartChild(const std::function<std::string()>& report) {
+    return Child(report, [this] { return Fork(); });
+  }
+
   // The members serve, and the lock is held still.
   void ExpectUndisturbed() {
     EXPECT_EQ(lock->state(), Belief::kHeld);
@@ -109,7 +159,7 @@ TEST(ForkTest, TheGuardTellsChildFromParent) {
 // Returns as fork() does. In the child everything is destroyed on the way.
 bool IsChildThatUnwound() {
   Cluster cluster;
-  const pid_t process = fork();
+  const pid_t process = cluster.Fork();
   if (process == 0) return true;
   int status = 0;
   EXPECT_EQ(waitpid(process, &status, 0), process);
@@ -170,14 +220,14 @@ std::string CheckCalls(Cluster& cluster) {
 
 TEST(ForkTest, AChildIsRefusedEverythingAndBelievesNothing) {
   Cluster cluster;
-  Child child([&] { return CheckCalls(cluster); });
+  Child child = cluster.StartChild([&] { return CheckCalls(cluster); });
   EXPECT_EQ(child.Finish(), "");
   cluster.ExpectUndisturbed();
 }
 
 TEST(ForkTest, AGrandchildToo) {
   Cluster cluster;
-  Child child([&] {
+  Child child = cluster.StartChild([&] {
     Child grandchild([&] { return CheckCalls(cluster); });
     return grandchild.Finish();
   });
@@ -191,11 +241,13 @@ TEST(ForkTest, AChildOfACallbackDoesNotGoOn) {
   Cluster cluster;
   absl::Notification is_forked;
   pid_t process = -1;
+  std::optional<AllocatorPause> pause(std::in_place, *cluster.second);
   cluster.first->GetMembersAsync([&](absl::StatusOr<std::vector<MemberInfo>>) {
     process = fork();
     if (process != 0) is_forked.Notify();
   });
   ASSERT_TRUE(is_forked.WaitForNotificationWithTimeout(LongWait()));
+  pause.reset();
   int status = 0;
   EXPECT_EQ(waitpid(process, &status, 0), process);
   cluster.ExpectUndisturbed();
@@ -204,7 +256,7 @@ TEST(ForkTest, AChildOfACallbackDoesNotGoOn) {
 #if !defined(__SANITIZE_THREAD__)  // which lets no child have threads
 TEST(ForkTest, AChildMayHaveAMemberOfItsOwn) {
   Cluster cluster;
-  Child child([&]() -> std::string {
+  Child child = cluster.StartChild([&]() -> std::string {
     const auto own =
         StartFounder(Member({cluster.first->address().ToString()}));
     const absl::Status taken = own->TryLock("key", LongTtl()).status();
