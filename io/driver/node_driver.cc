@@ -31,7 +31,14 @@ std::string DescribeMissingFounders(const Node& node) {
 // Why this member may give its cluster up.
 std::string DescribeLoss(const Node& node) {
   const Outage outage = node.FindOutage();
-  if (outage.kind == Outage::Kind::kMajorityLost) return DescribeOutage(outage);
+  if (outage.kind == Outage::Kind::kMajorityLost) {
+    return absl::StrCat(
+        "The quorum is lost. Missing voters (", outage.missing.size(), " of ",
+        outage.voters, "): ", DescribeMissingVoters(outage), ".",
+        outage.hears_nobody
+            ? " This member cannot reach any other: check its network first."
+            : "");
+  }
   const ClusterId own = node.identity().cluster;
   if (!own.IsNone()) {
     return absl::StrCat("This member knows no leader of its cluster ",
@@ -177,7 +184,7 @@ Answer NodeDriver::Recover(bool is_confirmed) {
     case Recovery::kMayElect:
       return CannotRecover(
           "a quorum may still answer: retry when `cachalot status` reports "
-          "that the majority is lost");
+          "that the quorum is lost");
     case Recovery::kNothingLost:
       return CannotRecover(
           "this member has never been in a cluster: join one, or create one "

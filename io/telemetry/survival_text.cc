@@ -30,8 +30,7 @@ std::string Roughly(absl::Duration duration) {
   return absl::FormatDuration(absl::Trunc(duration, absl::Milliseconds(100)));
 }
 
-// "n2 (10.0.0.2:7946, silent for 5s), n3 (...)".
-std::string DescribeMissing(const Outage& outage) {
+std::string ListMissing(const Outage& outage, bool with_details) {
   std::string text;
   size_t named = 0;
   for (const MissingVoter& voter : outage.missing) {
@@ -40,11 +39,10 @@ std::string DescribeMissing(const Outage& outage) {
       absl::StrAppend(&text, outage.missing.size() - kMissingNamedMax, " more");
       break;
     }
-    absl::StrAppend(
-        &text,
-        voter.name.empty() ? voter.id.ToShortString() : Escape(voter.name),
-        " (", voter.address.ToString(), ", silent for ", Roughly(voter.silent),
-        ")");
+    text += voter.name.empty() ? voter.id.ToShortString() : Escape(voter.name);
+    if (!with_details) continue;
+    absl::StrAppend(&text, " (", voter.address.ToString(), ", silent for ",
+                    Roughly(voter.silent), ")");
   }
   return text;
 }
@@ -83,15 +81,15 @@ std::string DescribeOutage(const Outage& outage) {
       break;
   }
   return absl::StrCat(
-      kQuorumLost, ": ", outage.missing.size(), " of ", outage.voters,
-      outage.missing.size() == 1 ? " does" : " do",
-      " not answer, and there has been no leader for ",
-      Roughly(outage.leaderless), "; missing: ", DescribeMissing(outage), ". ",
-      outage.hears_nobody
-          ? "This member cannot reach any other: check its network first. "
-          : "",
-      "Restart the missing voters; if they are permanently lost, see `cachalot "
-      "recover --help`");
+      kQuorumLost, " for ", Roughly(outage.leaderless), ": no answer from ",
+      ListMissing(outage, /*with_details=*/false), ". ",
+      outage.hears_nobody ? "Check this member's network, restart" : "Restart",
+      outage.missing.size() == 1 ? " that voter" : " them",
+      ", or see `cachalot recover`");
+}
+
+std::string DescribeMissingVoters(const Outage& outage) {
+  return ListMissing(outage, /*with_details=*/true);
 }
 
 std::string DescribeDurability(const Survival& survival) {

@@ -22,9 +22,11 @@ std::string DescribeDurability(const Survival& survival);
 // for Outage::Kind::kNone; at most kOutageTextBytesMax.
 std::string DescribeOutage(const Outage& outage);
 // How it begins for Outage::Kind::kMajorityLost.
-inline constexpr absl::string_view kQuorumLost =
-    "the majority of the voters is lost";
+inline constexpr absl::string_view kQuorumLost = "quorum lost";
 inline constexpr size_t kOutageTextBytesMax = 3500;
+
+// "n2 (10.0.0.2:7946, silent for 5s), n3 (...)", with escaped names.
+std::string DescribeMissingVoters(const Outage& outage);
 
 // "majority_lost". Stable: scripts may match it.
 absl::string_view OutageKindName(Outage::Kind kind);

@@ -58,22 +58,25 @@ TEST(MajorityTest, IsReportedLostAndBack) {
   EXPECT_TRUE(outage["hears_nobody"]);
   ASSERT_EQ(outage["missing"].size(), 2u);
   EXPECT_GE(outage["missing"][0]["silent_ms"], 3000);
-  EXPECT_THAT(outage["text"].get<std::string>(),
-              AllOf(HasSubstr("the majority of the voters is lost"),
-                    HasSubstr("n2 (" + cluster.AddressOf(1)),
-                    HasSubstr("n3 (" + cluster.AddressOf(2))));
+  EXPECT_THAT(
+      outage["text"].get<std::string>(),
+      AllOf(HasSubstr("quorum lost"), HasSubstr("n2"), HasSubstr("n3")));
+  EXPECT_THAT(cluster.Ask(0, {"recover"}).body.dump(),
+              AllOf(HasSubstr("n2 (" + cluster.AddressOf(1)),
+                    HasSubstr("n3 (" + cluster.AddressOf(2)),
+                    HasSubstr("check its network first")));
   // Whoever waits for a lock reads it, too.
   const AgentCluster::Reply refused =
       cluster.Ask(0, {"lock", "k", "--wait", "200ms"});
   EXPECT_THAT(refused.body["text"].get<std::string>(),
-              HasSubstr("the majority of the voters is lost"));
+              HasSubstr("quorum lost"));
   absl::StatusOr<ChildProcess> waits =
       cluster.Begin(0, {"lock", "k", "--wait", "1m"});
   ASSERT_TRUE(waits.ok());
   const std::optional<std::string> told =
       waits->ReadLine(absl::Now() + Patience());
   ASSERT_TRUE(told.has_value());
-  EXPECT_THAT(*told, HasSubstr("waiting: the majority of the voters is lost"));
+  EXPECT_THAT(*told, HasSubstr("waiting: quorum lost"));
   cluster.ProcessOf(1).Signal(SIGCONT);
   cluster.ProcessOf(2).Signal(SIGCONT);
   EXPECT_TRUE(AwaitOutage(cluster, 0, "none").ok());

@@ -63,15 +63,14 @@ TEST(OutageTextTest, SaysWhatIsMissingAndWhatToDo) {
                              {.id = {.high = 2, .low = 2},
                               .address = Address::V4(10, 0, 0, 3, 7946),
                               .silent = absl::Seconds(61)}}};
-  EXPECT_THAT(
-      DescribeOutage(lost),
-      AllOf(HasSubstr("the majority of the voters is lost: 2 of 3 do not "
-                      "answer, and there has been no leader for 4.5s; missing: "
-                      "b\\x0a (10.0.0.2:7946, silent for 5s), 00000000 "
-                      "(10.0.0.3:7946, silent for 1m1s). Restart"),
-            HasSubstr("Restart the missing voters")));
+  EXPECT_EQ(DescribeOutage(lost),
+            "quorum lost for 4.5s: no answer from b\\x0a, 00000000. Restart "
+            "them, or see `cachalot recover`");
+  EXPECT_EQ(DescribeMissingVoters(lost),
+            "b\\x0a (10.0.0.2:7946, silent for 5s), 00000000 (10.0.0.3:7946, "
+            "silent for 1m1s)");
   lost.hears_nobody = true;
-  EXPECT_THAT(DescribeOutage(lost), HasSubstr("check its network first"));
+  EXPECT_THAT(DescribeOutage(lost), HasSubstr("Check this member's network"));
 }
 
 TEST(OutageTextTest, IsBounded) {

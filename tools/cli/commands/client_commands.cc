@@ -209,6 +209,9 @@ ExitCode ShowStatus(const ClientOptions& options) {
   if (status.outage.kind != Outage::Kind::kNone) {
     table.Add({"no leader", DescribeOutage(status.outage)});
   }
+  if (status.outage.kind == Outage::Kind::kMajorityLost) {
+    table.Add({"missing voters", DescribeMissingVoters(status.outage)});
+  }
   table.Add({"locks", absl::StrCat(status.locks)});
   table.Add({"log", absl::StrCat("committed ", status.commit.value(),
                                  ", applied ", status.applied.value())});
