@@ -186,7 +186,7 @@ TEST_F(ListingTest, LocksShowsTheQueueOfAKey) {
       Ask(0, {"locks", "--waiters", "queued"}).output,
       ContainsRegex("1 +n2 +exclusive +second .*\n2 +n2 +exclusive +third "));
   EXPECT_THAT(Ask(0, {"locks", "--waiters", "queued", "--prefix", "q"}).output,
-              HasSubstr("--prefix excludes --waiters"));
+              HasSubstr("--prefix cannot be used with --waiters"));
   waiting.clear();
   ASSERT_EQ(Ask(0, {"release", "queued", "--owner", "first"}).exit_status.value,
             0);

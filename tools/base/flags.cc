@@ -2,14 +2,62 @@
 
 #include <iostream>
 #include <sstream>
+#include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "io/os/typed_text.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 
 namespace cachalot::tools {
+namespace {
+
+// Only the first word: after an unknown option, CLI11 takes the option's value
+// for an operand, and then finds the real operand to be one too many.
+std::string DescribeExtra(std::vector<std::string> words) {
+  std::erase(words, "--");
+  if (words.empty()) return "unexpected argument \"--\"";
+  const std::string word = words[0].substr(0, words[0].find('\0'));
+  if (word.size() > 1 && word[0] == '-') {
+    return absl::StrCat("unknown option ", word.substr(0, word.find('=')));
+  }
+  return absl::StrCat("unexpected argument \"", word, "\"");
+}
+
+// Rewords those of CLI11's messages that a user could not act on.
+std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
+  const std::vector<std::string> before_command = app.remaining();
+  if (app.get_require_subcommand_min() > 0 && !before_command.empty()) {
+    const std::string& word = before_command[0];
+    return absl::StrCat(word.substr(0, word.find('=')),
+                        " must follow a command");
+  }
+  const std::string text = error.what();
+  const std::string name = text.substr(0, text.find(':'));
+  switch (static_cast<CLI::ExitCodes>(error.get_exit_code())) {
+    case CLI::ExitCodes::ExtrasError:
+      return DescribeExtra(app.remaining(/*recurse=*/true));
+    case CLI::ExitCodes::ExcludesError:
+      return absl::StrReplaceAll(text,
+                                 {{" excludes ", " cannot be used with "}});
+    case CLI::ExitCodes::ArgumentMismatch:
+      if (absl::EndsWith(text, " missing")) return name + " needs a value";
+      if (absl::StartsWithIgnoreCase(text, name + ": at most 1 ")) {
+        return name + " was given more than once";
+      }
+      return text;
+    default:
+      if (!absl::StartsWith(text, name + ": Value ")) return text;
+      return absl::StrReplaceAll(
+          text,
+          {{": Value ", ": "}, {" not in range ", " is outside the range "}});
+  }
+}
+
+}  // namespace
 
 CLI::Option* AddDuration(CLI::App& app, const std::string& name,
                          absl::Duration& duration,
@@ -38,9 +86,9 @@ ExitCode EndParsing(const CLI::App& app, const CLI::ParseError& error,
     for (const CLI::App* chosen : app.get_subcommands()) {
       absl::StrAppend(&command, " ", chosen->get_name());
     }
-    return Fail(program,
-                absl::InvalidArgumentError(absl::StrCat(
-                    error.what(), "\nRun `", command, " --help` for usage.")));
+    return Fail(program, absl::InvalidArgumentError(
+                             absl::StrCat(Describe(app, error), "\nRun `",
+                                          command, " --help` for usage.")));
   }
   std::ostringstream asked_for;
   app.exit(error, asked_for, std::cerr);

@@ -3,6 +3,7 @@
 #include <functional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,17 @@
 namespace cachalot::tools {
 namespace {
 
+// The word after a command that says what it is to do.
+CLI::Option* AddWhat(CLI::App& command, std::string& what,
+                     const std::vector<std::string>& words) {
+  const std::string list = absl::StrJoin(words, ", ");
+  return AddOperand(command, "action", what, list)
+      ->check([words, list](const std::string& word) -> std::string {
+        if (absl::c_linear_search(words, word)) return "";
+        return absl::StrCat("\"", word, "\" is not one of ", list);
+      });
+}
+
 void AddJournal(CLI::App& app, CommandLine& line) {
   JournalArguments& journal = line.journal;
   CLI::App& command =
@@ -25,9 +37,7 @@ void AddJournal(CLI::App& app, CommandLine& line) {
                  "directory\n\n`verify` summarizes each file and fails if one "
                  "is damaged. `dump` also lists the records.",
                  "cachalot journal verify /var/lib/cachalot/locks");
-  AddOperand(command, "action", journal.what, "verify or dump")
-      ->required()
-      ->check(CLI::IsMember({"verify", "dump"}));
+  AddWhat(command, journal.what, {"verify", "dump"})->required();
   AddOperand(command, "directory", journal.directory,
              "the --data-dir of the agent")
       ->required();
@@ -62,9 +72,7 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
                  "values that were set with --stay, and no locks.",
                  "cachalot snapshot save /backup/locks\n"
                  "  cachalot snapshot restore /backup/locks /var/lib/locks");
-  AddOperand(command, "action", snapshot.what, "save or restore")
-      ->required()
-      ->check(CLI::IsMember({"save", "restore"}));
+  AddWhat(command, snapshot.what, {"save", "restore"})->required();
   AddOperand(command, "file", snapshot.file, "the backup file")->required();
   AddOperand(command, "directory", snapshot.directory,
              "for restore: the --state-dir or --data-dir, which must be "
@@ -82,13 +90,6 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
     line.exit_code = restores ? RestoreSnapshot(line.snapshot)
                               : SaveSnapshot(line.client, line.snapshot);
   });
-}
-
-// The word after a command that says what it is to do.
-CLI::Option* AddWhat(CLI::App& command, std::string& what,
-                     const std::vector<std::string>& words) {
-  return AddOperand(command, "action", what, absl::StrJoin(words, ", "))
-      ->check(CLI::IsMember(words));
 }
 
 void AddKeyCommand(CLI::App& app, CommandLine& line) {
@@ -133,10 +134,7 @@ void AddAccess(CLI::App& app, CommandLine& line) {
                  "Check an access file, or find the rule that allows a request",
                  "cachalot access check /etc/cachalot/access "
                  "cert:web-1 acquire jobs/mail");
-  command.add_option("action", "check")
-      ->required()
-      ->type_name("")
-      ->check(CLI::IsMember({"check"}));
+  AddWhat(command, access.what, {"check"})->required();
   AddOperand(command, "file", access.file, "the access file")->required();
   AddOperand(command, "who", access.who, "user:NAME or cert:NAME");
   AddOperand(command, "right", access.right,

@@ -75,6 +75,24 @@ class HelpTest(CommandLineTest):
         self.assert_refused("did you mean status?", "stauts")
         self.assert_refused("did you mean --wait?", "lock", "k", "--wiat", "1s")
 
+    def test_a_usage_error_names_the_one_mistake(self):
+        for line, cause in [
+            ("try --socket a.sock k", "unknown option --socket\n"),
+            ("try k --password=secret", "unknown option --password\n"),
+            ("try a b c", 'unexpected argument "b"\n'),
+            ("try -- a b", 'unexpected argument "b"\n'),
+            ("try a [b]", 'unexpected argument "[b]"\n'),
+            ("try k --ttl", "--ttl needs a value"),
+            ("try k --ttl 5s --ttl 6s", "--ttl was given more than once"),
+            ("try k --permits 0", "--permits: 0 is outside the range 1 to "),
+            ("locks --prefix a --waiters b", "--prefix cannot be used with --waiters"),
+            ("snapshot sav f", '"sav" is not one of save, restore'),
+            ("--json status", "--json must follow a command"),
+            ("--json", "--json must follow a command"),
+        ]:
+            with self.subTest(line):
+                self.assert_refused(cause, *line.split())
+
     def test_errors_do_not_pass_control_characters_on(self):
         self.assert_refused(r"\x1b[2J", "try", "k", "--ttl", "\x1b[2J")
         self.assert_refused(r"\x1b[2J", "cron", "k", "\x1b[2J", "--", "true")

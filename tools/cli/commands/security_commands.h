@@ -28,6 +28,7 @@ struct CertArguments {
 ExitCode MakeCertificates(const CertArguments& arguments);
 
 struct AccessArguments {
+  std::string what;  // "check"
   std::string file;
   std::string who;  // empty: only the file is checked
   std::string right;
