@@ -5,9 +5,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "io/os/typed_text.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
@@ -29,11 +31,11 @@ std::string DescribeExtra(std::vector<std::string> words) {
 
 // Rewords those of CLI11's messages that a user could not act on.
 std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
-  const std::vector<std::string> before_command = app.remaining();
-  if (app.get_require_subcommand_min() > 0 && !before_command.empty()) {
-    const std::string& word = before_command[0];
-    return absl::StrCat(word.substr(0, word.find('=')),
-                        " must follow a command");
+  const std::vector<std::string> outside_command = app.remaining();
+  if (app.get_require_subcommand_min() > 0 && !outside_command.empty() &&
+      absl::StartsWith(outside_command[0], "-")) {
+    return DescribeExtra({outside_command[0]}) +
+           "; write the command before its options";
   }
   const std::string text = error.what();
   const std::string name = text.substr(0, text.find(':'));
@@ -43,6 +45,14 @@ std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
     case CLI::ExitCodes::ExcludesError:
       return absl::StrReplaceAll(text,
                                  {{" excludes ", " cannot be used with "}});
+    case CLI::ExitCodes::ConversionError:
+      return absl::StrReplaceAll(text,
+                                 {{"Could not convert", "invalid value"}});
+    case CLI::ExitCodes::RequiredError:
+      if (!absl::ascii_islower(static_cast<unsigned char>(text[0])))
+        return text;  // not an operand
+      return absl::StrCat("missing argument: ",
+                          absl::StripSuffix(text, " is required"));
     case CLI::ExitCodes::ArgumentMismatch:
       if (absl::EndsWith(text, " missing")) return name + " needs a value";
       if (absl::StartsWithIgnoreCase(text, name + ": at most 1 ")) {

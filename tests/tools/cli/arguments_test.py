@@ -87,8 +87,11 @@ class HelpTest(CommandLineTest):
             ("try k --permits 0", "--permits: 0 is outside the range 1 to "),
             ("locks --prefix a --waiters b", "--prefix cannot be used with --waiters"),
             ("snapshot sav f", '"sav" is not one of save, restore'),
-            ("--json status", "--json must follow a command"),
-            ("--json", "--json must follow a command"),
+            ("lock k -- ls -l", 'unexpected argument "ls"\n'),
+            ("--json status", "unknown option --json; write the command before its options"),
+            ("--json", "unknown option --json; write the command before its options"),
+            ("status --json=x", "invalid value: --json = x"),
+            ("replay", "missing argument: directories"),
         ]:
             with self.subTest(line):
                 self.assert_refused(cause, *line.split())
