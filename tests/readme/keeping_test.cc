@@ -20,8 +20,9 @@ std::string holder;  // whoever held the lock that the function runs under
 
 std::string OwnerOf(const std::string& key) {
   const auto locks = member->GetLocks(key);
-  return locks.ok() && locks->size() == 1 ? "held by " + (*locks)[0].holder_name
-                                          : "not held";
+  if (!locks.ok()) return locks.status().ToString();
+  if (locks->size() > 1) return "held more than once";
+  return locks->empty() ? "not held" : "held by " + (*locks)[0].holder_name;
 }
 
 class KeepingTest : public testing::Test {
@@ -80,7 +81,10 @@ TEST_F(KeepingTest, TheReaderBecomesAWriter) {
   Page page;
   EXPECT_TRUE(Refresh(*coordinator_, page).ok());
   EXPECT_EQ(holder, "2 grants");
-  EXPECT_EQ(OwnerOf("page"), "not held");
+  // A destructor does not wait for its release: a listing may overtake that,
+  // but the next request for the key does not.
+  EXPECT_EQ(coordinator_->TryLock("page", absl::Seconds(30)).status(),
+            absl::OkStatus());
 }
 
 TEST_F(KeepingTest, TheCoroutineHasTheLock) {
