@@ -247,6 +247,8 @@ absl::btree_set<NodeId> Judge::FindAble(const World& world,
       able.insert(node->id());
       continue;
     }
+    // Its saves stay in the simulated disk only until the process stops.
+    if (!world.KeepsDisk(host)) continue;
     const std::optional<SavedState> kept = world.disk(host).Kept();
     const bool comes_back = kept.has_value() &&
                             kept->identity.cluster == cluster &&
