@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <sys/mount.h>
 #include <sys/resource.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -422,6 +423,28 @@ TEST_F(StateDirTest, AChildThatLivesOnKeepsNobodyOut) {
   int status = -1;
   ASSERT_EQ(waitpid(child, &status, 0), child);
   EXPECT_EQ(status, 0);
+  close(ends[0]);
+}
+
+// A holder that dies cannot unlock, so the child must have closed its copy.
+TEST_F(StateDirTest, TheChildOfADeadHolderKeepsNobodyOut) {
+  int ends[2];
+  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
+  char byte = 0;
+  const pid_t holder = fork();
+  if (holder == 0) {
+    close(ends[0]);
+    alarm(60);
+    const auto state = Open();
+    if (!state.ok() || fork() != 0) _exit(0);
+    alarm(60);
+    if (write(ends[1], &byte, 1) != 1) _exit(1);
+    _exit(read(ends[1], &byte, 1) == 0 ? 0 : 1);  // until the test is over
+  }
+  close(ends[1]);
+  EXPECT_EQ(read(ends[0], &byte, 1), 1) << "the holder started no child";
+  EXPECT_EQ(waitpid(holder, nullptr, 0), holder);
+  EXPECT_EQ(Open().status(), absl::OkStatus());
   close(ends[0]);
 }
 
