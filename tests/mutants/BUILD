@@ -399,7 +399,10 @@ mutants(
                 "leader_pauses_without_an_heir",
             ],
             "//engine/node:node.cc": ["pause_gives_up_the_vote"],
-            "//engine/core:node_core.cc": ["cluster_over_while_others_vote"],
+            "//engine/core:node_core.cc": [
+                "cluster_over_while_others_vote",
+                "last_vote_left_to_a_silent_voter",
+            ],
             "//engine/node:node_events.cc": [
                 "answering_voter_not_proven",
                 "cut_off_member_taken_for_dead",
@@ -484,6 +487,9 @@ mutants(
             "//engine/requests:request_router.cc": ["feature_used_before_it_is_enabled"],
             "//engine/core:sender.cc": ["entries_sent_without_their_features"],
             "//engine/core:voter_health.cc": ["vote_won_back_at_once"],
+        },
+        "//tests/engine/node:start_over_test": {
+            "//engine/node:node_events.cc": ["promise_under_the_next_id"],
         },
         "//tests/engine/node:strangers_test": {
             "//engine/core:admission.cc": [
@@ -732,15 +738,11 @@ mutants(
         },
         "//tests/scenarios:scenario_test": {
             "//engine/core:leader_duties.cc": ["expiries_wait_as_long_as_the_pause"],
-            "//engine/core:node_core.cc": ["last_vote_left_to_a_silent_voter"],
             "//engine/node:node_events.cc": ["dead_leader_awaited"],
             "//engine/core:voter_health.cc": ["free_vote_waits"],
         },
         "//tests/sim/clients:linearizability_test": {
             "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],
-        },
-        "//tests/sim/explore:founders_test": {
-            "//engine/node:node_events.cc": ["promise_under_the_next_id"],
         },
         "//tests/sim/judge:belief_checkers_test": {
             "//sim/judge:belief_checkers.cc": [

@@ -142,6 +142,28 @@ TEST(LeaveTest, ALeaderLeavesToOneThatItNeverHeard) {
   EXPECT_TRUE(CanLock(cluster, 5 - next, "b"));
 }
 
+// The leader leaves less than an election timeout after its election, so it
+// knows only that the dead voter has not answered yet. Ids break ties, so each
+// follower is the dead one in turn.
+TEST(LeaveTest, ANewLeaderLeavesTheLastVoteToAVoterThatAnswers) {
+  for (const int offset : {0, 1}) {
+    SCOPED_TRACE(offset);
+    TestCluster cluster;
+    StartThree(cluster);
+    const int first = cluster.Leader();
+    cluster.CutOff(first);
+    ASSERT_TRUE(cluster.RunUntil(
+        [&] { return cluster.Leader() != 0 && cluster.Leader() != first; }));
+    const int leader = cluster.Leader();
+    const int dead = (leader + offset) % 3 + 1;
+    const int survivor = (leader + 1 - offset) % 3 + 1;
+    cluster.Kill(dead);
+    cluster.Reconnect(first);
+    EXPECT_LT(LeaveTime(cluster, {leader}), absl::Seconds(1));
+    EXPECT_TRUE(CanLock(cluster, survivor, "a"));
+  }
+}
+
 TEST(LeaveTest, TwoOfThreeLeaveTogether) {
   for (const int stayer : {1, 2, 3}) {
     TestCluster cluster;

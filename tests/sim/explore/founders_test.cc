@@ -57,9 +57,7 @@ TEST_P(FoundersTest, BreakNothingInLongWalks) {
                      .progress_every = must_go_on ? uint64_t{100} : 0});
 }
 
-// In one of these walks a founder grants its vote in the step in which it gives
-// the birth up. It sent that vote later, under its next id.
-TEST_P(FoundersTest, SayNothingUnderTheNextIdThatTheLastOnePromised) {
+TEST_P(FoundersTest, BreakNothingInShallowWalks) {
   ExpectNoViolation({.seed = 309,
                      .schedules = 60,
                      .length = 300,
