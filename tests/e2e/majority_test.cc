@@ -65,6 +65,15 @@ TEST(MajorityTest, IsReportedLostAndBack) {
               AllOf(HasSubstr("n2 (" + cluster.AddressOf(1)),
                     HasSubstr("n3 (" + cluster.AddressOf(2)),
                     HasSubstr("check its network first")));
+  const CommandResult table = RunCommand({FindCachalot().value(), "status",
+                                          "--agent", cluster.SocketOf(0)},
+                                         absl::Now() + Patience())
+                                  .value();
+  EXPECT_THAT(
+      table.output,
+      AllOf(HasSubstr("missing voters"),
+            HasSubstr("n2 (" + cluster.AddressOf(1) + ", silent for "),
+            HasSubstr("n3 (" + cluster.AddressOf(2) + ", silent for ")));
   // Whoever waits for a lock reads it, too.
   const AgentCluster::Reply refused =
       cluster.Ask(0, {"lock", "k", "--wait", "200ms"});
