@@ -1,5 +1,6 @@
 #include "io/telemetry/survival_text.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -9,6 +10,8 @@
 
 namespace cachalot {
 namespace {
+
+constexpr absl::string_view kQuorumLost = "quorum lost";
 
 std::string NamesOf(const Survival& survival, bool alive) {
   std::string names;
@@ -86,6 +89,15 @@ std::string DescribeOutage(const Outage& outage) {
       outage.hears_nobody ? "Check this member's network, restart" : "Restart",
       outage.missing.size() == 1 ? " that voter" : " them",
       ", or see `cachalot recover`");
+}
+
+std::string WithoutQuorumDetails(absl::string_view text) {
+  // The second is the wording of a 0.9.0 agent.
+  const size_t begin =
+      std::min(text.find(absl::StrCat(kQuorumLost, " for ")),
+               text.find("the majority of the voters is lost: "));
+  if (begin == absl::string_view::npos) return std::string(text);
+  return absl::StrCat(text.substr(0, begin), kQuorumLost);
 }
 
 std::string DescribeMissingVoters(const Outage& outage) {

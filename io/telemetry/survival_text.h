@@ -21,9 +21,11 @@ std::string DescribeDurability(const Survival& survival);
 // Why no leader is known, and what to do about it, with escaped names. Empty
 // for Outage::Kind::kNone; at most kOutageTextBytesMax.
 std::string DescribeOutage(const Outage& outage);
-// How it begins for Outage::Kind::kMajorityLost.
-inline constexpr absl::string_view kQuorumLost = "quorum lost";
 inline constexpr size_t kOutageTextBytesMax = 3500;
+
+// An agent's error text, with its description of a lost quorum, if it has one,
+// reduced to "quorum lost".
+std::string WithoutQuorumDetails(absl::string_view text);
 
 // "n2 (10.0.0.2:7946, silent for 5s), n3 (...)", with escaped names.
 std::string DescribeMissingVoters(const Outage& outage);

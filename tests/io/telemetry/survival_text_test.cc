@@ -102,5 +102,16 @@ TEST(SplitTextTest, SaysWhichClustersThereAreAndWhatToDo) {
                     Not(HasSubstr("--join"))));
 }
 
+TEST(QuorumDetailsTest, AreRemovedFromTheErrorsOfEveryRelease) {
+  Outage outage;
+  outage.kind = Outage::Kind::kMajorityLost;
+  EXPECT_EQ(WithoutQuorumDetails("no leader; " + DescribeOutage(outage)),
+            "no leader; quorum lost");
+  EXPECT_EQ(WithoutQuorumDetails("no leader; the majority of the voters is "
+                                 "lost: 2 of 3 do not answer"),
+            "no leader; quorum lost");
+  EXPECT_EQ(WithoutQuorumDetails("held by n2"), "held by n2");
+}
+
 }  // namespace
 }  // namespace cachalot

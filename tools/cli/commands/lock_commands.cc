@@ -142,9 +142,7 @@ absl::StatusOr<std::optional<LocalReply>> AwaitGrant(
     if (reply.ok() && reply->id == id) {
       // The details were printed already.
       std::string& text = reply->answer.text;
-      const size_t told = is_told ? absl::string_view(text).find(kQuorumLost)
-                                  : std::string::npos;
-      if (told != std::string::npos) text.resize(told + kQuorumLost.size());
+      if (is_told) text = WithoutQuorumDetails(text);
       return *std::move(reply);
     }
     if (reply.ok()) {
