@@ -569,8 +569,8 @@ TEST_F(AgentGoneTest, TheCommandEndsBeforeAnotherHasTheLock) {
     cluster_->ProcessOf(0).Signal(SIGSTOP);
   };
   // It ends as it is told to.
-  Outcome outcome =
-      RunAndHarm({"--grace", "1s"}, "exec sleep 1000", stop_agent);
+  Outcome outcome = RunAndHarm({"--ttl", "4s", "--grace", "1s"},
+                               "exec sleep 1000", stop_agent);
   EXPECT_EQ(outcome.seen_by_next, "alone");
   EXPECT_EQ(outcome.command.exit_status.value, 76);
   EXPECT_THAT(outcome.command.output,
@@ -578,7 +578,7 @@ TEST_F(AgentGoneTest, TheCommandEndsBeforeAnotherHasTheLock) {
   cluster_->ProcessOf(0).Signal(SIGCONT);
 
   // It does not, and `cachalot run` itself is stopped.
-  outcome = RunAndHarm({"--grace", "500ms"},
+  outcome = RunAndHarm({"--ttl", "4s", "--grace", "500ms"},
                        "trap '' TERM; while :; do sleep 0.05; done",
                        [&](ChildProcess& run) {
                          stop_agent(run);
@@ -593,9 +593,10 @@ TEST_F(AgentGoneTest, TheCommandEndsBeforeAnotherHasTheLock) {
 }
 
 TEST_F(AgentGoneTest, AWarningIsAllIfThatIsWanted) {
-  const Outcome outcome = RunAndHarm(
-      {"--on-lost", "warn"}, "trap 'exit 5' USR1; while :; do sleep 0.05; done",
-      [this](ChildProcess&) { cluster_->Kill(0); });
+  const Outcome outcome =
+      RunAndHarm({"--ttl", "4s", "--on-lost", "warn"},
+                 "trap 'exit 5' USR1; while :; do sleep 0.05; done",
+                 [this](ChildProcess&) { cluster_->Kill(0); });
   EXPECT_EQ(outcome.seen_by_next, "overlap");
   EXPECT_EQ(outcome.command.exit_status.value, 5);
   EXPECT_THAT(outcome.command.output, HasSubstr("lost job"));
@@ -641,9 +642,23 @@ TEST_F(AgentGoneTest, AForcedReleaseEndsTheCommandBeforeAnotherHasTheLock) {
   EXPECT_EQ(outcome.command.exit_status.value, 76);
 }
 
+// The lease is longer than the test waits, so only a release frees the lock.
 TEST_F(AgentGoneTest, AnAgentThatLeavesEndsTheCommandFirst) {
   const Outcome outcome = RunAndHarm(
-      {"--grace", "300ms"}, "trap '' TERM; while :; do sleep 0.05; done",
+      {"--ttl", "1m", "--grace", "300ms"},
+      "trap '' TERM; while :; do sleep 0.05; done", [this](ChildProcess&) {
+        EXPECT_TRUE(cluster_->Ask(0, {"leave"}, Patience()).exit_status.ok());
+      });
+  EXPECT_EQ(outcome.seen_by_next, "alone");
+  EXPECT_EQ(outcome.command.exit_status.value, 76);
+  EXPECT_THAT(outcome.command.output,
+              AllOf(HasSubstr("SIGTERM"), HasSubstr("SIGKILL")));
+}
+
+TEST_F(AgentGoneTest, TheCommandEndsWithItsLeaseIfTheAgentIsNotRestarted) {
+  const Outcome outcome = RunAndHarm(
+      {"--ttl", "4s", "--grace", "300ms"},
+      "trap '' TERM; while :; do sleep 0.05; done",
       [this](ChildProcess&) { cluster_->ProcessOf(0).Signal(SIGTERM); });
   EXPECT_EQ(outcome.seen_by_next, "alone");
   EXPECT_EQ(outcome.command.exit_status.value, 76);
