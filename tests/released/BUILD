@@ -20,12 +20,13 @@ room_tests(
     srcs = ["released_test.sh"],
     args = [test_class],
     data = FIXTURES + data + [
+        "client_survey.py",
         "released_test.py",
         "survey.py",
     ],
     tags = tags,
 ) for name, test_class, data, tags in [
-    ("interface_test", "Interface", ["//tools/install"], []),
+    ("interface_test", "Interface", ["//tools/go", "//tools/install"], []),
     ("sources_test", "Sources", ["//:WORKSPACE"], ["external"]),
     ("stored_data_test", "StoredData", ["//tools:cachalot"], []),
 ]]

@@ -15,7 +15,7 @@ import tarfile
 import tempfile
 import threading
 
-from tests.released import survey
+from tests.released import client_survey, survey
 
 
 def write_lines(path, lines):
@@ -27,7 +27,7 @@ def record_names(tree, facts, target):
     sources = "".join(file.read_text() for file in (tree / "tools").rglob("*.cc"))
     shipped = "".join(
         file.read_text()
-        for folder in ["cli", "monitor", "replay"]
+        for folder in ["cli", "http", "monitor", "replay"]
         for file in (tree / "tools" / folder).rglob("*.cc")
     )
     names = {
@@ -115,7 +115,7 @@ def main(prefix, tree, target):
     program = prefix / "bin/cachalot"
     target.mkdir(exist_ok=True)
     folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(3)]
-    facts = survey.facts(prefix, folders[0])
+    facts = survey.facts(prefix, folders[0]) | client_survey.facts(prefix, tree, folders[0])
     write_lines(target / "interface.txt", facts)
     record_names(tree, facts, target)
     record_schemas(tree, target)

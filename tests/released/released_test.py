@@ -6,7 +6,7 @@ import tarfile
 import tempfile
 import unittest
 
-from tests.released import survey
+from tests.released import client_survey, survey
 
 RELEASES = sorted(pathlib.Path("tests/released").glob("[0-9]*"))
 PROGRAM = pathlib.Path("tools/cachalot").absolute()
@@ -32,7 +32,9 @@ class Interface(ReleasedTest):
     def test_everything_that_was_released_is_still_there(self):
         prefix = self.new_folder()
         survey.output_of("tools/install/install", f"--prefix={prefix}")
-        self.assert_still_there("interface.txt", survey.facts(prefix, self.new_folder()))
+        facts = survey.facts(prefix, self.new_folder())
+        facts |= client_survey.facts(prefix, pathlib.Path(), self.new_folder())
+        self.assert_still_there("interface.txt", facts)
 
 
 class Sources(ReleasedTest):

@@ -2,5 +2,5 @@
 filegroup(
     name = "go",
     srcs = glob(["**/*.go"]) + ["go.mod"],
-    visibility = ["//tests/tools/go:__pkg__"],
+    visibility = ["//tests:__subpackages__"],
 )
