@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <sched.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -21,6 +20,7 @@
 #include "absl/time/time.h"
 #include "engine/record/checkpoint.h"
 #include "engine/record/steps.h"
+#include "io/os/forked_child.h"
 #include "io/os/quiet_thread.h"
 #include "io/os/socket.h"
 #include "io/os/wait_deadline.h"
@@ -86,7 +86,7 @@ class StepRecorder::Writer {
   // These are called with the mutex.
   void BeginSegment(const Node& node, uint64_t step);
   bool awaits_checkpoint() const {
-    return child_ != 0 || checkpoint_.has_value();
+    return child_.has_value() || checkpoint_.has_value();
   }
   void CloseBlock();
   void Fail(const absl::Status& why);
@@ -109,7 +109,7 @@ class StepRecorder::Writer {
   std::deque<Block> queue_;
   size_t queued_bytes_ = 0;
   std::string spare_;  // a block that was written, for its memory
-  pid_t child_ = 0;    // writes the state of segment_; 0: nobody does
+  std::optional<ForkedChild> child_;      // writes the state of segment_
   std::optional<Checkpoint> checkpoint_;  // that state, if no child writes it
   bool is_recording_ = false;
   bool is_in_step_ = false;
@@ -173,10 +173,10 @@ void StepRecorder::Writer::BeginSegment(const Node& node, uint64_t step) {
   wants_segment_ = false;
   const BlockHead head = {node.options().seed, step};
   if (may_fork) {
-    const pid_t child = fork();
-    if (child < 0) return Fail(SystemError("fork", errno));
-    if (child == 0) ring_.WriteStateAndExit(segment_ + 1, head, node);
-    child_ = child;
+    absl::StatusOr<ForkedChild> child = ForkedChild::Start(
+        [&]() -> int { ring_.WriteStateAndExit(segment_ + 1, head, node); });
+    if (!child.ok()) return Fail(child.status());
+    child_ = *std::move(child);
   } else {
     checkpoint_ = {head, EncodeCheckpoint(node)};
   }
@@ -260,14 +260,14 @@ void StepRecorder::Writer::WriteBlock(std::unique_lock<std::mutex>& lock) {
 
 void StepRecorder::Writer::CompleteCheckpoint(
     std::unique_lock<std::mutex>& lock) {
-  if (child_ != 0 && waitpid(child_, nullptr, WNOHANG) == 0) return;
+  if (child_.has_value() && !child_->Poll().has_value()) return;
   const uint64_t segment = segment_;
   const std::optional<Checkpoint> own = std::exchange(checkpoint_, {});
   lock.unlock();
   if (own.has_value()) ring_.WriteState(segment, own->head, own->state);
   const absl::Status status = ring_.CheckState(segment);
   lock.lock();
-  child_ = 0;
+  child_.reset();
   if (!status.ok()) Fail(status);
 }
 

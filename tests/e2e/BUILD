@@ -48,6 +48,7 @@ room_tests(
     },
     deps = [
         ":testing",
+        "//engine/base",
         "//engine/types",
         "//io/api",
         "//io/disk",

@@ -2,8 +2,8 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
+#include <utmp.h>
 
 #include <fstream>
 #include <functional>
@@ -19,8 +19,12 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
+#include "engine/base/check.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "io/os/forked_child.h"
+#include "io/os/process_id.h"
+#include "io/os/socket.h"
 #include "tests/e2e/with_agents.h"
 #include "tools/base/child_process.h"
 #include "tools/base/interrupt.h"
@@ -319,7 +323,7 @@ TEST_F(OneAgentRunTest, TheLockIsHeldWhileAGrandchildWorks) {
   ChildProcess next = Begin({}, "echo granted");
   ASSERT_TRUE(AwaitWaiters(*cluster_, 0, 1));
   EXPECT_TRUE(Exists(grandchild));
-  ASSERT_EQ(kill(grandchild, SIGKILL), 0);
+  ASSERT_TRUE(ProcessId::From(grandchild).value().Signal(SIGKILL));
   EXPECT_EQ(ReadLine(next), "granted");
   EXPECT_EQ(Finish(next).exit_status.value, 0);
 }
@@ -332,7 +336,7 @@ TEST_F(OneAgentRunTest, WhatTheCommandLeavesBehindHoldsTheLock) {
   EXPECT_EQ(result.exit_status.value, 0);
   EXPECT_THAT(result.output, HasSubstr("held until"));
   EXPECT_EQ(Run({"--wait", "0s"}, "true").exit_status.value, 75);
-  ASSERT_EQ(kill(left, SIGKILL), 0);
+  ASSERT_TRUE(ProcessId::From(left).value().Signal(SIGKILL));
   EXPECT_EQ(Run({}, "true").exit_status.value, 0);
 }
 
@@ -363,29 +367,32 @@ TEST_F(OneAgentRunTest, TheWatchdogIsReplacedIfItDies) {
 class ShellAtTerminal {
  public:
   ShellAtTerminal() {
-    pid_ = forkpty(&terminal_, nullptr, nullptr, nullptr);
-    if (pid_ == 0) {
+    int ours = -1;
+    int theirs = -1;
+    CHECK(openpty(&ours, &theirs, nullptr, nullptr, nullptr) == 0) << errno;
+    terminal_ = FileDescriptor(ours);
+    const auto become_shell = [&] {
+      close(ours);
+      if (login_tty(theirs) != 0) return 126;
       setenv("PS1", "ready> ", 1);
       execlp("bash", "bash", "--norc", "--noediting", "-i", nullptr);
-      _exit(127);
-    }
-  }
-  ~ShellAtTerminal() {
-    kill(pid_, SIGKILL);
-    waitpid(pid_, nullptr, 0);
-    close(terminal_);
+      return 127;
+    };
+    shell_ = ForkedChild::Start(become_shell).value();
+    close(theirs);
   }
 
   void Type(const std::string& text) {
-    EXPECT_EQ(write(terminal_, text.data(), text.size()),
+    EXPECT_EQ(write(terminal_.get(), text.data(), text.size()),
               static_cast<ssize_t>(text.size()));
   }
   // Reads until `text` has been shown.
   bool Await(const std::string& text) {
     while (shown_.find(text) == std::string::npos) {
-      if (!WaitUntilReadable(terminal_, absl::Now() + Patience())) return false;
+      if (!WaitUntilReadable(terminal_.get(), absl::Now() + Patience()))
+        return false;
       char buffer[4096];
-      const ssize_t count = read(terminal_, buffer, sizeof buffer);
+      const ssize_t count = read(terminal_.get(), buffer, sizeof buffer);
       if (count <= 0) return false;
       shown_.append(buffer, static_cast<size_t>(count));
     }
@@ -399,8 +406,8 @@ class ShellAtTerminal {
   }
 
  private:
-  int terminal_ = -1;
-  pid_t pid_ = -1;
+  FileDescriptor terminal_;
+  std::optional<ForkedChild> shell_;
   std::string shown_;
   std::string passed_;
 };

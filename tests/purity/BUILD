@@ -25,6 +25,7 @@ room_tests(
         "format_test": {"tags": ["external"]},
         "include_rules_test": {"tags": ["external"]},
         "layout_test": {"tags": ["external"]},
+        "processes_test": {"tags": ["external"]},
     },
     deps = [":source_tree"],
 )

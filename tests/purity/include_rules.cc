@@ -147,8 +147,8 @@ const std::vector<FolderRule>& FolderRules() {
        {"engine/", "io/", "tools/base/", "tools/harness/agent_cluster.h",
         "tools/secure/", "tools/benchmark/"}},
       {"tools/simulator/",
-       {"engine/", "sim/", "tools/base/", "tools/install/",
-        "tools/simulator/"}},
+       {"engine/", "io/os/forked_child.h", "sim/", "tools/base/",
+        "tools/install/", "tools/simulator/"}},
       {"tools/", {"engine/", "io/", "sim/", "tools/"}},
   };
   return *rules;

@@ -87,14 +87,13 @@ absl::StatusOr<ChildProcess> ChildProcess::Start(
   argument_pointers.push_back(nullptr);
 
   const pid_t parent = getpid();
-  const pid_t pid = fork();
-  if (pid < 0) return absl::ErrnoToStatus(errno, "fork");
-  if (pid == 0) {
+  absl::StatusOr<ForkedChild> forked = ForkedChild::Start([&]() -> int {
     BecomeProgram(argument_pointers.data(), output->write_end.get(),
                   exec_error->write_end.get(), parent);
-  }
+  });
+  if (!forked.ok()) return forked.status();
 
-  ChildProcess child(pid, OpenProcess(pid), std::move(output->read_end));
+  ChildProcess child(*std::move(forked), std::move(output->read_end));
   // Closed by a successful exec, so that nothing comes.
   exec_error->write_end.Close();
   std::string error_bytes;
@@ -107,29 +106,10 @@ absl::StatusOr<ChildProcess> ChildProcess::Start(
   return child;
 }
 
-ChildProcess::ChildProcess(pid_t pid, FileDescriptor process,
-                           FileDescriptor output)
-    : pid_(pid), process_(std::move(process)), output_(std::move(output)) {}
-
-ChildProcess::ChildProcess(ChildProcess&& other) noexcept
-    : pid_(std::exchange(other.pid_, -1)),
-      process_(std::move(other.process_)),
-      output_(std::move(other.output_)),
-      unread_(std::move(other.unread_)),
-      exit_status_(other.exit_status_) {}
-
-ChildProcess& ChildProcess::operator=(ChildProcess&& other) noexcept {
-  std::swap(pid_, other.pid_);
-  std::swap(process_, other.process_);
-  std::swap(output_, other.output_);
-  std::swap(unread_, other.unread_);
-  std::swap(exit_status_, other.exit_status_);
-  return *this;
-}
-
-ChildProcess::~ChildProcess() {
-  if (pid_ > 0) Kill();  // none when it was moved from
-}
+ChildProcess::ChildProcess(ForkedChild child, FileDescriptor output)
+    : child_(std::move(child)),
+      process_(OpenProcess(child_.pid())),
+      output_(std::move(output)) {}
 
 std::optional<std::string> ChildProcess::ReadLine(absl::Time deadline) {
   while (true) {
@@ -143,28 +123,18 @@ std::optional<std::string> ChildProcess::ReadLine(absl::Time deadline) {
   }
 }
 
-void ChildProcess::Signal(int signal) {
-  if (!exit_status_.has_value()) kill(pid_, signal);
-}
+void ChildProcess::Signal(int signal) { child_.Signal(signal); }
 
 std::optional<ExitStatus> ChildProcess::Wait(absl::Time deadline) {
-  if (exit_status_.has_value()) return exit_status_;
-  if (!WaitUntilReadable(process_.get(), deadline)) return std::nullopt;
-  return Reap();
+  if (!child_.Poll().has_value() &&
+      !WaitUntilReadable(process_.get(), deadline)) {
+    return std::nullopt;
+  }
+  return ExitStatus::FromWaitStatus(child_.Wait());
 }
 
 ExitStatus ChildProcess::Kill() {
-  if (exit_status_.has_value()) return *exit_status_;
-  kill(pid_, SIGKILL);
-  return Reap();
-}
-
-ExitStatus ChildProcess::Reap() {
-  int wait_status = 0;
-  while (waitpid(pid_, &wait_status, 0) < 0 && errno == EINTR) {
-  }
-  exit_status_ = ExitStatus::FromWaitStatus(wait_status);
-  return *exit_status_;
+  return ExitStatus::FromWaitStatus(child_.Kill());
 }
 
 CommandResult ChildProcess::Finish(absl::Time deadline) {

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "io/os/forked_child.h"
 #include "io/os/socket.h"
 
 namespace cachalot::tools {
@@ -40,11 +41,7 @@ class ChildProcess {
   // Errors: NotFound, PermissionDenied (the file cannot be run), Internal.
   static absl::StatusOr<ChildProcess> Start(std::vector<std::string> arguments);
 
-  ChildProcess(ChildProcess&&) noexcept;
-  ChildProcess& operator=(ChildProcess&&) noexcept;
-  ~ChildProcess();
-
-  pid_t pid() const { return pid_; }
+  pid_t pid() const { return child_.pid(); }
 
   // The next line without its end; nothing if none is complete by `deadline`
   // or the child has closed its output.
@@ -62,16 +59,12 @@ class ChildProcess {
   ExitStatus Kill();
 
  private:
-  ChildProcess(pid_t pid, FileDescriptor process, FileDescriptor output);
+  ChildProcess(ForkedChild child, FileDescriptor output);
 
-  // Waits, whatever comes, for a child that is ending.
-  ExitStatus Reap();
-
-  pid_t pid_ = -1;
+  ForkedChild child_;
   FileDescriptor process_;  // readable when the child has ended
   FileDescriptor output_;
   std::string unread_;
-  std::optional<ExitStatus> exit_status_;
 };
 
 // Start() and Finish() in one.

@@ -129,7 +129,7 @@ absl::Status Begin(AgentCluster& cluster, Outage outage, int leader) {
       cluster.Kill(leader);
       return absl::OkStatus();
     case Outage::kStopLeader:
-      kill(cluster.ProcessOf(leader).pid(), SIGSTOP);
+      cluster.ProcessOf(leader).Signal(SIGSTOP);
       return absl::OkStatus();
     case Outage::kRestartAll:
       for (int i = 0; i < cluster.size(); ++i) cluster.Kill(i);
@@ -140,7 +140,7 @@ absl::Status Begin(AgentCluster& cluster, Outage outage, int leader) {
 
 absl::Status Mend(AgentCluster& cluster, Outage outage, int leader) {
   if (outage == Outage::kStopLeader) {
-    kill(cluster.ProcessOf(leader).pid(), SIGCONT);
+    cluster.ProcessOf(leader).Signal(SIGCONT);
   }
   if (outage == Outage::kKillLeader) {
     if (absl::Status status = cluster.Start(leader); !status.ok()) {

@@ -11,9 +11,10 @@ room(
     ],
     copts = QUICK_TO_COMPILE,
     deps = [
+        "//io/os",
         "//sim/report",
-        "//sim/report:record",
         "//sim/report/page",
+        "//sim/report:record",
         "//sim/run",
         "//sim/world",
         "//sim/world:describe",

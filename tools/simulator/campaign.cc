@@ -11,14 +11,18 @@
 #include <cstdlib>
 #include <cstring>
 #include <iostream>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "io/os/forked_child.h"
 #include "nlohmann/json.hpp"
 #include "sim/world/trace.h"
 
@@ -68,7 +72,7 @@ nlohmann::json ToJson(const RunResult& result) {
 // seed has failed, and a new child continues with the next one.
 struct Worker {
   uint64_t next_seed = 0;
-  pid_t child = -1;
+  std::optional<ForkedChild> child;
   int pipe = -1;
   std::string received;
 };
@@ -138,15 +142,15 @@ void Campaign::StartWorker(Worker& worker) {
     std::perror("pipe");
     std::exit(2);
   }
-  worker.child = fork();
-  if (worker.child < 0) {
-    std::perror("fork");
-    std::exit(2);
-  }
-  if (worker.child == 0) {
+  absl::StatusOr<ForkedChild> child = ForkedChild::Start([&]() -> int {
     close(ends[0]);
     Work(worker.next_seed, ends[1]);
+  });
+  if (!child.ok()) {
+    std::cerr << child.status().message() << "\n";
+    std::exit(2);
   }
+  worker.child = *std::move(child);
   close(ends[1]);
   worker.pipe = ends[0];
   worker.received.clear();
@@ -200,8 +204,7 @@ void Campaign::Take(const std::string& line) {
 }
 
 void Campaign::Reap(Worker& worker) {
-  int status = 0;
-  waitpid(worker.child, &status, 0);
+  const int status = worker.child->Wait();
   close(worker.pipe);
   worker.pipe = -1;
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return;
@@ -216,8 +219,7 @@ void Campaign::Reap(Worker& worker) {
 
 void Campaign::StopIfUnwanted(Worker& worker) {
   if (worker.pipe < 0 || IsWanted(worker.next_seed)) return;
-  kill(worker.child, SIGKILL);
-  waitpid(worker.child, nullptr, 0);
+  worker.child.reset();
   close(worker.pipe);
   worker.pipe = -1;
 }

@@ -9,7 +9,11 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <iostream>
 #include <string>
+
+#include "absl/status/statusor.h"
+#include "io/os/forked_child.h"
 
 namespace cachalot::tools {
 namespace {
@@ -91,18 +95,19 @@ Isolated RunIsolated(const std::function<std::string()>& run,
                      const std::function<std::string()>& on_abort) {
   const Pipe results = MakePipe();
   const Pipe errors = MakePipe();
-  const pid_t child = fork();
-  if (child < 0) Die("fork");
-  if (child == 0) BeChild(run, on_abort, results, errors);
+  absl::StatusOr<ForkedChild> child = ForkedChild::Start(
+      [&]() -> int { BeChild(run, on_abort, results, errors); });
+  if (!child.ok()) {
+    std::cerr << child.status().message() << "\n";
+    std::exit(2);
+  }
   close(results.writer);
   close(errors.writer);
   Isolated isolated;
   ReadBoth(results.reader, &isolated.result, errors.reader, &isolated.errors);
   close(results.reader);
   close(errors.reader);
-  int status = 0;
-  while (waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = child->Wait();
   isolated.died = !WIFEXITED(status) || WEXITSTATUS(status) != 0;
   if (WIFSIGNALED(status)) isolated.signal = WTERMSIG(status);
   return isolated;

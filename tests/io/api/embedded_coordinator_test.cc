@@ -3,7 +3,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/epoll.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -28,6 +27,7 @@
 #include "gtest/gtest.h"
 #include "io/api/coordinator_options.h"
 #include "io/api/held_lock.h"
+#include "io/os/forked_child.h"
 #include "io/os/socket.h"
 #include "io/service/grant.h"
 #include "io/telemetry/agent_status.h"
@@ -370,9 +370,7 @@ TEST_F(EmbeddedCoordinatorTest, AChildOfForkInheritsNoMember) {
   EmbeddedCoordinator& member = Open(Founder());
   const absl::StatusOr<HeldLock> lock = Lock(member, "key", LongTtl());
   ASSERT_TRUE(lock.ok()) << lock.status();
-  const pid_t child = fork();
-  ASSERT_GE(child, 0);
-  if (child == 0) {
+  const auto in_child = [&] {
     // Returns at once, and takes nothing that arrives from the parent.
     member.Process();
     Locked refused;
@@ -380,11 +378,10 @@ TEST_F(EmbeddedCoordinatorTest, AChildOfForkInheritsNoMember) {
     const bool is_right = refused.has_value() &&
                           absl::IsFailedPrecondition(refused->status()) &&
                           lock->remaining() == absl::ZeroDuration();
-    _exit(is_right ? 0 : 1);
-  }
-  int status = 1;
-  ASSERT_EQ(waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+    return is_right ? 0 : 1;
+  };
+  ForkedChild child = ForkedChild::Start(in_child).value();
+  EXPECT_EQ(child.Wait(), 0);
   EXPECT_TRUE(Lock(member, "other", LongTtl()).ok());
 }
 

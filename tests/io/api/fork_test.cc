@@ -1,6 +1,5 @@
 #include <fcntl.h>
 #include <semaphore.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -25,6 +24,7 @@
 #include "io/api/coordinator.h"
 #include "io/api/held_lock.h"
 #include "io/os/fork_guard.h"
+#include "io/os/forked_child.h"
 #include "tests/io/testing/members.h"
 
 // What a child of fork() may do with what it inherited: nothing.
@@ -70,16 +70,21 @@ class AllocatorPause {
   std::shared_ptr<Gate> gate_ = std::make_shared<Gate>();
 };
 
+// Nothing in the child.
+using Forked = std::optional<ForkedChild>;
+
+Forked ForkNow() { return ForkedChild::Fork().value(); }
+
 // A child that reports what went wrong.
 class Child {
  public:
   // Runs `report` in the child.
   explicit Child(const std::function<std::string()>& report,
-                 const std::function<pid_t()>& start = fork) {
+                 const std::function<Forked()>& start = ForkNow) {
     int ends[2];
     EXPECT_EQ(pipe(ends), 0);
     process_ = start();
-    if (process_ == 0) {
+    if (!process_.has_value()) {
       alarm(120);  // a child that hangs must fail the test, not block it
       const std::string text = report();
       const bool is_written = write(ends[1], text.data(), text.size()) ==
@@ -96,14 +101,13 @@ class Child {
     std::string text;
     char byte;
     while (read(output_, &byte, 1) == 1) text.push_back(byte);
-    int status = 0;
-    EXPECT_EQ(waitpid(process_, &status, 0), process_);
+    const int status = process_->Wait();
     if (status != 0) absl::StrAppend(&text, "ended with status ", status);
     return text;
   }
 
  private:
-  pid_t process_ = -1;
+  Forked process_;
   int output_ = -1;
 };
 
@@ -116,10 +120,10 @@ struct Cluster {
     lock = first->Lock("key", LongTtl(), std::move(options)).value();
   }
 
-  pid_t Fork() {
+  Forked Fork() {
     const AllocatorPause follower(*second);
     const AllocatorPause leader(*first);
-    return fork();
+    return ForkNow();
   }
 
   Child StartChild(const std::function<std::string()>& report) {
@@ -159,11 +163,9 @@ TEST(ForkTest, TheGuardTellsChildFromParent) {
 // Returns as fork() does. In the child everything is destroyed on the way.
 bool IsChildThatUnwound() {
   Cluster cluster;
-  const pid_t process = cluster.Fork();
-  if (process == 0) return true;
-  int status = 0;
-  EXPECT_EQ(waitpid(process, &status, 0), process);
-  EXPECT_EQ(status, 0);
+  Forked process = cluster.Fork();
+  if (!process.has_value()) return true;
+  EXPECT_EQ(process->Wait(), 0);
   cluster.ExpectUndisturbed();
   return false;
 }
@@ -240,16 +242,15 @@ TEST(ForkTest, AGrandchildToo) {
 TEST(ForkTest, AChildOfACallbackDoesNotGoOn) {
   Cluster cluster;
   absl::Notification is_forked;
-  pid_t process = -1;
+  Forked process;
   std::optional<AllocatorPause> pause(std::in_place, *cluster.second);
   cluster.first->GetMembersAsync([&](absl::StatusOr<std::vector<MemberInfo>>) {
-    process = fork();
-    if (process != 0) is_forked.Notify();
+    process = ForkNow();
+    if (process.has_value()) is_forked.Notify();
   });
   ASSERT_TRUE(is_forked.WaitForNotificationWithTimeout(LongWait()));
   pause.reset();
-  int status = 0;
-  EXPECT_EQ(waitpid(process, &status, 0), process);
+  process->Wait();
   cluster.ExpectUndisturbed();
 }
 

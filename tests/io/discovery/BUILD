@@ -5,6 +5,7 @@ room_tests(
     deps = [
         "//engine/types",
         "//io/discovery",
+        "//io/os",
         "//tests/io/testing",
     ],
 )

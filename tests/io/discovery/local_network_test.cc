@@ -1,13 +1,13 @@
 #include "io/discovery/local_network.h"
 
 #include <sched.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <fstream>
 
 #include "engine/types/address.h"
 #include "gtest/gtest.h"
+#include "io/os/forked_child.h"
 
 namespace cachalot {
 namespace {
@@ -25,18 +25,16 @@ TEST(LocalNetworkTest, KnowsWhatIsLocal) {
 // seed for itself, and found a cluster of its own. Where nobody may make a
 // network, the setting is that of the machine.
 TEST(LocalNetworkTest, AnAddressThatCanBeBoundNeedNotBeLocal) {
-  const pid_t child = fork();
-  if (child == 0) {
+  const auto in_child = [&] {
     if (unshare(CLONE_NEWNET) == 0 ||
         unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0) {
       std::ofstream("/proc/sys/net/ipv4/ip_nonlocal_bind") << "1" << std::endl;
     }
     const LocalNetwork& network = SystemNetwork();
-    _exit(network.IsLocal(kHere) && !network.IsLocal(kElsewhere) ? 0 : 1);
-  }
-  int status = 0;
-  ASSERT_EQ(waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+    return network.IsLocal(kHere) && !network.IsLocal(kElsewhere) ? 0 : 1;
+  };
+  ForkedChild child = ForkedChild::Start(in_child).value();
+  EXPECT_EQ(child.Wait(), 0);
 }
 
 }  // namespace

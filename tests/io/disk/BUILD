@@ -11,6 +11,7 @@ room_tests(
         "//engine/storage",
         "//engine/types",
         "//io/disk",
+        "//io/os",
         "//io/telemetry",
         "//tests/engine/storage:testing",
         "//tests/io/testing",

@@ -3,7 +3,6 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/resource.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -25,6 +24,7 @@
 #include "engine/types/saved_state.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "io/os/forked_child.h"
 
 namespace {
 
@@ -155,18 +155,16 @@ TEST_F(JournalDirTest, OldFilesAreFoundFromAnywhere) {
 TEST_F(JournalDirTest, AChildHasNoneOfItsFiles) {
   const std::unique_ptr<JournalDir> journal = Open().value();
   ASSERT_TRUE(journal->Save({EntryAt(1, "a")}).ok());
-  const pid_t child = fork();
-  if (child == 0) {
+  const auto in_child = [&] {
     int files = 0;
     for (const auto& fd : fs::directory_iterator("/proc/self/fd")) {
       std::error_code error;
       if (fs::read_symlink(fd.path(), error).filename() == "journal.1") ++files;
     }
-    _exit(files);
-  }
-  int status = -1;
-  ASSERT_EQ(waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+    return files;
+  };
+  ForkedChild child = ForkedChild::Start(in_child).value();
+  EXPECT_EQ(child.Wait(), 0);
 }
 
 // They may have the descriptor and the inode that a file of the journal had.
@@ -174,15 +172,13 @@ TEST_F(JournalDirTest, AChildHasTheFilesOfTheProgram) {
   ASSERT_TRUE(Open().value()->Save({EntryAt(1, "a")}).ok());
   std::vector<std::ifstream> files;
   for (int i = 0; i < 4; ++i) files.emplace_back(dir_ / "journal.1");
-  const pid_t child = fork();
-  if (child == 0) {
+  const auto in_child = [&] {
     int closed = 0;
     for (std::ifstream& file : files) closed += file.get() != 'C';
-    _exit(closed);
-  }
-  int status = -1;
-  ASSERT_EQ(waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+    return closed;
+  };
+  ForkedChild child = ForkedChild::Start(in_child).value();
+  EXPECT_EQ(child.Wait(), 0);
 }
 
 TEST_F(JournalDirTest, ASnapshotGoesToTheNextFileBesideTheSaves) {

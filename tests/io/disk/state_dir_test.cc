@@ -11,7 +11,6 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <filesystem>
@@ -31,6 +30,7 @@
 #include "engine/types/memory.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "io/os/forked_child.h"
 #include "tests/engine/storage/memory_generator.h"
 #include "tests/io/testing/watched_save.h"
 
@@ -68,21 +68,20 @@ void WriteFile(const fs::path& path, absl::string_view bytes) {
 std::string InChild(const std::function<std::string()>& report) {
   int ends[2];
   EXPECT_EQ(pipe(ends), 0);
-  const pid_t process = fork();
-  if (process == 0) {
+  const auto in_process = [&] {
     const std::string text = report();
-    _exit(write(ends[1], text.data(), text.size()) ==
-                  static_cast<ssize_t>(text.size())
-              ? 0
-              : 1);
-  }
+    return write(ends[1], text.data(), text.size()) ==
+                   static_cast<ssize_t>(text.size())
+               ? 0
+               : 1;
+  };
+  ForkedChild process = ForkedChild::Start(in_process).value();
   close(ends[1]);
   std::string text;
   char byte;
   while (read(ends[0], &byte, 1) == 1) text.push_back(byte);
   close(ends[0]);
-  int status = 0;
-  EXPECT_EQ(waitpid(process, &status, 0), process);
+  const int status = process.Wait();
   if (status != 0) absl::StrAppend(&text, " ended with status ", status);
   return text;
 }
@@ -371,17 +370,16 @@ TEST_F(StateDirTest, APersonsFlockCountsToo) {
 TEST_F(StateDirTest, AKilledProcessLeavesNoLock) {
   int ends[2];
   ASSERT_EQ(pipe(ends), 0);
-  const pid_t process = fork();
-  if (process == 0) {
+  const auto in_process = [&] {
     const bool is_open = Open().ok();
-    if (write(ends[1], is_open ? "1" : "0", 1) != 1) _exit(1);
-    pause();
-  }
+    if (write(ends[1], is_open ? "1" : "0", 1) != 1) return 1;
+    return pause();
+  };
+  ForkedChild process = ForkedChild::Start(in_process).value();
   char is_open = '0';
   ASSERT_EQ(read(ends[0], &is_open, 1), 1);
   EXPECT_EQ(is_open, '1');
-  kill(process, SIGKILL);
-  ASSERT_EQ(waitpid(process, nullptr, 0), process);
+  EXPECT_EQ(process.Kill(), SIGKILL);
   EXPECT_TRUE(Open().ok());
   close(ends[0]);
   close(ends[1]);
@@ -407,12 +405,12 @@ TEST_F(StateDirTest, AChildThatLivesOnKeepsNobodyOut) {
   std::unique_ptr<StateDir> state = Open().value();
   int ends[2];
   ASSERT_EQ(pipe(ends), 0);
-  const pid_t child = fork();
-  if (child == 0) {
+  const auto in_child = [&] {
     close(ends[1]);
     char byte;
-    _exit(read(ends[0], &byte, 1) == 0 ? 0 : 1);  // until the test is over
-  }
+    return read(ends[0], &byte, 1) == 0 ? 0 : 1;  // until the test is over
+  };
+  ForkedChild child = ForkedChild::Start(in_child).value();
   EXPECT_THAT(
       InChild([&] { return Refusal(absl::StatusCode::kAlreadyExists); }),
       HasSubstr("in use by process"))
@@ -420,9 +418,7 @@ TEST_F(StateDirTest, AChildThatLivesOnKeepsNobodyOut) {
   state.reset();
   EXPECT_TRUE(Open().ok());
   close(ends[1]);
-  int status = -1;
-  ASSERT_EQ(waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+  EXPECT_EQ(child.Wait(), 0);
   close(ends[0]);
 }
 
@@ -431,19 +427,22 @@ TEST_F(StateDirTest, TheChildOfADeadHolderKeepsNobodyOut) {
   int ends[2];
   ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
   char byte = 0;
-  const pid_t holder = fork();
-  if (holder == 0) {
+  const auto in_holder = [&] {
     close(ends[0]);
     alarm(60);
     const auto state = Open();
-    if (!state.ok() || fork() != 0) _exit(0);
+    if (!state.ok()) return 1;
+    // No destructor runs, so the holder neither unlocks nor kills its child.
+    const auto child = ForkedChild::Fork().value();
+    if (child.has_value()) _exit(0);
     alarm(60);
     if (write(ends[1], &byte, 1) != 1) _exit(1);
     _exit(read(ends[1], &byte, 1) == 0 ? 0 : 1);  // until the test is over
-  }
+  };
+  ForkedChild holder = ForkedChild::Start(in_holder).value();
   close(ends[1]);
   EXPECT_EQ(read(ends[0], &byte, 1), 1) << "the holder started no child";
-  EXPECT_EQ(waitpid(holder, nullptr, 0), holder);
+  EXPECT_EQ(holder.Wait(), 0);
   EXPECT_EQ(Open().status(), absl::OkStatus());
   close(ends[0]);
 }

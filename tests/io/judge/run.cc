@@ -1,7 +1,6 @@
 #include "tests/io/judge/run.h"
 
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,6 +17,7 @@
 #include "engine/types/address.h"
 #include "engine/types/options.h"
 #include "io/api/coordinator.h"
+#include "io/os/forked_child.h"
 #include "io/service/lock_service.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"
@@ -315,9 +315,7 @@ void Run::StartAgain(Host& host) {
 void Run::Fork(Host& host) {
   int ends[2];
   CHECK(pipe(ends) == 0);
-  const pid_t child = fork();
-  CHECK(child >= 0);
-  if (child == 0) {
+  const auto in_child = [&] {
     host.driver->ForbidUse();
     std::string wrong = host.embedder->TryInherited();
     host.coordinator.reset();
@@ -326,15 +324,15 @@ void Run::Fork(Host& host) {
     }
     const bool is_written = write(ends[1], wrong.data(), wrong.size()) ==
                             static_cast<ssize_t>(wrong.size());
-    _exit(is_written ? 0 : 1);
-  }
+    return is_written ? 0 : 1;
+  };
+  ForkedChild child = ForkedChild::Start(in_child).value();
   close(ends[1]);
   std::string wrong;
   char byte;
   while (read(ends[0], &byte, 1) == 1) wrong.push_back(byte);
   close(ends[0]);
-  int status = 0;
-  CHECK(waitpid(child, &status, 0) == child);
+  const int status = child.Wait();
   if (status != 0) absl::StrAppend(&wrong, "it ended with status ", status);
   judge_.Forked(host.process, wrong);
 }

@@ -5,6 +5,7 @@ room_tests(
     deps = [
         "//engine/types",
         "//io/api",
+        "//io/os",
         "//io/recipes",
         "//tests/io/testing",
     ],

@@ -1,6 +1,5 @@
 #include "io/recipes/fence_guard.h"
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <array>
@@ -11,6 +10,7 @@
 #include "engine/types/ids.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "io/os/forked_child.h"
 #include "tests/io/testing/watched_save.h"
 
 namespace cachalot {
@@ -65,26 +65,22 @@ TEST_F(FenceGuardTest, AChildOfForkKeepsNobodyOut) {
   FenceGuard guard(path_);
   std::array<int, 2> lifeline;
   ASSERT_EQ(pipe(lifeline.data()), 0);
-  pid_t child = -1;
-  EXPECT_TRUE(guard
-                  .Write(FencingToken(5),
-                         [&] {
-                           child = fork();
-                           if (child == 0) {
-                             close(lifeline[1]);
-                             char byte;
-                             [[maybe_unused]] const ssize_t ignored =
-                                 read(lifeline[0], &byte, 1);
-                             _exit(0);
-                           }
-                           return absl::OkStatus();
-                         })
-                  .ok());
+  const auto in_child = [&] {
+    close(lifeline[1]);
+    char byte;
+    return static_cast<int>(read(lifeline[0], &byte, 1));
+  };
+  absl::StatusOr<ForkedChild> child;
+  const auto start_child = [&] {
+    child = ForkedChild::Start(in_child);
+    return child.status();
+  };
+  ASSERT_TRUE(guard.Write(FencingToken(5), start_child).ok());
   FenceGuard another(path_);
   EXPECT_TRUE(Write(another, 6).ok());  // while the child lives
   close(lifeline[0]);
   close(lifeline[1]);
-  EXPECT_EQ(waitpid(child, nullptr, 0), child);
+  EXPECT_EQ(child->Wait(), 0);
 }
 
 // A loss of power must not let in whoever was late before it. Another process

@@ -6,6 +6,7 @@ room_tests(
         "//engine/base:random",
         "//engine/node",
         "//engine/types",
+        "//io/os",
         "//io/service",
         "//io/telemetry",
         "//tests/io/testing",

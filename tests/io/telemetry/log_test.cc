@@ -1,6 +1,5 @@
 #include "io/telemetry/log.h"
 
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <memory>
@@ -16,6 +15,7 @@
 #include "engine/types/instant.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "io/os/forked_child.h"
 #include "io/telemetry/log_event.h"
 #include "tests/io/testing/kept_log.h"
 
@@ -156,16 +156,14 @@ TEST(LoggerTest, AForkedChildWritesNothingAndEnds) {
   KeptLog kept;
   std::unique_ptr<Logger> logger =
       Logger::Create(LogLevel::kInfo, kept.Function()).value();
-  const pid_t child = fork();
-  if (child == 0) {
+  const auto in_child = [&] {
     alarm(20);  // seconds, should it hang
     logger->Write(LogEvent::kStarted, {"child"});
     logger.reset();
-    _exit(kept.Messages().empty() ? 0 : 1);
-  }
-  int status = 0;
-  ASSERT_EQ(waitpid(child, &status, 0), child);
-  EXPECT_EQ(status, 0);
+    return kept.Messages().empty() ? 0 : 1;
+  };
+  ForkedChild child = ForkedChild::Start(in_child).value();
+  EXPECT_EQ(child.Wait(), 0);
 }
 
 TEST(ToLineTest, HasDateZoneLevelAndEvent) {

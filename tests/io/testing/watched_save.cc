@@ -10,33 +10,29 @@
 
 namespace cachalot {
 
-WatchedSave::WatchedSave(const std::function<bool()>& save) {
-  process_ = fork();
-  if (process_ == 0) {
-    ptrace(PTRACE_TRACEME, 0, nullptr, nullptr);
-    raise(SIGSTOP);
-    _exit(save() ? 0 : 1);
-  }
+WatchedSave::WatchedSave(const std::function<bool()>& save)
+    : process_(ForkedChild::Start([&] {
+                 ptrace(PTRACE_TRACEME, 0, nullptr, nullptr);
+                 raise(SIGSTOP);
+                 return save() ? 0 : 1;
+               }).value()) {
   Await();
-  ptrace(PTRACE_SETOPTIONS, process_, nullptr,
+  ptrace(PTRACE_SETOPTIONS, process_.pid(), nullptr,
          PTRACE_O_TRACESYSGOOD | PTRACE_O_EXITKILL);
 }
 
 bool WatchedSave::Continue() {
-  EXPECT_EQ(ptrace(PTRACE_SYSCALL, process_, nullptr, nullptr), 0);
+  EXPECT_EQ(ptrace(PTRACE_SYSCALL, process_.pid(), nullptr, nullptr), 0);
   return Await();
 }
 
-void WatchedSave::Kill() {
-  kill(process_, SIGKILL);
-  EXPECT_EQ(waitpid(process_, &status_, 0), process_);
-}
+void WatchedSave::Kill() { status_ = process_.Kill(); }
 
 std::vector<std::string> WatchedSave::Finish() {
   std::vector<std::string> calls;
   while (Continue()) {
     __ptrace_syscall_info info = {};
-    ptrace(PTRACE_GET_SYSCALL_INFO, process_, sizeof(info), &info);
+    ptrace(PTRACE_GET_SYSCALL_INFO, process_.pid(), sizeof(info), &info);
     if (info.op != PTRACE_SYSCALL_INFO_ENTRY) continue;
     switch (info.entry.nr) {
       case SYS_pwrite64:
@@ -64,7 +60,7 @@ bool WatchedSave::has_succeeded() const {
 }
 
 bool WatchedSave::Await() {
-  EXPECT_EQ(waitpid(process_, &status_, 0), process_);
+  status_ = process_.Wait();
   return WIFSTOPPED(status_);
 }
 

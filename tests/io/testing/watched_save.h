@@ -1,11 +1,11 @@
 #ifndef TESTS_IO_TESTING_WATCHED_SAVE_H_
 #define TESTS_IO_TESTING_WATCHED_SAVE_H_
 
-#include <sys/types.h>
-
 #include <functional>
 #include <string>
 #include <vector>
+
+#include "io/os/forked_child.h"
 
 namespace cachalot {
 
@@ -28,7 +28,7 @@ class WatchedSave {
  private:
   bool Await();
 
-  pid_t process_ = -1;
+  ForkedChild process_;
   int status_ = 0;
 };
 

@@ -80,10 +80,10 @@ TEST_F(PairWorkloadTest, APauseIsSeenInAllPairsThatItDelays) {
             {.clients = 1, .duration = absl::Seconds(2), .rate = 100});
       });
   absl::SleepFor(absl::Seconds(1));
-  const pid_t agent = cluster_->ProcessOf(0).pid();
-  ASSERT_EQ(kill(agent, SIGSTOP), 0);
+  auto& agent = cluster_->ProcessOf(0);
+  agent.Signal(SIGSTOP);
   absl::SleepFor(absl::Milliseconds(400));
-  ASSERT_EQ(kill(agent, SIGCONT), 0);
+  agent.Signal(SIGCONT);
   const absl::StatusOr<PairFigures> figures = measuring.get();
   ASSERT_TRUE(figures.ok()) << figures.status();
   EXPECT_LE(figures->latencies.count(), 201u);

@@ -40,19 +40,20 @@ bool ProcessTree::IsEmpty() const {
   return outsiders_.empty() ? !HasChildren() : Descendants().empty();
 }
 
-void ProcessTree::Terminate(pid_t group) const {
+void ProcessTree::Terminate(std::optional<ProcessId> group) const {
   // Listed first, so that what a signal handler starts can do its clean-up.
   const std::vector<Process> processes = Descendants();
   for (const int signal : {SIGTERM, SIGCONT}) {
-    if (group != 0) kill(-group, signal);
+    if (group.has_value()) group->SignalGroup(signal);
     for (const Process& process : processes) {
-      if (process.group != group) Signal(process, signal);
+      if (!group.has_value() || process.group != group->number())
+        Signal(process, signal);
     }
   }
 }
 
-void ProcessTree::Kill(pid_t group) const {
-  if (group != 0) kill(-group, SIGKILL);
+void ProcessTree::Kill(std::optional<ProcessId> group) const {
+  if (group.has_value()) group->SignalGroup(SIGKILL);
   const std::vector<Process> processes = Descendants();
   // Stopped first, so that no script goes on to its next command. Children die
   // first, because a parent may be the watchdog that holds a lock for them.
@@ -99,7 +100,8 @@ void ProcessTree::Signal(const Process& process, int signal) {
   }
   // A seccomp filter may refuse that call.
   const std::optional<Process> self = Read(AT_FDCWD, "/proc/self/stat");
-  if (self.has_value() && self->pid == getpid()) kill(process.pid, signal);
+  if (!self.has_value() || self->pid != getpid()) return;
+  if (const auto id = ProcessId::From(process.pid)) id->Signal(signal);
 }
 
 std::vector<ProcessTree::Process> ProcessTree::Descendants() const {

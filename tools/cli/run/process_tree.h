@@ -8,12 +8,14 @@
 #include <string>
 #include <vector>
 
+#include "io/os/process_id.h"
+
 namespace cachalot::tools {
 
 // The descendants of this process, in whatever process group or session they
 // are. They are found through /proc. Only for a process with one thread.
 //
-// `group` is a process group that has only descendants in it, or 0. It is
+// `group` is a process group that has only descendants in it. It is
 // signalled first, and even if /proc is not mounted.
 class ProcessTree {
  public:
@@ -24,10 +26,10 @@ class ProcessTree {
   // A child that has not been reaped still counts.
   bool IsEmpty() const;
   // Sends SIGTERM and SIGCONT to each process once.
-  void Terminate(pid_t group) const;
+  void Terminate(std::optional<ProcessId> group) const;
   // Sends SIGKILL. It can miss a process that is being forked, so the caller
   // must repeat it until the tree is empty.
-  void Kill(pid_t group) const;
+  void Kill(std::optional<ProcessId> group) const;
 
  private:
   struct Process {

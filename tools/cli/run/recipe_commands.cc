@@ -21,6 +21,8 @@
 #include "io/api/lock_query.h"
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
+#include "io/os/forked_child.h"
+#include "io/os/process_id.h"
 #include "io/os/socket.h"
 #include "io/recipes/election.h"
 #include "tools/base/child_process.h"
@@ -47,22 +49,22 @@ ExitCode Write(const ClientOptions& options, const std::string& key,
       .exit_code;
 }
 
-// Returns the wait status of the child `pid`. `signals` are blocked, and have
+// Returns the wait status of `tick`. `signals` are blocked, and have
 // SIGCHLD. The others stay pending, and are passed on if the child has left
 // this process group, as timeout(1) does.
-int AwaitTick(pid_t pid, const sigset_t& signals) {
-  int status = 0;
+int AwaitTick(ForkedChild& tick, const sigset_t& signals) {
   int ending = 0;
-  while (waitpid(pid, &status, WNOHANG) == 0) {
+  while (!tick.Poll().has_value()) {
     const int signal = sigwaitinfo(&signals, nullptr);
     if (signal <= 0 || signal == SIGCHLD) continue;
     ending = signal;
-    if (const pid_t group = getpgid(pid); group > 0 && group != getpgrp()) {
-      kill(-group, signal);
+    const std::optional<ProcessId> group = ProcessId::From(getpgid(tick.pid()));
+    if (group.has_value() && group->number() != getpgrp()) {
+      group->SignalGroup(signal);
     }
   }
   if (ending != 0) raise(ending);
-  return status;
+  return tick.Wait();
 }
 
 // A signal for the group ends the command first, in its own time, and then this
@@ -77,21 +79,21 @@ void RunTick(const std::vector<std::string>& command, absl::Time tick) {
   sigaddset(&ending, SIGCHLD);
   CHECK(sigprocmask(SIG_BLOCK, &ending, &before) == 0);
   int failed[2];  // has a byte if the command could not be run
-  const pid_t pid = pipe2(failed, O_CLOEXEC | O_NONBLOCK) == 0 ? fork() : -1;
-  if (pid < 0) {
-    _exit(static_cast<int>(Fail(kProgram, SystemError("fork", errno))));
+  if (pipe2(failed, O_CLOEXEC | O_NONBLOCK) != 0) {
+    _exit(static_cast<int>(Fail(kProgram, SystemError("pipe", errno))));
   }
   const FileDescriptor read_end(failed[0]);
   const FileDescriptor write_end(failed[1]);
-  if (pid == 0) {
+  absl::StatusOr<ForkedChild> child = ForkedChild::Start([&] {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     sigprocmask(SIG_SETMASK, &before, nullptr);
     setenv("CACHALOT_TICK", when.c_str(), 1);
     const int code = Execute(command);
     static_cast<void>(write(write_end.get(), "", 1) < 0);
-    _exit(code);
-  }
-  const int code = ExitStatus::FromWaitStatus(AwaitTick(pid, ending)).value;
+    return code;
+  });
+  if (!child.ok()) _exit(static_cast<int>(Fail(kProgram, child.status())));
+  const int code = ExitStatus::FromWaitStatus(AwaitTick(*child, ending)).value;
   if (char byte; read(read_end.get(), &byte, 1) == 1) _exit(code);
   if (code != 0) {
     Complain(

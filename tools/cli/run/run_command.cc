@@ -31,6 +31,8 @@
 #include "io/local/client.h"
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
+#include "io/os/forked_child.h"
+#include "io/os/process_id.h"
 #include "io/os/socket.h"
 #include "tools/base/child_process.h"
 #include "tools/base/exit_codes.h"
@@ -201,8 +203,8 @@ class Command {
   FileDescriptor signal_fd_;
   // Readable when the watchdog has news in `state_`.
   FileDescriptor doorbell_;
-  pid_t pid_ = 0;           // of the command
-  pid_t watchdog_pid_ = 0;  // 0: it has ended
+  pid_t pid_ = 0;                        // of the command
+  std::optional<ForkedChild> watchdog_;  // nothing: it has ended
   std::optional<Watchdog> own_watchdog_;
 };
 
@@ -222,17 +224,18 @@ absl::Status Command::Start(std::unique_ptr<BeliefWatch> belief) {
   state_->span_ns = absl::ToInt64Nanoseconds(belief->span());
   OpenSignals();
 
-  watchdog_pid_ = fork();
-  if (watchdog_pid_ < 0) return SystemError("fork", errno);
-  if (watchdog_pid_ == 0)
+  absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start([&]() -> int {
     BecomeWatchdog(std::move(belief), std::move(write_end));
+  });
+  if (!watchdog.ok()) return watchdog.status();
+  watchdog_ = *std::move(watchdog);
   write_end.Close();
   pollfd started = ForInput(doorbell_.get());
   while (poll(&started, 1, -1) < 1) {
   }
   pid_ = state_->command;
   if (pid_ > 0) return absl::OkStatus();
-  waitpid(watchdog_pid_, nullptr, 0);
+  watchdog_->Wait();
   return absl::InternalError("cannot create a process");
 }
 
@@ -245,17 +248,17 @@ void Command::BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,
   sigprocmask(SIG_SETMASK, &all, nullptr);
   doorbell_.Close();
   ProcessTree job;
-  const pid_t command = fork();
-  if (command < 0) _exit(1);
-  if (command == 0) {
+  absl::StatusOr<ForkedChild> command = ForkedChild::Start([&]() -> int {
     state_->command = getpid();
     setpgid(0, 0);
     doorbell.Close();
     close(belief->fd());
     BecomeCommand();
-  }
-  setpgid(command, command);  // whichever of the two is first
-  state_->command = command;
+  });
+  if (!command.ok()) _exit(1);
+  command->Detach();  // the Watchdog reaps every process of the job
+  setpgid(command->pid(), command->pid());  // whichever of the two is first
+  state_->command = command->pid();
   prctl(PR_SET_NAME, "cachalot-watch");
   RedirectToNull(STDIN_FILENO);
   RedirectToNull(STDOUT_FILENO);
@@ -353,7 +356,9 @@ int Command::AwaitEnd() {
   }
   if (state_->is_finished) {
     dead_man_switch_.Disarm();
-    if (watchdog_pid_ > 0) waitpid(watchdog_pid_, nullptr, 0);
+    if (watchdog_.has_value()) watchdog_->Wait();
+  } else if (watchdog_.has_value()) {
+    watchdog_->Detach();  // it guards the remaining processes
   }
   const bool was_interrupted = WasInterruptedAtTerminal();
   terminal_.TakeFrom(pid_);
@@ -383,19 +388,16 @@ bool Command::WasInterruptedAtTerminal() const {
 }
 
 void Command::Forward(int signal) {
-  if (!state_->has_command_ended) kill(-pid_, signal);
+  if (const auto command = state_->LiveCommand()) command->SignalGroup(signal);
 }
 
 void Command::CheckWatchdog() {
-  int status = 0;
-  if (watchdog_pid_ == 0 ||
-      waitpid(watchdog_pid_, &status, WNOHANG | WUNTRACED) <= 0) {
-    return;
-  }
+  if (!watchdog_.has_value()) return;
+  const std::optional<int> status = watchdog_->Poll(WUNTRACED);
+  if (!status.has_value()) return;
   // It has to end the job in time, whoever has stopped it.
-  if (WIFSTOPPED(status))
-    return static_cast<void>(kill(watchdog_pid_, SIGCONT));
-  watchdog_pid_ = 0;
+  if (WIFSTOPPED(*status)) return watchdog_->Signal(SIGCONT);
+  watchdog_.reset();
   if (state_->is_finished) return;
   // No process would be left to watch the leftovers when this one has ended.
   Watchdog::Options options = WatchdogOptions();

@@ -124,9 +124,10 @@ void Watchdog::Wait(std::vector<pollfd> others) {
 }
 
 void Watchdog::KillCommand() {
-  if (state_->has_command_ended) return;
+  const std::optional<ProcessId> command = state_->LiveCommand();
+  if (!command.has_value()) return;
   options_.is_lost_if_killed = true;
-  kill(state_->command, SIGKILL);
+  command->Signal(SIGKILL);
 }
 
 void Watchdog::Reap() {
@@ -191,7 +192,9 @@ void Watchdog::HandleLeftovers() {
 }
 
 void Watchdog::Terminate() {
-  if (!state_->has_terminated.exchange(true)) job_.Terminate(Group());
+  if (!state_->has_terminated.exchange(true)) {
+    job_.Terminate(state_->LiveCommand());
+  }
 }
 
 void Watchdog::KillAfter(absl::Duration grace) {
@@ -205,7 +208,7 @@ void Watchdog::Kill() {
   if (!state_->has_killed.exchange(true) || !over_at_.has_value()) {
     over_at_ = BeliefInstant::Now() + KillPatience();
   }
-  job_.Kill(Group());
+  job_.Kill(state_->LiveCommand());
 }
 
 void Watchdog::Finish() {
@@ -235,11 +238,6 @@ void Watchdog::Finish() {
   }
   state_->is_finished = true;
   state_->is_over = true;
-}
-
-// Once the command is reaped, the id of its group can be reused.
-pid_t Watchdog::Group() const {
-  return state_->has_command_ended ? 0 : state_->command.load();
 }
 
 absl::Duration Watchdog::TimeLeft() const {

@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "io/local/client.h"
 #include "io/local/protocol.h"
+#include "io/os/process_id.h"
 #include "io/os/socket.h"
 #include "tools/cli/run/belief_watch.h"
 #include "tools/cli/run/process_tree.h"
@@ -36,6 +37,11 @@ enum class Leftovers {
 // The state of a job, in memory that `run` shares with its watchdog process. It
 // has all that `run` needs to take over if that process dies.
 struct JobState {
+  // Nothing once the command is reaped, because its id can then be reused.
+  std::optional<ProcessId> LiveCommand() const {
+    return has_command_ended ? std::nullopt : ProcessId::From(command);
+  }
+
   // BeliefWatch::end() and span().
   std::atomic<int64_t> end_boottime = 0;
   std::atomic<int64_t> end_raw = 0;
@@ -99,7 +105,6 @@ class Watchdog {
   void Kill();
   void Finish();
 
-  pid_t Group() const;
   // Until SIGKILL is due, if the lock is not confirmed again.
   absl::Duration TimeLeft() const;
   absl::Duration Grace() const;
