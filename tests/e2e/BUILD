@@ -91,6 +91,7 @@ room(
         "//engine/base:random",
         "//io/os",
         "//sim/clients",
+        "//tests/runner",
         "//tools/base",
         "//tools/harness",
         "//tools/secure",
@@ -120,6 +121,7 @@ sh_test(
     srcs = ["deployment_test.sh"],
     data = [
         "deployment_test.py",
+        "//tests/runner:needs",
         "//tests/sim/report:browser.py",
         "//tools:cachalot",
         "//tools/install:kubernetes.yaml",
@@ -145,6 +147,7 @@ sh_test(
     srcs = ["job_test.py"],
     data = [
         "//tests/released:survey.py",
+        "//tests/runner:needs",
         "//tools:cachalot",
     ],
 )
@@ -154,6 +157,8 @@ sh_test(
     srcs = ["operations_test.py"],
     data = [
         "//tests/released:survey.py",
+        "//tests/runner:needs",
         "//tools:cachalot",
     ],
+    tags = ["no-sandbox"],  # which has only one user
 )

@@ -2,6 +2,7 @@
 # See deployment_test.py. All that it starts ends with its namespaces.
 set -euo pipefail
 
+tests/runner/needs.sh "every case" network-namespaces || exit $(($? != 77))
 as_root=()
 ((EUID == 0)) || as_root=(--map-root-user)
 # Debian's Python, which is the one that has Debian's Selenium.

@@ -42,6 +42,7 @@
 #include "tests/e2e/own_network.h"
 #include "tests/e2e/recorded_client.h"
 #include "tests/e2e/soak_report.h"
+#include "tests/runner/needs.h"
 #include "tools/base/child_process.h"
 #include "tools/harness/agent_cluster.h"
 #include "tools/secure/authority.h"
@@ -483,6 +484,10 @@ void CheckRecords(AgentCluster& cluster) {
 }
 
 TEST(FaultsTest, NothingThatProgramsSawIsWrong) {
+  if (g_run.is_deployed) {
+    SKIP_WITHOUT("network-namespaces");
+    SKIP_WITHOUT("time-namespaces");
+  }
   std::cout << "--seconds=" << g_run.seconds << " --seed=" << g_run.seed
             << "\n";
   AgentCluster cluster = CreateCluster();

@@ -14,6 +14,7 @@ import unittest
 sys.path.insert(0, os.getcwd())
 
 from tests.released.survey import PATIENCE_S, Agent, await_true  # noqa: E402
+from tests.runner.needs import skip_without  # noqa: E402
 
 PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
 
@@ -245,6 +246,10 @@ class LeftoversTest(JobTest):
 
 class ProcessOneTest(JobTest):
     UNSHARE = ["unshare", "--map-root-user", "--pid", "--fork", "--kill-child"]
+
+    def setUp(self):
+        skip_without(self, "user-namespaces")
+        super().setUp()
 
     def start_as_init(self, *words, has_own_proc=True):
         launcher = self.UNSHARE + (["--mount-proc"] if has_own_proc else [])

@@ -1,7 +1,6 @@
 #!/usr/bin/python3
 """An agent among the habits of operators: cleaners, limits, volumes and certificates."""
 
-import contextlib
 import os
 import pathlib
 import pwd
@@ -22,6 +21,7 @@ from tests.released.survey import (  # noqa: E402
     output_of,
     run,
 )
+from tests.runner.needs import skip_without  # noqa: E402
 
 PROGRAM = os.path.abspath("tools/cachalot")
 # For `openssl ca`, which can issue a certificate that lasts seconds.
@@ -206,11 +206,16 @@ class OperationsTest(unittest.TestCase):
         return self.folder / "backup"
 
     def test_restored_files_belong_to_the_owner_of_the_directory(self):
+        self.check_restore_for(os.geteuid(), os.getegid())
+
+    def test_root_gives_restored_files_to_another_user(self):
+        skip_without(self, "another-user")
+        self.check_restore_for(65534, 65534)
+
+    def check_restore_for(self, user, group):
         backup, target = self.save_backup(), self.folder / "target"
         target.mkdir(0o700)
-        # Only root can give it away, and only where other users exist.
-        with contextlib.suppress(OSError):
-            os.chown(target, 65534, 65534)
+        os.chown(target, user, group)
 
         def owners():
             found = [path.stat() for path in [target, *target.iterdir()]]

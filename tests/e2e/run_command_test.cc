@@ -26,6 +26,7 @@
 #include "io/os/process_id.h"
 #include "io/os/socket.h"
 #include "tests/e2e/with_agents.h"
+#include "tests/runner/needs.h"
 #include "tools/base/child_process.h"
 #include "tools/base/interrupt.h"
 #include "tools/harness/agent_cluster.h"
@@ -413,6 +414,7 @@ class ShellAtTerminal {
 };
 
 TEST_F(OneAgentRunTest, AtATerminalTheCommandHasIt) {
+  SKIP_WITHOUT("terminal");
   ShellAtTerminal shell;
   ASSERT_TRUE(shell.Await("ready> "));
   // Not echoed in one piece, so that what is awaited is what was printed.
@@ -424,6 +426,7 @@ TEST_F(OneAgentRunTest, AtATerminalTheCommandHasIt) {
 }
 
 TEST_F(OneAgentRunTest, AShellStopsAndContinuesItAsAnyJob) {
+  SKIP_WITHOUT("terminal");
   ShellAtTerminal shell;
   ASSERT_TRUE(shell.Await("ready> "));
   // Not echoed in one piece, so that what is awaited is what was printed.
@@ -447,6 +450,7 @@ TEST_F(OneAgentRunTest, AShellStopsAndContinuesItAsAnyJob) {
 }
 
 TEST_F(OneAgentRunTest, CtrlCEndsTheScriptAroundItToo) {
+  SKIP_WITHOUT("terminal");
   for (const char* shell : {"bash", "sh"}) {
     ShellAtTerminal terminal;
     ASSERT_TRUE(terminal.Await("ready> "));
@@ -466,6 +470,7 @@ TEST_F(OneAgentRunTest, CtrlCEndsTheScriptAroundItToo) {
 
 // What is typed is for the shell.
 TEST_F(OneAgentRunTest, HoldsInTheBackgroundOfATerminal) {
+  SKIP_WITHOUT("terminal");
   ShellAtTerminal shell;
   ASSERT_TRUE(shell.Await("ready> "));
   shell.Type(absl::StrCat(FindCachalot().value(), " lock job --hold --agent ",

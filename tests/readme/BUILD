@@ -143,6 +143,7 @@ sh_test(
         "machines.py",
         "stand_in.sh",
         "//:README.md",
+        "//tests/runner:needs",
         "//tools:ARCHITECTURE.md",
         "//tools:BUILD",
         "//tools:install",

@@ -37,7 +37,7 @@ def room_tests(
         srcs = [file for file in helpers if file.endswith(".cc")] + srcs,
         hdrs = [file for file in helpers if not file.endswith(".cc")],
         units = units,
-        deps = deps + ["@com_google_googletest//:gtest", main or "//tests/runner"],
+        deps = deps + ["@com_google_googletest//:gtest", "//tests/runner"] + ([main] if main else []),
         data = data,
         copts = copts,
         alwayslink = True,

@@ -17,6 +17,7 @@
 #include "gtest/gtest.h"
 #include "io/discovery/local_network.h"
 #include "io/os/socket.h"
+#include "tests/runner/needs.h"
 
 namespace cachalot {
 namespace {
@@ -487,6 +488,7 @@ TEST(CoordinatorCreateTest, ASeedMayStartLast) {
 }
 
 TEST(CoordinatorCreateTest, SpeaksIpv6) {
+  SKIP_WITHOUT("ipv6");
   CoordinatorOptions options = Member({"[::1]:0"});
   options.bind = "[::1]:0";
   const auto seed = Coordinator::Create(std::move(options));

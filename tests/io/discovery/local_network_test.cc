@@ -8,6 +8,7 @@
 #include "engine/types/address.h"
 #include "gtest/gtest.h"
 #include "io/os/forked_child.h"
+#include "tests/runner/needs.h"
 
 namespace cachalot {
 namespace {
@@ -22,14 +23,15 @@ TEST(LocalNetworkTest, KnowsWhatIsLocal) {
 }
 
 // As on machines between which an address moves. Else a member would take each
-// seed for itself, and found a cluster of its own. Where nobody may make a
-// network, the setting is that of the machine.
+// seed for itself, and found a cluster of its own.
 TEST(LocalNetworkTest, AnAddressThatCanBeBoundNeedNotBeLocal) {
+  SKIP_WITHOUT("network-namespaces");
   const auto in_child = [&] {
-    if (unshare(CLONE_NEWNET) == 0 ||
-        unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0) {
-      std::ofstream("/proc/sys/net/ipv4/ip_nonlocal_bind") << "1" << std::endl;
+    if (unshare(CLONE_NEWNET) != 0 &&
+        unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0) {
+      return 2;
     }
+    std::ofstream("/proc/sys/net/ipv4/ip_nonlocal_bind") << "1" << std::endl;
     const LocalNetwork& network = SystemNetwork();
     return network.IsLocal(kHere) && !network.IsLocal(kElsewhere) ? 0 : 1;
   };

@@ -6,6 +6,8 @@ room_tests(
         "journal_conformance_test.cc",
         "journal_disk_test.cc",
     ],
+    # The sandbox has only one user.
+    options = {"state_dir_test": {"tags": ["no-sandbox"]}},
     deps = [
         "//engine/base",
         "//engine/storage",

@@ -33,6 +33,7 @@
 #include "io/os/forked_child.h"
 #include "tests/engine/storage/memory_generator.h"
 #include "tests/io/testing/watched_save.h"
+#include "tests/runner/needs.h"
 
 namespace cachalot {
 namespace {
@@ -287,12 +288,9 @@ TEST_F(StateDirTest, ADirectoryOfAnotherUserIsRefused) {
     EXPECT_EQ(status.code(), absl::StatusCode::kPermissionDenied) << status;
     return;
   }
+  SKIP_WITHOUT("another-user");
   Leave(Example(7));
-  if (chown(dir().c_str(), kNobody, kNobody) != 0) {
-    // A namespace of one user alone: nobody else is there to give it to.
-    ASSERT_EQ(errno, EINVAL);
-    return;
-  }
+  ASSERT_EQ(chown(dir().c_str(), kNobody, kNobody), 0);
   EXPECT_THAT(Refusal(absl::StatusCode::kPermissionDenied),
               HasSubstr("it belongs to user 65534"));
 }
@@ -306,14 +304,9 @@ bool DropCapabilities() {
 
 TEST_F(StateDirTest, ADirectoryThatCannotBeWrittenToIsRefused) {
   Leave(Example(7));
-  const bool is_other_user =
-      geteuid() == 0 && chown(dir().c_str(), kNobody, kNobody) == 0 &&
-      chown(file().c_str(), kNobody, kNobody) == 0 &&
-      chown((dir() / "lock").c_str(), kNobody, kNobody) == 0;
   ASSERT_EQ(chmod(dir().c_str(), 0500), 0);
   const std::string refusal = InChild([&]() -> std::string {
-    if (is_other_user && setuid(kNobody) != 0) return "setuid";
-    if (!is_other_user && !DropCapabilities()) return "capset";
+    if (!DropCapabilities()) return "capset";
     return std::string(Open().status().message());
   });
   EXPECT_THAT(refusal, HasSubstr("cannot save the cluster metadata in"));

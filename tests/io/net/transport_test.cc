@@ -16,6 +16,7 @@
 #include "engine/types/limits.h"
 #include "gtest/gtest.h"
 #include "tests/io/testing/transport_fixture.h"
+#include "tests/runner/needs.h"
 
 namespace cachalot {
 namespace {
@@ -59,6 +60,7 @@ TEST_F(TransportTest, FramesOfOneTurnComeInOneRead) {
 }
 
 TEST_F(TransportTest, SpeaksIpv6) {
+  SKIP_WITHOUT("ipv6");
   const Address any = {.ip = Address::Parse("[::1]:1")->ip, .port = 0};
   auto a = Open(any);
   auto b = Open(any);

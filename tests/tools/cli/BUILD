@@ -3,6 +3,7 @@ sh_test(
     srcs = ["arguments_test.py"],
     data = [
         "//tests/released:survey.py",
+        "//tests/runner:needs",
         "//tools:cachalot",
     ],
 )

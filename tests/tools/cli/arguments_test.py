@@ -16,6 +16,7 @@ import unittest
 sys.path.insert(0, os.getcwd())
 
 from tests.released.survey import PATIENCE_S, Agent  # noqa: E402
+from tests.runner.needs import skip_without  # noqa: E402
 
 PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
 
@@ -254,6 +255,7 @@ class AgentTest(CommandLineTest):
         self.assertEqual(json.loads(line)["key"], key)
 
     def test_q_ends_top(self):
+        skip_without(self, "terminal")
         ours, theirs = pty.openpty()
         self.addCleanup(os.close, ours)
         self.addCleanup(os.close, theirs)

@@ -54,7 +54,10 @@ sh_test(
 sh_test(
     name = "deb_test",
     srcs = ["deb_test.sh"],
-    data = ["//tools:deb"],
+    data = [
+        "//tests/runner:needs",
+        "//tools:deb",
+    ],
     tags = [
         "local",
         "uninstrumented",

@@ -63,12 +63,8 @@ for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot.service \
 done
 [[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]
 
+tests/runner/needs.sh "installing the package" overlay-of-root || exit $(($? != 77))
 export package
 export -f copy_machine live
-apart=(unshare --mount --net --pid --kill-child bash -euxo pipefail -c)
-if "${apart[@]}" copy_machine; then
-  "${apart[@]}" 'copy_machine; TMPDIR=/tmp chroot copy bash -euxo pipefail -c live'
-else
-  echo "only the contents are tested: the rest takes root and overlayfs" |
-    tee "${TEST_WARNINGS_OUTPUT_FILE}"
-fi
+unshare --mount --net --pid --kill-child bash -euxo pipefail -c \
+  'copy_machine; TMPDIR=/tmp chroot copy bash -euxo pipefail -c live'
