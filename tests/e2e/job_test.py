@@ -67,9 +67,9 @@ def only_child_of(parent):
 
 
 class Job:
-    def __init__(self, test, command, wrapper, *flags):
+    def __init__(self, test, command, wrapper, *flags, number=""):
         operands, prefix = COMMANDS[command]
-        self.name = f"{test.folder.name}-{command}-{wrapper}"
+        self.name = f"{test.folder.name}-{command}-{wrapper}{number}"
         self.key = prefix + self.name
         self.file = test.folder / self.name
         self.process = test.start(
@@ -116,9 +116,12 @@ class JobTest(unittest.TestCase):
 
 
 class MatrixTest(JobTest):
-    def check(self, harm_job=lambda job: None, harm_agent=None):
+    def start_every_kind(self):
+        return [Job(self, command, wrapper) for command in COMMANDS for wrapper in WRAPPERS]
+
+    def check(self, harm_job=lambda job: None, harm_agent=None, start_jobs=None):
         self.agent = self.start_agent("agent", join=self.hub)
-        jobs = [Job(self, command, wrapper) for command in COMMANDS for wrapper in WRAPPERS]
+        jobs = (start_jobs or self.start_every_kind)()
         successors = []
         for job in jobs:
             job.await_start()
@@ -148,6 +151,12 @@ class MatrixTest(JobTest):
 
     def test_the_agent_hangs(self):
         self.check(harm_agent=signal.SIGSTOP)
+
+    def test_the_agent_of_a_hundred_jobs_hangs(self):
+        self.check(
+            harm_agent=signal.SIGSTOP,
+            start_jobs=lambda: [Job(self, "run", "timeout", number=n) for n in range(100)],
+        )
 
     def test_the_agent_and_run_are_killed(self):
         self.check(lambda job: job.process.kill(), signal.SIGKILL)

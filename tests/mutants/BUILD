@@ -803,5 +803,11 @@ mutants(
                 "stragglers_come_in_time",
             ],
         },
+        "//tests/tools/cli/run:process_tree_test": {
+            "//tools/cli/run:proc_entry.cc": [
+                "hidden_process_not_signalled",
+                "job_found_by_reading_every_process",
+            ],
+        },
     },
 )

@@ -68,6 +68,7 @@ const char* KindName(Kind kind) {
 Kind KindOf(absl::string_view source) {
   if (absl::StartsWith(source, "engine/")) return Kind::kEngine;
   if (absl::StartsWith(source, "io/")) return Kind::kIo;
+  if (absl::StartsWith(source, "tools/")) return Kind::kIo;
   if (absl::StartsWith(source, "sim/world/")) return Kind::kInjector;
   if (source == "sim/run/nemesis.cc") return Kind::kInjector;
   return Kind::kJudge;

@@ -1,14 +1,11 @@
 #ifndef TOOLS_CLI_RUN_PROCESS_TREE_H_
 #define TOOLS_CLI_RUN_PROCESS_TREE_H_
 
-#include <sys/types.h>
-
-#include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "io/os/process_id.h"
+#include "tools/cli/run/proc_entry.h"
 
 namespace cachalot::tools {
 
@@ -21,31 +18,26 @@ class ProcessTree {
  public:
   // Makes this process a subreaper (prctl(2)), so that it adopts the orphans
   // among its descendants. Children that it has already are not in the tree.
-  ProcessTree();
+  //
+  // With the kernel's lists of children, the cost of each call depends only on
+  // the tree. Without them, it must read every process of the host.
+  explicit ProcessTree(bool lists_children = ProcEntry::CanListChildren());
 
   // A child that has not been reaped still counts.
   bool IsEmpty() const;
   // Sends SIGTERM and SIGCONT to each process once.
   void Terminate(std::optional<ProcessId> group) const;
-  // Sends SIGKILL. It can miss a process that is being forked, so the caller
-  // must repeat it until the tree is empty.
+  // Sends SIGKILL. It can miss a process that is being forked or whose parent
+  // is hidden, so the caller must repeat it until the tree is empty.
   void Kill(std::optional<ProcessId> group) const;
 
  private:
-  struct Process {
-    pid_t pid = 0;
-    pid_t parent = 0;
-    pid_t group = 0;
-    uint64_t start_time = 0;  // distinguishes two processes with one pid
-  };
+  // Parents come before their children. With `stops`, each receives SIGSTOP
+  // before its children are listed.
+  std::vector<ProcEntry> Descendants(bool stops = false) const;
 
-  // `path` is a file /proc/PID/stat, relative to `directory`.
-  static std::optional<Process> Read(int directory, const std::string& path);
-  static void Signal(const Process& process, int signal);
-  // Parents come before their children.
-  std::vector<Process> Descendants() const;
-
-  std::vector<Process> outsiders_;
+  bool lists_children_;
+  std::vector<ProcEntry> outsiders_;
 };
 
 }  // namespace cachalot::tools

@@ -73,6 +73,7 @@ Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
 void Watchdog::Turn() {
   Reap();
   if (job_.IsEmpty()) return Finish();
+  const bool had_killed = state_->has_killed;
   if (!state_->is_disarmed) {
     belief_->Turn();
     state_->end_boottime = belief_->end().boottime;
@@ -84,7 +85,7 @@ void Watchdog::Turn() {
     if (state_->is_disarmed) return Finish();
     HandleLeftovers();
   }
-  if (state_->has_killed || HasPassed(kill_at_)) Kill();
+  if (had_killed || HasPassed(kill_at_)) Kill();
   if (HasPassed(over_at_) && !state_->is_over) {
     const std::string key = Escape(options_.release.lock.key);
     SayAtOnce(state_->has_killed
@@ -178,8 +179,8 @@ void Watchdog::Guard() {
   }
   if (!must_kill || state_->has_killed) return;
   state_->is_lost = true;
+  Kill();  // first, because a write to a file can block
   SayLost("sending SIGKILL to the command");
-  Kill();
 }
 
 void Watchdog::HandleLeftovers() {
