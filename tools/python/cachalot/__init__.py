@@ -71,7 +71,7 @@ __all__ = [
     "version",
 ]
 
-__version__ = "0.9.0"
+__version__ = "0.10.0"
 
 if TYPE_CHECKING:
     version: str
