@@ -4,7 +4,10 @@ load("//tools/build:room.bzl", "room")
 flatbuffer_cc_library(
     name = "wire_fbs",
     srcs = ["wire.fbs"],
-    flatc_args = ["--scoped-enums"],
+    flatc_args = [
+        "--gen-mutable",
+        "--scoped-enums",
+    ],
     visibility = [
         "//sim/world:__pkg__",
         "//tests/engine/wire:__pkg__",

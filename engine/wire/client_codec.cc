@@ -286,8 +286,8 @@ ReadResult FromTable(Reader& reader, const wire::ReadResult& result) {
 Offset<wire::Forward> ToTable(Writer& writer, const Forward& forward) {
   const CommandVectors commands = ToVectors(writer, forward.commands);
   const auto reads = writer.Tables(forward.reads);
-  return writer.Table(wire::CreateForward, commands.kinds, commands.tables,
-                      reads);
+  return wire::CreateForward(writer.builder(), commands.kinds, commands.tables,
+                             reads);
 }
 
 Forward FromTable(Reader& reader, const wire::Forward& forward) {
@@ -297,14 +297,15 @@ Forward FromTable(Reader& reader, const wire::Forward& forward) {
                                  limits::kRequestsPerSessionMax, "reads")};
 }
 
-Offset<wire::Reply> ToTable(Writer& writer, const Reply& reply) {
+[[gnu::flatten]] Offset<wire::Reply> ToTable(Writer& writer,
+                                             const Reply& reply) {
   const auto key = writer.Bytes(reply.key);
   const auto holder_name = writer.Text(reply.holder_name);
   const auto owner = writer.Text(reply.owner);
   const auto text = writer.Text(reply.text);
   const auto values = writer.Tables(reply.values);
-  return writer.Table(
-      wire::CreateReply, UnlessNone(reply.session, ToWire(reply.session)),
+  return wire::CreateReply(
+      writer.builder(), UnlessNone(reply.session, ToWire(reply.session)),
       reply.sequence.value(), reply.renewal, reply.token.number(),
       reply.index.value(), reply.granted_at.value(), key,
       absl::ToInt64Nanoseconds(reply.lease_remaining),
@@ -349,7 +350,7 @@ Offset<wire::Reply> ToTable(Writer& writer, const Reply& reply) {
 Offset<wire::Replies> ToTable(Writer& writer, const Replies& replies) {
   const auto list = writer.Tables(replies.replies);
   const auto reads = writer.Tables(replies.reads);
-  return writer.Table(wire::CreateReplies, list, reads);
+  return wire::CreateReplies(writer.builder(), list, reads);
 }
 
 Replies FromTable(Reader& reader, const wire::Replies& replies) {

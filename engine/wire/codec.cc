@@ -240,8 +240,8 @@ std::string Encode(const Envelope& envelope) {
   const UnionOfMessage message = ToUnion(writer, envelope.message);
   const auto failing = writer.Structs(
       envelope.failing, [](const NodeId& id) { return codec::ToWire(id); });
-  const auto root = writer.Table(
-      wire::CreateEnvelope, VersionFor(envelope.needs),
+  const auto root = wire::CreateEnvelope(
+      writer.builder(), VersionFor(envelope.needs),
       codec::UnlessNone(envelope.cluster, codec::ToWire(envelope.cluster)),
       codec::UnlessNone(envelope.from, codec::ToWire(envelope.from)),
       codec::UnlessNone(envelope.to, codec::ToWire(envelope.to)),
@@ -288,7 +288,7 @@ std::string EncodeCommands(absl::Span<const LockCommand> commands) {
   Writer writer(size + kEnvelopeBytesMax);
   const codec::CommandVectors vectors = codec::ToVectors(writer, commands);
   const auto root =
-      writer.Table(wire::CreateCommands, vectors.kinds, vectors.tables);
+      wire::CreateCommands(writer.builder(), vectors.kinds, vectors.tables);
   return std::string(writer.Finish(root, kCommandsIdentifier));
 }
 

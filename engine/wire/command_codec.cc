@@ -48,9 +48,9 @@ OpenSession FromTable(Reader& reader, const wire::OpenSession& open) {
 }
 
 Offset<wire::KeepAlive> ToTable(Writer& writer, const KeepAlive& keep) {
-  return writer.Table(wire::CreateKeepAlive,
-                      UnlessNone(keep.session, ToWire(keep.session)),
-                      keep.renewal, keep.first_outstanding.value());
+  return wire::CreateKeepAlive(writer.builder(),
+                               UnlessNone(keep.session, ToWire(keep.session)),
+                               keep.renewal, keep.first_outstanding.value());
 }
 
 KeepAlive FromTable(Reader& reader, const wire::KeepAlive& keep) {
@@ -69,7 +69,8 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
   return {.session = ToSession(reader, close.session())};
 }
 
-Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
+[[gnu::flatten]] Offset<wire::Acquire> ToTable(Writer& writer,
+                                               const Acquire& acquire) {
   const auto key = writer.Bytes(acquire.key);
   const auto owner = writer.Text(acquire.owner);
   const auto holding = writer.Structs(
@@ -77,8 +78,8 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
       [](const FencingToken& token) { return wire::Token(token.number()); });
   const auto also = writer.Tables(acquire.also);
   const auto client = writer.Text(acquire.client.view());
-  return writer.Table(
-      wire::CreateAcquire, UnlessNone(acquire.session, ToWire(acquire.session)),
+  return wire::CreateAcquire(
+      writer.builder(), UnlessNone(acquire.session, ToWire(acquire.session)),
       acquire.sequence.value(), acquire.first_outstanding.value(),
       absl::ToInt64Nanoseconds(acquire.ttl), key, owner, acquire.waits,
       UnlessNone(acquire.demand, ToWire(acquire.demand)), holding, also,
@@ -120,11 +121,11 @@ Offset<wire::Acquire> ToTable(Writer& writer, const Acquire& acquire) {
 
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
   const auto key = writer.Bytes(renew.key);
-  return writer.Table(wire::CreateRenew,
-                      UnlessNone(renew.session, ToWire(renew.session)),
-                      renew.sequence.value(), renew.first_outstanding.value(),
-                      renew.token.number(), absl::ToInt64Nanoseconds(renew.ttl),
-                      key, absl::ToInt64Nanoseconds(renew.promise));
+  return wire::CreateRenew(
+      writer.builder(), UnlessNone(renew.session, ToWire(renew.session)),
+      renew.sequence.value(), renew.first_outstanding.value(),
+      renew.token.number(), absl::ToInt64Nanoseconds(renew.ttl), key,
+      absl::ToInt64Nanoseconds(renew.promise));
 }
 
 Renew FromTable(Reader& reader, const wire::Renew& renew) {
@@ -138,11 +139,12 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
       .promise = reader.UpToTtlMax(renew.promise_ns(), "promise")};
 }
 
-Offset<wire::Release> ToTable(Writer& writer, const Release& release) {
+[[gnu::flatten]] Offset<wire::Release> ToTable(Writer& writer,
+                                               const Release& release) {
   const auto key = writer.Bytes(release.key);
   const auto heir = writer.Text(release.heir);
-  return writer.Table(
-      wire::CreateRelease, UnlessNone(release.session, ToWire(release.session)),
+  return wire::CreateRelease(
+      writer.builder(), UnlessNone(release.session, ToWire(release.session)),
       release.sequence.value(), release.first_outstanding.value(),
       release.token.number(), key, heir, release.is_lost, release.holder);
 }

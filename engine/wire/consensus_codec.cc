@@ -57,11 +57,12 @@ Configuration FromTable(Reader& reader,
           .features = configuration.features()};
 }
 
-Offset<wire::Entry> ToTable(Writer& writer, const Entry& entry) {
+[[gnu::flatten]] Offset<wire::Entry> ToTable(Writer& writer,
+                                             const Entry& entry) {
   const auto payload = writer.Bytes(entry.payload.view());
-  return writer.Table(wire::CreateEntry, entry.term.value(),
-                      entry.time.nanoseconds(), payload,
-                      static_cast<wire::EntryKind>(entry.kind));
+  return wire::CreateEntry(writer.builder(), entry.term.value(),
+                           entry.time.nanoseconds(), payload,
+                           static_cast<wire::EntryKind>(entry.kind));
 }
 
 Entry FromTable(Reader& reader, const wire::Entry& entry) {
@@ -98,12 +99,13 @@ VoteReply FromTable(Reader& reader, const wire::VoteReply& reply) {
           .is_pre_vote = reply.is_pre_vote()};
 }
 
-Offset<wire::Append> ToTable(Writer& writer, const Append& append) {
+[[gnu::flatten]] Offset<wire::Append> ToTable(Writer& writer,
+                                              const Append& append) {
   const auto entries = writer.Tables(append.entries);
-  return writer.Table(wire::CreateAppend, append.term.value(),
-                      append.previous_index.value(),
-                      append.previous_term.value(), append.commit.value(),
-                      append.read_round, entries, append.acknowledged.value());
+  return wire::CreateAppend(
+      writer.builder(), append.term.value(), append.previous_index.value(),
+      append.previous_term.value(), append.commit.value(), append.read_round,
+      entries, append.acknowledged.value());
 }
 
 [[gnu::flatten]] Append FromTable(Reader& reader, const wire::Append& append) {
@@ -122,10 +124,12 @@ Offset<wire::Append> ToTable(Writer& writer, const Append& append) {
   return result;
 }
 
-Offset<wire::AppendReply> ToTable(Writer& writer, const AppendReply& reply) {
-  return writer.Table(wire::CreateAppendReply, reply.term.value(),
-                      reply.index.value(), reply.hint_term.value(),
-                      reply.rejected.value(), reply.read_round, reply.accepted);
+[[gnu::flatten]] Offset<wire::AppendReply> ToTable(Writer& writer,
+                                                   const AppendReply& reply) {
+  return wire::CreateAppendReply(writer.builder(), reply.term.value(),
+                                 reply.index.value(), reply.hint_term.value(),
+                                 reply.rejected.value(), reply.read_round,
+                                 reply.accepted);
 }
 
 [[gnu::flatten]] AppendReply FromTable(Reader& reader,

@@ -38,7 +38,7 @@ Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact) {
 
 Offset<wire::Ping> ToTable(Writer& writer, const Ping& ping) {
   const auto facts = writer.Tables(ping.facts);
-  return writer.Table(wire::CreatePing, ping.probe, facts);
+  return wire::CreatePing(writer.builder(), ping.probe, facts);
 }
 
 Ping FromTable(Reader& reader, const wire::Ping& ping) {
@@ -67,7 +67,7 @@ PingRequest FromTable(Reader& reader, const wire::PingRequest& request) {
 
 Offset<wire::Ack> ToTable(Writer& writer, const Ack& ack) {
   const auto facts = writer.Tables(ack.facts);
-  return writer.Table(wire::CreateAck, ack.probe, facts);
+  return wire::CreateAck(writer.builder(), ack.probe, facts);
 }
 
 Ack FromTable(Reader& reader, const wire::Ack& ack) {
@@ -87,7 +87,7 @@ Nack FromTable(Reader& reader, const wire::Nack& nack) {
 
 Offset<wire::Gossip> ToTable(Writer& writer, const Gossip& gossip) {
   const auto facts = writer.Tables(gossip.facts);
-  return writer.Table(wire::CreateGossip, facts);
+  return wire::CreateGossip(writer.builder(), facts);
 }
 
 Gossip FromTable(Reader& reader, const wire::Gossip& gossip) {

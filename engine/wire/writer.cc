@@ -1,7 +1,5 @@
 #include "engine/wire/writer.h"
 
-#include <cstring>
-
 namespace cachalot::codec {
 
 // These are not inline, so that the compiler inlines the builder's small
@@ -24,47 +22,15 @@ Writer::Writer(size_t size_hint) : builder_(size_hint, &memory_) {}
 
 Writer::~Writer() = default;
 
-[[gnu::noinline, gnu::flatten]] flatbuffers::uoffset_t Builder::PushVector(
-    absl::string_view bytes, size_t terminators) {
-  constexpr size_t kLength = sizeof(flatbuffers::uoffset_t);
-  const size_t size = bytes.size() + terminators;
-  const size_t padded =
-      size + flatbuffers::PaddingBytes(GetSize() + size, kLength);
-  TrackMinAlign(kLength);
-  uint8_t* const vector = buf_.make_space(kLength + padded);
-  std::memset(vector + padded, 0, kLength);  // the terminator and the padding
-  flatbuffers::WriteScalar(vector,
-                           static_cast<flatbuffers::uoffset_t>(bytes.size()));
-  std::memcpy(vector + kLength, bytes.data(), bytes.size());
-  return GetSize();
+[[gnu::noinline, gnu::flatten]] Offset<Vector<uint8_t>> Writer::WriteBytes(
+    absl::string_view bytes) {
+  return builder_.CreateVector(reinterpret_cast<const uint8_t*>(bytes.data()),
+                               bytes.size());
 }
 
-// Between tables, the library's scratch area lists the offsets of all vtables.
-[[gnu::noinline]] size_t Builder::FindVtable(
-    absl::Span<const uint8_t> vtable) const {
-  if (buf_.scratch_size() == 0) return 0;
-  for (const uint8_t* next = buf_.scratch_data(); next < buf_.scratch_end();
-       next += sizeof(flatbuffers::uoffset_t)) {
-    flatbuffers::uoffset_t offset = 0;
-    std::memcpy(&offset, next, sizeof(offset));
-    const uint8_t* const known = buf_.data_at(offset);
-    if (flatbuffers::ReadScalar<flatbuffers::voffset_t>(known) ==
-            vtable.size() &&
-        std::memcmp(known, vtable.data(), vtable.size()) == 0) {
-      return offset;
-    }
-  }
-  return 0;
-}
-
-[[gnu::noinline]] void Builder::PushVtable(absl::Span<const uint8_t> vtable) {
-  PushBytes(vtable.data(), vtable.size());
-  buf_.scratch_push_small(GetSize());
-}
-
-[[gnu::noinline]] uint8_t* Builder::Reserve(size_t size) {
-  buf_.ensure_space(size);
-  return buf_.data();
+[[gnu::noinline, gnu::flatten]] Offset<flatbuffers::String> Writer::WriteText(
+    absl::string_view text) {
+  return builder_.CreateString(text.data(), text.size());
 }
 
 }  // namespace cachalot::codec

@@ -4,13 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <type_traits>
 #include <vector>
 
 #include "absl/container/fixed_array.h"
 #include "absl/strings/string_view.h"
-#include "absl/types/span.h"
-#include "engine/wire/table_layout.h"
 #include "flatbuffers/flatbuffers.h"
 
 // The parts of the codec. Each typed value X has a ToTable(Writer&, const X&)
@@ -35,24 +32,6 @@ class WriterMemory : public flatbuffers::Allocator {
   bool inline_is_used_ = false;
 };
 
-// The library's builder, which also takes a whole TableLayout. Tables that are
-// written in either way share their vtables.
-class Builder : public flatbuffers::FlatBufferBuilder {
- public:
-  using FlatBufferBuilder::FlatBufferBuilder;
-
-  // Writes a vector of bytes, and no zero or one after it.
-  flatbuffers::uoffset_t PushVector(absl::string_view bytes,
-                                    size_t terminators);
-  // The offset of an equal vtable; 0 if there is none.
-  size_t FindVtable(absl::Span<const uint8_t> vtable) const;
-  void PushVtable(absl::Span<const uint8_t> vtable);
-  // The beginning of the buffer, below which `size` bytes may be written.
-  uint8_t* Reserve(size_t size);
-  // Adds so many of those bytes to the buffer.
-  void Commit(size_t size) { buf_.make_space(size); }
-};
-
 // Writes typed values as one FlatBuffer. Values that are empty or none are left
 // out.
 class Writer {
@@ -66,30 +45,11 @@ class Writer {
   flatbuffers::FlatBufferBuilder& builder() { return builder_; }
 
   Offset<Vector<uint8_t>> Bytes(absl::string_view bytes) {
-    return bytes.empty() ? 0 : builder_.PushVector(bytes, /*terminators=*/0);
+    return bytes.empty() ? 0 : WriteBytes(bytes);
   }
 
   Offset<flatbuffers::String> Text(absl::string_view text) {
-    return text.empty() ? 0 : builder_.PushVector(text, /*terminators=*/1);
-  }
-
-  // The same as create(builder(), fields...), for the tables that every request
-  // needs. See TableLayout.
-  template <typename Wire, typename... Fields>
-  [[gnu::flatten]] Offset<Wire> Table(
-      Offset<Wire> (* /*create*/)(flatbuffers::FlatBufferBuilder&, Fields...),
-      std::type_identity_t<Fields>... fields) {
-    using Layout = TableLayout<Fields...>;
-    typename Layout::Vtable slots = {};
-    Layout table(builder_.Reserve(Layout::kBytesMax), builder_.GetSize(), slots,
-                 fields...);
-    builder_.TrackMinAlign(table.alignment());
-    const absl::Span<const uint8_t> vtable = table.vtable();
-    const size_t known = builder_.FindVtable(vtable);
-    builder_.Commit(
-        table.Finish(known != 0 ? known : table.offset() + vtable.size()));
-    if (known == 0) builder_.PushVtable(vtable);
-    return static_cast<flatbuffers::uoffset_t>(table.offset());
+    return text.empty() ? 0 : WriteText(text);
   }
 
   Offset<Vector<Offset<flatbuffers::String>>> Texts(
@@ -135,8 +95,11 @@ class Writer {
   }
 
  private:
+  Offset<Vector<uint8_t>> WriteBytes(absl::string_view bytes);
+  Offset<flatbuffers::String> WriteText(absl::string_view text);
+
   WriterMemory memory_;
-  Builder builder_;
+  flatbuffers::FlatBufferBuilder builder_;
 };
 
 // The field for `value`: a pointer to `as_struct`, or null if `value` is none,

@@ -4,7 +4,10 @@ load("//tools/build:room.bzl", "room")
 flatbuffer_cc_library(
     name = "local_fbs",
     srcs = ["local.fbs"],
-    flatc_args = ["--scoped-enums"],
+    flatc_args = [
+        "--gen-mutable",
+        "--scoped-enums",
+    ],
     visibility = ["//tools/benchmark:__pkg__"],
 )
 

@@ -246,8 +246,9 @@ constexpr size_t kUsualMessageBytes = 1024;
 template <typename Body>
 absl::string_view Finish(Writer& writer, Offset<Body> body) {
   return writer.Finish(
-      writer.Table(local::wire::CreateMessage,
-                   local::wire::BodyTraits<Body>::enum_value, body.Union()),
+      local::wire::CreateMessage(writer.builder(),
+                                 local::wire::BodyTraits<Body>::enum_value,
+                                 body.Union()),
       local::wire::MessageIdentifier());
 }
 
@@ -326,10 +327,10 @@ void EncodePlainReply(uint64_t id, FencingToken token,
   static const std::array kPatterns = {Pattern(FencingToken()),
                                        Pattern(FencingToken(1))};
   Pattern reply = kPatterns[token.IsNone() ? 0 : 1];
-  auto* const body = static_cast<flatbuffers::Table*>(
-      const_cast<void*>(local::wire::GetMessage(reply.bytes.data())->body()));
-  body->SetField(local::wire::Reply::VT_ID, id);
-  body->SetField(local::wire::Reply::VT_TOKEN, token.number());
+  auto* const body = static_cast<local::wire::Reply*>(
+      local::wire::GetMutableMessage(reply.bytes.data())->mutable_body());
+  body->mutate_id(id);
+  body->mutate_token(token.number());
   take({reply.bytes.data(), reply.size});
 }
 

@@ -16,13 +16,8 @@ std::string AsOtherVersion(std::string bytes) {
   CHECK(bytes.size() > sizeof(sum));
   const size_t size = bytes.size() - sizeof(sum);
   // FlatBuffers omits default values; the version is never the default.
-  auto* root = reinterpret_cast<flatbuffers::Table*>(
-      flatbuffers::GetMutableRoot<wire::Envelope>(bytes.data()));
-  uint8_t* field = root->GetAddressOf(wire::Envelope::VT_PROTOCOL_VERSION);
-  CHECK(field != nullptr);
-  const uint16_t version =
-      flatbuffers::EndianScalar(static_cast<uint16_t>(kProtocolVersion + 1));
-  std::memcpy(field, &version, sizeof(version));
+  CHECK(flatbuffers::GetMutableRoot<wire::Envelope>(bytes.data())
+            ->mutate_protocol_version(kProtocolVersion + 1));
   sum = flatbuffers::EndianScalar(
       Checksum(absl::string_view(bytes.data(), size)));
   std::memcpy(bytes.data() + size, &sum, sizeof(sum));

@@ -1,6 +1,8 @@
 #include <iostream>
+#include <sstream>
 #include <string>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -22,13 +24,16 @@ TEST(ReadmeTest, TheLogExampleLogs) {
   options.birth_delay = absl::ZeroDuration();
   options.name = "n1";
   SetLog(options);
-  testing::internal::CaptureStderr();
+  std::ostringstream captured;
   {
+    const absl::Cleanup restore = [usual = std::clog.rdbuf(captured.rdbuf())] {
+      std::clog.rdbuf(usual);
+    };
     const auto coordinator = Coordinator::Create(options);
     ASSERT_TRUE(coordinator.ok()) << coordinator.status();
     ASSERT_TRUE((*coordinator)->Leave().ok());
   }
-  const std::string log = testing::internal::GetCapturedStderr();
+  const std::string log = captured.str();
   EXPECT_THAT(log, testing::HasSubstr("info started: n1 listens on 127.0.0.1"));
   EXPECT_THAT(log, testing::HasSubstr("info left: left\n"));
 }

@@ -1,5 +1,7 @@
 #include "tests/readme/quick_start.h"
 
+#include <iostream>
+#include <sstream>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -20,10 +22,11 @@ std::string OwnAddress() {
 namespace {
 
 TEST(ReadmeTest, TheQuickStartTakesALock) {
-  testing::internal::CaptureStdout();
+  std::ostringstream captured;
+  std::streambuf* const usual = std::cout.rdbuf(captured.rdbuf());
   EXPECT_EQ(QuickStart(), 0);
-  EXPECT_NE(testing::internal::GetCapturedStdout().find("mine for"),
-            std::string::npos);
+  std::cout.rdbuf(usual);
+  EXPECT_NE(captured.str().find("mine for"), std::string::npos);
 }
 
 }  // namespace

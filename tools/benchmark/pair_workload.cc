@@ -52,12 +52,10 @@ struct Schedule {
 
 // --- The clients -------------------------------------------------------------
 
-// Overwrites a number in an encoded request. REQUIRES: it was not zero.
-void SetNumber(std::string& request, flatbuffers::voffset_t field,
-               uint64_t number) {
-  const void* const body = local::wire::GetMessage(request.data())->body();
-  static_cast<flatbuffers::Table*>(const_cast<void*>(body))
-      ->SetField(field, number);
+// An encoded request, whose numbers can be overwritten unless they were zero.
+local::wire::Request& Mutable(std::string& request) {
+  return *static_cast<local::wire::Request*>(
+      local::wire::GetMutableMessage(request.data())->mutable_body());
 }
 
 // All clients. Like those of Redlock they run on one thread, encode their
@@ -122,7 +120,7 @@ class Load {
   void Send(size_t client, std::string& request) {
     Client& it = clients_[client];
     it.asked = ++requests_ * kClientsMax + client;
-    SetNumber(request, local::wire::Request::VT_ID, it.asked);
+    Mutable(request).mutate_id(it.asked);
     agents_[it.agent].writer.Copy(request);
     ++in_flight_;
   }
@@ -228,7 +226,7 @@ absl::Status Load::Take(const local::wire::Reply& reply) {
   const bool counts = it.begun >= schedule_.counted_from;
   if (it.holds) {
     if (counts) waits_.Record(absl::FromChrono(now - it.begun));
-    SetNumber(it.release, local::wire::Request::VT_TOKEN, reply.token());
+    Mutable(it.release).mutate_token(reply.token());
     Send(client, it.release);
     return absl::OkStatus();
   }

@@ -29,13 +29,6 @@ std::string WriteAcquires(uint64_t seed, bool by_library) {
     if (!by_library || size == 0) return writer.Text(std::string(size, 't'));
     return builder.CreateString(std::string(size, 't'));
   };
-  int tables = 0;
-  const auto table = [&](const auto&... fields) {
-    // Tables that are written in either way share vtables.
-    return by_library || ++tables % 3 == 0
-               ? wire::CreateAcquire(builder, fields...)
-               : writer.Table(wire::CreateAcquire, fields...);
-  };
   const wire::SessionId session({1, 2}, 3);
   const wire::Demand demand(wire::LockMode::Shared, 4, 5);
   Offset<wire::Acquire> last;
@@ -48,17 +41,17 @@ std::string WriteAcquires(uint64_t seed, bool by_library) {
     const std::vector<uint64_t> n = {number(), number(), number(), number(),
                                      number(), number(), number(), number()};
     const std::vector<bool> f = {flag(), flag(), flag(), flag(), flag()};
-    last = table(f[0] ? &session : nullptr, n[0], n[1],
-                 static_cast<int64_t>(n[2]), key, owner, f[1],
-                 f[2] ? &demand : nullptr, Offset<Vector<const wire::Token*>>(),
-                 Offset<Vector<Offset<wire::KeyDemand>>>(),
-                 static_cast<uint16_t>(n[3]), f[3], f[4], client, n[4], n[5],
-                 n[6], static_cast<int64_t>(n[7]));
+    last = wire::CreateAcquire(
+        builder, f[0] ? &session : nullptr, n[0], n[1],
+        static_cast<int64_t>(n[2]), key, owner, f[1], f[2] ? &demand : nullptr,
+        Offset<Vector<const wire::Token*>>(),
+        Offset<Vector<Offset<wire::KeyDemand>>>(), static_cast<uint16_t>(n[3]),
+        f[3], f[4], client, n[4], n[5], n[6], static_cast<int64_t>(n[7]));
   }
   return std::string(writer.Finish(last, "TEST"));
 }
 
-TEST(WriterTest, WritesTheSameBytesAsTheGeneratedCode) {
+TEST(WriterTest, WritesTheSameBytesAsTheLibrary) {
   for (uint64_t seed = 1; seed <= 200; ++seed) {
     ASSERT_EQ(WriteAcquires(seed, /*by_library=*/false),
               WriteAcquires(seed, /*by_library=*/true))
