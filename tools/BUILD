@@ -25,7 +25,7 @@ cc_binary(
     deps = ["//tools/cli:cachalot_main"],
 )
 
-# Three agents that survive what is done to them.
+# Three members that survive what is done to them.
 cc_binary(
     name = "demo",
     deps = ["//tools/examples:demo_main"],

@@ -168,6 +168,10 @@ TEST_F(ClusterTest, LocksSurviveTheDeathOfTheLeader) {
                   .ok())
       << renewed.text;
   EXPECT_EQ(TokenOf(renewed), TokenOf(taken));
+  EXPECT_EQ(Ask(holder, {"locks"}).body["locks"][0]["token"], token);
+
+  ASSERT_TRUE(cluster_->Start(leader).ok());
+  EXPECT_EQ(cluster_->AwaitVoters(leader, Patience()), absl::OkStatus());
 }
 
 TEST_F(ClusterTest, WhoLeavesReleasesAtOnce) {
@@ -206,6 +210,7 @@ TEST_F(ClusterTest, AKilledAgentComesBackAndVotes) {
                 return reply.exit_status.ok() &&
                        reply.body["locks"].size() == 1;
               }).ok());
+  EXPECT_GT(Ask(killed, {"status"}).body["snapshots_installed"], 0);
 }
 
 }  // namespace

@@ -10,14 +10,16 @@ room(
 
 room(
     name = "demo_main",
-    srcs = ["demo.cc"],
-    hdrs = [],
+    srcs = [
+        "demo.cc",
+        "demo_member.cc",
+    ],
+    hdrs = ["demo_member.h"],
     alwayslink = True,
     deps = [
-        "//engine/types",
+        "//io/api",
+        "//io/os",
         "//tools/base",
-        "//tools/harness",
-        "@nlohmann_json//:json",
     ],
 )
 

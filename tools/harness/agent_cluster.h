@@ -16,7 +16,7 @@
 namespace cachalot::tools {
 
 // Real `cachalot agent` processes on loopback, named n1, n2, ..., and the
-// command line that talks to them: what the demo, the bench and the end-to-end
+// command line that talks to them: what the bench and the end-to-end
 // tests stand on. Everything is gone when this is destroyed.
 class AgentCluster {
  public:
