@@ -19,19 +19,15 @@ for stage in "$@"; do
 done
 
 run_stage() {
-  local tags=-own_build
-  [[ "$1" == clang ]] || tags+=,-uninstrumented
   if [[ "$1" == mutants ]]; then
     tools/bazel run //tools:mutants -- --without-shrinking
   elif [[ "$1" == tsan ]]; then
     # The other tests start no thread, and take hours under TSan.
-    tools/bazel test --config=tsan --keep_going --build_tests_only \
-      --test_tag_filters="${tags}" -- //tests/{e2e,io,readme,released,tools}/... \
+    tools/bazel test --config=ci --config=tsan --keep_going \
+      -- //tests/{e2e,io,readme,released,tools}/... \
       //tests/fuzz:http_fuzz_test -//tests/io/judge/...
   else
-    # own_build: the comparison of builds, clang-tidy, and the share of the mutants.
-    tools/bazel test //... --config="$1" --keep_going \
-      --build_tag_filters="${tags}" --test_tag_filters="${tags}"
+    tools/bazel test //... --config=ci --config="$1" --keep_going --nobuild_tests_only
   fi
 }
 

@@ -1,3 +1,4 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "ABSEIL", "room")
 load("//tools/build:room_tests.bzl", "room_tests")
 
@@ -116,9 +117,10 @@ cc_test(
     deps = [":faults"],
 )
 
-sh_test(
-    name = "deployment_test",
+[sh_test(
+    name = name,
     srcs = ["deployment_test.sh"],
+    args = args,
     data = [
         "deployment_test.py",
         "//tests/runner:needs",
@@ -128,7 +130,11 @@ sh_test(
         "//tools/monitor:alerts.yaml",
         "//tools/monitor:dashboard.json",
     ],
-)
+    tags = tags,
+) for name, args, tags in [
+    ("deployment_test", [], []),
+    ("browser_test", ["BrowserTest"], SECOND_STAGE),
+]]
 
 cc_binary(
     name = "embedded_member",

@@ -20,10 +20,6 @@ import unittest
 import urllib.request
 
 import yaml
-from selenium.webdriver import ActionChains, Keys
-from selenium.webdriver.common.by import By
-
-from tests.sim.report.browser import start_browser
 
 PATIENCE_S = 30
 NAMES = ["cachalot-0", "cachalot-1", "cachalot-2"]
@@ -296,10 +292,34 @@ class ServiceTest(unittest.TestCase):
         shown = r"(?s)leader.*\ntop/\\x1b\[2J .*cachalot-1 +me .*granted +top/"
         eventually(lambda: re.search(shown, cachalot("top", "--prefix", "top/", PODS[1].local)))
 
+    def test_records_tell_what_happened(self):
+        pod = PODS[1]
+        token = cachalot("try", "past", "--owner", "night", "--print-token", pod.local).strip()
+        eventually(lambda: token in cachalot("why", "past", "--local", pod.local))
+        then = datetime.datetime.now()
+        cachalot("release", "past", "--token", token, pod.local)
+        why = ["why", "past", "--record", pod.record]
+        eventually(lambda: "released" in cachalot(*why, code=None))
+        self.assertIn("held by cachalot-1 for night", cachalot(*why, "--at", then))
+        self.assertIn("does not cover that time", cachalot(*why, "--at", "24h", code=2))
+        self.assertIn("contains no record", cachalot("replay", FOLDER / "none", code=2))
+        trace = cachalot("replay", pod.record, "--until-token", token, "--trace")
+        self.assertIn("try past", trace)
+        self.assertNotIn("release past", trace)
+        trace = cachalot("replay", pod.record, "--until-token", token, "--last", "1ms", "--trace")
+        self.assertNotIn("release past", trace)
+        self.assertIn("is older", cachalot("replay", pod.record, "--until-token", "5", code=2))
+
 
 class BrowserTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
+        # Only the second stage installs Selenium.
+        global ActionChains, By, Keys
+        from selenium.webdriver import ActionChains, Keys
+        from selenium.webdriver.common.by import By
+        from tests.sim.report.browser import start_browser
+
         cls.browser = start_browser()
         cls.addClassCleanup(cls.browser.quit)
         cls.browser.get("about:blank")
@@ -355,23 +375,10 @@ class BrowserTest(unittest.TestCase):
         PODS[0].start()
         self.await_text("standing", "ready")
 
-    def test_records_tell_what_happened(self):
+    def test_records_are_shown_as_a_page(self):
         pod = PODS[1]
-        token = cachalot("try", "past", "--owner", "night", "--print-token", pod.local).strip()
-        eventually(lambda: token in cachalot("why", "past", "--local", pod.local))
-        then = datetime.datetime.now()
-        cachalot("release", "past", "--token", token, pod.local)
-        why = ["why", "past", "--record", pod.record]
-        eventually(lambda: "released" in cachalot(*why, code=None))
-        self.assertIn("held by cachalot-1 for night", cachalot(*why, "--at", then))
-        self.assertIn("does not cover that time", cachalot(*why, "--at", "24h", code=2))
-        self.assertIn("contains no record", cachalot("replay", FOLDER / "none", code=2))
-        trace = cachalot("replay", pod.record, "--until-token", token, "--trace")
-        self.assertIn("try past", trace)
-        self.assertNotIn("release past", trace)
-        trace = cachalot("replay", pod.record, "--until-token", token, "--last", "1ms", "--trace")
-        self.assertNotIn("release past", trace)
-        self.assertIn("is older", cachalot("replay", pod.record, "--until-token", "5", code=2))
+        token = cachalot("try", "drawn", "--print-token", pod.local).strip()
+        eventually(lambda: token in cachalot("why", "drawn", "--record", pod.record, code=None))
         page = FOLDER / "replay.html"
         said = cachalot("replay", *(each.record for each in PODS), "--last", "20s", "--html", page)
         self.assertIn("all actions match the record", said)
@@ -380,6 +387,11 @@ class BrowserTest(unittest.TestCase):
         self.assertIn(token, page.read_text())
         self.assertEqual(self.browser.get_log("browser"), [])
         self.photograph("replay")
+
+
+def load_tests(_loader, classes, _pattern):
+    """BrowserTest runs only if the command line names it."""
+    return unittest.TestSuite(test for tests in classes for test in tests if not isinstance(test, BrowserTest))
 
 
 if __name__ == "__main__":

@@ -1,3 +1,5 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
+
 exports_files(["tidy.py"])
 
 # It reads the tree as it is on disk, so Bazel repeats it each time.
@@ -11,8 +13,5 @@ sh_test(
         "//:WORKSPACE",
         "//tools/build:join_sources.sh",
     ],
-    tags = [
-        "external",
-        "uninstrumented",
-    ],
+    tags = SECOND_STAGE + ["external"],
 )

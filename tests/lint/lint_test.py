@@ -86,7 +86,7 @@ class NewFiles(unittest.TestCase):
     def test_go_is_in_a_vetted_module(self):
         self.assertIn("tools/go/coordinator.go", new_files("go"))
         outside = [file for file in new_files("go") if not file.startswith(GO_MODULES)]
-        self.assertEqual(outside, [], "move these to where //tests/tools/go:go_test checks them")
+        self.assertEqual(outside, [], "move these to where go_lint_test checks them")
 
     def test_every_language_has_a_linter(self):
         self.assertEqual(new_files("c"), [], "add clang-tidy for C to this test")

@@ -1,5 +1,6 @@
 """clang-tidy on the new files of a room, as a test that Bazel can cache."""
 
+load("//tests:stages.bzl", "SECOND_STAGE")
 load(":exempt.bzl", "EXEMPT")
 
 _EXEMPT_TODAY = {today or original: None for original, today in EXEMPT.items()}
@@ -21,7 +22,7 @@ def tidy_test(library, files):
     new = [file for file in files if file in written and package + "/" + file not in _EXEMPT_TODAY]
     if not new:
         return
-    _headers_of(name = library + "_headers", testonly = True, library = library)
+    _headers_of(name = library + "_headers", testonly = True, library = library, tags = ["manual"])
     native.sh_test(
         name = library + "_tidy_test",
         srcs = ["//tests/lint:tidy.py"],
@@ -31,6 +32,5 @@ def tidy_test(library, files):
             "//:.clang-tidy",
             "//tools/build:join_sources.sh",
         ],
-        # No configuration changes the result, so tests/slow.sh leaves it out.
-        tags = ["own_build", "uninstrumented"],
+        tags = SECOND_STAGE,
     )

@@ -7,8 +7,10 @@ inline a function of position-independent code that may be replaced. -c opt
 lifts that rule (//tools/build:room.bzl), so mutants are never built with it.
 """
 
-# //... builds and runs one share of the mutants, and .ci/run picks another
-# share for each commit.
+load("//tests:stages.bzl", "SECOND_STAGE")
+
+# The second stage builds and runs one share of the mutants, and .ci/run picks
+# another share for each commit.
 SHARES = 48
 
 SIMULATOR = "//tools:simulate"
@@ -125,7 +127,7 @@ def mutants(name, caught_by):
         size = "large",
         srcs = ["mutants_test.sh"],
         data = [":share", "//tools:some_mutants"],
-        tags = ["own_build"],
+        tags = SECOND_STAGE,
     )
     native.sh_test(
         name = "patches_test",

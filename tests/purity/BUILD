@@ -1,3 +1,4 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "room")
 load("//tools/build:room_tests.bzl", "room_tests")
 
@@ -22,7 +23,7 @@ room_tests(
     ],
     options = {
         "citations_test": {"tags": ["external"]},
-        "format_test": {"tags": ["external"]},
+        "format_test": {"tags": SECOND_STAGE + ["external"]},
         "include_rules_test": {"tags": ["external"]},
         "layout_test": {"tags": ["external"]},
         "processes_test": {"tags": ["external"]},

@@ -33,7 +33,7 @@ class FormatTest : public testing::Test {
  protected:
   void SetUp() override {
     ASSERT_EQ(Shell("clang-format --version").second, 0)
-        << "clang-format is missing; tools/bazel installs it "
+        << "clang-format is missing; --config=second_stage installs it "
            "(apt-get install clang-format)";
   }
 };

@@ -4,7 +4,10 @@ sh_test(
     name = "bazel_wrapper_test",
     size = "small",
     srcs = ["bazel_wrapper_test.sh"],
-    data = ["//tools:bazel"],
+    data = [
+        "//tests/runner:needs",
+        "//tools:bazel",
+    ],
 )
 
 room_tests(

@@ -18,7 +18,7 @@ command_that() {
 new_machine() {
   machine="$(mktemp -d "${TEST_TMPDIR}/machine.XXXX")"
   local tool
-  for tool in bash cut env getent; do
+  for tool in bash cat cut env getent grep mktemp rm sort; do
     ln -s "$(command -v "${tool}")" "${machine}/${tool}"
   done
   command_that dpkg-query 'for p in "${@:3}"; do printf "%s:installed " "$p"; done'
@@ -27,6 +27,8 @@ new_machine() {
   command_that apt-get 'echo "apt-get $*" >> "${0%/*}/apt-log"; exit "${APT_EXIT:-0}"'
   command_that real-bazel 'echo "bazel ran: $* HOME=${HOME}"'
   : > "${machine}/apt-log"
+  echo ID=debian > "${machine}/os-release"
+  launcher=(setsid --wait)  # without a terminal
 }
 
 without_package() {
@@ -36,7 +38,8 @@ without_package() {
 
 # run [NAME=VALUE...] ARGUMENT...: leaves `stdout`, `stderr` and `code`.
 run() {
-  stdout="$(env -i PATH="${machine}" HOME=/nowhere \
+  stdout="$("${launcher[@]}" env -i PATH="${machine}" HOME=/nowhere \
+      CACHALOT_OS_RELEASE="${machine}/os-release" \
       BAZEL_REAL="${machine}/real-bazel" "${settings[@]}" \
       "${wrapper}" "$@" 2> "${machine}/stderr")"
   code=$?
@@ -53,7 +56,7 @@ expect() {  # WHAT TEXT PATTERN
 asks_only_dpkg_while_nothing_is_missing() {
   run test //...
   expect "exit code" "${code}" 0
-  expect "stdout" "${stdout}" "bazel ran: test //... HOME=/nowhere"
+  expect "stdout" "${stdout}" "bazel ran: test * //... HOME=/nowhere"
   expect "stderr" "${stderr}" ""
   expect "apt" "$(<"${machine}/apt-log")" ""
 }
@@ -97,7 +100,7 @@ uses_sudo_that_asks_for_no_password() {
 }
 
 a_program_needs_nothing_that_only_tests_need() {
-  without_package chromium
+  without_package golang-go
   run run -c opt //tools:demo -- --any //tests/flag
   expect "exit code" "${code}" 0
   expect "stdout" "${stdout}" "bazel ran: run -c opt //tools:demo*"
@@ -111,12 +114,69 @@ a_program_needs_nothing_that_only_tests_need() {
   expect "exit code" "${code}" 1
   run run //tools:mutants
   expect "exit code" "${code}" 1
-  expect "stderr" "${stderr}" "*chromium*"
+  expect "stderr" "${stderr}" "*golang-go*"
   new_machine
   without_package libabsl-dev
   run run //tools:demo
   expect "exit code" "${code}" 1
   expect "stderr" "${stderr}" "*install*libabsl-dev"
+}
+
+lets_sudo_ask_only_at_a_terminal() {
+  without_package libgtest-dev
+  command_that sudo '[[ "$1" != -n ]] && echo Password: && exec "$@"'
+  ln -s /bin/true "${machine}/true"
+  run build //...
+  expect "exit code" "${code}" 1
+  expect "stdout" "${stdout}" ""
+  tests/runner/needs.sh "${FUNCNAME[0]}" terminal || {
+    expect "exit code of needs.sh" "$?" 77
+    return
+  }
+  launcher=(/usr/bin/python3 -ISc 'import pty, sys; pty.spawn(sys.argv[1:])')
+  run build //... < /dev/null
+  expect "terminal" "${stdout}" "*libgtest-dev*Password:*bazel ran: build*"
+  expect "apt" "$(<"${machine}/apt-log")" "*libgtest-dev"
+}
+
+only_the_second_stage_needs_linters_clang_and_a_browser() {
+  local package
+  for package in chromium mypy clang; do
+    without_package "${package}"
+    run test //...
+    expect "exit code" "${code}" 0
+    run test --config=second_stage //tests/lint:lint_test
+    expect "stderr" "${stderr}" "*install*${package}"
+  done
+  run test --config clang //...
+  expect "stderr" "${stderr}" "*install*clang"
+}
+
+names_what_is_missing_on_another_distribution() {
+  printf 'ID=ubuntu\nID_LIKE=debian\n' > "${machine}/os-release"
+  command_that id 'echo 0'
+  without_package libzstd-dev
+  command_that g++ '! grep -q zstd.h'
+  settings=(BAZEL_REAL= PATH="${wrapper%/*}:${machine}")
+  run run //tools:demo
+  expect "exit code" "${code}" 1
+  expect "stderr" "${stderr}" "*no Bazel*PATH*"
+  # Like bazelisk, it calls the wrapper again.
+  command_that bazel "BAZEL_REAL=${machine}/real-bazel exec ${wrapper}"' "$@"'
+  run run //tools:demo
+  expect "stdout" "${stdout}" "bazel ran: run //tools:demo*"
+  expect "stderr" "${stderr}" "*flatc is missing*zstd.h is missing*libzstd-dev"
+  expect "lines" "$(wc -l <<< "${stderr}")" 2
+  expect "apt" "$(<"${machine}/apt-log")" ""
+}
+
+lists_skipped_tests_and_keeps_the_exit_code() {
+  mkdir "${machine}/a b"
+  echo "SKIPPED //a: why" > "${machine}/a b/test.warnings"
+  command_that real-bazel 'echo "\"file://${0%/*}/a%20b/test.warnings\"" > "${2#*=}"; exit 3'
+  run test //...
+  expect "exit code" "${code}" 3
+  expect "stderr" "${stderr}" "SKIPPED //a: why"
 }
 
 fails_when_the_installation_fails() {
@@ -132,7 +192,7 @@ fails_when_the_installation_fails() {
 finds_a_home_when_there_is_none() {
   command_that id 'echo 4242'  # a user without an entry, as in containers
   stdout="$(env -i PATH="${machine}" BAZEL_REAL="${machine}/real-bazel" \
-      "${wrapper}" version 2>&1)"
+      CACHALOT_OS_RELEASE="${machine}/os-release" "${wrapper}" version 2>&1)"
   expect "stdout" "${stdout}" "bazel ran: version HOME=/tmp"
 }
 
@@ -143,6 +203,10 @@ for behaviour in \
     names_the_command_to_type_where_it_may_not_install \
     uses_sudo_that_asks_for_no_password \
     a_program_needs_nothing_that_only_tests_need \
+    lets_sudo_ask_only_at_a_terminal \
+    only_the_second_stage_needs_linters_clang_and_a_browser \
+    names_what_is_missing_on_another_distribution \
+    lists_skipped_tests_and_keeps_the_exit_code \
     fails_when_the_installation_fails \
     finds_a_home_when_there_is_none; do
   new_machine

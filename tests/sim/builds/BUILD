@@ -1,3 +1,4 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
 load(":build.bzl", "COMPILERS", "MODES", "built_as")
 
 # A seed gives the same run in every build: the current one, and those of two
@@ -49,7 +50,7 @@ sh_test(
         ":clang_bare",
         ":hash_seeds",
     ],
-    tags = ["own_build"],
+    tags = SECOND_STAGE,
 )
 
 # All of them; takes long.

@@ -5,7 +5,7 @@ load("@bazel_tools//tools/cpp:cc_configure.bzl", "cc_autoconf_impl")
 def _compiler_toolchain_impl(repository_ctx):
     compiler = repository_ctx.which(repository_ctx.attr.compiler)
     if not compiler:
-        fail("%s is not installed: tools/bazel installs it on Debian" %
+        fail("%s is not installed: tools/bazel with --config=second_stage installs it on Debian" %
              repository_ctx.attr.compiler)
     cc_autoconf_impl(repository_ctx, {"gcc": str(compiler)})
 

@@ -1,3 +1,4 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "ABSEIL")
 load("//tools/build:room_tests.bzl", "room_tests")
 
@@ -41,6 +42,7 @@ sh_test(
         ":write_runs",
         "//tools:simulate",
     ],
+    tags = SECOND_STAGE,
 )
 
 exports_files(

@@ -1,3 +1,5 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
+
 # The Go package beside real agents.
 sh_test(
     name = "go_test",
@@ -10,6 +12,17 @@ sh_test(
         "//tools/go",
     ],
     tags = ["uninstrumented"],
+)
+
+sh_test(
+    name = "go_lint_test",
+    srcs = ["go_test.sh"],
+    args = ["--lint"],
+    data = glob(["**/*.go"]) + [
+        "go.mod",
+        "//tools/go",
+    ],
+    tags = SECOND_STAGE,
 )
 
 # A client for tests in several languages: see counter/main.go.

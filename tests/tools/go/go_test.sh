@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Checks and tests the Go package with Debian's Go, offline. Arguments go to
+# Tests the Go package with Debian's Go, offline. Arguments go to
 # `go test`. Outside Bazel, from the top of the tree, with the race detector:
 #
 #   CACHALOT_PROGRAM=$PWD/bazel-bin/tools/cachalot CGO_ENABLED=1 tests/tools/go/go_test.sh -race
@@ -13,12 +13,17 @@ export CACHALOT_PROGRAM="${CACHALOT_PROGRAM:-${PWD}/tools/cachalot}"
 export CGO_ENABLED="${CGO_ENABLED:-0}" GOCACHE="${scratch}/cache" GOPATH="${scratch}/path"
 export GOENV=off GOFLAGS=-buildvcs=false GOPROXY=off TMPDIR="${scratch}"
 
-unformatted="$(gofmt -l tools/go tests/tools/go)"
-if [[ -n "${unformatted}" ]]; then
-  echo "Run gofmt -w on: ${unformatted}"
-  exit 1
+# For the second stage.
+if [[ "${1:-}" == --lint ]]; then
+  unformatted="$(gofmt -l tools/go tests/tools/go)"
+  if [[ -n "${unformatted}" ]]; then
+    echo "Run gofmt -w on: ${unformatted}"
+    exit 1
+  fi
+  cd tests/tools/go
+  go vet example.com/cachalot/...
+  exit
 fi
 cd tests/tools/go
-go vet example.com/cachalot/...
 # The tests mostly wait.
 go test -vet=off -parallel=8 -timeout=280s "$@" .
