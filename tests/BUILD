@@ -1,3 +1,7 @@
+load("//tools/build:room_tests.bzl", "shared_test_programs")
+
+shared_test_programs()
+
 # The commit that is built, or "none" (tools/workspace_status.sh): whatever
 # depends on it is built anew with each commit.
 genrule(

@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room")
+load("//tools/build:room.bzl", "joined_tests", "room")
 load(":fuzz.bzl", "fuzz_target")
 
 # Each target X has X_fuzz, for libFuzzer and thus for clang alone:
@@ -8,7 +8,6 @@ load(":fuzz.bzl", "fuzz_target")
 room(
     name = "testing",
     exclude = [
-        "*_corpus.cc",
         "*_fuzz.cc",
         "corpus_main.cc",
         "take_input.cc",
@@ -44,10 +43,23 @@ room(
     deps = [":testing"],
 )
 
+joined_tests(
+    name = "targets",
+    parts = [file[:-len(".cc")] + "_body" for file in glob(["*_fuzz.cc"])],
+)
+
+cc_binary(
+    name = "corpus",
+    testonly = True,
+    deps = [
+        ":corpus_main",
+        ":targets",
+    ],
+)
+
 # Its inputs are long: give it -max_len=1000000.
 fuzz_target(
     name = "choices_fuzz",
-    corpus = "choices_corpus.cc",
     deps = [
         "//engine/base",
         "//engine/base:random",
@@ -58,7 +70,6 @@ fuzz_target(
 
 fuzz_target(
     name = "codec_fuzz",
-    corpus = "codec_corpus.cc",
     deps = [
         "//engine/base:random",
         "//engine/wire",
@@ -136,7 +147,6 @@ fuzz_target(
 
 fuzz_target(
     name = "memory_file_fuzz",
-    corpus = "memory_file_corpus.cc",
     deps = [
         "//engine/base:random",
         "//engine/storage",
@@ -198,7 +208,6 @@ fuzz_target(
 
 fuzz_target(
     name = "seam_fuzz",
-    corpus = "seam_corpus.cc",
     deps = [
         "//engine/base:random",
         "//engine/node",

@@ -11,6 +11,7 @@
 #include <iterator>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -19,8 +20,9 @@
 #include "sim/run/runner.h"
 #include "sim/world/choices.h"
 #include "tests/fuzz/brief_run.h"
+#include "tests/fuzz/corpus.h"
 
-namespace cachalot::sim {
+namespace cachalot::sim::choices_fuzz {
 namespace {
 
 absl::string_view TextOf(const uint8_t* data, size_t size) {
@@ -81,28 +83,57 @@ std::string CutToLines(std::string text, size_t size) {
 }
 
 }  // namespace
-}  // namespace cachalot::sim
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  using cachalot::sim::ChoiceLog;
-  const absl::StatusOr<ChoiceLog> log =
-      ChoiceLog::Parse(cachalot::sim::TextOf(data, size));
-  if (!log.ok()) return 0;
-  cachalot::sim::ChoiceSource choices(*log);
-  const cachalot::sim::RunResult result = cachalot::sim::RunBriefly(&choices);
+void TakeInput(const absl::string_view& input) {
+  const absl::StatusOr<ChoiceLog> log = ChoiceLog::Parse(input);
+  if (!log.ok()) return;
+  ChoiceSource choices(*log);
+  const RunResult result = RunBriefly(&choices);
   CHECK(!result.failed()) << result.violation->sentence;
-  return 0;
 }
 
 extern "C" size_t LLVMFuzzerCustomMutator(uint8_t* data, size_t size,
                                           size_t size_max, unsigned int seed) {
-  using cachalot::sim::ChoiceLog;
-  absl::StatusOr<ChoiceLog> log =
-      ChoiceLog::Parse(cachalot::sim::TextOf(data, size));
+  absl::StatusOr<ChoiceLog> log = ChoiceLog::Parse(TextOf(data, size));
   const ChoiceLog mutated =
-      cachalot::sim::Mutated(log.ok() ? *std::move(log) : ChoiceLog(), seed);
-  const std::string text =
-      cachalot::sim::CutToLines(mutated.ToText(), size_max);
+      Mutated(log.ok() ? *std::move(log) : ChoiceLog(), seed);
+  const std::string text = CutToLines(mutated.ToText(), size_max);
   std::memcpy(data, text.data(), text.size());
   return text.size();
 }
+
+namespace {
+
+constexpr uint64_t kSeeds = 6;
+constexpr unsigned int kMutantsEach = 3;
+
+std::string MutantOf(const std::string& text, unsigned int seed) {
+  constexpr size_t kRoom = 4096;
+  std::vector<uint8_t> bytes(text.begin(), text.end());
+  bytes.resize(text.size() + kRoom);
+  const size_t size =
+      LLVMFuzzerCustomMutator(bytes.data(), text.size(), bytes.size(), seed);
+  return std::string(bytes.begin(),
+                     bytes.begin() + static_cast<std::ptrdiff_t>(size));
+}
+
+}  // namespace
+
+// The empty log, the logs of a few seeds, and mutations of those.
+std::vector<std::string> Corpus() {
+  std::vector<std::string> inputs = {""};
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    sim::ChoiceSource choices(seed, /*records=*/true);
+    sim::RunBriefly(&choices);
+    const std::string text = choices.TakeLog().ToText();
+    inputs.push_back(text);
+    for (unsigned int mutant = 1; mutant <= kMutantsEach; ++mutant) {
+      inputs.push_back(MutantOf(text, mutant));
+    }
+  }
+  return inputs;
+}
+
+const FuzzTarget kTarget("choices_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::sim::choices_fuzz

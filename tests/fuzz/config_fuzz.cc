@@ -11,7 +11,7 @@
 #include "tools/cli/agent/agent_flags.h"
 #include "tools/cli/agent/config_file.h"
 
-namespace cachalot {
+namespace cachalot::config_fuzz {
 
 void TakeInput(const std::string& input) {
   const InputFile file(input);
@@ -43,4 +43,6 @@ std::vector<std::string> Corpus() {
   return inputs;
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("config_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::config_fuzz

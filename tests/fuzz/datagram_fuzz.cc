@@ -9,7 +9,7 @@
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::datagram_fuzz {
 
 void TakeInput(const std::string& input) {
   static const KeyRing ring = *KeyRing::Parse(KeyRing::MakeKey());
@@ -29,4 +29,6 @@ std::vector<std::string> Corpus() {
       {std::string(8 + SealedDatagrams::kOverheadBytes, '\0')});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("datagram_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::datagram_fuzz

@@ -8,7 +8,7 @@
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::frame_fuzz {
 
 void TakeInput(const std::string& input) {
   constexpr size_t kFrameBytesMax = 1000;
@@ -30,4 +30,6 @@ std::vector<std::string> Corpus() {
   return WithMutations({std::string("\3\0\0\0one\5\0\0\0three", 16)});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("frame_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::frame_fuzz

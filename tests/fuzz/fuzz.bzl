@@ -2,30 +2,32 @@
 
 load("//tools/build:room.bzl", "room")
 
-def fuzz_target(name, deps, corpus = None):
+def fuzz_target(name, deps):
     """NAME for libFuzzer, and NAME_test, which runs the corpus.
 
     Args:
-      name: NAME.cc defines TakeInput() and Corpus(), unless `corpus` is given.
+      name: NAME.cc defines a FuzzTarget.
       deps: what the files include, besides Abseil and :testing.
-      corpus: the file with Corpus(), if NAME.cc defines libFuzzer's entry points.
     """
     room(
         name = name + "_body",
-        srcs = [name + ".cc"] + ([corpus] if corpus else []),
+        srcs = [name + ".cc"],
         hdrs = [],
-        deps = deps + [":testing"] + ([] if corpus else [":take_input"]),
+        deps = deps + [":testing"],
+        is_part = True,
         alwayslink = True,
     )
-    native.cc_test(
+    native.sh_test(
         name = name + "_test",
-        linkstatic = True,
-        deps = [name + "_body", ":corpus_main"],
+        srcs = [":corpus"],
+        args = [name],
     )
+
+    # --config=fuzz compiles each source alone, so the room has its own object.
     native.cc_binary(
         name = name,
         testonly = True,
         linkopts = ["-fsanitize=fuzzer"],
         tags = ["manual"],
-        deps = [name + "_body"],
+        deps = [name + "_body", ":take_input"],
     )

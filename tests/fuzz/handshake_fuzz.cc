@@ -15,7 +15,7 @@
 #include "tests/io/secure/stream_pair.h"
 #include "tests/io/secure/test_authority.h"
 
-namespace cachalot {
+namespace cachalot::handshake_fuzz {
 
 void TakeInput(const std::string& input) {
   static const std::array<StreamPair::Security, 2> kinds = {
@@ -41,4 +41,6 @@ std::vector<std::string> Corpus() {
       {std::string("\0\0\0\x40\0x", 6), std::string("\1\1\2\x40\0x", 6)});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("handshake_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::handshake_fuzz

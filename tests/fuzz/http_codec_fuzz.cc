@@ -15,7 +15,7 @@
 #include "tests/fuzz/mutations.h"
 #include "tools/http/http_codec.h"
 
-namespace cachalot {
+namespace cachalot::http_codec_fuzz {
 namespace {
 
 // Checks the request, and answers with its own texts.
@@ -106,4 +106,6 @@ std::vector<std::string> Corpus() {
        chunked, reads, watch, "HEAD POST / HTTP/1.1"});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("http_codec_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::http_codec_fuzz

@@ -18,7 +18,7 @@
 #include "tests/fuzz/mutations.h"
 #include "tools/monitor/http_server.h"
 
-namespace cachalot {
+namespace cachalot::http_fuzz {
 namespace {
 
 struct Server {
@@ -60,4 +60,6 @@ std::vector<std::string> Corpus() {
        "chunked\r\n\r\n1\r\na\r\n0\r\n\r\n"});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("http_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::http_fuzz

@@ -10,7 +10,7 @@
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::journal_fuzz {
 
 void TakeInput(const std::string& input) {
   const absl::StatusOr<StateChange> change = DecodeChange("n", input);
@@ -30,4 +30,6 @@ std::vector<std::string> Corpus() {
             .witnessed = {{}}})});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("journal_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::journal_fuzz

@@ -10,7 +10,7 @@
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::local_fuzz {
 
 void TakeInput(const std::string& input) {
   if (const auto request = DecodeLocalRequest(input); request.ok()) {
@@ -44,4 +44,6 @@ std::vector<std::string> Corpus() {
                               .status = AgentStatus()})});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("local_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::local_fuzz

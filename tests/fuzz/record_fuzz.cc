@@ -12,7 +12,7 @@
 #include "tests/fuzz/input_file.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::record_fuzz {
 
 void TakeInput(const std::string& input) {
   const InputFile file(input);
@@ -42,4 +42,6 @@ std::vector<std::string> Corpus() {
   return WithMutations({block, file});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("record_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::record_fuzz

@@ -21,7 +21,7 @@
 #include "tests/fuzz/lone_life.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::replay_fuzz {
 namespace {
 
 // The record of two processes, and a directory for copies of it.
@@ -122,4 +122,6 @@ std::vector<std::string> Corpus() {
   return inputs;
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("replay_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::replay_fuzz

@@ -28,7 +28,7 @@
 #include "tests/fuzz/tape.h"
 #include "tests/io/secure/test_authority.h"
 
-namespace cachalot {
+namespace cachalot::requests_fuzz {
 namespace {
 
 using enum LocalOperation;
@@ -284,4 +284,6 @@ std::vector<std::string> Corpus() {
   return inputs;
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("requests_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::requests_fuzz

@@ -21,7 +21,7 @@
 #include "tests/fuzz/lone_life.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::restart_fuzz {
 namespace {
 
 // Gives each record the checksums that it needs, with a salt of zero
@@ -102,4 +102,6 @@ std::vector<std::string> Corpus() {
   return WithMutations({JournalAfter(1), JournalAfter(12)});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("restart_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::restart_fuzz

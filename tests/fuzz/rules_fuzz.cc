@@ -11,7 +11,7 @@
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/mutations.h"
 
-namespace cachalot {
+namespace cachalot::rules_fuzz {
 
 void TakeInput(const std::string& input) {
   KeyRing::Parse(input).IgnoreError();
@@ -32,4 +32,6 @@ std::vector<std::string> Corpus() {
        std::string(43, 'A') + "=\n"});
 }
 
-}  // namespace cachalot
+const FuzzTarget kTarget("rules_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::rules_fuzz

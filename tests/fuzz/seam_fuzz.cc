@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/base/random.h"
 #include "engine/node/node.h"
 #include "engine/types/event.h"
 #include "engine/types/options.h"
@@ -17,10 +19,11 @@
 #include "engine/wire/message.h"
 #include "tests/engine/wire/hostile.h"
 #include "tests/fuzz/contract_driver.h"
+#include "tests/fuzz/corpus.h"
 #include "tests/fuzz/forger.h"
 #include "tests/fuzz/tape.h"
 
-namespace cachalot {
+namespace cachalot::seam_fuzz {
 namespace {
 
 // Enough steps for a founder to become leader and to open its session.
@@ -194,9 +197,22 @@ void SeamFuzz::Act() {
 }
 
 }  // namespace
-}  // namespace cachalot
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  cachalot::SeamFuzz({reinterpret_cast<const char*>(data), size}).Run();
-  return 0;
+void TakeInput(const absl::string_view& input) { SeamFuzz(input).Run(); }
+
+// Random tapes. Each byte is a decision, so most of them have an effect.
+std::vector<std::string> Corpus() {
+  constexpr uint64_t kTapes = 250;
+  std::vector<std::string> inputs = {""};
+  for (uint64_t number = 0; number < kTapes; ++number) {
+    Random random(/*seed=*/1, "seam", number);
+    std::string tape(static_cast<size_t>(random.Between(200, 3000)), '\0');
+    for (char& byte : tape) byte = static_cast<char>(random.Next());
+    inputs.push_back(std::move(tape));
+  }
+  return inputs;
 }
+
+const FuzzTarget kTarget("seam_fuzz", TakeInput, Corpus);
+
+}  // namespace cachalot::seam_fuzz

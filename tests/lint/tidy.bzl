@@ -15,21 +15,28 @@ _headers_of = rule(
     attrs = {"library": attr.label(providers = [CcInfo])},
 )
 
-def tidy_test(library, files):
-    """LIBRARY_tidy_test, if one of `files` is neither exempt nor generated."""
+def new_files(files):
+    """Those of this package's `files` that are neither exempt nor generated."""
     package = native.package_name()
     written = native.glob(["*.cc", "*.h"])
-    new = [file for file in files if file in written and package + "/" + file not in _EXEMPT_TODAY]
-    if not new:
+    return [file for file in files if file in written and package + "/" + file not in _EXEMPT_TODAY]
+
+def tidy_test(library, files):
+    """LIBRARY_tidy_test, unless the list of labels `files` is empty."""
+    if not files:
         return
     _headers_of(name = library + "_headers", testonly = True, library = library, tags = ["manual"])
+
+    # With the settings, because $(rootpaths) refuses a group without files.
+    native.filegroup(name = library + "_linted", srcs = files + ["//:.clang-tidy"], tags = ["manual"])
     native.sh_test(
         name = library + "_tidy_test",
+        size = "large",
         srcs = ["//tests/lint:tidy.py"],
-        args = [package + "/" + file for file in new],
-        data = new + [
+        args = ["$(rootpaths %s_linted)" % library],
+        data = [
             library + "_headers",
-            "//:.clang-tidy",
+            library + "_linted",
             "//tools/build:join_sources.sh",
         ],
         tags = SECOND_STAGE,

@@ -11,7 +11,7 @@ import sys
 def tidy(files, scratch):
     """Returns clang-tidy's exit code and findings."""
     headers = [file for file in files if file.endswith(".h")]
-    sources = [file for file in files if not file.endswith(".h")]
+    sources = [file for file in files if file.endswith(".cc")]
     unit = scratch / "unit.cc"
     subprocess.run(["tools/build/join_sources.sh", unit, *sources], check=True)
     text = unit.read_text() + "".join(f'#include "{header}"\n' for header in headers)

@@ -63,7 +63,7 @@ def _mutant(name, source, test):
         outs = [name + ".original"],
         cmd = "echo %s %s > $@" % (
             test[2:].replace(":", "/"),
-            "" if is_simulator else "--file=%s.cc" % test.partition(":")[2],
+            "" if is_simulator else "--file=%s.cc" % test[2:].replace(":", "/"),
         ),
         **common
     )

@@ -130,6 +130,7 @@ room_tests(
         "//tests/purity:source_tree",
         "//tools/base",
         "//tools/harness",
+        "@com_google_absl//absl/cleanup",
     ],
 )
 

@@ -28,7 +28,7 @@ bool SelectFile(std::string_view file) {
                   << ", where no target runs it; move it to a *_test.cc file\n";
         return false;
       }
-      if (path.substr(path.rfind('/') + 1) == file) {
+      if (path.ends_with(file)) {
         is_in_file = true;
       } else {
         others += ":" + name;

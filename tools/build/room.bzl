@@ -1,6 +1,6 @@
 """A folder as one library that is compiled in one or a few translation units."""
 
-load("//tests/lint:tidy.bzl", "tidy_test")
+load("//tests/lint:tidy.bzl", "new_files", "tidy_test")
 
 # Every room may use these. //tests/purity limits them for engine/ and sim/.
 ABSEIL = ["@com_google_absl//absl/" + name for name in [
@@ -135,7 +135,30 @@ def joined_program(name, units, deps):
         deps = ABSEIL + ["//tools/build:common_headers"] + deps,
     )
 
-def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], copts = [], **kwargs):
+def joined_tests(name, parts):
+    """A library that compiles rooms of tests as one unit, and lints them in one run.
+
+    Args:
+      name: of the library.
+      parts: rooms that were made with `is_part`.
+    """
+    native.cc_library(
+        name = name,
+        testonly = True,
+        srcs = select({
+            "//tools/build:separate_sources": [],
+            "//conditions:default": [_join(name + "_unit", [part + "_srcs" for part in parts])],
+        }),
+        copts = _optimization("tests") + ["$(PRECOMPILED)"],
+        alwayslink = True,
+        linkstatic = True,
+        toolchains = ["//tools/build:test_headers"],
+        visibility = ["//tests:__subpackages__"],
+        deps = parts,
+    )
+    tidy_test(name, [part + "_new" for part in parts])
+
+def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = False, deps = [], copts = [], **kwargs):
     """A cc_library whose sources are compiled together, and the test that lints its new files.
 
     Args:
@@ -144,6 +167,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
       hdrs: its headers; by default all in the folder.
       exclude: patterns of files that the defaults leave out.
       units: the number of translation units that the sources are divided into.
+      is_part: whether joined_tests() compiles and lints the sources instead.
       deps: what its files include, besides Abseil.
       copts: as for cc_library.
       **kwargs: as for cc_library.
@@ -155,12 +179,12 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
 
     # For the public headers and for mutants, which are copies of these files.
     native.exports_files(native.glob(["*.cc", "*.h"]))
-    for suffix, files in [("_srcs", srcs), ("_hdrs", hdrs)]:
+    for suffix, files in [("_srcs", srcs), ("_hdrs", hdrs), ("_new", new_files(srcs + hdrs))]:
         native.filegroup(
             name = name + suffix,
             srcs = files,
             tags = ["manual"],
-            visibility = ["//tools/install:__pkg__"],
+            visibility = ["//tests:__pkg__", "//tools/install:__pkg__"],
         )
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
@@ -170,7 +194,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
         name = name,
         srcs = select({
             "//tools/build:separate_sources": srcs,
-            "//conditions:default": _joined(name, srcs, units),
+            "//conditions:default": [] if is_part else _joined(name, srcs, units),
         }),
         hdrs = hdrs,
         copts = _optimization(top) + _headers_or_inlining() + copts,
@@ -179,4 +203,5 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, deps = [], cop
         deps = ABSEIL + [precompiled] + deps,
         **kwargs
     )
-    tidy_test(name, srcs + hdrs)
+    if not is_part:
+        tidy_test(name, new_files(srcs + hdrs))

@@ -1,6 +1,27 @@
 """The tests of a folder: one program, and one test target for each file."""
 
-load(":room.bzl", "room")
+load("//tests:programs.bzl", "SHARED_PROGRAMS")
+load(":room.bzl", "joined_tests", "room")
+
+_PROGRAM_OF = {
+    folder + ":tests": "//tests:" + program
+    for program, folders in SHARED_PROGRAMS.items()
+    for folder in folders
+}
+
+def _program(name):
+    native.cc_binary(
+        name = name,
+        testonly = True,
+        visibility = ["//tests:__subpackages__"],
+        deps = [name + "_body"],
+    )
+
+def shared_test_programs():
+    """The programs of //tests:programs.bzl."""
+    for name, folders in SHARED_PROGRAMS.items():
+        joined_tests(name + "_body", ["//%s:tests_body" % folder for folder in folders])
+        _program(name)
 
 def room_tests(
         name = "tests",
@@ -16,7 +37,8 @@ def room_tests(
     """The program `name`, and a test X_test for each X_test.cc in it.
 
     Each test starts the program with --file, so the tests of different files
-    never share a process.
+    never share a process. If //tests:programs.bzl lists the folder, a shared
+    program takes the place of "tests".
 
     Args:
       name: of the program. Mutants link its code as X_test_body.
@@ -32,21 +54,20 @@ def room_tests(
     """
     if srcs == None:
         srcs = native.glob(["*_test.cc"], exclude = exclude)
+    program = _PROGRAM_OF.get(native.package_name() + ":" + name, name)
     room(
         name = name + "_body",
         srcs = [file for file in helpers if file.endswith(".cc")] + srcs,
         hdrs = [file for file in helpers if not file.endswith(".cc")],
         units = units,
+        is_part = program != name,
         deps = deps + ["@com_google_googletest//:gtest", "//tests/runner"] + ([main] if main else []),
         data = data,
         copts = copts,
         alwayslink = True,
     )
-    native.cc_binary(
-        name = name,
-        testonly = True,
-        deps = [name + "_body"],
-    )
+    if program == name:
+        _program(name)
     tests = [src[:-len(".cc")] for src in srcs]
     for test in options:
         if test not in tests:
@@ -55,14 +76,14 @@ def room_tests(
         native.alias(
             name = test + "_body",
             testonly = True,
-            actual = name + "_body",
+            actual = program + "_body",
             tags = ["manual"],
             visibility = ["//tests/mutants:__pkg__"],
         )
         native.sh_test(
             name = test,
-            srcs = [name],
-            args = ["--file=%s.cc" % test],
+            srcs = [program],
+            args = ["--file=%s/%s.cc" % (native.package_name(), test)],
             visibility = ["//tests/mutants:__pkg__"],
             **options.get(test, {})
         )

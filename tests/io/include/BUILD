@@ -15,13 +15,19 @@ genrule(
     ]),
 )
 
+# No test runs it, so the second stage builds it.
+cc_library(
+    name = "each_header",
+    srcs = [":alone"],
+    linkstatic = True,
+    deps = ["//:cachalot"],
+)
+
 cc_test(
     name = "public_headers_test",
     size = "small",
-    srcs = [
-        "public_headers_test.cc",
-        ":alone",
-    ],
+    srcs = ["public_headers_test.cc"],
+    linkstatic = True,
     deps = [
         "//:cachalot",
         "@com_google_absl//absl/status:statusor",

@@ -12,11 +12,10 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
+#include "tests/io/testing/long_wait.h"
 
 namespace cachalot {
 
-// So long that reaching it is a failure.
-constexpr absl::Duration LongWait() { return absl::Seconds(30); }
 constexpr absl::Duration LongTtl() { return absl::Minutes(10); }
 
 inline CoordinatorOptions Member(std::vector<std::string> seeds) {

@@ -18,11 +18,9 @@
 #include "gtest/gtest.h"
 #include "io/net/transport.h"
 #include "tests/io/testing/connect_from.h"
+#include "tests/io/testing/long_wait.h"
 
 namespace cachalot {
-
-// So long that reaching it is a failure.
-constexpr absl::Duration LongWait() { return absl::Seconds(30); }
 
 inline Address Loopback() { return Address::V4(127, 0, 0, 1, 0); }
 
