@@ -100,4 +100,8 @@ MajorityWatch::News MajorityWatch::Update(SlowInstant now, const Facts& facts,
   return News::kLost;
 }
 
+void MajorityWatch::NoteHeard(SlowInstant now, NodeId voter) {
+  heard_[voter] = now;
+}
+
 }  // namespace cachalot

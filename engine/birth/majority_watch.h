@@ -45,7 +45,7 @@ class MajorityWatch {
   // Whether no leader is known, so that NoteHeard() is to be called.
   bool is_watching() const { return leaderless_since_.has_value(); }
   // A message came from a voter.
-  void NoteHeard(SlowInstant now, NodeId voter) { heard_[voter] = now; }
+  void NoteHeard(SlowInstant now, NodeId voter);
   // The node was stepped `lateness` too late. Messages of that time may be
   // waiting, so it does not count.
   void NoteStall(absl::Duration lateness);

@@ -523,4 +523,6 @@ SlowInstant Bootstrap::NextDeadline(const NodeCore& core) const {
                    asks ? next_founder_ask_ : SlowInstant::Never()});
 }
 
+void Bootstrap::Stop() { birth_ = Birth(); }
+
 }  // namespace cachalot

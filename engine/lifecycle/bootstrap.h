@@ -43,7 +43,7 @@ class Bootstrap {
   void ComeBackToCluster(NodeCore& core, const Metadata& metadata,
                          QuorumMonitor& monitor);
   // The node leaves, so it founds nothing.
-  void Stop() { birth_ = Birth(); }
+  void Stop();
 
   // A node without a cluster has answered to our id. False if the list does not
   // describe its sender.

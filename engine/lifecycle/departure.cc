@@ -226,4 +226,12 @@ SlowInstant Departure::NextDeadline(const NodeCore& core) const {
   return asks ? std::min(leave_by_, next_leave_intent_) : leave_by_;
 }
 
+void Departure::NoteListening(const Address& address) {
+  deserted_.erase(address);
+}
+
+void Departure::NoteDeserted(const Address& address) {
+  if (deserted_.size() < limits::kMembersMax) deserted_.insert(address);
+}
+
 }  // namespace cachalot

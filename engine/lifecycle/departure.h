@@ -40,10 +40,8 @@ class Departure {
   // Heard from the leader, or read in the log. The driver has this node leave.
   void NoteKicked(const NodeCore& core);
   void NoteArrival(SlowInstant now) { last_arrival_ = now; }
-  void NoteListening(const Address& address) { deserted_.erase(address); }
-  void NoteDeserted(const Address& address) {
-    if (deserted_.size() < limits::kMembersMax) deserted_.insert(address);
-  }
+  void NoteListening(const Address& address);
+  void NoteDeserted(const Address& address);
   // A departure that has begun continues under the next id.
   void StartOver() { was_kicked_ = has_handed_over_ = false; }
 

@@ -550,4 +550,6 @@ absl::Status Locks::Audit() const {
   return absl::OkStatus();
 }
 
+Locks& Locks::operator=(const Locks& other) { return *this = Locks(other); }
+
 }  // namespace cachalot

@@ -142,7 +142,7 @@ class Locks {
   Locks() = default;
   Locks(const Locks& other);
   Locks(Locks&&) = default;
-  Locks& operator=(const Locks& other) { return *this = Locks(other); }
+  Locks& operator=(const Locks& other);
   Locks& operator=(Locks&&) = default;
 
   size_t size() const { return by_key_.size() + unordered_.size(); }

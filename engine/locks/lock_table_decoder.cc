@@ -707,4 +707,7 @@ absl::StatusOr<LockTable> LockTable::Decode(absl::string_view bytes) {
   return Decode(absl::Cord(bytes));
 }
 
+LockTableDecoder::LockTableDecoder(absl::Cord bytes)
+    : rest_(std::move(bytes)) {}
+
 }  // namespace cachalot

@@ -35,7 +35,7 @@ struct Session;
 // A copyable value.
 class LockTableDecoder {
  public:
-  explicit LockTableDecoder(absl::Cord bytes) : rest_(std::move(bytes)) {}
+  explicit LockTableDecoder(absl::Cord bytes);
 
   // Decodes the next page. False once the table is complete.
   //

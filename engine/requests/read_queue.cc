@@ -122,4 +122,6 @@ std::pair<NodeId, Read> ReadQueue::TakeOpenRead(uint64_t number) {
   return taken;
 }
 
+void ReadQueue::DropWatches() { watches_ = Watches(); }
+
 }  // namespace cachalot

@@ -23,7 +23,7 @@ class ReadQueue {
   // as fit into the turn.
   void AnswerReads(NodeCore& core);
   // A snapshot has replaced the events for which they wait.
-  void DropWatches() { watches_ = Watches(); }
+  void DropWatches();
 
   size_t size() const { return reads_.size(); }
   const Watches& watches() const { return watches_; }

@@ -423,4 +423,12 @@ void RequestRouter::FlushReplies(NodeCore& core) {
   replies_.clear();
 }
 
+void RequestRouter::ForwardRead(Read read) {
+  forward_.reads.push_back(std::move(read));
+}
+
+void RequestRouter::Propose(LockCommand command) {
+  proposals_.push_back(std::move(command));
+}
+
 }  // namespace cachalot

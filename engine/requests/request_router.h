@@ -28,15 +28,13 @@ class RequestRouter {
   // Moves from the commands of this node's client.
   void Submit(const NodeCore& core, std::vector<LockCommand>& own);
   // REQUIRES: this node does not lead.
-  void ForwardRead(Read read) { forward_.reads.push_back(std::move(read)); }
+  void ForwardRead(Read read);
   void OnReplies(NodeCore& core, NodeId from, const Replies& replies);
   // True if the leader says that this node was kicked.
   bool OnRedirect(NodeCore& core, NodeId from, const Redirect& redirect);
 
   // REQUIRES: this node leads.
-  void Propose(LockCommand command) {
-    proposals_.push_back(std::move(command));
-  }
+  void Propose(LockCommand command);
   // Takes the commands of another member, and leaves its reads to the caller.
   // False if the sender was redirected instead.
   bool OnForward(NodeCore& core, NodeId from, Forward& forward);
