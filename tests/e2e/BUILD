@@ -94,6 +94,7 @@ room(
         "//sim/clients",
         "//tests/runner",
         "//tools/base",
+        "//tools/base:flags",
         "//tools/harness",
         "//tools/secure",
         "@cli11//:cli11",

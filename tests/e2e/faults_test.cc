@@ -44,6 +44,7 @@
 #include "tests/e2e/soak_report.h"
 #include "tests/runner/needs.h"
 #include "tools/base/child_process.h"
+#include "tools/base/flags.h"
 #include "tools/harness/agent_cluster.h"
 #include "tools/secure/authority.h"
 
@@ -565,7 +566,9 @@ TEST(FaultsTest, NothingThatProgramsSawIsWrong) {
 
 int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
-  CLI::App app("Real agents under faults, judged by what programs saw");
+  const auto parser = cachalot::tools::NewApp(
+      "Real agents under faults, judged by what programs saw");
+  CLI::App& app = *parser;
   app.add_option("--seconds", cachalot::tools::g_run.seconds,
                  "how long faults go on");
   app.add_option("--seed", cachalot::tools::g_run.seed,
@@ -581,7 +584,11 @@ int main(int argc, char** argv) {
   app.add_flag(
       "--languages", runs_languages,
       "clients in every language contend for one counter instead; needs npm");
-  CLI11_PARSE(app, argc, argv);
+  try {
+    cachalot::tools::ParseFlags(app, argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error);
+  }
   if (runs_languages) {
     const char* const script = "tests/e2e/clients/counter_test.py";
     const std::string seconds =

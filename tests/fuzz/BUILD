@@ -81,6 +81,7 @@ fuzz_target(
     name = "config_fuzz",
     deps = [
         "//engine/base",
+        "//tools/base:flags",
         "//tools/cli/agent",
     ],
 )

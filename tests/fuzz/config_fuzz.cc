@@ -7,6 +7,7 @@
 #include "tests/fuzz/corpus.h"
 #include "tests/fuzz/input_file.h"
 #include "tests/fuzz/mutations.h"
+#include "tools/base/flags.h"
 #include "tools/cli/agent/agent.h"
 #include "tools/cli/agent/agent_flags.h"
 #include "tools/cli/agent/config_file.h"
@@ -15,7 +16,8 @@ namespace cachalot::config_fuzz {
 
 void TakeInput(const std::string& input) {
   const InputFile file(input);
-  CLI::App app;
+  const auto parser = tools::NewApp();
+  CLI::App& app = *parser;
   tools::ConfigFile config;
   tools::AgentOptions options;
   config.AddTo(app);
@@ -25,7 +27,7 @@ void TakeInput(const std::string& input) {
     add(app, options);
   }
   try {
-    app.parse("--config " + file.path());
+    tools::ParseFlags(app, {"--config", file.path()});
     CHECK(!config.Print(app).empty());
   } catch (const CLI::ParseError& error) {
     CHECK(*error.what() != '\0');

@@ -4,6 +4,7 @@
 #include <sstream>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -68,6 +69,25 @@ std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
 }
 
 }  // namespace
+
+std::shared_ptr<CLI::App> NewApp(const std::string& description,
+                                 const std::string& name) {
+  return std::make_shared<CLI::App>(description, name);
+}
+
+CLI::App& AddSubcommand(CLI::App& app, const std::string& name,
+                        const std::string& description) {
+  return *app.add_subcommand(name, description);
+}
+
+void ParseFlags(CLI::App& app, int argc, const char* const* argv) {
+  app.parse(argc, argv);
+}
+
+void ParseFlags(CLI::App& app, std::vector<std::string> words) {
+  absl::c_reverse(words);  // as CLI11 wants them
+  app.parse(words);
+}
 
 CLI::Option* AddDuration(CLI::App& app, const std::string& name,
                          absl::Duration& duration,

@@ -1,6 +1,7 @@
 #ifndef TOOLS_BASE_FLAGS_H_
 #define TOOLS_BASE_FLAGS_H_
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +16,16 @@
 #include "tools/base/exit_codes.h"
 
 namespace cachalot::tools {
+
+// CLI11 is all in headers. With these functions, its parser and its formatters
+// are compiled once instead of in each program.
+std::shared_ptr<CLI::App> NewApp(const std::string& description = "",
+                                 const std::string& name = "");
+CLI::App& AddSubcommand(CLI::App& app, const std::string& name,
+                        const std::string& description);
+// These throw CLI::ParseError. `words` lack the program's name.
+void ParseFlags(CLI::App& app, int argc, const char* const* argv);
+void ParseFlags(CLI::App& app, std::vector<std::string> words);
 
 // Adds a flag with a value, which its help calls `type`.
 template <typename Value>

@@ -36,6 +36,7 @@ room(
         "//io/secure",
         "//io/telemetry",
         "//tools/base",
+        "//tools/base:flags",
         "//tools/harness",
         "//tools/secure",
         "@cli11//:cli11",

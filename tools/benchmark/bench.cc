@@ -551,7 +551,9 @@ absl::Status RunWorkload(const Options& options) {
 
 ExitCode Main(int argc, char** argv) {
   Options options;
-  CLI::App app("Measures lock and release on three agents on loopback.");
+  const auto parser =
+      NewApp("Measures lock and release on three agents on loopback.");
+  CLI::App& app = *parser;
   app.add_option("--workload", options.workload,
                  "uncontended: every client has a key of its own; contended: "
                  "all have the same one; shared: they hold it together; mixed: "
@@ -618,7 +620,7 @@ ExitCode Main(int argc, char** argv) {
   app.add_flag("--json", options.json, "one line of JSON for each figure");
   app.footer("Example:\n  bench --clients=1,64,256 --seconds=3 --json\n");
   try {
-    app.parse(argc, argv);
+    ParseFlags(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     return EndParsing(app, error, "bench");
   }

@@ -7,6 +7,7 @@ room(
         "//engine/types",
         "//io/os",
         "//tools/base",
+        "//tools/base:flags",
         "//tools/cli/agent",
         "//tools/cli/client",
         "//tools/cli/commands",

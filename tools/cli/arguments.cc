@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "tools/base/flags.h"
 #include "tools/base/spelling.h"
 #include "tools/cli/client/ask.h"
 
@@ -206,8 +207,7 @@ void ParseArguments(CLI::App& app, std::vector<std::string> words) {
   }
   if (!absl::StartsWith(words[0], "-"))
     Prepare(FindCommand(app, words[0]), words);
-  absl::c_reverse(words);  // as CLI11 wants them
-  app.parse(words);
+  ParseFlags(app, std::move(words));
 }
 
 }  // namespace cachalot::tools

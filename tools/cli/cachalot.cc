@@ -540,7 +540,9 @@ int Main(int argc, char** argv) {
   CommandLine line;
   line.words.assign(argv, argv + argc);
   line.cron.program = line.words;
-  CLI::App app("Distributed locks with leases and fencing tokens.", kProgram);
+  const auto parser =
+      NewApp("Distributed locks with leases and fencing tokens.", kProgram);
+  CLI::App& app = *parser;
   app.formatter_fn([](const CLI::App* command, const std::string&,
                       CLI::AppFormatMode) { return FormatHelp(*command); });
   app.set_help_flag("-h,--help", "print this help");

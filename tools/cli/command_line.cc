@@ -222,7 +222,8 @@ void AddAgent(CLI::App& app, CommandLine& line,
 
 absl::StatusOr<AgentOptions> Reread(const std::vector<std::string>& words) {
   CommandLine line;
-  CLI::App app;
+  const auto parser = NewApp();
+  CLI::App& app = *parser;
   AddAgent(app, line, [](const CLI::App&) {});
   NormalizeValues(app);
   try {
@@ -241,7 +242,7 @@ absl::StatusOr<AgentOptions> Reread(const std::vector<std::string>& words) {
 CLI::App& AddCommand(CLI::App& app, const std::string& name,
                      const std::string& description, const std::string& example,
                      absl::string_view exit_codes) {
-  CLI::App& command = *app.add_subcommand(name, description);
+  CLI::App& command = AddSubcommand(app, name, description);
   command.footer(absl::StrCat("Example:\n  ", example, "\n\n", exit_codes));
   return command;
 }

@@ -34,6 +34,7 @@ room(
         "//io/api",
         "//io/os",
         "//tools/base",
+        "//tools/base:flags",
         "@cli11//:cli11",
     ],
 )

@@ -191,7 +191,9 @@ ExitCode Main(int argc, char** argv) {
   CoordinatorOptions options;
   std::string seed;
   std::string time_text;
-  CLI::App app("Tries to take one lock at one time, in several processes.");
+  const auto parser =
+      NewApp("Tries to take one lock at one time, in several processes.");
+  CLI::App& app = *parser;
   app.add_option("bind_address", options.bind, "where to listen, HOST:PORT")
       ->required();
   app.add_option("seed_node", seed,
@@ -208,7 +210,7 @@ ExitCode Main(int argc, char** argv) {
       "  time_lock localhost:7947 localhost:7946 +30s\n"
       "  time_lock localhost:7948 localhost:7946 +30s\n");
   try {
-    app.parse(argc, argv);
+    ParseFlags(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     return EndParsing(app, error, "time_lock");
   }

@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "joined_program")
+load("//tools/build:room.bzl", "joined_program", "room")
 load(":archive.bzl", "archive")
 
 # What is installed, and the program that does it:
@@ -69,7 +69,7 @@ cc_binary(
     ],
 )
 
-cc_library(
+room(
     name = "command_page",
     srcs = ["command_page.cc"],
     hdrs = ["command_page.h"],
@@ -77,10 +77,7 @@ cc_library(
         "//tests/tools/install:__pkg__",
         "//tools:__subpackages__",
     ],
-    deps = [
-        "@cli11//:cli11",
-        "@com_google_absl//absl/strings",
-    ],
+    deps = ["@cli11//:cli11"],
 )
 
 # The version, in the files that tell others.
@@ -130,6 +127,7 @@ joined_program(
         "//sim/report:record",
         "//sim/world:describe",
         "//tools/base",
+        "//tools/base:flags",
         "@cli11//:cli11",
         "@nlohmann_json//:json",
     ],

@@ -36,6 +36,7 @@ room(
         "//sim/world",
         "//sim/world:describe",
         "//tools/base",
+        "//tools/base:flags",
         "//tools/install:command_page",
         "@cli11//:cli11",
     ],
@@ -50,6 +51,7 @@ room(
         "//sim/explore",
         "//sim/judge",
         "//tools/base",
+        "//tools/base:flags",
         "@cli11//:cli11",
         "@nlohmann_json//:json",
     ],
@@ -63,6 +65,7 @@ room(
     testonly = True,
     deps = [
         "//tools/base",
+        "//tools/base:flags",
         "@cli11//:cli11",
         "@nlohmann_json//:json",
     ],

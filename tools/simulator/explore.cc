@@ -253,9 +253,14 @@ std::string WordsOf(const CLI::App& app) {
 
 int Main(int argc, char** argv) {
   Command command;
-  CLI::App app("Explores small worlds");
+  const auto parser = tools::NewApp("Explores small worlds");
+  CLI::App& app = *parser;
   AddOptions(app, command);
-  CLI11_PARSE(app, argc, argv);
+  try {
+    tools::ParseFlags(app, argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error);
+  }
   world_words = WordsOf(app);
   const std::optional<Beginning> beginning = ParseBeginning(command.from);
   const SmallOptions& world = command.world;

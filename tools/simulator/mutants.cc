@@ -29,6 +29,7 @@
 #include "absl/time/time.h"
 #include "nlohmann/json.hpp"
 #include "tools/base/child_process.h"
+#include "tools/base/flags.h"
 #include "tools/base/table.h"
 
 namespace cachalot::tools {
@@ -342,7 +343,9 @@ int RunMutants(const std::vector<Mutant>& mutants, const Arguments& arguments) {
 }
 
 int Main(int argc, char** argv) {
-  CLI::App app("Plants bugs, and says which the simulator and its tests find.");
+  const auto parser =
+      NewApp("Plants bugs, and says which the simulator and its tests find.");
+  CLI::App& app = *parser;
   app.footer(
       "Exit codes: 0 each was caught; 1 one was not, or the engine fails\n"
       "without any; 2 usage. An engine's bug is caught by a seed that fails, "
@@ -359,7 +362,11 @@ int Main(int argc, char** argv) {
   app.add_flag("--without-originals", arguments.without_originals,
                "Do not check that the unmutated programs pass");
   app.add_flag("--json", arguments.as_json, "End with one line of JSON");
-  CLI11_PARSE(app, argc, argv);
+  try {
+    ParseFlags(app, argc, argv);
+  } catch (const CLI::ParseError& error) {
+    return app.exit(error);
+  }
 
   const rlimit limit = {kProcessSecondsMax, kProcessSecondsMax};
   setrlimit(RLIMIT_CPU, &limit);

@@ -352,7 +352,9 @@ int RunSingle(const Arguments& arguments, const sim::RunOptions& options) {
 }
 
 int Main(int argc, char** argv) {
-  CLI::App app("Tests Cachalot's engine in a simulated world, seed by seed.");
+  const auto parser =
+      NewApp("Tests Cachalot's engine in a simulated world, seed by seed.");
+  CLI::App& app = *parser;
   app.footer(
       "Examples: simulate --seeds=1..1000\n"
       "          simulate --seed=7 --trace\n"
@@ -412,7 +414,7 @@ int Main(int argc, char** argv) {
   app.set_version_flag("--version", VersionLine("simulate"));
   AddPageFlags(app, "simulate", VersionLine("simulate"));
   try {
-    app.parse(argc, argv);
+    ParseFlags(app, argc, argv);
   } catch (const CLI::ParseError& error) {
     return static_cast<int>(EndParsing(app, error, "simulate"));
   }

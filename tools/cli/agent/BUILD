@@ -13,6 +13,7 @@ room(
         "//io/record",
         "//io/telemetry",
         "//tools/base",
+        "//tools/base:flags",
         "//tools/cli/commands",
         "//tools/http",
         "@cli11//:cli11",
