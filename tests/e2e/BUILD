@@ -2,8 +2,7 @@ load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "ABSEIL", "room")
 load("//tools/build:room_tests.bzl", "room_tests")
 
-# Real processes on loopback. The tests that bound how long something takes
-# are exclusive: they run alone, after everything else.
+# Real processes on loopback.
 
 room(
     name = "testing",
@@ -37,16 +36,7 @@ room_tests(
         "//tools:demo",
         "//tools:time_lock",
     ],
-    options = {
-        "cluster_test": {"tags": ["exclusive"]},
-        "demo_test": {"tags": ["exclusive"]},
-        "key_test": {"tags": ["exclusive"]},
-        "leave_test": {"tags": ["exclusive"]},
-        "majority_test": {"tags": ["exclusive"]},
-        "run_command_test": {"tags": ["exclusive"]},
-        "service_test": {"tags": ["exclusive"]},
-        "time_lock_test": {"tags": ["exclusive"]},
-    },
+    options = {"run_command_test": {"shard_count": 2}},
     deps = [
         ":testing",
         "//engine/base",

@@ -25,7 +25,7 @@ class ClusterTest : public testing::Test {
  protected:
   void SetUp() override {
     absl::StatusOr<AgentCluster> cluster =
-        AgentCluster::Create({.size = 3, .session_ttl = absl::Seconds(2)});
+        AgentCluster::Create({.size = 3, .session_ttl = absl::Seconds(4)});
     ASSERT_TRUE(cluster.ok()) << cluster.status();
     cluster_.emplace(*std::move(cluster));
     ASSERT_TRUE(cluster_->StartAll().ok());

@@ -61,9 +61,8 @@ def is_alive(pid):
 
 
 def only_child_of(parent):
-    pids = (int(name) for name in os.listdir("/proc") if name.isdigit())
-    (child,) = (pid for pid in pids if (stat_of(pid) or "..")[1] == str(parent))
-    return child
+    (child,) = pathlib.Path(f"/proc/{parent}/task/{parent}/children").read_text().split()
+    return int(child)
 
 
 class Job:

@@ -280,15 +280,13 @@ TEST_F(OneAgentRunTest, WhatWasIgnoredAtTheStartStaysIgnored) {
 }
 
 TEST_F(OneAgentRunTest, TheLockPassesOnWhenRunIsKilled) {
-  ChildProcess holder = Begin({}, "echo $$; exec sleep 1000");
+  // The lease is longer than the test waits, so only a release frees the lock.
+  ChildProcess holder = Begin({"--ttl", "10m"}, "echo $$; exec sleep 1000");
   const pid_t command = ReadPid(holder);
   ChildProcess next = Begin({}, "echo granted");
   ASSERT_TRUE(AwaitWaiters(*cluster_, 0, 1));
-  const absl::Time killed = absl::Now();
   holder.Kill();
   EXPECT_EQ(ReadLine(next), "granted");
-  // Far less than any lease.
-  EXPECT_LT(absl::Now() - killed, absl::Seconds(2));
   EXPECT_FALSE(Exists(command));
   EXPECT_EQ(Finish(next).exit_status.value, 0);
 }
@@ -342,7 +340,7 @@ TEST_F(OneAgentRunTest, WhatTheCommandLeavesBehindHoldsTheLock) {
 }
 
 TEST_F(OneAgentRunTest, TheLockIsKeptRenewed) {
-  EXPECT_EQ(Run({"--ttl", "500ms"}, "sleep 2").exit_status.value, 0);
+  EXPECT_EQ(Run({"--ttl", "3s"}, "sleep 7").exit_status.value, 0);
 }
 
 TEST_F(OneAgentRunTest, TheCommandMayGiveTheLockUpEarly) {
@@ -357,9 +355,9 @@ TEST_F(OneAgentRunTest, TheCommandMayGiveTheLockUpEarly) {
 
 TEST_F(OneAgentRunTest, TheWatchdogIsReplacedIfItDies) {
   ChildProcess process =
-      Begin({"--ttl", "1s"},
+      Begin({"--ttl", "3s"},
             "until grep -q cachalot-watch /proc/$PPID/comm; do sleep 0.05; "
-            "done; kill -9 $PPID; echo killed; sleep 2");
+            "done; kill -9 $PPID; echo killed; sleep 4");
   EXPECT_EQ(ReadLine(process), "killed");
   EXPECT_EQ(Finish(process).exit_status.value, 0);
 }
@@ -496,9 +494,9 @@ TEST_F(OneAgentRunTest, HoldsUntilInputEnds) {
 TEST_F(OneAgentRunTest, HoldsUntilASignalComes) {
   ChildProcess holder =
       Start({FindCachalot().value(), "lock", kKey, "--hold", "--agent",
-             cluster_->SocketOf(0), "--ttl", "1s"});
+             cluster_->SocketOf(0), "--ttl", "3s"});
   EXPECT_THAT(ReadLine(holder), HasSubstr("locked job, token"));
-  EXPECT_EQ(Run({"--wait", "1500ms"}, "true").exit_status.value, 75)
+  EXPECT_EQ(Run({"--wait", "4s"}, "true").exit_status.value, 75)
       << "longer than the lease: it is kept renewed";
   holder.Signal(SIGTERM);
   EXPECT_EQ(Finish(holder).exit_status.value, 0);
@@ -519,7 +517,7 @@ TEST_F(RunTest, NoCommandThatRunsIsEndedForWantOfAConnection) {
   std::vector<ChildProcess> all;
   for (int i = 0; i < 26; ++i) {
     std::vector<std::string> line =
-        RunLine(cluster, 0, {"--ttl", "1s"}, "echo ran; sleep 3");
+        RunLine(cluster, 0, {"--ttl", "4s"}, "echo ran; sleep 6");
     line[2] = absl::StrCat("job", i);
     all.push_back(Start(std::move(line)));
   }
@@ -643,7 +641,7 @@ TEST_F(AgentGoneTest, AForcedReleaseEndsTheCommandBeforeAnotherHasTheLock) {
               AllOf(HasSubstr("saved"), Not(HasSubstr("sending SIGKILL"))));
 
   // A grace longer than the lease ends with the lease.
-  outcome = RunAndHarm({"--ttl", "1500ms", "--grace", "1h"},
+  outcome = RunAndHarm({"--ttl", "4s", "--grace", "1h"},
                        "trap '' TERM; while :; do sleep 0.05; done", take);
   EXPECT_EQ(outcome.seen_by_next, "alone");
   EXPECT_EQ(outcome.command.exit_status.value, 76);

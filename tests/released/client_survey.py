@@ -82,12 +82,12 @@ def api_facts(program, folder):
     with survey.Agent(program, folder, "api", "--data-dir", folder / "api") as agent:
         agent.await_grants()
         survey.await_true(
-            "a portable grant", lambda: call("acquire", key="p", ttl="100ms", wait=60)["portable"]
+            "a portable grant", lambda: call("acquire", key="p", ttl="2s", wait=60)["portable"]
         )
         cursor = call("lock?key=a", ":free")["cursor"]
         lock = {"key": "a", "token": call("acquire", key="a", ttl="10m", owner="me")["token"]}
         call("acquire", ":held", key="a", ttl="10m")
-        call("acquire", ":timeout", key="a", ttl="10m", wait="1s")
+        call("acquire", ":timeout", key="a", ttl="10m", wait="2s")
         call("acquire", ":invalid", key="a")
         call("value", **lock, value="text", stays=True)
         for route in ["renew", "check", "verify"]:

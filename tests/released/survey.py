@@ -205,7 +205,7 @@ class Session:
         token = str(step("try", "a", "--ttl", "10m", "--owner", "me", "--delay", "1ms")["token"])
         step("try/held", "a")
         step("try/invalid", "a", "--permits", "1", "--takes", "2")
-        step("lock/timeout", "a", "--wait", "10ms")
+        step("lock/timeout", "a", "--wait", "2s")
         step("lock/several", "b", "--ttl", "10m", "--also", "c", "--also-shared", "d")
         step("try/shared", "d", "--ttl", "10m", "--mode", "shared")
         step("try/permits", "e", "--ttl", "10m", "--permits", "3", "--takes", "2")
@@ -231,7 +231,7 @@ class Session:
         step("run", "f", "--", "true")
         step("run/failed", "f", "--", "sh", "-c", "exit 9")
         step("run/missing", "f", "--", "/no/such/command")
-        step("run/held", "b", "--wait", "10ms", "--", "true")
+        step("run/held", "b", "--wait", "2s", "--", "true")
         command = ["timeout", str(PATIENCE_S), *agent.command("watch", "g", "--count", "1")]
         with subprocess.Popen(command, stdout=subprocess.PIPE) as watch:
             self.facts.update(json_facts("watch", json.loads(watch.stdout.readline())))

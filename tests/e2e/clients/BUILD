@@ -43,7 +43,6 @@ sh_test(
     name = "counter_test",
     srcs = ["counter_test.py"],
     data = COUNTERS,
-    tags = ["exclusive"],
 )
 
 # For `//tools:soak -- --languages`, which adds a Node.js client that is

@@ -33,11 +33,11 @@ class Connection(http.client.HTTPConnection):
         self.request("POST", f"/v1/{route}", json.dumps(fields))
 
     def finish(self):
-        """The body, with "status", and with "until", at which belief ends."""
+        """The body, with "status", "sent" and "until", at which belief ends."""
         response = self.getresponse()
         body = json.load(response)
         until = self.sent + body.get("valid_ms", 0) / 1000
-        return {**body, "status": response.status, "until": until}
+        return {**body, "status": response.status, "sent": self.sent, "until": until}
 
     def post(self, route, **fields):
         self.begin(route, **fields)

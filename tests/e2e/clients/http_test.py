@@ -13,6 +13,10 @@ from tests.released.survey import await_true  # noqa: E402
 
 
 class HttpTest(ClusterTest):
+    def assert_promised(self, answer, seconds):
+        """The lease may have begun as early as the request."""
+        self.assertGreater(now() + answer["valid_ms"] / 1000, answer["sent"] + seconds)
+
     def assert_kept_until_its_end(self, grant, agent):
         successor = agent.post("acquire", key=grant["key"], ttl="1s", wait="50s")
         self.assertEqual(successor["status"], 200, successor)
@@ -23,7 +27,7 @@ class HttpTest(ClusterTest):
         a, b, c = self.start_cluster("--session-ttl", "1s")
         grant = a.post("acquire", key="k", ttl="30s", also=[{"key": "more"}])
         self.assertTrue(grant["portable"])
-        self.assertGreater(grant["valid_ms"], 29000)
+        self.assert_promised(grant, 29)
         lock = {"key": "k", "token": grant["token"]}
         a.ask("try", "of-the-session")
         a.end()
@@ -32,7 +36,7 @@ class HttpTest(ClusterTest):
         self.assertEqual(b.post("check", **lock)["status"], 503)
         renewed = b.post("renew", **lock)
         self.assertEqual(renewed["token"], grant["token"])
-        self.assertGreater(renewed["valid_ms"], 29000)
+        self.assert_promised(renewed, 29)
         self.assertEqual(b.post("value", **lock, value="v", stays=True)["status"], 200)
         self.assertEqual(c.post("release", **lock)["status"], 200)
         self.assertEqual(b.post("renew", **lock)["status"], 409)

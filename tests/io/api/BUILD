@@ -7,8 +7,6 @@ room_tests(
         "wall_clock_test.cc",
     ],
     options = {
-        # Under TSan its forty members need both cores.
-        "revoke_test": {"tags": ["exclusive"]},
         "moves_test": {"size": "large", "shard_count": 4},
     },
     deps = [

@@ -157,7 +157,7 @@ void AwaitLeases(Coordinator& member, absl::Duration ttl, int count) {
 }
 
 TEST(RenewTest, ARenewedLockOutlivesItsLease) {
-  constexpr absl::Duration kTtl = absl::Seconds(1);
+  constexpr absl::Duration kTtl = absl::Seconds(2);
   const auto member = StartFounder();
   Changes changes;
   {
@@ -172,7 +172,7 @@ TEST(RenewTest, ARenewedLockOutlivesItsLease) {
 }
 
 TEST(RenewTest, AReleasedLockIsRenewedNoMore) {
-  constexpr absl::Duration kTtl = absl::Milliseconds(300);
+  constexpr absl::Duration kTtl = absl::Seconds(2);
   const auto member = StartFounder();
   Changes changes;
   HeldLock lock = member->Lock("key", kTtl, Renewed(changes)).value();

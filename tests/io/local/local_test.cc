@@ -213,7 +213,7 @@ TEST_F(LocalTest, ALockThatIsKeptIsRenewedNoMore) {
   {
     const auto client = Connect();
     LocalRequest acquire = AcquireOf("key");
-    acquire.lock.ttl = absl::Milliseconds(200);
+    acquire.lock.ttl = absl::Seconds(2);
     acquire.release_on_disconnect = true;
     acquire.keep_renewed = true;
     const FencingToken token = Call(*client, acquire).answer.token;
@@ -312,7 +312,7 @@ TEST_F(LocalTest, ALockIsRenewedOnceItsProgramNamesTheToken) {
   const auto holder = Connect();
   const auto next = Connect();
   LocalRequest acquire = AcquireOf("key");
-  acquire.lock.ttl = absl::Milliseconds(200);
+  acquire.lock.ttl = absl::Seconds(2);
   acquire.release_on_disconnect = true;
   acquire.keep_renewed = true;
   const FencingToken token = Call(*holder, acquire).answer.token;
@@ -321,7 +321,7 @@ TEST_F(LocalTest, ALockIsRenewedOnceItsProgramNamesTheToken) {
                               .token = token};
   ASSERT_EQ(Call(*holder, check).answer.outcome, Outcome::kOk);
   // For several leases.
-  acquire.lock.wait = absl::Milliseconds(900);
+  acquire.lock.wait = absl::Seconds(5);
   EXPECT_EQ(Call(*next, acquire).answer.outcome, Outcome::kTimedOut);
   EXPECT_EQ(Call(*holder, check).answer.outcome, Outcome::kOk);
 }

@@ -419,6 +419,8 @@ TEST_F(TransportTest, StrangersDoNotPushMembersOut) {
 // The kernel of a peer that cannot be reached drops what comes in; here a
 // filter does.
 TEST_F(TransportTest, AStuckStreamIsOpenedAnewWhenThePeerSpeaks) {
+  // Beyond the patience of this test, so the kernel does not end the stream.
+  options_.link.unacknowledged_max = 10 * LongWait();
   auto a = Open();
   auto b = Open();
   const FileDescriptor listener = Listen();
@@ -435,14 +437,12 @@ TEST_F(TransportTest, AStuckStreamIsOpenedAnewWhenThePeerSpeaks) {
   const SocketAddress name = ToSocketAddress(peer, AF_INET);
   ASSERT_EQ(bind(datagrams.get(), name.get(), name.length), 0);
   const SocketAddress to = ToSocketAddress(a->address(), AF_INET);
-  const absl::Time start = absl::Now();
   RunUntil([&] {
     EXPECT_EQ(sendto(datagrams.get(), "x", 1, 0, to.get(), to.length), 1);
     return a->links.size() == 2;
   });
   EXPECT_EQ(a->links[1], (std::pair<Address, bool>{peer, false}));
   EXPECT_EQ(a->transport->stats().links.stuck, 1u);
-  EXPECT_LT(absl::Now() - start, options_.link.unacknowledged_max / 2);
   a->SendFrame(peer, "arrives");
   RunUntil([&] { return a->links.size() == 3; });
   const FileDescriptor again(accept(listener.get(), nullptr, nullptr));

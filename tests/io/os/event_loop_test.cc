@@ -76,8 +76,10 @@ TEST_F(EventLoopTest, InfinityIsNoOverflow) {
 }
 
 TEST_F(EventLoopTest, WakesFromAnotherThread) {
+  const absl::Time deadline = absl::Now() + LongWait();
   std::thread waker([&] { loop_->Wake(); });
-  loop_->Wait(LongWait());
+  loop_->Wait(2 * LongWait());
+  EXPECT_LT(absl::Now(), deadline) << "only the timeout ended the wait";
   waker.join();
 }
 

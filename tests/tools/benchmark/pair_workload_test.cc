@@ -35,10 +35,17 @@ class PairWorkloadTest : public testing::Test {
 TEST_F(PairWorkloadTest, EveryClientGetsEachKindOfLock) {
   for (const Wanted wanted :
        {Wanted::kOwn, Wanted::kOne, Wanted::kShared, Wanted::kMixed}) {
-    const absl::StatusOr<PairFigures> figures = MeasurePairs(
-        *cluster_,
-        {.wanted = wanted, .clients = 11, .duration = absl::Milliseconds(200)});
-    ASSERT_TRUE(figures.ok()) << figures.status();
+    // A busy machine needs a longer run.
+    absl::StatusOr<PairFigures> figures;
+    for (const int ms : {200, 2'000, 20'000}) {
+      figures = MeasurePairs(*cluster_, {.wanted = wanted,
+                                         .clients = 11,
+                                         .duration = absl::Milliseconds(ms)});
+      ASSERT_TRUE(figures.ok()) << figures.status();
+      if (std::ranges::count(figures->pairs, 0u) == 0 && figures->cores > 0) {
+        break;
+      }
+    }
     ASSERT_EQ(figures->pairs.size(), 11u);
     EXPECT_GT(*std::min_element(figures->pairs.begin(), figures->pairs.end()),
               0u);

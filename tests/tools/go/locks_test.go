@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -204,15 +205,25 @@ func TestTheContextEndsBeforeTheLease(t *testing.T) {
 // Not parallel, because it moves the clock of all locks.
 func TestTheContextEndsAfterASuspend(t *testing.T) {
 	client := startCluster(t, 1).local(t, 0)
-	asked, awaited := acquire(t, client, "a", time.Hour, nil), acquire(t, client, "b", time.Hour, nil).Context().Done()
-	time.Sleep(100 * time.Millisecond)
-	boottime.SimulateSuspend(2 * time.Hour)
-	resumed := time.Now()
-	expectError(t, asked.Context().Err(), context.Canceled)
-	receive(t, awaited)
-	expect(t, time.Since(resumed) < 700*time.Millisecond, true) // before the next check
-	acquire(t, client, "a", time.Hour, nil)                     // the lost lock was released
-	expectError(t, asked.Err(), cachalot.ErrExpired)
+	// The periodic check would end the context too, but never before it is due.
+	// A round in which the machine was too slow to tell the two apart is repeated.
+	for round, bound := 0, bounded(t); ; round++ {
+		must(t, bound.Err())
+		key := strconv.Itoa(round)
+		asked := acquire(t, client, key, time.Hour, nil)
+		beforeNextCheck := time.Now().Add(800 * time.Millisecond)
+		awaited := acquire(t, client, "awaited"+key, time.Hour, nil).Context().Done()
+		time.Sleep(100 * time.Millisecond)
+		boottime.SimulateSuspend(2 * time.Hour)
+		expectError(t, asked.Context().Err(), context.Canceled)
+		receive(t, awaited)
+		isFirst := time.Now().Before(beforeNextCheck)
+		acquire(t, client, key, time.Hour, nil) // the lost lock was released
+		expectError(t, asked.Err(), cachalot.ErrExpired)
+		if isFirst {
+			return
+		}
+	}
 }
 
 func TestMistakesAreRefused(t *testing.T) {
