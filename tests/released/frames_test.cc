@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "io/local/protocol.h"
 #include "io/telemetry/log_event.h"
+#include "tests/runner/from_hex.h"
 
 namespace cachalot {
 namespace {
@@ -44,7 +45,7 @@ void ExpectWhole(const std::string& hex, const absl::StatusOr<Value>& decoded,
 
 TEST(ReleasedFramesTest, MessagesAndEntriesDecodeWhole) {
   for (const auto& [kind, hex] : Lines("wire_frames.txt")) {
-    const std::string bytes = absl::HexStringToBytes(hex);
+    const std::string bytes = FromHex(hex);
     if (kind == "commands") {
       ExpectWhole(hex, DecodeCommands(bytes), EncodeCommands);
     } else if (kind == "configuration") {
@@ -58,7 +59,7 @@ TEST(ReleasedFramesTest, MessagesAndEntriesDecodeWhole) {
 TEST(ReleasedFramesTest, LocalRequestsAndRepliesDecodeWhole) {
   const auto encode = [](const auto& message) { return EncodeLocal(message); };
   for (const auto& [kind, hex] : Lines("local_frames.txt")) {
-    const std::string bytes = absl::HexStringToBytes(hex);
+    const std::string bytes = FromHex(hex);
     if (kind == "request") {
       ExpectWhole(hex, DecodeLocalRequest(bytes), encode);
     } else {

@@ -50,10 +50,11 @@ std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
       return absl::StrReplaceAll(text,
                                  {{"Could not convert", "invalid value"}});
     case CLI::ExitCodes::RequiredError:
-      if (!absl::ascii_islower(static_cast<unsigned char>(text[0])))
+      if (text[0] == '-' || text.find(' ') != text.find(" is required"))
         return text;  // not an operand
-      return absl::StrCat("missing argument: ",
-                          absl::StripSuffix(text, " is required"));
+      return absl::StrCat(
+          "missing argument: ",
+          absl::AsciiStrToLower(absl::StripSuffix(text, " is required")));
     case CLI::ExitCodes::ArgumentMismatch:
       if (absl::EndsWith(text, " missing")) return name + " needs a value";
       if (absl::StartsWithIgnoreCase(text, name + ": at most 1 ")) {
@@ -62,9 +63,12 @@ std::string Describe(const CLI::App& app, const CLI::ParseError& error) {
       return text;
     default:
       if (!absl::StartsWith(text, name + ": Value ")) return text;
-      return absl::StrReplaceAll(
-          text,
-          {{": Value ", ": "}, {" not in range ", " is outside the range "}});
+      // CLI11 2.1 writes "1 to 9", and 2.4 "[1 - 9]".
+      return absl::StrReplaceAll(absl::StripSuffix(text, "]"),
+                                 {{": Value ", ": "},
+                                  {" not in range [", " is outside the range "},
+                                  {" not in range ", " is outside the range "},
+                                  {" - ", " to "}});
   }
 }
 

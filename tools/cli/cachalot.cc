@@ -76,7 +76,8 @@ void AddEscaped(CLI::App& command, std::vector<std::string*> texts,
 }
 
 void AddKey(CLI::App& command, LockArguments& lock) {
-  AddOperand(command, "key", lock.key, "the name of the lock, 1 to 1024 bytes")
+  // CLI11 2.4 refuses an operand "key" beside the option --key.
+  AddOperand(command, "KEY", lock.key, "the name of the lock, 1 to 1024 bytes")
       ->required();
   AddEscaped(command, {&lock.key, &lock.owner, &lock.heir}, "KEY and LABEL are",
              {&lock.also_exclusive, &lock.also_shared});

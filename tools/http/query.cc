@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "tools/http/field_reader.h"
@@ -25,8 +25,12 @@ std::optional<std::string> PercentDecode(absl::string_view text) {
       bytes += text[at] == '+' ? ' ' : text[at];
       continue;
     }
-    if (!is_hex_at(at + 1) || !is_hex_at(at + 2)) return std::nullopt;
-    bytes += absl::HexStringToBytes(text.substr(at + 1, 2));
+    int byte = 0;
+    if (!is_hex_at(at + 1) || !is_hex_at(at + 2) ||
+        !absl::SimpleHexAtoi(text.substr(at + 1, 2), &byte)) {
+      return std::nullopt;
+    }
+    bytes += static_cast<char>(byte);
     at += 2;
   }
   return bytes;

@@ -56,8 +56,9 @@ std::string Paragraphs(absl::string_view text) {
 std::string OptionEntry(const CLI::Option& option) {
   const CLI::Formatter formatter;
   const bool is_positional = !option.nonpositional();
+  const std::string name = formatter.make_option_name(&option, is_positional);
   return absl::StrCat(
-      ".TP\n.B ", Escaped(formatter.make_option_name(&option, is_positional)),
+      ".TP\n.B ", Escaped(is_positional ? absl::AsciiStrToLower(name) : name),
       Escaped(formatter.make_option_opts(&option)), "\n\\&",
       Escaped(option.get_description()), "\n");
 }

@@ -9,6 +9,7 @@
 #include "engine/storage/memory_file.h"
 #include "engine/types/ids.h"
 #include "gtest/gtest.h"
+#include "tests/runner/from_hex.h"
 
 namespace cachalot {
 namespace {
@@ -33,7 +34,7 @@ constexpr char kFormat5[] =
 
 TEST(BackupFileTest, FormatFiveIsRead) {
   const absl::StatusOr<Backup> backup =
-      DecodeBackup("orders", absl::HexStringToBytes(kFormat5));
+      DecodeBackup("orders", FromHex(kFormat5));
   ASSERT_TRUE(backup.ok()) << absl::BytesToHexString(
       EncodeBackup("orders", Sample()));
   EXPECT_EQ(backup->memory, Sample().memory);

@@ -16,6 +16,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/engine/storage/memory_generator.h"
+#include "tests/runner/from_hex.h"
 
 namespace cachalot {
 namespace {
@@ -122,7 +123,7 @@ TEST(MemoryFileTest, TheFormatStaysAsItIs) {
 
 // Written before earlier clusters were remembered. It has one birth.
 TEST(MemoryFileTest, TheFormatBeforeIsRead) {
-  const std::string bytes = absl::HexStringToBytes(kFormat3);
+  const std::string bytes = FromHex(kFormat3);
   EXPECT_EQ(DecodeMemory(kName, bytes).value(), Example());
 }
 
@@ -130,7 +131,7 @@ TEST(MemoryFileTest, TheFormatBeforeIsRead) {
 TEST(MemoryFileTest, ABirthThatBecameTheClusterIsNoPast) {
   Memory memory = Example();
   memory.past.clear();
-  std::string bytes = absl::HexStringToBytes(kFormat3);
+  std::string bytes = FromHex(kFormat3);
   const std::string cluster = bytes.substr(32, 16);
   bytes.replace(88, 16, cluster);
   EXPECT_EQ(DecodeMemory(kName, Resealed(bytes)).value(), memory);
@@ -138,7 +139,7 @@ TEST(MemoryFileTest, ABirthThatBecameTheClusterIsNoPast) {
 
 // Written before founders remembered to which birth they had agreed.
 TEST(MemoryFileTest, TheSecondFormatIsRead) {
-  const std::string bytes = absl::HexStringToBytes(
+  const std::string bytes = FromHex(
       "43616368616c6f74206d656d6f72790a"
       "02000000060101000300000000000000"
       "0807060504030201100f0e0d0c0b0a09"
@@ -160,7 +161,7 @@ TEST(MemoryFileTest, TheSecondFormatIsRead) {
 
 // Written before votes were remembered.
 TEST(MemoryFileTest, TheFirstFormatIsRead) {
-  const std::string bytes = absl::HexStringToBytes(
+  const std::string bytes = FromHex(
       "43616368616c6f74206d656d6f72790a"
       "01000000060101000300000000000000"
       "0807060504030201100f0e0d0c0b0a09"

@@ -92,6 +92,7 @@ class HelpTest(CommandLineTest):
             ("--json status", "unknown option --json; write the command before its options"),
             ("--json", "unknown option --json; write the command before its options"),
             ("status --json=x", "invalid value: --json = x"),
+            ("lock", "missing argument: key"),
             ("replay", "missing argument: directories"),
         ]:
             with self.subTest(line):

@@ -59,7 +59,7 @@ contents="$(dpkg-deb --contents "${package}")"
 for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot.service \
     usr/{bin/cachalot,include/cachalot/coordinator.h,lib/libcachalot.so.0} \
     usr/share/{man/man1/cachalot.1.gz,bash-completion/completions/cachalot}; do
-  grep -q " root/root .* \./${file}" <<<"${contents}"
+  grep -q " root/root .* \./\(usr/\)\?${file}" <<<"${contents}"
 done
 [[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]
 
