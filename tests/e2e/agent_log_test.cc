@@ -23,6 +23,7 @@
 #include "gtest/gtest.h"
 #include "io/os/socket.h"
 #include "nlohmann/json.hpp"
+#include "tests/runner/socket_path.h"
 #include "tools/base/child_process.h"
 #include "tools/harness/agent_cluster.h"
 
@@ -273,7 +274,7 @@ TEST(AgentFlagsTest, AnErrorNamesTheFlagAndItsRange) {
                                         "--join",
                                         "127.0.0.1:7946",
                                         "--socket",
-                                        "/tmp/cachalot-no-such-agent.sock",
+                                        TestSocketPath("no-such-agent.sock"),
                                         "--state-dir="};
     command.insert(command.end(), each.flags.begin(), each.flags.end());
     const CommandResult result =
@@ -287,7 +288,7 @@ TEST(AgentFlagsTest, WhoFoundsNothingMustNameAnother) {
   const CommandResult result =
       RunCommand({FindCachalot().value(), "agent", "--bind", "127.0.0.1:7946",
                   "--join", "127.0.0.1:7946", "--founders", "n2,n3", "--socket",
-                  "/tmp/cachalot-no-such-agent.sock", "--state-dir="},
+                  TestSocketPath("no-such-agent.sock"), "--state-dir="},
                  absl::Now() + Patience())
           .value();
   EXPECT_EQ(result.exit_status.value, 2);

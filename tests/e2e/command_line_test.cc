@@ -17,6 +17,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/e2e/with_agents.h"
+#include "tests/runner/socket_path.h"
 #include "tools/base/child_process.h"
 #include "tools/harness/agent_cluster.h"
 
@@ -44,7 +45,7 @@ int FreePort() { return FreePorts(1).value()[0]; }
 // those of this user may not exist here.
 CommandResult RefusedAgent(const std::string& bind, const std::string& join) {
   return Cachalot({"agent", "--bind", bind, "--join", join, "--socket",
-                   absl::StrCat("/tmp/cachalot-e2e-", getpid(), ".sock")});
+                   TestSocketPath("agent.sock")});
 }
 
 TEST(HelpTest, EachCommandShowsAnExampleAndItsExitCodes) {
@@ -120,9 +121,9 @@ TEST(AgentStartTest, AnUnknownHostIsNamed) {
 }
 
 TEST(AgentStartTest, ASessionTtlOutOfRangeIsInvalid) {
-  const CommandResult result =
-      Cachalot({"agent", "--bind", "127.0.0.1:0", "--join", "127.0.0.1:7946",
-                "--socket", "/tmp/cachalot-e2e.sock", "--session-ttl", "1ms"});
+  const CommandResult result = Cachalot(
+      {"agent", "--bind", "127.0.0.1:0", "--join", "127.0.0.1:7946", "--socket",
+       TestSocketPath("e2e.sock"), "--session-ttl", "1ms"});
   EXPECT_EQ(result.exit_status.value, 2);
   EXPECT_THAT(result.output, HasSubstr("--session-ttl"));
 }
@@ -130,8 +131,9 @@ TEST(AgentStartTest, ASessionTtlOutOfRangeIsInvalid) {
 TEST(NoAgentTest, ACommandSaysThatNobodyListens) {
   for (const char* command : {"status", "leave", "locks", "members",
                               "transfer-leader", "stop", "recover"}) {
-    for (const char* path :
-         {"/tmp/cachalot-no-such.sock", "/no/such/folder/cachalot.sock"}) {
+    for (const std::string& path :
+         {TestSocketPath("no-such.sock"),
+          std::string("/no/such/folder/cachalot.sock")}) {
       const CommandResult result = Cachalot({command, "--agent", path});
       EXPECT_EQ(result.exit_status.value, 4);
       EXPECT_THAT(result.output,
@@ -146,7 +148,7 @@ TEST(NoAgentTest, ACommandSaysThatNobodyListens) {
 TEST(NoAgentTest, AnAgentWhoseSocketHasNoFolderSaysSo) {
   const CommandResult result =
       Cachalot({"agent", "--bind", "127.0.0.1:0", "--join", "127.0.0.1:7946",
-                "--socket", "/no/such/folder/cachalot.sock"});
+                "--socket", std::string("/no/such/folder/cachalot.sock")});
   EXPECT_EQ(result.exit_status.value, 2);
   EXPECT_THAT(result.output,
               AllOf(HasSubstr("/no/such/folder"), HasSubstr("does not exist")));
@@ -173,7 +175,7 @@ TEST(NoAgentTest, AFolderThatOthersMayWriteToIsRefusedByBothEnds) {
 TEST(NoClusterTest, AnAgentWhoseSeedIsSilentKeepsTryingAndLocksAreUnavailable) {
   const int port = FreePort();
   const std::string address = absl::StrCat("127.0.0.1:", port);
-  const std::string socket = absl::StrCat("/tmp/cachalot-e2e-", port, ".sock");
+  const std::string socket = TestSocketPath(absl::StrCat(port, ".sock"));
   ChildProcess agent =
       ChildProcess::Start({FindCachalot().value(), "agent", "--bind", address,
                            "--join", "127.0.0.1:1", "--socket", socket,
@@ -192,7 +194,7 @@ TEST(NoClusterTest, AnAgentWhoseSeedIsSilentKeepsTryingAndLocksAreUnavailable) {
 TEST(NoClusterTest, AnAgentWhoseSeedIsNotKnownYetSaysSoAndKeepsTrying) {
   const int port = FreePort();
   const std::string address = absl::StrCat("127.0.0.1:", port);
-  const std::string socket = absl::StrCat("/tmp/cachalot-e2e-", port, ".sock");
+  const std::string socket = TestSocketPath(absl::StrCat(port, ".sock"));
   // ".invalid" is never given to anybody (RFC 6761).
   ChildProcess agent =
       ChildProcess::Start({FindCachalot().value(), "agent", "--bind", address,
@@ -226,7 +228,7 @@ TEST(AgentStartTest, AMalformedSeedIsQuotedWithWhatToWrite) {
 
 TEST(AgentSignalTest, WhatWasIgnoredAtTheStartDoesNotEndIt) {
   const int port = FreePort();
-  const std::string socket = absl::StrCat("/tmp/cachalot-e2e-", port, ".sock");
+  const std::string socket = TestSocketPath(absl::StrCat(port, ".sock"));
   const auto answers = [&] {
     return Cachalot({"status", "--agent", socket}).exit_status.ok();
   };
@@ -426,7 +428,7 @@ TEST_F(OneAgentTest, ContradictingFlagsAreRefused) {
   EXPECT_EQ(Ask({"try", "k", "--json", "--print-token"}).exit_status.value, 2);
   EXPECT_EQ(
       Cachalot({"agent", "--bind", "127.0.0.1:0", "--join", ":7946", "--socket",
-                "/tmp/cachalot-e2e.sock", "--socket-mode", "0660"})
+                TestSocketPath("e2e.sock"), "--socket-mode", "0660"})
           .exit_status.value,
       2);
 }
@@ -574,7 +576,7 @@ TEST_F(OneAgentTest, OnlyWhatMayHaveHappenedIsUnknown) {
 TEST_F(OneAgentTest, ATakenPortIsNamed) {
   const CommandResult result =
       Cachalot({"agent", "--bind", cluster_->AddressOf(0), "--join",
-                "127.0.0.1:1", "--socket", "/tmp/cachalot-e2e-taken.sock"});
+                "127.0.0.1:1", "--socket", TestSocketPath("e2e-taken.sock")});
   EXPECT_NE(result.exit_status.value, 0);
   EXPECT_THAT(result.output, HasSubstr("is in use"));
 }

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
 #include "nlohmann/json.hpp"
+#include "tests/runner/socket_path.h"
 #include "tools/base/child_process.h"
 #include "tools/harness/agent_cluster.h"
 
@@ -36,6 +37,7 @@ class LeaveTest : public testing::Test {
         "--bind",      absl::StrCat("127.0.0.1:", Port(agent)),
         "--name",      absl::StrCat("n", agent + 1),
         "--join",      founder,
+        "--socket",    Socket(agent),
         "--state-dir="};
     if (agent == 0) line.push_back("--bootstrap");
     agents_.push_back(ChildProcess::Start(std::move(line)).value());
@@ -43,11 +45,14 @@ class LeaveTest : public testing::Test {
   }
 
   int Port(int agent) const { return ports_[static_cast<size_t>(agent)]; }
+  std::string Socket(int agent) const {
+    return TestSocketPath(absl::StrCat(Port(agent), ".sock"));
+  }
   ChildProcess& Agent(int agent) { return agents_[static_cast<size_t>(agent)]; }
 
   CommandResult Run(int agent, std::vector<std::string> command) {
     command.insert(command.begin(), program_);
-    command.insert(command.end(), {"--port", absl::StrCat(Port(agent))});
+    command.insert(command.end(), {"--agent", Socket(agent)});
     return RunCommand(std::move(command), absl::Now() + Patience()).value();
   }
   bool CanLock(int agent, const std::string& key) {

@@ -198,6 +198,10 @@ def a_first_lock():
                   + block("python", '"nightly-report", ttl=30').text)
     assert int(machine.run("python3 report.py")) > int(token)
 
+    machine.start("cachalot agent --name second --bind localhost:7950 --join localhost:7946")
+    machine.await_true("an agent at the default socket of its port",
+                       lambda: machine.ask("status --port 7950").get("name") == "second")
+
     for page, words, program in NOT_RUN:
         assert program in STAND_INS and program in block(page, words).text
         machine.run(script(page, words))

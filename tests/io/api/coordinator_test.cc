@@ -18,6 +18,7 @@
 #include "io/discovery/local_network.h"
 #include "io/os/socket.h"
 #include "tests/runner/needs.h"
+#include "tests/runner/socket_path.h"
 
 namespace cachalot {
 namespace {
@@ -93,7 +94,7 @@ class BothModesTest : public CoordinatorTest,
 
  private:
   static std::string SocketOf(size_t i) {
-    return absl::StrCat("/tmp/modes-", getpid(), "-", i, ".sock");
+    return TestSocketPath(absl::StrCat(i, ".sock"));
   }
 
   std::vector<std::unique_ptr<Coordinator>> clients_;

@@ -25,6 +25,7 @@
 #include "io/local/protocol.h"
 #include "io/service/status_codes.h"
 #include "tests/io/testing/members.h"
+#include "tests/runner/socket_path.h"
 
 // Who may renew and release a lock, and who is told that it is lost.
 
@@ -35,18 +36,10 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-std::string SocketPath() {
-  const char* directory = std::getenv("TEST_TMPDIR");
-  std::string path = absl::StrCat(directory == nullptr ? "/tmp" : directory,
-                                  "/ownership.", getpid());
-  // Bazel's directories may be too deep for the kernel.
-  return path.size() > 100 ? absl::StrCat("/tmp/ownership.", getpid()) : path;
-}
-
 // One member, with a local socket.
 class OwnershipTest : public testing::Test {
  protected:
-  OwnershipTest() : path_(SocketPath()) {
+  OwnershipTest() : path_(TestSocketPath("agent.sock")) {
     CoordinatorOptions options = Founder();
     options.local_socket = path_;
     member_ = StartFounder(std::move(options));

@@ -448,8 +448,8 @@ TEST_F(StateDirTest, AFullDiskIsToldAndTheOldMemoryStays) {
   const std::string report = InChild([&]() -> std::string {
     fs::create_directory(dir());
     const bool is_mounted =
-        (unshare(CLONE_NEWNS) == 0 ||
-         unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0) &&
+        unshare(CLONE_NEWNS) == 0 &&
+        mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
         mount("tmpfs", dir().c_str(), "tmpfs", 0, "size=16k,mode=0700") == 0;
     const std::unique_ptr<StateDir> state = Open().value();
     if (absl::Status status = state->Save(Example(7)); !status.ok()) {

@@ -29,6 +29,7 @@
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 #include "io/os/socket.h"
+#include "tests/runner/socket_path.h"
 
 namespace cachalot {
 namespace {
@@ -39,13 +40,7 @@ constexpr absl::Duration LongTtl() { return absl::Minutes(10); }
 
 std::string NewPath() {
   static int last = 0;
-  const char* directory = std::getenv("TEST_TMPDIR");
-  std::string path = absl::StrCat(directory == nullptr ? "/tmp" : directory,
-                                  "/", getpid(), ".", ++last);
-  // Bazel's directories may be too deep for the kernel.
-  if (path.size() > 100) path = absl::StrCat("/tmp/", getpid(), ".", last);
-  unlink(path.c_str());  // of an earlier run
-  return path;
+  return TestSocketPath(absl::StrCat(++last, ".sock"));
 }
 
 CoordinatorOptions Agent(const std::string& path) {

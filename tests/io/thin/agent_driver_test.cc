@@ -17,6 +17,7 @@
 #include "io/local/client.h"
 #include "io/recipes/test_cluster.h"
 #include "tests/io/testing/three_members.h"
+#include "tests/runner/socket_path.h"
 
 namespace cachalot {
 namespace {
@@ -29,7 +30,7 @@ class AgentDriverTest : public ThreeMembers {
   }
 
   static std::string SocketOf(const std::string& name) {
-    return absl::StrCat("/tmp/thin-", getpid(), "-", name, ".sock");
+    return TestSocketPath(absl::StrCat(name, ".sock"));
   }
   std::unique_ptr<Coordinator> StartAgent(const std::string& name) {
     CoordinatorOptions options = Member({ann_->address().ToString()});
@@ -205,13 +206,16 @@ TEST_F(AgentDriverTest, TheCFunctionsWorkThroughAnAgent) {
 
 TEST(AgentOptionsTest, WhatIsWrongIsSaid) {
   const absl::Status both =
-      Coordinator::Create({.bind = ":0", .agent = "/tmp/a.sock"}).status();
+      Coordinator::Create({.bind = ":0", .agent = TestSocketPath("a.sock")})
+          .status();
   EXPECT_TRUE(absl::IsInvalidArgument(both)) << both;
   const auto client =
-      Coordinator::Create({.agent = "/tmp/no-such-agent.sock"}).value();
+      Coordinator::Create({.agent = TestSocketPath("no-such-agent.sock")})
+          .value();
   const absl::Status absent = client->Connect(absl::Milliseconds(10));
-  EXPECT_TRUE(absl::StrContains(absent.message(),
-                                "no agent is listening at /tmp/no-such"))
+  EXPECT_TRUE(absl::StrContains(
+      absent.message(),
+      "no agent is listening at " + TestSocketPath("no-such")))
       << absent;
 }
 
