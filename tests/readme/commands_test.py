@@ -9,6 +9,7 @@ import concurrent.futures
 import datetime
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -187,6 +188,8 @@ def a_first_lock():
     assert outputs[-1]["locks"] == [], outputs
 
     # pip needs no network for this, because Debian's setuptools builds the package.
+    bundle = "/etc/ssl/certs/ca-certificates.crt"  # which pip 25 loads in any case
+    machine.write(bundle, pathlib.Path(bundle).read_text())
     shutil.copytree("tools/python", machine.path("repository/tools/python"))
     machine.run("cd repository; git init; git add .; "
                 "git -c user.name=test -c user.email=test@localhost commit -m test")

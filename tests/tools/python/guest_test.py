@@ -100,6 +100,8 @@ class GuestTest(unittest.TestCase):
     def test_the_exit_of_a_forked_child_leaves_the_parent_alone(self):
         said = self.run_program(
             """
+            import warnings
+            warnings.filterwarnings("ignore", ".*multi-threaded, use of fork")  # since Python 3.12
             member = join()
             held = member.lock("k")
             if os.fork() == 0:
