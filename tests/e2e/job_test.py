@@ -110,8 +110,11 @@ class JobTest(unittest.TestCase):
         words = self.hub.command("run", "job", *flags, "--", "sh", "-c", script, PROGRAM)
         return subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_S)
 
-    def revoke(self, job):
-        self.hub.run("release", job.key, "--force", "--reason", "test")
+    def revoke(self, job, *flags):
+        self.hub.run("release", job.key, "--force", "--reason", "test", *flags)
+
+    def token_of(self, job):
+        return self.hub.ask("locks", "--prefix", job.key)["locks"][0]["token"]
 
 
 class MatrixTest(JobTest):
@@ -165,7 +168,7 @@ class MatrixTest(JobTest):
 
     def test_the_group_of_the_command_is_killed(self):
         def harm(job):
-            command = job.worker
+            command, token = job.worker, self.token_of(job)
             for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
                 stat = stat_of(pid)
                 # The leader of a group in the watchdog's session.
@@ -173,7 +176,9 @@ class MatrixTest(JobTest):
                     command = pid
             os.killpg(command, signal.SIGKILL)
             if job.key == job.name and is_alive(job.worker):
-                self.revoke(job)  # What `run` leaves behind keeps the lock.
+                # What `run` leaves behind keeps the lock. The worker may also be about to die,
+                # so the token keeps the revocation from hitting the successor.
+                self.revoke(job, "--token", token)
 
         self.check(harm)
 
@@ -186,7 +191,7 @@ class MatrixTest(JobTest):
 
     def test_another_client_releases_the_lock(self):
         def harm(job):
-            token = self.hub.ask("locks", "--prefix", job.key)["locks"][0]["token"]
+            token = self.token_of(job)
             for proof in (["--owner", "db1"], ["--token", token]):
                 refused = self.agent.run("release", job.key, *proof)
                 self.assertEqual(refused.returncode, 3, refused.stdout)

@@ -1,5 +1,6 @@
 #include "tools/monitor/http_server.h"
 
+#include <poll.h>
 #include <signal.h>
 #include <sys/eventfd.h>
 #include <sys/socket.h>
@@ -138,9 +139,13 @@ TEST_F(HttpServerTest, WhoSendsWithoutEndIsCutOff) {
   const std::string digits(1 << 16, '1');
   const FileDescriptor fd = Connect();
   std::string next = "GET / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
-  for (size_t sent = 0; send(fd.get(), next.data(), next.size(), 0) > 0;
-       next = digits) {
-    ASSERT_LT(sent += next.size(), size_t{20} << 20);
+  // A sender whose window is closed may see no reset for minutes, only the FIN.
+  pollfd stream = {.fd = fd.get(), .events = POLLOUT | POLLRDHUP};
+  for (ssize_t sent = 0;; next = digits) {
+    ASSERT_EQ(poll(&stream, 1, 60'000), 1);
+    if (stream.revents != POLLOUT) break;
+    sent += send(fd.get(), next.data(), next.size(), MSG_DONTWAIT);
+    ASSERT_LT(sent, 20 << 20);
   }
   EXPECT_THAT(Get("/a"), HasSubstr("this is /a"));
 }
