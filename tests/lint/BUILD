@@ -1,6 +1,9 @@
 load("//tests:stages.bzl", "SECOND_STAGE")
+load(":tidy.bzl", "grouped_tidy_tests")
 
 exports_files(["tidy.py"])
+
+grouped_tidy_tests()
 
 # It reads the tree as it is on disk, so Bazel repeats it each time.
 sh_test(

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs clang-tidy on the given files of one room, as one translation unit."""
+"""Runs clang-tidy on the given files as one translation unit."""
 
 import os
 import pathlib

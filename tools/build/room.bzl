@@ -184,7 +184,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
             name = name + suffix,
             srcs = files,
             tags = ["manual"],
-            visibility = ["//tests:__pkg__", "//tools/install:__pkg__"],
+            visibility = ["//tests:__subpackages__", "//tools/install:__pkg__"],
         )
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])

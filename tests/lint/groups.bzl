@@ -1,0 +1,55 @@
+"""The rooms whose new files share one run of clang-tidy.
+
+A run spends most of its time on headers, which these rooms have in common. The
+new files of a group must not declare the same file-local name. A room that is
+not listed has its own run.
+"""
+
+TIDY_GROUPS = {
+    "engine": [
+        "//engine/base:base",
+        "//engine/consensus:consensus",
+        "//engine/core:core",
+        "//engine/lifecycle:lifecycle",
+        "//engine/locks:locks",
+        "//engine/record:fingerprint",
+        "//engine/record:record",
+        "//engine/requests:requests",
+        "//engine/storage:storage",
+        "//engine/types:types",
+        "//engine/wire:wire",
+    ],
+    "io": [
+        "//io/driver:driver",
+        "//io/local:local",
+        "//io/os:os",
+        "//io/recipes:recipes",
+        "//io/service:service",
+        "//io/thin:thin",
+    ],
+    "sim": [
+        "//sim/clients:clients",
+        "//sim/judge:judge",
+        "//sim/run:run",
+    ],
+    "tools": [
+        "//tools/base:base",
+        "//tools/benchmark:benchmark",
+        "//tools/cli:cachalot_main",
+        "//tools/cli/client:client",
+        "//tools/cli/run:run",
+        "//tools/examples:demo_main",
+        "//tools/http:http",
+    ],
+    "test_helpers": [
+        "//tests/engine/budget:counted",
+        "//tests/io/testing:testing",
+        "//tests/runner:runner",
+    ],
+    "tests": [
+        "//tests/engine/budget:tests_body",
+        "//tests/engine/node:tests_body",
+        "//tests/purity:tests_body",
+        "//tests/released:tests_body",
+    ],
+}
