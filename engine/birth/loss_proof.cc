@@ -50,6 +50,7 @@ void LossProof::Observe(NodeId id, absl::string_view name,
       seeks_it || (introduction.is_first && introduction.ended.IsNone());
   if (is_founder && has_ended) founders_ended_.insert(std::string(name));
   if (!seeks_it) return;
+  quarantine_ = std::max(quarantine_, introduction.session_ttl_max);
   if (introduction.token_base.number() <= limits::kTokenFloorMax) {
     tokens_seen_ = std::max(tokens_seen_, introduction.token_base);
   }

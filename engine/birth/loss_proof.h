@@ -9,6 +9,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "engine/types/ids.h"
 #include "engine/types/memory.h"
 #include "engine/types/saved_state.h"
@@ -57,6 +58,8 @@ class LossProof {
   bool IsHopeless(const Configuration& configuration) const;
   // No token that a process has heard of which has told its votes is above it.
   FencingToken tokens_seen() const { return tokens_seen_; }
+  // The longest quarantine that one of them asks for (B5).
+  absl::Duration quarantine() const { return quarantine_; }
   Standing Find(const VotingRecord& own) const;
 
  private:
@@ -82,6 +85,7 @@ class LossProof {
   absl::btree_set<std::string> founders_ended_;
   // At most limits::kTokenFloorMax.
   FencingToken tokens_seen_;
+  absl::Duration quarantine_;
 };
 
 }  // namespace cachalot

@@ -2,14 +2,13 @@
 
 #include <algorithm>
 
-#include "engine/locks/token_counter.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {
 
 // How many grants the guest may still make until it ends.
-constexpr uint64_t kTokensAhead = TokenCounter::kStep << 24;
+constexpr uint64_t kGrantsAhead = uint64_t{1} << 19;
 
 }  // namespace
 
@@ -71,7 +70,8 @@ std::optional<MergeQuestion> Merge::Ask(SlowInstant now, const Standing& ours,
   }
   questions_[host] = {.number = number, .asked = now};
   const uint64_t floor =
-      std::min(ours.last_token.number() + kTokensAhead, limits::kTokenFloorMax);
+      std::min(ours.last_token.number() + kGrantsAhead * ours.token_step,
+               limits::kTokenFloorMax);
   return MergeQuestion{.guest = ours.cluster,
                        .host = host,
                        .number = number,

@@ -8,6 +8,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/time/time.h"
+#include "engine/locks/token_counter.h"
 #include "engine/types/address.h"
 #include "engine/types/command.h"
 #include "engine/types/ids.h"
@@ -35,6 +36,7 @@ class Merge {
     size_t voters = 0;
     uint64_t welcome = 0;  // Succession::welcome
     FencingToken last_token;
+    uint64_t token_step = TokenCounter::kStep;
   };
 
   // The way to another cluster.

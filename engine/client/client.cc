@@ -21,7 +21,7 @@ namespace {
 // two nodes that each believe that the other leads must not send without pause.
 constexpr absl::Duration LeaderPatience() { return absl::Milliseconds(25); }
 constexpr size_t kKeepAlivesRemembered = 16;
-constexpr absl::Duration QuarantineAskInterval() { return absl::Seconds(5); }
+constexpr absl::Duration QuarantineAskInterval() { return absl::Seconds(1); }
 // A member that hears nothing for a while may lose so many sessions in a row
 // before it hears of the first.
 constexpr int kNumbersTakenByChance = 3;
@@ -60,7 +60,7 @@ Client::~Client() = default;
 Client::Client(LeaseOptions options, NodeId self, std::string name,
                Observer* observer)
     : options_(options),
-      keep_alive_interval_(options.session_ttl / 3),
+      keep_alive_interval_(SessionValidity() / 3),
       self_(self),
       name_(std::move(name)),
       observer_(observer) {}
@@ -106,16 +106,7 @@ void Client::SendSession(FastInstant now) {
     case State::kClosed:
       return;
     case State::kOpening:
-      if (session_first_sent_ == FastInstant::Never()) {
-        session_first_sent_ = now;
-      }
-      // No message can name a higher one, whatever this node was told.
-      output_.commands.push_back(OpenSession{
-          .session = session_,
-          .ttl = options_.session_ttl,
-          .name = name_,
-          .token_floor =
-              std::min(tokens_seen_, FencingToken(limits::kTokenFloorMax))});
+      SendOpen(now, tokens_seen_, /*ends_quarantine=*/false);
       break;
     case State::kOpen:
       keep_alives_.emplace_back(++renewal_, now);
@@ -131,6 +122,28 @@ void Client::SendSession(FastInstant now) {
   }
   session_next_send_ = now + std::min(session_backoff_, KeepAliveInterval());
   session_backoff_ = std::min(session_backoff_ * 2, options_.retry_max);
+}
+
+void Client::SendOpen(FastInstant now, FencingToken token_floor,
+                      bool ends_quarantine) {
+  session_first_sent_ = std::min(session_first_sent_, now);
+  // No message can name a higher one, whatever this node was told.
+  output_.commands.push_back(OpenSession{
+      .session = session_,
+      .ttl = options_.session_ttl,
+      .name = name_,
+      .token_floor =
+          std::min(token_floor, FencingToken(limits::kTokenFloorMax)),
+      .ends_quarantine = ends_quarantine});
+}
+
+// Not for a session that may have expired: it must not open a second time.
+void Client::SendOrder(FastInstant now, FencingToken token_floor,
+                       bool ends_quarantine) {
+  const bool may_send =
+      state_ == State::kOpening || (IsServed() && now < session_belief_end_);
+  if (!CanSend() || !may_send) return;
+  SendOpen(now, std::max(token_floor, tokens_seen_), ends_quarantine);
 }
 
 // Belief ends before the close is sent (lemma 5).
@@ -152,6 +165,11 @@ void Client::Leave(FastInstant now, LossReason reason) {
 void Client::FinishClosing() {
   if (ending_.has_value()) LoseAll(*ending_);
   state_ = State::kClosed;
+}
+
+void Client::Stay(FastInstant now) {
+  FinishClosing();
+  OpenAnother(now);
 }
 
 void Client::Dissolve(FastInstant now, NodeId self) {
@@ -465,14 +483,20 @@ void Client::Receive(FastInstant now, const Reply& reply) {
   features_ |= reply.features;
   switch (reply.kind) {
     case Reply::Kind::kOpened:
+      tokens_seen_ = std::max(tokens_seen_, reply.token);
       if (state_ != State::kOpening) return;
       state_ = State::kOpen;
       session_refusal_.clear();
       numbers_taken_ = 0;
-      tokens_seen_ = std::max(tokens_seen_, reply.token);
+      quarantine_end_ = now;
+      validity_max_ = reply.validity_max == absl::ZeroDuration()
+                          ? limits::ValidityMax()
+                          : std::clamp(reply.validity_max, limits::TtlMin(),
+                                       limits::ValidityMax());
+      keep_alive_interval_ = SessionValidity() / 3;
       Observe([&] { return SessionOpened{session_}; });
       session_belief_end_ =
-          session_first_sent_ + BeliefSpan(options_.session_ttl, options_);
+          session_first_sent_ + BeliefSpan(SessionValidity(), options_);
       session_next_send_ = session_first_sent_ + KeepAliveInterval();
       session_backoff_ = options_.retry_min;
       kept_.emplace_back(reply.index, session_first_sent_);
@@ -527,6 +551,7 @@ void Client::Receive(FastInstant now, const Reply& reply) {
       return;
     case Reply::Kind::kQuarantined:
       if (state_ != State::kOpening) return;
+      tokens_seen_ = std::max(tokens_seen_, reply.token);
       if (quarantine_end_ <= now) {
         Observe([&] { return QuarantineMet{reply.session_remaining}; });
       }
@@ -536,6 +561,11 @@ void Client::Receive(FastInstant now, const Reply& reply) {
       // a member without the log hears of its leader.
       quarantine_end_ = now + reply.session_remaining;
       NumberSession(std::min(quarantine_end_, now + QuarantineAskInterval()));
+      session_refusal_ = absl::StrCat(
+          "the cluster is in quarantine for another ",
+          absl::FormatDuration(
+              absl::Ceil(reply.session_remaining, absl::Seconds(1))),
+          ", because leases from an earlier cluster may still be valid");
       return;
   }
 }
@@ -555,7 +585,7 @@ void Client::OnKept(FastInstant now, const Reply& reply) {
   keep_alives_.erase(keep_alives_.begin(), std::next(sent));
   session_belief_end_ =
       std::max(session_belief_end_,
-               before_sending + BeliefSpan(options_.session_ttl, options_));
+               before_sending + BeliefSpan(SessionValidity(), options_));
   // If other keep-alives are unanswered, the last of them has set when the next
   // is due: otherwise answers that were delayed and arrive together would each
   // cause another one.

@@ -23,6 +23,7 @@
 #include "engine/types/command.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/limits.h"
 #include "engine/types/observer.h"
 #include "engine/types/options.h"
 #include "engine/types/request.h"
@@ -40,6 +41,10 @@ absl::Duration BeliefSpan(absl::Duration ttl, const LeaseOptions& options);
 // of this node. The arguments are the ends of this node's own belief.
 FastInstant PromiseEnd(FastInstant lease_end, FastInstant session_end,
                        const LeaseOptions& options);
+
+// The options by which validity is counted in a cluster that allows no more
+// than `validity_max` (engine/birth/README.md, B5).
+LeaseOptions LimitValidity(LeaseOptions options, absl::Duration validity_max);
 
 // This node's own callers: its session with the cluster, their requests until
 // each is answered, once, and what it believes of the locks it was granted.
@@ -133,6 +138,12 @@ class Client {
   // The node goes, whether its session is closed or not: tells those holders
   // who have not been told yet. REQUIRES: Leave() was called.
   void GiveUp() { FinishClosing(); }
+  // Undoes Leave(): opens a new session.
+  void Stay(FastInstant now);
+  // Sends this session's OpenSession once more, with an administrator's order.
+  // Does nothing without a leader.
+  void SendOrder(FastInstant now, FencingToken token_floor,
+                 bool ends_quarantine);
 
   // Where to send from here on; none: no leader is known.
   void NoteLeader(FastInstant now, NodeId leader);
@@ -164,6 +175,8 @@ class Client {
   size_t held_count() const { return grants_.size(); }
   bool has_session() const { return state_ == State::kOpen; }
   SessionId session() const { return session_; }
+  // Of the open session, or the last one.
+  absl::Duration validity_max() const { return validity_max_; }
   // The highest token that it has heard of, whoever was granted it.
   FencingToken tokens_seen() const { return tokens_seen_; }
   FastInstant session_belief_end() const { return session_belief_end_; }
@@ -322,11 +335,16 @@ class Client {
   bool IsUnsupported(const Operation& operation) const;
   void HoldBack(FastInstant now, Operation& operation);
   absl::Duration PromiseOf(absl::Duration ttl) const {
-    return std::min(ttl, options_.promise_max);
+    return std::min({ttl, options_.promise_max, limits::ValidityMax()});
   }
   void SendDue(FastInstant now);
   void SendOperation(FastInstant now, Sequence sequence, Operation& operation);
   void SendSession(FastInstant now);
+  void SendOpen(FastInstant now, FencingToken token_floor,
+                bool ends_quarantine);
+  absl::Duration SessionValidity() const {
+    return std::min(options_.session_ttl, validity_max_);
+  }
   // No session is closed before all its holders are told (lemma 5).
   FastInstant NextSessionSend() const;
   // The first operation, except Acquires that are known to wait in a queue, or
@@ -398,8 +416,10 @@ class Client {
     ObserveTo(observer_, observation);
   }
 
-  LeaseOptions options_;                // fixed
-  absl::Duration keep_alive_interval_;  // a third of session_ttl; fixed
+  LeaseOptions options_;  // fixed
+  absl::Duration validity_max_ =
+      limits::ValidityMax();            // fixed within a session
+  absl::Duration keep_alive_interval_;  // a third of SessionValidity()
   NodeId self_;         // the owner of the sessions; Dissolve() changes it
   std::string name_;    // the member's, for people; fixed
   Observer* observer_;  // not owned; may be null

@@ -43,6 +43,12 @@ FastInstant PromiseEnd(FastInstant lease_end, FastInstant session_end,
                   session_end + std::max(beyond_session, absl::ZeroDuration()));
 }
 
+LeaseOptions LimitValidity(LeaseOptions options, absl::Duration validity_max) {
+  options.session_ttl = std::min(options.session_ttl, validity_max);
+  options.promise_max = std::min(options.promise_max, validity_max);
+  return options;
+}
+
 // The latest moment of which it is known that it precedes the entry `grant`:
 // the request was sent before that entry, and so was each keep-alive that was
 // applied at a lower index (engine/client/README.md, lemma 4).

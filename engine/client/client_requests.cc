@@ -7,6 +7,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
 #include "engine/base/in_place.h"
 #include "engine/base/overloaded.h"
 #include "engine/client/client.h"
@@ -57,6 +58,11 @@ void Client::Submit(FastInstant now, RequestId request, const Request& body) {
           [&](const RevokeRequest& r) { SubmitRevoke(now, request, r); },
           [&](const SetValueRequest& r) { SubmitSetValue(now, request, r); },
           [&](const WatchRequest& r) { SubmitWatch(now, request, r); },
+          [](const RaiseTokensRequest&) { CHECK(false) << "for TableOrders"; },
+          [](const EndQuarantineRequest&) {
+            CHECK(false) << "for TableOrders";
+          },
+          [](const RollCallRequest&) { CHECK(false) << "for RollCall"; },
           [&](const auto& r) { SubmitRead(now, request, Read{.what = r}); }},
       body);
 }

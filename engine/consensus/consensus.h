@@ -125,6 +125,8 @@ class Consensus {
   void AllowSessions(SlowInstant now, absl::Duration ttl_max);
   // Adds to Configuration::features. REQUIRES: CanChangeVoters().
   void EnableFeatures(SlowInstant now, uint32_t features);
+  // Sets Configuration::validity_max. REQUIRES: CanChangeVoters().
+  void LimitValidity(SlowInstant now, absl::Duration validity_max);
   // Voters listen elsewhere from now on. REQUIRES: CanChangeVoters(); they are
   // the present ones.
   void MoveVoters(SlowInstant now, std::vector<Voter> voters);
@@ -136,6 +138,8 @@ class Consensus {
   // Asks for proof that this node leads now; confirmed through TakeReads().
   // REQUIRES: leads().
   void RequestRead(uint64_t read);
+  // Has every follower answer now. REQUIRES: leads().
+  void PollFollowers(SlowInstant now, Outbox& out);
   // Since when a follower has been close behind; never if it is not.
   SlowInstant CloseSince(NodeId peer) const {
     return InstantOf(peer, &Progress::close_since);
@@ -207,7 +211,8 @@ class Consensus {
   // As leader: whether a member asked to leave and has not fallen silent since.
   bool IsLeaving(NodeId id) const;
   // And whether it knew the same members then (LeaveIntent::present).
-  bool IsLeavingWith(NodeId id, uint64_t present) const;
+  // It has said so after `since`: a silent one may have decided to stay.
+  bool IsLeavingWith(NodeId id, uint64_t present, SlowInstant since) const;
   bool HasLeavers() const { return !leaving_.empty(); }
   void ForgetSilentLeavers(SlowInstant now);
   // As leader: tells all members that asked to leave that they may go, although

@@ -186,11 +186,8 @@ void Consensus::ChangeVoters(SlowInstant now, std::vector<Voter> voters,
   CHECK(CanChangeVoters());
   CHECK(!voters.empty());
   std::sort(voters.begin(), voters.end());
-  Configuration joint{.voters = std::move(voters),
-                      .outgoing = configuration().voters,
-                      .kicked = configuration().kicked,
-                      .session_ttl_max = configuration().session_ttl_max,
-                      .features = configuration().features};
+  Configuration joint = configuration();
+  joint.outgoing = std::exchange(joint.voters, std::move(voters));
   if (!kicked.IsNone()) {
     if (joint.kicked.size() >= limits::kKickedMax) {
       joint.kicked.erase(joint.kicked.begin());
@@ -215,6 +212,14 @@ void Consensus::AllowSessions(SlowInstant now, absl::Duration ttl_max) {
     return absl::StrCat("sessions of up to ", absl::FormatDuration(ttl_max),
                         " from here on");
   });
+  AppendConfiguration(now, next);
+}
+
+// As above.
+void Consensus::LimitValidity(SlowInstant now, absl::Duration validity_max) {
+  CHECK(CanChangeVoters());
+  Configuration next = configuration();
+  next.validity_max = validity_max;
   AppendConfiguration(now, next);
 }
 
@@ -245,6 +250,13 @@ void Consensus::MoveVoters(SlowInstant now, std::vector<Voter> voters) {
 bool Consensus::IsHeartbeatDue(SlowInstant now) const {
   const Leader* const leader = std::get_if<Leader>(&role_);
   return leader != nullptr && leader->next_heartbeat <= now;
+}
+
+void Consensus::PollFollowers(SlowInstant now, Outbox& out) {
+  for (auto& [peer, progress] : std::get<Leader>(role_).followers) {
+    if (progress.mode != Progress::Mode::kReplicate) continue;
+    SendAppend(now, peer, progress, /*with_entries=*/false, out);
+  }
 }
 
 void Consensus::SendHeartbeats(SlowInstant now, Outbox& out) {

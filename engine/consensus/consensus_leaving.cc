@@ -30,6 +30,13 @@ constexpr absl::Duration PermissionAgeMax() { return absl::Seconds(2); }
 void Consensus::Handle(SlowInstant now, NodeId from, const LeaveIntent& m,
                        Outbox& out) {
   if (!leads()) return;
+  if (m.is_retracted) {
+    // A later intent may have overtaken it.
+    const auto leaver = leaving_.find(from);
+    if (leaver != leaving_.end() && leaver->second.asked_at < m.asked_at)
+      leaving_.erase(leaver);
+    return;
+  }
   if (!leaving_.contains(from) && leaving_.size() >= limits::kMembersMax) {
     return;
   }
@@ -51,9 +58,11 @@ void Consensus::Handle(SlowInstant now, NodeId /*from*/, const LeaveReply& m,
 
 bool Consensus::IsLeaving(NodeId id) const { return leaving_.contains(id); }
 
-bool Consensus::IsLeavingWith(NodeId id, uint64_t present) const {
+bool Consensus::IsLeavingWith(NodeId id, uint64_t present,
+                              SlowInstant since) const {
   const auto found = leaving_.find(id);
-  return found != leaving_.end() && found->second.present == present;
+  return found != leaving_.end() && found->second.present == present &&
+         found->second.heard > since;
 }
 
 bool Consensus::MayGo() const {

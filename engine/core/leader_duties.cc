@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/consensus/quorum.h"
@@ -43,6 +44,20 @@ void Shorten(Expire& expire, size_t entry_bytes) {
                                    return !is_first && bytes > entry_bytes;
                                  });
   expire.locks.erase(rest, expire.locks.end());
+}
+
+// No successor is bootstrapped without this founder, which now stores its
+// metadata (engine/birth/README.md, B5).
+void LiftValidityLimit(NodeCore& core) {
+  const NodeOptions& options = core.options;
+  const absl::Duration limit = core.consensus.configuration().validity_max;
+  if (limit == absl::ZeroDuration() || limit >= options.validity_max) return;
+  const bool is_founder = options.is_own_seed ||
+                          absl::c_linear_search(options.founders, options.name);
+  if (is_founder && options.memory.has_value() &&
+      core.consensus.CanChangeVoters()) {
+    core.consensus.LimitValidity(core.now.slow, options.validity_max);
+  }
 }
 
 }  // namespace
@@ -109,14 +124,16 @@ void LeaderDuties::ReviewVoters(NodeCore& core) {
   const std::vector<Voter> learners = ChooseLearners(core);
   core.consensus.SetLearners(core.now.slow, learners);
   EnableFeatures(core, learners);
+  LiftValidityLimit(core);
   if (!core.consensus.CanChangeVoters()) return;
   const std::optional<std::vector<Voter>> voters = ChooseVoters(
       core.consensus.configuration().voters, JudgeVoters(core, NodeId()),
       core.options.consensus.voters_max);
   if (!voters.has_value()) return NoteMovedVoters(core);
   // A change that those who answer cannot commit would only be in the way.
-  const bool can_commit =
-      HasMajority(*voters, [&](NodeId id) { return core.Answers(id); });
+  const bool can_commit = HasMajority(*voters, [&](NodeId id) {
+    return core.AnswersSince(id, last_departure_);
+  });
   if (can_commit) core.consensus.ChangeVoters(core.now.slow, *voters);
 }
 
@@ -129,8 +146,12 @@ void LeaderDuties::EnableFeatures(NodeCore& core,
   if (features == 0 || !core.consensus.CanChangeVoters()) return;
   for (const auto* members : {&configuration.voters, &learners}) {
     for (const Voter& member : *members) {
-      if (member.id != core.id()) features &= core.roster.FeaturesOf(member.id);
+      // The place of a missing founder has no address (B14).
+      if (member.id == core.id() || member.address.IsNone()) continue;
+      features &= core.roster.FeaturesOf(member.id);
     }
+    // A successor needs kFeatureRecovery now, so it waits for no learner.
+    if (core.IsClosed()) break;
   }
   if (features != 0) core.consensus.EnableFeatures(core.now.slow, features);
 }
@@ -153,12 +174,15 @@ void LeaderDuties::OnLeaveIntent(NodeCore& core, NodeId from,
     core.SendRedirect(from, /*busy=*/false);
     return;
   }
-  const bool is_new = !core.consensus.IsLeaving(from);
+  const bool is_new = !intent.is_retracted && !core.consensus.IsLeaving(from);
   core.consensus.Receive(core.now.slow, from, intent, core.out);
   if (is_new) {
     core.Note(
         [&] { return absl::StrCat(from.ToShortString(), " asks to leave"); });
     ReviewNow(core.now.slow);
+    if (!core.consensus.IsVoter(from)) return;
+    last_departure_ = core.now.slow;
+    core.consensus.PollFollowers(core.now.slow, core.out);
   }
 }
 

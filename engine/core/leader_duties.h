@@ -50,6 +50,9 @@ class LeaderDuties {
   SlowInstant next_voter_review_;
   // After a pause the voters seem silent until they are heard.
   SlowInstant review_not_before_;
+  // When a voter last began to leave. Its vote goes only to members that have
+  // answered since: one that failed just before would block the change.
+  SlowInstant last_departure_;
 };
 
 }  // namespace cachalot

@@ -1,8 +1,10 @@
 #include "engine/core/node_core.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 
@@ -10,6 +12,8 @@ NodeCore::NodeCore(NodeOptions given, const Now& start, const Identity& self)
     : options(std::move(given)),
       profile(ProfileOf(options)),
       now(start),
+      wall_offset(static_cast<int64_t>(options.token_base) -
+                  start.fast.nanoseconds()),
       random(options.seed, "node"),
       identity(self),
       membership(options.membership, id(), options.address, options.name,
@@ -94,6 +98,12 @@ bool NodeCore::HasOnlyVote() const {
   const Configuration& configuration = consensus.configuration();
   return configuration.voters.size() == 1 && !configuration.IsJoint() &&
          configuration.voters[0].id == identity.node;
+}
+
+uint64_t NodeCore::WallClock(FastInstant at) const {
+  return std::min(static_cast<uint64_t>(wall_offset) +
+                      static_cast<uint64_t>(at.nanoseconds()),
+                  limits::kTokenFloorMax);
 }
 
 void NodeCore::SendRedirect(NodeId to, bool busy) {

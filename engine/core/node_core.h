@@ -95,7 +95,17 @@ struct NodeCore {
   // LastAnswer() of a leader that was just elected is its election, so only
   // real answers count.
   bool Answers(NodeId voter) const;
+  bool AnswersSince(NodeId voter, SlowInstant time) const {
+    return voter == id() ||
+           (Answers(voter) && consensus.LastAnswer(voter) > time);
+  }
   bool HasOnlyVote() const;
+  // No session may open yet, by this node's copy of the table.
+  bool IsClosed() const {
+    return consensus.TimeAt(now.slow) < table().opens_at();
+  }
+  // In nanoseconds since 1970, up to limits::kTokenFloorMax.
+  uint64_t WallClock(FastInstant at) const;
 
   // Messages that more than one part sends.
   void SendRedirect(NodeId to, bool busy);
@@ -118,6 +128,8 @@ struct NodeCore {
   Profile profile;  // this node's own; follows from `options`
   // The times of the current step, or of the last one. Neither part falls.
   Now now;
+  // The wall clock minus the fast clock, in nanoseconds.
+  int64_t wall_offset;
   // For ids, guesses and pauses. Each machine has a generator of its own.
   Random random;
   // The node's id, and the cluster to which it is bound with its token base;

@@ -79,9 +79,26 @@ Replica::Applied Replica::ApplyNext(Consensus& consensus) {
     applied.work = table_.last_work();
     applied.begins_term = !commands->empty() &&
                           std::holds_alternative<BeginTerm>(commands->front());
+  } else {
+    table_.ApplyFeatures(consensus.log().ConfigurationAt(index).features);
   }
   consensus.AdvanceApplied();
   return applied;
+}
+
+LockTable Replica::TableAtEndOf(const Consensus& consensus) const {
+  LockTable table = table_;
+  for (LogIndex index = consensus.applied().Next();
+       index <= consensus.last_index(); index = index.Next()) {
+    const Entry& entry = *consensus.Find(index);
+    if (entry.kind != EntryKind::kCommands) {
+      table.ApplyFeatures(consensus.log().ConfigurationAt(index).features);
+    } else if (const auto commands = DecodeCommands(entry.payload.view());
+               commands.ok()) {
+      table.ApplyWithoutReplies(index, entry.time, *commands);
+    }
+  }
+  return table;
 }
 
 // With many locks all of it at once would take long, so there is a pause after

@@ -45,6 +45,9 @@ class Replica {
   SlowInstant NextDeadline() const;
 
   const LockTable& table() const { return table_; }
+  // A copy to which the rest of the log is applied, committed or not. Without a
+  // leader, a node cannot tell which entries were acknowledged to clients.
+  LockTable TableAtEndOf(const Consensus& consensus) const;
   const LockHistory& history() const { return history_; }
   Answer GetLock(const GetRequest& request, ClusterId cluster,
                  ClusterTime time) const;

@@ -7,7 +7,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "engine/consensus/quorum.h"
-#include "engine/types/limits.h"
 
 namespace cachalot {
 namespace {
@@ -78,7 +77,8 @@ std::vector<Voter> ChooseLearners(NodeCore& core) {
                           .since = core.membership.ProvenSince(id),
                           .voter = {.id = id, .address = fact.address}});
   }
-  const size_t count = std::min(candidates.size(), limits::kLearnersMax);
+  const size_t count = std::min<size_t>(
+      candidates.size(), core.options.consensus.portions.learners);
   std::partial_sort(candidates.begin(),
                     candidates.begin() + static_cast<ptrdiff_t>(count),
                     candidates.end());

@@ -9,6 +9,7 @@
 #include "engine/base/check.h"
 #include "engine/base/random.h"
 #include "engine/core/roster.h"
+#include "engine/locks/token_counter.h"
 #include "engine/membership/membership.h"
 #include "engine/types/limits.h"
 #include "engine/types/options.h"
@@ -35,6 +36,17 @@ std::string OpeningPayload(const NodeOptions& options,
                  .quarantine = identity.quarantine,
                  .frees_per_entry = options.consensus.portions.frees_per_entry,
                  .lock_bytes_max = options.consensus.portions.lock_bytes}});
+}
+
+// For Configuration::validity_max. After a restart, a founder without a memory
+// quarantines the successor for its own session only (B5).
+absl::Duration ValidityLimit(const NodeOptions& options) {
+  const bool forgets = !options.memory.has_value() &&
+                       (options.is_own_seed || !options.founders.empty());
+  const absl::Duration limit =
+      forgets ? std::min(options.lease.session_ttl, options.validity_max)
+              : options.validity_max;
+  return limit < limits::ValidityMax() ? limit : absl::ZeroDuration();
 }
 
 }  // namespace
@@ -184,6 +196,7 @@ bool Bootstrap::MeetFounder(NodeCore& core, Metadata& metadata,
                             const Envelope& envelope, const PushPull& list) {
   const MemberFact* const fact = list.Find(envelope.from);
   if (fact == nullptr || fact->address != envelope.from_address) return false;
+  if (list.is_lost) metadata.RaiseQuarantine(list.session_ttl_max);
   NoteEnd(core, metadata, list.ended, list.is_lost);
   loss_proof_.Observe(fact->id, fact->name, list);
   // The network may have kept what it said when it lived.
@@ -242,6 +255,10 @@ void Bootstrap::CheckLoss(NodeCore& core, Metadata& metadata) {
   if (!loss_proof_.IsComplete(metadata.memory().votes)) return;
   // Those who have told their votes may found nothing, and so not be asked.
   metadata.RaiseTokens(loss_proof_.tokens_seen());
+  metadata.RaiseQuarantine(loss_proof_.quarantine());
+  // Founders with empty directories have ended, but do not know what they did.
+  if (loss_proof_.Find(metadata.memory().votes).missing > 0)
+    metadata.AssumeUnknownGrants(core);
   NoteEnd(core, metadata, metadata.memory().cluster, /*is_lost=*/true);
 }
 
@@ -284,8 +301,7 @@ void Bootstrap::FoundAfterAll(NodeCore& core, const Metadata& metadata) {
 
 // What this node remembers, with or without its log, may come back no more: its
 // votes are given up before others rely on it.
-bool Bootstrap::FoundByOrder(NodeCore& core, Metadata& metadata,
-                             const QuorumMonitor& monitor) {
+bool Bootstrap::FoundByOrder(NodeCore& core, Metadata& metadata) {
   if (core.phase == Phase::kSeeking && !lost_by_order_.IsNone())
     return false;  // again
   core.Note(
@@ -297,7 +313,7 @@ bool Bootstrap::FoundByOrder(NodeCore& core, Metadata& metadata,
   metadata.mutable_memory().GoTo(lost_by_order_);
   metadata.mutable_memory().is_lost = true;
   // It may have been down while others went on, and nobody is asked.
-  metadata.SkipUnheardTokens(core, monitor);
+  metadata.AssumeUnknownGrants(core);
   if (core.phase == Phase::kMember) return true;
   core.Observe([&] {
     return SearchEnded{.cluster = metadata.memory().cluster, .is_lost = true};
@@ -379,9 +395,16 @@ void Bootstrap::FoundCluster(NodeCore& core, Metadata& metadata,
   });
   EnterCluster(core, metadata, FounderPatience());
   founders_ = HashFounders(FounderNames(core));
+  // A predecessor may have granted locks while the founders waited (B7).
+  Identity opening = core.identity;
+  TokenCounter tokens = TokenCounter::At(opening.token_base);
+  tokens.RaiseAbove(metadata.FindTokenBound(core));
+  opening.token_base = tokens.last();
+  core.consensus.SetOpening(OpeningPayload(core.options, opening));
   core.consensus.Found(core.now.slow,
                        {.voters = std::move(founding.voters),
-                        .session_ttl_max = founding.session_ttl_max},
+                        .session_ttl_max = founding.session_ttl_max,
+                        .validity_max = ValidityLimit(core.options)},
                        core.out);
   metadata.JoinSession(core);
 }
@@ -501,8 +524,9 @@ bool Bootstrap::GiveUpDeadBirth(const NodeCore& core,
                                 const Metadata& metadata) {
   if (unbind_at_ > core.now.slow) return false;
   unbind_at_ = SlowInstant::Never();
-  if (core.phase != Phase::kMember) return false;
-  if (!core.leader().IsNone()) {
+  if (core.identity.cluster.IsNone()) return false;
+  // A node that is leaving may have to stay.
+  if (core.phase != Phase::kMember || !core.leader().IsNone()) {
     unbind_at_ = core.now.slow + Patience();
     return false;
   }

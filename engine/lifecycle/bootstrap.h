@@ -80,8 +80,7 @@ class Bootstrap {
   void FoundAfterAll(NodeCore& core, const Metadata& metadata);
   // An administrator says that the cluster is lost (B13). True if this node is
   // its member, and must start over first.
-  bool FoundByOrder(NodeCore& core, Metadata& metadata,
-                    const QuorumMonitor& monitor);
+  bool FoundByOrder(NodeCore& core, Metadata& metadata);
   void BeginWithMost() { birth_.BeginWithMost(); }
   // A process tells under which ids it voted in this node's cluster.
   void NoteVotes(NodeId from, const PushPull& list) {

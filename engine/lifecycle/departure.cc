@@ -23,6 +23,9 @@ constexpr absl::Duration SavingPatience() { return absl::Seconds(2); }
 }  // namespace
 
 bool Departure::Begin(NodeCore& core, const LeaveRequested& event) {
+  // A process without a log cannot keep its vote when it ends.
+  is_forced_ |= event.is_forced || was_kicked_ ||
+                (event.comes_back && !core.options.keeps_log);
   if (core.phase == Phase::kLeaving) {
     // It was to pause, and now it is to leave for good.
     comes_back_ = comes_back_ && event.comes_back;
@@ -37,18 +40,59 @@ bool Departure::Begin(NodeCore& core, const LeaveRequested& event) {
   return true;
 }
 
-bool Departure::MayGo(NodeCore& core, const QuorumMonitor& monitor,
-                      const RequestRouter& router, LeaderDuties& duties) {
-  if (leave_by_ <= core.now.slow) return true;
-  if (comes_back_ ? !MayPause(core, monitor) : !core.client.closed()) {
-    return false;
+Departure::Verdict Departure::Decide(NodeCore& core, const Memory& memory,
+                                     const QuorumMonitor& monitor,
+                                     const RequestRouter& router,
+                                     LeaderDuties& duties) {
+  const bool is_late = leave_by_ <= core.now.slow;
+  if (comes_back_) {
+    return is_late || MayPause(core, monitor) ? Verdict::kGo : Verdict::kWait;
   }
-  const bool leaves = !comes_back_;
-  if (leaves && (!core.consensus.HasAppliedAll() || !MayLeave(core, monitor))) {
-    AskToLeave(core, router, duties);
-    return false;
+  const VoteNeed need = {core, memory, deserted_};
+  if (is_late) {
+    const bool may_go = is_forced_ || was_kicked_ || !need.MayBeNeeded() ||
+                        MayLeave(core, need, monitor);
+    return may_go ? Verdict::kGo : Verdict::kStay;
   }
-  return true;
+  if (!core.client.closed()) return Verdict::kWait;
+  if (core.consensus.HasAppliedAll() && MayLeave(core, need, monitor))
+    return Verdict::kGo;
+  AskToLeave(core, router, duties);
+  return Verdict::kWait;
+}
+
+LeaveRefused Departure::Stay(NodeCore& core, const Memory& memory,
+                             const RequestRouter& router) {
+  core.Note([] { return "its vote may be needed -> stay"; });
+  core.phase = Phase::kMember;
+  leave_by_ = SlowInstant::Never();
+  has_handed_over_ = false;
+  core.client.Stay(core.now.fast);
+  // The leader may promote it again, so no earlier permission counts.
+  last_arrival_ = core.now.slow;
+  const LeaveIntent retraction = {
+      .asked_at = static_cast<uint64_t>(core.now.slow.nanoseconds()),
+      .is_retracted = true};
+  for (const NodeId leader :
+       absl::btree_set<NodeId>{leave_asked_of_, router.FindTarget(core)}) {
+    if (leader == core.id()) {
+      core.consensus.Receive(core.now.slow, leader, retraction, core.out);
+    } else if (!leader.IsNone()) {
+      core.out.Send({.to = leader, .message = retraction});
+    }
+  }
+  return {.reason = VoteNeed{core, memory, deserted_}.Explain()};
+}
+
+std::string Departure::FindObstacle(const NodeCore& core,
+                                    const Memory& memory) const {
+  const VoteNeed need = {core, memory, deserted_};
+  if (!core.HasOnlyVote() || !need.MayBeNeeded()) return "";
+  const bool has_candidate =
+      absl::c_any_of(core.membership.others(), [](const auto& member) {
+        return member.second.state <= MemberState::kSuspect;
+      });
+  return has_candidate || need.FindAbsentMember().empty() ? "" : need.Explain();
 }
 
 void Departure::Part(NodeCore& core, Actions& actions, bool is_to_be_saved) {
@@ -108,7 +152,8 @@ bool Departure::MayPause(NodeCore& core, const QuorumMonitor& monitor) {
 }
 
 // Whether nobody needs this node any more.
-bool Departure::MayLeave(NodeCore& core, const QuorumMonitor& monitor) {
+bool Departure::MayLeave(NodeCore& core, const VoteNeed& need,
+                         const QuorumMonitor& monitor) {
   if (core.identity.cluster.IsNone() || core.consensus.MayGo()) return true;
   bool is_alone = true;
   bool all_leave = core.consensus.leads();
@@ -117,7 +162,9 @@ bool Departure::MayLeave(NodeCore& core, const QuorumMonitor& monitor) {
   const uint64_t present = core.membership.HashOfPresent();
   const auto note_present = [&](NodeId id) {
     is_alone = false;
-    all_leave = all_leave && core.consensus.IsLeavingWith(id, present);
+    all_leave = all_leave &&
+                core.consensus.IsLeavingWith(
+                    id, present, core.now.slow - 3 * LeaveIntentInterval());
   };
   for (const auto& [id, fact] : members) {
     if (core.consensus.configuration().HasKicked(id)) continue;
@@ -136,8 +183,12 @@ bool Departure::MayLeave(NodeCore& core, const QuorumMonitor& monitor) {
       }
     }
   }
-  if (is_alone) return true;
-  if (all_leave) return EndWithLastVote(core);
+  // Members that seem to have failed may only be cut off, or be restarting.
+  const bool may_end =
+      is_forced_ || !need.MayBeNeeded() ||
+      (core.consensus.leads() && need.FindAbsentMember().empty());
+  if (may_end && is_alone) return true;
+  if (may_end && all_leave) return EndWithLastVote(core);
   // A node that joined a cluster with a leader is not made a voter before it
   // has answered appends, so it may go before that. A founder votes from the
   // start.

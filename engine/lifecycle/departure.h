@@ -1,12 +1,15 @@
 #ifndef ENGINE_LIFECYCLE_DEPARTURE_H_
 #define ENGINE_LIFECYCLE_DEPARTURE_H_
 
+#include <cstdint>
 #include <optional>
+#include <string>
 
 #include "absl/container/btree_set.h"
 #include "engine/core/leader_duties.h"
 #include "engine/core/node_core.h"
 #include "engine/core/quorum_monitor.h"
+#include "engine/lifecycle/vote_need.h"
 #include "engine/requests/request_router.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -23,10 +26,18 @@ class Departure {
   // Enters Phase::kLeaving and closes the session. False if that was done
   // before.
   bool Begin(NodeCore& core, const LeaveRequested& event);
-  // True once nobody needs this node any more, or the time is up. Until then
-  // it asks the leader for permission, or hands over the leadership.
-  bool MayGo(NodeCore& core, const QuorumMonitor& monitor,
-             const RequestRouter& router, LeaderDuties& duties);
+  enum class Verdict : uint8_t { kWait, kGo, kStay };
+  // kGo once nobody needs this node any more. Until then it asks the leader for
+  // permission, or hands over the leadership. When the time is up, kStay if its
+  // vote may be needed and it was not forced.
+  Verdict Decide(NodeCore& core, const Memory& memory,
+                 const QuorumMonitor& monitor, const RequestRouter& router,
+                 LeaderDuties& duties);
+  // Returns to Phase::kMember.
+  LeaveRefused Stay(NodeCore& core, const Memory& memory,
+                    const RequestRouter& router);
+  // Why a departure would be refused, if that is evident now; else empty.
+  std::string FindObstacle(const NodeCore& core, const Memory& memory) const;
   // The node has entered Phase::kLeft. It says goodbye now, or after the last
   // order to save.
   void Part(NodeCore& core, Actions& actions, bool is_to_be_saved);
@@ -54,16 +65,18 @@ class Departure {
 
   void SayGoodbye(NodeCore& core, Actions& actions);
   bool MayPause(NodeCore& core, const QuorumMonitor& monitor);
-  bool MayLeave(NodeCore& core, const QuorumMonitor& monitor);
+  bool MayLeave(NodeCore& core, const VoteNeed& need,
+                const QuorumMonitor& monitor);
   bool EndWithLastVote(NodeCore& core);
   bool MayComeBack(const NodeCore& core, const MemberFact& fact) const;
   void AskToLeave(NodeCore& core, const RequestRouter& router,
                   LeaderDuties& duties);
 
-  // When the node leaves in any case; never if it was not asked to.
+  // When the node stops waiting; never if it was not asked to.
   SlowInstant leave_by_ = SlowInstant::Never();
   // Its next process goes on as this member (LeaveRequested::comes_back).
   bool comes_back_ = false;
+  bool is_forced_ = false;  // LeaveRequested::is_forced
   // The cluster has ended this node's membership. StartOver() clears it, with
   // the id.
   bool was_kicked_ = false;

@@ -36,6 +36,9 @@ Recovery LossRecovery::FindRecovery(const NodeCore& core,
   }
   if (core.phase != Phase::kMember) return Recovery::kLeaving;
   if (!core.leader().IsNone()) return Recovery::kHasLeader;
+  // It waits for the first entries of a cluster to which it has agreed.
+  if (bootstrap.founders() != 0 && core.consensus.last_index() == LogIndex())
+    return Recovery::kFounding;
   if (monitor.majority().lost_since().has_value()) return Recovery::kPossible;
   // A member without the log does not know who votes, but that nobody leads it.
   const bool knows_voters = monitor.majority().is_watching();
@@ -141,7 +144,7 @@ bool LossRecovery::RecoverWithoutOrder(NodeCore& core, Metadata& metadata,
   if (state == Survivors::State::kLost) return true;
   if (metadata.memory().remembers_cluster()) {
     // Nobody has proven it: others may have been granted locks meanwhile.
-    metadata.SkipUnheardTokens(core, monitor);
+    metadata.AssumeUnknownGrants(core);
     bootstrap.NoteEnd(core, metadata, metadata.memory().cluster,
                       /*is_lost=*/true);
   }

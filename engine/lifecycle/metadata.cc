@@ -9,29 +9,26 @@
 namespace cachalot {
 namespace {
 
-// How far the memory is ahead of the last token, so that it is seldom saved. At
-// least half of it is for grants that are under way when the power fails.
-constexpr uint64_t kTokensAhead = TokenCounter::kStep << 18;
+// How many grants the memory is ahead of the last token, so that it is seldom
+// saved. At least half are for grants that are under way when the power fails.
+constexpr uint64_t kGrantsAhead = uint64_t{1} << 18;
 // Members come and go more often than their addresses need to be saved.
 constexpr absl::Duration PeersInterval() { return absl::Seconds(5); }
-// Tokens that others of a cluster may have been granted since this node heard
-// of the last: as many as 2^28 grants take, or 4.9 hours of a wall clock. But a
-// node that nobody reaches joins and gives up clusters again and again. So then
-// it leaves no more than up to so far ahead of its wall clock, or for 2^18.
-constexpr uint64_t kUnheardTokens = TokenCounter::kStep << 28;
-constexpr uint64_t kUnheardTokensMin = TokenCounter::kStep << 18;
 
-FencingToken Above(FencingToken heard, uint64_t room) {
-  return std::max(heard, FencingToken(std::min(heard.number() + room,
-                                               limits::kTokenFloorMax)));
+// With wide steps that is 17 s of the clock. A restart would put the tokens
+// there, so the memory passes the clock only by as much as dense steps need.
+uint64_t TokensAhead(const TokenClock& clock, uint64_t heard, uint64_t step) {
+  if (clock.lead > 0) return kGrantsAhead * step;
+  return std::clamp(clock.wall - std::min(heard, clock.wall),
+                    kGrantsAhead * TokenCounter::kDenseStep,
+                    kGrantsAhead * step);
 }
 
 }  // namespace
 
 Metadata::Metadata(const NodeCore& core)
     : memory_(core.options.memory.value_or(Memory())),
-      tokens_seen_(memory_.tokens_seen),
-      created_(core.now.slow) {}
+      tokens_seen_(memory_.tokens_seen) {}
 
 void Metadata::Save(NodeCore& core) {
   if (!core.options.memory.has_value()) return;
@@ -72,6 +69,7 @@ void Metadata::NoteMemory(NodeCore& core, uint64_t founders) {
   }
   if (NoteVotes(core, founders)) has_news = true;
   if (NoteLongestBelief(core)) has_news = true;
+  if (NoteTokenLead(core)) has_news = true;
   if (!core.options.memory.has_value()) return;
   if (core.client.has_session() &&
       memory_.tokens_told_to != core.identity.cluster) {
@@ -98,12 +96,13 @@ bool Metadata::NoteTokens(const NodeCore& core) {
   const uint64_t remembered = memory_.tokens_seen.number();
   const uint64_t heard =
       std::max(core.table().last_token(), core.client.tokens_seen()).number();
-  const bool is_ahead = heard == 0 || heard + kTokensAhead / 2 <= remembered;
+  const uint64_t ahead =
+      TokensAhead(Clock(core), heard, core.table().token_step());
+  const bool is_ahead = heard == 0 || heard + ahead / 2 <= remembered;
   const bool is_enough = is_ahead && tokens_seen_.number() <= remembered;
   if (is_enough || remembered >= limits::kTokenFloorMax) return false;
-  memory_.tokens_seen = FencingToken(
-      std::min(std::max(heard + kTokensAhead, tokens_seen_.number()),
-               limits::kTokenFloorMax));
+  memory_.tokens_seen = FencingToken(std::min(
+      std::max(heard + ahead, tokens_seen_.number()), limits::kTokenFloorMax));
   return true;
 }
 
@@ -139,30 +138,22 @@ bool Metadata::NoteLongestBelief(const NodeCore& core) {
       memory_.cluster != core.identity.cluster) {
     return false;
   }
-  const LeaseOptions& lease = core.options.lease;
   const absl::Duration before = memory_.session_ttl_max;
-  const Configuration& configuration = core.consensus.configuration();
-  absl::Duration longest = configuration.session_ttl_max;
-  if (core.consensus.leader().IsNone() || configuration.voters.empty()) {
-    longest = std::max(longest, before);
-    // A member without the log does not hear when the value is raised.
-    if (core.is_served() &&
-        (core.options.features & kFeaturePortableGrants) != 0) {
-      longest = std::max(longest, lease.promise_max);
-    }
-  }
-  memory_.session_ttl_max = longest;
-  return longest > std::max(before, lease.session_ttl);
+  RaiseQuarantine(core.consensus.configuration().session_ttl_max);
+  return memory_.session_ttl_max > before;
 }
 
-// Voters first: they stay. And this node, so that a copy of its memory on
-// another machine finds it.
+// Voters first: they stay. Failed members only if they can return with a log.
+// And this node, so that a copy of its memory on another machine finds it.
 std::vector<Address> Metadata::PeersToRemember(const NodeCore& core) const {
   std::vector<Address> peers = {core.options.address};
   for (const bool voters : {true, false}) {
     for (const auto& [id, fact] : core.membership.others()) {
       if (peers.size() == limits::kSeedsMax) break;
-      if (fact.state <= MemberState::kSuspect &&
+      const bool may_return = fact.state == MemberState::kFailed &&
+                              core.FindProfile(id).keeps_log &&
+                              !core.consensus.configuration().HasKicked(id);
+      if ((fact.state <= MemberState::kSuspect || may_return) &&
           core.consensus.IsVoter(id) == voters) {
         peers.push_back(fact.address);
       }
@@ -249,15 +240,6 @@ void Metadata::JoinSession(NodeCore& core) {
 }
 
 absl::Duration Metadata::FindSessionTtlMax(const NodeCore& core) const {
-  // A member that never had the log does not know what was promised.
-  const bool is_unknown = !memory_.cluster.IsNone() &&
-                          !memory_.votes.ids.empty() &&
-                          memory_.session_ttl_max == absl::ZeroDuration() &&
-                          (core.options.features & kFeaturePortableGrants) != 0;
-  if (is_unknown) {
-    return std::max(core.options.lease.session_ttl,
-                    core.options.lease.promise_max);
-  }
   return std::max(core.options.lease.session_ttl, memory_.session_ttl_max);
 }
 
@@ -275,21 +257,44 @@ FencingToken Metadata::FindTokensSeen(const NodeCore& core,
       monitor.last_led().has_value() || monitor.was_told_of_leader();
   // Who was the only voter has granted all of them itself.
   const bool was_alone = core.HasOnlyVote() && core.consensus.HasAppliedAll();
-  return !may_have_granted || was_alone ? heard : AboveSilence(core, heard);
+  return !may_have_granted || was_alone ? heard : Clock(core).Bound(heard);
 }
 
-FencingToken Metadata::AboveSilence(const NodeCore& core,
-                                    FencingToken heard) const {
-  const auto age =
-      static_cast<uint64_t>(absl::ToInt64Nanoseconds(core.now.slow - created_));
-  const uint64_t highest = core.options.token_base + age + kUnheardTokens;
-  return Above(heard, std::clamp(highest - std::min(heard.number(), highest),
-                                 kUnheardTokensMin, kUnheardTokens));
+TokenClock Metadata::Clock(const NodeCore& core) const {
+  return {.wall = core.WallClock(core.now.fast), .lead = memory_.token_lead};
 }
 
-void Metadata::SkipUnheardTokens(const NodeCore& core,
-                                 const QuorumMonitor& monitor) {
-  tokens_seen_ = Above(FindTokensSeen(core, monitor), kUnheardTokens);
+// True if the lead has changed.
+bool Metadata::NoteTokenLead(const NodeCore& core) {
+  const FencingToken heard =
+      std::max(core.table().last_token(), core.client.tokens_seen());
+  const uint64_t lead = Clock(core).LeadAfterHearing(
+      heard, core.now.fast < core.client.session_belief_end());
+  return std::exchange(memory_.token_lead, lead) != lead;
+}
+
+FencingToken Metadata::FindTokenBound(const NodeCore& core) const {
+  const TokenClock clock = Clock(core);
+  const FencingToken heard = std::max(
+      {tokens_seen_, core.table().last_token(), core.client.tokens_seen()});
+  return std::clamp(clock.Bound(heard), FencingToken(clock.wall),
+                    FencingToken(limits::kTokenFloorMax));
+}
+
+void Metadata::AssumeUnknownGrants(const NodeCore& core) {
+  RaiseQuarantine(core.options.validity_max);
+  memory_.token_lead = Clock(core).LeadAfterReading(tokens_seen_);
+  tokens_seen_ = FindTokenBound(core);
+}
+
+Memory Metadata::ForBackup(const NodeCore& core) const {
+  return {.cluster = core.identity.cluster.IsNone() ? memory_.cluster
+                                                    : core.identity.cluster,
+          .session_ttl_max =
+              std::max(FindSessionTtlMax(core), core.options.validity_max),
+          .tokens_seen = FindTokenBound(core),
+          .token_lead = memory_.token_lead,
+          .is_lost = true};
 }
 
 const VotingRecord* Metadata::FindPastVotes(const NodeCore& core,
@@ -323,7 +328,8 @@ PushPull Metadata::FormerVotes(const NodeCore& core,
       .token_base = std::min(FindTokensSeen(core, monitor),
                              FencingToken(limits::kTokenFloorMax)),
       .is_led = monitor.introduced_as_led(),
-      .sought = core.identity.cluster};
+      .sought = core.identity.cluster,
+      .session_ttl_max = FindSessionTtlMax(core)};
   const VotingRecord* const known = memory_.FindVotes(core.identity.cluster);
   if (known != nullptr) former.votes = *known;
   std::erase(former.votes.ids, core.id());

@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "engine/core/node_core.h"
 #include "engine/core/quorum_monitor.h"
+#include "engine/lifecycle/token_clock.h"
 #include "engine/types/limits.h"
 #include "engine/types/memory.h"
 
@@ -56,8 +57,16 @@ class Metadata {
   void RaiseTokens(FencingToken seen) {
     tokens_seen_ = std::max(tokens_seen_, seen);
   }
-  // Leaves room for the grants of a cluster whose loss nobody has proven.
-  void SkipUnheardTokens(const NodeCore& core, const QuorumMonitor& monitor);
+  // No token that was granted until now is above it (B7).
+  FencingToken FindTokenBound(const NodeCore& core) const;
+  void RaiseQuarantine(absl::Duration quarantine) {
+    memory_.session_ttl_max = std::max(memory_.session_ttl_max, quarantine);
+  }
+  // The cluster counts as lost without the word of its voters, so it may have
+  // granted anything until now (B5, B7).
+  void AssumeUnknownGrants(const NodeCore& core);
+  // The memory of a founder that restores a backup which is saved now.
+  Memory ForBackup(const NodeCore& core) const;
   // The tokens that its session is granted must be above all that it has heard
   // of. Its cluster grants none below them if it has been told before.
   void JoinSession(NodeCore& core);
@@ -89,7 +98,8 @@ class Metadata {
   std::vector<Address> PeersToRemember(const NodeCore& core) const;
   FencingToken FindTokensSeen(const NodeCore& core,
                               const QuorumMonitor& monitor) const;
-  FencingToken AboveSilence(const NodeCore& core, FencingToken heard) const;
+  TokenClock Clock(const NodeCore& core) const;
+  bool NoteTokenLead(const NodeCore& core);
 
   // What it remembers of clusters, and has reason to save if the driver keeps
   // it (NodeOptions::memory).
@@ -106,7 +116,6 @@ class Metadata {
   // present one may be. Never falls. What other nodes merely say does not raise
   // it.
   FencingToken tokens_seen_;
-  SlowInstant created_;  // fixed
 };
 
 }  // namespace cachalot

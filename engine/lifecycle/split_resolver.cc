@@ -55,7 +55,8 @@ Merge::Standing FindStanding(const NodeCore& core) {
   return {.cluster = core.identity.cluster,
           .voters = core.consensus.configuration().voters.size(),
           .welcome = core.table().succession().welcome,
-          .last_token = core.table().last_token()};
+          .last_token = core.table().last_token(),
+          .token_step = core.table().token_step()};
 }
 
 }  // namespace

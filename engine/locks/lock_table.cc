@@ -194,12 +194,14 @@ void LockTable::Do(const OpenSession& command, Turn& turn) {
       return;
     }
     if (!IsValid(command)) return refuse({.outcome = Outcome::kInvalid});
-    if (turn.time < opens_at_) {
+    if (command.ends_quarantine) opens_at_ = std::min(opens_at_, turn.time);
+    if (turn.time < opens_at()) {
       // Somebody else's session may open first.
       tokens_.RaiseAbove(command.token_floor);
       if (Reply* reply =
               turn.Tell(Reply::Kind::kQuarantined, command.session)) {
-        reply->session_remaining = opens_at_ - turn.time;
+        reply->session_remaining = opens_at() - turn.time;
+        reply->token = tokens_.last();
       }
       return;
     }
@@ -359,6 +361,29 @@ void LockTable::Do(const SetValue& command, Turn& turn) {
   Record(LockEvent::Kind::kValueSet, *lock, holder->claim, command.token, turn,
          value.view());
   decide({.outcome = Outcome::kOk});
+}
+
+void LockTable::Do(const RestoreValues& command, Turn& turn) {
+  if (!restore_.Take(command, turn.time, turn.time < opens_at())) return;
+  turn.other_work += command.values.size();
+  for (const auto& [key, value] : command.values) {
+    const bool fits =
+        IsKey(key) && !value.empty() &&
+        value.size() <= limits::kValueBytesMax &&
+        locks_.size() < limits::kLocksMax &&
+        locks_.values() < limits::kValuesMax &&
+        locks_.value_bytes() + value.size() <= limits::kAllValueBytesMax;
+    if (!fits || locks_.Find(key).has_value()) {
+      ++restore_.skipped;
+      continue;
+    }
+    locks_.SetValue(locks_.FindOrAdd(key),
+                    {.bytes = SharedBytes(value), .stays = true});
+    if (turn.history != nullptr) {
+      turn.history->Add(
+          {.kind = LockEvent::Kind::kValueSet, .key = key, .text = value});
+    }
+  }
 }
 
 void LockTable::Do(const Withdraw& command, Turn& turn) {

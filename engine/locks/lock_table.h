@@ -1,6 +1,7 @@
 #ifndef ENGINE_LOCKS_LOCK_TABLE_H_
 #define ENGINE_LOCKS_LOCK_TABLE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -19,6 +20,7 @@
 #include "engine/locks/lock.h"
 #include "engine/locks/lock_history.h"
 #include "engine/locks/memos.h"
+#include "engine/locks/restore_progress.h"
 #include "engine/locks/sessions.h"
 #include "engine/locks/slots.h"
 #include "engine/locks/succession.h"
@@ -64,7 +66,7 @@ namespace cachalot {
 //    past the request, which can then no longer take effect. A request that
 //    waits is remembered for as long as it waits.
 //  - No session opens, and so nothing is granted, before the quarantine is over
-//    that the first command of the log names.
+//    that the first command of the log names, or an administrator has ended it.
 //  - A session that is over does not come back. Its places in queues end with
 //    it, and so do its locks; if they are many, some of them a few entries
 //    later (BeginTerm::frees_per_entry).
@@ -113,6 +115,10 @@ class LockTable {
   void ApplyWithoutReplies(LogIndex index, ClusterTime time,
                            absl::Span<const LockCommand> commands,
                            LockHistory* history = nullptr);
+  // Applies a configuration entry with these Configuration::features.
+  void ApplyFeatures(uint32_t features) {
+    if ((features & kFeatureRecovery) != 0) tokens_.MakeDense();
+  }
 
   // The earliest deadline of a session or lock; nothing if there is none, or
   // the cluster has ended.
@@ -141,6 +147,7 @@ class LockTable {
   std::vector<LimitUse> ListLimits(const SessionId& session) const;
   // No grant has had a higher one.
   FencingToken last_token() const { return tokens_.last(); }
+  uint64_t token_step() const { return tokens_.step(); }
   // The last entry that was applied, and its time. Whoever decodes a table
   // compares them with those of its snapshot.
   LogIndex applied() const { return applied_; }
@@ -152,8 +159,14 @@ class LockTable {
   // what was freed and granted because of that.
   size_t last_work() const { return last_work_; }
   const Succession& succession() const { return succession_; }
-  // No session opens before: holders of an earlier cluster may believe yet.
-  ClusterTime opens_at() const { return opens_at_; }
+  // No session opens before: holders of an earlier cluster may believe yet, or
+  // its values are being restored.
+  ClusterTime opens_at() const {
+    return std::max(opens_at_, restore_.closed_until);
+  }
+  const RestoreProgress& restore() const { return restore_; }
+  // Those that stay, ordered by key.
+  KeptValues ListValues() const;
   // How many are open.
   size_t session_count() const { return sessions_.open_count(); }
   // When the last session of `node` may be expired, if none is renewed; nothing
@@ -252,6 +265,7 @@ class LockTable {
   void Do(const WelcomeCluster& command, Turn& turn);
   void Do(const EndCluster& command, Turn& turn);
   void Do(const SetValue& command, Turn& turn);
+  void Do(const RestoreValues& command, Turn& turn);
 
   void ExpireSession(const Expire::OfSession& part, Turn& turn);
   void ExpireLock(const Expire::OfLock& part, Turn& turn);
@@ -393,6 +407,7 @@ class LockTable {
   // The end of the quarantine (BeginTerm): no session opens before. Set by the
   // first command of the log.
   ClusterTime opens_at_;
+  RestoreProgress restore_;
   // What the last BeginTerm has said.
   uint32_t frees_per_entry_ = limits::kFreesPerEntryMax;
   uint32_t lock_bytes_max_ = limits::kLockBytesMax;

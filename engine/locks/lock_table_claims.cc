@@ -319,7 +319,7 @@ std::string LockTable::DescribeRing(const std::vector<GrantOfLock>& ring,
 FencingToken LockTable::BeginGrant(LockSlot lock, const Claim& claim) {
   const FencingToken token = tokens_.Next();
   // So last_token() is above the tokens that its node gives out, too.
-  if (claim.is_cached) tokens_.Next();
+  if (claim.is_cached) tokens_.Skip(TokenCounter::kStep);
   sessions_.held(claim.session).Put(token, lock);
   sessions_.more_keys(claim.session) += claim.parts - 1u;
   return token;

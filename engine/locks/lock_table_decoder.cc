@@ -330,12 +330,18 @@ absl::Status LockTableDecoder::LoadPage(const char* identifier,
 
 absl::Status LockTableDecoder::LoadFirst(const saved::LockTable& saved) {
   if (saved.last_token() > TokenCounter::kLastMax) return Bad("no such token");
-  table_.tokens_ = TokenCounter::At(FencingToken(saved.last_token()));
+  table_.tokens_ = TokenCounter::At(FencingToken(saved.last_token()),
+                                    saved.has_dense_tokens());
   table_.applied_ = LogIndex(saved.applied());
   table_.time_ = ClusterTime(saved.time_ns());
   table_.opens_at_ = ClusterTime(saved.opens_at_ns());
+  table_.restore_ = {
+      .source = saved.restore_source(),
+      .taken = saved.restore_taken(),
+      .skipped = saved.restore_skipped(),
+      .closed_until = ClusterTime(saved.restore_closed_until_ns())};
   // As for times in entries (Reader::Time()).
-  if (saved.opens_at_ns() > INT64_MAX) return Bad("no such time");
+  if (table_.opens_at().nanoseconds() > INT64_MAX) return Bad("no such time");
   if (saved.frees_per_entry() == 0 ||
       saved.frees_per_entry() > limits::kFreesPerEntryMax) {
     return Bad("entries that free another number of locks");

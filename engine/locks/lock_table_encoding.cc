@@ -253,7 +253,9 @@ void LockTable::StartEncoding() {
           builder, last_token().number(), applied_.value(), time_.nanoseconds(),
           saved_sessions, saved_closed, locks_.size(), opens_at_.nanoseconds(),
           succession_.welcome, end.has_value() ? &*end : nullptr,
-          frees_per_entry_, lock_bytes_max_));
+          frees_per_entry_, lock_bytes_max_, tokens_.is_dense(),
+          restore_.source, restore_.taken, restore_.skipped,
+          restore_.closed_until.nanoseconds()));
   AppendPage(builder, encoding_->bytes);
 }
 

@@ -22,6 +22,10 @@ class LockTable::Hasher {
     Add(table_.applied_.value());
     Add(table_.time_);
     Add(table_.opens_at_);
+    Add(table_.token_step());
+    Add(table_.restore_.source);
+    Add(uint64_t{table_.restore_.taken} << 32 | table_.restore_.skipped);
+    Add(table_.restore_.closed_until);
     Add(uint64_t{table_.frees_per_entry_});
     Add(uint64_t{table_.lock_bytes_max_});
     Add(table_.succession_);

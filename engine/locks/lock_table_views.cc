@@ -214,4 +214,13 @@ std::optional<Place> LockTable::FindObstacle(
   return std::nullopt;
 }
 
+KeptValues LockTable::ListValues() const {
+  KeptValues values;
+  for (const auto& [key, slot] : locks_.by_key()) {
+    const LockValue value = locks_[slot].value();
+    if (value.stays) values.emplace_back(key, value.bytes.view());
+  }
+  return values;
+}
+
 }  // namespace cachalot

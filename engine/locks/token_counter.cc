@@ -11,9 +11,14 @@ void TokenCounter::RaiseAbove(FencingToken floor) {
   if (last_.IsNone()) {
     last_ = floor;
   } else if (floor > last_) {
-    const uint64_t steps = (floor.number() - last_.number()) / kStep;
-    last_ = FencingToken(last_.number() + steps * kStep);
+    const uint64_t steps = (floor.number() - last_.number()) / step();
+    last_ = FencingToken(last_.number() + steps * step());
   }
+}
+
+void TokenCounter::MakeDense() {
+  if (!last_.IsNone()) Skip(step() - kDenseStep);
+  is_dense_ = true;
 }
 
 uint64_t TokenCounter::BaseAt(int64_t wall_ns, uint64_t chance) {

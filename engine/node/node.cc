@@ -112,7 +112,15 @@ NodeId Node::DrawId(const NodeOptions& options, Random& random) {
 }
 
 absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
-                                  std::optional<SavedState> saved) {
+                                  std::optional<SavedState> saved,
+                                  Boxed<Backup> restore) {
+  // The values are saved first, so the memory may be missing.
+  if (restore != nullptr && options.memory.has_value() &&
+      options.memory->cluster.IsNone() && !saved.has_value()) {
+    const uint64_t starts = options.memory->starts;
+    options.memory = restore->memory;
+    options.memory->starts = starts;
+  }
   if (absl::Status status = cachalot::Validate(options); !status.ok()) {
     return status;
   }
@@ -123,10 +131,14 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     Random random(options.seed, "identity");
     Identity identity{.node = DrawId(options, random)};
     Node node(std::move(options), now, identity);
-    // A person says so.
-    if (node.core_.options.force_bootstrap) {
-      node.metadata_.mutable_memory().is_lost = true;
-      node.metadata_.SkipUnheardTokens(node.core_, node.monitor_);
+    node.restore_ = ValueRestore(std::move(restore));
+    // An administrator says that the cluster is lost: by the option, or by
+    // restoring a backup, which has no votes.
+    Memory& memory = node.metadata_.mutable_memory();
+    if (node.core_.options.force_bootstrap ||
+        (memory.is_lost && memory.votes.ids.empty())) {
+      memory.is_lost = true;
+      node.metadata_.AssumeUnknownGrants(node.core_);
     }
     node.bootstrap_.BeginToSeek(
         node.core_, node.metadata_,
@@ -152,6 +164,7 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     table = *std::move(decoded);
   }
   Node node(std::move(options), now, saved->identity);
+  node.restore_ = ValueRestore(std::move(restore));
   if (absl::Status status = node.Restore(*saved, std::move(table));
       !status.ok())
     return status;
@@ -253,7 +266,7 @@ Actions Node::Step(const Now& now, const Event& event, Actions spare) {
   if (is_only_request && !asks_for_read) {
     // No other deadline has moved.
     deadline_ = {.slow = std::min(deadline_.slow, flush_by_),
-                 .fast = core_.client.NextDeadline()};
+                 .fast = FindFastDeadline()};
   } else {
     deadline_ = FindDeadline();
   }
@@ -320,13 +333,18 @@ void Node::NoteStall(absl::Duration lateness) {
   duties_.NoteStall(core_, lateness);
 }
 
+FastInstant Node::FindFastDeadline() const {
+  return std::min({core_.client.NextDeadline(), orders_.NextDeadline(),
+                   roll_call_.NextDeadline()});
+}
+
 Deadline Node::FindDeadline() const {
   Deadline deadline;
   if (core_.phase == Phase::kLeft) {
     deadline.slow = departure_.NextDeadline(core_);
     return deadline;
   }
-  deadline.fast = core_.client.NextDeadline();
+  deadline.fast = FindFastDeadline();
   deadline.slow =
       std::min({core_.membership.NextDeadline(), core_.consensus.NextDeadline(),
                 core_.replica.NextDeadline(), core_.turn.next, flush_by_,
@@ -335,7 +353,7 @@ Deadline Node::FindDeadline() const {
                 router_.NextDeadline(core_), resolver_.NextDeadline(core_),
                 metadata_.NextDeadline(core_), departure_.NextDeadline(core_),
                 bootstrap_.NextDeadline(core_), recovery_.NextDeadline(),
-                steady_.NextDeadline(core_)});
+                restore_.NextDeadline(), steady_.NextDeadline(core_)});
   return deadline;
 }
 
@@ -376,6 +394,7 @@ void Node::Settle() {
     duties_.ReviewNow(core_.now.slow);
   }
   if (recovery_.RecoverWithoutOrder(core_, metadata_, monitor_, bootstrap_)) {
+    restore_.KeepOwnValues(core_, metadata_);
     StartOver(ClusterDissolved::Reason::kRecovers, ClusterId(), Address());
   }
   if (bootstrap_.GiveUpDeadBirth(core_, metadata_)) {
@@ -405,6 +424,9 @@ void Node::Settle() {
   duties_.ReviewVoters(core_);
   duties_.ProposeExpiry(core_);
   router_.UpdateLeader(core_);
+  restore_.Fire(core_, metadata_, router_);
+  orders_.Fire(core_, restore_.has_values(), actions_);
+  roll_call_.Fire(core_, actions_);
   AnnounceSessionEnd();
   DrainClient();
   bootstrap_.NoteProgress(core_);
@@ -466,7 +488,15 @@ void Node::ApplyCommitted() {
 // only voter, and an entry that only it has would be lost with it.
 void Node::FireLeave() {
   if (core_.phase != Phase::kLeaving) return;
-  if (!departure_.MayGo(core_, monitor_, router_, duties_)) return;
+  const Departure::Verdict verdict =
+      departure_.Decide(core_, memory(), monitor_, router_, duties_);
+  if (verdict == Departure::Verdict::kStay) {
+    LeaveRefused refused = departure_.Stay(core_, memory(), router_);
+    DrainClient();
+    actions_.push_back(std::move(refused));
+  }
+  if (verdict != Departure::Verdict::kGo) return;
+  orders_.Abandon(actions_);
   core_.client.GiveUp();
   DrainClient();
   core_.phase = Phase::kLeft;
@@ -493,7 +523,8 @@ void Node::AnnounceSessionEnd() {
   if (!core_.client.has_session()) return;
   const AnnounceSession session = {
       .session = core_.client.session(),
-      .belief_end = core_.client.session_belief_end()};
+      .belief_end = core_.client.session_belief_end(),
+      .validity_max = core_.client.validity_max()};
   if (session.session == session_announced_.session &&
       session.belief_end == session_announced_.belief_end) {
     return;
@@ -525,7 +556,7 @@ void Node::TakeRead(NodeId from, Read&& read) {
   if (read.IsOrder()) {
     steady_.End();
     admin_.AddOrder(core_, from, std::move(read));
-  } else {
+  } else if (!restore_.DelaysReads(core_)) {  // or it is sent again
     read_queue_.AddRead(core_, from, std::move(read));
   }
 }
@@ -555,6 +586,7 @@ void Node::Flush() {
       core_.consensus.Flush(core_.now.slow, core_.out);
   if (save.has_value()) {
     metadata_.AddTo(core_, save->change);
+    restore_.AddTo(save->change);
     if (core_.options.keeps_log) {
       save->change.witnessed =
           witness_.NoteOrdered(save->save, core_.consensus.promised(),

@@ -1,7 +1,9 @@
 #ifndef ENGINE_NODE_NODE_H_
 #define ENGINE_NODE_NODE_H_
 
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -26,11 +28,14 @@
 #include "engine/lifecycle/loss_recovery.h"
 #include "engine/lifecycle/metadata.h"
 #include "engine/lifecycle/split_resolver.h"
+#include "engine/lifecycle/value_restore.h"
 #include "engine/locks/lock_table.h"
 #include "engine/membership/membership.h"
 #include "engine/requests/admin_requests.h"
 #include "engine/requests/read_queue.h"
 #include "engine/requests/request_router.h"
+#include "engine/requests/roll_call.h"
+#include "engine/requests/table_orders.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 #include "engine/types/memory.h"
@@ -51,12 +56,15 @@ namespace cachalot {
 class Node {
  public:
   // `saved` is what a driver with a disk kept of this node's SaveState orders;
-  // without it the node draws a new identity.
+  // without it the node draws a new identity. `restore` is the last
+  // StateChange::restore that was saved, or the backup that an administrator
+  // has restored.
   //
   // Errors: InvalidArgument (an option or a part of `saved` breaks a rule).
   static absl::StatusOr<Node> Create(
       NodeOptions options, const Now& now,
-      std::optional<SavedState> saved = std::nullopt);
+      std::optional<SavedState> saved = std::nullopt,
+      Boxed<Backup> restore = {});
 
   // Defined in one place: generated in each file that needs them, they take the
   // compiler seconds.
@@ -81,6 +89,9 @@ class Node {
   // When to call Step() with TimeAdvanced if no other event comes first. Later
   // than the last `now`.
   Deadline NextDeadline() const { return deadline_; }
+
+  // If not, the driver hands in WallClockRead before other events.
+  bool KnowsWallClock(const Now& now, int64_t nanoseconds) const;
 
   // --- For watching only ----------------------------------------------------
 
@@ -143,6 +154,18 @@ class Node {
   Recovery FindRecovery() const {
     return recovery_.FindRecovery(core_, metadata_, monitor_, bootstrap_);
   }
+  // The two parts of a Backup. The values are local, and may lag behind the
+  // cluster; collecting them copies the table.
+  Memory MemoryForBackup() const { return metadata_.ForBackup(core_); }
+  KeptValues CollectValues() const { return restore_.Collect(core_); }
+  // When this process last heard a leader of its cluster, if it ever did.
+  std::optional<SlowInstant> last_led() const { return monitor_.last_led(); }
+  // It has values of an earlier cluster that its cluster has not committed.
+  bool is_restoring() const { return restore_.has_values(); }
+  // Why LeaveRequested would be refused, if that is evident now; else empty.
+  std::string FindLeaveObstacle() const {
+    return departure_.FindObstacle(core_, memory());
+  }
   // Other clusters of our name that grant locks, as far as this node has met
   // them.
   const absl::btree_map<ClusterId, Merge::Contact>& other_clusters() const {
@@ -166,6 +189,7 @@ class Node {
   void EndTurn();
   void NoteStall(absl::Duration lateness);
   Deadline FindDeadline() const;
+  FastInstant FindFastDeadline() const;
   void SettleRequests();
   void Settle();
   void ScheduleFlush();
@@ -190,6 +214,7 @@ class Node {
   void Handle(const RequestWithdrawn& event);
   void Handle(const LeaveRequested& event);
   void Handle(const RecoveryOrdered&);
+  void Handle(const WallClockRead& event);
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
   bool Admit(const Envelope& envelope, const Speaker& speaker, Origin& origin);
   void Dispatch(Envelope&& envelope, const Origin& origin);
@@ -216,6 +241,9 @@ class Node {
   Departure departure_;
   Bootstrap bootstrap_;
   LossRecovery recovery_;
+  ValueRestore restore_;
+  TableOrders orders_;
+  RollCall roll_call_;
   SteadyState steady_;
 
   // Whether this process, or another one, has an old copy of a directory (D5).

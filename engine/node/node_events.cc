@@ -113,6 +113,13 @@ void Node::Handle(const StateSaved& event) {
 }
 
 void Node::Handle(const RequestSubmitted& event) {
+  if (std::holds_alternative<RollCallRequest>(event.body)) {
+    roll_call_.Begin(core_, event.request);
+    return roll_call_.Fire(core_, actions_);
+  }
+  if (orders_.Submit(core_, event, actions_)) {
+    return orders_.Fire(core_, restore_.has_values(), actions_);
+  }
   core_.client.Submit(core_.now.fast, event.request, event.body);
 }
 
@@ -128,9 +135,16 @@ void Node::Handle(const LeaveRequested& event) {
 
 void Node::Handle(const RecoveryOrdered&) {
   if (FindRecovery() == Recovery::kPossible &&
-      bootstrap_.FoundByOrder(core_, metadata_, monitor_)) {
+      bootstrap_.FoundByOrder(core_, metadata_)) {
+    restore_.KeepOwnValues(core_, metadata_);
     StartOver(ClusterDissolved::Reason::kOrdered, ClusterId(), Address());
   }
+}
+
+void Node::Handle(const WallClockRead& event) {
+  core_.wall_offset =
+      std::clamp<int64_t>(event.nanoseconds, 0, limits::kTokenFloorMax) -
+      core_.now.fast.nanoseconds();
 }
 
 // --- Messages ---------------------------------------------------------------
@@ -154,6 +168,7 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
     return core_.consensus.IsVoter(id) ||
            core_.membership.ProvenSince(id) != SlowInstant::Never();
   });
+  roll_call_.Hear(envelope->from);
   monitor_.NoteHeard(core_, envelope->from);
   core_.Observe([&] {
     return MemberHeard{.id = envelope->from,
@@ -258,7 +273,9 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
             // It may say that nobody stays: not if somebody has come since.
             const auto arrival =
                 static_cast<uint64_t>(departure_.last_arrival().nanoseconds());
-            if (m.asked_at >= arrival) to_consensus(std::move(m));
+            if (is_leaving() && m.asked_at >= arrival) {
+              to_consensus(std::move(m));
+            }
           },
           [&](Forward&& m) {
             if (!router_.OnForward(core_, from, m)) return;
@@ -338,6 +355,7 @@ void Node::NoteFormerVoter(NodeId from, const PushPull& list) {
   if (loss == LossRecovery::Loss::kNotKnown) return;
   StartOver(ClusterDissolved::Reason::kVotersLost, ClusterId(), Address());
   if (loss == LossRecovery::Loss::kEnded) {
+    metadata_.RaiseQuarantine(list.session_ttl_max);
     bootstrap_.NoteEnd(core_, metadata_, metadata_.memory().cluster,
                        list.is_lost);
   }
@@ -350,7 +368,6 @@ void Node::GoOver() {
   resolver_.RememberEnd(core_.identity.cluster);
   metadata_.RememberSuccessor(core_, ended);
   StartOver(ClusterDissolved::Reason::kAgreed, ended.successor, ended.address);
-  if (!metadata_.is_saved()) core_.consensus.RequestSave();
 }
 
 // Forgets the cluster and takes another id: no process speaks under an id whose
@@ -399,6 +416,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   router_ = RequestRouter(core_.now.slow);
   read_queue_ = ReadQueue();
   admin_ = AdminRequests();
+  orders_.Abandon(actions_);
   departure_.StartOver();
   duties_ = LeaderDuties(core_.now.slow);
   core_.served_by = NodeId();
@@ -406,6 +424,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
   core_.ended.reset();
   bootstrap_.SeekAgain(core_, metadata_, other);
   admission_.StartOver(core_.now.slow);
+  if (!metadata_.is_saved()) core_.consensus.RequestSave();
   is_settled_ = false;
 }
 

@@ -55,4 +55,11 @@ Answer Node::LocalLocks(const ListLocksRequest& request, const Now& now) const {
   return answer;
 }
 
+bool Node::KnowsWallClock(const Now& now, int64_t nanoseconds) const {
+  constexpr int64_t kTolerance = 100'000'000;
+  const auto assumed = static_cast<int64_t>(core_.WallClock(now.fast));
+  return assumed - kTolerance <= nanoseconds &&
+         nanoseconds <= assumed + kTolerance;
+}
+
 }  // namespace cachalot

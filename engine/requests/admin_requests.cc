@@ -175,6 +175,11 @@ std::optional<ReadResult> AdminRequests::Kick(NodeCore& core, NodeId id,
                    absl::StrCat("too few voters answer: without ",
                                 NameOf(core, id), " the quorum would be lost"));
   }
+  // One of them may have failed a moment ago.
+  const auto is_confirmed = [&](NodeId voter) {
+    return core.AnswersSince(voter, order.came);
+  };
+  if (!HasMajority(voters, is_confirmed)) return std::nullopt;
   core.Note([&] { return absl::StrCat("asked to kick ", NameOf(core, id)); });
   core.consensus.ChangeVoters(core.now.slow, std::move(voters), id);
   return std::nullopt;

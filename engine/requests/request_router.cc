@@ -96,6 +96,12 @@ absl::Duration LongestBelief(const LockCommand& command) {
              : absl::ZeroDuration();
 }
 
+bool NeedsRecoveryFeature(const LockCommand& command) {
+  const auto* const open = std::get_if<OpenSession>(&command);
+  return std::holds_alternative<RestoreValues>(command) ||
+         (open != nullptr && open->ends_quarantine);
+}
+
 template <typename Command>
 constexpr bool kGivesBack =
     std::is_same_v<Command, CloseSession> || std::is_same_v<Command, Release> ||
@@ -192,6 +198,7 @@ void RequestRouter::Deliver(NodeCore& core, std::vector<Reply> replies) {
     if (reply.kind == Reply::Kind::kOpened ||
         reply.kind == Reply::Kind::kKept) {
       reply.features = core.consensus.committed_features();
+      reply.validity_max = core.consensus.configuration().validity_max;
     }
     if (reply.session.node == core.id()) {
       core.client.Receive(core.now.fast, reply);
@@ -384,6 +391,9 @@ void RequestRouter::AdmitLongSessions(NodeCore& core) {
 
 void RequestRouter::FlushProposals(NodeCore& core) {
   // R13 of engine/membership/README.md.
+  if ((core.consensus.configuration().features & kFeatureRecovery) == 0) {
+    std::erase_if(proposals_, NeedsRecoveryFeature);  // they are sent again
+  }
   const bool is_fair =
       (core.consensus.configuration().features & kFeatureFairClaims) != 0;
   for (LockCommand& command : proposals_) {

@@ -3,24 +3,15 @@
 
 #include <cstddef>
 #include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/types/backup.h"
 #include "engine/types/limits.h"
-#include "engine/types/memory.h"
 
 namespace cachalot {
 
-// Keys and their values.
-using KeptValues = std::vector<std::pair<std::string, std::string>>;
-
-// What a new cluster takes over from a lost one. README.md has the format.
-struct Backup {
-  Memory memory;
-  KeptValues values;  // those that stay
-};
+// A Backup as the bytes of a file, and back. README.md has the format.
 
 // Twice what a table can hold: a backup is read while the values change.
 inline constexpr size_t kBackupBytesMax =

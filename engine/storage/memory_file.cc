@@ -29,7 +29,7 @@ constexpr uint8_t kIsOver = 2;
 constexpr uint8_t kIsLost = 4;
 constexpr uint8_t kHasGivenUp = 8;
 // The sum of those that there are, by format.
-constexpr uint64_t kFlags[] = {0, 3, 15, 15, 15};
+constexpr uint64_t kFlags[] = {0, 3, 15, 15, 15, 15};
 static_assert(std::size(kFlags) == kMemoryFormat + 1);
 
 std::vector<NodeId> ReadIds(uint64_t count, size_t count_max,
@@ -93,6 +93,7 @@ bool IsValid(const Memory& memory) {
          memory.starts <= kStartsMax &&
          memory.session_ttl_max >= absl::ZeroDuration() &&
          memory.session_ttl_max <= limits::TtlMax() &&
+         memory.token_lead <= limits::kTokenFloorMax &&
          memory.peers.size() <= limits::kSeedsMax &&
          std::none_of(memory.peers.begin(), memory.peers.end(),
                       [](const Address& peer) { return peer.IsNone(); });
@@ -119,7 +120,7 @@ VotingRecord ReadVotes(ByteReader& reader) {
   return votes;
 }
 
-// What follows the token in the present format. Returns the cluster's name.
+// What follows the token in formats 4 and 5. Returns the cluster's name.
 absl::string_view ReadRest(uint64_t name_size, uint64_t peers,
                            ByteReader& reader, Memory& memory) {
   memory.session_ttl_max = ReadDuration(reader);
@@ -208,7 +209,7 @@ std::string EncodeMemory(absl::string_view cluster_name, const Memory& memory) {
   CHECK(IsValid(memory));
   ByteWriter writer;
   writer.Text(kFileMagic);
-  writer.Number(kMemoryFormat, kFormatBytes);
+  writer.Number(memory.token_lead == 0 ? 4 : 5, kFormatBytes);
   writer.Number(cluster_name.size(), 1);
   writer.Number((memory.has_left ? kHasLeft : 0u) |
                     (memory.is_over ? kIsOver : 0u) |
@@ -237,6 +238,7 @@ std::string EncodeMemory(absl::string_view cluster_name, const Memory& memory) {
         (before.is_over ? kIsOver : 0u) | (before.is_lost ? kIsLost : 0u), 1);
     WriteVotes(before.votes, writer);
   }
+  if (memory.token_lead != 0) writer.Number(memory.token_lead, 8);
   writer.Number(Checksum(writer.bytes()), kFileChecksumBytes);
   return writer.Take();
 }
@@ -266,9 +268,12 @@ absl::StatusOr<Memory> DecodeMemory(absl::string_view cluster_name,
   memory.cluster = reader.ReadId<ClusterId>();
   const uint64_t token = reader.Number(8);
   const absl::string_view name =
-      format < kMemoryFormat
-          ? ReadEarlierRest(format, name_size, peers, reader, memory)
-          : ReadRest(name_size, peers, reader, memory);
+      format < 4 ? ReadEarlierRest(format, name_size, peers, reader, memory)
+                 : ReadRest(name_size, peers, reader, memory);
+  if (format == 5) {
+    memory.token_lead = reader.Number(8);
+    if (memory.token_lead == 0) reader.Fail();
+  }
   if (format == 0 || name.empty() || name.size() > limits::kNameBytesMax ||
       flags > kFlags[format] || token > FencingToken::kMax ||
       !reader.IsDone() || !IsValid(memory)) {

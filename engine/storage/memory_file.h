@@ -12,13 +12,15 @@
 namespace cachalot {
 
 // A node's Memory as the bytes of a file, and back. README.md has the format,
-// byte by byte. A memory has exactly one form: bytes of the present format that
+// byte by byte. A memory has exactly one form: bytes of formats 4 and 5 that
 // decode are those that EncodeMemory() writes.
 
-// The format that is written. The earlier ones are read, too: format 3 has one
-// birth in place of the past; format 2 has neither, nor given_up_id or
-// tokens_told_to; format 1 also has neither votes nor session_ttl_max.
-inline constexpr uint32_t kMemoryFormat = 4;
+// The latest format. It adds Memory::token_lead, and a memory without one is
+// written in format 4, which releases 0.9.0 and 0.9.1 read. The earlier ones
+// are read, too: format 3 has one birth in place of the past; format 2 has
+// neither, nor given_up_id or tokens_told_to; format 1 also has neither votes
+// nor session_ttl_max.
+inline constexpr uint32_t kMemoryFormat = 5;
 // A file of any format that is longer is damaged: no more has to be read.
 inline constexpr size_t kMemoryFileBytesMax = size_t{64} << 10;
 // Above any number of starts that can have happened.

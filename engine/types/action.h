@@ -8,6 +8,7 @@
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
+#include "engine/types/limits.h"
 #include "engine/types/request.h"
 #include "engine/types/saved_state.h"
 
@@ -81,6 +82,8 @@ struct NotifyHolder {
 struct AnnounceSession {
   SessionId session;
   FastInstant belief_end;  // on the node's fast clock
+  // No lock of this session is valid for longer without the cluster.
+  absl::Duration validity_max = limits::ValidityMax();
 };
 
 // The node joined or lost its cluster, its leader or its session, or was
@@ -98,9 +101,15 @@ struct AnnounceStanding {
 // The others have been told that this node leaves; the process may exit.
 struct LeaveCompleted {};
 
+// The node could not hand over its vote, and remains a member. It has released
+// its locks, and opens a new session.
+struct LeaveRefused {
+  std::string reason;  // for a person
+};
+
 using Action = std::variant<SendDatagram, SendFrame, AnswerFrame, SaveState,
                             AnswerRequest, NotifyHolder, AnnounceStanding,
-                            LeaveCompleted, AnnounceSession>;
+                            LeaveCompleted, AnnounceSession, LeaveRefused>;
 using Actions = std::vector<Action>;
 
 }  // namespace cachalot

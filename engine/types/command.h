@@ -11,7 +11,9 @@
 #include "engine/types/address.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/demand.h"
+#include "engine/types/features.h"
 #include "engine/types/ids.h"
+#include "engine/types/kept_values.h"
 #include "engine/types/limits.h"
 #include "engine/types/portable.h"
 #include "engine/types/request.h"
@@ -30,6 +32,8 @@ struct OpenSession {
   // At least the highest token that the opener has seen in any cluster: tokens
   // granted from here on are above it.
   FencingToken token_floor;
+  // An administrator says that no holder of an earlier cluster is left.
+  bool ends_quarantine = false;
 
   friend bool operator==(const OpenSession&, const OpenSession&) = default;
 };
@@ -49,15 +53,6 @@ struct CloseSession {
 
   friend bool operator==(const CloseSession&, const CloseSession&) = default;
 };
-
-// The bits of NodeOptions::features (engine/membership/README.md, R13).
-// An Acquire may name its client, and follows the rules of "Fair claims" in
-// engine/locks/README.md.
-inline constexpr uint32_t kFeatureFairClaims = 1;
-// An Acquire may be Portable.
-inline constexpr uint32_t kFeaturePortableGrants = 2;
-inline constexpr uint32_t kAllFeatures =
-    kFeatureFairClaims | kFeaturePortableGrants;
 
 // Takes the lock, or queues for it if `waits`.
 struct Acquire {
@@ -239,9 +234,23 @@ struct EndCluster {
   friend bool operator==(const EndCluster&, const EndCluster&) = default;
 };
 
-using LockCommand = std::variant<OpenSession, KeepAlive, CloseSession, Acquire,
-                                 Renew, Release, Withdraw, Expire, BeginTerm,
-                                 Revoke, WelcomeCluster, EndCluster, SetValue>;
+// Writes a part of the values of an earlier cluster. A cluster takes them from
+// one source, each once and in order: the command is effective if `first` is
+// the number of values that the table has taken from `source`.
+struct RestoreValues {
+  SessionId session;    // names the sender's node; need not be open
+  uint64_t source = 0;  // not zero
+  uint32_t first = 0;
+  uint32_t total = 0;  // of the source
+  KeptValues values;
+
+  friend bool operator==(const RestoreValues&, const RestoreValues&) = default;
+};
+
+using LockCommand =
+    std::variant<OpenSession, KeepAlive, CloseSession, Acquire, Renew, Release,
+                 Withdraw, Expire, BeginTerm, Revoke, WelcomeCluster,
+                 EndCluster, SetValue, RestoreValues>;
 
 // The limit (engine/types/limits.h) for which a request was told kBusy.
 enum class Limit : uint8_t {
@@ -279,8 +288,8 @@ struct Reply {
   Sequence sequence;
   uint64_t renewal = 0;
   Outcome outcome = Outcome::kOk;
-  // The grant; with a holder, the holder's; with kOpened and kKept, the last of
-  // the whole table.
+  // The grant; with a holder, the holder's; with kOpened, kKept and
+  // kQuarantined, the last of the whole table.
   FencingToken token;
   // The log entry that caused this reply.
   LogIndex index;
@@ -309,6 +318,7 @@ struct Reply {
   // With kOpened and kKept: the committed Configuration::features. The leader
   // adds them to the reply of the table.
   uint32_t features = 0;
+  absl::Duration validity_max;  // the same, of Configuration::validity_max
 
   friend bool operator==(const Reply&, const Reply&) = default;
 };

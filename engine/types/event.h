@@ -83,12 +83,14 @@ struct RequestWithdrawn {
 };
 
 // The node is to release its locks, give up its vote and tell the others. Ends
-// with LeaveCompleted.
+// with LeaveCompleted or LeaveRefused.
 struct LeaveRequested {
   // The process ends, and the next one goes on from its SavedState: the node
   // hands over if it leads, but stays a member and keeps its vote. Counts only
   // if NodeOptions::keeps_log is set.
   bool comes_back = false;
+  // It leaves after LeaseOptions::leave_timeout even if its vote may be needed.
+  bool is_forced = false;
 };
 
 // An administrator says that the voters which do not answer are gone for good.
@@ -97,10 +99,16 @@ struct LeaveRequested {
 // Node::FindRecovery() is not Recovery::kPossible.
 struct RecoveryOrdered {};
 
-using Event =
-    std::variant<TimeAdvanced, TurnEnded, DatagramReceived, FrameReceived,
-                 LinkChanged, SeedsResolved, StateSaved, RequestSubmitted,
-                 RequestWithdrawn, LeaveRequested, RecoveryOrdered>;
+// The wall clock was set, or has drifted (Node::KnowsWallClock). No lease
+// depends on it.
+struct WallClockRead {
+  int64_t nanoseconds = 0;  // since 1970
+};
+
+using Event = std::variant<TimeAdvanced, TurnEnded, DatagramReceived,
+                           FrameReceived, LinkChanged, SeedsResolved,
+                           StateSaved, RequestSubmitted, RequestWithdrawn,
+                           LeaveRequested, RecoveryOrdered, WallClockRead>;
 
 }  // namespace cachalot
 

@@ -29,6 +29,10 @@ inline constexpr absl::Duration TtlMin() { return absl::Milliseconds(100); }
 inline constexpr absl::Duration TtlMax() { return absl::Hours(24); }
 // The longest wait in a queue; a longer one is shortened to it.
 inline constexpr absl::Duration WaitMax() { return absl::Hours(24 * 7); }
+// No lock stays valid for longer after its member last reached a quorum,
+// whatever the options say. A successor cluster that knows nothing of its
+// predecessor relies on it, so no release may raise it.
+inline constexpr absl::Duration ValidityMax() { return absl::Minutes(1); }
 
 // Terms, and the numbers of sessions, probes and reads: from these no others
 // are computed, so that their range may be larger than that of indexes.
@@ -51,6 +55,10 @@ inline constexpr uint64_t kSnapshotBytesMax = uint64_t{1} << 32;
 // with such a floor: half of all tokens are left for what is granted from
 // there.
 inline constexpr uint64_t kTokenFloorMax = uint64_t{1} << 62;
+// The highest floor that an administrator may set. It leaves nine years of the
+// clock for successor clusters.
+inline constexpr uint64_t kRaisedTokenMax =
+    kTokenFloorMax - (uint64_t{1} << 58);
 
 // Clusters that meet are ordered by numbers that rise by one with each
 // agreement (engine/birth/README.md, B11).

@@ -117,7 +117,7 @@ void Memory::GoTo(ClusterId next) {
 
 void Memory::AddTo(Fingerprint& hash) const {
   hash.Add(starts).Add(cluster).Add(session_ttl_max).Add(tokens_seen);
-  hash.Add(tokens_told_to);
+  hash.Add(token_lead).Add(tokens_told_to);
   votes.AddTo(hash);
   hash.Add(uint64_t{past.size()});
   for (const PastCluster& before : past) {

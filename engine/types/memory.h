@@ -77,12 +77,14 @@ struct Memory {
   std::vector<PastCluster> past;
   // The last id that was given up, though a disk may have it.
   NodeId given_up_id;
-  // Of a process that had the log of `cluster`: no session there was longer. A
-  // cluster that is founded after it lets holders' beliefs end first
-  // (engine/birth/README.md, B5).
+  // The quarantine that a successor of `cluster` needs, as far as this node
+  // knows (engine/birth/README.md, B5). Never falls.
   absl::Duration session_ttl_max;
   // No token that this node has heard of is above it.
   FencingToken tokens_seen;
+  // How far tokens were ahead of the wall clock, in nanoseconds; usually zero
+  // (engine/birth/README.md, B7). At most limits::kTokenFloorMax.
+  uint64_t token_lead = 0;
   // Of this cluster the tokens are above all that the node had heard of before
   // it joined: it has said so. A restart must not raise them once more, or they
   // would run ahead of the wall clocks, which are all that is left when every

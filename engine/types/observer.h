@@ -209,6 +209,12 @@ struct SessionOpened {
 struct QuarantineMet {
   absl::Duration remaining;
 };
+// This node no longer keeps the values of an earlier cluster. `skipped`: their
+// locks were in use, or the cluster has its values from another source.
+struct ValuesRestored {
+  uint64_t written = 0;
+  uint64_t skipped = 0;
+};
 // An administrator has ended the membership of this node, for good.
 struct Kicked {};
 
@@ -225,14 +231,13 @@ struct ExpiryProposed {
   uint64_t locks = 0;  // whose own leases ended
 };
 
-using Observation =
-    std::variant<LeaderLost, ElectionStarted, LeadershipWon, LeadershipLost,
-                 LeaderFollowed, VotersChanged, MemberChanged, MemberHeard,
-                 ProbeStarted, ProbeAnswered, SelfAccused, AddressRefused,
-                 Isolated, IsolationEnded, MajorityLost, MajorityBack, Stalled,
-                 ClusterFounded, ClusterJoined, ClusterDissolved, OtherNameMet,
-                 SessionOpened, SessionLost, ExpiryProposed, FoundersDiffer,
-                 QuarantineMet, SearchEnded, Kicked, SplitFound, SplitOver>;
+using Observation = std::variant<
+    LeaderLost, ElectionStarted, LeadershipWon, LeadershipLost, LeaderFollowed,
+    VotersChanged, MemberChanged, MemberHeard, ProbeStarted, ProbeAnswered,
+    SelfAccused, AddressRefused, Isolated, IsolationEnded, MajorityLost,
+    MajorityBack, Stalled, ClusterFounded, ClusterJoined, ClusterDissolved,
+    OtherNameMet, SessionOpened, SessionLost, ExpiryProposed, FoundersDiffer,
+    QuarantineMet, SearchEnded, Kicked, SplitFound, SplitOver, ValuesRestored>;
 
 // Watches a node. It returns nothing that the node reads, so it cannot change a
 // run. Called during a step: it must not call the node.

@@ -127,6 +127,7 @@ absl::Status Validate(const Portions& portions) {
         std::pair("locks_per_slice", &Portions::locks_per_slice),
         std::pair("deferred_entries", &Portions::deferred_entries),
         std::pair("many_sessions", &Portions::many_sessions),
+        std::pair("learners", &Portions::learners),
         std::pair("events_kept", &Portions::events_kept),
         std::pair("commands_per_turn", &Portions::commands_per_turn)}) {
     rules.Range(name, portions.*field, uint32_t{1}, kWhole.*field);
@@ -202,6 +203,8 @@ absl::Status ValidateStanding(const NodeOptions& options) {
                "this member would create a second one")
       .Require(options.vote != VotePolicy::kNever || !MayFound(options), "vote",
                "not be \"never\" for a member that may bootstrap a cluster")
+      .Range("validity_max", options.validity_max, absl::Seconds(1),
+             limits::ValidityMax())
       .Range("birth_delay", options.birth_delay, absl::ZeroDuration(),
              absl::Hours(1))
       .Range("token_base", options.token_base, uint64_t{1},

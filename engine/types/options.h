@@ -10,6 +10,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/types/address.h"
+#include "engine/types/features.h"
+#include "engine/types/limits.h"
 #include "engine/types/memory.h"
 #include "engine/types/observer.h"
 
@@ -80,6 +82,7 @@ struct Portions {
   // From so many sessions on, keep-alives wait for the next heartbeat (rule
   // 32).
   uint32_t many_sessions = 16;
+  uint32_t learners = limits::kLearnersMax;  // sent the log, besides voters
 
   friend bool operator==(const Portions&, const Portions&) = default;
 };
@@ -132,7 +135,8 @@ struct ConsensusOptions {
 // Sessions, leases and retries.
 struct LeaseOptions {
   // A process that dies loses its locks after this long. Longer survives longer
-  // partitions; shorter frees the locks of the dead sooner. [1 s, 24 h]
+  // partitions, up to limits::ValidityMax(); shorter frees the locks of the
+  // dead sooner. [1 s, 24 h]
   absl::Duration session_ttl = absl::Seconds(10);
   // Bound on the error of a clock's rate, in parts per million: no grantor's
   // clock runs faster, no holder's slower. 1000 is ten times the usual error of
@@ -148,7 +152,7 @@ struct LeaseOptions {
   // A renewal, release or list without an answer is answered after this time:
   // kUnknown, or kUnavailable if it cannot have taken effect. [1 ms, 1 h]
   absl::Duration request_timeout = absl::Seconds(5);
-  // A node that was asked to leave has left after this time at the latest.
+  // A node that was asked to leave has left, or refused to, after this time.
   // [0, 1 h]
   absl::Duration leave_timeout = absl::Seconds(5);
   // If a node loses all its locks, so many holders are told in one step; and if
@@ -156,8 +160,8 @@ struct LeaseOptions {
   // [1, 512]
   uint32_t losses_per_step = 512;
   // The holder of a portable grant believes in it for at most this long after
-  // the cluster last answered, or for session_ttl if that is longer. It bounds
-  // the quarantine that portable grants cause. [0, 24 h]
+  // the cluster last answered, or for session_ttl if that is longer. More than
+  // limits::ValidityMax() has no effect. [0, 24 h]
   absl::Duration promise_max = absl::Minutes(1);
 };
 
@@ -234,7 +238,7 @@ struct NodeOptions {
   VotePolicy vote = VotePolicy::kAuto;
   // One bit for each extension of the log that this node can apply
   // (engine/membership/README.md, R13): kAllFeatures, or fewer in tests.
-  uint32_t features = 0;
+  uint32_t features = kAllFeatures;
   // How long a founder that could have forgotten a cluster listens for its
   // members first; it joins that one instead. [0, 1 h]
   absl::Duration birth_delay = absl::Seconds(2);
@@ -259,6 +263,9 @@ struct NodeOptions {
 
   // Not owned; may be null; outlives the node and its copies.
   Observer* observer = nullptr;
+
+  // Less only in simulations, and then the same in all members.
+  absl::Duration validity_max = limits::ValidityMax();
 };
 
 // Stands for the name of a cluster in each message. 0 for kDefaultCluster, so

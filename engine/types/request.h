@@ -185,11 +185,25 @@ struct KickRequest {
   friend bool operator==(const KickRequest&, const KickRequest&) = default;
 };
 
+// An order: all tokens that are granted after the answer are above `floor`.
+struct RaiseTokensRequest {
+  FencingToken floor;  // at most limits::kRaisedTokenMax
+};
+
+// An order: the quarantine of a successor cluster ends now. Safe only if every
+// holder of the earlier cluster has stopped. Answered when locks are granted.
+struct EndQuarantineRequest {};
+
+// Asks the other voters for a sign of life. kOk if this node has no vote, or
+// those that answer are a quorum without it; else kRefused.
+struct RollCallRequest {};
+
 using Request =
     std::variant<AcquireRequest, RenewRequest, ReleaseRequest, ListLocksRequest,
                  ListMembersRequest, RevokeRequest, ListWaitersRequest,
                  TransferLeaderRequest, KickRequest, SetValueRequest,
-                 GetRequest, WatchRequest>;
+                 GetRequest, WatchRequest, RaiseTokensRequest,
+                 EndQuarantineRequest, RollCallRequest>;
 
 enum class Outcome : uint8_t {
   kOk,

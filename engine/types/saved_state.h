@@ -10,8 +10,10 @@
 
 #include "absl/strings/cord.h"
 #include "absl/time/time.h"
+#include "engine/base/boxed.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/types/address.h"
+#include "engine/types/backup.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/ids.h"
 #include "engine/types/memory.h"
@@ -60,6 +62,9 @@ struct Configuration {
   // The NodeOptions::features that entries may use once this configuration is
   // committed. No bit is ever cleared.
   uint32_t features = 0;
+  // Unless zero, it replaces limits::ValidityMax() in this cluster, because its
+  // founders would give a successor a shorter quarantine (B5).
+  absl::Duration validity_max;
 
   bool IsJoint() const { return !outgoing.empty(); }
   bool Contains(NodeId id) const;
@@ -142,10 +147,13 @@ struct StateChange {
   std::optional<Term> term;
   NodeId vote;  // with `term`: for whom in it; none if zero
   // Replaces what was remembered, of whatever identity. A driver that keeps
-  // only a memory saves this part and no other.
+  // only a memory saves this part and `restore`.
   std::optional<Memory> memory;
   // If not empty, it replaces what was saved of the other voters.
   std::vector<Witnessed> witnessed;
+  // Only with `memory`, and saved before it: replaces the values that wait for
+  // a successor cluster (see Node::Create). Without a cluster: none wait.
+  Boxed<Backup> restore;
 };
 
 // All that is on stable storage when a process starts.

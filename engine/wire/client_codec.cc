@@ -315,7 +315,8 @@ Forward FromTable(Reader& reader, const wire::Forward& forward) {
       static_cast<wire::Outcome>(reply.outcome),
       static_cast<wire::Limit>(reply.limit), text,
       UnlessNone(reply.demand, ToWire(reply.demand)), reply.is_cached,
-      reply.part, values, reply.features);
+      reply.part, values, reply.features,
+      absl::ToInt64Nanoseconds(reply.validity_max));
 }
 
 [[gnu::flatten]] Reply FromTable(Reader& reader, const wire::Reply& reply) {
@@ -344,7 +345,9 @@ Forward FromTable(Reader& reader, const wire::Forward& forward) {
       .part = reply.part(),
       .values =
           reader.Tables(reply.values(), limits::kKeysPerClaimMax, "values"),
-      .features = reply.features()};
+      .features = reply.features(),
+      .validity_max =
+          reader.UpToTtlMax(reply.validity_max_ns(), "validity_max")};
 }
 
 Offset<wire::Replies> ToTable(Writer& writer, const Replies& replies) {

@@ -356,6 +356,13 @@ size_t EncodedSizeMax(const LockCommand& command) {
             return with_key(revoke) + revoke.reason.size();
           },
           [](const Expire& expire) { return SizeOf(expire); },
+          [](const RestoreValues& restore) {
+            size_t size = kTableBytesMax;
+            for (const auto& [key, value] : restore.values) {
+              size += kTableBytesMax + key.size() + value.size();
+            }
+            return size;
+          },
           [](const BeginTerm&) { return kTableBytesMax; },
           [](const WelcomeCluster&) { return kTableBytesMax; },
           [](const EndCluster&) { return kTableBytesMax; }},

@@ -31,20 +31,33 @@ KeyDemand FromTable(Reader& reader, const wire::KeyDemand& wanted) {
           .demand = ToDemand(reader, wanted.demand())};
 }
 
+Offset<wire::KeptValue> ToTable(Writer& writer, const KeptValue& kept) {
+  const auto key = writer.Bytes(kept.first);
+  const auto value = writer.Bytes(kept.second);
+  return wire::CreateKeptValue(writer.builder(), key, value);
+}
+
+KeptValue FromTable(Reader& reader, const wire::KeptValue& kept) {
+  return {reader.Key(kept.key()),
+          reader.Bytes(kept.value(), limits::kValueBytesMax, "value")};
+}
+
 namespace {
 
 Offset<wire::OpenSession> ToTable(Writer& writer, const OpenSession& open) {
   const auto name = writer.Text(open.name);
   return wire::CreateOpenSession(
       writer.builder(), UnlessNone(open.session, ToWire(open.session)),
-      absl::ToInt64Nanoseconds(open.ttl), name, open.token_floor.number());
+      absl::ToInt64Nanoseconds(open.ttl), name, open.token_floor.number(),
+      open.ends_quarantine);
 }
 
 OpenSession FromTable(Reader& reader, const wire::OpenSession& open) {
   return {.session = ToSession(reader, open.session()),
           .ttl = reader.Ttl(open.ttl_ns()),
           .name = reader.Text(open.name(), limits::kNameBytesMax, "name"),
-          .token_floor = reader.TokenFloor(open.token_floor())};
+          .token_floor = reader.TokenFloor(open.token_floor()),
+          .ends_quarantine = open.ends_quarantine()};
 }
 
 Offset<wire::KeepAlive> ToTable(Writer& writer, const KeepAlive& keep) {
@@ -278,6 +291,23 @@ EndCluster FromTable(Reader& reader, const wire::EndCluster& end) {
   return {.successor = ToId<ClusterId>(end.successor()),
           .number = reader.UpTo(limits::kWelcomeMax, end.number()),
           .address = ToAddress(end.address())};
+}
+
+Offset<wire::RestoreValues> ToTable(Writer& writer,
+                                    const RestoreValues& restore) {
+  const auto values = writer.Tables(restore.values);
+  return wire::CreateRestoreValues(
+      writer.builder(), UnlessNone(restore.session, ToWire(restore.session)),
+      restore.source, restore.first, restore.total, values);
+}
+
+RestoreValues FromTable(Reader& reader, const wire::RestoreValues& restore) {
+  return {
+      .session = ToSession(reader, restore.session()),
+      .source = restore.source(),
+      .first = restore.first(),
+      .total = restore.total(),
+      .values = reader.Tables(restore.values(), limits::kValuesMax, "values")};
 }
 
 // REQUIRES: `table` is of that kind, as the verifier has checked.

@@ -42,7 +42,8 @@ Offset<wire::Configuration> ToTable(Writer& writer,
   return wire::CreateConfiguration(
       writer.builder(), voters, outgoing, kicked,
       absl::ToInt64Nanoseconds(configuration.session_ttl_max),
-      configuration.features);
+      configuration.features,
+      absl::ToInt64Nanoseconds(configuration.validity_max));
 }
 
 Configuration FromTable(Reader& reader,
@@ -54,7 +55,9 @@ Configuration FromTable(Reader& reader,
               [](const wire::WideId& id) { return ToId<NodeId>(&id); }),
           .session_ttl_max = reader.UpToTtlMax(
               configuration.session_ttl_max_ns(), "session_ttl_max"),
-          .features = configuration.features()};
+          .features = configuration.features(),
+          .validity_max = reader.UpToTtlMax(configuration.validity_max_ns(),
+                                            "validity_max")};
 }
 
 [[gnu::flatten]] Offset<wire::Entry> ToTable(Writer& writer,
@@ -198,11 +201,13 @@ TimeoutNow FromTable(Reader& reader, const wire::TimeoutNow& timeout) {
 
 Offset<wire::LeaveIntent> ToTable(Writer& writer, const LeaveIntent& intent) {
   return wire::CreateLeaveIntent(writer.builder(), intent.asked_at,
-                                 intent.present);
+                                 intent.present, intent.is_retracted);
 }
 
 LeaveIntent FromTable(Reader&, const wire::LeaveIntent& intent) {
-  return {.asked_at = intent.asked_at(), .present = intent.present()};
+  return {.asked_at = intent.asked_at(),
+          .present = intent.present(),
+          .is_retracted = intent.is_retracted()};
 }
 
 Offset<wire::LeaveReply> ToTable(Writer& writer, const LeaveReply& reply) {

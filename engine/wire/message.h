@@ -101,8 +101,8 @@ struct PushPull {
   // again under the ids of `votes`.
   ClusterId sought;
   VotingRecord votes;
-  // With `founders`: no session was longer in the cluster that the sender
-  // remembers, and its own is not.
+  // With `founders`, `ended` or `sought`: the quarantine that a successor
+  // needs, as far as the sender knows.
   absl::Duration session_ttl_max;
   // The sender was told to found a cluster alone, and is about to.
   bool founds_by_order = false;
@@ -271,6 +271,9 @@ struct LeaveIntent {
   uint64_t asked_at = 0;
   // Membership::HashOfPresent() of the sender.
   uint64_t present = 0;
+  // The sender stays after all. `present` is zero, so that a leader of an older
+  // release does not conclude that everybody leaves.
+  bool is_retracted = false;
   friend bool operator==(const LeaveIntent&, const LeaveIntent&) = default;
 };
 

@@ -213,6 +213,9 @@ class AsyncCoordinator {
   // LeaseOptions::leave_timeout has passed. Then nothing but the destructor is
   // of use. Before that, programs at the local socket which release their locks
   // themselves (`cachalot run`) have as long to do so.
+  //
+  // Errors: FailedPrecondition (it is a voter and could not hand over its vote,
+  // so it remains a member; ShutdownAsync() is never refused).
   void LeaveAsync(StatusCallback done);
 
   // The same for the end of the process. With CoordinatorOptions::data_dir this

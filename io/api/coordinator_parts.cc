@@ -15,20 +15,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/locks/token_counter.h"
-#include "engine/types/command.h"
 #include "io/discovery/endpoints.h"
 #include "io/discovery/host_port.h"
 #include "io/discovery/local_network.h"
 #include "io/discovery/resolver.h"
 #include "io/discovery/seeds.h"
 #include "io/disk/kept_memory.h"
-#include "io/disk/snapshot_file.h"
 #include "io/local/path.h"
 #include "io/os/escape.h"
 #include "io/os/socket.h"
 #include "io/secure/certificates.h"
 #include "io/service/service_log.h"
-#include "io/service/value_restore.h"
 #include "io/telemetry/log_event.h"
 #include "io/thin/agent_driver.h"
 
@@ -85,10 +82,7 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
       .keeps_log = kept.keeps_log,
       .is_agent = options.is_agent,
       .vote = options.vote,
-      .features = kAllFeatures,
       .birth_delay = options.birth_delay,
-      // Tokens of a cluster that is born later are higher; wall time enters
-      // nowhere else.
       .token_base = TokenCounter::BaseAt(absl::GetCurrentTimeNanos(), seed),
       .on_split = options.on_split,
       .on_majority_loss = options.on_majority_loss,
@@ -103,6 +97,7 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
   driver.transport.bind = endpoints.bind;
   driver.transport.seed = seed;
   driver.saved = std::move(kept.saved);
+  driver.restore = std::move(kept.restore);
   driver.save_writer = std::move(kept.writer);
   driver.keeps_log = kept.keeps_log;
   return driver;
@@ -210,30 +205,6 @@ absl::Status NameExpectedFounders(const Address& own,
         "and the same list, as in --founders n1,n2,n3"));
   }
   options.founders.assign(names.begin(), names.end());
-  return absl::OkStatus();
-}
-
-// If `snapshot restore` has left values in `directory`.
-absl::Status BeginRestore(const std::string& directory,
-                          absl::string_view cluster_name, LockService& service,
-                          Logger* log) {
-  absl::StatusOr<Backup> backup = ReadPendingValues(directory, cluster_name);
-  if (!backup.ok() || backup->values.empty()) return backup.status();
-  const auto on_done = [directory, log](size_t written, size_t skipped) {
-    RemovePendingValues(directory);
-    LogTo(log, LogEvent::kValuesRestored, [&] {
-      return LogText{
-          absl::StrCat(
-              "the values of the backup are restored; this member wrote ",
-              written, " and skipped ", skipped),
-          {{"written", uint64_t{written}}, {"skipped", uint64_t{skipped}}}};
-    });
-  };
-  service.RestoreValues(
-      {.backup_id = absl::StrCat(backup->memory.cluster.ToString(), " ",
-                                 backup->memory.tokens_seen.ToString()),
-       .values = std::move(backup->values),
-       .on_done = on_done});
   return absl::OkStatus();
 }
 
@@ -385,9 +356,6 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreatePartsOver(
   const std::string& directory =
       options.state_dir.empty() ? options.data_dir : options.state_dir;
   parts->service->SetStateDir(directory);
-  const absl::Status restoring = BeginRestore(
-      directory, options.cluster, *parts->service, parts->log.get());
-  if (!restoring.ok()) return restoring;
   absl::StatusOr<std::unique_ptr<LocalServer>> server = CreateLocalServer(
       options, credentials, parts->service.get(), parts->log.get());
   if (!server.ok()) return server.status();

@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -12,6 +13,7 @@
 #include "engine/storage/memory_file.h"
 #include "engine/types/saved_state.h"
 #include "io/disk/journal_dir.h"
+#include "io/disk/snapshot_file.h"
 #include "io/disk/state_dir.h"
 #include "io/os/escape.h"
 #include "io/telemetry/log_event.h"
@@ -217,6 +219,29 @@ std::function<absl::Status(absl::Span<const StateChange>)> SaveMemories(
   };
 }
 
+// Saves StateChange::restore before `write` gets the changes, because they give
+// up the log from which the values come.
+std::function<absl::Status(absl::Span<const StateChange>)> SaveValuesFirst(
+    std::string directory, std::string cluster_name,
+    std::function<absl::Status(absl::Span<const StateChange>)> write) {
+  return [directory = std::move(directory),
+          cluster_name = std::move(cluster_name), write = std::move(write),
+          held = std::vector<StateChange>()](
+             absl::Span<const StateChange> changes) mutable {
+    const auto has_values = [](const StateChange& change) {
+      return change.restore != nullptr;
+    };
+    if (held.empty() &&
+        std::none_of(changes.begin(), changes.end(), has_values))
+      return write(changes);
+    held.insert(held.end(), changes.begin(), changes.end());
+    const Backup& last =
+        *std::find_if(held.rbegin(), held.rend(), has_values)->restore;
+    const absl::Status saved = SavePendingValues(directory, cluster_name, last);
+    return saved.ok() ? write(std::exchange(held, {})) : saved;
+  };
+}
+
 }  // namespace
 
 absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
@@ -243,6 +268,10 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
   if (!opened.ok()) return opened.status();
   const std::shared_ptr<StateDir> state = *std::move(opened);
   kept.memory = state->memory();
+  absl::StatusOr<Boxed<Backup>> restore =
+      ReadPendingValues(*state, choice.cluster);
+  if (!restore.ok()) return restore.status();
+  kept.restore = *std::move(restore);
   std::shared_ptr<JournalDir> journal;
   if (kept.keeps_log) {
     absl::StatusOr<std::shared_ptr<JournalDir>> found =
@@ -272,12 +301,14 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
     kept.saved = journal->state();
     TellLog(log.get(), *kept.saved, state->path());
   }
-  absl::StatusOr<std::unique_ptr<SaveWriter>> writer = SaveWriter::Create(
-      {.write = journal != nullptr ? SaveAll(state, journal, log)
-                                   : SaveMemories(state, log),
-       .log = log,
-       .on_failed_sync = choice.on_failed_sync,
-       .idle_write = absl::Seconds(2)});
+  absl::StatusOr<std::unique_ptr<SaveWriter>> writer =
+      SaveWriter::Create({.write = SaveValuesFirst(
+                              state->path(), std::string(choice.cluster),
+                              journal != nullptr ? SaveAll(state, journal, log)
+                                                 : SaveMemories(state, log)),
+                          .log = log,
+                          .on_failed_sync = choice.on_failed_sync,
+                          .idle_write = absl::Seconds(2)});
   if (!writer.ok()) return writer.status();
   kept.writer = *std::move(writer);
   return kept;

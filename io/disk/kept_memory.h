@@ -35,6 +35,7 @@ struct KeptMemory {
   std::optional<SavedState> saved;     // its log; unset: there is none (yet)
   bool keeps_log = false;              // the writer is for all that is saved,
   std::unique_ptr<SaveWriter> writer;  // or for memories. Null: nothing is kept
+  Boxed<Backup> restore;  // values that wait for a successor cluster
 
   bool remembers_cluster() const {
     return memory.has_value() && memory->remembers_cluster();

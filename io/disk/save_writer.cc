@@ -26,7 +26,8 @@ SteadyTime SteadyNow() { return std::chrono::steady_clock::now(); }
 bool HasOnlyMemory(const StateChange& change) {
   return !change.identity.has_value() && !change.snapshot.has_value() &&
          change.entries.empty() && !change.term.has_value() &&
-         change.parts.empty() && change.witnessed.empty();
+         change.parts.empty() && change.witnessed.empty() &&
+         change.restore == nullptr;
 }
 
 absl::Duration Since(SteadyTime time) {

@@ -6,16 +6,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
-#include <cstdint>
 #include <filesystem>
 #include <memory>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "engine/locks/token_counter.h"
-#include "engine/types/limits.h"
+#include "absl/strings/strip.h"
 #include "engine/types/memory.h"
 #include "io/disk/state_dir.h"
 #include "io/os/disk_error.h"
@@ -25,9 +22,6 @@
 
 namespace cachalot {
 namespace {
-
-// Room for grants since the snapshot: 2^28.
-constexpr uint64_t kLaterTokens = TokenCounter::kStep << 28;
 
 std::string PendingValuesIn(const std::string& directory) {
   return absl::StrCat(directory, "/values");
@@ -50,15 +44,7 @@ absl::StatusOr<Backup> Read(const std::string& path,
                       absl::StrCat(name, " ", backup.status().message()));
 }
 
-absl::Status RequireEmpty(const std::string& directory) {
-  std::error_code error;
-  const bool is_free = !std::filesystem::exists(directory, error) ||
-                       std::filesystem::is_empty(directory, error);
-  if (error) {
-    return DiskError(absl::StrCat("cannot read ", Escape(directory)),
-                     error.value());
-  }
-  if (is_free) return absl::OkStatus();
+absl::Status NotEmpty(const std::string& directory) {
   return absl::AlreadyExistsError(
       absl::StrCat(Escape(directory),
                    " is not empty and will not be overwritten: use a directory "
@@ -99,19 +85,22 @@ absl::Status ReplaceFile(const std::string& path, absl::string_view bytes) {
 }  // namespace
 
 absl::Status SaveSnapshotFile(const std::string& path,
-                              absl::string_view cluster_name, ClusterId cluster,
-                              FencingToken last_token,
-                              absl::Duration session_ttl_max,
-                              KeptValues values) {
+                              absl::string_view cluster_name,
+                              const Backup& backup) {
   if (absl::Status file = RequireFile(path); !file.ok()) return file;
-  const Memory memory = {
-      .starts = 1,
-      .cluster = cluster,
-      .session_ttl_max = std::min(session_ttl_max, limits::TtlMax()),
-      .tokens_seen = last_token,
-      .is_lost = true};
-  return ReplaceFile(path,
-                     EncodeBackup(cluster_name, {memory, std::move(values)}));
+  return ReplaceFile(path, EncodeBackup(cluster_name, backup));
+}
+
+bool MayRestoreInto(const std::string& directory) {
+  // StateDir reports a directory that cannot be read.
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(directory, error), end;
+       !error && file != end; file.increment(error)) {
+    const std::string name = file->path().filename().string();
+    const absl::string_view stem = absl::StripSuffix(name, ".new");
+    if (stem != "memory" && stem != "values" && stem != "lock") return false;
+  }
+  return true;
 }
 
 absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
@@ -119,34 +108,58 @@ absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                                  const std::string& directory) {
   absl::StatusOr<Backup> backup = Read(path, cluster_name);
   if (!backup.ok()) return backup.status();
-  const absl::Status is_free = RequireEmpty(directory);
-  if (!is_free.ok()) return is_free;
+  if (!MayRestoreInto(directory)) return NotEmpty(directory);
+  // A memory file is a backup without values.
+  if (absl::StatusOr<Backup> found = Read(directory + "/memory", cluster_name);
+      found.ok()) {
+    Memory& memory = found->memory;
+    memory.starts = backup->memory.starts;
+    if (!memory.cluster.IsNone() && memory != backup->memory)
+      return NotEmpty(directory);
+  }
   const absl::StatusOr<std::unique_ptr<StateDir>> state =
       StateDir::Open(directory, cluster_name);
   if (!state.ok()) return state.status();
-  if (!backup->values.empty()) {
-    const absl::Status written = ReplaceFile(
-        PendingValuesIn(directory), EncodeBackup(cluster_name, *backup));
-    if (!written.ok()) return written;
-  }
+  const absl::Status written =
+      SavePendingValues(directory, cluster_name, *backup);
+  if (!written.ok()) return written;
   Memory& memory = backup->memory;
   memory.starts = (*state)->memory().starts;
-  memory.tokens_seen = FencingToken(std::min(
-      memory.tokens_seen.number() + kLaterTokens, limits::kTokenFloorMax));
   const absl::Status saved = (*state)->Save(memory);
   if (!saved.ok()) return saved;
   return memory.tokens_seen;
 }
 
-absl::StatusOr<Backup> ReadPendingValues(const std::string& directory,
-                                         absl::string_view cluster_name) {
-  const std::string path = PendingValuesIn(directory);
-  if (directory.empty() || access(path.c_str(), F_OK) != 0) return Backup();
-  return Read(path, cluster_name);
+absl::StatusOr<Boxed<Backup>> ReadPendingValues(
+    const StateDir& state, absl::string_view cluster_name) {
+  const std::string path = PendingValuesIn(state.path());
+  Boxed<Backup> pending;
+  if (access(path.c_str(), F_OK) == 0) {
+    absl::StatusOr<Backup> backup = Read(path, cluster_name);
+    if (!backup.ok()) return backup.status();
+    pending.Make() = *std::move(backup);
+  } else if (state.memory().cluster.IsNone() &&
+             access((path + ".new").c_str(), F_OK) == 0) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "a restore into ", Escape(state.path()),
+        " was interrupted: run `cachalot snapshot restore` again"));
+  }
+  return pending;
 }
 
-void RemovePendingValues(const std::string& directory) {
-  unlink(PendingValuesIn(directory).c_str());
+absl::Status SavePendingValues(const std::string& directory,
+                               absl::string_view cluster_name,
+                               const Backup& backup) {
+  const std::string path = PendingValuesIn(directory);
+  if (backup.memory.cluster.IsNone()) {
+    // If the file stays, the next process finds that the cluster has its
+    // values.
+    if (unlink(path.c_str()) == 0) SyncParent(path);
+    return absl::OkStatus();
+  }
+  const absl::Status made = StateDir::MakeDirectory(directory);
+  return made.ok() ? ReplaceFile(path, EncodeBackup(cluster_name, backup))
+                   : made;
 }
 
 }  // namespace cachalot

@@ -6,9 +6,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/time/time.h"
+#include "engine/base/boxed.h"
 #include "engine/storage/backup_file.h"
 #include "engine/types/ids.h"
+#include "io/disk/state_dir.h"
 
 namespace cachalot {
 
@@ -18,34 +19,36 @@ namespace cachalot {
 // nobody believes in them. engine/storage/backup_file.h has the form of the
 // file.
 
-// Replaces the file once the new one is on the disk. `last_token`: no grant of
-// `cluster`, which goes by the name `cluster_name`, had a higher one when this
-// was asked for; and no session there was longer than `session_ttl_max`.
+// Replaces the file once the new one is on the disk.
 // Errors: those of DiskError().
 absl::Status SaveSnapshotFile(const std::string& path,
-                              absl::string_view cluster_name, ClusterId cluster,
-                              FencingToken last_token,
-                              absl::Duration session_ttl_max,
-                              KeptValues values = {});
+                              absl::string_view cluster_name,
+                              const Backup& backup);
+
+// Whether `directory` is missing, or has only files that a restore writes.
+bool MayRestoreInto(const std::string& directory);
 
 // Makes `directory` that of a process that founds another cluster in place of
-// the one in the file: quarantined for as long as a session there may have
-// lasted, and with tokens above the one returned, which leaves room for grants
-// after the snapshot. The values wait there, in the file `values`.
+// the one in the file, with tokens above the one returned. The values wait
+// there, in the file `values`. It can be repeated until an agent has used the
+// directory.
 //
-// Errors: FailedPrecondition (`directory` is neither missing nor empty; of a
-// cluster of another name), InvalidArgument and DataLoss (no such file, or
+// Errors: FailedPrecondition (of a cluster of another name), AlreadyExists
+// (`directory` has other state), InvalidArgument and DataLoss (no such file, or
 // damaged), and those of StateDir.
 absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                                  absl::string_view cluster_name,
                                                  const std::string& directory);
 
-// The backup whose values wait in `directory`; without values if none does.
-// Errors: those of DiskError() and DecodeBackup().
-absl::StatusOr<Backup> ReadPendingValues(const std::string& directory,
-                                         absl::string_view cluster_name);
-// To be called when the cluster has them.
-void RemovePendingValues(const std::string& directory);
+// The backup whose values wait in the directory; null if none does.
+// Errors: FailedPrecondition (a restore was interrupted), and those of
+// DiskError() and DecodeBackup().
+absl::StatusOr<Boxed<Backup>> ReadPendingValues(const StateDir& state,
+                                                absl::string_view cluster_name);
+// Saves a StateChange::restore. Errors: those of DiskError().
+absl::Status SavePendingValues(const std::string& directory,
+                               absl::string_view cluster_name,
+                               const Backup& backup);
 
 }  // namespace cachalot
 

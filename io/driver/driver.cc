@@ -60,8 +60,9 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
   options.node.observer = &driver->meter_.emplace(&*driver->peer_watch_);
   driver->recorder_ = std::move(options.recorder);
   driver->now_ = driver->clock_.Read();
-  absl::StatusOr<Node> node = Node::Create(
-      std::move(options.node), driver->now_, std::move(options.saved));
+  absl::StatusOr<Node> node =
+      Node::Create(std::move(options.node), driver->now_,
+                   std::move(options.saved), std::move(options.restore));
   if (!node.ok()) return node.status();
   driver->node_ = *std::move(node);
   if (driver->log_observer_ != nullptr) {
@@ -196,6 +197,10 @@ absl::Duration Driver::PrepareToWait() {
 void Driver::TakeTurn() {
   if (fork_guard_.IsForked()) return;
   now_ = clock_.Read();
+  if (const int64_t wall = absl::GetCurrentTimeNanos();
+      !node_->KnowsWallClock(now_, wall)) {
+    Step(WallClockRead{wall});
+  }
   StepLearnt();
   if (fork_guard_.IsForked()) return;
   if (node_->NextDeadline().IsDue(now_)) Step(TimeAdvanced{});
@@ -267,6 +272,7 @@ void Driver::Perform(Action&& action) {
             delegate_->OnStanding(standing);
           },
           [this](LeaveCompleted&) { delegate_->OnLeft(); },
+          [this](LeaveRefused& refused) { delegate_->OnLeaveRefused(refused); },
           [this](AnnounceSession& session) { delegate_->OnSession(session); },
       },
       action);
@@ -278,7 +284,9 @@ void Driver::Save(SaveState&& order) {
       save_writer_ != nullptr && (keeps_log_ || change.memory.has_value());
   saves_.Add(now_.fast, order.save, waits);
   if (!waits) return;
-  if (!keeps_log_) change = StateChange{.memory = std::move(change.memory)};
+  if (!keeps_log_)
+    change = StateChange{.memory = std::move(change.memory),
+                         .restore = std::move(change.restore)};
   save_writer_->Save(order.save, std::move(change));
 }
 

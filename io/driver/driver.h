@@ -44,6 +44,7 @@ struct DriverOptions {
   std::shared_ptr<Logger> log;
   // What an earlier process of this node has saved. Unset: it is a new one.
   std::optional<SavedState> saved;
+  Boxed<Backup> restore;  // see Node::Create()
   // Writes what the node orders to save. Null: nothing is kept, and counts as
   // saved at once.
   std::unique_ptr<SaveWriter> save_writer;

@@ -1,11 +1,13 @@
 #ifndef IO_DRIVER_ENGINE_DRIVER_H_
 #define IO_DRIVER_ENGINE_DRIVER_H_
 
+#include <string>
 #include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "engine/types/action.h"
+#include "engine/types/backup.h"
 #include "engine/types/event.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
@@ -29,6 +31,7 @@ class EngineDriver {
     virtual void OnSession(const AnnounceSession& session) = 0;
     virtual void OnStanding(const AnnounceStanding& standing) = 0;
     virtual void OnLeft() = 0;
+    virtual void OnLeaveRefused(const LeaveRefused& refused) = 0;
     // Called at the end of each turn. `now` is a reading of this turn.
     virtual void OnTurnEnded(const Now& now) = 0;
     // When the delegate wants a turn, whatever else happens; Never() if it does
@@ -78,6 +81,12 @@ class EngineDriver {
   // cluster grants locks. kRefused, with the reason, while nothing is known to
   // be lost.
   virtual Answer Recover(bool is_confirmed) = 0;
+  // Node::FindLeaveObstacle().
+  virtual std::string FindLeaveObstacle() const = 0;
+  // A backup from this member's own state. Without `with_values` it is quick.
+  // Answer::text says how old the values may be. kUnavailable if the member
+  // knows no cluster, or has no copy of the values.
+  virtual Answer MakeBackup(bool with_values, Backup& backup) = 0;
   virtual EventLoop* loop() = 0;
   virtual Logger* log() const = 0;  // may be null
 };

@@ -50,6 +50,34 @@ std::string DescribeLoss(const Node& node) {
       ", which its metadata names, and has found no member of it.");
 }
 
+bool HasValues(const Node& node) {
+  return node.consensus().last_index() > LogIndex() || node.is_restoring();
+}
+
+// What the values in this member's own state may lack.
+std::string DescribeAge(const Node& node) {
+  const Consensus& consensus = node.consensus();
+  if (consensus.last_index() == LogIndex() || !node.last_led().has_value()) {
+    return "they are from before this member last stopped or left its cluster, "
+           "and lack all later writes";
+  }
+  const absl::Duration age = node.now().slow - *node.last_led();
+  return absl::StrCat("they are from log entry ",
+                      consensus.last_index().value(),
+                      ", and may lack the writes of the last ",
+                      absl::FormatDuration(absl::Ceil(age, absl::Seconds(1))),
+                      ", or more if this member was catching up");
+}
+
+std::string DescribeKeptValues(const Node& node) {
+  if (!HasValues(node)) {
+    return "This member has no copy of the log, so it keeps no values: prefer "
+           "a survivor that has one, or restore a backup.";
+  }
+  return absl::StrCat("Values kept: ", node.CollectValues().size(), "; ",
+                      DescribeAge(node), ".");
+}
+
 Answer CannotRecover(const char* why) {
   return {.outcome = Outcome::kRefused, .text = why};
 }
@@ -124,6 +152,8 @@ AgentStatus NodeDriver::Status() {
       .saves = save_times(),
       .limits = node.ListLimits(),
       .measures = measures(),
+      .token_bound = node.MemoryForBackup().tokens_seen,
+      .token_lead = absl::Nanoseconds(node.memory().token_lead),
   };
   // Over as soon as there is a session.
   if (!node.client().has_session()) {
@@ -140,6 +170,11 @@ AgentStatus NodeDriver::Status() {
   }
   if (std::string missing = DescribeMissingFounders(node); !missing.empty()) {
     status.problems.push_back(std::move(missing));
+  }
+  if (node.is_restoring()) {
+    status.problems.emplace_back(
+        "this member is restoring the values of an earlier cluster, which "
+        "needs a quorum, and release 0.10.0 or later on all voters");
   }
   if (status.survival.lacking_log_count() > 0) {
     status.problems.push_back(DescribeDurability(status.survival));
@@ -197,22 +232,38 @@ Answer NodeDriver::Recover(bool is_confirmed) {
       return CannotRecover("this member is leaving");
   }
   const absl::Duration wait =
-      node.options().birth_delay + node.FindSessionTtlMax();
-  const size_t locks = node.table().lock_count();
+      node.options().birth_delay + node.MemoryForBackup().session_ttl_max;
   Answer answer = {.outcome = Outcome::kOk, .remaining = wait};
   answer.text = absl::StrCat(
       is_confirmed ? "" : DescribeLoss(node), is_confirmed ? "" : "\n",
       "This member ", is_confirmed ? "abandons" : "would abandon",
-      " the old cluster, with its ", locks, locks == 1 ? " lock" : " locks",
-      " and all its values, and ",
+      " the old cluster with all its locks, and ",
       is_confirmed ? "bootstraps" : "would bootstrap",
       " a new one, which grants locks after ",
       absl::FormatDuration(absl::Trunc(wait, absl::Milliseconds(100))),
       ". The other members join it. Do not restart a majority of the old "
       "voters with their logs: they would resume the old cluster, and this "
-      "member could then join that one.");
+      "member could then join that one.\n",
+      DescribeKeptValues(node));
   if (is_confirmed) Learn(RecoveryOrdered{});
   return answer;
+}
+
+Answer NodeDriver::MakeBackup(bool with_values, Backup& backup) {
+  backup.memory = node().MemoryForBackup();
+  if (backup.memory.cluster.IsNone()) {
+    return {.outcome = Outcome::kUnavailable,
+            .text = "this member has never been in a cluster"};
+  }
+  if (!with_values) return {.outcome = Outcome::kOk};
+  if (!HasValues(node())) {
+    return {.outcome = Outcome::kUnavailable,
+            .text =
+                "this member has neither a leader nor a copy of the log; ask a "
+                "voter"};
+  }
+  backup.values = node().CollectValues();
+  return {.outcome = Outcome::kOk, .text = DescribeAge(node())};
 }
 
 }  // namespace cachalot

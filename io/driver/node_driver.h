@@ -22,6 +22,10 @@ class NodeDriver : public EngineDriver {
   AgentStatus Status() override;
   void AddOutage(Answer& answer) const override;
   Answer Recover(bool is_confirmed) override;
+  std::string FindLeaveObstacle() const override {
+    return node().FindLeaveObstacle();
+  }
+  Answer MakeBackup(bool with_values, Backup& backup) override;
 
  protected:
   // Read for lists and status only: what holders must know, actions tell.

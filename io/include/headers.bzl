@@ -36,14 +36,19 @@ IO_HEADERS = [
 
 # Installed as cachalot/engine/NAME.h.
 ENGINE_HEADERS = [
+    "//engine/base:boxed.h",
     "//engine/base:shared_bytes.h",
     "//engine/base:strong_id.h",
     "//engine/types:action.h",
     "//engine/types:address.h",
+    "//engine/types:backup.h",
     "//engine/types:cluster_time.h",
     "//engine/types:demand.h",
+    "//engine/types:features.h",
     "//engine/types:ids.h",
     "//engine/types:instant.h",
+    "//engine/types:kept_values.h",
+    "//engine/types:limits.h",
     "//engine/types:lock_event.h",
     "//engine/types:member.h",
     "//engine/types:memory.h",

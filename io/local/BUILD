@@ -20,6 +20,7 @@ room(
         "//engine/types",
         "//engine/wire",
         "//io/discovery",
+        "//io/driver",
         "//io/os",
         "//io/secure",
         "//io/service",

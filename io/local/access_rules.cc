@@ -120,6 +120,10 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
       return {{Right::kRead, {request.lock.key, request.is_prefix}}};
     case kListLocks:
       return {{Right::kRead, {request.list.prefix, true}}};
+    case kBackup:
+      // Without values it tells no more than the status.
+      if (!request.is_local) return {};
+      return {{Right::kRead, {"", true}}};
     case kRevoke:
       return {{Right::kForce, {request.lock.key}}};
     case kRelease:
@@ -136,6 +140,8 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
     case kKick:
     case kStop:
     case kRecover:
+    case kRaiseTokens:
+    case kEndQuarantine:
       break;
   }
   return {{Right::kAdminister, {"", true}}};

@@ -223,7 +223,7 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kStatus:
       return TellStatus(id);
     case LocalOperation::kLeave:
-      return service()->Leave(PassOn(id));
+      return service()->Leave(PassOn(id), request.is_forced);
     case LocalOperation::kKeep:
       return Keep(request);
     case LocalOperation::kCheck:
@@ -251,9 +251,15 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     case LocalOperation::kKick:
       return KickMember(*service(), std::move(request.member), PassOn(id));
     case LocalOperation::kStop:
-      return Reply(id, service()->StopWithoutLeaving(request.is_forced));
+      return service()->StopWithoutLeaving(request.is_forced, PassOn(id));
     case LocalOperation::kRecover:
       return Reply(id, service()->driver().Recover(request.is_forced));
+    case LocalOperation::kRaiseTokens:
+      return service()->Ask(RaiseTokensRequest{request.token}, PassOn(id));
+    case LocalOperation::kEndQuarantine:
+      return service()->Ask(EndQuarantineRequest{}, PassOn(id));
+    case LocalOperation::kBackup:
+      return Reply(backup_.Reply(service()->driver(), request));
   }
 }
 
@@ -279,7 +285,7 @@ void LocalServer::Connection::Acquire(LocalRequest&& request,
                                             : AttemptOf(retry, request.lock),
                              .resumes = resumes};
     // If this machine dies, others should wait no longer than its job may run.
-    const LeaseOptions& lease = service()->driver().options().lease;
+    const LeaseOptions& lease = service()->lease();
     if (request.keep_renewed && request.lock.ttl <= limits::TtlMax()) {
       request.lock.ttl = std::min(
           request.lock.ttl, std::max(lease.promise_max, lease.session_ttl));

@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/chunked_map.h"
+#include "io/local/backup_transfer.h"
 #include "io/local/protocol.h"
 #include "io/local/server.h"
 #include "io/local/translator.h"
@@ -173,6 +174,7 @@ class LocalServer::Connection
   size_t sweep_at_ = 64;
   // Whose loss it waits for.
   absl::btree_multiset<FencingToken> awaited_;
+  BackupTransfer backup_;
 };
 
 }  // namespace cachalot

@@ -164,8 +164,8 @@ LocalOperation ToOperation(Reader& reader, local::wire::Operation operation) {
   using Wire = local::wire::Operation;
   if (operation == Wire::AcquireWithTerms) return LocalOperation::kAcquire;
   if (operation == Wire::HandOver) return LocalOperation::kRelease;
-  return ToEnum(reader, static_cast<uint8_t>(operation), LocalOperation::kWatch,
-                "operation");
+  return ToEnum(reader, static_cast<uint8_t>(operation),
+                LocalOperation::kBackup, "operation");
 }
 
 MemberInfo ToMember(Reader& reader, const local::wire::Member& member) {
@@ -290,7 +290,9 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
               status.problems(), kProblemsMax, "problems",
               [](Reader& reader, const flatbuffers::String& problem) {
                 return reader.Text(&problem, kTextBytesMax, "problem");
-              })};
+              }),
+          .token_bound = ToToken(reader, status.token_bound()),
+          .token_lead = absl::Nanoseconds(status.token_lead_ns())};
 }
 
 // Null if `bytes` are no message of ours.
@@ -409,6 +411,9 @@ absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
   reply.belief = absl::Nanoseconds(body->belief_ns());
   reply.loss = ToEnum(reader, body->loss(), LossReason::kKicked, "loss");
   reply.is_portable = body->is_portable();
+  if (body->backup() != nullptr) {
+    reply.backup = reader.Text(body->backup(), kLocalFrameBytesMax, "backup");
+  }
   if (body->loss_text() != nullptr)
     reply.loss_text = reader.Text(body->loss_text(), kTextBytesMax, "reason");
   reply.is_denied = body->is_denied();

@@ -45,6 +45,13 @@ enum class LocalOperation : uint8_t {
   kGet,
   kVerify,
   kWatch,  // can be withdrawn as kAcquire can
+  // The schema has two variants of other operations before these.
+  kRaiseTokens = kWatch + 3,  // above `token`
+  kEndQuarantine,
+  // A part of a backup file, from byte `skip` on: LocalReply::backup and
+  // Answer::more. With `skip` zero, the agent makes the backup, which has its
+  // own copy of the values if `is_local`, and else none.
+  kBackup,
 };
 
 // What a program asks of the agent on its machine.
@@ -89,8 +96,8 @@ struct LocalRequest {
   // Set by DecodeLocalRequest(): why the request cannot be carried out, though
   // it is well-formed.
   std::string refusal;
-  // kStop: also if the majority is lost with it. kRecover: does it, and not
-  // only says what it would do.
+  // kStop, kLeave: also if the majority is lost with it. kRecover: does it, and
+  // not only says what it would do.
   bool is_forced = false;
   // kAcquire: if it is not zero, a kRelease is refused unless it has the same.
   // Tokens and owners cannot serve for that, because every list shows them.
@@ -128,6 +135,7 @@ struct LocalReply {
   bool is_portable = false;
   std::string loss_text;   // LockLoss::text
   bool is_denied = false;  // kInvalid because of the access rules
+  std::string backup;      // of kBackup
 };
 
 // The longest message either way.

@@ -188,6 +188,8 @@ Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
   out.add_address(&address);
   out.add_cluster(&cluster);
   out.add_token_base(status.token_base.number());
+  out.add_token_bound(status.token_bound.number());
+  out.add_token_lead_ns(absl::ToInt64Nanoseconds(status.token_lead));
   out.add_joined(status.standing.joined);
   out.add_has_leader(status.standing.has_leader);
   out.add_has_session(status.standing.has_session);
@@ -270,9 +272,11 @@ absl::string_view Finish(Writer& writer, Offset<Body> body) {
   const auto events = ListToWire(writer, answer.news.events);
   const auto values = writer.Texts(answer.values);
   const auto loss_text = writer.Text(reply.loss_text);
+  const auto backup = writer.Text(reply.backup);
   const local::wire::Cursor next = ToWire(answer.news.next);
   local::wire::ReplyBuilder body(writer.builder());
   body.add_loss_text(loss_text);
+  body.add_backup(backup);
   body.add_id(id);
   body.add_outcome(static_cast<uint8_t>(answer.outcome));
   body.add_text(text);

@@ -101,7 +101,7 @@ void LocalServer::Connection::OrphanGrants() {
 
 absl::Duration LocalServer::Promise(Taken& taken) {
   const Now now = service_->ReadClock();
-  const LeaseOptions& lease = service_->driver().options().lease;
+  const LeaseOptions& lease = service_->lease();
   // No agent can end a portable grant before its lease.
   if (taken.holder != 0) return taken.grant->PromiseRemaining(now.fast, lease);
   absl::Duration left = taken.grant->Remaining(now.fast);

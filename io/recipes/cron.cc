@@ -7,6 +7,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "engine/types/backup.h"
 
 namespace cachalot {
 namespace {
@@ -29,7 +30,7 @@ absl::Status RunCron(
   const std::stop_token& stop = options.stop;
   while (!stop.stop_requested()) {
     absl::StatusOr<HeldLock> lock =
-        coordinator.Lock(absl::StrCat("cron/", name), options.ttl,
+        coordinator.Lock(absl::StrCat(kCronPrefix, name), options.ttl,
                          {.stop = stop, .renew = true});
     if (!lock.ok()) {
       const absl::Status& why = lock.status();

@@ -39,6 +39,7 @@ class CallGate {
 
   void NoteReady(bool is_ready) { Set(is_ready_, is_ready); }
   void NoteLeaving() { Set(is_leaving_, true); }
+  void NoteStaying() { Set(is_leaving_, false); }
   void NoteStopped() { Set(is_stopped_, true); }
 
  private:

@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/in_place.h"
+#include "engine/client/client.h"
 #include "engine/client/refusals.h"
 #include "engine/types/limits.h"
 #include "engine/types/survival.h"
@@ -43,6 +44,20 @@ Answer Refusal(const absl::Status& status) {
           .text = std::string(status.message())};
 }
 
+bool HasVote(const AgentStatus& status) {
+  return absl::c_any_of(
+      status.survival.voters,
+      [&](const Survival::Voter& voter) { return voter.id == status.id; });
+}
+
+Answer RefuseToLeave(absl::string_view reason) {
+  return Refused(
+      Outcome::kRefused,
+      absl::StrCat("the member stays and keeps its vote, because ", reason,
+                   "; retry when the others answer, or risk the quorum with "
+                   "`cachalot leave --force`"));
+}
+
 }  // namespace
 
 std::shared_ptr<LockService> LockService::Create(
@@ -74,7 +89,9 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
                [this](RequestId request, Request body) {
                  Submit(request, std::move(body));
                }),
-      shutdown_(*driver_) {}
+      shutdown_(*driver_) {
+  lease_ = LimitValidity(driver_->options().lease, limits::ValidityMax());
+}
 
 void LockService::Stop() {
   driver_->Stop();
@@ -146,7 +163,6 @@ void LockService::Acquire(RequestId request, AcquireRequest&& body,
 }
 
 void LockService::Withdraw(RequestId request) {
-  if (restore_ != nullptr) restore_->LetThrough(ReadClock().fast, request);
   driver_->Learn(RequestWithdrawn{request});
 }
 
@@ -244,17 +260,26 @@ void LockService::Watch(RequestId request, WatchRequest body,
   Submit(request, std::move(body));
 }
 
-Answer LockService::StopWithoutLeaving(bool is_forced) {
+void LockService::StopWithoutLeaving(bool is_forced, AnswerCallback done) {
+  const AgentStatus status = driver_->Status();
+  if (is_forced || !HasVote(status)) return done(StopUnlessNeeded(false));
+  if (status.survival.deaths == 0) return done(StopUnlessNeeded(true));
+  // Another voter may have stopped a moment ago.
+  Ask(RollCallRequest{},
+      [this, done = std::move(done)](const Answer& roll) mutable {
+        done(StopUnlessNeeded(roll.outcome != Outcome::kOk));
+      });
+}
+
+Answer LockService::StopUnlessNeeded(bool is_needed) {
   if (watcher_.on_stop == nullptr) {
     return Refused(Outcome::kRefused,
                    "the host application does not allow `cachalot stop`");
   }
   const AgentStatus status = driver_->Status();
   const Survival& survival = status.survival;
-  const bool has_vote = absl::c_any_of(
-      survival.voters,
-      [&](const Survival::Voter& voter) { return voter.id == status.id; });
-  if (has_vote && survival.deaths == 0 && !is_forced) {
+  const bool has_vote = HasVote(status);
+  if (is_needed) {
     std::string why =
         "its vote is needed: without it the quorum is lost, and the cluster "
         "ends";
@@ -280,19 +305,29 @@ Answer LockService::StopWithoutLeaving(bool is_forced) {
 }
 
 void LockService::Leave(AnswerCallback done) {
-  Leave(std::move(done), LossReason::kLeft);
+  Leave(std::move(done), /*is_forced=*/!HasVote(driver_->Status()));
+}
+
+void LockService::Leave(AnswerCallback done, bool is_forced) {
+  // Before any holder loses its lock.
+  if (!is_forced && !shutdown_.has_begun()) {
+    const std::string obstacle = driver_->FindLeaveObstacle();
+    if (!obstacle.empty()) return done(RefuseToLeave(obstacle));
+  }
+  Leave(std::move(done), LossReason::kLeft, {.is_forced = is_forced});
 }
 
 void LockService::Shutdown(AnswerCallback done) {
   const bool keeps_log = driver_->options().keeps_log;
   const bool cluster_goes_on = keeps_log || driver_->Status().members_alive > 1;
-  Leave(std::move(done), LossReason::kLeft, keeps_log, cluster_goes_on);
+  Leave(std::move(done), LossReason::kLeft,
+        {.comes_back = keeps_log, .is_forced = !keeps_log}, cluster_goes_on);
 }
 
-void LockService::Leave(AnswerCallback done, LossReason reason, bool comes_back,
-                        bool hands_over) {
+void LockService::Leave(AnswerCallback done, LossReason reason,
+                        const LeaveRequested& how, bool hands_over) {
   gate_.NoteLeaving();
-  if (!shutdown_.Begin(std::move(done), reason, comes_back, hands_over)) return;
+  if (!shutdown_.Begin(std::move(done), reason, how, hands_over)) return;
   // The callbacks may give locks up.
   for (const RequestId request :
        absl::btree_set<RequestId>(grants_.self_releasing())) {
@@ -338,7 +373,6 @@ AgentStatus LockService::Status() const {
   status.standing = standing_;
   status.is_leaving = shutdown_.has_begun();
   status.memory.state_dir = state_dir_;
-  if (restore_ != nullptr) status.problems.push_back(ValueRestore::Describe());
   status.problems.insert(status.problems.end(), seed_problems_.always.begin(),
                          seed_problems_.always.end());
   if (status.cluster.IsNone() && !seed_problems_.without_cluster.empty()) {
@@ -348,30 +382,7 @@ AgentStatus LockService::Status() const {
 }
 
 void LockService::Submit(RequestId request, Request&& body) {
-  if (restore_ != nullptr &&
-      restore_->HoldBack(ReadClock().fast, request, body))
-    return;
   driver_->Submit(request, std::move(body));
-}
-
-void LockService::RestoreValues(ValueRestore::Options options) {
-  restore_ = std::make_unique<ValueRestore>(
-      std::move(options),
-      ValueRestore::Engine{
-          .new_request = [this] { return NewRequest(); },
-          .submit =
-              [this](RequestId request, Request body) {
-                driver_->Submit(request, std::move(body));
-              },
-          .answer =
-              [this](RequestId request, Answer answer) {
-                OnAnswer(request, std::move(answer));
-              },
-          .request_timeout = driver_->options().lease.request_timeout});
-}
-
-void LockService::EndRestore(FastInstant now) {
-  std::exchange(restore_, nullptr)->LetAllThrough(now);
 }
 
 void LockService::Ask(Request&& body, AnswerCallback done,
@@ -443,7 +454,6 @@ void LockService::AbandonGrants() {
 
 void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (renewer_.OnAnswer(request, answer)) return;
-  if (restore_ != nullptr && restore_->OnAnswer(request, answer)) return;
   driver_->AddOutage(answer);
   if (questions_.OnAnswer(request, answer)) return;
   if (auto watch = watches_.extract(request); !watch.empty()) {
@@ -500,8 +510,20 @@ void LockService::OnStanding(const AnnounceStanding& standing) {
                   standing.has_session);
   if (watcher_.on_standing != nullptr) watcher_.on_standing(standing);
   if (standing.was_kicked && !shutdown_.has_begun()) {
-    Leave([](const Answer&) {}, LossReason::kKicked);
+    Leave([](const Answer&) {}, LossReason::kKicked, {.is_forced = true});
   }
+}
+
+void LockService::OnSession(const AnnounceSession& session) {
+  lease_ = LimitValidity(driver_->options().lease, session.validity_max);
+  grants_.OnSession(session);
+}
+
+void LockService::OnLeaveRefused(const LeaveRefused& refused) {
+  std::vector<AnswerCallback> callers = shutdown_.OnRefused();
+  if (!shutdown_.has_begun()) gate_.NoteStaying();
+  LogLeaveRefused(driver_->log(), refused.reason);
+  for (AnswerCallback& done : callers) done(RefuseToLeave(refused.reason));
 }
 
 void LockService::OnLeft() {
@@ -518,17 +540,12 @@ void LockService::OnTurnEnded(const Now& now) {
   }
   if (shutdown_.NextDeadline() <= now.fast) RevokeUnreleased();
   shutdown_.LeaveIfDue(now.fast, grants_);
-  if (restore_ != nullptr) {
-    restore_->OnTime(now.fast);
-    if (restore_->is_done() || shutdown_.has_begun()) EndRestore(now.fast);
-  }
   if (on_turn_ended_ != nullptr) on_turn_ended_();
 }
 
 FastInstant LockService::NextDeadline() const {
   FastInstant next =
       std::min(questions_.NextDeadline(), shutdown_.NextDeadline());
-  if (restore_ != nullptr) next = std::min(next, restore_->NextDeadline());
   return std::min(next, renewer_.NextDeadline());
 }
 

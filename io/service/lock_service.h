@@ -34,7 +34,6 @@
 #include "io/service/question_queue.h"
 #include "io/service/renewer.h"
 #include "io/service/shutdown_sequence.h"
-#include "io/service/value_restore.h"
 #include "io/telemetry/agent_status.h"
 
 namespace cachalot {
@@ -145,7 +144,10 @@ class LockService : private EngineDriver::Delegate {
   void Verify(std::string key, FencingToken token, AnswerCallback done);
   void Watch(RequestId request, WatchRequest body, AnswerCallback done);
   // First waits for up to LeaseOptions::leave_timeout for those holders that
-  // release their locks themselves.
+  // release their locks themselves. kRefused if the member cannot hand over its
+  // vote and is not forced: it remains a member then.
+  void Leave(AnswerCallback done, bool is_forced);
+  // For an application, which is refused only if it knows that it is a voter.
   void Leave(AnswerCallback done);
   // The same for a process that ends: one that keeps its log stays a member,
   // and its next process goes on. Portable grants stay with their holders,
@@ -154,9 +156,8 @@ class LockService : private EngineDriver::Delegate {
   // Asks whoever runs this member to end it without leaving, if it has a
   // Watcher::on_stop: to the others it has died. Answer::remaining says for how
   // long they may have to wait for its locks; zero: it holds none. Refused, if
-  // not `is_forced`, when the majority would be lost with its vote, as far as
-  // this member knows: it takes some seconds until a death is noticed.
-  Answer StopWithoutLeaving(bool is_forced);
+  // not `is_forced`, when the majority would be lost with its vote.
+  void StopWithoutLeaving(bool is_forced, AnswerCallback done);
 
   // The token that `claim` is good for. Whether that token still holds the lock
   // is for the engine to say.
@@ -166,6 +167,8 @@ class LockService : private EngineDriver::Delegate {
 
   AgentStatus Status() const;
   EngineDriver& driver() { return *driver_; }
+  // The options, within the limit of the current session.
+  const LeaseOptions& lease() const { return lease_; }
   // What is wrong with the seeds' names at present, for Status().
   void SetSeedProblems(SeedProblems problems) {
     seed_problems_ = std::move(problems);
@@ -175,8 +178,6 @@ class LockService : private EngineDriver::Delegate {
   // Start().
   void SetStateDir(std::string state_dir) { state_dir_ = std::move(state_dir); }
 
-  // Before Start().
-  void RestoreValues(ValueRestore::Options options);
   // Called when each turn has ended, until the service stops; null: nobody.
   void set_on_turn_ended(absl::AnyInvocable<void()> callback) {
     on_turn_ended_ = std::move(callback);
@@ -198,7 +199,6 @@ class LockService : private EngineDriver::Delegate {
 
   void Submit(RequestId request, Request&& body);
   // Submits what has waited for the values of a backup.
-  void EndRestore(FastInstant now);
   // Why an acquire is refused before it is asked; nothing if it is not.
   std::optional<Answer> CheckAcquire(const AcquireRequest& body,
                                      const HoldTerms& terms) const;
@@ -208,9 +208,10 @@ class LockService : private EngineDriver::Delegate {
   // The grant's holder is to release it: it is not renewed any more.
   void TellToRelease(Grant& grant, LossReason reason, absl::string_view text);
   // Leaves, perhaps to come back; holders are told `reason`.
-  void Leave(AnswerCallback done, LossReason reason, bool comes_back = false,
+  void Leave(AnswerCallback done, LossReason reason, const LeaveRequested& how,
              bool hands_over = false);
   // Tells the holder that this member leaves, unless it may keep the grant.
+  Answer StopUnlessNeeded(bool is_needed);
   void TellOfLeaving(Grant& grant);
   // Keeps the portable grants that were not released in time from being renewed
   // at another member.
@@ -221,11 +222,10 @@ class LockService : private EngineDriver::Delegate {
 
   void OnAnswer(RequestId request, Answer&& answer) override;
   void OnHolderNotified(const NotifyHolder& notice) override;
-  void OnSession(const AnnounceSession& session) override {
-    grants_.OnSession(session);
-  }
+  void OnSession(const AnnounceSession& session) override;
   void OnStanding(const AnnounceStanding& standing) override;
   void OnLeft() override;
+  void OnLeaveRefused(const LeaveRefused& refused) override;
   void OnTurnEnded(const Now& now) override;
   FastInstant NextDeadline() const override;
 
@@ -252,7 +252,7 @@ class LockService : private EngineDriver::Delegate {
   ShutdownSequence shutdown_;
   SeedProblems seed_problems_;
   std::string state_dir_;
-  std::unique_ptr<ValueRestore> restore_;  // mostly null
+  LeaseOptions lease_;
 };
 
 // A thread that is about to wait within a call, and keeps the service alive

@@ -74,6 +74,11 @@ void LogLeft(Logger* log) {
   LogTo(log, LogEvent::kLeft, [] { return LogText{"left", {}}; });
 }
 
+void LogLeaveRefused(Logger* log, absl::string_view reason) {
+  LogTo(log, LogEvent::kLeaveRefused,
+        [&] { return WithReason("remains a member: ", reason); });
+}
+
 void LogStopping(Logger* log, bool has_vote, size_t locks) {
   LogTo(log, LogEvent::kStopping, [&] {
     std::string message = "stopping without leaving";

@@ -20,6 +20,7 @@ void LogStarted(Logger* log, const AgentStatus& status,
 void LogStanding(Logger* log, const Standing& standing);
 void LogLeaving(Logger* log, bool comes_back);
 void LogLeft(Logger* log);
+void LogLeaveRefused(Logger* log, absl::string_view reason);
 // It ends without leaving.
 void LogStopping(Logger* log, bool has_vote, size_t locks);
 

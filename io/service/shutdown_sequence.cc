@@ -4,9 +4,9 @@
 
 namespace cachalot {
 
-bool ShutdownSequence::Begin(Done done, LossReason reason, bool comes_back,
-                             bool hands_over) {
-  if (has_left_ && comes_back_ && !comes_back) {
+bool ShutdownSequence::Begin(Done done, LossReason reason,
+                             const LeaveRequested& how, bool hands_over) {
+  if (has_left_ && comes_back_ && !how.comes_back) {
     done({.outcome = Outcome::kRefused,
           .text = "the member has shut down but remains a voter: remove it "
                   "with `cachalot kick` on another member"});
@@ -16,19 +16,15 @@ bool ShutdownSequence::Begin(Done done, LossReason reason, bool comes_back,
     done({.outcome = Outcome::kOk});
     return false;
   }
-  leavers_.push_back(std::move(done));
+  leavers_.push_back({std::move(done), how});
   if (leavers_.size() > 1) {
-    // Whoever says so last wants it to leave for good.
-    if (!comes_back && std::exchange(comes_back_, false) &&
-        leave_by_ == FastInstant::Never()) {
-      driver_.Learn(LeaveRequested{});
-    }
+    if (!awaits_holders()) TellEngine();
     return false;
   }
   leaves_for_ = reason;
-  comes_back_ = comes_back;
+  comes_back_ = how.comes_back;
   hands_over_ = hands_over;
-  LogLeaving(driver_.log(), comes_back);
+  LogLeaving(driver_.log(), how.comes_back);
   leave_by_ = driver_.ReadClock().fast + driver_.options().lease.leave_timeout;
   return true;
 }
@@ -37,7 +33,37 @@ void ShutdownSequence::LeaveIfDue(FastInstant now, const GrantTable& grants) {
   if (!awaits_holders()) return;
   if (!grants.self_releasing().empty() && now < leave_by_) return;
   leave_by_ = FastInstant::Never();
-  driver_.Learn(LeaveRequested{.comes_back = comes_back_});
+  TellEngine();
+}
+
+void ShutdownSequence::TellEngine() {
+  LeaveRequested all = {.comes_back = true};
+  for (const Leaver& leaver : leavers_) {
+    all.comes_back &= leaver.how.comes_back;
+    all.is_forced |= leaver.how.is_forced;
+  }
+  comes_back_ = all.comes_back;
+  driver_.Learn(all);
+}
+
+std::vector<ShutdownSequence::Done> ShutdownSequence::OnRefused() {
+  std::vector<Done> refused;
+  for (Leaver& leaver : std::exchange(leavers_, {})) {
+    if (leaver.how.comes_back || leaver.how.is_forced) {
+      leavers_.push_back(std::move(leaver));
+    } else {
+      refused.push_back(std::move(leaver.done));
+    }
+  }
+  if (!leavers_.empty()) TellEngine();
+  return refused;
+}
+
+std::vector<ShutdownSequence::Done> ShutdownSequence::TakeLeavers() {
+  std::vector<Done> all;
+  for (Leaver& leaver : std::exchange(leavers_, {}))
+    all.push_back(std::move(leaver.done));
+  return all;
 }
 
 void ShutdownSequence::OnLeft() {

@@ -22,11 +22,14 @@ class ShutdownSequence {
 
   // True for the first call: holders are to be told `reason` then.
   // `hands_over`: portable grants stay with their holders.
-  bool Begin(Done done, LossReason reason, bool comes_back, bool hands_over);
+  bool Begin(Done done, LossReason reason, const LeaveRequested& how,
+             bool hands_over);
   // Leaves as soon as nobody has anything to end before it.
   void LeaveIfDue(FastInstant now, const GrantTable& grants);
   void OnLeft();
-  std::vector<Done> TakeLeavers() { return std::exchange(leavers_, {}); }
+  // Returns the callers that are refused. A shutdown goes on.
+  std::vector<Done> OnRefused();
+  std::vector<Done> TakeLeavers();
 
   bool has_begun() const { return !leavers_.empty() || has_left_; }
   bool awaits_holders() const { return leave_by_ != FastInstant::Never(); }
@@ -36,8 +39,16 @@ class ShutdownSequence {
   FastInstant NextDeadline() const { return leave_by_; }
 
  private:
+  struct Leaver {
+    Done done;
+    LeaveRequested how;
+  };
+
+  // Tells the engine what satisfies all of `leavers_`.
+  void TellEngine();
+
   EngineDriver& driver_;
-  std::vector<Done> leavers_;
+  std::vector<Leaver> leavers_;
   LossReason leaves_for_ = LossReason::kLeft;
   bool comes_back_ = false;  // LeaveRequested::comes_back
   bool hands_over_ = false;

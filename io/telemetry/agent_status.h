@@ -101,6 +101,10 @@ struct AgentStatus {
   std::vector<std::string> problems;
   std::vector<LimitUse> limits;
   Measures measures;
+  // No token that was granted so far is above it. None: the agent runs a
+  // release before 0.10.0.
+  FencingToken token_bound;
+  absl::Duration token_lead;  // how far tokens are ahead of the wall clock
 };
 
 // Whether locks can be taken through that node.

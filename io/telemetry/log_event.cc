@@ -104,6 +104,7 @@ constexpr LogEventInfo kEvents[] = {
      "voters, voters_without_log"},
     {kFilesRestored, kError, "files_restored", "path"},
     {kValuesRestored, kInfo, "values_restored", "written, skipped"},
+    {kLeaveRefused, kWarning, "leave_refused", "reason"},
 };
 
 }  // namespace

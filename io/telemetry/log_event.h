@@ -95,6 +95,7 @@ enum class LogEvent : uint8_t {
   kDurabilityReduced,
   kFilesRestored,
   kValuesRestored,
+  kLeaveRefused,
 };
 
 struct LogEventInfo {

@@ -449,6 +449,13 @@ void LogObserver::Tell(const FoundersDiffer& what) const {
          {"other_founders", theirs}});
 }
 
+void LogObserver::Tell(const ValuesRestored& what) const {
+  Write(LogEvent::kValuesRestored,
+        absl::StrCat("the values of the earlier cluster are restored: ",
+                     what.written, " written, ", what.skipped, " skipped"),
+        {{"written", what.written}, {"skipped", what.skipped}});
+}
+
 void LogObserver::Tell(const QuarantineMet& what) const {
   Write(LogEvent::kQuarantined,
         absl::StrCat("no lock is granted for another ", InWords(what.remaining),

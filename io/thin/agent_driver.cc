@@ -69,6 +69,11 @@ class AgentDriver final : public EngineDriver, private ThinClient::Output {
     return {.outcome = Outcome::kRefused,
             .text = "a client cannot recover a cluster"};
   }
+  std::string FindLeaveObstacle() const override { return ""; }
+  Answer MakeBackup(bool, Backup&) override {
+    return {.outcome = Outcome::kRefused,
+            .text = "a client has no state to back up"};
+  }
   EventLoop* loop() override { return loop_.get(); }
   Logger* log() const override { return log_.get(); }
 

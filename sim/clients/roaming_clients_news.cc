@@ -79,9 +79,9 @@ void RoamingClients::Promise(const World& world, HostId host, RequestId request,
   const Node& node = *world.node(host);
   const auto held = node.client().Find(request);
   if (!held.has_value()) return;
-  const FastInstant end =
-      PromiseEnd(held->lease_end, node.client().session_belief_end(),
-                 node.options().lease);
+  const FastInstant end = PromiseEnd(
+      held->lease_end, node.client().session_belief_end(),
+      LimitValidity(node.options().lease, node.client().validity_max()));
   if (end <= call.promised) return;
   call.promised = end;
   const FastInstant from = FastInstant::FromNanoseconds(

@@ -298,6 +298,7 @@ void Machine::Perform(Action action, Turn& turn) {
           },
           [&](AnnounceStanding&&) {},
           [&](LeaveCompleted&&) {},
+          [&](LeaveRefused&&) {},
           [&](AnnounceSession&&) {},
       },
       std::move(action));

@@ -2,27 +2,9 @@
 
 namespace cachalot::sim {
 
-const char* FateName(Fate fate) {
-  switch (fate) {
-    case Fate::kUnknown:
-      return "is gone";
-    case Fate::kCrashed:
-      return "crashed";
-    case Fate::kLeft:
-      return "left";
-    case Fate::kLeftAlone:
-      return "left and knew of nobody who stayed";
-    case Fate::kLeftLate:
-      return "left when its time to do so had run out";
-    case Fate::kStartedOver:
-      return "joined another cluster";
-  }
-  return "?";
-}
-
 Fate FateOf(const Departure& departure) {
   if (departure.comes_back && !departure.has_given_up) return Fate::kCrashed;
-  if (departure.is_late) return Fate::kLeftLate;
+  if (departure.is_late && departure.is_forced) return Fate::kLeftByForce;
   return departure.somebody_stays ? Fate::kLeft : Fate::kLeftAlone;
 }
 
@@ -30,8 +12,12 @@ Complaint CheckDeparture(const Departure& departure) {
   if (departure.comes_back && departure.has_given_up && !departure.was_kicked) {
     return "gave up its place though it was to come back";
   }
-  if (departure.is_late) return std::nullopt;
   const bool goes = !departure.comes_back || departure.has_given_up;
+  if (goes && departure.takes_quorum_along && !departure.is_forced) {
+    return "left without being forced, and the members that stay lost the "
+           "quorum";
+  }
+  if (departure.is_late) return std::nullopt;
   if (departure.has_session && (goes || departure.is_led)) {
     return "left before its locks were free";
   }

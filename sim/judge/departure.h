@@ -13,11 +13,9 @@ enum class Fate : uint8_t {
   kCrashed,      // it did not leave, or is to come back
   kLeft,         // it was asked to leave, and left as CheckDeparture() demands
   kLeftAlone,    // the same, but it knew of no member that stayed
-  kLeftLate,     // leave_timeout passed before it could
+  kLeftByForce,  // it was forced, and leave_timeout passed
   kStartedOver,  // its process joined another cluster under another name
 };
-
-const char* FateName(Fate fate);
 
 // A node at the moment at which it says that it has left.
 struct Departure {
@@ -30,13 +28,17 @@ struct Departure {
   bool is_led = true;         // it has heard of a leader lately
   bool has_given_up = false;  // its memory says that it is no member any more
   bool was_kicked = false;
+  bool is_forced = false;
+  // Members that stay could commit with it, and cannot without it.
+  bool takes_quorum_along = false;
 };
 
 Fate FateOf(const Departure& departure);
 
 // A node that leaves before its timeout has freed its locks; and if somebody
 // stays, a configuration without its vote is committed, or the others may lose
-// their majority with it. One that comes back keeps its place.
+// their majority with it. One that comes back keeps its place. Early or late,
+// only a forced one may take the quorum along.
 Complaint CheckDeparture(const Departure& departure);
 
 }  // namespace cachalot::sim

@@ -105,10 +105,12 @@ void Judge::Observed(const World& world, HostId host,
       !processes_.at(host).is_outdated) {
     Complain(world, host, "takes its disk for an old copy, and it is none");
   }
-  // A clock that jumps by reap_after makes a node forget members early.
+  // A node forgets members after reap_after, or earlier if its clock jumps.
   const auto* const member = std::get_if<MemberChanged>(&observation);
-  if (member != nullptr && member->is_new && !options_.clocks_in_bound &&
-      processes_.contains(host)) {
+  if (member != nullptr && member->is_new && processes_.contains(host) &&
+      (!options_.clocks_in_bound ||
+       world.now() - RealInstant() >=
+           world.node(host)->options().membership.reap_after)) {
     processes_.at(host).news.Forget(member->id);
   }
   const bool is_lost = std::holds_alternative<MajorityLost>(observation);
@@ -211,7 +213,8 @@ void Judge::NoteNewName(Step& step) {
   CheckGivenUp(step);
   step.dissolved = true;
   Named& named = step.process;
-  endings_[named.node] = {Fate::kStartedOver, step.host};
+  if (!named.is_outdated)
+    endings_[named.node] = {Fate::kStartedOver, step.host};
   named = Named();
   named.node = step.node.id();
   vote_rules_.ObserveNode(named.node, step.node.options());
@@ -244,12 +247,14 @@ void Judge::NoteEvent(const Step& step) {
     const Now& now = step.world.reading();
     if (!step.process.leaves) {
       step.process.leave_by = {now.slow + timeout, now.fast + timeout};
+      step.process.asked_to_leave_at = step.world.now();
       step.process.comes_back = step.node.options().keeps_log;
       step.process.left_before = step.node.memory().has_left;
     }
     // Whoever says so last wants it to leave for good.
     step.process.comes_back &= leave->comes_back;
     step.process.leaves = true;
+    step.process.is_forced |= leave->is_forced;
   }
 }
 
@@ -325,6 +330,7 @@ void Judge::NoteAction(Step& step, const Action& action) {
                  [&](const NotifyHolder& notice) { NoteNotice(step, notice); },
                  [&](const AnnounceStanding&) {},
                  [&](const LeaveCompleted&) { NoteDeparture(step); },
+                 [&](const LeaveRefused&) { NoteRefusedDeparture(step); },
                  [&](const AnnounceSession& session) {
                    step.process.announced = session;
                  },
@@ -547,6 +553,18 @@ void Judge::NoteNotice(const Step& step, const NotifyHolder& notice) {
   if (notice.reason == LossReason::kRevoked) ++counters_.losses_by_revocation;
 }
 
+void Judge::NoteRefusedDeparture(const Step& step) {
+  Process& process = step.process;
+  if (process.is_forced || process.comes_back ||
+      !process.leave_by.IsDue(step.world.reading())) {
+    Fail(step, "refused to leave although it had to, or had time left");
+  }
+  process.leaves = false;
+  process.leave_by = Deadline();
+  // The leader counts on its last intent for a moment.
+  process.refused_at = step.world.now() + absl::Milliseconds(500);
+}
+
 // Late by either clock: the session and the vote use different ones.
 void Judge::NoteDeparture(const Step& step) {
   const Process& process = step.process;
@@ -562,6 +580,7 @@ void Judge::NoteDeparture(const Step& step) {
     if (fact.state > MemberState::kSuspect || was_kicked) continue;
     for (const auto& [host, other] : processes_) {
       const bool stays = other.node == id && !other.leaves &&
+                         other.refused_at <= process.asked_to_leave_at &&
                          !other.is_outdated && other.cluster == process.cluster;
       departure.somebody_stays |= stays;
     }
@@ -574,8 +593,10 @@ void Judge::NoteDeparture(const Step& step) {
     departure.is_voter =
         agreed.Contains(process.node) ||
         Configuration{.voters = agreed.outgoing}.Contains(process.node);
+    departure.takes_quorum_along = TakesQuorumAlong(step);
   }
   departure.comes_back = process.comes_back;
+  departure.is_forced = process.is_forced;
   // Nobody can close its session then.
   departure.is_led = options_.clocks_in_bound && process.led_at.has_value() &&
                      step.world.now() - *process.led_at <

@@ -180,6 +180,9 @@ class Judge : public Watcher {
   // Whether there is a cluster that may commit something yet. If not, it takes
   // a person, or all former voters, to have another.
   bool MayGoOn(const World& world) const;
+  bool MayGoOn(const World& world, ClusterId cluster) const;
+  // The committed configuration, and those that were appended after it.
+  std::vector<Configuration> FindBindingVoters(ClusterId cluster) const;
   // Requests of living processes that have no answer yet.
   size_t unanswered() const;
 
@@ -200,6 +203,7 @@ class Judge : public Watcher {
     OneLeaderPerTerm leaders;
     CommittedLog log;
     ConfigurationChain configurations;
+    std::map<std::pair<LogIndex, Term>, Configuration> appended;
     KickedStayOut kicked;
     SessionLengths session_lengths;
     ClusterTimeIsSlow time;
@@ -284,6 +288,9 @@ class Judge : public Watcher {
     // When leave_timeout ends; never: it was not asked to leave.
     Deadline leave_by;
     bool leaves = false;
+    bool is_forced = false;
+    RealInstant asked_to_leave_at;
+    RealInstant refused_at;      // when it last refused to leave
     bool comes_back = false;     // it was asked to keep its place
     bool left_before = false;    // Memory::has_left is about an earlier id
     Fate fate = Fate::kCrashed;  // should it stop now
@@ -332,6 +339,7 @@ class Judge : public Watcher {
                    const Answer& answer);
   void NoteNotice(const Step& step, const NotifyHolder& notice);
   void NoteDeparture(const Step& step);
+  void NoteRefusedDeparture(const Step& step);
   void NoteMajority(const Step& step);
   MajorityReports::Facts FindMajorityFacts(const Step& step) const;
   bool IsReached(const Step& step, HostId voter) const;
@@ -365,7 +373,9 @@ class Judge : public Watcher {
   void CheckDisk(const Step& step);
   void NoteCommit(const Step& step, Cluster& cluster, LogIndex index);
   void NoteBirth(const Step& step);
-  bool MayGoOn(const World& world, ClusterId cluster) const;
+  std::vector<Configuration> FindKnownVoters(const World& world,
+                                             ClusterId cluster) const;
+  bool TakesQuorumAlong(const Step& step) const;
   absl::btree_set<NodeId> FindAble(const World& world, ClusterId cluster) const;
   bool CouldElect(const Step& step) const;
   void Apply(const Step& step, Cluster& cluster, LogIndex index,

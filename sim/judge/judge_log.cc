@@ -74,6 +74,8 @@ void Judge::NoteConfiguration(const Step& step) {
   if (index != before) {
     step.process.known_voters = consensus.configuration();
     CheckMembersOf(step, consensus.configuration(), index);
+    ClusterOf(step.node).appended.try_emplace(
+        {index, consensus.log().last_term()}, consensus.configuration());
   }
   if (!consensus.leads() || index <= before) return;
   const LogIndex commit = consensus.commit();
@@ -217,6 +219,38 @@ bool Judge::MayGoOn(const World& world) const {
 // Whether those voters that run, or come back with their disks, can commit
 // something, by any configuration that one of them may lead with.
 bool Judge::MayGoOn(const World& world, ClusterId cluster) const {
+  return CanCommit(FindAble(world, cluster), FindKnownVoters(world, cluster));
+}
+
+// Whether the node that has just left was needed by members that stay.
+bool Judge::TakesQuorumAlong(const Step& step) const {
+  absl::btree_set<NodeId> able = FindAble(step.world, step.cluster);
+  const std::vector<Configuration> known = {configuration(step.cluster)};
+  if (!CanCommit(able, known)) return false;
+  able.erase(step.process.node);
+  if (CanCommit(able, FindKnownVoters(step.world, step.cluster))) return false;
+  // A member stays unless it was asked to leave at the same time.
+  return std::any_of(
+      processes_.begin(), processes_.end(), [&](const auto& running) {
+        const Process& other = running.second;
+        return able.contains(other.node) && other.last > LogIndex() &&
+               !known[0].HasKicked(other.node) &&
+               (!other.leaves || other.comes_back) &&
+               other.refused_at <= step.process.asked_to_leave_at;
+      });
+}
+
+std::vector<Configuration> Judge::FindBindingVoters(ClusterId id) const {
+  const Cluster& cluster = clusters_.at(id);
+  std::vector<Configuration> binding = {cluster.configurations.last()};
+  for (const auto& [place, configuration] : cluster.appended) {
+    if (place.first > cluster.log.last()) binding.push_back(configuration);
+  }
+  return binding;
+}
+
+std::vector<Configuration> Judge::FindKnownVoters(const World& world,
+                                                  ClusterId cluster) const {
   std::vector<Configuration> known = {
       clusters_.at(cluster).configurations.last()};
   for (const HostId host : world.hosts()) {
@@ -233,7 +267,15 @@ bool Judge::MayGoOn(const World& world, ClusterId cluster) const {
       known.push_back(LastConfiguration(*kept));
     }
   }
-  return CanCommit(FindAble(world, cluster), known);
+  if (committed(cluster) == LogIndex()) return known;
+  // A node with an older configuration lacks a committed entry, and cannot
+  // lead.
+  const std::vector<Configuration> binding = FindBindingVoters(cluster);
+  std::erase_if(known, [&](const Configuration& configuration) {
+    return std::find(binding.begin(), binding.end(), configuration) ==
+           binding.end();
+  });
+  return known;
 }
 
 // The members that run, or come back with their disks.
@@ -288,6 +330,8 @@ void Judge::Apply(const Step& step, Cluster& cluster, LogIndex index,
       DecodeConfiguration(entry.payload.view());
   CHECK(configuration.ok()) << configuration.status().ToString();
   if (configuration->IsJoint()) ++counters_.configuration_changes;
+  cluster.table.ApplyFeatures(configuration->features);
+  cluster.model.ApplyFeatures(configuration->features);
   Check(step, cluster.configurations.ObserveCommit(index, *configuration));
   Check(step, cluster.kicked.ObserveConfiguration(index, *configuration));
   Check(step,

@@ -45,7 +45,8 @@ void Judge::NotePromised(const Step& step, Cluster& cluster,
   const RealInstant until =
       EndOf(step.world, step.host,
             PromiseEnd(held.lease_end, step.node.client().session_belief_end(),
-                       step.node.options().lease));
+                       LimitValidity(step.node.options().lease,
+                                     step.node.client().validity_max())));
   if (until <= step.world.now()) return;
   Check(step, cluster.leases.CheckPromise(held.key, held.token, until));
   Check(step,

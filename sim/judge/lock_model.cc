@@ -77,10 +77,12 @@ void LockModel::Do(const OpenSession& command) {
     if (!IsTtl(command.ttl) || command.name.size() > limits::kNameBytesMax) {
       return Answer(id, Sequence(), Outcome::kInvalid);
     }
-    if (time_ < opens_at_) {
+    if (command.ends_quarantine && time_ < opens_at_) opens_at_ = time_;
+    if (time_ < OpensAt()) {
       RaiseTokens(command.token_floor);
       Reply reply = MakeReply(Reply::Kind::kQuarantined, id);
-      reply.session_remaining = opens_at_ - time_;
+      reply.session_remaining = OpensAt() - time_;
+      reply.token = last_token_;
       return Tell(std::move(reply));
     }
     if (sessions_.size() >= limits::kSessionsMax) {
@@ -302,7 +304,7 @@ void LockModel::Do(const Release& command) {
   const std::optional<Claim> heir = FindHeir(command);
   Decide(
       id, command.sequence, Outcome::kOk,
-      FencingToken(heir.has_value() ? last_token_.number() + kTokenStep : 0));
+      FencingToken(heir.has_value() ? last_token_.number() + token_step_ : 0));
   if (heir.has_value()) Grant(*heir);
   ServeAfter(ended, command.token);
 }
@@ -335,6 +337,36 @@ void LockModel::Do(const SetValue& command) {
   lock.stays = command.stays && !lock.value.empty();
   Record(LockEvent::Kind::kValueSet, {command.key, claim.demand}, claim,
          command.token, lock.value);
+}
+
+void LockModel::Do(const RestoreValues& command) {
+  const uint64_t end = restored_ + command.values.size();
+  const bool is_next = command.source != 0 &&
+                       (source_ == 0 || source_ == command.source) &&
+                       command.first == restored_ && end <= command.total;
+  if (!is_next) return;
+  const bool stays_closed = time_ < OpensAt() && end != command.total;
+  awaits_values_until_ =
+      stays_closed ? time_ + absl::Minutes(1) : ClusterTime();
+  source_ = command.source;
+  restored_ = end;
+  for (const auto& [key, value] : command.values) {
+    if (value.empty() || locks_.contains(key)) continue;
+    locks_[key] = {.value = value, .stays = true};
+    effects_.events.push_back(
+        {.kind = LockEvent::Kind::kValueSet, .key = key, .text = value});
+  }
+}
+
+ClusterTime LockModel::OpensAt() const {
+  return std::max(opens_at_, awaits_values_until_);
+}
+
+void LockModel::ApplyFeatures(uint32_t features) {
+  if ((features & kFeatureRecovery) == 0) return;
+  const uint64_t next = last_token_.number() + token_step_;
+  token_step_ = 1024;
+  if (!last_token_.IsNone()) last_token_ = FencingToken(next - token_step_);
 }
 
 void LockModel::Do(const Withdraw& command) {
@@ -559,11 +591,11 @@ void LockModel::RaiseTokens(FencingToken floor) {
     last_token_ = floor;
     return;
   }
-  const uint64_t lower = last_token_.number() % kTokenStep;
-  uint64_t number = floor.number() - floor.number() % kTokenStep + lower;
+  const uint64_t lower = last_token_.number() % token_step_;
+  uint64_t number = floor.number() - floor.number() % token_step_ + lower;
   if (number > floor.number()) {
-    if (number < kTokenStep) return;
-    number -= kTokenStep;
+    if (number < token_step_) return;
+    number -= token_step_;
   }
   last_token_ = std::max(last_token_, FencingToken(number));
 }

@@ -88,6 +88,8 @@ class LockModel {
   // REQUIRES: index rises, time does not fall, from call to call.
   const Effects& Apply(LogIndex index, ClusterTime time,
                        absl::Span<const LockCommand> commands);
+  // Applies a configuration entry.
+  void ApplyFeatures(uint32_t features);
 
   // Whether the grant holds `key`, and is portable or has an open session.
   bool IsHeld(absl::string_view key, FencingToken token) const;
@@ -202,6 +204,8 @@ class LockModel {
   void Do(const WelcomeCluster& command);
   void Do(const EndCluster& command);
   void Do(const SetValue& command);
+  void Do(const RestoreValues& command);
+  ClusterTime OpensAt() const;
 
   // The session, if the request is new. Otherwise replies to it, if a reply is
   // due, and returns null.
@@ -329,6 +333,11 @@ class LockModel {
                                ClusterTime time) const;
 
   FencingToken last_token_;
+  uint64_t token_step_ = kTokenStep;
+  // Of the values of an earlier cluster.
+  uint64_t source_ = 0;
+  uint64_t restored_ = 0;
+  ClusterTime awaits_values_until_;
   std::map<SessionId, Session> sessions_;
   std::map<std::string, Lock, std::less<>> locks_;
   std::map<NodeId, Closed> closed_;

@@ -143,7 +143,7 @@ void LockModel::Enqueue(const Claim& claim) {
 }
 
 void LockModel::Grant(const Claim& claim) {
-  const FencingToken token(last_token_.number() + kTokenStep);
+  const FencingToken token(last_token_.number() + token_step_);
   // The tokens that a cache gives out lie in a step that no grant gets.
   last_token_ =
       FencingToken(token.number() + (claim.is_cached ? kTokenStep : 0));

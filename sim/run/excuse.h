@@ -1,30 +1,25 @@
 #ifndef SIM_RUN_EXCUSE_H_
 #define SIM_RUN_EXCUSE_H_
 
-#include <optional>
 #include <string>
 
 #include "sim/judge/judge.h"
-#include "sim/world/host.h"
+#include "sim/run/plan.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
 
-// Why the healed world need not make progress.
-struct Excuse {
-  std::string text;  // empty: it must
-  // All missing voters have left in time. This is a violation, not an excuse.
-  bool by_leaving = false;
-  bool has_lost_quorum = false;  // of a cluster that had one
-};
-
-// A cluster that keeps its state in memory is lost with the majority of its
-// voters. If there is no other cluster, and none must be founded, the run is
-// excused, and counted as such.
+// Why a healed world has made no progress, if the injected faults explain it;
+// else empty. They do if the voters whose state they have destroyed leave no
+// quorum in the last cluster, and its founders cannot prove that. A
+// voter that has left, or has given up its cluster, excuses nothing.
 //
-// With `assumed_dead`, the result is that of the world without this machine.
-Excuse FindExcuse(const World& world, const Judge& judge,
-                  std::optional<HostId> assumed_dead = std::nullopt);
+// The text is a reason, a colon, and the fate of each destroyed voter.
+std::string FindExcuse(const Plan& plan, const World& world,
+                       const Judge& judge);
+
+// The last cluster that has committed something; none if there is none.
+ClusterId FindLastCluster(const Judge& judge);
 
 }  // namespace cachalot::sim
 

@@ -575,7 +575,7 @@ void Nemesis::Handle(World& world, const CrashInTurn& due) {
   const bool is_planned = !forgets && chance.Happens(Rate::Percent(50));
   absl::Duration downtime = chance_.Draw(options_.downtime);
   if (is_planned) {
-    world.Leave(due.host, /*comes_back=*/true);
+    world.Leave(due.host, {.comes_back = true});
     downtime += options_.downtime.max;
   } else {
     world.Crash(due.host);
@@ -668,7 +668,8 @@ bool Nemesis::LeaveCluster(World& world) {
   if (leavers.empty()) return false;
   next_state_loss_ = world.now() + options_.state_loss_interval;
   for (const HostId leaver : leavers) {
-    world.Leave(leaver);
+    world.Leave(leaver, {.is_forced = world.IsOld(leaver) ||
+                                      chance_.Happens(Rate::Percent(20))});
     agenda_.Add(
         world.now() + options_.downtime.max + chance_.Draw(options_.downtime),
         Restart{leaver, Fault::kLeave});

@@ -1,20 +1,18 @@
 #include "sim/run/operator.h"
 
-#include <algorithm>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "engine/client/client.h"
-#include "engine/consensus/consensus.h"
 #include "engine/node/node.h"
+#include "sim/run/excuse.h"
 #include "sim/world/chance.h"
 
 namespace cachalot::sim {
 
 // A person who knows what tools/docs/recovery.md says tells one of the
 // founders, if they are named; if not, the one that founded alone, and may do
-// so again by itself; and one that was in the last cluster and knows how long
-// its sessions were.
+// so again by itself. It may lag behind by any amount.
 bool Operator::MayBeTold(HostId host) const {
   const Node* const node = world_.node(host);
   if (node == nullptr || node->memory().cluster.IsNone()) return false;
@@ -22,42 +20,111 @@ bool Operator::MayBeTold(HostId host) const {
   if (has_founders && node->options().founders.empty()) return false;
   if (!has_founders && host != HostId(1)) {
     const Node* const founder = world_.node(HostId(1));
-    if (founder == nullptr || founder->options().bootstrap ||
-        founder->options().is_own_seed) {
-      return false;
+    if (founder == nullptr) return false;
+    // It cannot see the loss if it has missed a change of voters.
+    const ClusterId cluster = founder->identity().cluster;
+    const bool is_stale =
+        !cluster.IsNone() && founder->FindRecovery() == Recovery::kMayElect &&
+        founder->consensus().IsVoter(founder->id()) &&
+        !judge_.configuration(cluster).Contains(founder->id());
+    return is_stale ||
+           !(founder->options().bootstrap || founder->options().is_own_seed);
+  }
+  return true;
+}
+
+bool Operator::MustRebuild() const {
+  // An uncommitted change of voters can block a cluster that seems able to go
+  // on.
+  if (judge_.MayGoOn(world_))
+    return plan_.recovers && !FindExcuse(plan_, world_, judge_).empty();
+  const ClusterId last = FindLastCluster(judge_);
+  const NodeOptions& first = plan_.hosts[0].node;
+  if (last == replaced_) return first.founders.empty() && !first.is_own_seed;
+  // CheckDeparture() has judged whether they were right to leave.
+  for (const Configuration& configuration : judge_.FindBindingVoters(last)) {
+    for (const auto* voters :
+         {&configuration.voters, &configuration.outgoing}) {
+      for (const Voter& voter : *voters) {
+        const Fate fate = judge_.EndingOf(voter.id).fate;
+        if (fate == Fate::kLeftAlone || fate == Fate::kLeftByForce) return true;
+      }
     }
   }
-  ClusterId last;
-  absl::Duration longest;
-  for (const ClusterId cluster : judge_.clusters()) {
-    if (judge_.committed(cluster) == LogIndex()) continue;
-    last = cluster;
-    longest = std::max(longest, judge_.configuration(cluster).session_ttl_max);
-  }
-  return node->memory().cluster == last &&
-         (node->FindSessionTtlMax() >= longest ||
-          MustAssumePromises(host, last));
-}
-
-// A member that was served without the log cannot know what was promised, and
-// that is no excuse. It must only know how long the sessions were.
-bool Operator::MustAssumePromises(HostId host, ClusterId cluster) const {
-  const Node& node = *world_.node(host);
-  const auto is_covered = [&node](const HostOptions& other) {
-    return other.node.lease.session_ttl <= node.FindSessionTtlMax();
-  };
-  return !plan_.roaming.clocks.empty() && !world_.IsOld(host) &&
-         node.identity().cluster == cluster && node.client().has_session() &&
-         node.consensus().configuration().voters.empty() &&
-         std::all_of(plan_.hosts.begin(), plan_.hosts.end(), is_covered);
-}
-
-bool Operator::CanRecover() const {
-  if (!plan_.recovers || judge_.MayGoOn(world_)) return false;
   for (const HostId host : world_.hosts()) {
-    if (MayBeTold(host)) return true;
+    if (MayBeTold(host)) return false;
   }
-  return false;
+  return plan_.recovers;
+}
+
+void Operator::ActAtRandom() {
+  if (!plan_.rebuilds || !judge_.violations().empty()) return;
+  Chance chance = NextChance();
+  const HostId host(1 + chance.Below(world_.host_count()));
+  if (world_.node(host) == nullptr) return;
+  if (chance.Happens(Rate::Percent(20))) SaveBackup(host);
+  if (chance.Happens(Rate::Percent(20))) EndQuarantine(host);
+  if (chance.Happens(Rate::Percent(5))) RaiseTokens(host, -absl::Seconds(1));
+  // Mostly after the present cluster has done some work.
+  if (chance.Happens(Rate::Percent(judge_.grants() > grants_ ? 8 : 1))) {
+    Rebuild(!backups_.empty() && chance.Happens(Rate::Percent(80)));
+  }
+}
+
+void Operator::SaveBackup(HostId host) {
+  const Node& node = *world_.node(host);
+  if (node.MemoryForBackup().cluster.IsNone()) return;
+  world_.NoteIntervention(
+      absl::StrCat("a backup is saved at ", HostName(host)));
+  backups_.push_back({{node.MemoryForBackup(), node.CollectValues()},
+                      jobs_.FindKnownItems(node)});
+}
+
+void Operator::Rebuild(bool restores) {
+  world_.NoteIntervention(restores ? "a backup is restored"
+                                   : "all start with empty directories");
+  world_.fault_counts().AddAll(restores ? Fault::kRestore : Fault::kEmptyStart);
+  for (const HostId host : world_.hosts()) {
+    if (world_.node(host) != nullptr) world_.Crash(host);
+    world_.WipeDisk(host);
+    world_.BootstrapAgain(host);
+  }
+  replaced_ = FindLastCluster(judge_);
+  grants_ = judge_.grants();
+  // Empty directories have no quarantine, so the operator has to wait.
+  wait_(absl::Seconds(2) +
+        (restores ? absl::ZeroDuration() : plan_.hosts[0].node.validity_max));
+  Chance chance = NextChance();
+  const Saved* saved =
+      restores ? &backups_[chance.Below(backups_.size())] : nullptr;
+  for (const HostId host : world_.hosts()) {
+    if (saved != nullptr &&
+        (host == HostId(1) || !world_.node_options(host).founders.empty())) {
+      world_.RestoreBackup(host, saved->backup,
+                           !chance.Happens(Rate::Percent(20)));
+      jobs_.Expect(host, saved->items);
+    }
+    world_.Start(host);
+  }
+}
+
+void Operator::RaiseTokens(HostId host, absl::Duration ahead_of_clock) {
+  if (ahead_of_clock > absl::ZeroDuration()) backups_.clear();
+  world_.fault_counts().AddAll(Fault::kRaisedTokens);
+  world_.Submit(host,
+                RaiseTokensRequest{FencingToken(static_cast<uint64_t>(
+                    absl::ToUnixNanos(world_.wall_time() + ahead_of_clock)))});
+}
+
+// Rebuild() stops every holder but the roaming clients.
+void Operator::EndQuarantine(HostId host) {
+  const Node& node = *world_.node(host);
+  if (!plan_.roaming.clocks.empty() || judge_.grants() > grants_ ||
+      world_.IsPaused(host) ||
+      node.client().quarantine_end() <= node.now().fast)
+    return;
+  world_.fault_counts().AddAll(Fault::kEndedQuarantine);
+  world_.Submit(host, EndQuarantineRequest{});
 }
 
 // Whether it has founded a cluster that nobody has committed anything in, and
@@ -86,8 +153,9 @@ void Operator::OrderRecovery(const std::set<HostId>& gone) {
     }
   }
   if (able.empty() || judge_.MayGoOn(world_)) return;
-  Chance chance(choices_, "recovery", recoveries_++);
-  world_.Recover(chance.Pick(able));
+  const HostId survivor = NextChance().Pick(able);
+  jobs_.Expect(survivor, jobs_.FindKnownItems(*world_.node(survivor)));
+  world_.Recover(survivor);
 }
 
 }  // namespace cachalot::sim

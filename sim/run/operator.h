@@ -2,43 +2,78 @@
 #define SIM_RUN_OPERATOR_H_
 
 #include <cstdint>
+#include <functional>
 #include <set>
+#include <utility>
+#include <vector>
 
-#include "engine/types/ids.h"
+#include "absl/time/time.h"
+#include "engine/types/backup.h"
+#include "sim/clients/job_client.h"
 #include "sim/judge/judge.h"
 #include "sim/run/plan.h"
-#include "sim/world/choices.h"
-#include "sim/world/host.h"
+#include "sim/world/chance.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
 
-// The simulated person who runs `cachalot recover` when a cluster has lost its
-// quorum for good. Does nothing unless Plan::recovers is set.
+// The simulated operator, who follows tools/docs/recovery.md and storage.md.
+// Nemesis gives the orders that concern single members.
 class Operator {
  public:
-  // All arguments must outlive the operator.
+  // Lets time pass without new faults.
+  using Wait = std::function<void(absl::Duration)>;
+
+  // All pointers must outlive the operator.
   Operator(const Plan& plan, ChoiceSource* choices, World* world,
-           const Judge* judge)
-      : plan_(plan), choices_(choices), world_(*world), judge_(*judge) {}
+           const Judge* judge, JobClient* jobs, Wait wait)
+      : plan_(plan),
+        choices_(choices),
+        world_(*world),
+        judge_(*judge),
+        jobs_(*jobs),
+        wait_(std::move(wait)) {}
 
-  // Whether a survivor can be told to found another cluster, now or soon.
-  bool CanRecover() const;
-
-  // One machine is told, and no other until that one has a cluster, though it
-  // may have crashed meanwhile. The machines in `gone` never start again.
+  // With Plan::rebuilds: does one of the things below, or nothing.
+  void ActAtRandom();
+  // With Plan::recovers: runs `cachalot recover` if no cluster can go on. One
+  // machine is told, and no other until that one has a cluster, though it may
+  // have crashed meanwhile. The machines in `gone` never start again.
   void OrderRecovery(const std::set<HostId>& gone);
+  // Whether only Rebuild() can help: the operator has ended the cluster, or its
+  // bootstrap was interrupted, or no member is left that could be recovered.
+  bool MustRebuild() const;
+
+  void SaveBackup(HostId host);
+  // Stops all machines, and starts them with empty directories or, if
+  // `restores`, with one of the backups.
+  void Rebuild(bool restores);
+  // Backups from before a raise above the clock are discarded.
+  void RaiseTokens(HostId host, absl::Duration ahead_of_clock);
+  // Only if all holders of earlier clusters have stopped.
+  void EndQuarantine(HostId host);
 
  private:
+  struct Saved {
+    Backup backup;
+    JobClient::Items items;
+  };
+
+  Chance NextChance() { return {choices_, "operator", decisions_++}; }
   bool MayBeTold(HostId host) const;
-  bool MustAssumePromises(HostId host, ClusterId cluster) const;
   bool HasUnbornCluster(HostId host) const;
 
   const Plan& plan_;
   ChoiceSource* choices_;
   World& world_;
   const Judge& judge_;
-  uint64_t recoveries_ = 0;  // that were ordered
+  JobClient& jobs_;
+  Wait wait_;
+  uint64_t decisions_ = 0;
+  std::vector<Saved> backups_;
+  // At the last Rebuild().
+  ClusterId replaced_;
+  uint64_t grants_ = 0;
 };
 
 }  // namespace cachalot::sim

@@ -324,8 +324,6 @@ NemesisOptions DrawNemesis(const Plan& plan, ChoiceSource* choices) {
   options.down_max = std::max<uint64_t>(1, (plan.hosts.size() - 1) / 2);
   const ConsensusOptions& consensus = plan.hosts[0].node.consensus;
   if (plan.only_leaves) {
-    // A cut must end before a leaver's timeout.
-    options.partition.max = std::min(options.partition.max, absl::Seconds(2));
     options.downtime.max = std::min(options.downtime.max, absl::Seconds(2));
   }
   options.state_loss_interval =
@@ -484,15 +482,25 @@ void DrawWorkers(Plan& plan, ChoiceSource* choices) {
       static_cast<uint32_t>(chance.Between(uint64_t{2000}, uint64_t{20000}))};
 }
 
-// Without the features, a cluster follows the rules of release 0.9.0.
-void DrawFeatures(Plan& plan, ChoiceSource* choices) {
-  Chance chance(choices, "plan-features");
-  if (!chance.Happens(Rate::Percent(40))) return;
-  for (HostOptions& host : plan.hosts) host.node.features = kAllFeatures;
-  plan.workload.has_features = true;
+// The features of release 0.9.0 or 0.9.1.
+uint32_t DrawOldFeatures(Chance& chance) {
+  return chance.Happens(Rate::Percent(50))
+             ? 0
+             : kFeatureFairClaims | kFeaturePortableGrants;
 }
 
-// Some agents run release 0.9.0, and the others have a feature that it lacks.
+// A few clusters follow the rules of an older release.
+void DrawFeatures(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-features");
+  const uint32_t features = chance.Happens(Rate::Percent(10))
+                                ? DrawOldFeatures(chance)
+                                : kAllFeatures;
+  for (HostOptions& host : plan.hosts) host.node.features = features;
+  plan.workload.has_features = features != 0;
+}
+
+// Some agents run an older release, and the others have a feature that it
+// lacks.
 void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-upgrade");
   if (!chance.Happens(Rate::Percent(10)) || plan.only_leaves ||
@@ -503,6 +511,7 @@ void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
     host.node.is_agent = true;
     host.node.features = kAllFeatures;
     host.is_old = chance.Happens(Rate::Percent(50));
+    host.old_features = DrawOldFeatures(chance);
   }
   // Once the feature is enabled, an old member cannot take the last vote.
   plan.ends_by_leaving = false;
@@ -569,7 +578,7 @@ void DrawSplit(Plan& plan, ChoiceSource* choices) {
   }
 }
 
-// In most worlds with the features, clients outside the nodes hold portable
+// In many worlds with the features, clients outside the nodes hold portable
 // grants. As in io/, a process without a memory promises nothing beyond its
 // session.
 void DrawRoaming(Plan& plan, ChoiceSource* choices) {
@@ -577,13 +586,15 @@ void DrawRoaming(Plan& plan, ChoiceSource* choices) {
     host.node.lease.promise_max = absl::ZeroDuration();
   }
   Chance chance(choices, "plan-roaming");
-  if (plan.hosts[0].node.features == 0 || !chance.Happens(Rate::Percent(70))) {
+  if (plan.hosts[0].node.features == 0 || !chance.Happens(Rate::Percent(45))) {
     return;
   }
   const absl::Duration promise_max =
       chance.Between(absl::ZeroDuration(), absl::Seconds(15));
   for (HostOptions& host : plan.hosts) {
-    if (host.keeps_memory) host.node.lease.promise_max = promise_max;
+    if (!host.keeps_memory) continue;
+    host.node.lease.promise_max =
+        promise_max * (chance.Happens(Rate::Percent(20)) ? 10 : 1);
   }
   RoamingOptions& options = plan.roaming;
   options.pause =
@@ -612,6 +623,65 @@ void DrawRoaming(Plan& plan, ChoiceSource* choices) {
                                        plan.judge.clocks_in_bound)
                                  .fast);
   }
+}
+
+// What matters when one cluster follows another.
+void DrawSuccessors(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-successors");
+  const HostOptions& first = plan.hosts[0];
+  const bool is_current =
+      absl::c_all_of(plan.hosts, [](const HostOptions& host) {
+        return !host.is_old && host.node.features == kAllFeatures;
+      });
+  plan.rebuilds = chance.Happens(Rate::Percent(40)) && plan.recovers &&
+                  is_current && first.keeps_memory;
+  plan.has_jobs =
+      plan.recovers && is_current && plan.judge.one_birth &&
+      plan.judge.clocks_in_bound &&
+      first.node.consensus.portions.lock_bytes == Portions().lock_bytes;
+  if (plan.rebuilds) plan.harm += absl::Seconds(15);
+  // A short quarantine lets several clusters grant locks in one run, and
+  // options exceed it.
+  absl::Duration validity_max = limits::ValidityMax();
+  if (chance.Happens(Rate::Percent(plan.recovers ? 85 : 30)))
+    validity_max = chance.Between(absl::Seconds(2), absl::Seconds(10));
+  plan.recovery += validity_max;
+  // A loss that the voters prove needs no wall clock.
+  const bool has_wrong_clocks = chance.Happens(Rate::Percent(50)) &&
+                                plan.survives_power_failures &&
+                                !plan.recovers && !plan.recovers_by_itself &&
+                                plan.nemesis.backups == Rate::Never() &&
+                                first.rot == Rate::Never() && !plan.only_leaves;
+  if (has_wrong_clocks)
+    plan.nemesis.weights[static_cast<size_t>(Fault::kWipe)] = 0;
+  for (HostOptions& host : plan.hosts) {
+    host.node.validity_max = validity_max;
+    host.wall_error =
+        chance.Between(absl::ZeroDuration(), absl::Milliseconds(500));
+    if (has_wrong_clocks) host.wall_error.reset();
+  }
+}
+
+// As in a cluster of more than 21 members.
+void DrawMembersWithoutLog(Plan& plan, ChoiceSource* choices) {
+  if (plan.hosts.size() < 6 ||
+      !Chance(choices, "plan-learners").Happens(Rate::Percent(40)))
+    return;
+  for (HostOptions& host : plan.hosts) {
+    ConsensusOptions& consensus = host.node.consensus;
+    consensus.voters_max = std::min(consensus.voters_max, 3);
+    consensus.portions.learners = 2;
+  }
+}
+
+// Ordinary faults outlast a short leave_timeout, so that members have to stay.
+void DrawShortDepartures(Plan& plan, ChoiceSource* choices) {
+  Chance chance(choices, "plan-departures");
+  if (!chance.Happens(Rate::Percent(30))) return;
+  const absl::Duration timeout =
+      chance.Between(absl::Milliseconds(100), absl::Seconds(2));
+  for (HostOptions& host : plan.hosts) host.node.lease.leave_timeout = timeout;
+  plan.ends_by_leaving = false;
 }
 
 std::optional<HostId> DrawVictim(const Plan& plan, ChoiceSource* choices) {
@@ -682,6 +752,10 @@ Plan Plan::Draw(ChoiceSource* choices) {
   DrawRarities(plan, choices);
   DrawSplit(plan, choices);
   DrawRoaming(plan, choices);
+  DrawSuccessors(plan, choices);
+  DrawMembersWithoutLog(plan, choices);
+  DrawShortDepartures(plan, choices);
+  plan.stays_calm = Chance(choices, "plan-calm").Happens(Rate::Percent(20));
   return plan;
 }
 
@@ -701,6 +775,7 @@ std::string Plan::Describe() const {
       nemesis.power_failure.has_value() ? ", whose power fails once" : "",
       nemesis.disaster.has_value() ? ", most of which die for good" : "",
       recovers_by_itself ? ", which found again without an order" : "",
+      rebuilds ? ", which an operator rebuilds" : "",
       only_leaves ? ", which leave and never die" : "", ", up to ",
       node.consensus.voters_max, " voters, heartbeat ",
       absl::FormatDuration(node.consensus.heartbeat_interval), ", election ",

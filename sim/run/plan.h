@@ -43,6 +43,12 @@ struct Plan {
   // Once no cluster can go on, an administrator has a survivor found another
   // (engine/birth/README.md, B13).
   bool recovers = false;
+  // That administrator also saves and restores backups, starts with empty
+  // directories, raises the tokens and ends quarantines.
+  bool rebuilds = false;
+  bool has_jobs = false;  // there is a JobClient
+  // The healed world must keep locks for longer than a session lasts.
+  bool stays_calm = false;
   // Most founders do so without an order (B14). Voters that were cut off may go
   // on meanwhile, so clusters are judged apart.
   bool recovers_by_itself = false;

@@ -7,20 +7,22 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "engine/birth/majority_watch.h"
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
+#include "engine/consensus/quorum.h"
 #include "engine/node/node.h"
 #include "engine/types/action.h"
 #include "engine/types/ids.h"
 #include "engine/types/options.h"
 #include "engine/types/request.h"
 #include "engine/types/saved_state.h"
+#include "sim/clients/job_client.h"
 #include "sim/clients/relay.h"
 #include "sim/clients/roaming_clients.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/checkers.h"
-#include "sim/judge/majority_reports.h"
+#include "sim/judge/lineage.h"
+#include "sim/judge/refusal_causes.h"
 #include "sim/run/excuse.h"
 #include "sim/run/nemesis.h"
 #include "sim/run/operator.h"
@@ -57,8 +59,15 @@ class Runner {
         workload_(plan.workload, choices),
         roaming_(plan.roaming, choices, &workload_, &judge_),
         nemesis_(plan.nemesis, choices, RealInstant() + plan.quiet),
-        operator_(plan, choices, &world_, &judge_) {
+        lineage_(&judge_, plan.judge.clocks_in_bound),
+        causes_(&judge_),
+        jobs_(choices, &judge_),
+        operator_(plan, choices, &world_, &judge_, &jobs_,
+                  [this](absl::Duration time) { Wait(time); }) {
     world_.AddWatcher(&judge_);
+    world_.AddWatcher(&lineage_);
+    world_.AddWatcher(&causes_);
+    world_.AddWatcher(&jobs_);
     world_.AddWatcher(&workload_);
     world_.AddWatcher(&roaming_);
     for (Watcher* watcher : options.watchers) {
@@ -79,11 +88,15 @@ class Runner {
   void JudgeClients(const Complaint& complaint);
 
   void Heal();
-  void AwaitLateLeavers();
+  std::string DemandRecovery();
   void StartAll();
-  bool CanFoundAgain() const;
-  bool MustKeepItsLog() const;
-  void AwaitReports();
+  void Wait(absl::Duration time) {
+    RunUntil(world_.now() + time, /*with_nemesis=*/false);
+  }
+  bool AwaitProgress();
+  void ComplainOfStall();
+  void DemandCalm();
+  void RestoreRaisedTokens();
   void DemandProgress();
   bool TakesPortableGrants(HostId host) const;
   void DemandMoves();
@@ -96,6 +109,7 @@ class Runner {
   std::string DescribeProgress() const;
   std::pair<LogIndex, LogIndex> FindLogLengths() const;
   void LeaveInTheEnd();
+  void KickTheDead();
   void LeaveTogether(const std::vector<HostId>& leavers, Chance& chance);
   void AwaitLogs();
   bool SendsLittle() const {
@@ -110,6 +124,9 @@ class Runner {
   Workload workload_;
   RoamingClients roaming_;
   Nemesis nemesis_;
+  Lineage lineage_;
+  RefusalCauses causes_;
+  JobClient jobs_;
   Operator operator_;
   std::optional<Relay> relay_;  // in the healed world
   std::set<HostId> gone_;       // left or were killed, for good
@@ -128,34 +145,19 @@ RunResult Runner::Run() {
     RunUntil(std::min(healed, world_.now() + RecoveryInterval()),
              /*with_nemesis=*/true);
     operator_.OrderRecovery(gone_);
+    operator_.ActAtRandom();
+    if (plan_.has_jobs) jobs_.Begin(world_);
   }
   RunResult result;
-  if (judge_.violations().empty()) {
-    Heal();
-    RunUntil(world_.now() + absl::Seconds(2), /*with_nemesis=*/false);
-    AwaitLateLeavers();
-    // A process that was stopping has ended only now, and has its disk.
-    if (MustKeepItsLog()) StartAll();
-    const Excuse excuse = FindExcuse(world_, judge_);
-    const bool comes_back =
-        CanFoundAgain() || operator_.CanRecover() || plan_.recovers_by_itself;
-    if (excuse.by_leaving) {
-      judge_.Complain(world_, HostId(1),
-                      absl::StrCat("lost by leaving alone: ", excuse.text));
-    } else if (excuse.has_lost_quorum && MustKeepItsLog()) {
-      judge_.Complain(world_, HostId(1),
-                      absl::StrCat("lost with intact disks: ", excuse.text));
-    } else if (!comes_back) {
-      result.excuse = excuse.text;
-    }
-    if (!result.excuse.empty()) AwaitReports();
-    if (result.excuse.empty()) DemandProgress();
-    if (result.excuse.empty()) DemandMoves();
-    if (result.excuse.empty() && plan_.victim && CanLose(*plan_.victim)) {
+  if (judge_.violations().empty()) result.excuse = DemandRecovery();
+  if (judge_.violations().empty() && result.excuse.empty()) {
+    DemandMoves();
+    if (plan_.stays_calm) DemandCalm();
+    if (plan_.rebuilds) RestoreRaisedTokens();
+    if (plan_.victim && CanLose(*plan_.victim)) {
       KillForGood(*plan_.victim);
-      DemandProgress();
     }
-    if (result.excuse.empty() && plan_.ends_by_leaving) LeaveInTheEnd();
+    if (plan_.ends_by_leaving) LeaveInTheEnd();
   }
   roaming_.Finish();
   if (judge_.violations().empty()) JudgeClients(workload_.Check());
@@ -273,6 +275,7 @@ void Runner::JudgeClients(const Complaint& complaint) {
 }
 
 void Runner::Hear(const Notice& notice) {
+  jobs_.Hear(world_, notice);
   if (relay_.has_value()) relay_->Hear(world_, notice);
   if (std::holds_alternative<LeaveCompleted>(notice.what)) {
     final_requests_.erase(notice.host);
@@ -310,72 +313,83 @@ void Runner::Heal() {
   roaming_.Stop();
 }
 
-// Once a feature is enabled, a member of 0.9.0 cannot take the last vote. Nor
-// can one that lags behind, and gets little of the log at a time. The voter may
-// then leave at its timeout, and only that shows that the cluster is lost.
-void Runner::AwaitLateLeavers() {
-  bool has_old = false;
-  bool has_leaver = false;
-  for (const HostId host : world_.hosts()) {
-    const Node* const node = world_.node(host);
-    has_old |= world_.IsOld(host);
-    has_leaver |= node != nullptr && node->is_leaving();
+// Progress comes first. Returns an excuse only if there is none.
+std::string Runner::DemandRecovery() {
+  Heal();
+  Wait(absl::Seconds(2));
+  if (AwaitProgress() || !judge_.violations().empty()) return "";
+  if (operator_.MustRebuild()) {
+    operator_.Rebuild(/*restores=*/false);
+    DemandProgress();
+    return "";
   }
-  const auto [shortest, longest] = FindLogLengths();
-  const bool lags = SendsLittle() && shortest < longest;
-  if (!has_leaver || (!has_old && !lags)) return;
-  RunUntil(world_.now() + plan_.hosts[0].node.lease.leave_timeout,
-           /*with_nemesis=*/false);
+  std::string excuse = FindExcuse(plan_, world_, judge_);
+  if (excuse.empty() || plan_.recovers || plan_.recovers_by_itself)
+    ComplainOfStall();
+  return excuse;
 }
 
-// Whether the machines must found another cluster if theirs is lost: all run,
-// and none has lost its memory, or has a damaged or old log, which proves
-// nothing.
-bool Runner::CanFoundAgain() const {
-  for (const Fault loss : {Fault::kWipe, Fault::kRot, Fault::kDisaster,
-                           Fault::kRollback, Fault::kClone}) {
-    if (world_.fault_counts().At(loss).applied > 0) return false;
+bool Runner::AwaitProgress() {
+  final_requests_.clear();
+  final_holders_.clear();
+  const RealInstant deadline = world_.now() + plan_.recovery;
+  while (judge_.violations().empty() && world_.now() < deadline) {
+    if (LockEverywhere() && HasConverged()) return true;
+    operator_.OrderRecovery(gone_);
+    Wait(absl::Milliseconds(200));
+    StartAll();  // including those that left before the world was healed
   }
-  return plan_.survives_power_failures;
-}
-
-// Whether the first cluster must go on, however many processes have ended: it
-// is on disks, none was lost or damaged, and no administrator took a vote away.
-bool Runner::MustKeepItsLog() const {
-  for (const Fault loss :
-       {Fault::kWipe, Fault::kRot, Fault::kDisaster, Fault::kRollback,
-        Fault::kClone, Fault::kLeave, Fault::kKick}) {
-    if (world_.fault_counts().At(loss).applied > 0) return false;
-  }
-  // Founders may give up a cluster that has served nobody yet
-  // (engine/birth/README.md, B4).
-  return plan_.hosts[0].keeps_disk && !plan_.recovers_by_itself &&
-         !plan_.nemesis.split.has_value() &&
-         judge_.counters().sessions_opened > 0;
-}
-
-// Those who are left must report that the majority is lost: the judge demands
-// it.
-void Runner::AwaitReports() {
-  const absl::Duration patience =
-      MajorityWatch::Patience(plan_.hosts[0].node.consensus);
-  RunUntil(world_.now() + MajorityReports::DelayMax(patience) + patience,
-           /*with_nemesis=*/false);
+  return false;
 }
 
 void Runner::DemandProgress() {
-  const RealInstant deadline = world_.now() + plan_.recovery;
-  while (judge_.violations().empty() && world_.now() < deadline) {
-    if (LockEverywhere() && HasConverged()) return;
-    operator_.OrderRecovery(gone_);
-    RunUntil(world_.now() + absl::Milliseconds(200), /*with_nemesis=*/false);
-    StartAll();  // including those that left before the world was healed
-  }
-  if (!judge_.violations().empty()) return;
+  if (!AwaitProgress() && judge_.violations().empty()) ComplainOfStall();
+}
+
+void Runner::ComplainOfStall() {
   judge_.Complain(
       world_, HostId(1),
       absl::StrCat("no progress within ", absl::FormatDuration(plan_.recovery),
                    " of a healed world: ", DescribeProgress()));
+}
+
+// Each machine takes a lock of its own, and keeps it for longer than a session.
+void Runner::DemandCalm() {
+  if (SendsLittle()) return;
+  // What the faults have begun ends first.
+  Wait(absl::Seconds(5));
+  DemandProgress();
+  if (!judge_.violations().empty()) return;
+  causes_.set_calm(true);
+  const absl::Duration time =
+      plan_.hosts[0].node.lease.session_ttl + absl::Seconds(1);
+  for (const HostId host : world_.hosts()) {
+    world_.Submit(host,
+                  AcquireRequest{.key = absl::StrCat("calm/", HostName(host)),
+                                 .ttl = 3 * time,
+                                 .wait = time});
+  }
+  Wait(time);
+  causes_.set_calm(false);
+}
+
+// Tokens that are far ahead of the clock rise, too, however often a backup of
+// them is restored.
+void Runner::RestoreRaisedTokens() {
+  Chance chance(choices_, "raise");
+  if (!chance.Happens(Rate::Percent(30)) || !judge_.violations().empty())
+    return;
+  const HostId host(1 + chance.Below(world_.host_count()));
+  operator_.RaiseTokens(host,
+                        chance.Between(absl::Minutes(5), absl::Hours(10)));
+  DemandProgress();
+  Wait(plan_.hosts[0].node.lease.request_timeout);
+  if (!judge_.violations().empty()) return;
+  operator_.SaveBackup(host);
+  for (int round = 0; round < 2 && judge_.violations().empty(); ++round) {
+    operator_.Rebuild(/*restores=*/true);
+    DemandProgress();
+  }
 }
 
 bool Runner::TakesPortableGrants(HostId host) const {
@@ -425,8 +439,7 @@ void Runner::KillForGood(HostId host) {
   world_.NoteIntervention(absl::StrCat(HostName(host), " is dead for good"));
   world_.Crash(host);
   gone_.insert(host);
-  final_requests_.clear();
-  final_holders_.clear();
+  DemandProgress();
 }
 
 // Whether the cluster keeps a majority without this machine. Voters that died
@@ -435,7 +448,18 @@ bool Runner::CanLose(HostId host) const {
   if (!judge_.violations().empty() || world_.node(host) == nullptr) {
     return false;
   }
-  return FindExcuse(world_, judge_, host).text.empty();
+  std::set<NodeId> others;
+  for (const HostId other : world_.hosts()) {
+    if (other != host && world_.node(other) != nullptr)
+      others.insert(world_.node(other)->id());
+  }
+  const std::vector<Configuration> binding =
+      judge_.FindBindingVoters(world_.node(host)->identity().cluster);
+  return std::all_of(
+      binding.begin(), binding.end(), [&](const Configuration& voters) {
+        return HasQuorum(voters,
+                         [&](NodeId id) { return others.contains(id); });
+      });
 }
 
 // Machines leave a healed cluster, one or several at a time, and the others
@@ -459,11 +483,26 @@ void Runner::LeaveInTheEnd() {
     LeaveTogether({first, members.end()}, chance);
     RunRelay(2);
     members.erase(first, members.end());
-    final_requests_.clear();
-    final_holders_.clear();
     DemandProgress();
   }
+  KickTheDead();
   LeaveTogether(members, chance);
+}
+
+// The last members do not leave while a failed one may return with its log.
+void Runner::KickTheDead() {
+  if (!plan_.victim.has_value() || !gone_.contains(*plan_.victim)) return;
+  for (const HostId host : world_.hosts()) {
+    const Node* const node = world_.node(host);
+    if (node == nullptr) continue;
+    for (const MemberInfo& member : node->Members()) {
+      if (member.state != MemberState::kFailed ||
+          member.address != HostAddress(*plan_.victim))
+        continue;
+      world_.Submit(host, KickRequest{member.id});
+    }
+  }
+  Wait(absl::Seconds(2));
 }
 
 // The world is healed, so no leaver may need to wait for a timeout.
@@ -579,7 +618,11 @@ bool Runner::HasConverged() {
     if (gone_.contains(host)) continue;
     const Node* node = world_.node(host);
     if (node == nullptr) return false;
-    if (node->identity().cluster != cluster) return false;
+    if (node->identity().cluster != cluster || node->is_leaving()) return false;
+    const bool can_restore =
+        (judge_.configuration(cluster).features & kFeatureRecovery) != 0 &&
+        node->has_table_copy();
+    if (node->is_restoring() && can_restore) return false;
     if (!judge_.configuration(cluster).Contains(node->id())) continue;
     if (node->consensus().applied() < committed) return false;
   }
@@ -596,6 +639,7 @@ bool Runner::VotesAreWellGiven(const Configuration& configuration) const {
   size_t best = 0;
   size_t alive = 0;
   bool worker_votes = false;
+  bool preferred_waits = false;
   bool has_old = false;
   for (const HostId host : world_.hosts()) {
     const Node* const node = world_.node(host);
@@ -606,7 +650,10 @@ bool Runner::VotesAreWellGiven(const Configuration& configuration) const {
         options.keeps_log || options.is_agent || !options.founders.empty();
     if (is_long_lived && !world_.IsOld(host)) ++best;
     has_old |= world_.IsOld(host);
-    if (!configuration.Contains(node->id())) continue;
+    if (!configuration.Contains(node->id())) {
+      preferred_waits |= options.vote == VotePolicy::kPrefer;
+      continue;
+    }
     ++alive;
     worker_votes |= world_.IsWorker(host);
   }
@@ -618,6 +665,9 @@ bool Runner::VotesAreWellGiven(const Configuration& configuration) const {
   }
   if (best > 0) members = best;
   const int voters_max = plan_.hosts[0].node.consensus.voters_max;
+  // Founders beyond voters_max keep their votes, and 0.9.0 knows no preference.
+  if (preferred_waits && !has_old && std::cmp_less_equal(voters, voters_max))
+    return false;
   const size_t wanted = std::min(members, static_cast<size_t>(voters_max));
   // Of an even number one more survives no more.
   const size_t could_die = (wanted - 1) / 2;

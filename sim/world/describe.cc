@@ -55,6 +55,10 @@ std::string CommandName(const LockCommand& command) {
           [](const WelcomeCluster& c) {
             return absl::StrCat("welcome another cluster with ", c.number);
           },
+          [](const RestoreValues& c) {
+            return absl::StrCat("restore ", c.values.size(), " values from ",
+                                c.first, " of ", c.total);
+          },
           [](const EndCluster& c) {
             return absl::StrCat("end for cluster ", c.successor.ToShortString(),
                                 " with ", c.number);
@@ -249,6 +253,16 @@ std::string DescribeRequest(const TransferLeaderRequest& r) {
   return absl::StrCat("transfer the leadership",
                       r.to.IsNone() ? "" : " to " + r.to.ToShortString());
 }
+std::string DescribeRequest(const RaiseTokensRequest& r) {
+  return absl::StrCat("raise the tokens above ", r.floor.ToString());
+}
+
+std::string DescribeRequest(const EndQuarantineRequest&) {
+  return "end the quarantine";
+}
+
+std::string DescribeRequest(const RollCallRequest&) { return "roll call"; }
+
 std::string DescribeRequest(const KickRequest& r) {
   return absl::StrCat("kick ", r.member.ToShortString());
 }
@@ -332,8 +346,10 @@ std::string Describer::Describe(const Event& event) const {
             return absl::StrCat("#", e.request.value(), " is withdrawn");
           },
           [](const LeaveRequested& e) -> std::string {
+            if (e.is_forced) return "is forced to leave";
             return e.comes_back ? "is asked to pause" : "is asked to leave";
           },
+          [](const WallClockRead&) -> std::string { return ""; },
           [](const RecoveryOrdered&) -> std::string {
             return "is told that its cluster is lost";
           },
@@ -391,6 +407,9 @@ std::string Describer::Describe(const Action& action) const {
                 a.has_leader ? ", has a leader" : "",
                 a.has_session ? ", has a session" : "",
                 a.was_kicked ? ", was kicked" : "");
+          },
+          [](const LeaveRefused& a) {
+            return absl::StrCat("stays: ", a.reason);
           },
           [](const LeaveCompleted&) -> std::string { return "has left"; },
           [](const AnnounceSession& a) {

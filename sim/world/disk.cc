@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "engine/base/check.h"
 #include "engine/base/random.h"
+#include "engine/storage/backup_file.h"
 #include "engine/storage/memory_file.h"
 #include "engine/types/memory.h"
 
@@ -50,7 +51,24 @@ Journal& Disk::OpenJournal() {
   return *journal_;
 }
 
+void Disk::RestoreBackup(const Backup& backup, bool is_complete) {
+  StateChange change;
+  change.restore.Make() = backup;
+  WriteValues(change);
+  if (is_complete) contents_.memory = backup.memory;
+}
+
+void Disk::WriteValues(const StateChange& change) {
+  if (change.restore == nullptr) return;
+  pending_values_.reset();
+  if (change.restore->memory.cluster.IsNone()) return;
+  pending_values_.Make() =
+      DecodeBackup(kClusterName, EncodeBackup(kClusterName, *change.restore))
+          .value();
+}
+
 void Disk::Write(const StateChange& change) {
+  WriteValues(change);
   if (writes_bytes_) {
     const JournalWrite write = OpenJournal().Add({change});
     files_.Write(write);
@@ -129,6 +147,7 @@ size_t Disk::CrashInWrite() {
   std::vector<StateChange> waiting;
   for (const Order& order : open_) {
     if (order.fails) break;
+    WriteValues(order.save.change);
     waiting.push_back(order.save.change);
   }
   const size_t given = open_.size();
@@ -266,6 +285,7 @@ bool Disk::HasFailed(RealInstant now) const {
 void Disk::Wipe() {
   ForgetLog();
   contents_ = SavedState();
+  pending_values_.reset();
 }
 
 void Disk::SwapContents(Disk& other) {
@@ -273,6 +293,7 @@ void Disk::SwapContents(Disk& other) {
   CHECK(!journal_.has_value() && !other.journal_.has_value());
   std::swap(files_, other.files_);
   std::swap(contents_, other.contents_);
+  std::swap(pending_values_, other.pending_values_);
   std::swap(restored_, other.restored_);
   std::swap(witnesses_, other.witnesses_);
 }

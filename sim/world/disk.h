@@ -62,6 +62,11 @@ class Disk {
   // Written and saved before anything else happens, as a driver does when it
   // starts.
   void Remember(const Memory& memory) { Write({.memory = memory}); }
+  // What `cachalot snapshot restore` writes. It may be killed between its
+  // files.
+  void RestoreBackup(const Backup& backup, bool is_complete);
+  // The values that wait for a successor cluster; null if none do.
+  const Boxed<Backup>& pending_values() const { return pending_values_; }
 
   // What a process that starts now would find; nothing if no identity was
   // saved.
@@ -95,6 +100,7 @@ class Disk {
   };
 
   void Write(const StateChange& change);
+  void WriteValues(const StateChange& change);
   void WriteSuccessor();
   void NameSuccessor(bool removes_others);
   Journal& OpenJournal();
@@ -119,6 +125,7 @@ class Disk {
   uint64_t saves_ = 0;
   std::deque<Order> open_;
   SavedState contents_;
+  Boxed<Backup> pending_values_;
   // Of the last Restore().
   NodeId restored_;
   std::vector<NodeId> witnesses_;

@@ -48,7 +48,12 @@ const char* FaultName(Fault fault) {
       "clone",
       "deployment",
       "upgrade",
-      "split"};
+      "split",
+      "restore",
+      "empty start",
+      "raised tokens",
+      "ended quarantine",
+      "refused leave"};
   return kNames[static_cast<size_t>(fault)];
 }
 

@@ -57,9 +57,14 @@ enum class Fault : uint8_t {
   kDeployment,    // all workers are killed at once, and start again
   kUpgrade,       // a machine that ran release 0.9.0 starts this one
   kSplit,         // three groups bootstrap a cluster each before they meet
+  kRestore,       // all disks are replaced, and a backup is restored
+  kEmptyStart,    // the same without a backup
+  kRaisedTokens,
+  kEndedQuarantine,
+  kRefusedLeave,
 };
 inline constexpr size_t kNemesisFaultCount = 21;
-inline constexpr size_t kFaultCount = 45;
+inline constexpr size_t kFaultCount = 50;
 
 const char* FaultName(Fault fault);
 
@@ -79,6 +84,11 @@ class FaultCounts {
   void AddAttempted(Fault fault) { ++At(fault).attempted; }
   void AddApplied(Fault fault) { ++At(fault).applied; }
   void AddObserved(Fault fault) { ++At(fault).observed; }
+  void AddAll(Fault fault) {
+    AddAttempted(fault);
+    AddApplied(fault);
+    AddObserved(fault);
+  }
 
   FaultCount& At(Fault fault) { return counts_[static_cast<size_t>(fault)]; }
   const FaultCount& At(Fault fault) const {

@@ -110,6 +110,14 @@ void Add(TraceHash& hash, const TransferLeaderRequest& request) {
   Add(hash, request.from);
 }
 
+void Add(TraceHash& hash, const RaiseTokensRequest& request) {
+  hash.Add(request.floor.number());
+}
+
+void Add(TraceHash&, const EndQuarantineRequest&) {}
+
+void Add(TraceHash&, const RollCallRequest&) {}
+
 void Add(TraceHash& hash, const KickRequest& request) {
   Add(hash, request.member);
 }
@@ -198,7 +206,11 @@ void TraceHash::Add(const Event& event) {
             Add(withdrawn.request.value());
           },
           [this](const LeaveRequested& leave) {
+            if (leave.is_forced) Add(uint64_t{2});
             if (leave.comes_back) Add(uint64_t{1});
+          },
+          [this](const WallClockRead& read) {
+            Add(static_cast<uint64_t>(read.nanoseconds));
           },
           [](const RecoveryOrdered&) {},
       },
@@ -242,6 +254,7 @@ void TraceHash::Add(const Actions& actions) {
                          (standing.has_leader ? 2u : 0u) +
                          (standing.has_session ? 1u : 0u));
                    },
+                   [](const LeaveRefused&) {},
                    [](const LeaveCompleted&) {},
                    [](const AnnounceSession&) {},
                },

@@ -98,20 +98,19 @@ void World::Start(HostId id) {
   } else {
     host.disk.Wipe();
   }
-  // A log may come from an upgraded machine, so 0.9.0 never opens one.
+  // A log may come from an upgraded machine, so an old release never opens one.
   if (host.options.is_old && host.process > 1 &&
       (saved.has_value() ||
        Chance(choices_, "upgrade", id.value() * 1000 + host.process)
            .Happens(Rate::Percent(70)))) {
     host.options.is_old = false;
-    fault_counts_.AddApplied(Fault::kUpgrade);
-    fault_counts_.AddAttempted(Fault::kUpgrade);
-    fault_counts_.AddObserved(Fault::kUpgrade);
+    fault_counts_.AddAll(Fault::kUpgrade);
     NoteIntervention(id, "is upgraded");
   }
   NoteIntervention(id, saved.has_value() ? "starts with its disk" : "starts");
   absl::StatusOr<Node> node =
-      Node::Create(OptionsOfNextProcess(id), Read(id), std::move(saved));
+      Node::Create(OptionsOfNextProcess(id), Read(id), std::move(saved),
+                   host.disk.pending_values());
   CHECK(node.ok()) << node.status().ToString();
   host.node = *std::move(node);
   network_.Open(HostAddress(id));
@@ -120,30 +119,33 @@ void World::Start(HostId id) {
   Enqueue(id, TimeAdvanced{});
 }
 
-// Who remembers needs no wall clock: it may show anything. Processes that keep
-// no memory take it for what it should be: no two processes of one machine
-// start within the same second, and it never falls. So does everybody once a
-// memory was lost, since then nobody else may know the tokens of before.
 void World::SetWallClock(HostId id) {
   Host& host = At(id);
-  const absl::Duration elapsed = absl::Seconds(1) + (now_ - RealInstant());
-  if (memory_was_lost_) {
-    host.wall_clock = std::max(latest_wall_clock_ + absl::Seconds(1), elapsed);
-  } else if (host.options.keeps_memory) {
-    Chance chance(choices_, "wall", id.value() * 1000 + host.process);
-    host.wall_clock = chance.Between(absl::Nanoseconds(1), 2 * elapsed);
-  } else {
-    host.wall_clock = std::max(host.wall_clock + absl::Seconds(1), elapsed);
+  if (host.options.wall_error.has_value()) {
+    host.wall_error = *host.options.wall_error;
+    return;
   }
-  latest_wall_clock_ = std::max(latest_wall_clock_, host.wall_clock);
+  const absl::Duration right = wall_time() - absl::UnixEpoch();
+  Chance chance(choices_, "wall", id.value() * 1000 + host.process);
+  host.wall_error = chance.Between(absl::Nanoseconds(1), 2 * right) - right;
+}
+
+int64_t World::WallClockOf(HostId id) const {
+  return absl::ToUnixNanos(wall_time() + At(id).wall_error);
+}
+
+Damage World::DamageOf(NodeId node) const {
+  const auto found = damage_.find(node);
+  return found == damage_.end() ? Damage::kNone : found->second;
 }
 
 NodeOptions World::OptionsOfNextProcess(HostId id) {
   Host& host = At(id);
   NodeOptions options = host.options.node;
   // A person bootstraps a cluster once.
-  if (host.process > 1) options.bootstrap = false;
-  if (host.options.is_old) options.features = 0;
+  if (!std::exchange(host.bootstraps, false) && host.process > 1)
+    options.bootstrap = false;
+  if (host.options.is_old) options.features = host.options.old_features;
   if (host.options.keeps_memory) {
     options.memory = host.disk.contents().memory.value_or(Memory{.starts = 0});
     ++options.memory->starts;
@@ -156,8 +158,7 @@ NodeOptions World::OptionsOfNextProcess(HostId id) {
           .Next();
   if (options.name.empty()) options.name = HostName(id);
   options.address = HostAddress(id);
-  options.token_base = TokenCounter::BaseAt(
-      absl::ToInt64Nanoseconds(host.wall_clock), options.seed);
+  options.token_base = TokenCounter::BaseAt(WallClockOf(id), options.seed);
   host.listener->set_wants_notes(trace_.is_on() || !listeners_.empty());
   options.observer = host.listener.get();
   return options;
@@ -165,14 +166,19 @@ NodeOptions World::OptionsOfNextProcess(HostId id) {
 
 void World::Crash(HostId id) {
   NoteIntervention(id, "crashes");
+  CHECK(node(id) != nullptr) << HostName(id) << " does not run";
+  const NodeId victim = node(id)->id();
   Stop(id);
   CrashDisk(id);
+  if (disk(id).contents().identity.node != victim)
+    damage_.emplace(victim, Damage::kCrash);
   network_.Crash(now_, HostAddress(id));
 }
 
 void World::CrashDisk(HostId id) {
   Host& host = At(id);
   const bool was_saving = host.disk.orders_open() > 0;
+  const NodeId owner = host.disk.contents().identity.node;
   const size_t lost = host.disk.Crash();
   // It kept that for the judge alone.
   if (!host.options.keeps_disk) host.disk.ForgetLog();
@@ -181,6 +187,7 @@ void World::CrashDisk(HostId id) {
     if (lost > 0) fault_counts_.AddObserved(Fault::kCrashInSave);
   }
   if (host.disk.has_rotted()) {
+    damage_[owner] = Damage::kDisk;
     NoteIntervention(id, "finds its journal damaged");
     fault_counts_.AddApplied(Fault::kRot);
     fault_counts_.AddObserved(Fault::kRot);
@@ -237,7 +244,13 @@ void World::Resume(HostId id) {
 
 void World::WipeDisk(HostId id) {
   Host& host = At(id);
-  if (host.options.keeps_memory) memory_was_lost_ = true;
+  const SavedState& lost = host.disk.contents();
+  damage_[lost.identity.node] = Damage::kDisk;
+  const Memory memory = lost.memory.value_or(Memory());
+  for (const NodeId node : memory.votes.ids) damage_[node] = Damage::kDisk;
+  for (const PastCluster& past : memory.past) {
+    for (const NodeId node : past.votes.ids) damage_[node] = Damage::kDisk;
+  }
   host.disk.Wipe();
 }
 
@@ -367,9 +380,7 @@ void World::Withdraw(HostId id, RequestId request) {
   Enqueue(id, RequestWithdrawn{request});
 }
 
-void World::Leave(HostId id, bool comes_back) {
-  Enqueue(id, LeaveRequested{.comes_back = comes_back});
-}
+void World::Leave(HostId id, LeaveRequested how) { Enqueue(id, how); }
 
 void World::Recover(HostId id) {
   CHECK(At(id).node.has_value()) << HostName(id) << " does not run";
@@ -447,13 +458,18 @@ void World::Handle(const TurnDue& due) {
   size_t batch = 0;
   if (!BeginTurn(due, &now, &batch)) return;
   host.turn_is_planned = false;
+  const int64_t wall =
+      WallClockOf(due.host) - absl::ToInt64Nanoseconds(now_ - read_at_);
+  if (!host.node->KnowsWallClock(now, wall))
+    Step(due.host, now, WallClockRead{wall});
   StepBatch(due.host, now, batch);
   if (!host.has_exited) Step(due.host, now, TurnEnded{});
   if (host.has_exited) {
     Exit(due.host);
     return;
   }
-  if (std::exchange(host.was_kicked, false)) Leave(due.host);
+  if (std::exchange(host.was_kicked, false))
+    Leave(due.host, {.is_forced = true});
   ArmWake(due.host);
   if (!host.inbox.empty()) PlanTurn(due.host);
 }
@@ -622,6 +638,9 @@ void World::Perform(HostId id, const Action& action) {
             host.has_exited = true;
           },
           [](const AnnounceSession&) {},
+          [&](const LeaveRefused&) {
+            fault_counts_.AddAll(Fault::kRefusedLeave);
+          },
       },
       action);
 }
@@ -630,8 +649,12 @@ std::string World::InVersionOf(const Host& host, const Address& to,
                                const std::string& bytes) const {
   if (host.speaks_other_version) return AsOtherVersion(bytes);
   const std::optional<HostId> receiver = HostAt(to);
-  const bool is_old = host.options.is_old || (receiver && IsOld(*receiver));
-  return is_old ? AsOldRelease(bytes) : bytes;
+  const auto lacks_profiles = [](const Host& end) {
+    return end.options.is_old && end.options.old_features == 0;
+  };
+  return lacks_profiles(host) || (receiver && lacks_profiles(At(*receiver)))
+             ? AsOldRelease(bytes)
+             : bytes;
 }
 
 void World::Save(HostId id, const SaveState& order) {

@@ -2,6 +2,7 @@
 #define SIM_WORLD_WORLD_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,14 +45,17 @@ struct HostOptions {
   bool writes_bytes = false;  // with `keeps_disk`: see Disk
   Rate rot;                   // with `writes_bytes`: see Disk::set_rot()
   // Processes keep a memory (NodeOptions::memory), also if they keep no disk.
-  // Such a machine needs no wall clock, which is drawn anew at each start,
-  // until one of them loses its memory.
   bool keeps_memory = false;
   // An application beside agents: the cluster must not depend on it.
   bool is_worker = false;
-  // It runs release 0.9.0 until a restart upgrades it: it has no features, and
-  // neither sends nor receives profiles.
+  // It runs an older release until a restart upgrades it, which has only
+  // `old_features`. Without any it is 0.9.0, and neither sends nor receives
+  // profiles.
   bool is_old = false;
+  uint32_t old_features = 0;
+  // By how much its wall clock is ahead. Nothing: it shows anything at each
+  // start.
+  std::optional<absl::Duration> wall_error = absl::ZeroDuration();
 };
 
 struct WorldOptions {
@@ -73,6 +77,13 @@ struct Notice {
   HostId host;
   std::variant<AnswerRequest, NotifyHolder, AnnounceStanding, LeaveCompleted>
       what;
+};
+
+// How an injected fault has destroyed the state of a node.
+enum class Damage : uint8_t {
+  kNone,
+  kCrash,  // its log was only in the memory of its process
+  kDisk,   // its disk was lost, corrupted or rolled back
 };
 
 class World;
@@ -131,6 +142,12 @@ class World {
   void Pause(HostId host);
   void Resume(HostId host);
   void WipeDisk(HostId host);
+  // REQUIRES: no process runs there, and the disk is empty.
+  void RestoreBackup(HostId host, const Backup& backup, bool is_complete) {
+    At(host).disk.RestoreBackup(backup, is_complete);
+  }
+  // Its next process gets NodeOptions::bootstrap if its first one did.
+  void BootstrapAgain(HostId host) { At(host).bootstraps = true; }
   // What was saved at one address goes on at the other. REQUIRES: no process
   // runs at either.
   void SwapDisks(HostId a, HostId b);
@@ -167,7 +184,7 @@ class World {
 
   RequestId Submit(HostId host, Request request);
   void Withdraw(HostId host, RequestId request);
-  void Leave(HostId host, bool comes_back = false);
+  void Leave(HostId host, LeaveRequested how = {});
   // An administrator says that the cluster is lost (RecoveryOrdered).
   void Recover(HostId host);
   // What nodes told their callers since the last call, in order.
@@ -176,6 +193,10 @@ class World {
   // --- Time ------------------------------------------------------------------
 
   RealInstant now() const { return now_; }
+  // What a correct wall clock shows.
+  absl::Time wall_time() const {
+    return absl::FromUnixSeconds(1) + (now_ - RealInstant());
+  }
   RealInstant NextDue() const;
   // Advances time to NextDue() and does the next thing that is due.
   void RunNext();
@@ -209,6 +230,7 @@ class World {
   bool KeepsDisk(HostId host) const { return At(host).options.keeps_disk; }
   bool IsWorker(HostId host) const { return At(host).options.is_worker; }
   bool IsOld(HostId host) const { return At(host).options.is_old; }
+  Damage DamageOf(NodeId node) const;
   // When the clocks were read for the last step.
   RealInstant read_at() const { return read_at_; }
   // And what they showed.
@@ -247,8 +269,9 @@ class World {
 
     // The process.
     std::optional<Node> node;
-    uint64_t process = 0;       // how many were started
-    absl::Duration wall_clock;  // since 1970, when the last one started
+    uint64_t process = 0;  // how many were started
+    absl::Duration wall_error;
+    bool bootstraps = false;  // the next process, though it is not the first
     bool is_paused = false;
     bool is_slow = false;
     bool has_exited = false;
@@ -304,6 +327,7 @@ class World {
   // The process is gone, and with it what it was saving.
   void CrashDisk(HostId host);
   void Exit(HostId host);
+  int64_t WallClockOf(HostId host) const;
   void SetWallClock(HostId host);
   NodeOptions OptionsOfNextProcess(HostId host);
   void TraceLine(HostId host, absl::string_view mark, absl::string_view what);
@@ -325,9 +349,8 @@ class World {
   Network network_;
   FaultCounts fault_counts_;
   std::vector<Host> hosts_;
-  absl::Duration latest_wall_clock_;  // that any machine has shown at a start
-  bool memory_was_lost_ = false;      // of a machine that keeps one
-  bool has_old_copies_ = false;       // RestoreDisk() was called
+  std::map<NodeId, Damage> damage_;
+  bool has_old_copies_ = false;  // RestoreDisk() was called
   std::vector<Notice> notices_;
   Actions spare_actions_;  // kept for its memory
   uint64_t next_request_ = 1;

@@ -159,3 +159,12 @@ sh_test(
     ],
     tags = ["no-sandbox"],  # which has only one user
 )
+
+sh_test(
+    name = "recovery_test",
+    srcs = ["recovery_test.py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+    ],
+)

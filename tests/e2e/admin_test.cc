@@ -187,6 +187,11 @@ TEST_F(AdminTest, ASurvivorRecoversWhenItIsToldTo) {
   const Reply done = Ask(survivor, {"recover", "--yes"});
   ASSERT_EQ(done.exit_status.value, 0) << done.text;
   EXPECT_TRUE(done.body["is_done"]);
+  ASSERT_TRUE(
+      Eventually("the end of the quarantine", Patience(), [&] {
+        return Ask(survivor, {"end-quarantine", "--yes"}).exit_status.value ==
+               0;
+      }).ok());
   const Reply next =
       Ask(survivor, {"lock", "job", "--wait", "25s", "--ttl", "1h"});
   ASSERT_EQ(next.exit_status.value, 0) << next.text;

@@ -43,6 +43,8 @@ using testing::Not;
 constexpr absl::Duration Patience() { return absl::Seconds(30); }
 
 // One agent that names itself alone, again and again.
+constexpr char kReady[] = "standing: ready";
+
 class MemoryTest : public testing::Test {
  protected:
   MemoryTest() {
@@ -116,6 +118,13 @@ class MemoryTest : public testing::Test {
         .value()
         .output;
   }
+  // Returns the log up to the quarantine.
+  std::string EndQuarantine() {
+    std::string lines = AwaitLine("quarantined: ");
+    Ask({"end-quarantine", "--yes"});
+    AwaitLine(kReady);
+    return lines;
+  }
   json Status() const {
     return json::parse(Ask({"status", "--json"}), nullptr,
                        /*allow_exceptions=*/false);
@@ -133,8 +142,6 @@ class MemoryTest : public testing::Test {
   bool has_state_dir_ = true;
   std::optional<ChildProcess> agent_;
 };
-
-constexpr char kReady[] = "standing: ready";
 
 TEST_F(MemoryTest, AFirstStartGrantsAtOnceAndRemembers) {
   Start();
@@ -193,7 +200,7 @@ TEST_F(MemoryTest, WhoRemembersAClusterFoundsNoOtherUntilItIsForced) {
             HasSubstr("11223344"), HasSubstr("--force-bootstrap")));
 
   Start({"--force-bootstrap"});
-  const std::string forced = AwaitLine(kReady);
+  const std::string forced = EndQuarantine();
   EXPECT_THAT(forced,
               AllOf(HasSubstr(" memory_forced: "), HasSubstr("11223344")));
   EXPECT_THAT(forced, HasSubstr("; no lock is granted for"))
@@ -206,13 +213,13 @@ TEST_F(MemoryTest, TokensRiseWhateverTheWallClockSays) {
       static_cast<uint64_t>(absl::ToUnixNanos(absl::Now() + absl::Hours(24)));
   Remember({.cluster = {1, 2}, .tokens_seen = FencingToken(tomorrow)});
   Start({"--force-bootstrap"});
-  AwaitLine(kReady);
+  EndQuarantine();
   const uint64_t token = TakeAToken();
   EXPECT_GT(token, tomorrow);
   Kill();
   // And once more: it has remembered its own.
   Start();
-  AwaitLine(kReady);
+  EndQuarantine();
   EXPECT_GT(TakeAToken(), token);
 }
 
@@ -238,7 +245,7 @@ TEST_F(MemoryTest, TokensRiseAboveThoseOfASnapshot) {
   EXPECT_THAT(RunCommand(restore, absl::Now() + Patience()).value().output,
               HasSubstr("bootstraps a new cluster"));
   Start();
-  EXPECT_THAT(AwaitLine(kReady), HasSubstr("; no lock is granted for"))
+  EXPECT_THAT(EndQuarantine(), HasSubstr("; no lock is granted for"))
       << "holders of the first may still believe";
   EXPECT_GT(TakeAToken(), last);
 }

@@ -186,18 +186,18 @@ class OperationsTest(unittest.TestCase):
             output_of(PROGRAM, "snapshot", "restore", backup, directory)
 
         agent = self.enterContext(Agent(PROGRAM, self.folder, "n1", "--data-dir", first))
-        await_true("the quarantine", lambda: "restoring" in agent.run("status").stdout)
+        await_true("the quarantine", lambda: agent.run("end-quarantine", "--yes").returncode == 0)
         read = agent.run("run", "item", "--wait", "1m", "--", PROGRAM, "value", "item")
         self.assertEqual(read.stdout, "work", read.stderr)
         self.assertEqual(agent.ask("value", "k")["value"], "kept")
         self.assertEqual(agent.ask("value", "passing")["value"], "")
-        self.assertFalse((first / "values").exists())
+        await_true("the removal", lambda: not (first / "values").exists())
 
         agent.run("run", "item", "--", "sh", "-c", script, PROGRAM, "")
         other = self.enterContext(Agent(PROGRAM, self.folder, "n2", "--data-dir", late, join=agent))
         other.await_grants()
         self.assertEqual(other.ask("value", "item")["value"], "")
-        self.assertFalse((late / "values").exists())
+        await_true("the removal", lambda: not (late / "values").exists())
 
     def save_backup(self):
         agent = self.start("--state-dir", self.data)

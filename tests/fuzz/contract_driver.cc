@@ -190,6 +190,10 @@ void ContractDriver::Check(const AnnounceSession& action) {
   session_ = action;
 }
 
+void ContractDriver::Check(const LeaveRefused&) {
+  CHECK(!leave_completed_) << "stays after it has left";
+}
+
 void ContractDriver::Check(const LeaveCompleted&) {
   CHECK(!leave_completed_) << "leaves twice";
   CHECK(holding_.empty()) << "leaves with locks";

@@ -85,6 +85,7 @@ class ContractDriver {
   void Check(const NotifyHolder& action);
   void Check(const AnnounceStanding&);
   void Check(const LeaveCompleted&);
+  void Check(const LeaveRefused&);
   void Check(const AnnounceSession& action);
   void CheckBytes(const std::string& bytes, size_t size_max) const;
   void StepTwin(const Event& event, const Actions& actions);

@@ -515,6 +515,12 @@ LockCommand Forger::DrawCommand() {
                             .token_floor = FencingToken(tape_.Byte())};
     case 11:
       return EndCluster{.successor = OtherCluster(), .number = tape_.Byte()};
+    case 13:
+      return RestoreValues{session,
+                           tape_.Byte(),
+                           tape_.Byte(),
+                           tape_.Byte(),
+                           {{DrawKey(), "forged"}}};
     case 12:
       return SetValue{session,     sequence,    first,
                       DrawKey(),   DrawToken(), SharedBytes("forged"),

@@ -16,6 +16,7 @@ mutants(
             ],
             "//engine/client:client.cc": [
                 "belief_from_the_arrival_of_the_answer",
+                "keep_alive_comes_late",
                 "locks_taken_into_the_next_session",
                 "opening_counts_from_its_last_sending",
                 "renewal_counts_from_its_last_sending",
@@ -36,6 +37,7 @@ mutants(
                 "release_before_belief_ends",
                 "renewal_without_its_promise",
                 "unknown_answered_once_more",
+                "wait_ends_early",
             ],
             "//engine/consensus:consensus.cc": [
                 "change_of_voters_while_another_is_in_flight",
@@ -76,6 +78,34 @@ mutants(
             "//engine/consensus:voters.cc": [
                 "application_votes_beside_agents",
                 "diskless_member_votes_among_disks",
+                "preference_is_ignored",
+            ],
+            "//engine/core:node_core.cc": ["moved_voter_sought_where_it_was"],
+            "//engine/core:replica.cc": [
+                "history_goes_on_over_a_snapshot",
+                "snapshot_without_its_table",
+            ],
+            "//engine/core:sender.cc": ["any_save_frees_every_promise"],
+            "//engine/core:voter_health.cc": [
+                "dead_voter_keeps_its_vote",
+                "leaver_is_made_a_voter_again",
+            ],
+            "//engine/lifecycle:departure.cc": [
+                "last_leavers_wait_for_somebody_to_stay",
+                "last_voter_leaves_at_its_timeout",
+                "leaver_goes_before_its_locks_are_free",
+                "leaver_goes_when_its_removal_is_appended",
+            ],
+            "//engine/lifecycle:metadata.cc": [
+                "identity_saved_without_its_cluster",
+                "quarantine_of_what_is_remembered",
+                "recovery_gets_a_head_start",
+            ],
+            "//engine/lifecycle:token_clock.cc": ["recovery_below_unheard_tokens"],
+            "//engine/lifecycle:value_restore.cc": [
+                "recovery_drops_the_values",
+                "recovery_ignores_the_end_of_the_log",
+                "restore_repeats_ticks",
             ],
             "//engine/locks:lock.cc": [
                 "bytes_of_waiters_not_given_back",
@@ -87,8 +117,6 @@ mutants(
                 "value_encoded_after_it_has_changed",
             ],
             "//engine/locks:lock_history.cc": ["forgotten_event_not_missed"],
-            "//engine/requests:request_router.cc": ["promise_longer_than_is_remembered"],
-            "//engine/storage:journal.cc": ["misplaced_record_is_read"],
             "//engine/locks:lock_table.cc": [
                 "grant_repeated_without_its_value",
                 "late_write_wins",
@@ -121,6 +149,7 @@ mutants(
                 "values_not_in_the_snapshot",
                 "waiters_not_in_the_snapshot",
             ],
+            "//engine/locks:restore_progress.cc": ["table_opens_during_a_restore"],
             "//engine/locks:sessions.cc": [
                 "grace_shortens_the_session",
                 "keep_alive_renews_whatever_its_number",
@@ -136,31 +165,21 @@ mutants(
                 "denial_of_the_own_incarnation_alone",
                 "denial_with_the_same_incarnation",
             ],
-            "//engine/lifecycle:departure.cc": [
-                "last_leavers_wait_for_somebody_to_stay",
-                "leaver_goes_before_its_locks_are_free",
-                "leaver_goes_when_its_removal_is_appended",
-            ],
-            "//engine/lifecycle:metadata.cc": ["identity_saved_without_its_cluster"],
             "//engine/node:node.cc": [
                 "goodbye_before_it_is_saved",
                 "session_announced_with_answers_alone",
                 "sessions_numbered_again_after_a_restart",
             ],
-            "//engine/core:node_core.cc": ["moved_voter_sought_where_it_was"],
             "//engine/node:node_events.cc": [
                 "new_id_without_its_mark",
                 "same_name_after_starting_over",
             ],
-            "//engine/core:replica.cc": [
-                "history_goes_on_over_a_snapshot",
-                "snapshot_without_its_table",
+            "//engine/requests:request_router.cc": [
+                "promise_longer_than_is_remembered",
+                "validity_beyond_the_limit",
             ],
-            "//engine/core:sender.cc": ["any_save_frees_every_promise"],
-            "//engine/core:voter_health.cc": [
-                "dead_voter_keeps_its_vote",
-                "leaver_is_made_a_voter_again",
-            ],
+            "//engine/requests:table_orders.cc": ["raise_confirmed_before_its_commit"],
+            "//engine/storage:journal.cc": ["misplaced_record_is_read"],
             "//engine/wire:client_codec.cc": ["token_cut_on_the_wire"],
             "//engine/wire:codec.cc": ["checksum_not_compared"],
             "//engine/wire:consensus_codec.cc": ["time_cut_on_the_wire"],
@@ -338,6 +357,14 @@ mutants(
         "//tests/engine/membership:membership_test": {
             "//engine/membership:membership.cc": ["full_list_is_not_readable"],
         },
+        "//tests/engine/node:refused_leave_test": {
+            "//engine/lifecycle:departure.cc": ["absent_member_is_left_behind"],
+        },
+        "//tests/engine/node:successor_test": {
+            "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],
+            "//engine/lifecycle:metadata.cc": ["backup_without_its_lead"],
+            "//engine/lifecycle:value_restore.cc": ["values_kept_only_in_memory"],
+        },
         "//tests/engine/node:births_test": {
             "//engine/birth:birth.cc": ["quarantine_by_minority"],
             "//engine/client:client.cc": ["session_without_its_token_floor"],
@@ -349,7 +376,6 @@ mutants(
                 "memory_does_not_bar",
                 "missed_birth_waited_for",
                 "quarantine_taken_for_silence",
-                "recovery_below_unheard_tokens",
                 "recovery_beside_another",
                 "recovery_without_quarantine",
                 "repeated_order_begins_again",
@@ -367,7 +393,6 @@ mutants(
                 "members_deny_their_former_votes",
                 "memory_after_the_promise",
                 "restarts_raise_the_tokens",
-                "room_for_tokens_added_to_room",
                 "tokens_of_the_second_cluster_kept_back",
                 "vote_got_before_its_id_is_remembered",
                 "votes_remembered_too_late",
@@ -479,7 +504,6 @@ mutants(
         "//tests/engine/node:portable_node_test": {
             "//engine/lifecycle:metadata.cc": [
                 "last_voter_forgets_its_promises",
-                "logless_member_assumes_no_promise",
             ],
         },
         "//tests/engine/node:ranking_test": {

@@ -147,6 +147,8 @@ def a_survivor_recovers():
                         lambda: survivor.ask("status")["outage"]["kind"] == "majority_lost")
     survivor.run(script("recovery", "cachalot recover"))
     await_successor(survivor, before)
+    survivor.run(script("recovery", "raise-tokens"))
+    survivor.run(script("recovery", "end-quarantine"))
 
 
 def a_backup_is_restored():

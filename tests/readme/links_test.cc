@@ -191,9 +191,9 @@ TEST(CommandsTest, HaveTheFlagsThatPagesShow) {
 TEST(CommandsTest, UnknownFlagsAreFound) {
   Flags flags;
   EXPECT_THAT(UnknownFlags("`cachalot run x --wait 1s \\\n  --weight 2 -- y "
-                           "--z`, cachalot leave --force",
+                           "--z`, cachalot leave --quick",
                            flags),
-              ElementsAre("run --weight", "leave --force"));
+              ElementsAre("run --weight", "leave --quick"));
 }
 
 }  // namespace

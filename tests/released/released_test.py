@@ -102,9 +102,17 @@ class StoredData(ReleasedTest):
     def test_a_backup_is_restored(self):
         for folder, expected in self.unpacked():
             restore = ["snapshot", "restore", folder / "backup", folder / "new"]
-            self.assertIn(expected["restored_above"], survey.output_of(PROGRAM, *restore))
-            agent = self.start(folder, "new", "--data-dir", folder / "new")
-            self.assert_grants_above(agent, expected["restored_above"])
+            # The release printed the backup's token plus a head start.
+            saved = str(int(expected["restored_above"]) - 2**44)
+            self.assertIn(saved, survey.output_of(PROGRAM, *restore))
+            agent = self.enterContext(
+                survey.Agent(PROGRAM, folder, "new", "--data-dir", folder / "new")
+            )
+            survey.await_true(
+                "the end of the quarantine",
+                lambda agent=agent: agent.run("end-quarantine", "--yes").returncode == 0,
+            )
+            self.assert_grants_above(agent, saved)
 
 
 if __name__ == "__main__":

@@ -100,16 +100,13 @@ TEST(ReplayTest, SaysHowAPassedRunEnded) {
   const auto told = [](const std::function<void(Plan&)>& change) {
     return Replay(ChoiceLog(), {.harm_max = HarmMax(), .change = change});
   };
-  const auto found_nothing = [](Plan& plan) {
-    for (HostOptions& host : plan.hosts) {
-      host.node.bootstrap = false;
-      host.node.is_own_seed = false;
-      host.node.founders.clear();
-    }
+  const auto lose_all_logs = [](Plan& plan) {
+    plan.quiet = absl::Seconds(2);
+    plan.nemesis.power_failure = absl::ZeroDuration();
   };
   const auto work_little = [](Plan& plan) { plan.hosts.resize(1); };
-  EXPECT_TRUE(absl::StartsWith(told(found_nothing).value(),
-                               "excused: no cluster was born; "));
+  EXPECT_TRUE(absl::StartsWith(told(lose_all_logs).value(),
+                               "excused: crashes destroyed the quorum: "));
   EXPECT_TRUE(absl::StartsWith(told(work_little).value(), "passed, vacuous; "));
 }
 

@@ -356,7 +356,7 @@ absl::Status Script::DoToHost(const Words& words) {
   } else if (words[0] == "slow" && words.size() == 3) {
     world_->SlowDown(*host, {Span(words[2]), Span(words[2])});
   } else if (words[0] == "leave") {
-    world_->Leave(*host);
+    world_->Leave(*host, {.is_forced = Has(words, "force")});
   } else if (words[0] == "withdraw") {
     world_->Withdraw(*host, asked_[*host].request);
   } else if (words[0] == "many" && words.size() >= 3) {

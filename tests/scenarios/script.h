@@ -33,7 +33,7 @@ namespace cachalot::sim {
 //   run 1s
 //   partition n1 | n2 n3       oneway n1 -> n2        heal
 //   crash n1                   restart n1 [founding]  wipe n1
-//   pause n1                   resume n1              leave n1
+//   pause n1                   resume n1              leave n1 [force]
 //   swap n1 n2                 both have crashed: each goes on with the other's
 //                              disk
 //   links 125000               from now on a stream carries so many bytes per

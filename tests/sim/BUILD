@@ -1,7 +1,5 @@
 # Runs of the simulator program. Its parts are tested in the folders below.
 
-exports_files(["seeds.txt"])
-
 sh_test(
     name = "determinism_test",
     srcs = ["determinism_test.sh"],
@@ -15,7 +13,8 @@ sh_test(
     data = ["//tools:simulate"],
 )
 
-# Seeds derived from the commit, so that each commit runs new ones.
+# Seeds derived from the commit, so that each commit runs new ones. It has no
+# shards, because the limits on excused and vacuous seeds apply to the sum.
 sh_test(
     name = "commit_seeds_test",
     size = "large",
@@ -23,13 +22,13 @@ sh_test(
     args = [
         "$(rootpath //tools:simulate)",
         "--commit=$(rootpath //tests:commit)",
-        "--each=100",
+        "--each=400",
+        "--jobs=4",
     ],
     data = [
         "//tests:commit",
         "//tools:simulate",
     ],
-    shard_count = 4,
 )
 
 # Any number of seeds: see "A farm of seeds" in sim/README.md.

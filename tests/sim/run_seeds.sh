@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# run_seeds.sh SIMULATE [--after=SEED | --commit=FILE] [--each=COUNT]
+# run_seeds.sh SIMULATE [--after=SEED | --commit=FILE] [--each=COUNT] [--jobs=COUNT]
 #
 # Runs the seeds of one shard: COUNT seeds that no other shard and no other run
 # (--runs_per_test) has. They follow SEED, or a number derived from the commit in
@@ -40,11 +40,12 @@ record() {
 
 main() {
   simulate="$1"
-  local after=0 each=100 argument
+  local after=0 each=100 jobs=1 argument
   for argument in "${@:2}"; do
     case "${argument}" in
       --after=*) after="${argument#*=}" ;;
       --commit=*) after="$(seeds_of_commit "${argument#*=}")" ;;
+      --jobs=*) jobs="${argument#*=}" ;;
       --each=*) each="${argument#*=}" ;;
       *) echo "unknown argument: ${argument}" >&2; return 2 ;;
     esac
@@ -59,7 +60,7 @@ main() {
 
   local log="${TEST_TMPDIR}/log"
   echo "to run these seeds: tools/bazel run -c opt //tools:simulate -- ${seeds}"
-  "${simulate}" "${seeds}" --jobs=1 2>&1 | tee "${log}"
+  "${simulate}" "${seeds}" --jobs="${jobs}" 2>&1 | tee "${log}"
   local status="${PIPESTATUS[0]}"
 
   local seed

@@ -474,7 +474,11 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
       app, line.client, "leave",
       "Make the agent release its locks, leave the cluster and exit",
       "cachalot leave --port 7947");
-  leave.callback([&line] { line.exit_code = Leave(line.client); });
+  leave.add_flag("--force", admin.force,
+                 "leave even if no other member takes its vote, which can lose "
+                 "the quorum");
+  leave.callback(
+      [&line] { line.exit_code = Leave(line.client, line.admin.force); });
 
   CLI::App& transfer = AddClientCommand(
       app, line.client, "transfer-leader",
@@ -512,7 +516,8 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
   CLI::App& recover =
       AddClientCommand(app, line.client, "recover",
                        "Bootstrap a new cluster after the quorum is "
-                       "permanently lost\n\nAll locks and values are lost. "
+                       "permanently lost\n\nAll locks are lost. The values "
+                       "that this agent has are kept. "
                        "Without --yes, it only prints what it would do.",
                        "cachalot recover\n"
                        "  cachalot recover --yes");
@@ -521,6 +526,28 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
       "confirm that the missing voters are gone, and not just unreachable");
   recover.callback(
       [&line] { line.exit_code = Recover(line.client, line.admin); });
+
+  CLI::App& end = AddClientCommand(
+      app, line.client, "end-quarantine",
+      "Let a new cluster grant locks before the old leases have "
+      "expired\n\nWithout --yes, it only prints the time that is left.",
+      "cachalot end-quarantine --yes");
+  end.add_flag("--yes", admin.yes,
+               "confirm that every holder of the earlier cluster has stopped");
+  end.callback(
+      [&line] { line.exit_code = EndQuarantine(line.client, line.admin); });
+
+  CLI::App& raise =
+      AddClientCommand(app, line.client, "raise-tokens",
+                       "Make all new fencing tokens higher than a given "
+                       "one\n\nUse it when a store has seen a higher token "
+                       "than the cluster grants. It cannot be undone.",
+                       "cachalot raise-tokens 1758481234567890123");
+  AddOperand(raise, "token", admin.token,
+             "the highest token that any store has seen")
+      ->required();
+  raise.callback(
+      [&line] { line.exit_code = RaiseTokens(line.client, line.admin); });
 }
 
 constexpr std::pair<const char*, const char*> kCommandGroups[] = {
@@ -528,7 +555,8 @@ constexpr std::pair<const char*, const char*> kCommandGroups[] = {
     {"Acquire and release locks", "try lock renew release value verify"},
     {"Inspect", "locks members status why watch top monitor replay journal"},
     {"Operate a cluster",
-     "agent leave transfer-leader kick stop recover snapshot"},
+     "agent leave transfer-leader kick stop recover snapshot end-quarantine "
+     "raise-tokens"},
     {"Security", "key cert access"}};
 
 int Main(int argc, char** argv) {

@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -32,11 +33,13 @@ namespace {
 using sim::RunResult;
 using SteadyClock = std::chrono::steady_clock;
 
-// Smaller sweeps may miss a kind of fault by chance.
+// Smaller sweeps may exceed the shares below, or miss a kind of fault, by
+// chance.
 constexpr uint64_t kSweepSeedsMin = 400;
+constexpr uint64_t kAllFaultsSeedsMin = 2000;
 // The largest shares of runs that may be excused and vacuous.
-constexpr uint64_t kExcusedPercentMax = 8;
-constexpr uint64_t kVacuousPercentMax = 15;
+constexpr uint64_t kExcusedPercentMax = 3;
+constexpr uint64_t kVacuousPercentMax = 8;
 
 nlohmann::json ToJson(const sim::FaultCounts& faults) {
   nlohmann::json list = nlohmann::json::array();
@@ -277,7 +280,9 @@ std::vector<std::string> FindCoverageGaps(const CampaignResult& result) {
   if (result.seeds < kSweepSeedsMin) return gaps;
   for (size_t i = 0; i < sim::kFaultCount; ++i) {
     const auto fault = static_cast<sim::Fault>(i);
-    if (result.faults.At(fault).observed > 0) continue;
+    if (result.faults.At(fault).observed > 0 ||
+        result.seeds < kAllFaultsSeedsMin)
+      continue;
     gaps.push_back(absl::StrCat("fault \"", sim::FaultName(fault),
                                 "\" never reached a node"));
   }
@@ -309,9 +314,9 @@ namespace {
 
 // The summary explains its own terms.
 constexpr char kWhatExcusedMeans[] =
-    "excused: the faults of the seed ended every cluster (its state is in "
-    "memory), so no progress\n  was required at the end; all other properties "
-    "were checked";
+    "excused: the healed world made no progress, because the injected faults "
+    "had destroyed\n  the quorum and no operator was there; all other "
+    "properties were checked";
 constexpr char kWhatVacuousMeans[] =
     "vacuous: no property was broken, but hardly any lock was granted, so "
     "little was checked";
@@ -327,9 +332,14 @@ nlohmann::ordered_json ReasonsToJson(const SeedReasons& seeds) {
 void PrintReasons(const SeedReasons& seeds, absl::string_view meaning) {
   if (seeds.empty()) return;
   std::cout << meaning << "\n";
+  std::map<std::string, uint64_t> counts;
   for (const auto& [seed, why] : seeds) {
     std::cout << "  seed " << seed << ": " << why << "\n";
+    if (const size_t colon = why.find(':'); colon != std::string::npos)
+      ++counts[why.substr(0, colon)];
   }
+  for (const auto& [reason, count] : counts)
+    std::cout << "  " << count << " in all: " << reason << "\n";
 }
 
 }  // namespace

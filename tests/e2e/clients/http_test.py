@@ -101,7 +101,9 @@ class HttpTest(ClusterTest):
         a.end()
         b.end()
         await_true("the order", lambda: c.ask("recover", "--yes").get("outcome") == "ok")
-        self.assert_kept_until_its_end(grant, c)
+        await_true("the quarantine", lambda: c.ask("status")["quarantine_ms"] > 8000)
+        self.assertEqual(grant["status"], 200)
+        self.assertIn("in quarantine", c.post("acquire", key="k", ttl="8s", wait="100ms")["text"])
 
     def test_a_cluster_that_restarts_in_memory_waits_for_what_was_promised(self):
         agents = self.start_cluster(

@@ -31,7 +31,6 @@ CountedCluster::CountedCluster() {
     options.name = absl::StrCat("member-", int{i});
     options.address = AddressOf(i);
     options.bootstrap = i == 1;
-    options.features = kAllFeatures;
     if (i > 1) options.seeds = {AddressOf(1)};
     members_.push_back({Node::Create(std::move(options), now_).value()});
   }

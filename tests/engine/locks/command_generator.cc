@@ -65,6 +65,12 @@ LockCommand CommandGenerator::Fresh() {
     return EndCluster{.successor = {.high = 1, .low = 1},
                       .number = random_.Below(8)};
   }
+  if (random_.Chance(1, 200)) {
+    return RestoreValues{.source = random_.Below(3),
+                         .first = static_cast<uint32_t>(random_.Below(3)),
+                         .total = 2,
+                         .values = {{"restored", "value"}}};
+  }
   switch (random_.Below(35)) {
     case 0:
     case 1:

@@ -407,6 +407,9 @@ TEST(LockTablePropertyTest, ACopyGoesItsOwnWay) {
 // among the memos: it leaves no trace, and its sender knows it.
 bool MayComeAgain(const LockCommand& command,
                   const std::vector<Reply>& replies) {
+  // A part that came before its turn takes effect when it is sent again.
+  if (const auto* part = std::get_if<RestoreValues>(&command))
+    return part->first == 0;
   if (std::holds_alternative<Expire>(command)) return false;
   if (std::holds_alternative<BeginTerm>(command)) return false;
   const SessionId sender = std::visit(

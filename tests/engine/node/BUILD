@@ -2,7 +2,10 @@ load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
     name = "tests",
-    helpers = ["part_test.h"],
+    helpers = [
+        "durable_cluster_test.h",
+        "part_test.h",
+    ],
     deps = [
         "//engine/base:random",
         "//engine/birth",

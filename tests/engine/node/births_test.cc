@@ -577,9 +577,9 @@ TEST_F(BirthsTest, OneThatIsForcedLetsAllFoundAnotherAboveAllTokens) {
       options.token_base = 1;  // the wall clock was set back
     });
   }
-  ASSERT_TRUE(AwaitSessions({1, 2, 3}, absl::Seconds(30)));
+  ASSERT_TRUE(AwaitSessions({1, 2, 3}, absl::Minutes(2)));
   ASSERT_EQ(births_.founded.size(), 2u);
-  EXPECT_EQ(births_.founded[1].quarantine, LeaseOptions().session_ttl);
+  EXPECT_EQ(births_.founded[1].quarantine, limits::ValidityMax());
   EXPECT_GT(cluster_.Ask(1, Try("k")).token, before);
 }
 
@@ -721,7 +721,11 @@ TEST_F(BirthsTest, ALockIsFreeInTheNextClusterWhenNobodyBelievesInIt) {
 // Two machines are new. The third alone knows that there were holders.
 TEST_F(BirthsTest, OneFounderThatRemembersALossSufficesForAQuarantine) {
   const Names founders = {"n1", "n2", "n3"};
-  for (const int i : {1, 2, 3}) StartWithMemory(i, founders);
+  // Without features, the first configuration remains the newest (B8).
+  for (const int i : {1, 2, 3}) {
+    StartWithMemory(i, founders,
+                    [](NodeOptions& options) { options.features = 0; });
+  }
   ASSERT_TRUE(AwaitSessions({1, 2, 3}, absl::Seconds(10)));
   for (const int i : {1, 2, 3}) cluster_.Kill(i);
   for (const int i : {1, 2, 3}) {
@@ -729,9 +733,9 @@ TEST_F(BirthsTest, OneFounderThatRemembersALossSufficesForAQuarantine) {
       if (i != 3) options.memory = Memory();
     });
   }
-  ASSERT_TRUE(AwaitSessions({1, 2, 3}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({1, 2, 3}, absl::Minutes(2)));
   ASSERT_EQ(births_.founded.size(), 2u);
-  EXPECT_EQ(births_.founded[1].quarantine, LeaseOptions().session_ttl);
+  EXPECT_EQ(births_.founded[1].quarantine, limits::ValidityMax());
 }
 
 TEST_F(BirthsTest, TheOnlyVoterThatDiedFoundsAnotherByItself) {
@@ -809,7 +813,7 @@ TEST_F(BirthsTest, OneThatWasDownKeepsNobodyFromTheNextCluster) {
     cluster_.Run(absl::Seconds(20));
     cluster_.Deliver(1, RecoveryOrdered());
     StartWithMemory(2, founders);
-    ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(1)));
+    ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(2)));
   }
   for (const int i : {1, 2}) cluster_.Kill(i);
   for (const int i : {1, 2, 3}) StartWithMemory(i, founders);
@@ -832,7 +836,7 @@ TEST_F(BirthsTest, WhatAPersonSaidOfAClusterIsRemembered) {
     StartWithMemory(i, founders,
                     [](NodeOptions& options) { options.memory = Memory(); });
   }
-  ASSERT_TRUE(AwaitSessions({1, 2, 3, 5}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({1, 2, 3, 5}, absl::Minutes(2)));
   for (const int i : {1, 2, 3, 5}) cluster_.Kill(i);
   for (int i = 1; i <= 5; ++i) StartWithMemory(i, founders);
   EXPECT_TRUE(AwaitSessions({1, 2, 3, 4, 5}, absl::Minutes(3)));
@@ -1239,14 +1243,14 @@ TEST_F(BirthsTest, ASurvivorFoundsAnotherClusterIfItIsToldTo) {
   cluster_.Run(absl::Minutes(2));
   EXPECT_EQ(cluster_.node(3).identity().cluster, first) << "not by itself";
   cluster_.Deliver(3, RecoveryOrdered());
-  ASSERT_TRUE(AwaitSessions({3, 4}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({3, 4}, absl::Minutes(2)));
   ASSERT_EQ(births_.founded.size(), 2u);
-  EXPECT_EQ(births_.founded[1].quarantine, LeaseOptions().session_ttl);
+  EXPECT_EQ(births_.founded[1].quarantine, limits::ValidityMax());
   EXPECT_GT(cluster_.Ask(4, Try("k")).token, held.token);
 
   // They were not gone after all.
   for (const int i : {1, 2}) StartWithMemory(i, founders);
-  ASSERT_TRUE(AwaitSessions({1, 2, 3, 4}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({1, 2, 3, 4}, absl::Minutes(2)));
   EXPECT_EQ(Clusters().size(), 1u);
   EXPECT_EQ(births_.founded.size(), 2u);
 }
@@ -1282,7 +1286,7 @@ class LostMajorityTest : public BirthsTest {
 
 TEST_F(LostMajorityTest, MostFoundersReplaceTheClusterIfTheyMay) {
   ASSERT_NO_FATAL_FAILURE(LoseTwo(OnMajorityLoss::kRecover));
-  ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(2)));
   EXPECT_EQ(births_.founded.size(), 2u);
   EXPECT_EQ(Clusters().size(), 1u);
   EXPECT_GT(births_.founded.back().quarantine, absl::ZeroDuration());
@@ -1292,7 +1296,7 @@ TEST_F(LostMajorityTest, MostFoundersReplaceTheClusterIfTheyMay) {
 TEST_F(LostMajorityTest, WhicheverOfThemIsNew) {
   ASSERT_NO_FATAL_FAILURE(
       LoseTwo(OnMajorityLoss::kRecover, /*left=*/2, /*replaced=*/1));
-  ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(2)));
   EXPECT_EQ(births_.founded.size(), 2u);
   EXPECT_GT(births_.founded.back().quarantine, absl::ZeroDuration());
 }
@@ -1331,7 +1335,7 @@ TEST_F(LostMajorityTest, OtherwiseTheyWaitForAPerson) {
   cluster_.Run(absl::Minutes(5));
   EXPECT_EQ(births_.founded.size(), 1u);
   cluster_.Deliver(1, RecoveryOrdered());
-  EXPECT_TRUE(AwaitSessions({1, 2}, absl::Minutes(1)));
+  EXPECT_TRUE(AwaitSessions({1, 2}, absl::Minutes(2)));
 }
 
 TEST_F(BirthsTest, OneThatLooksForItsClusterFoundsAnotherIfItIsToldTo) {
@@ -1345,9 +1349,9 @@ TEST_F(BirthsTest, OneThatLooksForItsClusterFoundsAnotherIfItIsToldTo) {
   cluster_.Run(absl::Minutes(1));
   EXPECT_EQ(births_.founded.size(), 1u);
   cluster_.Deliver(2, RecoveryOrdered());
-  ASSERT_TRUE(AwaitSessions({2}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({2}, absl::Minutes(2)));
   EXPECT_EQ(births_.founded.size(), 2u);
-  EXPECT_EQ(births_.founded[1].quarantine, LeaseOptions().session_ttl);
+  EXPECT_EQ(births_.founded[1].quarantine, limits::ValidityMax());
 }
 
 // It was down while the tokens rose as far as with a million grants.
@@ -1394,15 +1398,15 @@ TEST_F(BirthsTest, OneThatIsToldToFoundsAboveTokensThatItNeverHeardOf) {
         FencingToken(memory.tokens_seen.number() + (TokenCounter::kStep << 20));
     memory.tokens_told_to = ClusterId();
   });
-  ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({1, 2}, absl::Minutes(2)));
   const FencingToken last = cluster_.Ask(1, Try("k")).token;
   for (int i = 1; i <= 4; ++i) cluster_.Kill(i);
-  StartWithMemory(5, founders, [](NodeOptions& options) {
-    options.token_base = 1;  // the wall clock was set back
+  StartWithMemory(5, founders, [last](NodeOptions& options) {
+    options.token_base = last.number();  // tokens do not outrun the clock
   });
   cluster_.Run(absl::Seconds(10));
   cluster_.Deliver(5, RecoveryOrdered());
-  ASSERT_TRUE(AwaitSessions({5}, absl::Minutes(1)));
+  ASSERT_TRUE(AwaitSessions({5}, absl::Minutes(2)));
   EXPECT_GT(cluster_.Ask(5, Try("k")).token, last);
 }
 

@@ -19,10 +19,10 @@ namespace cachalot {
 namespace {
 
 // How long it takes until all of `leavers`, asked at once, have left.
-absl::Duration LeaveTime(TestCluster& cluster,
-                         const std::vector<int>& leavers) {
+absl::Duration LeaveTime(TestCluster& cluster, const std::vector<int>& leavers,
+                         LeaveRequested how = {}) {
   const absl::Duration begun = cluster.now();
-  for (const int i : leavers) cluster.Deliver(i, LeaveRequested());
+  for (const int i : leavers) cluster.Deliver(i, how);
   for (const int i : leavers) {
     // As a process would exit.
     EXPECT_TRUE(cluster.RunUntil([&] { return cluster.has_left(i); })) << i;
@@ -312,7 +312,7 @@ TEST(LeaveTest, ALeaverThatIsCutOffGoesWhenItsTimeHasRunOut) {
   TestCluster cluster;
   StartThree(cluster);
   cluster.CutOff(3);
-  EXPECT_EQ(LeaveTime(cluster, {3}), absl::Seconds(5));
+  EXPECT_EQ(LeaveTime(cluster, {3}, {.is_forced = true}), absl::Seconds(5));
   EXPECT_TRUE(CanLock(cluster, 1, "a"));
 }
 
@@ -356,7 +356,8 @@ TEST(LeaveTest, NobodyWaitsForTheDead) {
     }
     ASSERT_TRUE(cluster.RunUntil([&] { return IsFailed(cluster, 1, dead); }));
     if (is_long_ago) cluster.Run(absl::Seconds(10));
-    EXPECT_LT(LeaveTime(cluster, {1}), absl::Milliseconds(20));
+    EXPECT_LT(LeaveTime(cluster, {1}, {.is_forced = is_long_ago}),
+              absl::Milliseconds(20));
   }
 }
 
@@ -501,7 +502,7 @@ TEST_F(PauseTest, AllHoldersAreToldBeforeItGoes) {
   cluster_.Run(absl::Seconds(1));
   ASSERT_EQ(cluster_.node(node).client().held_count(), 1200u);
   cluster_.CutOff(node);  // so that its time runs out
-  cluster_.Deliver(node, LeaveRequested());
+  cluster_.Deliver(node, LeaveRequested{.is_forced = true});
   ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.has_left(node); }));
   EXPECT_EQ(cluster_.notices().size(), 1200u);
 }

@@ -62,6 +62,7 @@ class LoopbackTest : public testing::Test {
                          .from = from,
                          .to = cluster_.node(1).id(),
                          .from_address = source};
+    envelope.profile = {.is_announced = true, .features = kAllFeatures};
     envelope.message = Gossip{
         .facts = {{.id = kSomebody, .address = address, .name = "somebody"}}};
     cluster_.Deliver(1,

@@ -30,7 +30,9 @@ TEST(NodeTest, ALoneFounderLeadsAndGrants) {
   ASSERT_TRUE(cluster.RunUntil([&] { return cluster.Leader() == 1; }));
   const Answer answer = cluster.Ask(1, Try("a"));
   EXPECT_EQ(answer.outcome, Outcome::kOk);
-  EXPECT_EQ(answer.token, FencingToken(101 + TokenCounter::kStep));
+  // The wall clock at the bootstrap, with the lower bits of the token base.
+  EXPECT_EQ(answer.token.number() / 1'000'000, 2000u);
+  EXPECT_EQ(answer.token.number() % TokenCounter::kStep, 101u);
 }
 
 TEST(NodeTest, ThreeNodesFindEachOtherAndAllVote) {

@@ -30,7 +30,6 @@ class PortableNodeTest : public testing::Test {
       const Memory* const memory = cluster_.FindMemory(node);
       options.memory = memory == nullptr ? Memory{.starts = 0} : *memory;
       ++options.memory->starts;
-      options.features = kAllFeatures;
       options.is_own_seed = seeds.empty();
       options.consensus.voters_max = voters_max;
     });
@@ -99,7 +98,6 @@ TEST_F(PortableNodeTest, TheFirstGrantsOfThreeFoundersArePortable) {
                    [](NodeOptions& options) {
                      options.founders = {"n1", "n2", "n3"};
                      options.memory = Memory();
-                     options.features = kAllFeatures;
                    });
     AcquireRequest request = Wait("k", absl::Seconds(20));
     request.demand.mode = LockMode::kShared;
@@ -180,10 +178,8 @@ TEST_F(PortableNodeTest, SoDoesOneThatHadTheLogInAnEarlierProcess) {
   ++memory.starts;
   cluster_.Kill(2);
   cluster_.Run(absl::Seconds(30));
-  cluster_.Start(2, {1}, [&](NodeOptions& options) {
-    options.memory = memory;
-    options.features = kAllFeatures;
-  });
+  cluster_.Start(2, {1},
+                 [&](NodeOptions& options) { options.memory = memory; });
   const Answer promised = Take(2);
   ASSERT_EQ(cluster_.node(2).consensus().last_index(), LogIndex());
   cluster_.Kill(1);

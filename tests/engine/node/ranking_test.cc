@@ -27,6 +27,7 @@ void Durable(NodeOptions& options) {
 }
 void Declining(NodeOptions& options) { options.vote = VotePolicy::kNever; }
 void WithFeature(NodeOptions& options) { options.features = kAllFeatures; }
+void WithoutFeature(NodeOptions& options) { options.features = 0; }
 
 class RankingTest : public testing::Test {
  protected:
@@ -237,7 +238,7 @@ TEST_F(RankingTest, AFounderCannotDecline) {
 }
 
 TEST_F(RankingTest, AFeatureWaitsForEveryCopyOfTheLog) {
-  Start({1}, Application);
+  Start({1}, WithoutFeature);
   Start({2, 3, 4}, WithFeature);
   ASSERT_EQ(SettledVoters().size(), 3);
   const int heir = *Voters().rbegin();
@@ -262,7 +263,7 @@ TEST_F(RankingTest, ClientsAreRecordedOnlyOnceTheFeatureIsEnabled) {
     EXPECT_EQ(cluster_.Ask(2, acquire).outcome, Outcome::kOk);
     return cluster_.Ask(2, GetRequest{.key = key}).locks.at(0).client;
   };
-  Start({1}, Application);
+  Start({1}, WithoutFeature);
   Start({2, 3, 4}, WithFeature);
   ASSERT_EQ(SettledVoters().size(), 3);
   const TransferLeaderRequest transfer = {
@@ -287,7 +288,7 @@ TEST_F(RankingTest, TheFirstGrantOfAClusterHasItsClient) {
 TEST_F(RankingTest, AMemberWithoutAnEnabledFeatureIsServedWithoutTheLog) {
   Start({1, 2}, WithFeature);
   ASSERT_EQ(SettledVoters(), (Numbers{1}));
-  Start({3}, Application);
+  Start({3}, WithoutFeature);
   EXPECT_EQ(SettledVoters(), (Numbers{1}));
   EXPECT_EQ(cluster_.node(3).consensus().last_index(), LogIndex());
   EXPECT_TRUE(Grants(3));
@@ -298,7 +299,7 @@ TEST_F(RankingTest, EntriesAreRefusedByAMemberThatLacksTheirFeatures) {
   Start({1}, WithFeature);
   cluster_.Run(absl::Seconds(4));
   Start({2}, WithFeature);
-  Start({3}, Application);
+  Start({3}, WithoutFeature);
   std::vector<Envelope> appends;
   cluster_.filter = [&](int, const Address&, const std::string& bytes) {
     Envelope envelope = Decode(bytes).value();
@@ -324,8 +325,8 @@ TEST_F(RankingTest, ALogWithAnUnknownFeatureIsNotOpened) {
   Start({1}, WithFeature);
   ASSERT_EQ(SettledVoters(), (Numbers{1}));
   const absl::Status status =
-      Node::Create({.address = TestCluster::AddressOf(1)}, cluster_.NowAt(),
-                   cluster_.DiskOf(1))
+      Node::Create({.address = TestCluster::AddressOf(1), .features = 0},
+                   cluster_.NowAt(), cluster_.DiskOf(1))
           .status();
   EXPECT_NE(status.message().find("feature"), std::string::npos) << status;
 }

@@ -228,12 +228,26 @@ TEST(MemoryFileTest, AnotherFileIsNotTakenForOne) {
   }
 }
 
+TEST(MemoryFileTest, Format5HasTheLeadOfTheTokens) {
+  const Memory memory = {.cluster = {7, 1},
+                         .tokens_seen = FencingToken(9),
+                         .token_lead = 3'600'000'000'000};
+  const std::string fixture = FromHex(
+      "43616368616c6f74206d656d6f72790a05000000010000000100000000000000"
+      "0700000000000000010000000000000009000000000000000000000000000000"
+      "0000000000000000000000000000000000000000000000000000000000000000"
+      "006300000000000000000000000000000000000000000000000000000000a0b8"
+      "304603000088bd667e75c1be18");
+  EXPECT_EQ(EncodeMemory("c", memory), fixture);
+  EXPECT_EQ(DecodeMemory("c", fixture).value(), memory);
+}
+
 TEST(MemoryFileTest, ALaterFormatIsToldFromDamage) {
   const std::string later = WithNumber(Bytes(), 16, 4, kMemoryFormat + 1);
   EXPECT_EQ(CodeOf(later), absl::StatusCode::kDataLoss) << "its checksum";
   const absl::Status status = DecodeMemory(kName, Resealed(later)).status();
   EXPECT_EQ(status.code(), absl::StatusCode::kUnimplemented);
-  EXPECT_THAT(std::string(status.message()), HasSubstr("has format 5"));
+  EXPECT_THAT(std::string(status.message()), HasSubstr("has format 6"));
   // Whatever it has become.
   EXPECT_EQ(CodeOf(Resealed("Cachalot memory\n" + std::string(4, '\x7f') +
                             "something else" + std::string(8, '\0'))),

@@ -85,6 +85,7 @@ class MinimalDriver {
   }
   void Do(const Address&, AnnounceStanding&) {}
   void Do(const Address&, LeaveCompleted&) {}
+  void Do(const Address&, LeaveRefused&) {}
 
   std::map<Address, Node> nodes_;
   std::deque<std::pair<Address, Event>> events_;

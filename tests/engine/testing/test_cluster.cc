@@ -55,7 +55,8 @@ void TestCluster::StartWithDisk(int node, SavedState disk,
   options.memory = disk.memory;
   if (edit) edit(options);
   disks_[node] = disk;
-  Run(node, Node::Create(std::move(options), NowAt(), std::move(disk)));
+  Run(node, Node::Create(std::move(options), NowAt(), std::move(disk),
+                         pending_values_[node]));
 }
 
 void TestCluster::FreeDisk(int node) {
@@ -106,6 +107,11 @@ void TestCluster::Perform(int node, Actions actions) {
                         .value();
               }
               disks_[node].Apply(a.change);
+              if (a.change.restore != nullptr) {
+                if (a.change.restore->memory.cluster.IsNone())
+                  a.change.restore.reset();
+                pending_values_[node] = a.change.restore;
+              }
               if (const auto hung = hung_disks_.find(node);
                   hung != hung_disks_.end()) {
                 hung->second = a.save;
@@ -128,6 +134,7 @@ void TestCluster::Perform(int node, Actions actions) {
                                  .event = LeaveRequested()});
             },
             [&](LeaveCompleted&) { left_.insert(node); },
+            [&](LeaveRefused& a) { refusals_[node] = a.reason; },
             [&](AnnounceSession&) {}},
         action);
   }

@@ -77,6 +77,10 @@ class TestCluster {
   }
   void Deliver(int node, const Event& event);
   bool has_left(int node) const { return left_.contains(node); }
+  // Why the node last refused to leave; empty if it never did.
+  const std::string& RefusalOf(int node) { return refusals_[node]; }
+  // The values that StartWithDisk() finds beside the disk.
+  Boxed<Backup>& PendingValuesOf(int node) { return pending_values_[node]; }
   // What the processes of `node` had saved last, if they keep a memory.
   const Memory* FindMemory(int node) const;
 
@@ -110,6 +114,8 @@ class TestCluster {
   std::set<int> left_;
   std::map<int, SaveId> hung_disks_;  // with the last order
   std::map<int, SavedState> disks_;
+  std::map<int, Boxed<Backup>> pending_values_;
+  std::map<int, std::string> refusals_;
   sim::Agenda<Due> agenda_;
   std::map<RequestId, Answer> answers_;
   std::vector<std::pair<int, NotifyHolder>> notices_;

@@ -123,6 +123,12 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
     case 12:
       return SetValue{session,     sequence,    first_outstanding, DrawKey(),
                       DrawToken(), DrawValue(), DrawBool()};
+    case 13:
+      return RestoreValues{session,
+                           random_.Next(),
+                           static_cast<uint32_t>(random_.Next()),
+                           static_cast<uint32_t>(random_.Next()),
+                           {{DrawKey(), std::string(DrawValue().view())}}};
     default:
       return BeginTerm{
           .grace = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),

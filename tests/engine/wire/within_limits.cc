@@ -160,6 +160,14 @@ bool Fits(const LockCommand& command) {
             return welcome.number <= limits::kWelcomeMax &&
                    welcome.token_floor.number() <= limits::kTokenFloorMax;
           },
+          [](const RestoreValues& restore) {
+            return std::all_of(
+                restore.values.begin(), restore.values.end(),
+                [](const KeptValue& kept) {
+                  return kept.first.size() <= limits::kKeyBytesMax &&
+                         kept.second.size() <= limits::kValueBytesMax;
+                });
+          },
           [](const EndCluster& end) {
             return end.number <= limits::kWelcomeMax;
           }},

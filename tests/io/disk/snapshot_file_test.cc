@@ -27,13 +27,20 @@ constexpr ClusterId kCluster = {7, 1};
 constexpr FencingToken kLast(uint64_t{1} << 50);
 constexpr absl::Duration kLongest = absl::Hours(1);
 
+Backup BackupUpTo(FencingToken last) {
+  return {.memory = {.cluster = kCluster,
+                     .session_ttl_max = kLongest,
+                     .tokens_seen = last,
+                     .is_lost = true},
+          .values = {{"key", "value"}}};
+}
+
 class SnapshotFileTest : public testing::Test {
  protected:
   SnapshotFileTest() {
     std::string folder = absl::StrCat(testing::TempDir(), "/snapshot.XXXXXX");
     folder_ = mkdtemp(folder.data());
-    EXPECT_TRUE(
-        SaveSnapshotFile(File(), "orders", kCluster, kLast, kLongest).ok());
+    EXPECT_TRUE(SaveSnapshotFile(File(), "orders", BackupUpTo(kLast)).ok());
   }
   ~SnapshotFileTest() override { fs::remove_all(folder_); }
 
@@ -49,7 +56,7 @@ class SnapshotFileTest : public testing::Test {
 TEST_F(SnapshotFileTest, TheNextClusterBeginsAboveAndIsQuarantined) {
   const absl::StatusOr<FencingToken> above = Restore();
   ASSERT_TRUE(above.ok()) << above.status();
-  EXPECT_GT(*above, kLast);
+  EXPECT_EQ(*above, kLast);
   const Memory memory = StateDir::Open(Directory(), "orders").value()->memory();
   EXPECT_EQ(memory.tokens_seen, *above);
   EXPECT_EQ(memory.cluster, kCluster);
@@ -60,12 +67,10 @@ TEST_F(SnapshotFileTest, TheNextClusterBeginsAboveAndIsQuarantined) {
 
 TEST_F(SnapshotFileTest, ALaterOneReplacesIt) {
   const FencingToken later(kLast.number() + 1'000'000);
-  ASSERT_TRUE(
-      SaveSnapshotFile(File(), "orders", kCluster, later, kLongest).ok());
+  ASSERT_TRUE(SaveSnapshotFile(File(), "orders", BackupUpTo(later)).ok());
   const FencingToken above = Restore().value();
   fs::remove_all(Directory());
-  ASSERT_TRUE(
-      SaveSnapshotFile(File(), "orders", kCluster, kLast, kLongest).ok());
+  ASSERT_TRUE(SaveSnapshotFile(File(), "orders", BackupUpTo(kLast)).ok());
   EXPECT_EQ(above.number() - Restore()->number(), 1'000'000u);
 }
 
@@ -77,7 +82,7 @@ TEST_F(SnapshotFileTest, WhatIsNoFileIsLeftAlone) {
   ASSERT_EQ(mkfifo(pipe.c_str(), 0600), 0);
   for (const fs::path& path : {link, pipe}) {
     EXPECT_TRUE(absl::IsInvalidArgument(
-        SaveSnapshotFile(path, "orders", kCluster, kLast, kLongest)));
+        SaveSnapshotFile(path, "orders", BackupUpTo(kLast))));
   }
   EXPECT_TRUE(fs::is_symlink(link));
   EXPECT_TRUE(fs::is_fifo(pipe));
@@ -91,16 +96,34 @@ TEST_F(SnapshotFileTest, NothingIsOverwrittenAndNothingDamagedBelieved) {
   fs::remove(File());
   EXPECT_THAT(std::string(Restore().status().message()), HasSubstr(File()));
   EXPECT_FALSE(fs::exists(Directory()));
-  ASSERT_TRUE(
-      SaveSnapshotFile(File(), "orders", kCluster, kLast, kLongest).ok());
+  ASSERT_TRUE(SaveSnapshotFile(File(), "orders", BackupUpTo(kLast)).ok());
   ASSERT_TRUE(Restore().ok());
-  EXPECT_TRUE(absl::IsAlreadyExists(Restore().status()));
+  ASSERT_TRUE(StateDir::Open(Directory(), "orders")
+                  .value()
+                  ->Save({.cluster = {8, 1}})
+                  .ok());
+  EXPECT_TRUE(absl::IsAlreadyExists(Restore().status())) << "it is in use";
+}
+
+TEST_F(SnapshotFileTest, AnInterruptedRestoreIsNoticedAndCanBeRepeated) {
+  const auto pending = [this] {
+    return ReadPendingValues(*StateDir::Open(Directory(), "orders").value(),
+                             "orders");
+  };
+  ASSERT_EQ(pending().value(), nullptr);
+  std::ofstream(Directory() + "/values.new") << "half";
+  EXPECT_THAT(std::string(pending().status().message()),
+              HasSubstr("interrupted"));
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(Restore().ok());
+    EXPECT_EQ(*pending().value(), BackupUpTo(kLast));
+  }
 }
 
 TEST_F(SnapshotFileTest, AFileThatCannotBeWrittenIsNamed) {
   const std::string nowhere = folder_ / "missing" / "file";
   const absl::Status status =
-      SaveSnapshotFile(nowhere, "orders", kCluster, kLast, kLongest);
+      SaveSnapshotFile(nowhere, "orders", BackupUpTo(kLast));
   EXPECT_THAT(std::string(status.message()), HasSubstr(nowhere));
 }
 

@@ -120,6 +120,7 @@ class Real : public Cluster, private EngineDriver::Delegate {
   void OnSession(const AnnounceSession&) override {}
   void OnStanding(const AnnounceStanding&) override {}
   void OnLeft() override {}
+  void OnLeaveRefused(const LeaveRefused&) override {}
   void OnTurnEnded(const Now&) override {}
   FastInstant NextDeadline() const override { return FastInstant::Never(); }
 

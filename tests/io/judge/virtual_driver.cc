@@ -219,6 +219,7 @@ void VirtualDriver::Perform(Action action) {
           },
           [&](AnnounceStanding& standing) { delegate_->OnStanding(standing); },
           [&](LeaveCompleted&) { delegate_->OnLeft(); },
+          [&](LeaveRefused& refused) { delegate_->OnLeaveRefused(refused); },
           [&](AnnounceSession& session) { delegate_->OnSession(session); },
       },
       action);

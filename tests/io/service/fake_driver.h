@@ -22,6 +22,8 @@ struct FakeDriver : EngineDriver {
   AgentStatus Status() override { return {}; }
   void AddOutage(Answer&) const override {}
   Answer Recover(bool) override { return {}; }
+  std::string FindLeaveObstacle() const override { return ""; }
+  Answer MakeBackup(bool, Backup&) override { return {}; }
   EventLoop* loop() override { return nullptr; }
   Logger* log() const override { return nullptr; }
 

@@ -14,7 +14,8 @@ class ShutdownSequenceTest : public testing::Test {
   bool Begin(bool comes_back) {
     return shutdown_.Begin(
         [this](Answer&& answer) { outcomes_.push_back(answer.outcome); },
-        LossReason::kLeft, comes_back, /*hands_over=*/comes_back);
+        LossReason::kLeft, {.comes_back = comes_back},
+        /*hands_over=*/comes_back);
   }
 
   FakeDriver driver_;
@@ -51,6 +52,15 @@ TEST_F(ShutdownSequenceTest, ALeaveAfterARestartHasEndedIsRefused) {
   shutdown_.OnLeft();
   EXPECT_FALSE(Begin(/*comes_back=*/false));
   EXPECT_EQ(outcomes_.back(), Outcome::kRefused);
+}
+
+TEST_F(ShutdownSequenceTest, AShutdownGoesOnWhenALeaveIsRefused) {
+  ASSERT_TRUE(Begin(/*comes_back=*/false));
+  shutdown_.LeaveIfDue(driver_.now, grants_);
+  Begin(/*comes_back=*/true);
+  EXPECT_EQ(shutdown_.OnRefused().size(), 1u);
+  EXPECT_TRUE(shutdown_.has_begun());
+  EXPECT_TRUE(std::get<LeaveRequested>(driver_.events.back()).comes_back);
 }
 
 }  // namespace

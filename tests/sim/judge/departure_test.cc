@@ -47,8 +47,16 @@ TEST(DepartureTest, WhoComesBackKeepsItsPlace) {
 TEST(DepartureTest, TellsHowANodeEnded) {
   EXPECT_EQ(FateOf({.somebody_stays = true}), Fate::kLeft);
   EXPECT_EQ(FateOf({}), Fate::kLeftAlone);
-  EXPECT_EQ(FateOf({.is_late = true, .somebody_stays = true}), Fate::kLeftLate);
-  EXPECT_STREQ(FateName(Fate::kCrashed), "crashed");
+  EXPECT_EQ(FateOf({.is_late = true, .is_forced = true}), Fate::kLeftByForce);
+}
+
+TEST(QuorumDepartureTest, OnlyAForcedOneTakesTheQuorumAlong) {
+  EXPECT_TRUE(CheckDeparture({.is_late = true, .takes_quorum_along = true})
+                  .has_value());
+  EXPECT_FALSE(
+      CheckDeparture(
+          {.is_late = true, .is_forced = true, .takes_quorum_along = true})
+          .has_value());
 }
 
 }  // namespace

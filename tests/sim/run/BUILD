@@ -2,7 +2,6 @@ load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
     name = "tests",
-    data = ["//tests/sim:seeds.txt"],
     options = {
         "runner_test": {"size": "large", "shard_count": 4},
     },

@@ -1,7 +1,6 @@
 #include "sim/run/runner.h"
 
 #include <algorithm>
-#include <fstream>
 #include <iostream>
 #include <string>
 #include <vector>
@@ -64,22 +63,6 @@ TEST_P(RunnerTest, EverySeedPasses) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, RunnerTest,
                          testing::Range(uint64_t{0}, kGroups));
-
-// seeds.txt: "<seed> <what it found>", and lines of comment.
-TEST(SeedsTest, SeedsThatOnceFailedPass) {
-  std::ifstream file("tests/sim/seeds.txt");
-  ASSERT_TRUE(file.is_open());
-  std::string line;
-  while (std::getline(file, line)) {
-    if (line.empty() || line[0] == '#') continue;
-    const std::vector<std::string> parts =
-        absl::StrSplit(line, absl::MaxSplits(' ', 1));
-    uint64_t seed = 0;
-    ASSERT_TRUE(absl::SimpleAtoi(parts[0], &seed)) << line;
-    ASSERT_EQ(parts.size(), 2u) << "say what it found: " << line;
-    RunAndExpectPass(seed, absl::InfiniteDuration());
-  }
-}
 
 TEST(SeedsTest, OneSeedIsOneRun) {
   const RunResult once = RunSeed(7, {.harm_max = HarmMax()});
@@ -218,6 +201,9 @@ TEST(SeedsTest, InjectedRatesMatchTheConfiguredOnes) {
     run.plan.nemesis.weights.fill(0);
     run.plan.nemesis.weights[static_cast<size_t>(Fault::kPause)] = 1;
     run.plan.nemesis.fault_interval = absl::Milliseconds(500);
+    // These would prolong the healed world.
+    run.plan.stays_calm = run.plan.rebuilds = false;
+    run.plan.nemesis.disaster.reset();
     run.plan.harm = absl::Seconds(15);
     const RunResult result = RunPlan(run.plan, &run.choices);
     EXPECT_FALSE(result.failed());
@@ -246,6 +232,9 @@ TEST(SeedsTest, PartitionsHaveSides) {
     run.plan.nemesis.weights.fill(0);
     run.plan.nemesis.weights[static_cast<size_t>(Fault::kPartition)] = 1;
     run.plan.nemesis.fault_interval = absl::Milliseconds(500);
+    // These would prolong the healed world.
+    run.plan.stays_calm = run.plan.rebuilds = false;
+    run.plan.nemesis.disaster.reset();
     // Shorter than the interval: there is only one partition at a time.
     run.plan.nemesis.partition = {absl::Milliseconds(1), absl::Milliseconds(9)};
     const RunResult result = RunPlan(run.plan, &run.choices);

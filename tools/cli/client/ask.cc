@@ -285,4 +285,11 @@ bool HasEnded(const Asked& asked, absl::Duration patience) {
          WaitUntilReadable(asked.process.get(), WaitDeadline::After(patience));
 }
 
+absl::Status NotAToken(absl::string_view typed) {
+  return absl::InvalidArgumentError(
+      absl::StrCat("\"", Escape(typed),
+                   "\" is not a token: expected a whole number from 1 to 2^63 "
+                   "- 1, as printed by lock and try"));
+}
+
 }  // namespace cachalot::tools

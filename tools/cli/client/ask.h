@@ -102,6 +102,9 @@ ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
 // What came instead of an answer, as an answer.
 Answer NoAnswer(const absl::Status& status);
 
+// The error for a text that FencingToken::Parse() refuses.
+absl::Status NotAToken(absl::string_view typed);
+
 }  // namespace cachalot::tools
 
 #endif  // TOOLS_CLI_CLIENT_ASK_H_

@@ -41,7 +41,8 @@ std::string WhatToDo(const AgentStatus& status) {
         status.memory.state_dir.empty()
             ? "; a --state-dir, or --bootstrap at the very first start, avoids "
               "this"
-            : "");
+            : "; if all its holders have stopped, see `cachalot "
+              "end-quarantine`");
   }
   if (status.standing.joined) return "";
   const std::string looks = WhereItLooks(status);

@@ -68,6 +68,7 @@ Json StatusToJson(const AgentStatus& status) {
   body["cluster"] = status.cluster.IsNone() ? "" : status.cluster.ToString();
   AddText(body, "cluster_name", status.cluster_name);
   body["token_base"] = status.token_base.ToString();
+  body["token_lead_ms"] = absl::ToInt64Milliseconds(status.token_lead);
   body["joined"] = status.standing.joined;
   body["has_leader"] = status.standing.has_leader;
   body["has_session"] = status.standing.has_session;

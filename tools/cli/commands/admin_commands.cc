@@ -1,5 +1,7 @@
 #include "tools/cli/commands/admin_commands.h"
 
+#include <optional>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
@@ -35,6 +37,22 @@ Json OutcomeWith(const MemberInfo& member) {
 std::string InWords(const MemberInfo& member) {
   return absl::StrCat(Escape(member.name), " (", member.id.ToShortString(),
                       " at ", member.address.ToString(), ")");
+}
+
+// The status of an agent that knows the orders of release 0.10.0. An older one
+// would close the connection without a reason.
+Asked AskRecentAgent(const ClientOptions& options, absl::string_view doing) {
+  Asked asked =
+      AskOrRefuse(options, {.operation = LocalOperation::kStatus}, doing);
+  if (asked.reply.has_value() &&
+      asked.reply->status.value_or(AgentStatus()).token_bound.IsNone()) {
+    asked.reply.reset();
+    asked.exit_code = Refuse(options, doing,
+                             {.outcome = Outcome::kRefused,
+                              .text = "the agent runs a release before 0.10.0; "
+                                      "upgrade it, or ask another"});
+  }
+  return asked;
 }
 
 }  // namespace
@@ -129,7 +147,8 @@ ExitCode Recover(const ClientOptions& options,
     AddText(body, "text", answer.text);
     return Finish(WriteJson(body));
   }
-  // It may name members, whose names are theirs to choose, and has two lines.
+  // It may name members, whose names are theirs to choose, and has several
+  // lines.
   std::string words;
   for (const absl::string_view line : absl::StrSplit(answer.text, '\n')) {
     absl::StrAppend(&words, Escape(line), "\n");
@@ -140,6 +159,52 @@ ExitCode Recover(const ClientOptions& options,
                     "permanently lost, run: cachalot recover --yes\n");
   }
   return Finish(WriteOutput(words));
+}
+
+ExitCode RaiseTokens(const ClientOptions& options,
+                     const AdminArguments& arguments) {
+  constexpr char kDoing[] = "cannot raise the tokens";
+  const std::optional<FencingToken> floor =
+      FencingToken::Parse(arguments.token);
+  if (!floor.has_value()) return Fail(kProgram, NotAToken(arguments.token));
+  Asked asked = AskRecentAgent(options, kDoing);
+  if (!asked.reply.has_value()) return asked.exit_code;
+  asked = AskOrRefuse(
+      options, {.operation = LocalOperation::kRaiseTokens, .token = *floor},
+      kDoing);
+  if (!asked.reply.has_value()) return asked.exit_code;
+  if (options.json) {
+    return Finish(WriteJson({{"outcome", OutcomeName(Outcome::kOk)},
+                             {"token", floor->ToString()}}));
+  }
+  return Finish(WriteOutput(absl::StrCat(
+      "new tokens are above ", floor->ToString(),
+      "; save a new backup, because older ones do not cover them\n")));
+}
+
+ExitCode EndQuarantine(const ClientOptions& options,
+                       const AdminArguments& arguments) {
+  constexpr char kDoing[] = "cannot end the quarantine";
+  Asked asked = AskRecentAgent(options, kDoing);
+  if (!asked.reply.has_value()) return asked.exit_code;
+  absl::Duration left = asked.reply->status->quarantine;
+  std::string words = "this agent knows of no quarantine\n";
+  if (arguments.yes) {
+    asked = AskOrRefuse(options, {.operation = LocalOperation::kEndQuarantine},
+                        kDoing);
+    if (!asked.reply.has_value()) return asked.exit_code;
+    left = absl::ZeroDuration();
+    words = "the quarantine is over: the cluster grants locks\n";
+  } else if (left > absl::ZeroDuration()) {
+    words = absl::StrCat(
+        "Locks of the earlier cluster may be in use for another ", Words(left),
+        ".\nNothing has been changed. If all their holders have stopped, run: "
+        "cachalot end-quarantine --yes\n");
+  }
+  if (!options.json) return Finish(WriteOutput(words));
+  return Finish(WriteJson({{"outcome", OutcomeName(Outcome::kOk)},
+                           {"is_done", arguments.yes},
+                           {"remaining_ms", absl::ToInt64Milliseconds(left)}}));
 }
 
 }  // namespace cachalot::tools

@@ -13,8 +13,9 @@ namespace cachalot::tools {
 
 struct AdminArguments {
   std::string member;  // a name or an id
-  bool force = false;  // stop: also if the majority is lost with the agent
-  bool yes = false;    // recover: does it
+  bool force = false;  // stop, leave: even if the quorum is lost
+  bool yes = false;    // recover, end-quarantine: does it
+  std::string token;   // raise-tokens, as typed
 };
 
 // Has `member` lead, or the best of the other voters if it is empty.
@@ -26,6 +27,12 @@ ExitCode Stop(const ClientOptions& options, const AdminArguments& arguments);
 // Has the agent found another cluster, since the majority of its own is gone
 // for good; without `yes` it only says what would become of whom.
 ExitCode Recover(const ClientOptions& options, const AdminArguments& arguments);
+
+ExitCode RaiseTokens(const ClientOptions& options,
+                     const AdminArguments& arguments);
+// Without `yes` it only says how much of the quarantine is left.
+ExitCode EndQuarantine(const ClientOptions& options,
+                       const AdminArguments& arguments);
 
 }  // namespace cachalot::tools
 

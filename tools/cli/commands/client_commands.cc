@@ -204,6 +204,12 @@ ExitCode ShowStatus(const ClientOptions& options) {
   if (const std::string to_do = WhatToDo(status); !to_do.empty()) {
     table.Add({"to do", to_do});
   }
+  if (status.token_lead > absl::ZeroDuration()) {
+    table.Add({"tokens",
+               absl::StrCat(
+                   "up to ", Words(status.token_lead),
+                   " ahead of the clock; older backups may not cover them")});
+  }
   table.Add({"members alive", absl::StrCat(status.members_alive)});
   table.Add({"cluster's voters", DescribeSurvival(status.survival)});
   if (status.outage.kind != Outage::Kind::kNone) {
@@ -235,9 +241,10 @@ ExitCode ShowStatus(const ClientOptions& options) {
   return Finish(WriteOutput(table.ToString()));
 }
 
-ExitCode Leave(const ClientOptions& options) {
+ExitCode Leave(const ClientOptions& options, bool is_forced) {
   const Asked asked = AskOrRefuse(
-      options, {.operation = LocalOperation::kLeave}, "cannot leave");
+      options, {.operation = LocalOperation::kLeave, .is_forced = is_forced},
+      "cannot leave");
   if (!asked.reply.has_value()) return asked.exit_code;
   // An embedding program may have other things to do.
   static_cast<void>(HasEnded(asked, EndPatience()));

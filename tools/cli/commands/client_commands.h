@@ -26,7 +26,7 @@ ExitCode ListLocks(const ClientOptions& options,
 ExitCode ListMembers(const ClientOptions& options,
                      const ListArguments& arguments);
 ExitCode ShowStatus(const ClientOptions& options);
-ExitCode Leave(const ClientOptions& options);
+ExitCode Leave(const ClientOptions& options, bool is_forced);
 
 }  // namespace cachalot::tools
 

@@ -181,13 +181,6 @@ struct Proof {
   std::string owner;
 };
 
-absl::Status NotAToken(absl::string_view typed) {
-  return absl::InvalidArgumentError(
-      absl::StrCat("\"", Escape(typed),
-                   "\" is not a token: expected a whole number from 1 to 2^63 "
-                   "- 1, as printed by lock and try"));
-}
-
 // Errors: InvalidArgument.
 absl::StatusOr<Proof> FindProof(const LockArguments& arguments,
                                 absl::string_view command,

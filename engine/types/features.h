@@ -1,0 +1,22 @@
+#ifndef ENGINE_TYPES_FEATURES_H_
+#define ENGINE_TYPES_FEATURES_H_
+
+#include <cstdint>
+
+namespace cachalot {
+
+// The bits of NodeOptions::features (engine/membership/README.md, R13).
+// An Acquire may name its client, and follows the rules of "Fair claims" in
+// engine/locks/README.md.
+inline constexpr uint32_t kFeatureFairClaims = 1;
+// An Acquire may be Portable.
+inline constexpr uint32_t kFeaturePortableGrants = 2;
+// Tokens are dense (engine/locks/token_counter.h), and the log may have
+// RestoreValues and OpenSession::ends_quarantine.
+inline constexpr uint32_t kFeatureRecovery = 4;
+inline constexpr uint32_t kAllFeatures =
+    kFeatureFairClaims | kFeaturePortableGrants | kFeatureRecovery;
+
+}  // namespace cachalot
+
+#endif  // ENGINE_TYPES_FEATURES_H_

@@ -1,0 +1,23 @@
+#ifndef IO_LOCAL_BACKUP_TRANSFER_H_
+#define IO_LOCAL_BACKUP_TRANSFER_H_
+
+#include <string>
+
+#include "io/driver/engine_driver.h"
+#include "io/local/protocol.h"
+
+namespace cachalot {
+
+// Answers the LocalOperation::kBackup requests of one connection. All parts of
+// a backup are from one instant.
+class BackupTransfer {
+ public:
+  LocalReply Reply(EngineDriver& driver, const LocalRequest& request);
+
+ private:
+  std::string file_;  // empty between transfers
+};
+
+}  // namespace cachalot
+
+#endif  // IO_LOCAL_BACKUP_TRANSFER_H_

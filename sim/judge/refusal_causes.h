@@ -1,0 +1,44 @@
+#ifndef SIM_JUDGE_REFUSAL_CAUSES_H_
+#define SIM_JUDGE_REFUSAL_CAUSES_H_
+
+#include <map>
+
+#include "sim/judge/judge.h"
+#include "sim/world/world.h"
+
+namespace cachalot::sim {
+
+// Demands a cause for each refusal that a node decides by itself. Those of the
+// lock table are compared with LockModel. In a calm world, nothing is a cause
+// of a refusal, a lost lock or a lost session.
+class RefusalCauses : public Watcher {
+ public:
+  // `judge` outlives this object.
+  explicit RefusalCauses(Judge* judge) : judge_(*judge) {}
+
+  // Calm: there is no fault, and no new request competes for its lock.
+  void set_calm(bool is_calm) { is_calm_ = is_calm; }
+
+  void Observed(const World& world, HostId host,
+                const Observation& observation) override;
+  void Stepped(const World& world, HostId host, const Event& event,
+               const Actions& actions) override;
+
+ private:
+  struct Asked {
+    FastInstant wait_end = FastInstant::Never();  // of an acquire that waits
+    bool is_withdrawn = false;
+    bool was_calm = false;
+  };
+
+  static bool HasCause(const Node& node, const Asked& asked, Outcome outcome);
+
+  Judge& judge_;
+  bool is_calm_ = false;
+  std::map<RequestId, Asked> open_;
+  RequestId first_calm_;  // the first request since it is calm
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_JUDGE_REFUSAL_CAUSES_H_

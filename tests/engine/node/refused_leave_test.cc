@@ -1,0 +1,102 @@
+#include <string>
+
+#include "absl/strings/match.h"
+#include "absl/time/time.h"
+#include "gtest/gtest.h"
+#include "tests/engine/node/durable_cluster_test.h"
+
+namespace cachalot {
+namespace {
+
+class RefusedLeaveTest : public DurableClusterTest {
+ protected:
+  bool Leaves(int node, LeaveRequested how = {}) {
+    cluster_.Deliver(node, how);
+    cluster_.Run(absl::Seconds(6));
+    EXPECT_FALSE(cluster_.node(node).is_leaving());
+    return cluster_.has_left(node);
+  }
+};
+
+TEST_F(RefusedLeaveTest, TheOnlyVoterStaysUntilALearnerTakesItsVote) {
+  StartMembers(2);
+  Store(1, "kept", "stored");
+  cluster_.CutOff(2);
+  EXPECT_FALSE(Leaves(1));
+  EXPECT_EQ(ValueOf(1, "kept"), "stored");
+  cluster_.Run(absl::Minutes(2));
+  EXPECT_TRUE(absl::StrContains(cluster_.node(1).FindLeaveObstacle(), "n2"));
+  EXPECT_FALSE(Leaves(1)) << "however long the learner has been silent";
+  cluster_.Reconnect(2);
+  cluster_.Run(absl::Seconds(10));
+  EXPECT_TRUE(Leaves(1));
+  EXPECT_EQ(ValueOf(2, "kept"), "stored");
+}
+
+TEST_F(RefusedLeaveTest, ARestartedVoterRemembersItsLearner) {
+  StartMembers(2);
+  cluster_.Kill(2);
+  cluster_.Run(absl::Seconds(30));
+  Restart(1);
+  Take(1, "k");
+  EXPECT_FALSE(Leaves(1));
+}
+
+TEST_F(RefusedLeaveTest, AVoterWithoutAQuorumKeepsItsVote) {
+  StartMembers(3);
+  cluster_.Kill(1);
+  cluster_.Kill(2);
+  cluster_.Run(absl::Minutes(1));
+  EXPECT_FALSE(Leaves(3));
+  EXPECT_TRUE(absl::StrContains(cluster_.RefusalOf(3), "quorum"));
+  Restart(2);
+  Take(3, "k");
+}
+
+TEST_F(RefusedLeaveTest, ForceOverridesTheRefusal) {
+  StartMembers(2);
+  cluster_.CutOff(2);
+  EXPECT_TRUE(Leaves(1, {.is_forced = true}));
+}
+
+TEST_F(RefusedLeaveTest, TheLastMemberLeavesOnceTheMissingOneIsKicked) {
+  StartMembers(2);
+  const NodeId missing = cluster_.node(2).id();
+  cluster_.Kill(2);
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_EQ(cluster_.Ask(1, KickRequest{missing}).outcome, Outcome::kOk);
+  EXPECT_TRUE(Leaves(1));
+}
+
+TEST_F(RefusedLeaveTest, ARollCallNoticesAVoterThatHasJustFailed) {
+  StartMembers(3);
+  EXPECT_EQ(cluster_.Ask(2, RollCallRequest()).outcome, Outcome::kOk);
+  cluster_.Kill(3);
+  EXPECT_EQ(cluster_.Ask(2, RollCallRequest()).outcome, Outcome::kRefused);
+}
+
+TEST_F(RefusedLeaveTest, AKickGivesNoVoteToAMemberThatHasJustFailed) {
+  StartMembers(2);
+  cluster_.Kill(2);
+  EXPECT_EQ(cluster_.Ask(1, KickRequest{cluster_.node(1).id()}).outcome,
+            Outcome::kRefused);
+  Take(1, "k");
+}
+
+TEST_F(RefusedLeaveTest, TheLeaderDoesNotCountOnAnOldIntentToLeave) {
+  edits_[2] = [](NodeOptions& options) {
+    options.lease.leave_timeout = absl::Seconds(1);
+  };
+  StartMembers(2);
+  cluster_.Deliver(2, LeaveRequested());
+  // Its intent arrives, but neither the permission nor its retraction does.
+  cluster_.filter = [&](int, const Address&, const std::string&) {
+    return !cluster_.node(1).consensus().HasLeavers();
+  };
+  cluster_.Run(absl::Milliseconds(1200));
+  ASSERT_NE(cluster_.RefusalOf(2), "");
+  EXPECT_FALSE(Leaves(1));
+}
+
+}  // namespace
+}  // namespace cachalot

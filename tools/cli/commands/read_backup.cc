@@ -1,0 +1,166 @@
+#include "tools/cli/commands/read_backup.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "engine/storage/backup_file.h"
+#include "io/api/lock_query.h"
+#include "io/local/client.h"
+#include "io/local/protocol.h"
+#include "io/os/wait_deadline.h"
+#include "tools/base/output.h"
+
+namespace cachalot::tools {
+namespace {
+
+// Fewer than a member takes at a time.
+constexpr size_t kValuesAtATime = 256;
+
+// A refusal of the agent as a status. InvalidArgument: an access rule.
+absl::StatusOr<LocalReply> RequireOk(absl::StatusOr<LocalReply> reply) {
+  if (!reply.ok()) return absl::UnavailableError(reply.status().message());
+  const Answer& answer = reply->answer;
+  if (answer.outcome == Outcome::kOk) return reply;
+  return answer.outcome == Outcome::kInvalid
+             ? absl::InvalidArgumentError(answer.text)
+             : absl::UnavailableError(answer.text);
+}
+
+absl::StatusOr<std::vector<std::string>> ListStayingKeys(
+    LocalClient& client, absl::Duration timeout) {
+  std::vector<std::string> keys;
+  LocalRequest request = {.operation = LocalOperation::kListLocks};
+  while (true) {
+    const absl::StatusOr<LocalReply> page =
+        RequireOk(client.Call(request, timeout));
+    if (!page.ok()) return page.status();
+    for (const LockInfo& lock : page->answer.locks) {
+      // A shared lock is listed once for each holder.
+      if (lock.value_stays && lock.key != kRestoreKey &&
+          lock.key != request.list.after)
+        keys.push_back(lock.key);
+      request.list.after = lock.key;
+    }
+    if (!page->answer.more) return keys;
+  }
+}
+
+absl::StatusOr<KeptValues> ReadStayingValues(LocalClient& client,
+                                             const ClientOptions& options) {
+  const auto keys = ListStayingKeys(client, options.timeout);
+  if (!keys.ok()) return keys.status();
+  KeptValues values;
+  std::map<uint64_t, std::string> asked;
+  for (auto next = keys->begin(); next != keys->end() || !asked.empty();) {
+    for (; next != keys->end() && asked.size() < kValuesAtATime; ++next) {
+      asked[client.Send(
+          {.operation = LocalOperation::kGet, .lock = {.key = *next}})] = *next;
+    }
+    if (absl::Status sent = client.Flush(options.timeout); !sent.ok())
+      return sent;
+    const absl::StatusOr<LocalReply> reply =
+        RequireOk(client.Receive(options.timeout));
+    if (!reply.ok()) return reply.status();
+    auto key = asked.extract(reply->id);
+    LockState lock = LockState::From(reply->answer);
+    if (!key.empty() && lock.value_stays)
+      values.emplace_back(std::move(key.mapped()), std::move(lock.value));
+  }
+  return values;
+}
+
+absl::StatusOr<Backup> Download(LocalClient& client,
+                                const ClientOptions& options,
+                                const AgentStatus& agent, bool with_values) {
+  std::string file;
+  for (bool more = true; more && file.size() <= kBackupBytesMax;) {
+    const absl::StatusOr<LocalReply> part =
+        RequireOk(client.Call({.operation = LocalOperation::kBackup,
+                               .skip = static_cast<uint32_t>(file.size()),
+                               .is_local = with_values},
+                              options.timeout));
+    if (!part.ok()) return part.status();
+    if (!part->answer.text.empty()) {
+      Complain(absl::StrCat(
+          "no leader answers, so the backup has this agent's own values: ",
+          part->answer.text));
+    }
+    file += part->backup;
+    more = part->answer.more;
+  }
+  return DecodeBackup(agent.cluster_name, file);
+}
+
+// An agent of a release before 0.10.0 shows its last token only in a grant. The
+// lock is released when the connection ends.
+absl::StatusOr<Backup> AskOldAgent(LocalClient& client,
+                                   const ClientOptions& options) {
+  const absl::StatusOr<LocalReply> grant =
+      RequireOk(client.Call({.operation = LocalOperation::kAcquire,
+                             .lock = {.key = "cachalot snapshot",
+                                      .ttl = absl::Seconds(1),
+                                      .demand = {.mode = LockMode::kShared}},
+                             .release_on_disconnect = true},
+                            options.timeout));
+  if (!grant.ok()) return grant.status();
+  const absl::StatusOr<LocalReply> reply = RequireOk(
+      client.Call({.operation = LocalOperation::kStatus}, options.timeout));
+  if (!reply.ok()) return reply.status();
+  const AgentStatus agent = reply->status.value_or(AgentStatus());
+  return Backup{.memory = {.cluster = agent.cluster,
+                           .session_ttl_max = agent.session_ttl_max,
+                           .tokens_seen = grant->answer.token,
+                           .is_lost = true}};
+}
+
+}  // namespace
+
+absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
+                                  const AgentStatus& agent) {
+  const auto connect = [&options] {
+    return ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  };
+  auto client = connect();
+  if (!client.ok()) return absl::UnavailableError(client.status().message());
+  const bool is_old = agent.token_bound.IsNone();
+  // Before the token, so that it is above those that have written the values.
+  absl::StatusOr<KeptValues> values =
+      absl::UnavailableError("the quorum is lost");
+  if (is_old || agent.outage.kind != Outage::Kind::kMajorityLost)
+    values = ReadStayingValues(**client, options);
+  if (!is_old && absl::IsUnavailable(values.status())) {
+    client = connect();  // replies may still arrive on the first connection
+    if (!client.ok()) return absl::UnavailableError(client.status().message());
+    absl::StatusOr<Backup> own =
+        Download(**client, options, agent, /*with_values=*/true);
+    if (!absl::IsInvalidArgument(own.status())) return own;
+    values = own.status();
+  }
+  if (absl::IsInvalidArgument(values.status())) {
+    Complain(
+        absl::StrCat("the backup has no values: ", values.status().message()));
+    values = KeptValues();
+  }
+  if (!values.ok()) return values.status();
+  absl::StatusOr<Backup> backup =
+      is_old ? AskOldAgent(**client, options)
+             : Download(**client, options, agent, /*with_values=*/false);
+  if (!backup.ok()) return backup;
+  const ClusterId cluster = backup->memory.cluster;
+  if (cluster.IsNone() ||
+      (!agent.cluster.IsNone() && cluster != agent.cluster)) {
+    return absl::UnavailableError(
+        "the agent left its cluster during the backup; try again");
+  }
+  backup->values = *std::move(values);
+  return backup;
+}
+
+}  // namespace cachalot::tools

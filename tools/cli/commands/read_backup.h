@@ -1,0 +1,19 @@
+#ifndef TOOLS_CLI_COMMANDS_READ_BACKUP_H_
+#define TOOLS_CLI_COMMANDS_READ_BACKUP_H_
+
+#include "absl/status/statusor.h"
+#include "engine/types/backup.h"
+#include "io/telemetry/agent_status.h"
+#include "tools/cli/client/ask.h"
+
+namespace cachalot::tools {
+
+// Reads a backup through the agent whose status is `agent`: the values of the
+// leader or, without a quorum, the agent's own. Warns on stderr if they may be
+// old, or if the caller may not read them.
+absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
+                                  const AgentStatus& agent);
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_CLI_COMMANDS_READ_BACKUP_H_
