@@ -290,5 +290,17 @@ TEST_F(SuccessorTest, AFounderRefusesToRecoverAClusterThatIsJustStarting) {
       [&] { return cluster_.node(3).FindRecovery() == Recovery::kPossible; }));
 }
 
+TEST_F(SuccessorTest, TheTableStaysClosedWhileValuesAreMissing) {
+  RestoreHalf();
+  LockTable table = cluster_.node(1).table();
+  const OpenSession open = {.session = {.node = {1, 1}, .number = 1},
+                            .ttl = absl::Seconds(10),
+                            .ends_quarantine = true};
+  table.Apply(table.applied().Next(), table.time(), {open});
+  EXPECT_EQ(table.session_count(), 0u);
+  table.Apply(table.applied().Next(), table.time() + absl::Minutes(1), {open});
+  EXPECT_EQ(table.session_count(), 1u) << "their source may be gone";
+}
+
 }  // namespace
 }  // namespace cachalot
