@@ -168,7 +168,7 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
     return core_.consensus.IsVoter(id) ||
            core_.membership.ProvenSince(id) != SlowInstant::Never();
   });
-  roll_call_.Hear(envelope->from);
+  if (!roll_call_.Admit(core_, *envelope)) return;
   monitor_.NoteHeard(core_, envelope->from);
   core_.Observe([&] {
     return MemberHeard{.id = envelope->from,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "engine/consensus/quorum.h"
 
@@ -12,10 +13,22 @@ void RollCall::Begin(NodeCore& core, RequestId request) {
   heard_.clear();
   ends_ =
       std::min(ends_, core.now.fast + core.options.lease.request_timeout / 2);
+  // An odd number is answered on a stream.
+  probe_ =
+      std::max(probe_ + 1, static_cast<uint64_t>(core.now.slow.nanoseconds())) |
+      1;
   for (const auto& [id, fact] : core.membership.others()) {
-    if (core.consensus.IsVoter(id))
-      core.membership.Ask(id, fact.address, core.out);
+    if (!core.consensus.IsVoter(id)) continue;
+    core.out.Send(
+        {.to = id, .message = Ping{.probe = probe_, .is_roll_call = true}});
   }
+}
+
+bool RollCall::Hear(const Envelope& envelope) {
+  const auto* const ack = std::get_if<Ack>(&envelope.message);
+  if (ack != nullptr && ack->probe == probe_) heard_.insert(envelope.from);
+  const auto* const ping = std::get_if<Ping>(&envelope.message);
+  return ping == nullptr || !ping->is_roll_call;
 }
 
 void RollCall::Fire(const NodeCore& core, Actions& actions) {
@@ -30,6 +43,7 @@ void RollCall::Fire(const NodeCore& core, Actions& actions) {
         request, {.outcome = is_spare ? Outcome::kOk : Outcome::kRefused}});
   }
   ends_ = FastInstant::Never();
+  if (is_spare) stops_by_ = core.now.fast + core.options.lease.request_timeout;
 }
 
 }  // namespace cachalot

@@ -195,7 +195,9 @@ struct RaiseTokensRequest {
 struct EndQuarantineRequest {};
 
 // Asks the other voters for a sign of life. kOk if this node has no vote, or
-// those that answer are a quorum without it; else kRefused.
+// those that answer are a quorum without it; else kRefused. After kOk the
+// process is to stop: the node ignores other members for
+// LeaseOptions::request_timeout.
 struct RollCallRequest {};
 
 using Request =

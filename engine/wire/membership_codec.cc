@@ -38,12 +38,14 @@ Offset<wire::MemberFact> ToTable(Writer& writer, const MemberFact& fact) {
 
 Offset<wire::Ping> ToTable(Writer& writer, const Ping& ping) {
   const auto facts = writer.Tables(ping.facts);
-  return wire::CreatePing(writer.builder(), ping.probe, facts);
+  return wire::CreatePing(writer.builder(), ping.probe, facts,
+                          ping.is_roll_call);
 }
 
 Ping FromTable(Reader& reader, const wire::Ping& ping) {
   return {.probe = reader.Number(ping.probe()),
-          .facts = ReadFacts(reader, ping.facts())};
+          .facts = ReadFacts(reader, ping.facts()),
+          .is_roll_call = ping.is_roll_call()};
 }
 
 Offset<wire::PingRequest> ToTable(Writer& writer, const PingRequest& request) {

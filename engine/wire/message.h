@@ -43,6 +43,8 @@ struct MemberFact {
 struct Ping {
   uint64_t probe = 0;  // odd: sent and answered on a stream
   std::vector<MemberFact> facts;
+  // A receiver that is stopping or leaving does not answer (RollCall).
+  bool is_roll_call = false;
   friend bool operator==(const Ping&, const Ping&) = default;
 };
 

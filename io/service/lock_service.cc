@@ -261,6 +261,10 @@ void LockService::Watch(RequestId request, WatchRequest body,
 }
 
 void LockService::StopWithoutLeaving(bool is_forced, AnswerCallback done) {
+  if (watcher_.on_stop == nullptr) {
+    return done(Refused(Outcome::kRefused,
+                        "the host application does not allow `cachalot stop`"));
+  }
   const AgentStatus status = driver_->Status();
   if (is_forced || !HasVote(status)) return done(StopUnlessNeeded(false));
   if (status.survival.deaths == 0) return done(StopUnlessNeeded(true));
@@ -272,10 +276,6 @@ void LockService::StopWithoutLeaving(bool is_forced, AnswerCallback done) {
 }
 
 Answer LockService::StopUnlessNeeded(bool is_needed) {
-  if (watcher_.on_stop == nullptr) {
-    return Refused(Outcome::kRefused,
-                   "the host application does not allow `cachalot stop`");
-  }
   const AgentStatus status = driver_->Status();
   const Survival& survival = status.survival;
   const bool has_vote = HasVote(status);

@@ -198,7 +198,6 @@ class LockService : private EngineDriver::Delegate {
               CallerLimits limits);
 
   void Submit(RequestId request, Request&& body);
-  // Submits what has waited for the values of a backup.
   // Why an acquire is refused before it is asked; nothing if it is not.
   std::optional<Answer> CheckAcquire(const AcquireRequest& body,
                                      const HoldTerms& terms) const;
@@ -210,8 +209,8 @@ class LockService : private EngineDriver::Delegate {
   // Leaves, perhaps to come back; holders are told `reason`.
   void Leave(AnswerCallback done, LossReason reason, const LeaveRequested& how,
              bool hands_over = false);
-  // Tells the holder that this member leaves, unless it may keep the grant.
   Answer StopUnlessNeeded(bool is_needed);
+  // Tells the holder that this member leaves, unless it may keep the grant.
   void TellOfLeaving(Grant& grant);
   // Keeps the portable grants that were not released in time from being renewed
   // at another member.

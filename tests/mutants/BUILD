@@ -355,6 +355,7 @@ mutants(
         },
         "//tests/engine/node:refused_leave_test": {
             "//engine/lifecycle:departure.cc": ["absent_member_is_left_behind"],
+            "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },
         "//tests/engine/node:successor_test": {
             "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],

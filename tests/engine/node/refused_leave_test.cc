@@ -70,9 +70,21 @@ TEST_F(RefusedLeaveTest, TheLastMemberLeavesOnceTheMissingOneIsKicked) {
 
 TEST_F(RefusedLeaveTest, ARollCallNoticesAVoterThatHasJustFailed) {
   StartMembers(3);
-  EXPECT_EQ(cluster_.Ask(2, RollCallRequest()).outcome, Outcome::kOk);
   cluster_.Kill(3);
   EXPECT_EQ(cluster_.Ask(2, RollCallRequest()).outcome, Outcome::kRefused);
+}
+
+TEST_F(RefusedLeaveTest, AVoterThatMayStopCountsAsStopped) {
+  StartMembers(3);
+  EXPECT_EQ(cluster_.Ask(2, RollCallRequest()).outcome, Outcome::kOk);
+  EXPECT_EQ(cluster_.Ask(3, RollCallRequest()).outcome, Outcome::kRefused);
+}
+
+TEST_F(RefusedLeaveTest, VotersThatStopAtOnceDoNotCountOnEachOther) {
+  StartMembers(3);
+  cluster_.Submit(2, RollCallRequest());
+  EXPECT_EQ(cluster_.Ask(3, RollCallRequest()).outcome, Outcome::kRefused);
+  EXPECT_EQ(cluster_.Ask(3, RollCallRequest()).outcome, Outcome::kOk);
 }
 
 TEST_F(RefusedLeaveTest, AKickGivesNoVoteToAMemberThatHasJustFailed) {

@@ -170,7 +170,9 @@ Message MessageGenerator::DrawMessage(size_t kind) {
   const Term other_term(DrawOrdinal());
   switch (kind) {
     case 0:
-      return Ping{.probe = DrawNumber(), .facts = DrawFacts()};
+      return Ping{.probe = DrawNumber(),
+                  .facts = DrawFacts(),
+                  .is_roll_call = DrawNumber() % 2 == 1};
     case 1:
       return PingRequest{
           .probe = DrawNumber(),
