@@ -97,6 +97,7 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
   driver.transport.bind = endpoints.bind;
   driver.transport.seed = seed;
   driver.saved = std::move(kept.saved);
+  driver.saved_at = kept.saved_at;
   driver.restore = std::move(kept.restore);
   driver.save_writer = std::move(kept.writer);
   driver.keeps_log = kept.keeps_log;

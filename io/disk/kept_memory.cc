@@ -1,8 +1,12 @@
 #include "io/disk/kept_memory.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
+#include <filesystem>
 #include <functional>
 #include <optional>
+#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -219,6 +223,22 @@ std::function<absl::Status(absl::Span<const StateChange>)> SaveMemories(
   };
 }
 
+// The latest modification time of a journal file.
+std::optional<absl::Time> FindLastWrite(const std::string& directory) {
+  std::optional<absl::Time> last;
+  std::error_code error;
+  for (std::filesystem::directory_iterator file(directory, error), end;
+       !error && file != end; file.increment(error)) {
+    struct stat status;
+    if (file->path().stem() != "journal" ||
+        stat(file->path().c_str(), &status) != 0)
+      continue;
+    last =
+        std::max(last, std::optional(absl::TimeFromTimespec(status.st_mtim)));
+  }
+  return last;
+}
+
 // Saves StateChange::restore before `write` gets the changes, because they give
 // up the log from which the values come.
 std::function<absl::Status(absl::Span<const StateChange>)> SaveValuesFirst(
@@ -274,6 +294,7 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
   kept.restore = *std::move(restore);
   std::shared_ptr<JournalDir> journal;
   if (kept.keeps_log) {
+    kept.saved_at = FindLastWrite(state->path());
     absl::StatusOr<std::shared_ptr<JournalDir>> found =
         OpenJournal(*state, choice, log.get());
     if (!found.ok()) return found.status();

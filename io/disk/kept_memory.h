@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "engine/types/memory.h"
 #include "engine/types/saved_state.h"
 #include "io/disk/save_writer.h"
@@ -36,6 +37,7 @@ struct KeptMemory {
   bool keeps_log = false;              // the writer is for all that is saved,
   std::unique_ptr<SaveWriter> writer;  // or for memories. Null: nothing is kept
   Boxed<Backup> restore;  // values that wait for a successor cluster
+  std::optional<absl::Time> saved_at;  // when `saved` was last written
 
   bool remembers_cluster() const {
     return memory.has_value() && memory->remembers_cluster();

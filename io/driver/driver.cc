@@ -70,6 +70,7 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
   }
   driver->peer_watch_->set_node(&*driver->node_);
   driver->keeps_log_ = options.keeps_log;
+  driver->saved_at_ = options.saved_at;
   driver->save_writer_ = std::move(options.save_writer);
   if (driver->save_writer_ != nullptr) {
     driver->save_writer_->set_on_saved([driver = driver.get()](SaveId save) {

@@ -44,7 +44,8 @@ struct DriverOptions {
   std::shared_ptr<Logger> log;
   // What an earlier process of this node has saved. Unset: it is a new one.
   std::optional<SavedState> saved;
-  Boxed<Backup> restore;  // see Node::Create()
+  std::optional<absl::Time> saved_at;  // when it last wrote that
+  Boxed<Backup> restore;               // see Node::Create()
   // Writes what the node orders to save. Null: nothing is kept, and counts as
   // saved at once.
   std::unique_ptr<SaveWriter> save_writer;
@@ -109,6 +110,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   std::vector<std::string> Problems() const override;
   absl::Status DiskProblem() const override;
   SaveTimes save_times() const override;
+  std::optional<absl::Time> saved_at() const override { return saved_at_; }
   Measures measures() const override;
   EventLoop* loop() override { return loop_.get(); }
   Logger* log() const override { return log_.get(); }
@@ -168,6 +170,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   bool is_processing_ = false;               // within Process()
 
   bool keeps_log_ = false;                   // constant after Create()
+  std::optional<absl::Time> saved_at_;       // the same
   std::unique_ptr<SaveWriter> save_writer_;  // may be null; calls Post()
 };
 

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "io/os/escape.h"
 #include "io/telemetry/survival_text.h"
 
@@ -55,27 +56,31 @@ bool HasValues(const Node& node) {
 }
 
 // What the values in this member's own state may lack.
-std::string DescribeAge(const Node& node) {
+std::string DescribeAge(const Node& node, std::optional<absl::Time> saved_at) {
   const Consensus& consensus = node.consensus();
-  if (consensus.last_index() == LogIndex() || !node.last_led().has_value()) {
-    return "they are from before this member last stopped or left its cluster, "
-           "and lack all later writes";
+  if (consensus.last_index() == LogIndex()) {
+    return "they are from an earlier backup or recovery, and lack all later "
+           "writes";
   }
-  const absl::Duration age = node.now().slow - *node.last_led();
+  const absl::Time now = absl::Now();
+  const absl::Duration age = node.last_led().has_value()
+                                 ? node.now().slow - *node.last_led()
+                                 : now - std::min(now, saved_at.value_or(now));
   return absl::StrCat("they are from log entry ",
                       consensus.last_index().value(),
                       ", and may lack the writes of the last ",
                       absl::FormatDuration(absl::Ceil(age, absl::Seconds(1))),
-                      ", or more if this member was catching up");
+                      ", or more if this member was already behind");
 }
 
-std::string DescribeKeptValues(const Node& node) {
+std::string DescribeKeptValues(const Node& node,
+                               std::optional<absl::Time> saved_at) {
   if (!HasValues(node)) {
     return "This member has no copy of the log, so it keeps no values: prefer "
            "a survivor that has one, or restore a backup.";
   }
   return absl::StrCat("Values kept: ", node.CollectValues().size(), "; ",
-                      DescribeAge(node), ".");
+                      DescribeAge(node, saved_at), ".");
 }
 
 Answer CannotRecover(const char* why) {
@@ -219,7 +224,7 @@ Answer NodeDriver::Recover(bool is_confirmed) {
     case Recovery::kMayElect:
       return CannotRecover(
           "a quorum may still answer: retry when `cachalot status` reports "
-          "that the quorum is lost");
+          "that the quorum is lost, or ask a survivor that reports it");
     case Recovery::kNothingLost:
       return CannotRecover(
           "this member has never been in a cluster: join one, or create one "
@@ -244,7 +249,7 @@ Answer NodeDriver::Recover(bool is_confirmed) {
       ". The other members join it. Do not restart a majority of the old "
       "voters with their logs: they would resume the old cluster, and this "
       "member could then join that one.\n",
-      DescribeKeptValues(node));
+      DescribeKeptValues(node, saved_at()));
   if (is_confirmed) Learn(RecoveryOrdered{});
   return answer;
 }
@@ -263,7 +268,7 @@ Answer NodeDriver::MakeBackup(bool with_values, Backup& backup) {
                 "voter"};
   }
   backup.values = node().CollectValues();
-  return {.outcome = Outcome::kOk, .text = DescribeAge(node())};
+  return {.outcome = Outcome::kOk, .text = DescribeAge(node(), saved_at())};
 }
 
 }  // namespace cachalot

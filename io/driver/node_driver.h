@@ -1,10 +1,12 @@
 #ifndef IO_DRIVER_NODE_DRIVER_H_
 #define IO_DRIVER_NODE_DRIVER_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "engine/node/node.h"
 #include "io/driver/engine_driver.h"
 #include "io/net/transport.h"
@@ -38,6 +40,8 @@ class NodeDriver : public EngineDriver {
   virtual absl::Status DiskProblem() const { return absl::OkStatus(); }
   virtual SaveTimes save_times() const { return {}; }
   virtual Measures measures() const { return {}; }
+  // When an earlier process last wrote the log that the node started with.
+  virtual std::optional<absl::Time> saved_at() const { return std::nullopt; }
 };
 
 }  // namespace cachalot

@@ -72,9 +72,11 @@ class RecoveryTest(unittest.TestCase):
         tokens = [self.token(agents[0])]
         for agent in agents:
             agent.__exit__()
+        for journal in (self.folder / "n3").glob("journal.*"):
+            os.utime(journal, (0, journal.stat().st_mtime - 5 * 3600))
         survivor = self.start("n3", join=agents[0])
         await_true("the loss", lambda: "Values kept: 1;" in survivor.run("recover").stdout)
-        self.assertIn("lack all later writes", self.save(survivor).stderr)
+        self.assertIn("may lack the writes of the last 5h", self.save(survivor).stderr)
         self.succeed(survivor, "recover", "--yes")
         self.end_quarantine(survivor)
         for name in ("first", "second", None):
