@@ -46,7 +46,7 @@ constexpr rlim_t kProcessSecondsMax = 600;
 constexpr absl::Duration RunMax() { return absl::Minutes(30); }
 
 // Tests of whole runs bring many seeds of their own, which are none of ours.
-constexpr char kTestFilter[] = "--gtest_filter=-Seeds/*:*SeedsThatOnceFailed*";
+constexpr char kTestFilter[] = "--gtest_filter=-Seeds/*";
 
 constexpr size_t kSentenceMax = 72;
 
