@@ -201,6 +201,21 @@ Complaint NewsSupersedes::ObserveMember(NodeId member, uint64_t incarnation,
              incarnation_before, ", is ", state, " in ", incarnation);
 }
 
+void NewsSupersedes::ObserveChange(const MemberChanged& change, SlowInstant now,
+                                   absl::Duration reap_after) {
+  const auto gone = gone_since_.find(change.id);
+  if (change.is_new && gone != gone_since_.end() &&
+      now - gone->second >= reap_after) {
+    known_.erase(change.id);
+    gone_since_.erase(gone);
+  }
+  if (change.state <= MemberState::kSuspect) {
+    gone_since_.erase(change.id);
+  } else {
+    gone_since_.emplace(change.id, now);
+  }
+}
+
 Complaint CheckSoleBelief(absl::string_view key, RealInstant now,
                           const std::vector<BeliefSpan>& beliefs) {
   std::vector<Part> together;

@@ -18,6 +18,7 @@
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/types/member.h"
+#include "engine/types/observer.h"
 #include "engine/types/request.h"
 #include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
@@ -158,10 +159,13 @@ class NewsSupersedes {
  public:
   Complaint ObserveMember(NodeId member, uint64_t incarnation,
                           MemberState state);
-  void Forget(NodeId member) { known_.erase(member); }
+  // The node may forget a member that has been gone for `reap_after`.
+  void ObserveChange(const MemberChanged& change, SlowInstant now,
+                     absl::Duration reap_after);
 
  private:
   absl::btree_map<NodeId, std::pair<uint64_t, MemberState>> known_;
+  std::map<NodeId, SlowInstant> gone_since_;
 };
 
 // One grantee's belief in a lock, in real time.

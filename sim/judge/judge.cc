@@ -105,13 +105,11 @@ void Judge::Observed(const World& world, HostId host,
       !processes_.at(host).is_outdated) {
     Complain(world, host, "takes its disk for an old copy, and it is none");
   }
-  // A node forgets members after reap_after, or earlier if its clock jumps.
   const auto* const member = std::get_if<MemberChanged>(&observation);
-  if (member != nullptr && member->is_new && processes_.contains(host) &&
-      (!options_.clocks_in_bound ||
-       world.now() - RealInstant() >=
-           world.node(host)->options().membership.reap_after)) {
-    processes_.at(host).news.Forget(member->id);
+  if (member != nullptr && processes_.contains(host)) {
+    processes_.at(host).news.ObserveChange(
+        *member, world.node(host)->now().slow,
+        world.node(host)->options().membership.reap_after);
   }
   const bool is_lost = std::holds_alternative<MajorityLost>(observation);
   if (!is_lost && !std::holds_alternative<MajorityBack>(observation)) return;

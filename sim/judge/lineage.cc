@@ -10,9 +10,40 @@
 
 namespace cachalot::sim {
 
-void Lineage::Observed(const World& /*world*/, HostId /*host*/,
+namespace {
+
+// The longest validity that the options of any machine allow.
+absl::Duration FindLongestValidity(const World& world) {
+  absl::Duration longest;
+  for (const HostId host : world.hosts()) {
+    const NodeOptions& options = world.node_options(host);
+    longest = std::max(
+        {longest, options.lease.session_ttl, options.lease.promise_max});
+    longest = std::min(longest, options.validity_max);
+  }
+  return longest;
+}
+
+}  // namespace
+
+void Lineage::Observed(const World& world, HostId host,
                        const Observation& observation) {
-  has_bootstrapped_ |= std::holds_alternative<ClusterFounded>(observation);
+  const auto* const dissolved = std::get_if<ClusterDissolved>(&observation);
+  if (dissolved != nullptr &&
+      dissolved->reason == ClusterDissolved::Reason::kOrdered)
+    recovering_.insert(host);
+  if (std::holds_alternative<ClusterJoined>(observation))
+    recovering_.erase(host);
+  if (!std::holds_alternative<ClusterFounded>(observation)) return;
+  has_bootstrapped_ = true;
+  // A survivor cannot know which promises were made.
+  const absl::Duration quarantine = world.node(host)->identity().quarantine;
+  if (recovering_.erase(host) > 0 && quarantine < FindLongestValidity(world)) {
+    judge_.Complain(
+        world, host,
+        Say("recovers with a quarantine of ", quarantine,
+            ", but a lock may be valid for ", FindLongestValidity(world)));
+  }
 }
 
 void Lineage::Stepped(const World& world, HostId host, const Event& event,
@@ -80,6 +111,11 @@ void Lineage::NoteAnswer(const World& world, HostId host,
                 lease_end, client.session_belief_end(),
                 LimitValidity(node.options().lease, client.validity_max()))
           : std::min(lease_end, client.session_belief_end());
+  if (end > node.now().fast + node.options().validity_max) {
+    judge_.Complain(world, host,
+                    Say(grant->second.key, " is valid for ",
+                        end - node.now().fast, ", which no quarantine covers"));
+  }
   grant->second.valid_until =
       std::max(grant->second.valid_until,
                world.clock(host).fast.When(end.nanoseconds()));

@@ -2,6 +2,7 @@
 #define SIM_JUDGE_LINEAGE_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,9 @@ class Lineage : public Watcher {
   Lineage(Judge* judge, bool clocks_in_bound)
       : judge_(*judge), clocks_in_bound_(clocks_in_bound) {}
 
+  void Started(const World& /*world*/, HostId host) override {
+    recovering_.erase(host);
+  }
   void Observed(const World& world, HostId host,
                 const Observation& observation) override;
   void Stepped(const World& world, HostId host, const Event& event,
@@ -44,6 +48,7 @@ class Lineage : public Watcher {
   Judge& judge_;
   bool clocks_in_bound_;
   bool has_bootstrapped_ = false;  // in the current step
+  std::set<HostId> recovering_;    // by order, until they have a cluster
   std::map<ClusterId, Cluster> clusters_;
   std::map<RequestId, FencingToken> floors_;  // of open RaiseTokensRequests
 };

@@ -193,6 +193,9 @@ class World {
   // --- Time ------------------------------------------------------------------
 
   RealInstant now() const { return now_; }
+  const NodeOptions& node_options(HostId host) const {
+    return At(host).options.node;
+  }
   // What a correct wall clock shows.
   absl::Time wall_time() const {
     return absl::FromUnixSeconds(1) + (now_ - RealInstant());

@@ -98,6 +98,7 @@ mutants(
             ],
             "//engine/lifecycle:metadata.cc": [
                 "identity_saved_without_its_cluster",
+                "quarantine_of_what_is_remembered",
                 "recovery_gets_a_head_start",
             ],
             "//engine/lifecycle:token_clock.cc": ["recovery_below_unheard_tokens"],
@@ -173,6 +174,7 @@ mutants(
             ],
             "//engine/requests:request_router.cc": [
                 "promise_longer_than_is_remembered",
+                "validity_beyond_the_limit",
             ],
             "//engine/requests:table_orders.cc": ["raise_confirmed_before_its_commit"],
             "//engine/storage:journal.cc": ["misplaced_record_is_read"],
@@ -361,14 +363,12 @@ mutants(
             "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],
             "//engine/lifecycle:metadata.cc": [
                 "backup_without_its_lead",
-                "quarantine_of_what_is_remembered",
             ],
             "//engine/lifecycle:value_restore.cc": [
                 "recovery_ignores_the_end_of_the_log",
                 "values_kept_only_in_memory",
             ],
             "//engine/locks:restore_progress.cc": ["table_opens_during_a_restore"],
-            "//engine/requests:request_router.cc": ["validity_beyond_the_limit"],
         },
         "//tests/engine/node:births_test": {
             "//engine/birth:birth.cc": ["quarantine_by_minority"],

@@ -202,6 +202,22 @@ TEST(NewsSupersedesTest, RefusesWhoComesBackInTheSameIncarnation) {
   EXPECT_TRUE(news.ObserveMember({1, 1}, 2, MemberState::kAlive));
 }
 
+TEST(NewsSupersedesTest, AMemberIsForgottenOnlyWhenItHasBeenGoneLongEnough) {
+  for (const int seconds : {9, 10}) {
+    NewsSupersedes news;
+    const SlowInstant failed = SlowInstant() + absl::Hours(1);
+    MemberChanged change = {.id = {1, 1}, .state = MemberState::kFailed};
+    news.ObserveChange(change, failed, absl::Seconds(10));
+    EXPECT_FALSE(news.ObserveMember(change.id, 1, change.state));
+    change.state = MemberState::kAlive;
+    change.is_new = true;
+    news.ObserveChange(change, failed + absl::Seconds(seconds),
+                       absl::Seconds(10));
+    EXPECT_EQ(news.ObserveMember(change.id, 1, change.state).has_value(),
+              seconds < 10);
+  }
+}
+
 TEST(NewsSupersedesTest, RefusesALowerIncarnation) {
   NewsSupersedes news;
   EXPECT_FALSE(news.ObserveMember({1, 1}, 2, MemberState::kAlive));
