@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/node/node.h"
@@ -33,28 +34,35 @@ bool Operator::MayBeTold(HostId host) const {
   return true;
 }
 
-bool Operator::MustRebuild() const {
+bool Operator::CanRecover() const {
   // An uncommitted change of voters can block a cluster that seems able to go
   // on.
-  if (judge_.MayGoOn(world_))
-    return plan_.recovers && !FindExcuse(plan_, world_, judge_).empty();
-  const ClusterId last = FindLastCluster(judge_);
-  const NodeOptions& first = plan_.hosts[0].node;
-  if (last == replaced_) return first.founders.empty() && !first.is_own_seed;
-  // CheckDeparture() has judged whether they were right to leave.
-  for (const Configuration& configuration : judge_.FindBindingVoters(last)) {
-    for (const auto* voters :
-         {&configuration.voters, &configuration.outgoing}) {
-      for (const Voter& voter : *voters) {
-        const Fate fate = judge_.EndingOf(voter.id).fate;
-        if (fate == Fate::kLeftAlone || fate == Fate::kLeftByForce) return true;
-      }
-    }
-  }
+  if (!plan_.recovers || judge_.MayGoOn(world_)) return false;
   for (const HostId host : world_.hosts()) {
-    if (MayBeTold(host)) return false;
+    if (MayBeTold(host)) return true;
   }
-  return plan_.recovers;
+  return false;
+}
+
+bool Operator::LacksBootstrap() const {
+  const NodeOptions& first = world_.node(HostId(1))->options();
+  return FindLastCluster(judge_) == replaced_ && !judge_.MayGoOn(world_) &&
+         first.founders.empty() && !first.is_own_seed && !first.bootstrap;
+}
+
+// CheckDeparture() has judged whether the voters were right to leave.
+bool Operator::HasEndedCluster() const {
+  const ClusterId last = FindLastCluster(judge_);
+  if (last == replaced_ || judge_.MayGoOn(world_)) return false;
+  const auto has_ended_it = [this](const Voter& voter) {
+    const Fate fate = judge_.EndingOf(voter.id).fate;
+    return fate == Fate::kLeftAlone || fate == Fate::kLeftByForce;
+  };
+  return absl::c_any_of(judge_.FindBindingVoters(last),
+                        [&](const Configuration& binding) {
+                          return absl::c_any_of(binding.voters, has_ended_it) ||
+                                 absl::c_any_of(binding.outgoing, has_ended_it);
+                        });
 }
 
 void Operator::ActAtRandom() {

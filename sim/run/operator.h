@@ -40,9 +40,13 @@ class Operator {
   // machine is told, and no other until that one has a cluster, though it may
   // have crashed meanwhile. The machines in `gone` never start again.
   void OrderRecovery(const std::set<HostId>& gone);
-  // Whether only Rebuild() can help: the operator has ended the cluster, or its
-  // bootstrap was interrupted, or no member is left that could be recovered.
-  bool MustRebuild() const;
+  // Whether OrderRecovery() has a survivor to tell, now or soon.
+  bool CanRecover() const;
+  // The only process that was to bootstrap has ended before its first commit.
+  // REQUIRES: the first machine runs.
+  bool LacksBootstrap() const;
+  // The last members were told to leave, or a needed voter was forced to.
+  bool HasEndedCluster() const;
 
   void SaveBackup(HostId host);
   // Stops all machines, and starts them with empty directories or, if

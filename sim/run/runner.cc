@@ -318,14 +318,18 @@ std::string Runner::DemandRecovery() {
   Heal();
   Wait(absl::Seconds(2));
   if (AwaitProgress() || !judge_.violations().empty()) return "";
-  if (operator_.MustRebuild()) {
-    operator_.Rebuild(/*restores=*/false);
-    DemandProgress();
+  std::string excuse =
+      operator_.LacksBootstrap()
+          ? "the bootstrap was interrupted: n1 ended before its first commit"
+          : FindExcuse(plan_, world_, judge_);
+  if (operator_.CanRecover() || plan_.recovers_by_itself ||
+      (excuse.empty() && !operator_.HasEndedCluster())) {
+    ComplainOfStall();
     return "";
   }
-  std::string excuse = FindExcuse(plan_, world_, judge_);
-  if (excuse.empty() || plan_.recovers || plan_.recovers_by_itself)
-    ComplainOfStall();
+  if (excuse.empty()) world_.fault_counts().AddAll(Fault::kEndedCluster);
+  operator_.Rebuild(/*restores=*/false);
+  DemandProgress();
   return excuse;
 }
 

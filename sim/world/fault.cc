@@ -53,7 +53,8 @@ const char* FaultName(Fault fault) {
       "empty start",
       "raised tokens",
       "ended quarantine",
-      "refused leave"};
+      "refused leave",
+      "ended cluster"};
   return kNames[static_cast<size_t>(fault)];
 }
 

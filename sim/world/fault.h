@@ -62,9 +62,11 @@ enum class Fault : uint8_t {
   kRaisedTokens,
   kEndedQuarantine,
   kRefusedLeave,
+  kEndedCluster,  // all members were told to leave, or a needed voter was
+                  // forced to
 };
 inline constexpr size_t kNemesisFaultCount = 21;
-inline constexpr size_t kFaultCount = 50;
+inline constexpr size_t kFaultCount = 51;
 
 const char* FaultName(Fault fault);
 

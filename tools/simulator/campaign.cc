@@ -315,7 +315,7 @@ namespace {
 // The summary explains its own terms.
 constexpr char kWhatExcusedMeans[] =
     "excused: the healed world made no progress, because the injected faults "
-    "had destroyed\n  the quorum and no operator was there; all other "
+    "had destroyed\n  the quorum and nobody could recover it; all other "
     "properties were checked";
 constexpr char kWhatVacuousMeans[] =
     "vacuous: no property was broken, but hardly any lock was granted, so "
