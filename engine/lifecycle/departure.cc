@@ -20,6 +20,21 @@ constexpr absl::Duration ReturnPatience() { return absl::Seconds(10); }
 // How long a member that may go waits until it is saved that it has left.
 constexpr absl::Duration SavingPatience() { return absl::Seconds(2); }
 
+// Voters that joined after a member failed do not know it, and would end the
+// cluster without it.
+void TellOfAbsentMembers(NodeCore& core, const VoteNeed& need) {
+  Gossip gossip = {.are_absent = true};
+  for (const auto& [id, fact] : core.membership.others()) {
+    if (gossip.facts.size() == Gossip::kAbsentMax) break;
+    if (need.IsAbsent(fact)) gossip.facts.push_back(fact);
+  }
+  if (gossip.facts.empty()) return;
+  for (const Voter& voter : core.consensus.configuration().voters) {
+    if (voter.id != core.id())
+      core.out.Send({.to = voter.id, .message = gossip});
+  }
+}
+
 }  // namespace
 
 bool Departure::Begin(NodeCore& core, const LeaveRequested& event) {
@@ -55,9 +70,11 @@ Departure::Verdict Departure::Decide(NodeCore& core, const Memory& memory,
     return may_go ? Verdict::kGo : Verdict::kStay;
   }
   if (!core.client.closed()) return Verdict::kWait;
-  if (core.consensus.HasAppliedAll() && MayLeave(core, need, monitor))
+  if (core.consensus.HasAppliedAll() && MayLeave(core, need, monitor)) {
+    TellOfAbsentMembers(core, need);
     return Verdict::kGo;
-  AskToLeave(core, router, duties);
+  }
+  AskToLeave(core, need, router, duties);
   return Verdict::kWait;
 }
 
@@ -232,8 +249,8 @@ bool Departure::MayComeBack(const NodeCore& core,
   });
 }
 
-void Departure::AskToLeave(NodeCore& core, const RequestRouter& router,
-                           LeaderDuties& duties) {
+void Departure::AskToLeave(NodeCore& core, const VoteNeed& need,
+                           const RequestRouter& router, LeaderDuties& duties) {
   const NodeId leader = router.FindTarget(core);
   if (next_leave_intent_ > core.now.slow && leader == leave_asked_of_) return;
   next_leave_intent_ = core.now.slow + LeaveIntentInterval();
@@ -250,6 +267,7 @@ void Departure::AskToLeave(NodeCore& core, const RequestRouter& router,
       core.membership.Ask(id, fact.address, core.out);
     }
   }
+  TellOfAbsentMembers(core, need);
   const LeaveIntent intent{
       .asked_at = static_cast<uint64_t>(core.now.slow.nanoseconds()),
       .present = core.membership.HashOfPresent()};

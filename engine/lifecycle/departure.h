@@ -69,8 +69,8 @@ class Departure {
                 const QuorumMonitor& monitor);
   bool EndWithLastVote(NodeCore& core);
   bool MayComeBack(const NodeCore& core, const MemberFact& fact) const;
-  void AskToLeave(NodeCore& core, const RequestRouter& router,
-                  LeaderDuties& duties);
+  void AskToLeave(NodeCore& core, const VoteNeed& need,
+                  const RequestRouter& router, LeaderDuties& duties);
 
   // When the node stops waiting; never if it was not asked to.
   SlowInstant leave_by_ = SlowInstant::Never();

@@ -50,12 +50,16 @@ bool VoteNeed::MayBeNeeded() const {
           HasMajority(configuration.outgoing, may_vote));
 }
 
+bool VoteNeed::IsAbsent(const MemberFact& fact) const {
+  return fact.state == MemberState::kFailed && !HasEnded(*this, fact) &&
+         !core.consensus.configuration().HasKicked(fact.id) &&
+         !IsReplaced(core, fact);
+}
+
 std::string VoteNeed::FindAbsentMember() const {
   const auto& members = core.membership.others();
   for (const auto& [id, fact] : members) {
-    if (fact.state != MemberState::kFailed || HasEnded(*this, fact) ||
-        core.consensus.configuration().HasKicked(id) || IsReplaced(core, fact))
-      continue;
+    if (!IsAbsent(fact)) continue;
     return fact.name.empty() ? fact.address.ToString() : fact.name;
   }
   // After a restart, only the metadata names the members without a vote.

@@ -21,6 +21,8 @@ struct VoteNeed {
   // False if the node has no vote for certain, or if the quorum is permanently
   // lost with or without it.
   bool MayBeNeeded() const;
+  // Whether the member has failed but may return.
+  bool IsAbsent(const MemberFact& fact) const;
   // The name or address of a member that does not answer but may return. Empty
   // if there is none.
   std::string FindAbsentMember() const;

@@ -124,7 +124,7 @@ void Membership::Receive(SlowInstant now, NodeId from, const Origin& origin,
           },
           [&](const Ack& ack) { TakeAck(ack, receipt, out); },
           [&](const Nack& nack) { TakeNack(nack, receipt); },
-          [&](const Gossip& gossip) { LearnAll(gossip.facts, receipt); },
+          [&](const Gossip& gossip) { TakeGossip(gossip, receipt); },
           [&](const PushPull& list) { TakePushPull(list, receipt, out); },
       },
       message);
@@ -208,6 +208,15 @@ void Membership::TakeAck(const Ack& ack, Receipt& receipt, Outbox& out) {
 void Membership::TakeNack(const Nack& nack, Receipt& receipt) {
   LearnAll(nack.facts, receipt);
   if (probe_.has_value()) probe_->NoteNack(receipt.from, nack.probe);
+}
+
+void Membership::TakeGossip(const Gossip& gossip, Receipt& receipt) {
+  LearnAll(gossip.facts, receipt);
+  if (!gossip.are_absent || !receipt.origin.on_stream ||
+      gossip.facts.size() > Gossip::kAbsentMax)
+    return;
+  // They are remembered and looked for, as if this node had known them.
+  for (const MemberFact& fact : gossip.facts) ghosts_.erase(fact.id);
 }
 
 void Membership::TakePushPull(const PushPull& message, Receipt& receipt,

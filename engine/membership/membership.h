@@ -173,6 +173,7 @@ class Membership {
                        Outbox& out);
   void TakeAck(const Ack& ack, Receipt& receipt, Outbox& out);
   void TakeNack(const Nack& nack, Receipt& receipt);
+  void TakeGossip(const Gossip& gossip, Receipt& receipt);
   void TakePushPull(const PushPull& message, Receipt& receipt, Outbox& out);
   void AnswerSender(Receipt& receipt, Outbox& out);
   void Answer(const Receipt& receipt, Message message, Outbox& out);

@@ -89,11 +89,12 @@ Nack FromTable(Reader& reader, const wire::Nack& nack) {
 
 Offset<wire::Gossip> ToTable(Writer& writer, const Gossip& gossip) {
   const auto facts = writer.Tables(gossip.facts);
-  return wire::CreateGossip(writer.builder(), facts);
+  return wire::CreateGossip(writer.builder(), facts, gossip.are_absent);
 }
 
 Gossip FromTable(Reader& reader, const wire::Gossip& gossip) {
-  return {.facts = ReadFacts(reader, gossip.facts())};
+  return {.facts = ReadFacts(reader, gossip.facts()),
+          .are_absent = gossip.are_absent()};
 }
 
 Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {

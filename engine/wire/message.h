@@ -74,6 +74,10 @@ struct Nack {
 // Facts, sent by themselves.
 struct Gossip {
   std::vector<MemberFact> facts;
+  // The sender leaves, and these members have failed but may return. At most
+  // kAbsentMax count.
+  bool are_absent = false;
+  static constexpr size_t kAbsentMax = 4;
   friend bool operator==(const Gossip&, const Gossip&) = default;
 };
 

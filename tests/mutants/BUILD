@@ -356,7 +356,10 @@ mutants(
             "//engine/membership:membership.cc": ["full_list_is_not_readable"],
         },
         "//tests/engine/node:refused_leave_test": {
-            "//engine/lifecycle:departure.cc": ["absent_member_is_left_behind"],
+            "//engine/lifecycle:departure.cc": [
+                "absent_member_is_left_behind",
+                "absent_member_unknown_to_the_successor",
+            ],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },
         "//tests/engine/node:successor_test": {

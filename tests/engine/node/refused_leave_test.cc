@@ -42,6 +42,20 @@ TEST_F(RefusedLeaveTest, ARestartedVoterRemembersItsLearner) {
   EXPECT_FALSE(Leaves(1));
 }
 
+TEST_F(RefusedLeaveTest, ASuccessorWaitsForAMemberThatFailedBeforeItJoined) {
+  StartMembers(2);
+  Store(1, "kept", "stored");
+  cluster_.CutOff(2);
+  cluster_.Run(absl::Minutes(2));
+  StartEmpty(3);
+  cluster_.Run(absl::Minutes(10));
+  EXPECT_TRUE(Leaves(1));
+  cluster_.Run(absl::Minutes(10));
+  ASSERT_FALSE(Leaves(3));
+  cluster_.Reconnect(2);
+  EXPECT_EQ(ValueOf(2, "kept"), "stored");
+}
+
 TEST_F(RefusedLeaveTest, AVoterWithoutAQuorumKeepsItsVote) {
   StartMembers(3);
   cluster_.Kill(1);

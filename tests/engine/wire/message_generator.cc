@@ -185,7 +185,7 @@ Message MessageGenerator::DrawMessage(size_t kind) {
     case 3:
       return Nack{.probe = DrawNumber(), .facts = DrawFacts()};
     case 4:
-      return Gossip{.facts = DrawFacts()};
+      return Gossip{.facts = DrawFacts(), .are_absent = DrawNumber() % 2 == 1};
     case 5:
       return PushPull{.is_reply = DrawBool(),
                       .is_join = DrawBool(),
