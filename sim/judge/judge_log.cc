@@ -307,6 +307,12 @@ absl::btree_set<NodeId> Judge::FindAble(const World& world,
 bool Judge::CouldElect(const Step& step) const {
   absl::btree_set<NodeId> able = FindAble(step.world, step.cluster);
   able.insert(step.process.node);
+  // An administrator knows the real voters, also those that the node has
+  // missed.
+  if (std::holds_alternative<RecoveryOrdered>(step.event) &&
+      committed(step.cluster) > LogIndex()) {
+    if (!CanCommit(able, FindBindingVoters(step.cluster))) return false;
+  }
   const Configuration& known = step.process.known_voters;
   const auto is_broken = [&able](const std::vector<Voter>& voters) {
     const auto running = std::count_if(

@@ -649,7 +649,9 @@ bool Runner::VotesAreWellGiven(const Configuration& configuration) const {
     const Node* const node = world_.node(host);
     if (node == nullptr) continue;
     const NodeOptions& options = node->options();
-    if (options.vote != VotePolicy::kNever) ++members;
+    // R13 of engine/membership/README.md.
+    const bool reads_log = (configuration.features & ~options.features) == 0;
+    if (options.vote != VotePolicy::kNever && reads_log) ++members;
     const bool is_long_lived =
         options.keeps_log || options.is_agent || !options.founders.empty();
     if (is_long_lived && !world_.IsOld(host)) ++best;
