@@ -139,6 +139,8 @@ TEST(SeedsTest, EveryFaultReachesTheNodes) {
     missing.clear();
     for (size_t i = 0; i < kFaultCount; ++i) {
       const auto fault = static_cast<Fault>(i);
+      // Too rare in short runs: the next test provokes it.
+      if (fault == Fault::kEndedCluster) continue;
       if (faults.At(fault).observed > 0) continue;
       absl::StrAppend(&missing, FaultName(fault), " ");
     }
@@ -146,6 +148,28 @@ TEST(SeedsTest, EveryFaultReachesTheNodes) {
   EXPECT_EQ(missing, "");
   EXPECT_GT(grants, 1000u);
   EXPECT_LT(excused, 16u);
+}
+
+// A partitioned voter that is forced to leave takes the quorum with it. Such a
+// run is counted, not excused, and the next cluster must make progress.
+TEST(SeedsTest, AForcedLeaveCanEndTheCluster) {
+  bool has_ended = false;
+  for (uint64_t seed = 1; seed <= 800 && !has_ended; ++seed) {
+    SeededRun run(seed, absl::Seconds(15));
+    if (!run.plan.only_leaves) continue;
+    for (HostOptions& host : run.plan.hosts)
+      host.node.lease.leave_timeout = absl::Milliseconds(100);
+    run.plan.ends_by_leaving = false;
+    run.plan.nemesis.weights[static_cast<size_t>(Fault::kPartition)] = 30;
+    run.plan.nemesis.fault_interval = absl::Milliseconds(200);
+    const RunResult result = RunPlan(run.plan, &run.choices);
+    EXPECT_FALSE(result.failed()) << seed << ": " << result.violation->sentence;
+    has_ended = result.faults.At(Fault::kEndedCluster).observed > 0;
+    if (has_ended) {
+      EXPECT_EQ(result.excuse, "");
+    }
+  }
+  EXPECT_TRUE(has_ended);
 }
 
 TEST(SeedsTest, RoamingClientsMoveTheirGrants) {
