@@ -91,7 +91,7 @@ class RecoveryTest(unittest.TestCase):
     def test_raised_tokens_stay_raised_in_a_restored_cluster(self):
         [agent] = self.start_cluster(1)
         floor = self.token(agent) + 10**14
-        self.succeed(agent, "raise-tokens", str(floor))
+        self.succeed(agent, "raise-tokens", f" {floor}\r")  # as a database shell prints it
         self.save(agent)
         raised = self.token(agent)
         self.assertGreater(raised, floor)

@@ -10,6 +10,7 @@
 
 #include "absl/numeric/int128.h"
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "io/os/escape.h"
 #include "tools/base/interrupt.h"
@@ -285,7 +286,10 @@ bool HasEnded(const Asked& asked, absl::Duration patience) {
          WaitUntilReadable(asked.process.get(), WaitDeadline::After(patience));
 }
 
-absl::Status NotAToken(absl::string_view typed) {
+absl::StatusOr<FencingToken> ParseToken(absl::string_view typed) {
+  const std::optional<FencingToken> token =
+      FencingToken::Parse(absl::StripAsciiWhitespace(typed));
+  if (token.has_value()) return *token;
   return absl::InvalidArgumentError(
       absl::StrCat("\"", Escape(typed),
                    "\" is not a token: expected a whole number from 1 to 2^63 "

@@ -102,8 +102,9 @@ ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
 // What came instead of an answer, as an answer.
 Answer NoAnswer(const absl::Status& status);
 
-// The error for a text that FencingToken::Parse() refuses.
-absl::Status NotAToken(absl::string_view typed);
+// A token as it was typed. White space around it is ignored, because database
+// shells pad the numbers that they print.
+absl::StatusOr<FencingToken> ParseToken(absl::string_view typed);
 
 }  // namespace cachalot::tools
 

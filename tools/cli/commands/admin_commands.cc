@@ -1,7 +1,6 @@
 #include "tools/cli/commands/admin_commands.h"
 
-#include <optional>
-
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
@@ -164,9 +163,8 @@ ExitCode Recover(const ClientOptions& options,
 ExitCode RaiseTokens(const ClientOptions& options,
                      const AdminArguments& arguments) {
   constexpr char kDoing[] = "cannot raise the tokens";
-  const std::optional<FencingToken> floor =
-      FencingToken::Parse(arguments.token);
-  if (!floor.has_value()) return Fail(kProgram, NotAToken(arguments.token));
+  const absl::StatusOr<FencingToken> floor = ParseToken(arguments.token);
+  if (!floor.ok()) return Fail(kProgram, floor.status());
   Asked asked = AskRecentAgent(options, kDoing);
   if (!asked.reply.has_value()) return asked.exit_code;
   asked = AskOrRefuse(

@@ -196,9 +196,9 @@ absl::StatusOr<Proof> FindProof(const LockArguments& arguments,
     owner = Environment("CACHALOT_OWNER");
   }
   if (!typed.empty()) {
-    const std::optional<FencingToken> token = FencingToken::Parse(typed);
-    if (token.has_value()) return Proof{.token = *token};
-    return NotAToken(typed);
+    const absl::StatusOr<FencingToken> token = ParseToken(typed);
+    if (!token.ok()) return token.status();
+    return Proof{.token = *token};
   }
   if (!owner.empty()) return Proof{.owner = std::move(owner)};
   return absl::InvalidArgumentError(
@@ -442,9 +442,8 @@ ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
 }
 
 ExitCode Verify(const ClientOptions& options, const LockArguments& arguments) {
-  const std::optional<FencingToken> token =
-      FencingToken::Parse(arguments.token);
-  if (!token.has_value()) return Fail(kProgram, NotAToken(arguments.token));
+  const absl::StatusOr<FencingToken> token = ParseToken(arguments.token);
+  if (!token.ok()) return Fail(kProgram, token.status());
   const Asked asked =
       AskOrRefuse(options,
                   {.operation = LocalOperation::kVerify,
@@ -461,11 +460,8 @@ ExitCode Revoke(const ClientOptions& options,
                           .lock = {.key = arguments.key},
                           .reason = arguments.reason};
   if (!arguments.token.empty()) {
-    const std::optional<FencingToken> token =
-        FencingToken::Parse(arguments.token);
-    if (!token.has_value()) {
-      return Fail(kProgram, NotAToken(arguments.token));
-    }
+    const absl::StatusOr<FencingToken> token = ParseToken(arguments.token);
+    if (!token.ok()) return Fail(kProgram, token.status());
     request.token = *token;
   }
   const Asked asked =
