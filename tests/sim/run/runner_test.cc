@@ -139,8 +139,9 @@ TEST(SeedsTest, EveryFaultReachesTheNodes) {
     missing.clear();
     for (size_t i = 0; i < kFaultCount; ++i) {
       const auto fault = static_cast<Fault>(i);
-      // Too rare in short runs: the next test provokes it.
-      if (fault == Fault::kEndedCluster) continue;
+      // Too rare in short runs: the next test provokes them.
+      if (fault == Fault::kRefusedLeave || fault == Fault::kEndedCluster)
+        continue;
       if (faults.At(fault).observed > 0) continue;
       absl::StrAppend(&missing, FaultName(fault), " ");
     }
@@ -150,11 +151,12 @@ TEST(SeedsTest, EveryFaultReachesTheNodes) {
   EXPECT_LT(excused, 16u);
 }
 
-// A partitioned voter that is forced to leave takes the quorum with it. Such a
-// run is counted, not excused, and the next cluster must make progress.
-TEST(SeedsTest, AForcedLeaveCanEndTheCluster) {
-  bool has_ended = false;
-  for (uint64_t seed = 1; seed <= 800 && !has_ended; ++seed) {
+// A partitioned voter stays, unless it is forced to leave and takes the quorum
+// with it. Such a run is counted, and the next cluster must make progress.
+TEST(SeedsTest, PartitionedVotersStayOrEndTheCluster) {
+  uint64_t refused = 0;
+  uint64_t ended = 0;
+  for (uint64_t seed = 1; seed <= 800 && (refused == 0 || ended == 0); ++seed) {
     SeededRun run(seed, absl::Seconds(15));
     if (!run.plan.only_leaves) continue;
     for (HostOptions& host : run.plan.hosts)
@@ -164,12 +166,12 @@ TEST(SeedsTest, AForcedLeaveCanEndTheCluster) {
     run.plan.nemesis.fault_interval = absl::Milliseconds(200);
     const RunResult result = RunPlan(run.plan, &run.choices);
     EXPECT_FALSE(result.failed()) << seed << ": " << result.violation->sentence;
-    has_ended = result.faults.At(Fault::kEndedCluster).observed > 0;
-    if (has_ended) {
-      EXPECT_EQ(result.excuse, "");
-    }
+    EXPECT_EQ(result.excuse, "") << seed;
+    refused += result.faults.At(Fault::kRefusedLeave).observed;
+    ended += result.faults.At(Fault::kEndedCluster).observed;
   }
-  EXPECT_TRUE(has_ended);
+  EXPECT_GT(refused, 0u);
+  EXPECT_GT(ended, 0u);
 }
 
 TEST(SeedsTest, RoamingClientsMoveTheirGrants) {
