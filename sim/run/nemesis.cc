@@ -541,13 +541,11 @@ bool Nemesis::DestroyMajority(World& world) {
   Chance chance(choices_, "disaster");
   chance.Shuffle(voters);
   voters.resize(voters.size() - (voters.size() - 1) / 2);
+  const bool names_founders = !world.node_options(HostId(1)).founders.empty();
   bool is_remembered = false;
   for (const HostId host : Running(world)) {
-    const NodeOptions& options = world.node(host)->options();
     const bool is_founder =
-        options.founders.empty() ||
-        std::find(options.founders.begin(), options.founders.end(),
-                  options.name) != options.founders.end();
+        !names_founders || !world.node_options(host).founders.empty();
     const bool survives =
         std::find(voters.begin(), voters.end(), host) == voters.end();
     is_remembered |= survives && is_founder &&

@@ -174,6 +174,27 @@ TEST(SeedsTest, PartitionedVotersStayOrEndTheCluster) {
   EXPECT_GT(ended, 0u);
 }
 
+// Founders that all have empty directories cannot tell that they have a
+// predecessor, so only the operator starts them, after the wait of the manual.
+TEST(SeedsTest, ADisasterSparesAFounderThoughAnotherMemberSurvives) {
+  uint64_t attempted = 0;
+  for (uint64_t seed = 1; seed <= 2000 && attempted < 3; ++seed) {
+    SeededRun run(seed);
+    Plan& plan = run.plan;
+    if (plan.hosts[0].node.founders.size() != 2 || plan.latecomers.empty())
+      continue;
+    for (HostOptions& host : plan.hosts) host.node.consensus.voters_max = 1;
+    plan.latecomers.clear();
+    plan.nemesis.weights.fill(0);
+    plan.nemesis.disaster = absl::Seconds(4);
+    const RunResult result = RunPlan(plan, &run.choices);
+    EXPECT_FALSE(result.failed()) << seed << ": " << result.violation->sentence;
+    EXPECT_EQ(result.faults.At(Fault::kDisaster).applied, 0u) << seed;
+    attempted += result.faults.At(Fault::kDisaster).attempted;
+  }
+  EXPECT_EQ(attempted, 3u);
+}
+
 TEST(SeedsTest, RoamingClientsMoveTheirGrants) {
   PortableCounters all;
   uint64_t runs = 0;
