@@ -44,10 +44,16 @@ bool Operator::CanRecover() const {
   return false;
 }
 
-bool Operator::LacksBootstrap() const {
-  const NodeOptions& first = world_.node(HostId(1))->options();
-  return FindLastCluster(judge_) == replaced_ && !judge_.MayGoOn(world_) &&
-         first.founders.empty() && !first.is_own_seed && !first.bootstrap;
+bool Operator::RepeatInterruptedBootstrap() {
+  const HostId host(1);
+  const NodeOptions& first = world_.node(host)->options();
+  if (FindLastCluster(judge_) != replaced_ || judge_.MayGoOn(world_) ||
+      !first.founders.empty() || first.is_own_seed || first.bootstrap)
+    return false;
+  world_.NoteIntervention("the bootstrap is repeated");
+  world_.Crash(host);
+  world_.BootstrapAgain(host);
+  return true;
 }
 
 // CheckDeparture() has judged whether the voters were right to leave.

@@ -42,9 +42,10 @@ class Operator {
   void OrderRecovery(const std::set<HostId>& gone);
   // Whether OrderRecovery() has a survivor to tell, now or soon.
   bool CanRecover() const;
-  // The only process that was to bootstrap has ended before its first commit.
-  // REQUIRES: the first machine runs.
-  bool LacksBootstrap() const;
+  // If the only process that was to bootstrap has ended before its first
+  // commit, stops its successor so that the next one has `--bootstrap` again,
+  // and returns true. REQUIRES: the first machine runs.
+  bool RepeatInterruptedBootstrap();
   // The last members were told to leave, or a needed voter was forced to.
   bool HasEndedCluster() const;
 

@@ -318,10 +318,12 @@ std::string Runner::DemandRecovery() {
   Heal();
   Wait(absl::Seconds(2));
   if (AwaitProgress() || !judge_.violations().empty()) return "";
-  std::string excuse =
-      operator_.LacksBootstrap()
-          ? "the bootstrap was interrupted: n1 ended before its first commit"
-          : FindExcuse(plan_, world_, judge_);
+  if (operator_.RepeatInterruptedBootstrap()) {
+    StartAll();
+    DemandProgress();
+    return "";
+  }
+  std::string excuse = FindExcuse(plan_, world_, judge_);
   if (operator_.CanRecover() || plan_.recovers_by_itself ||
       (excuse.empty() && !operator_.HasEndedCluster())) {
     ComplainOfStall();
