@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 #include <variant>
 #include <vector>
 
@@ -99,6 +100,28 @@ LeaveRefused Departure::Stay(NodeCore& core, const Memory& memory,
     }
   }
   return {.reason = VoteNeed{core, memory, deserted_}.Explain()};
+}
+
+// An intent can arrive long after its sender has decided to stay. It shows that
+// everybody leaves only if it was sent during this node's own departure.
+void Departure::TakeIntent(NodeCore& core, LeaderDuties& duties, NodeId from,
+                           LeaveIntent intent) const {
+  const bool leaves = core.phase == Phase::kLeaving && !comes_back_;
+  const auto challenge = static_cast<uint64_t>(leave_by_.nanoseconds()) | 1;
+  const bool is_current = leaves && intent.challenge == challenge;
+  if (intent.may_be_retracted && !is_current) {
+    intent.present = 0;
+    if (leaves && core.consensus.leads()) {
+      core.out.Send(
+          {.to = from, .message = LeaveReply{.challenge = challenge}});
+    }
+  }
+  duties.OnLeaveIntent(core, from, intent);
+}
+
+void Departure::TakeChallenge(SlowInstant now, uint64_t challenge) {
+  if (std::exchange(challenge_, challenge) != challenge)
+    next_leave_intent_ = now;
 }
 
 std::string Departure::FindObstacle(const NodeCore& core,
@@ -270,7 +293,9 @@ void Departure::AskToLeave(NodeCore& core, const VoteNeed& need,
   TellOfAbsentMembers(core, need);
   const LeaveIntent intent{
       .asked_at = static_cast<uint64_t>(core.now.slow.nanoseconds()),
-      .present = core.membership.HashOfPresent()};
+      .present = core.membership.HashOfPresent(),
+      .may_be_retracted = !is_forced_,
+      .challenge = challenge_};
   if (leader == core.id()) {
     duties.OnLeaveIntent(core, leader, intent);
   } else {

@@ -14,6 +14,7 @@
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 #include "engine/types/limits.h"
+#include "engine/wire/message.h"
 
 namespace cachalot {
 
@@ -36,6 +37,11 @@ class Departure {
   // Returns to Phase::kMember.
   LeaveRefused Stay(NodeCore& core, const Memory& memory,
                     const RequestRouter& router);
+  // Passes another member's intent on to the leader's duties.
+  void TakeIntent(NodeCore& core, LeaderDuties& duties, NodeId from,
+                  LeaveIntent intent) const;
+  // LeaveReply::challenge, which the next intent returns at once.
+  void TakeChallenge(SlowInstant now, uint64_t challenge);
   // Why a departure would be refused, if that is evident now; else empty.
   std::string FindObstacle(const NodeCore& core, const Memory& memory) const;
   // The node has entered Phase::kLeft. It says goodbye now, or after the last
@@ -91,6 +97,7 @@ class Departure {
   // When the leader is next asked for permission, and which one was asked last.
   SlowInstant next_leave_intent_;
   NodeId leave_asked_of_;
+  uint64_t challenge_ = 0;  // the last one received
   // When a member was last heard of that was not there before.
   SlowInstant last_arrival_;
   // Members' addresses at which no process listens, as their machines have

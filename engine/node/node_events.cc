@@ -268,8 +268,12 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
               core_.roster.Report(from, envelope.failing);
             }
           },
-          [&](LeaveIntent&& m) { duties_.OnLeaveIntent(core_, from, m); },
+          [&](LeaveIntent&& m) {
+            departure_.TakeIntent(core_, duties_, from, m);
+          },
           [&](LeaveReply&& m) {
+            if (m.challenge != 0)
+              return departure_.TakeChallenge(core_.now.slow, m.challenge);
             // It may say that nobody stays: not if somebody has come since.
             const auto arrival =
                 static_cast<uint64_t>(departure_.last_arrival().nanoseconds());

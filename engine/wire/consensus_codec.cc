@@ -201,23 +201,27 @@ TimeoutNow FromTable(Reader& reader, const wire::TimeoutNow& timeout) {
 
 Offset<wire::LeaveIntent> ToTable(Writer& writer, const LeaveIntent& intent) {
   return wire::CreateLeaveIntent(writer.builder(), intent.asked_at,
-                                 intent.present, intent.is_retracted);
+                                 intent.present, intent.is_retracted,
+                                 intent.may_be_retracted, intent.challenge);
 }
 
 LeaveIntent FromTable(Reader&, const wire::LeaveIntent& intent) {
   return {.asked_at = intent.asked_at(),
           .present = intent.present(),
-          .is_retracted = intent.is_retracted()};
+          .is_retracted = intent.is_retracted(),
+          .may_be_retracted = intent.may_be_retracted(),
+          .challenge = intent.challenge()};
 }
 
 Offset<wire::LeaveReply> ToTable(Writer& writer, const LeaveReply& reply) {
   return wire::CreateLeaveReply(writer.builder(), reply.term.value(),
-                                reply.asked_at);
+                                reply.asked_at, reply.challenge);
 }
 
 LeaveReply FromTable(Reader& reader, const wire::LeaveReply& reply) {
   return {.term = reader.Ordinal<Term>(reply.term()),
-          .asked_at = reply.asked_at()};
+          .asked_at = reply.asked_at(),
+          .challenge = reply.challenge()};
 }
 
 }  // namespace cachalot::codec

@@ -280,6 +280,9 @@ struct LeaveIntent {
   // The sender stays after all. `present` is zero, so that a leader of an older
   // release does not conclude that everybody leaves.
   bool is_retracted = false;
+  // The sender stays if it gets no permission in time.
+  bool may_be_retracted = false;
+  uint64_t challenge = 0;  // the last one that the sender has received
   friend bool operator==(const LeaveIntent&, const LeaveIntent&) = default;
 };
 
@@ -289,6 +292,9 @@ struct LeaveIntent {
 struct LeaveReply {
   Term term;
   uint64_t asked_at = 0;  // of the intent that this answers
+  // If set, this is no permission: the leader is leaving too, and asks for an
+  // intent with this number. Only answers an intent that may be retracted.
+  uint64_t challenge = 0;
   friend bool operator==(const LeaveReply&, const LeaveReply&) = default;
 };
 

@@ -559,8 +559,7 @@ void Judge::NoteRefusedDeparture(const Step& step) {
   }
   process.leaves = false;
   process.leave_by = Deadline();
-  // The leader counts on its last intent for a moment.
-  process.refused_at = step.world.now() + absl::Milliseconds(500);
+  process.refused_at = step.world.now();
 }
 
 // Late by either clock: the session and the vote use different ones.

@@ -144,6 +144,7 @@ std::string Describe(const TimeoutNow& m) {
 }
 std::string Describe(const LeaveIntent&) { return "LeaveIntent"; }
 std::string Describe(const LeaveReply& m) {
+  if (m.challenge != 0) return "LeaveReply challenge";
   return absl::StrCat("LeaveReply term ", m.term.value());
 }
 std::string Describe(const Forward& m) {

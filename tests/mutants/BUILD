@@ -359,6 +359,7 @@ mutants(
             "//engine/lifecycle:departure.cc": [
                 "absent_member_is_left_behind",
                 "absent_member_unknown_to_the_successor",
+                "late_intent_ends_the_cluster",
             ],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },

@@ -199,7 +199,9 @@ TEST(LeaveTest, WhoEndsTheClusterHasTheOnlyVote) {
   ASSERT_TRUE(cluster.RunUntil([&] { return AllVote(cluster, {1, 2, 3}); }));
   // The others never hear that they may go.
   cluster.filter = [](int, const Address&, const std::string& bytes) {
-    return !std::holds_alternative<LeaveReply>(Decode(bytes)->message);
+    const Message message = Decode(bytes)->message;
+    const auto* const reply = std::get_if<LeaveReply>(&message);
+    return reply == nullptr || reply->challenge != 0;
   };
   for (const int i : {1, 2, 3}) cluster.Deliver(i, LeaveRequested());
   int ended = 0;

@@ -1,7 +1,9 @@
 #include <string>
+#include <variant>
 
 #include "absl/strings/match.h"
 #include "absl/time/time.h"
+#include "engine/wire/codec.h"
 #include "gtest/gtest.h"
 #include "tests/engine/node/durable_cluster_test.h"
 
@@ -122,6 +124,38 @@ TEST_F(RefusedLeaveTest, TheLeaderDoesNotCountOnAnOldIntentToLeave) {
   cluster_.Run(absl::Milliseconds(1200));
   ASSERT_NE(cluster_.RefusalOf(2), "");
   EXPECT_FALSE(Leaves(1));
+}
+
+TEST_F(RefusedLeaveTest, TheLeaderDoesNotCountOnAnIntentThatArrivesLate) {
+  edits_[2] = [](NodeOptions& options) {
+    options.lease.leave_timeout = absl::Seconds(1);
+  };
+  StartMembers(2);
+  Store(1, "kept", "stored");
+  std::string late;
+  cluster_.filter = [&](int, const Address&, const std::string& bytes) {
+    const Envelope envelope = Decode(bytes).value();
+    const auto* intent = std::get_if<LeaveIntent>(&envelope.message);
+    if (intent != nullptr && !intent->is_retracted) late = bytes;
+    return intent == nullptr;
+  };
+  ASSERT_FALSE(Leaves(2));
+  cluster_.filter = nullptr;
+  cluster_.CutOff(2);
+  cluster_.Deliver(1, LeaveRequested());
+  cluster_.Deliver(
+      1, FrameReceived{.from = TestCluster::AddressOf(2), .bytes = late});
+  cluster_.Run(absl::Milliseconds(100));
+  ASSERT_FALSE(cluster_.has_left(1));
+  cluster_.Reconnect(2);
+  EXPECT_EQ(ValueOf(2, "kept"), "stored");
+}
+
+TEST_F(RefusedLeaveTest, AllMembersCanLeaveAtOnce) {
+  StartMembers(3);
+  for (int node : {1, 2, 3}) cluster_.Deliver(node, LeaveRequested());
+  cluster_.Run(absl::Milliseconds(50));
+  for (int node : {1, 2, 3}) EXPECT_TRUE(cluster_.has_left(node)) << node;
 }
 
 }  // namespace

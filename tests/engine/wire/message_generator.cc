@@ -237,9 +237,14 @@ Message MessageGenerator::DrawMessage(size_t kind) {
     case 12:
       return TimeoutNow{.term = term};
     case 13:
-      return LeaveIntent{.asked_at = DrawNumber(), .present = DrawNumber()};
+      return LeaveIntent{.asked_at = DrawNumber(),
+                         .present = DrawNumber(),
+                         .is_retracted = DrawBool(),
+                         .may_be_retracted = DrawBool(),
+                         .challenge = DrawNumber()};
     case 14:
-      return LeaveReply{.term = term, .asked_at = DrawNumber()};
+      return LeaveReply{
+          .term = term, .asked_at = DrawNumber(), .challenge = DrawNumber()};
     case 15:
       return Forward{.commands = DrawCommands(8),
                      .reads = DrawList(3, [this] { return DrawRead(); })};
