@@ -56,7 +56,8 @@ void Birth::Meet(NodeId id, const Address& address, absl::string_view name,
       .is_first = introduction.is_first,
       .knows_loss = introduction.is_lost,
       .session_ttl_max = introduction.session_ttl_max,
-      .tokens_seen = introduction.token_base};
+      .tokens_seen = introduction.token_base,
+      .knows_predecessor = introduction.knows_predecessor};
 }
 
 bool Birth::MissesFounder(NodeId id, absl::string_view name) const {
@@ -64,6 +65,18 @@ bool Birth::MissesFounder(NodeId id, absl::string_view name) const {
   if (!absl::c_linear_search(founders_, name)) return false;
   const auto found = candidates_.find(name);
   return found == candidates_.end() || found->second.id != id;
+}
+
+void Birth::NotePredecessor(absl::Duration quarantine) {
+  self_.knows_predecessor = true;
+  self_.session_ttl_max = std::max(self_.session_ttl_max, quarantine);
+}
+
+bool Birth::KnowsPredecessor() const {
+  return self_.knows_predecessor ||
+         absl::c_any_of(candidates_, [](const auto& it) {
+           return it.second.knows_predecessor;
+         });
 }
 
 void Birth::Forget(NodeId id) {
@@ -137,6 +150,7 @@ void Birth::Invite(SlowInstant now) {
     if (name == self_.name || candidates_.contains(name)) continue;
     voters.push_back(PlaceOf(name));
   }
+  if (KnowsPredecessor()) first_starts = 0;
   std::sort(voters.begin(), voters.end(), ById);
   TokenCounter tokens = TokenCounter::At(self_.token_base);
   tokens.RaiseAbove(tokens_seen);

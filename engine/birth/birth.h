@@ -52,6 +52,7 @@ class Birth {
     FencingToken token_base;
     // Most founders may begin without the others (B14).
     bool may_begin_with_most = false;
+    bool knows_predecessor = false;  // as in PushPull
   };
 
   // What the founders have agreed on.
@@ -88,6 +89,9 @@ class Birth {
   // Whether a member of this id and name is another founder, as far as its name
   // says, and has not been met.
   bool MissesFounder(NodeId id, absl::string_view name) const;
+  // This node has heard a member of a cluster whose locks may stay valid for
+  // `quarantine`.
+  void NotePredecessor(absl::Duration quarantine);
   // It is gone.
   void Forget(NodeId id);
   // The founders that have been met suffice from now on, if they are most. The
@@ -126,6 +130,7 @@ class Birth {
     bool knows_loss = false;
     absl::Duration session_ttl_max;
     FencingToken tokens_seen;
+    bool knows_predecessor = false;
   };
   // What this node has invited the others to.
   struct Invitation {
@@ -140,6 +145,7 @@ class Birth {
     SlowInstant until;
   };
 
+  bool KnowsPredecessor() const;
   bool Invites() const;
   void Invite(SlowInstant now);
   Voter PlaceOf(const std::string& absent);

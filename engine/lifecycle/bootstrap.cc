@@ -94,10 +94,11 @@ Birth Bootstrap::MakeBirth(NodeCore& core, const Metadata& metadata,
                 .address = core.options.address,
                 .is_first = IsFirst(core, metadata),
                 .knows_loss = metadata.memory().is_lost,
-                .session_ttl_max = metadata.FindSessionTtlMax(core),
+                .session_ttl_max = FindQuarantine(core, metadata),
                 .tokens_seen = metadata.TokenFloor(),
                 .token_base = FencingToken(core.options.token_base),
-                .may_begin_with_most = core.MayRecover()},
+                .may_begin_with_most = core.MayRecover(),
+                .knows_predecessor = KnowsPredecessor(metadata)},
                std::max(core.now.slow + listening, founds_not_before_),
                Random(core.random.Next(), "birth"), core.options.observer);
 }
@@ -148,6 +149,34 @@ void Bootstrap::GiveUpVotes(NodeCore& core, Metadata& metadata,
   metadata.Save(core);
 }
 
+// Empty metadata looks like a first start, until a member of `cluster` shows
+// that it is none (B5). An abandoned bootstrap has granted nothing.
+void Bootstrap::NotePredecessor(NodeCore& core, const Metadata& metadata,
+                                ClusterId cluster) {
+  if (core.phase != Phase::kSeeking || has_heard_of_cluster_ ||
+      cluster.IsNone() || !metadata.memory().cluster.IsNone() ||
+      metadata.memory().FindVotes(cluster) != nullptr)
+    return;
+  has_heard_of_cluster_ = true;
+  birth_.NotePredecessor(FindQuarantine(core, metadata));
+  if (!to_seek_.has_value()) IntroduceSeeker(core, metadata);
+}
+
+// Once this node has taken part in a cluster, its metadata knows better.
+bool Bootstrap::KnowsPredecessor(const Metadata& metadata) const {
+  return has_heard_of_cluster_ && metadata.memory().cluster.IsNone();
+}
+
+// What this founder needs if its cluster is not the first.
+absl::Duration Bootstrap::FindQuarantine(const NodeCore& core,
+                                         const Metadata& metadata) const {
+  const absl::Duration known = metadata.FindSessionTtlMax(core);
+  if (!KnowsPredecessor(metadata)) return known;
+  const absl::Duration limit = ValidityLimit(core.options);
+  return std::max(
+      known, limit == absl::ZeroDuration() ? limits::ValidityMax() : limit);
+}
+
 // What a node without a cluster says of itself to others.
 void Bootstrap::IntroduceSeeker(NodeCore& core, const Metadata& metadata) {
   Membership::Introduction introduction = {
@@ -155,8 +184,9 @@ void Bootstrap::IntroduceSeeker(NodeCore& core, const Metadata& metadata) {
       .founders = lost_by_order_.IsNone() ? core.options.founders
                                           : std::vector<std::string>(),
       .is_first = IsFirst(core, metadata),
-      .session_ttl_max = metadata.FindSessionTtlMax(core),
-      .founds_by_order = !lost_by_order_.IsNone()};
+      .session_ttl_max = FindQuarantine(core, metadata),
+      .founds_by_order = !lost_by_order_.IsNone(),
+      .knows_predecessor = KnowsPredecessor(metadata)};
   if (metadata.memory().remembers_cluster()) {
     introduction.sought = metadata.memory().cluster;
     introduction.votes = metadata.memory().votes;
@@ -196,6 +226,7 @@ bool Bootstrap::MeetFounder(NodeCore& core, Metadata& metadata,
                             const Envelope& envelope, const PushPull& list) {
   const MemberFact* const fact = list.Find(envelope.from);
   if (fact == nullptr || fact->address != envelope.from_address) return false;
+  NotePredecessor(core, metadata, list.sought);
   if (list.is_lost) metadata.RaiseQuarantine(list.session_ttl_max);
   NoteEnd(core, metadata, list.ended, list.is_lost);
   loss_proof_.Observe(fact->id, fact->name, list);
@@ -421,6 +452,7 @@ bool Bootstrap::AdmitFromOtherCluster(NodeCore& core, Metadata& metadata,
     AdoptBirth(core, metadata, *birth);
     return true;
   }
+  NotePredecessor(core, metadata, envelope.cluster);
   if (list == nullptr || envelope.to != core.id()) {
     // From a member that does not know us: it looks for other members, or for a
     // process that listened here before. Its cluster may let us join: ask

@@ -115,6 +115,11 @@ class Bootstrap {
                   absl::Duration listening);
   void GiveUpVotes(NodeCore& core, Metadata& metadata,
                    absl::Duration listening);
+  void NotePredecessor(NodeCore& core, const Metadata& metadata,
+                       ClusterId cluster);
+  bool KnowsPredecessor(const Metadata& metadata) const;
+  absl::Duration FindQuarantine(const NodeCore& core,
+                                const Metadata& metadata) const;
   void IntroduceSeeker(NodeCore& core, const Metadata& metadata);
   LossProof MakeLossProof(const NodeCore& core, const Metadata& metadata,
                           ClusterId cluster) const;
@@ -158,6 +163,9 @@ class Bootstrap {
   // When this node gives up its cluster, if no leader is known and nothing is
   // committed. Never once that is so.
   SlowInstant unbind_at_ = SlowInstant::Never();
+  // With empty metadata, this node has heard of a cluster that it did not help
+  // to bootstrap.
+  bool has_heard_of_cluster_ = false;
 };
 
 }  // namespace cachalot

@@ -457,6 +457,7 @@ PushPull Membership::IntroduceSelf() const {
           .votes = introduction_.votes,
           .session_ttl_max = introduction_.session_ttl_max,
           .founds_by_order = introduction_.founds_by_order,
+          .knows_predecessor = introduction_.knows_predecessor,
           .members = {self_}};
 }
 

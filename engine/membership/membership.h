@@ -62,6 +62,7 @@ class Membership {
     VotingRecord votes;
     absl::Duration session_ttl_max;
     bool founds_by_order = false;
+    bool knows_predecessor = false;
   };
 
   // What was dropped, and why. Never falls.

@@ -112,6 +112,8 @@ struct PushPull {
   absl::Duration session_ttl_max;
   // The sender was told to found a cluster alone, and is about to.
   bool founds_by_order = false;
+  // The sender has been in no cluster, but has heard a member of one.
+  bool knows_predecessor = false;
   std::vector<MemberFact> members;
   std::string cluster_name;  // the sender's NodeOptions::cluster
 

@@ -364,6 +364,7 @@ mutants(
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },
         "//tests/engine/node:successor_test": {
+            "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],
             "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],
             "//engine/lifecycle:metadata.cc": [
                 "backup_without_its_lead",

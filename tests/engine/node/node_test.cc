@@ -15,6 +15,7 @@
 #include "engine/types/action.h"
 #include "engine/types/command.h"
 #include "engine/types/event.h"
+#include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
 #include "gmock/gmock.h"
@@ -599,6 +600,7 @@ TEST(NodeTest, ASurvivorOfALostMajorityJoinsTheNextBirth) {
   cluster.Run(absl::Seconds(25));
   cluster.Start(1, {1});
   cluster.Start(2, {1});
+  cluster.Run(limits::ValidityMax());  // the quarantine
   ASSERT_TRUE(cluster.RunUntil([&] { return AllVote(cluster, {1, 2, 3}); }));
   const Answer answer = cluster.Ask(3, Try("a"));
   EXPECT_EQ(answer.outcome, Outcome::kOk);

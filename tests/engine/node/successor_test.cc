@@ -202,6 +202,37 @@ TEST_F(SuccessorTest, AFounderWithoutAMemoryLimitsWhatOthersPromise) {
   ExpectNoGrantBefore(1, valid_until);
 }
 
+TEST_F(SuccessorTest, FoundersWithEmptyDirectoriesWaitIfOneHearsASurvivor) {
+  for (const int node : {1, 2, 3}) {
+    edits_[node] = [](NodeOptions& options) {
+      options.is_own_seed = false;
+      options.founders = {"n1", "n2", "n3"};
+      options.consensus.voters_max = 3;
+      options.seeds = {TestCluster::AddressOf(1), TestCluster::AddressOf(2),
+                       TestCluster::AddressOf(3)};
+      std::erase(options.seeds, options.address);
+    };
+  }
+  StartMembers(4);
+  const FastInstant valid_until = TakePortable(4);
+  KillAll();
+  cluster_.Run(absl::Seconds(10));
+  StartEmpty(2);
+  cluster_.Run(absl::Seconds(2));
+  cluster_.CutOff(4);
+  StartEmpty(1);
+  StartEmpty(3);
+  ExpectNoGrantBefore(1, valid_until);
+}
+
+TEST_F(SuccessorTest, AFounderWithAnEmptyDirectoryWaitsForARestartedSurvivor) {
+  StartMembers(3);
+  const FastInstant valid_until = TakePortable(3);
+  LoseTheQuorum();
+  StartEmpty(1);
+  ExpectNoGrantBefore(1, valid_until);
+}
+
 TEST_F(SuccessorTest, AnAdministratorEndsTheQuarantineAfterTheValuesAreBack) {
   StartMembers(1);
   Store(1, "kept", "stored");

@@ -200,6 +200,7 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                       .session_ttl_max =
                           DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
                       .founds_by_order = DrawBool(),
+                      .knows_predecessor = DrawBool(),
                       .members = DrawFacts(),
                       .cluster_name = DrawBytes(0, limits::kNameBytesMax)};
     case 6:
