@@ -303,7 +303,13 @@ void Node::FireTimers(const Now& now) {
   if (deadline_.IsDue(now)) {
     // Belief ends before anything else happens.
     core_.client.FireTimers(now.fast);
+    const size_t listed = core_.membership.others().size();
     core_.membership.FireTimers(now.slow, core_.out);
+    // The metadata must forget a member with the list, or `leave` waits for it.
+    if (core_.membership.others().size() < listed) {
+      metadata_.NoteMembersChanged();
+      steady_.End();
+    }
     if (core_.consensus.IsHeartbeatDue(now.slow))
       router_.FlushKeepAlives(core_);
     core_.consensus.FireTimers(now.slow, core_.out);

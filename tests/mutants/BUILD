@@ -361,6 +361,7 @@ mutants(
                 "absent_member_unknown_to_the_successor",
                 "late_intent_ends_the_cluster",
             ],
+            "//engine/node:node.cc": ["metadata_keeps_a_forgotten_member"],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },
         "//tests/engine/node:successor_test": {

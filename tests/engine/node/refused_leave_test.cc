@@ -84,6 +84,18 @@ TEST_F(RefusedLeaveTest, TheLastMemberLeavesOnceTheMissingOneIsKicked) {
   EXPECT_TRUE(Leaves(1));
 }
 
+TEST_F(RefusedLeaveTest, TheLastMemberLeavesOnceTheMissingOneIsForgotten) {
+  edits_[1] = [](NodeOptions& options) {
+    options.membership.reap_after = absl::Minutes(1);
+  };
+  StartMembers(2);
+  cluster_.Kill(2);
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_FALSE(Leaves(1));
+  cluster_.Run(absl::Minutes(1));
+  EXPECT_TRUE(Leaves(1));
+}
+
 TEST_F(RefusedLeaveTest, ARollCallNoticesAVoterThatHasJustFailed) {
   StartMembers(3);
   cluster_.Kill(3);
