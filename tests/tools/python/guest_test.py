@@ -65,7 +65,16 @@ class GuestTest(unittest.TestCase):
         self.assert_has_left()
 
     def test_a_member_that_is_dropped_leaves(self):
-        self.run_program('join().lock("k"); os._exit(0)')
+        # The log thread may hold the last reference, so the program waits for the departure.
+        self.run_program(
+            """
+            join().lock("k")
+            words = [os.environ["CACHALOT_PROGRAM"], "members", "--json"]
+            while subprocess.check_output(words).count(b'"address"') > 1:
+                pass
+            os._exit(0)
+            """
+        )
         self.assert_has_left()
 
     def test_a_member_leaves_at_the_end_of_a_worker_process(self):
