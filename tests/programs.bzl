@@ -10,9 +10,9 @@ def _below(top, folders):
 
 SHARED_PROGRAMS = {
     "engine_clusters": _below("engine", "consensus membership record"),
-    "engine_parts": _below("engine", "base birth client locks storage types wire"),
+    "engine_parts": _below("engine", "agent base birth client holder locks storage types wire"),
     "io_parts": _below("io", "discovery driver local net os recipes record secure service telemetry thin"),
-    "sim_parts": _below("sim", "clients explore judge report run world") + ["tests/scenarios"],
+    "sim_parts": _below("sim", "agents clients explore judge report run world") + ["tests/scenarios"],
     "tools_parts": _below("tools", "base benchmark cli/agent cli/client cli/run examples http install monitor") +
                    ["tests/readme", "tests/tools"],
 }

@@ -232,12 +232,13 @@ void Client::OnSessionGone(FastInstant now) {
   by_request_.clear();
   for (auto& [sequence, operation] : old) {
     const auto* const release = std::get_if<Release>(&operation.command);
-    if (release != nullptr && release->holder != 0) {
+    if (release != nullptr && release->holder != 0 && !release->needs_custody) {
       // A portable grant has not ended with the session.
       Begin(now, operation.request, std::move(operation.command),
             operation.answer_by);
       continue;
     }
+    WithdrawInNextSession(now, operation);
     if (operation.request == RequestId()) continue;
     if (auto* acquire = std::get_if<Acquire>(&operation.command)) {
       TryAgain(now, operation.request, std::move(*acquire),
@@ -365,7 +366,7 @@ void Client::SendDue(FastInstant now) {
   if (IsServed()) SendOperations(now);
   size_t lists = 0;
   for (auto& [number, pending] : reads_) {
-    const bool is_list = !pending.read.IsOrder() && !pending.read.IsWatch();
+    const bool is_list = IsList(pending.read);
     // The others follow when these are answered.
     if (is_list && ++lists > kListsAtATime) continue;
     if (pending.next_send <= now) SendRead(now, pending);

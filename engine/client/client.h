@@ -177,6 +177,7 @@ class Client {
   SessionId session() const { return session_; }
   // Of the open session, or the last one.
   absl::Duration validity_max() const { return validity_max_; }
+  uint32_t features() const { return features_; }
   // The highest token that it has heard of, whoever was granted it.
   FencingToken tokens_seen() const { return tokens_seen_; }
   FastInstant session_belief_end() const { return session_belief_end_; }
@@ -295,6 +296,8 @@ class Client {
   void Answer(RequestId request, Outcome outcome, std::string text = {});
   void AnswerAllAsLeaving(FastInstant now);
   void Abandon(FastInstant now, Sequence sequence);
+  // Undoes a portable Acquire of a session that is gone.
+  void WithdrawInNextSession(FastInstant now, const Operation& operation);
   // `is_lost`: a caller has had the grant, and did not release it.
   void GiveBack(FastInstant now, const std::string& key, FencingToken token,
                 bool is_lost = false);
@@ -308,6 +311,10 @@ class Client {
                 FastInstant answer_by);
 
   // Reads.
+  static bool IsList(const Read& read) {
+    return !read.IsOrder() && !read.IsWatch() &&
+           !std::holds_alternative<GetRequest>(read.what);
+  }
   PendingRead& AddRead(FastInstant now, RequestId request, Read read);
   void SubmitRead(FastInstant now, RequestId request, Read read);
   void SubmitWatch(FastInstant now, RequestId request,
@@ -376,6 +383,7 @@ class Client {
             FencingToken token, FastInstant lease_end,
             const std::vector<SharedBytes>& values);
   FastInstant EarnedBefore(FastInstant first_sent, LogIndex grant) const;
+  bool IsLent(const Grant& grant) const;
   Held Describe(const Grant& grant) const;
   FastInstant BeliefEnd(const Grant& grant) const;
   // From when on the session is suspect, unless a keep-alive is answered.
@@ -487,8 +495,10 @@ class Client {
   // confirm their grants.
   ChunkedMap<RequestId, Sequence> by_request_;
   // The AcquireRequests with releases_itself whose callers are not answered
-  // yet, or hold the lock.
-  absl::btree_set<RequestId> self_releasing_;
+  // yet, or hold the lock; with AcquireRequest::is_lent.
+  absl::btree_map<RequestId, bool> self_releasing_;
+  // The session that is lost in parts had a lent lock, so it is left to expire.
+  bool was_lent_lost_ = false;
   // The tries that wait for a moment, for the recall of a cached lock.
   absl::btree_set<RequestId> recalling_;
   // Reads without an answer, by their numbers.

@@ -159,7 +159,7 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   });
   Grant& grant = grants_.try_emplace(grants_.end(), sequence, made)->second;
   // Its holder must be able to release it after a revocation.
-  if (is_portable) self_releasing_.insert(request);
+  if (is_portable) self_releasing_.try_emplace(request, false);
   if (is_shared) {
     shared_.Put(token, sequence);
   } else {
@@ -231,16 +231,22 @@ FastInstant Client::SessionSuspectFrom() const {
 
 // Compares the grant's ends with `now`: loses it, or tells its holder if belief
 // has changed, and sets when the lease is checked next.
+bool Client::IsLent(const Grant& grant) const {
+  const auto found = self_releasing_.find(grant.request);
+  return found != self_releasing_.end() && found->second;
+}
+
 void Client::Reconsider(FastInstant now, Grant& grant) {
   const Sequence sequence = grant.sequence;
   if (BeliefEnd(grant) <= now) {
     const std::string key = grant.key;
     const FencingToken token = grant.token;
     const std::string reason = grant.revoke_reason;
+    const bool is_lent = IsLent(grant);
     Lose(sequence, reason.empty() ? LossReason::kExpired : LossReason::kRevoked,
          reason);
     // For the cluster the lease may still run: release what nobody uses.
-    GiveBack(now, key, token, /*is_lost=*/true);
+    if (!is_lent) GiveBack(now, key, token, /*is_lost=*/true);
     return;
   }
   const FastInstant lease_suspect_from = grant.lease_end - grant.ttl / 3;
@@ -362,7 +368,9 @@ void Client::LoseInParts(FastInstant now, LossReason reason) {
 void Client::LoseMore(FastInstant now) {
   for (size_t lost = 0; lost < options_.losses_per_step; ++lost) {
     if (grants_.empty()) break;
-    Lose(grants_.begin()->first, *ending_);
+    const Grant& grant = grants_.begin()->second;
+    was_lent_lost_ |= IsLent(grant) && !grant.is_portable;
+    Lose(grant.sequence, *ending_);
   }
   if (!grants_.empty()) {
     tell_at_ = now + PauseBetweenLosses();
@@ -370,7 +378,10 @@ void Client::LoseMore(FastInstant now) {
   }
   ending_.reset();
   tell_at_ = FastInstant::Never();
-  if (state_ != State::kClosing) return OnForgotten(now);
+  const bool was_lent = std::exchange(was_lent_lost_, false);
+  if (state_ != State::kClosing) {
+    return was_lent ? ReplaceSession(now) : OnForgotten(now);
+  }
   session_next_send_ = now;
   SendSession(now);
 }

@@ -25,8 +25,11 @@ Client::PendingRead& Client::AddRead(FastInstant now, RequestId request,
 }
 
 void Client::SubmitRead(FastInstant now, RequestId request, Read read) {
-  AddRead(now, request, std::move(read));
-  next_send_ = now;
+  PendingRead& pending = AddRead(now, request, std::move(read));
+  if (CanSend() && std::holds_alternative<GetRequest>(pending.read.what)) {
+    SendRead(now, pending);
+  }
+  next_send_ = std::min(next_send_, pending.next_send);
   SendDue(now);
 }
 
@@ -95,7 +98,8 @@ void Client::Receive(FastInstant now, const ReadResult& result) {
   answer.remaining = result.remaining;
   if (!result.value.empty()) answer.values = {result.value};
   answer.news = result.news;
-  if (reads_.size() - watches_.size() < kListsAtATime) return;
+  if (!IsList(pending.read) || reads_.size() - watches_.size() < kListsAtATime)
+    return;
   next_send_ = now;
   SendDue(now);
 }

@@ -20,9 +20,18 @@
 namespace cachalot {
 namespace {
 
-// Callers may use half of the requests that one session may have open. The rest
-// are for undoing requests whose callers no longer wait.
-constexpr size_t kCallersRequestsMax = limits::kRequestsPerSessionMax / 2;
+// Callers may use these of the requests that one session may have open, and
+// more to keep or release what they hold. The rest are for undoing requests
+// whose callers no longer wait.
+constexpr size_t kCallersRequestsMax = limits::kCallersRequestsMax;
+constexpr size_t kHoldersRequestsMax = limits::kHoldersRequestsMax;
+
+bool ConcernsHeldLock(const Request& body) {
+  const auto* const acquire = std::get_if<AcquireRequest>(&body);
+  return acquire != nullptr ? !acquire->portable.resumes.IsNone()
+                            : std::holds_alternative<RenewRequest>(body) ||
+                                  std::holds_alternative<ReleaseRequest>(body);
+}
 
 }  // namespace
 
@@ -40,7 +49,8 @@ void Client::Submit(FastInstant now, RequestId request, const Request& body) {
   // Watches have a limit of their own.
   if (!gives_back && !std::holds_alternative<WatchRequest>(body) &&
       operations_.size() + reads_.size() - watches_.size() >=
-          kCallersRequestsMax) {
+          (ConcernsHeldLock(body) ? kHoldersRequestsMax
+                                  : kCallersRequestsMax)) {
     Answer(request, Outcome::kBusy,
            absl::StrCat("more than ", kCallersRequestsMax,
                         " requests of this node are open"));
@@ -93,7 +103,7 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
     acquire.client.Reuse(body.client.view().substr(0, limits::kClientBytesMax));
   }
   if (body.portable.is_set()) acquire.promise = PromiseOf(body.ttl);
-  if (body.releases_itself) self_releasing_.insert(request);
+  if (body.releases_itself) self_releasing_.emplace(request, body.is_lent);
   TryAgain(now, request, std::move(acquire), now + patience);
 }
 
@@ -122,7 +132,9 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
                            const ReleaseRequest& body) {
   const Grant* const grant = FindGrant(body.key, body.token);
   const bool is_portable = grant == nullptr || grant->is_portable;
-  if (is_portable != (body.holder != 0)) {
+  const bool is_undone =
+      body.needs_custody && (grant != nullptr || body.holder == 0);
+  if (is_portable != (body.holder != 0) && !is_undone) {
     // Only its holder knows when belief in a portable grant has ended.
     if (grant != nullptr && is_portable)
       Lose(grant->sequence, LossReason::kClosed);
@@ -135,7 +147,9 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
                      .token = body.token,
                      .heir = body.heir,
                      .is_lost = body.is_lost,
-                     .holder = body.holder};
+                     .holder = body.holder,
+                     .needs_custody = body.needs_custody && is_portable,
+                     .attempt = body.attempt};
   Begin(now, request, std::move(release), now + options_.request_timeout);
 }
 
@@ -151,7 +165,8 @@ void Client::SubmitSetValue(FastInstant now, RequestId request,
         SetValue{.key = body.key,
                  .token = body.token,
                  .value = SharedBytes(body.value),
-                 .stays = body.stays},
+                 .stays = body.stays,
+                 .number = body.number},
         now + options_.request_timeout);
 }
 
@@ -267,6 +282,32 @@ void Client::Abandon(FastInstant now, Sequence sequence) {
   withdraw.key = std::get<Acquire>(operation.command).key;
   withdraw.acquire = sequence;
   Begin(now, RequestId(), std::move(withdraw), FastInstant::Never());
+}
+
+// A portable grant outlives its session, also one that this node has not heard
+// of. The earlier copy of an Acquire that is sent again is withdrawn, too:
+// after a move to the next session, the node could no longer take it back.
+void Client::WithdrawInNextSession(FastInstant now,
+                                   const Operation& operation) {
+  if ((features_ & kFeatureCustody) == 0) return;
+  if (const auto* const earlier =
+          std::get_if<cachalot::Withdraw>(&operation.command)) {
+    if (earlier->former_session == 0) return;
+    Begin(now, RequestId(), cachalot::Withdraw(*earlier), FastInstant::Never());
+    return;
+  }
+  const Acquire* const acquire = operation.confirms != nullptr
+                                     ? operation.confirms.get()
+                                     : std::get_if<Acquire>(&operation.command);
+  if (acquire == nullptr || !acquire->portable.is_set() ||
+      !acquire->portable.resumes.IsNone() || acquire->sequence == Sequence()) {
+    return;
+  }
+  Begin(now, RequestId(),
+        cachalot::Withdraw{.key = acquire->key,
+                           .acquire = acquire->sequence,
+                           .former_session = acquire->session.number},
+        FastInstant::Never());
 }
 
 void Client::GiveBack(FastInstant now, const std::string& key,

@@ -114,6 +114,9 @@ std::string Check(const ReleaseRequest& request) {
 }
 
 std::string Check(const SetValueRequest& request) {
+  if (request.number > limits::kWriteNumberMax) {
+    return "the number of a write must be below 2^53";
+  }
   const std::string wrong = CheckKey(request.key);
   return wrong.empty()
              ? CheckSize("value", request.value, limits::kValueBytesMax)
@@ -224,6 +227,9 @@ std::string RefusalText(const Acquire& acquire, const Reply& reply) {
       return "the lock has ended, was revoked, or belongs to another client";
     }
     return "a lock listed in `holding` is no longer held";
+  }
+  if (reply.outcome == Outcome::kRefused) {
+    return kOtherOwnerText;
   }
   if (reply.outcome == Outcome::kInvalid) {
     return absl::StrCat(

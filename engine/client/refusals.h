@@ -8,6 +8,10 @@
 
 namespace cachalot {
 
+inline constexpr char kOtherOwnerText[] =
+    "the idempotency key is in use by a request with another owner; use a new "
+    "key for each acquire";
+
 // Why requests are refused, for people.
 
 // What is wrong with a request, whatever the cluster has. Empty: nothing.

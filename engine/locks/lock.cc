@@ -270,7 +270,15 @@ void Locks::End(LockSlot slot, FencingToken token) {
 
 void Locks::Extend(LockSlot slot, FencingToken token, ClusterTime deadline) {
   Holder& holder = *locks_[slot].holders.Find(token);
-  if (deadline <= holder.deadline) return;
+  if (deadline > holder.deadline) SetDeadline(slot, holder, deadline);
+}
+
+void Locks::Shorten(LockSlot slot, FencingToken token, ClusterTime deadline) {
+  Holder& holder = *locks_[slot].holders.Find(token);
+  if (deadline < holder.deadline) SetDeadline(slot, holder, deadline);
+}
+
+void Locks::SetDeadline(LockSlot slot, Holder& holder, ClusterTime deadline) {
   KeepFrozen(slot);
   if (holder.claim.part == 0) deadlines_.Erase(DeadlineOf(holder));
   holder.deadline = deadline;
@@ -295,8 +303,9 @@ void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,
   lock.holders.Move(token, session, acquire);
   if (holder.claim.parts > 1) parts_[KeyOf(holder.claim)] = {.lock = slot};
   holder.granted_at = index;
-  // From here on the numbers of the new session order the writes.
-  if (!stays && lock.value().writer == token) {
+  // From here on the numbers of the new session order the writes, unless the
+  // holder's own do.
+  if (!stays && lock.value().writer == token && !lock.value().is_numbered()) {
     lock.extras->value.write = Sequence();
   }
 }
@@ -306,6 +315,16 @@ Locks::Attempt Locks::FindAttempt(LockSlot slot,
   const auto found =
       attempts_.find(AttemptKey(slot, portable.holder, portable.attempt));
   return found == attempts_.end() ? Attempt() : found->second;
+}
+
+void Locks::MoveWaiter(const Place& place, SessionSlot session,
+                       Sequence acquire) {
+  KeepFrozen(place.lock);
+  Claim& claim = locks_[place.lock].queue.at(place.ticket).claim;
+  if (claim.parts > 1) parts_.erase(KeyOf(claim));
+  claim.session = session;
+  claim.acquire = acquire;
+  if (claim.parts > 1) parts_[KeyOf(claim)] = place;
 }
 
 void Locks::AddAttempt(LockSlot slot, const Claim& claim, Attempt attempt) {

@@ -48,7 +48,16 @@ struct LockValue {
   bool stays = false;  // keeps the lock in the table; not without bytes
   // The SetValue that wrote it: an earlier one of that grant comes too late.
   FencingToken writer;
+  // The Sequence of that request, or Numbered() of its SetValue::number.
   Sequence write;
+
+  static Sequence Numbered(uint64_t number) {
+    return Sequence(kNumbered | number);
+  }
+  bool is_numbered() const { return (write.value() & kNumbered) != 0; }
+
+  // No request has a Sequence with this bit.
+  static constexpr uint64_t kNumbered = uint64_t{1} << 63;
 };
 
 // A holder has lost the lock, and what it did may still be under way.
@@ -193,6 +202,8 @@ class Locks {
   void End(LockSlot slot, FencingToken token);
   // Moves the deadline, never to an earlier time.
   void Extend(LockSlot slot, FencingToken token, ClusterTime deadline);
+  // Moves the deadline, never to a later time.
+  void Shorten(LockSlot slot, FencingToken token, ClusterTime deadline);
   void Revoke(LockSlot slot, FencingToken token, absl::string_view reason);
   // Gives the grant to `acquire` of `session`, in the entry `index`.
   void Move(LockSlot slot, FencingToken token, SessionSlot session,
@@ -212,6 +223,9 @@ class Locks {
   Ticket Enqueue(LockSlot slot, Waiter waiter);
   // REQUIRES: `ticket` is in the queue.
   Waiter Dequeue(LockSlot slot, Ticket ticket);
+  // Gives the place to `acquire` of `session`. REQUIRES: the waiter holds
+  // nothing meanwhile.
+  void MoveWaiter(const Place& place, SessionSlot session, Sequence acquire);
   // Whether the first who waits can be granted all that it waits for.
   bool CanServe(LockSlot slot) const {
     return !locks_[slot].queue.empty() && IsFirstReady(slot);
@@ -283,6 +297,7 @@ class Locks {
   static Deadline DeadlineOf(const Holder& holder) {
     return {holder.deadline, holder.token};
   }
+  void SetDeadline(LockSlot slot, Holder& holder, ClusterTime deadline);
   // To be called before each change of what the lock says.
   void KeepFrozen(LockSlot slot);
 

@@ -178,6 +178,14 @@ Expire LockTable::Due(ClusterTime time, size_t limit) const {
   return expire;
 }
 
+bool LockTable::AnyOpenSession(
+    absl::FunctionRef<bool(const SessionId&)> matches) const {
+  for (const auto& [id, slot] : sessions_.by_id()) {
+    if (!sessions_[slot].is_over && matches(id)) return true;
+  }
+  return false;
+}
+
 bool LockTable::DestroyMore(size_t locks) {
   const bool has_sessions = !sessions_.DestroyMore(locks);
   return locks_.DestroyMore(locks) && !has_sessions;
@@ -298,6 +306,7 @@ void LockTable::Do(const Renew& command, Turn& turn) {
 void LockTable::Do(const Release& command, Turn& turn) {
   const std::optional<SessionSlot> session = Admit(command, turn);
   if (!session.has_value()) return;
+  if (command.attempt != 0) return CancelAttempt(*session, command, turn);
   if (ReleaseUncontended(*session, command, turn)) return;
   const std::optional<LockSlot> lock = FindReleased(*session, command);
   if (!lock.has_value()) {
@@ -338,12 +347,21 @@ void LockTable::Do(const SetValue& command, Turn& turn) {
   }
   const SharedBytes& value = command.value;
   if (!MayWrite(holder->claim.demand) ||
-      value.size() > limits::kValueBytesMax) {
+      value.size() > limits::kValueBytesMax ||
+      command.number > limits::kWriteNumberMax) {
     return decide({.outcome = Outcome::kInvalid});
   }
   const LockValue old = locks_[*lock].value();
   // A later write has overtaken it: as if this one had come just before that.
-  if (old.writer == command.token && old.write > command.sequence) {
+  const Sequence write = command.number == 0
+                             ? command.sequence
+                             : LockValue::Numbered(command.number);
+  // Numbers order all writes since this grant began. Those under other grants
+  // are its holder's, too, who has taken the lock again.
+  const bool is_ordered =
+      command.number == 0 ? !old.is_numbered() && old.writer == command.token
+                          : old.is_numbered() && old.writer >= command.token;
+  if (is_ordered && old.write >= write) {
     return decide({.outcome = Outcome::kOk});
   }
   if (old.bytes.empty() && !value.empty() &&
@@ -354,10 +372,11 @@ void LockTable::Do(const SetValue& command, Turn& turn) {
       limits::kAllValueBytesMax) {
     return decide(Busy(Limit::kValueBytes));
   }
-  locks_.SetValue(*lock, {.bytes = value,
-                          .stays = command.stays && !value.empty(),
-                          .writer = command.token,
-                          .write = command.sequence});
+  locks_.SetValue(*lock,
+                  {.bytes = value,
+                   .stays = command.stays && !value.empty(),
+                   .writer = command.number == 0 ? command.token : last_token(),
+                   .write = write});
   Record(LockEvent::Kind::kValueSet, *lock, holder->claim, command.token, turn,
          value.view());
   decide({.outcome = Outcome::kOk});
@@ -389,6 +408,9 @@ void LockTable::Do(const RestoreValues& command, Turn& turn) {
 void LockTable::Do(const Withdraw& command, Turn& turn) {
   const std::optional<SessionSlot> session = Admit(command, turn);
   if (!session.has_value()) return;
+  if (command.former_session != 0) {
+    return WithdrawFormer(*session, command, turn);
+  }
   const Memos& memos = sessions_[*session].memos;
   const bool can_be_known =
       memos.IsForgotten(command.acquire) || memos.HasRoomFor(command.acquire);
@@ -453,16 +475,21 @@ void LockTable::Do(const Revoke& command, Turn& turn) {
   const Holder* holder = is_for_all ? holders.After(FencingToken())
                                     : holders.FindCovering(command.token);
   if (holder == nullptr) return decide({.outcome = Outcome::kNotHeld});
+  // The answer says when the lock will be free.
+  if (holder->claim.is_portable() &&
+      command.ends_within > absl::ZeroDuration()) {
+    locks_.Shorten(*slot, holder->token, turn.time + command.ends_within);
+  }
   decide(
       {.outcome = Outcome::kOk,
        .token = holder->token,
        .holder = std::make_shared<const HolderSeen>(See(*holder, turn.time))});
-  RevokeFrom(*slot, *holder, command.reason, turn);
+  RevokeFrom(*slot, *holder, command, turn);
   while (is_for_all && turn.frees > 0 &&
          (holder = holders.After(holder->token)) != nullptr) {
     if (!holder->revoke_reason.empty()) continue;
     --turn.frees;
-    RevokeFrom(*slot, *holder, command.reason, turn);
+    RevokeFrom(*slot, *holder, command, turn);
   }
 }
 
@@ -583,6 +610,10 @@ std::optional<LockSlot> LockTable::FindReleased(SessionSlot session,
       lock.has_value() ? locks_[*lock].holders.Find(command.token) : nullptr;
   if (holder == nullptr || holder->claim.part > 0) return std::nullopt;
   const Claim& claim = holder->claim;
+  if (command.needs_custody &&
+      (claim.session != session || claim.acquire > command.sequence)) {
+    return std::nullopt;
+  }
   const bool is_unknown_to_holder =
       command.holder == 0 && !command.is_lost && !claim.has_moved;
   return command.holder == claim.holder || is_unknown_to_holder ? lock
@@ -696,8 +727,15 @@ std::vector<SharedBytes> LockTable::ValuesOf(SessionSlot session,
 }
 
 void LockTable::RevokeFrom(LockSlot lock, const Holder& holder,
-                           const std::string& reason, Turn& turn) {
+                           const Revoke& command, Turn& turn) {
+  const std::string& reason = command.reason;
   const Places places = locks_.PlacesOf(holder.claim, {lock});
+  if (holder.claim.is_portable() &&
+      command.ends_within > absl::ZeroDuration()) {
+    for (const Place& place : places) {
+      locks_.Shorten(place.lock, holder.token, turn.time + command.ends_within);
+    }
+  }
   if (holder.revoke_reason.empty()) {
     for (const Place& place : places) {
       locks_.Revoke(place.lock, holder.token, reason);

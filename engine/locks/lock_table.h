@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/cord.h"
@@ -174,6 +175,8 @@ class LockTable {
   std::optional<ClusterTime> SessionEndOf(NodeId node) const {
     return sessions_.LastDeadlineOf(node);
   }
+  // Whether `matches` is true of any open session.
+  bool AnyOpenSession(absl::FunctionRef<bool(const SessionId&)> matches) const;
   size_t lock_count() const { return locks_.size(); }
   bool has_portable_grants() const { return locks_.has_portable_grants(); }
 
@@ -302,8 +305,8 @@ class LockTable {
   std::vector<SharedBytes> ValuesOf(SessionSlot session,
                                     const Decided& decided) const;
 
-  void RevokeFrom(LockSlot lock, const Holder& holder,
-                  const std::string& reason, Turn& turn);
+  void RevokeFrom(LockSlot lock, const Holder& holder, const Revoke& command,
+                  Turn& turn);
   // Tells the holder that it must release the lock. REQUIRES: it is revoked.
   void TellRevoked(LockSlot lock, FencingToken token, Turn& turn) const;
 
@@ -316,6 +319,12 @@ class LockTable {
   bool TakeOver(SessionSlot session, const Acquire& command, Turn& turn);
   void MoveGrant(LockSlot lock, FencingToken token, SessionSlot session,
                  const Acquire& command, Turn& turn);
+  // Gives the place of the waiter at `first` to its retry. False if they
+  // differ.
+  bool TakePlace(const Place& first, SessionSlot session,
+                 const Acquire& command, Turn& turn);
+  void CancelAttempt(SessionSlot session, const Release& command, Turn& turn);
+  void WithdrawFormer(SessionSlot session, const Withdraw& command, Turn& turn);
   // Tells the node of `session` that it no longer has the grant.
   void TellTaken(SessionSlot session, LockSlot lock, FencingToken token,
                  Turn& turn) const;

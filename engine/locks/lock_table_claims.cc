@@ -59,59 +59,6 @@ void LockTable::TakeClaim(SessionSlot session, const Acquire& command,
   }
 }
 
-bool LockTable::TakeOver(SessionSlot session, const Acquire& command,
-                         Turn& turn) {
-  const std::optional<LockSlot> lock = locks_.Find(command.key);
-  Locks::Attempt earlier = {.token = command.portable.resumes};
-  if (earlier.token.IsNone() && lock.has_value()) {
-    earlier = locks_.FindAttempt(*lock, command.portable);
-  }
-  if (lock.has_value() && earlier.ticket != Ticket()) {
-    Places left;
-    const Claim claim = EndWait({*lock, earlier.ticket}, left, turn);
-    Decide(claim.session, claim.acquire, {.outcome = Outcome::kNotHeld}, turn);
-    Serve(std::move(left), turn);
-  }
-  if (earlier.token.IsNone()) return false;
-  const Holder* const holder =
-      lock.has_value() ? locks_[*lock].holders.Find(earlier.token) : nullptr;
-  if (holder != nullptr && holder->claim.holder == command.portable.holder &&
-      holder->claim.part == 0 && holder->revoke_reason.empty()) {
-    MoveGrant(*lock, earlier.token, session, command, turn);
-  } else {
-    Decide(session, command.sequence, {.outcome = Outcome::kNotHeld}, turn);
-  }
-  return true;
-}
-
-void LockTable::MoveGrant(LockSlot lock, FencingToken token,
-                          SessionSlot session, const Acquire& command,
-                          Turn& turn) {
-  const Claim& claim = locks_[lock].holders.Find(token)->claim;
-  const SessionSlot from = claim.session;
-  Places places = locks_.PlacesOf(claim, {lock});
-  turn.other_work += places.size() - 1;
-  // The former answer is not repeated, since it would lack the values.
-  sessions_.memos(from).Put(claim.acquire,
-                            Decided{.outcome = Outcome::kUnavailable});
-  for (const Place& place : places) {
-    locks_.Move(place.lock, token, session, command.sequence, turn.index);
-    locks_.Extend(place.lock, token, turn.time + command.ttl);
-  }
-  sessions_.held(from).Erase(token);
-  sessions_.more_keys(from) -= places.size() - 1;
-  sessions_.held(session).Put(token, lock);
-  sessions_.more_keys(session) += places.size() - 1;
-  Decide(session, command.sequence,
-         {.outcome = Outcome::kOk, .token = token, .granted_at = turn.index},
-         turn);
-  if (from == session) return;
-  TellTaken(from, lock, token, turn);
-  RemoveIfDeserted(from);
-  // A waiter can only hold grants of its own session.
-  ServeAfter(token, std::move(places), turn);
-}
-
 bool LockTable::HoldsAll(SessionSlot session,
                          const std::vector<FencingToken>& tokens) const {
   const Session& holder = sessions_[session];
@@ -408,7 +355,7 @@ bool LockTable::ReleaseUncontended(SessionSlot session, const Release& command,
   const Holder& holder = *lock.holders.Find(command.token);
   if (lock.key != command.key || holder.claim.holder != command.holder ||
       !lock.queue.empty() || holder.claim.parts > 1 || command.is_lost ||
-      !holder.revoke_reason.empty()) {
+      !holder.revoke_reason.empty() || command.needs_custody) {
     return false;
   }
   sessions_.held(session).Erase(command.token);

@@ -80,11 +80,11 @@ bool IsOutcomeOfTable(uint8_t outcome) {
     case Outcome::kBusy:
     case Outcome::kDeadlock:
     case Outcome::kUnavailable:
+    case Outcome::kRefused:
       return true;
     case Outcome::kTimedOut:
     case Outcome::kLeaving:
     case Outcome::kUnknown:
-    case Outcome::kRefused:
       return false;
   }
   return false;

@@ -530,9 +530,11 @@ void Node::AnnounceSessionEnd() {
   const AnnounceSession session = {
       .session = core_.client.session(),
       .belief_end = core_.client.session_belief_end(),
-      .validity_max = core_.client.validity_max()};
+      .validity_max = core_.client.validity_max(),
+      .features = core_.client.features()};
   if (session.session == session_announced_.session &&
-      session.belief_end == session_announced_.belief_end) {
+      session.belief_end == session_announced_.belief_end &&
+      session.features == session_announced_.features) {
     return;
   }
   session_announced_ = session;

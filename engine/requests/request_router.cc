@@ -10,6 +10,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
+#include "engine/base/overloaded.h"
 #include "engine/types/limits.h"
 #include "engine/wire/codec.h"
 
@@ -94,6 +95,48 @@ absl::Duration LongestBelief(const LockCommand& command) {
   return open != nullptr && open->ttl <= limits::TtlMax()
              ? open->ttl
              : absl::ZeroDuration();
+}
+
+// Whether a member that has a session may promise a portable grant for longer
+// than the last renewal of that grant allows.
+bool HasUnboundedPromises(const NodeCore& core) {
+  return core.table().AnyOpenSession([&core](const SessionId& session) {
+    return session.node != core.id() &&
+           (core.roster.FeaturesOf(session.node) & kFeatureCustody) == 0;
+  });
+}
+
+// Sets what the leader decides, and clears what the log cannot have yet (R13 of
+// engine/membership/README.md).
+void AdaptToFeatures(const NodeCore& core, LockCommand& command) {
+  const Configuration& configuration = core.consensus.configuration();
+  const bool has_custody = (configuration.features & kFeatureCustody) != 0;
+  std::visit(Overloaded{[&](Acquire& acquire) {
+                          acquire.is_fair = (configuration.features &
+                                             kFeatureFairClaims) != 0;
+                          if (!acquire.is_fair) acquire.client = SharedBytes();
+                          acquire.keeps_place =
+                              has_custody && acquire.portable.attempt != 0;
+                        },
+                        [&](Release& release) {
+                          release.needs_custody &= has_custody;
+                          if (!has_custody) release.attempt = 0;
+                        },
+                        [&](SetValue& set) {
+                          if (!has_custody) set.number = 0;
+                        },
+                        [&](Withdraw& withdraw) {
+                          if (!has_custody) withdraw.former_session = 0;
+                        },
+                        [&](Revoke& revoke) {
+                          revoke.ends_within =
+                              has_custody && !HasUnboundedPromises(core)
+                                  ? std::min(configuration.session_ttl_max,
+                                             limits::ValidityMax())
+                                  : absl::ZeroDuration();
+                        },
+                        [](auto&) {}},
+             command);
 }
 
 bool NeedsRecoveryFeature(const LockCommand& command) {
@@ -394,14 +437,7 @@ void RequestRouter::FlushProposals(NodeCore& core) {
   if ((core.consensus.configuration().features & kFeatureRecovery) == 0) {
     std::erase_if(proposals_, NeedsRecoveryFeature);  // they are sent again
   }
-  const bool is_fair =
-      (core.consensus.configuration().features & kFeatureFairClaims) != 0;
-  for (LockCommand& command : proposals_) {
-    if (auto* const acquire = std::get_if<Acquire>(&command)) {
-      acquire->is_fair = is_fair;
-      if (!is_fair) acquire->client = SharedBytes();
-    }
-  }
+  for (LockCommand& command : proposals_) AdaptToFeatures(core, command);
   const size_t entry_bytes =
       std::min<size_t>(core.options.consensus.portions.entry_bytes,
                        limits::kEntryBytesMax - kEnvelopeBytesMax);

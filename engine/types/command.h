@@ -84,6 +84,10 @@ struct Acquire {
   // How long the holder of a portable grant may believe in it without the
   // cluster. The leader raises Configuration::session_ttl_max to it first.
   absl::Duration promise;
+  // The leader sets this on a portable request once kFeatureCustody is enabled.
+  // A retry then takes the place of its earlier copy in the queue, and is
+  // refused if it names another owner.
+  bool keeps_place = false;
 
   friend bool operator==(const Acquire&, const Acquire&) = default;
 };
@@ -118,6 +122,11 @@ struct Release {
   // Portable::holder here. Without one, it ends only if it has never moved and
   // `is_lost` is false, which says that no caller has been told of it.
   uint64_t holder = 0;
+  // Effective only if this session has had custody of the grant since before
+  // this request.
+  bool needs_custody = false;
+  // In place of `token`: ends the grant or the wait of this Portable::attempt.
+  uint64_t attempt = 0;
 
   friend bool operator==(const Release&, const Release&) = default;
 };
@@ -132,6 +141,7 @@ struct SetValue {
   FencingToken token;
   SharedBytes value;
   bool stays = false;
+  uint64_t number = 0;  // SetValueRequest::number
 
   friend bool operator==(const SetValue&, const SetValue&) = default;
 };
@@ -145,6 +155,9 @@ struct Withdraw {
   Sequence first_outstanding;
   std::string key;  // the Acquire's
   Sequence acquire;
+  // If set, the Acquire was portable and belongs to this earlier session of the
+  // same node, which is closed if it is still open.
+  uint64_t former_session = 0;
 
   friend bool operator==(const Withdraw&, const Withdraw&) = default;
 };
@@ -206,6 +219,9 @@ struct Revoke {
   std::string key;
   FencingToken token;  // none: whatever grant holds it
   std::string reason;
+  // If set, the lease of a portable grant ends no later than this after the
+  // entry. The leader sets it to a time that no promise outlasts.
+  absl::Duration ends_within;
 
   friend bool operator==(const Revoke&, const Revoke&) = default;
 };

@@ -14,8 +14,14 @@ inline constexpr uint32_t kFeaturePortableGrants = 2;
 // Tokens are dense (engine/locks/token_counter.h), and the log may have
 // RestoreValues and OpenSession::ends_quarantine.
 inline constexpr uint32_t kFeatureRecovery = 4;
-inline constexpr uint32_t kAllFeatures =
-    kFeatureFairClaims | kFeaturePortableGrants | kFeatureRecovery;
+// The log may have Acquire::keeps_place, Release::needs_custody and attempt,
+// SetValue::number, Withdraw::former_session and Revoke::ends_within. A member
+// with this feature bounds its promises as Revoke::ends_within requires.
+inline constexpr uint32_t kFeatureCustody = 8;
+
+inline constexpr uint32_t kAllFeatures = kFeatureFairClaims |
+                                         kFeaturePortableGrants |
+                                         kFeatureRecovery | kFeatureCustody;
 
 }  // namespace cachalot
 

@@ -38,6 +38,9 @@ inline constexpr absl::Duration ValidityMax() { return absl::Minutes(1); }
 // are computed, so that their range may be larger than that of indexes.
 inline constexpr uint64_t kNumberMax = uint64_t{1} << 62;
 
+// SetValueRequest::number.
+inline constexpr uint64_t kWriteNumberMax = (uint64_t{1} << 53) - 1;
+
 // One datagram, under the least MTU that is common (Ethernet less tunnels).
 inline constexpr size_t kDatagramBytesMax = 1400;
 // One frame of a stream: a batch of entries or a chunk of a snapshot.
@@ -104,6 +107,10 @@ inline constexpr size_t kComparedMax = 256;
 inline constexpr size_t kFreesPerEntryMax = 4096;
 // Requests of one session that are unanswered or whose answers are kept.
 inline constexpr size_t kRequestsPerSessionMax = 16384;
+// Of these, for the callers of its node.
+inline constexpr size_t kCallersRequestsMax = kRequestsPerSessionMax / 8 * 5;
+// And if they keep or release what they hold.
+inline constexpr size_t kHoldersRequestsMax = kRequestsPerSessionMax / 8 * 7;
 inline constexpr size_t kListLocksMax = 1000;
 inline constexpr size_t kListWaitersMax = 1000;
 // Events in one answer, and the bytes after which no other is added to it.

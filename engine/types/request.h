@@ -59,6 +59,11 @@ struct AcquireRequest {
   // Ignored until every member with a copy of the log supports it, except that
   // a request that resumes a grant gets kNotHeld. Not with `is_cached`.
   Portable portable;
+  // The caller promises the lock to another process, and measures that on the
+  // slow clock. So when belief expires, this node frees nothing: the caller
+  // sends a ReleaseRequest with `needs_custody` when its promises have ended.
+  // Needs `releases_itself`.
+  bool is_lent = false;
 };
 
 // Extends the lease that `token` names to `ttl` from now. Never shortens it.
@@ -81,6 +86,12 @@ struct ReleaseRequest {
   // Portable::holder. A portable grant is released only with it, at any member.
   // Without it, this node only stops following the grant.
   uint64_t holder = 0;
+  // The member decides this, not the holder: it has no effect on a portable
+  // grant that has moved since, or without `holder`, that has ever moved.
+  bool needs_custody = false;
+  // In place of `token`, with `holder`: ends the grant or the wait of this
+  // Portable::attempt, which the holder has given up.
+  uint64_t attempt = 0;
 };
 
 // Writes the value of a lock that `token` holds, exclusively or as
@@ -91,6 +102,9 @@ struct SetValueRequest {
   std::string value;  // up to limits::kValueBytesMax bytes; empty: none
   // The value stays when nobody holds the lock or waits for it any more.
   bool stays = false;
+  // If not zero, the holder's number of this write, which is the same in each
+  // retry. A write has no effect after one with the same or a higher number.
+  uint64_t number = 0;
 };
 
 // Takes a lock from whoever holds it. Its holder is told, stops believing in

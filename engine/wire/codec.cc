@@ -327,6 +327,8 @@ size_t EncodedSizeMax(const LockCommand& command) {
   const auto with_key = [](const auto& body) {
     return kTableBytesMax + body.key.size();
   };
+  // A field that most commands leave out, with its padding.
+  const auto rare = [](bool is_set) -> size_t { return is_set ? 16 : 0; };
   return std::visit(
       Overloaded{
           [](const OpenSession& open) {
@@ -338,7 +340,7 @@ size_t EncodedSizeMax(const LockCommand& command) {
             size_t also = 0;
             for (const KeyDemand& other : acquire.also) also += with_key(other);
             return with_key(acquire) + also + acquire.owner.size() +
-                   acquire.client.size() +
+                   acquire.client.size() + rare(acquire.keeps_place) +
                    (acquire.holding.size() + (acquire.client.empty() ? 2 : 4) +
                     (acquire.portable == Portable() &&
                              acquire.promise == absl::ZeroDuration()
@@ -348,12 +350,18 @@ size_t EncodedSizeMax(const LockCommand& command) {
           },
           [&](const Renew& renew) { return with_key(renew); },
           [&](const Release& release) {
-            return with_key(release) + release.heir.size();
+            return with_key(release) + release.heir.size() +
+                   rare(release.needs_custody || release.attempt != 0);
           },
-          [&](const SetValue& set) { return with_key(set) + set.value.size(); },
-          [&](const Withdraw& withdraw) { return with_key(withdraw); },
+          [&](const SetValue& set) {
+            return with_key(set) + set.value.size() + rare(set.number != 0);
+          },
+          [&](const Withdraw& withdraw) {
+            return with_key(withdraw) + rare(withdraw.former_session != 0);
+          },
           [&](const Revoke& revoke) {
-            return with_key(revoke) + revoke.reason.size();
+            return with_key(revoke) + revoke.reason.size() +
+                   rare(revoke.ends_within != absl::ZeroDuration());
           },
           [](const Expire& expire) { return SizeOf(expire); },
           [](const RestoreValues& restore) {

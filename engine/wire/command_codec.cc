@@ -99,7 +99,7 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
       acquire.delay_ms, acquire.is_cached, acquire.is_fair, client,
       acquire.portable.holder, acquire.portable.attempt,
       acquire.portable.resumes.number(),
-      absl::ToInt64Nanoseconds(acquire.promise));
+      absl::ToInt64Nanoseconds(acquire.promise), acquire.keeps_place);
 }
 
 [[gnu::flatten]] Acquire FromTable(Reader& reader,
@@ -129,7 +129,8 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
       .portable = {.holder = acquire.holder(),
                    .attempt = acquire.attempt(),
                    .resumes = reader.Token(acquire.resumes())},
-      .promise = reader.UpToTtlMax(acquire.promise_ns(), "promise")};
+      .promise = reader.UpToTtlMax(acquire.promise_ns(), "promise"),
+      .keeps_place = acquire.keeps_place()};
 }
 
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
@@ -159,7 +160,8 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
   return wire::CreateRelease(
       writer.builder(), UnlessNone(release.session, ToWire(release.session)),
       release.sequence.value(), release.first_outstanding.value(),
-      release.token.number(), key, heir, release.is_lost, release.holder);
+      release.token.number(), key, heir, release.is_lost, release.holder,
+      release.needs_custody, release.attempt);
 }
 
 [[gnu::flatten]] Release FromTable(Reader& reader,
@@ -172,7 +174,9 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
           .token = reader.Token(release.token()),
           .heir = reader.Text(release.heir(), limits::kNameBytesMax, "heir"),
           .is_lost = release.is_lost(),
-          .holder = release.holder()};
+          .holder = release.holder(),
+          .needs_custody = release.needs_custody(),
+          .attempt = release.attempt()};
 }
 
 Offset<wire::SetValue> ToTable(Writer& writer, const SetValue& set) {
@@ -181,7 +185,7 @@ Offset<wire::SetValue> ToTable(Writer& writer, const SetValue& set) {
   return wire::CreateSetValue(
       writer.builder(), UnlessNone(set.session, ToWire(set.session)),
       set.sequence.value(), set.first_outstanding.value(), set.token.number(),
-      key, value, set.stays);
+      key, value, set.stays, set.number);
 }
 
 SetValue FromTable(Reader& reader, const wire::SetValue& set) {
@@ -193,7 +197,8 @@ SetValue FromTable(Reader& reader, const wire::SetValue& set) {
       .token = reader.Token(set.token()),
       .value = SharedBytes(
           reader.Bytes(set.value(), limits::kValueBytesMax, "value")),
-      .stays = set.stays()};
+      .stays = set.stays(),
+      .number = set.number()};
 }
 
 Offset<wire::Withdraw> ToTable(Writer& writer, const Withdraw& withdraw) {
@@ -201,7 +206,7 @@ Offset<wire::Withdraw> ToTable(Writer& writer, const Withdraw& withdraw) {
   return wire::CreateWithdraw(
       writer.builder(), UnlessNone(withdraw.session, ToWire(withdraw.session)),
       withdraw.sequence.value(), withdraw.first_outstanding.value(),
-      withdraw.acquire.value(), key);
+      withdraw.acquire.value(), key, withdraw.former_session);
 }
 
 Withdraw FromTable(Reader& reader, const wire::Withdraw& withdraw) {
@@ -210,7 +215,8 @@ Withdraw FromTable(Reader& reader, const wire::Withdraw& withdraw) {
           .first_outstanding =
               reader.Ordinal<Sequence>(withdraw.first_outstanding()),
           .key = reader.Key(withdraw.key()),
-          .acquire = reader.Ordinal<Sequence>(withdraw.acquire())};
+          .acquire = reader.Ordinal<Sequence>(withdraw.acquire()),
+          .former_session = withdraw.former_session()};
 }
 
 Offset<wire::Expire> ToTable(Writer& writer, const Expire& expire) {
@@ -256,7 +262,8 @@ Offset<wire::Revoke> ToTable(Writer& writer, const Revoke& revoke) {
   return wire::CreateRevoke(
       writer.builder(), UnlessNone(revoke.session, ToWire(revoke.session)),
       revoke.sequence.value(), revoke.first_outstanding.value(),
-      revoke.token.number(), key, reason);
+      revoke.token.number(), key, reason,
+      absl::ToInt64Nanoseconds(revoke.ends_within));
 }
 
 Revoke FromTable(Reader& reader, const wire::Revoke& revoke) {
@@ -266,8 +273,8 @@ Revoke FromTable(Reader& reader, const wire::Revoke& revoke) {
       .first_outstanding = reader.Ordinal<Sequence>(revoke.first_outstanding()),
       .key = reader.Key(revoke.key()),
       .token = reader.Token(revoke.token()),
-      .reason =
-          reader.Text(revoke.reason(), limits::kReasonBytesMax, "reason")};
+      .reason = reader.Text(revoke.reason(), limits::kReasonBytesMax, "reason"),
+      .ends_within = reader.UpToTtlMax(revoke.ends_within_ns(), "ends within")};
 }
 
 Offset<wire::WelcomeCluster> ToTable(Writer& writer,

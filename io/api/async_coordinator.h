@@ -172,13 +172,10 @@ class AsyncCoordinator {
   void GetWaitersAsync(absl::string_view key, WaitersCallback done);
 
   // Takes `key` from whoever holds it, for administrators: its holder is told
-  // `reason` (1 to 256 bytes; LossReason::kRevoked), stops believing in the
-  // lock and gives it back, so that the next who waits is granted it within a
-  // round trip; a `cachalot run` ends its command first. Nobody is granted it
-  // before: a holder that cannot be reached keeps it until its lease or its
-  // session ends, and cannot renew it. With `token`, only that grant is taken.
-  // Returns at once, with the holder; its `remaining` is how long the lock may
-  // be held yet.
+  // `reason` (1 to 256 bytes; LossReason::kRevoked) and cannot renew it. The
+  // lock passes on when the holder releases it or its validity ends, so within
+  // about a minute. With `token`, only that grant is taken. Returns at once,
+  // with the holder; its `remaining` is how long the lock may be held yet.
   //
   // Errors: FailedPrecondition (nobody holds it, or not under `token`),
   // InvalidArgument, Unavailable, Unknown.
@@ -211,8 +208,9 @@ class AsyncCoordinator {
 
   // Releases all locks, tells the members, and calls back when that is done or
   // LeaseOptions::leave_timeout has passed. Then nothing but the destructor is
-  // of use. Before that, programs at the local socket which release their locks
-  // themselves (`cachalot run`) have as long to do so.
+  // of use. Before that, all holders are told. It waits for the programs at the
+  // local socket and for each HeldLock whose remaining() was read, until they
+  // release their locks or their validity ends.
   //
   // Errors: FailedPrecondition (it is a voter and could not hand over its vote,
   // so it remains a member; ShutdownAsync() is never refused).

@@ -63,6 +63,7 @@ absl::string_view HeldLock::value(size_t number) const {
 
 absl::Duration HeldLock::remaining() const {
   if (service_->is_forked()) return absl::ZeroDuration();
+  grant_->NoteRead();
   return grant_->Remaining(service_->ReadClock().fast);
 }
 
@@ -208,11 +209,9 @@ void HeldLock::GiveUp() {
     return;
   }
   if (grant_ == nullptr) return;
-  // What was released, or lost to others, needs no release; what ran out may
-  // still be in the cluster's table for a while.
-  const LossReason reason = grant_->loss_reason();
-  if (reason == LossReason::kNone || reason == LossReason::kExpired) {
-    if (!PutBack()) ReleaseAsync([](absl::Status) {});
+  // A lock that is lost may be kept from others until its holder releases it.
+  if (grant_->loss_reason() != LossReason::kReleased && !PutBack()) {
+    ReleaseAsync([](absl::Status) {});
   }
   grant_->Silence();
   grant_.reset();

@@ -15,6 +15,7 @@ room(
     name = "local",
     deps = [
         ":local_fbs",
+        "//engine/agent",
         "//engine/base",
         "//engine/storage",
         "//engine/types",

@@ -66,8 +66,8 @@ Caller Caller::OfCertificate(absl::string_view name) {
 
 bool Caller::is_remote() const { return absl::StartsWith(name(), "cert:"); }
 
-uint64_t Caller::HolderId(uint64_t secret) const {
-  const std::string text = absl::StrCat(secret, " ", name());
+uint64_t Caller::HolderId(absl::string_view name, uint64_t secret) {
+  const std::string text = absl::StrCat(secret, " ", name);
   unsigned char digest[SHA256_DIGEST_LENGTH];
   CHECK(EVP_Digest(text.data(), text.size(), digest, nullptr, EVP_sha256(),
                    nullptr) == 1);
@@ -131,6 +131,8 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
     case kCheck:
     case kAwaitLoss:
     case kAwaitRevocation:
+    case kAwaitNotices:
+    case kRenewMany:  // each of its locks is a request of its own
     case kWithdraw:
     case kListMembers:
     case kStatus:

@@ -24,9 +24,9 @@ struct Caller {
   static Caller OfCertificate(absl::string_view name);
   const std::string& name() const { return names.front(); }
   bool is_remote() const;
-  // Portable::holder for the locks that it takes with `secret`. No other caller
-  // can choose a secret that gives the same number.
-  uint64_t HolderId(uint64_t secret) const;
+  // Portable::holder for the locks that the caller `name` takes with `secret`.
+  // Nobody can choose another name and secret that give the same number.
+  static uint64_t HolderId(absl::string_view name, uint64_t secret);
 };
 
 // kAcquire includes kRead; no other right includes one.

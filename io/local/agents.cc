@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
-#include <future>
 #include <map>
 #include <thread>
 #include <utility>
@@ -17,7 +16,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "io/discovery/resolver.h"
-#include "io/local/agent_address.h"
 #include "io/local/path.h"
 #include "io/os/quiet_thread.h"
 #include "io/secure/certificates.h"
@@ -57,60 +55,21 @@ std::vector<std::string> SplitAgents(const std::string& list) {
   return names;
 }
 
-using LoadedCertificates = absl::StatusOr<std::shared_ptr<const Certificates>>;
-
-// Reads them in another thread, and gives up after a moment: a watchdog must
-// not wait for a disk. `loading` keeps an unfinished read for the next call.
-LoadedCertificates LoadWithoutWaiting(
-    const CertificateFiles& files, std::future<LoadedCertificates>& loading) {
-  const absl::Status late =
-      absl::UnavailableError("the certificate was not read in time");
-  if (!loading.valid()) {
-    const auto loaded = std::make_shared<std::promise<LoadedCertificates>>();
-    std::future<LoadedCertificates> result = loaded->get_future();
-    absl::StatusOr<std::thread> thread = StartQuietThread([files, loaded] {
-      loaded->set_value(Certificates::Load(files, CertificateRole::kClient));
-    });
-    if (!thread.ok()) return late;
-    thread->detach();
-    loading = std::move(result);
-  }
-  if (loading.wait_for(std::chrono::milliseconds(20)) !=
-      std::future_status::ready)
-    return late;
-  return loading.get();
-}
-
-struct Reached {
-  AgentAddress address;
-  std::shared_ptr<const StreamSecurity> security;
-  std::future<LoadedCertificates> loading;
-};
-
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectOverTls(
-    Reached& reached, const CertificateFiles& files,
-    LocalClient::ConnectOptions how) {
-  const bool may_wait =
-      reached.security == nullptr || how.timeout > absl::ZeroDuration();
-  LoadedCertificates loaded =
-      may_wait ? Certificates::Load(files, CertificateRole::kClient)
-               : LoadWithoutWaiting(files, reached.loading);
-  if (loaded.ok()) {
-    reached.security = std::make_shared<StreamSecurity>(*std::move(loaded),
-                                                        StreamUse::kClients);
-  } else if (reached.security == nullptr) {
-    return absl::InvalidArgumentError(loaded.status().message());
-  }
-  const auto addresses = reached.address.Candidates();
+    const std::string& name, const CertificateFiles& files,
+    LocalClient::ConnectOptions how, size_t skip) {
+  const auto security = Agents::LoadSecurity(files);
+  if (!security.ok()) return security.status();
+  auto addresses = Resolve(name, EmptyHost::kThisMachine);
   if (!addresses.ok()) return addresses.status();
+  if (skip > 0) std::sort(addresses->begin(), addresses->end());
   how.timeout /= static_cast<int64_t>(addresses->size());
   absl::StatusOr<std::unique_ptr<LocalClient>> client;
-  for (const Address& address : *addresses) {
-    client = LocalClient::ConnectRemote(address, reached.security, how);
-    if (client.ok()) reached.address.NoteReached(address);
+  for (size_t i = 0; i < addresses->size(); ++i) {
+    client = LocalClient::ConnectRemote(
+        (*addresses)[(skip + i) % addresses->size()], *security, how);
     if (!absl::IsUnavailable(client.status())) break;
   }
-  if (!client.ok()) reached.address.NoteUnreachable();
   // To try later does not help.
   if (!absl::IsPermissionDenied(client.status())) return client;
   return absl::InvalidArgumentError(client.status().message());
@@ -120,15 +79,6 @@ std::string Absolute(const std::string& path) {
   std::error_code error;
   const std::filesystem::path whole = std::filesystem::absolute(path, error);
   return error ? path : whole.string();
-}
-
-absl::StatusOr<uid_t> FindUserOnce(std::map<std::string, uid_t>& known,
-                                   const std::string& name) {
-  const auto found = known.find(name);
-  if (found != known.end()) return found->second;
-  absl::StatusOr<uid_t> user = FindUser(name);
-  if (user.ok()) known.emplace(name, *user);
-  return user;
 }
 
 // 2: it can take locks. 1: it answers. 0: it only accepts connections.
@@ -145,18 +95,8 @@ int RankOf(LocalClient& client, absl::Duration timeout) {
 
 }  // namespace
 
-struct Agents::Cache {
-  std::map<std::pair<std::string, std::string>, Reached> remote;
-  std::map<std::string, uid_t> users;
-};
-
-std::shared_ptr<Agents::Cache> Agents::NewCache() {
-  return std::make_shared<Cache>();
-}
-
 Agents::Agents(Options options)
-    : cache_(std::move(options.cache)),
-      port_(options.port.value_or(kDefaultPort)),
+    : port_(options.port.value_or(kDefaultPort)),
       user_(std::move(options.user)),
       certificates_(std::move(options.certificates)) {
   if (options.list.empty() && !options.port.has_value()) {
@@ -166,25 +106,41 @@ Agents::Agents(Options options)
     if (user_.empty()) user_ = FromEnvironment("CACHALOT_AGENT_USER");
   }
   names_ = SplitAgents(options.list);
+  if (!user_.empty()) trusted_user_ = FindUser(user_);
   for (const auto& [variable, file] : kFileVariables) {
     if ((certificates_.*file).empty())
       certificates_.*file = FromEnvironment(variable);
   }
 }
 
-absl::StatusOr<std::unique_ptr<LocalClient>> Agents::ConnectTo(
-    size_t place, LocalClient::ConnectOptions how) const {
-  const std::string& name = names_[place];
-  const std::shared_ptr<Cache> cache = cache_ != nullptr ? cache_ : NewCache();
-  if (IsHostPort(name)) {
-    const auto reached = cache->remote.try_emplace(
-        {name, certificates_.cert}, Reached{.address = {name, LookUpHost}});
-    return ConnectOverTls(reached.first->second, certificates_, how);
+bool Agents::IsRemote(size_t place) const { return IsHostPort(names_[place]); }
+
+size_t Agents::CountAddresses() const {
+  size_t most = 1;
+  for (const std::string& name : names_) {
+    if (!IsHostPort(name)) continue;
+    const auto addresses = Resolve(name, EmptyHost::kThisMachine);
+    if (addresses.ok()) most = std::max(most, addresses->size());
   }
+  return most;
+}
+
+absl::StatusOr<std::shared_ptr<const StreamSecurity>> Agents::LoadSecurity(
+    const CertificateFiles& files) {
+  auto loaded = Certificates::Load(files, CertificateRole::kClient);
+  if (!loaded.ok())
+    return absl::InvalidArgumentError(loaded.status().message());
+  return std::make_shared<const StreamSecurity>(*std::move(loaded),
+                                                StreamUse::kClients);
+}
+
+absl::StatusOr<std::unique_ptr<LocalClient>> Agents::ConnectTo(
+    size_t place, LocalClient::ConnectOptions how, size_t skip) const {
+  const std::string& name = names_[place];
+  if (IsHostPort(name)) return ConnectOverTls(name, certificates_, how, skip);
   if (!user_.empty()) {
-    const absl::StatusOr<uid_t> user = FindUserOnce(cache->users, user_);
-    if (!user.ok()) return user.status();
-    how.trusted_user = *user;
+    if (!trusted_user_.ok()) return trusted_user_.status();
+    how.trusted_user = *trusted_user_;
   }
   if (!name.empty()) return LocalClient::Connect(name, how);
   return LocalClient::ConnectToAny(
@@ -221,14 +177,17 @@ absl::StatusOr<std::unique_ptr<LocalClient>> Agents::Connect(
   return absl::Status(code, absl::StrJoin(problems, "; "));
 }
 
-void Agents::Export(const LocalClient& client) const {
+void Agents::Export(const LocalClient* client) const {
   std::vector<std::string> names = names_;
-  if (size() == 1) names = {client.path()};
+  // A name may have other addresses, to which the lock can move.
+  const bool is_one_socket =
+      size() == 1 && client != nullptr && !client->is_remote();
+  if (is_one_socket) names = {client->path()};
   bool has_remote = false;
   for (std::string& name : names) {
-    if (size() == 1 ? client.is_remote() : IsHostPort(name)) {
+    if (!is_one_socket && IsHostPort(name)) {
       has_remote = true;
-    } else {
+    } else if (!name.empty()) {
       name = Absolute(name);
     }
   }

@@ -19,11 +19,6 @@ inline constexpr uint16_t kDefaultPort = 7946;
 // The agents that a program may use, in order of preference. A value.
 class Agents {
  public:
-  // The addresses, certificates and user ids of earlier connections, so that a
-  // watchdog need not wait for a name server or a disk. For one thread.
-  struct Cache;
-  static std::shared_ptr<Cache> NewCache();
-
   struct Options {
     // Paths and HOST:PORTs with commas between them. Empty: see `port`.
     std::string list;
@@ -32,32 +27,39 @@ class Agents {
     std::optional<uint16_t> port;
     std::string user;  // whose agent is trusted, besides root's and ours
     CertificateFiles certificates;  // for HOST:PORT; empty: see the environment
-    std::shared_ptr<Cache> cache;   // null: each connection looks everything up
   };
 
   // Reads the environment.
   explicit Agents(Options options);
 
   size_t size() const { return names_.size(); }  // at least one
+  const std::string& name(size_t place) const { return names_[place]; }
+  bool IsRemote(size_t place) const;
+  // The most addresses that one of its names has now.
+  size_t CountAddresses() const;
   const CertificateFiles& certificates() const { return certificates_; }
+  // Errors: InvalidArgument.
+  static absl::StatusOr<std::shared_ptr<const StreamSecurity>> LoadSecurity(
+      const CertificateFiles& files);
 
+  // Of several addresses, it tries the first `skip` last.
   // Errors: those of LocalClient::Connect(); InvalidArgument for a certificate.
   absl::StatusOr<std::unique_ptr<LocalClient>> ConnectTo(
-      size_t place, LocalClient::ConnectOptions how) const;
+      size_t place, LocalClient::ConnectOptions how, size_t skip = 0) const;
   // To the first that can take locks, beginning at `*place`; failing that, to
   // one that answers or accepts. Sets `*place` to it. Errors: as above.
   absl::StatusOr<std::unique_ptr<LocalClient>> Connect(
       const LocalClient::ConnectOptions& how, size_t* place) const;
 
   // Sets the environment so that a child finds the same agents, wherever it
-  // goes. `client` is connected to one of them.
-  void Export(const LocalClient& client) const;
+  // goes. `client` is connected to one of them, or is null.
+  void Export(const LocalClient* client) const;
 
  private:
-  std::shared_ptr<Cache> cache_;
   std::vector<std::string> names_;  // an empty one: the default socket
   uint16_t port_;
   std::string user_;
+  absl::StatusOr<uid_t> trusted_user_;  // if `user_` is not empty
   CertificateFiles certificates_;
 };
 

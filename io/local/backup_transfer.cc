@@ -10,7 +10,7 @@ namespace cachalot {
 LocalReply BackupTransfer::Reply(EngineDriver& driver,
                                  const LocalRequest& request) {
   constexpr size_t kPartBytes = kLocalFrameBytesMax / 4;
-  LocalReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
+  LocalReply reply = {{.id = request.id, .answer = {.outcome = Outcome::kOk}}};
   if (request.skip == 0) {
     Backup backup;
     reply.answer = driver.MakeBackup(request.is_local, backup);

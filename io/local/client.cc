@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -192,18 +194,12 @@ absl::StatusOr<std::unique_ptr<LocalClient>> LocalClient::BeginRemote(
 
 absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options,
                                          const WaitDeadline& deadline) {
-  const absl::Status closed = absl::AbortedError(
-      absl::StrCat(path_,
-                   " closes connections before the handshake: too many clients "
-                   "are connecting at once, or it is not an agent"));
   while (!secure_->is_open()) {
     if (options.is_interrupted != nullptr && options.is_interrupted()) {
       return absl::CancelledError("interrupted");
     }
     if (WriteSome() == FrameWriter::Progress::kBroken) {
-      return errno == ECONNRESET || errno == EPIPE
-                 ? closed
-                 : NoRemoteAgent(path_, errno);
+      return ExplainBreak(errno);
     }
     if (deadline.has_passed()) return NoRemoteAgent(path_, ETIMEDOUT);
     const bool writes = secure_->bytes_waiting() > 0;
@@ -212,9 +208,26 @@ absl::Status LocalClient::AwaitHandshake(const ConnectOptions& options,
                 deadline.left(), absl::DurationFromTimeval(kLookInterval))));
     if (writes) continue;
     const absl::Status read = ReadSome();
-    if (!read.ok()) return read == Gone() ? closed : read;
+    if (!read.ok()) return read;
   }
   return absl::OkStatus();
+}
+
+absl::Status LocalClient::ExplainBreak(int error_number) const {
+  if (!is_remote() || secure_->is_open()) return Gone();
+  if (error_number != ECONNRESET && error_number != EPIPE) {
+    return NoRemoteAgent(path_, error_number);
+  }
+  return absl::AbortedError(
+      absl::StrCat(path_,
+                   " closes connections before the handshake: too many clients "
+                   "are connecting at once, or it is not an agent"));
+}
+
+bool LocalClient::wants_to_write() const {
+  if (!is_remote()) return !writer_.empty();
+  return secure_->bytes_waiting() > 0 ||
+         (secure_->is_open() && !writer_.empty());
 }
 
 bool LocalClient::IsClosed() const {
@@ -255,6 +268,31 @@ uint64_t LocalClient::Send(const LocalRequest& request) {
   EncodeLocal(request, ++last_id_,
               [this](absl::string_view bytes) { writer_.Copy(bytes); });
   return last_id_;
+}
+
+void LocalClient::SendAsNumbered(const LocalRequest& request) {
+  EncodeLocal(request, request.id,
+              [this](absl::string_view bytes) { writer_.Copy(bytes); });
+}
+
+// If this fails, so does the next write.
+void LocalClient::SendFirst(const LocalRequest& request, int descriptor) {
+  SendAsNumbered(request);
+  const absl::string_view bytes = writer_.Front();
+  iovec data = {.iov_base = const_cast<char*>(bytes.data()),
+                .iov_len = bytes.size()};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof descriptor)> control = {};
+  msghdr message = {.msg_iov = &data,
+                    .msg_iovlen = 1,
+                    .msg_control = control.data(),
+                    .msg_controllen = control.size()};
+  cmsghdr* const header = CMSG_FIRSTHDR(&message);
+  header->cmsg_len = CMSG_LEN(sizeof descriptor);
+  header->cmsg_level = SOL_SOCKET;
+  header->cmsg_type = SCM_RIGHTS;
+  std::memcpy(CMSG_DATA(header), &descriptor, sizeof descriptor);
+  const ssize_t count = sendmsg(fd(), &message, MSG_NOSIGNAL);
+  if (count > 0) writer_.Consume(static_cast<size_t>(count));
 }
 
 std::optional<LocalReply> LocalClient::TakeReply() {
@@ -301,7 +339,10 @@ absl::Status LocalClient::ReadSome() {
   if (is_remote() && !secure_->problem().empty()) return Gone();
   const ssize_t count = recv(socket_.get(), buffer_.data(), buffer_.size(), 0);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return absl::OkStatus();
-  if (count <= 0) return replies_.empty() ? Gone() : absl::OkStatus();
+  if (count <= 0) {
+    return replies_.empty() ? ExplainBreak(count == 0 ? ECONNRESET : errno)
+                            : absl::OkStatus();
+  }
   absl::string_view bytes(buffer_.data(), static_cast<size_t>(count));
   std::string plain;
   if (is_remote()) {

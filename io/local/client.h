@@ -70,6 +70,10 @@ class LocalClient {
   // The same in pieces, for many requests at a time. Send() gathers; returns
   // the number that the reply will have.
   uint64_t Send(const LocalRequest& request);
+  // The same under the request's own id, which must be above 2^62.
+  void SendAsNumbered(const LocalRequest& request);
+  // The same for the first request on a Unix socket, with a descriptor.
+  void SendFirst(const LocalRequest& request, int descriptor);
   // Writes what was gathered. The agent acts on nothing of what was gathered
   // last unless all of it was written.
   // Errors: Unavailable (the agent went away, or takes no more).
@@ -82,6 +86,10 @@ class LocalClient {
   // TakeReply(). Errors: Unavailable (the agent went away).
   absl::Status ReadSome();
   FrameWriter::Progress WriteSome();
+  bool wants_to_write() const;
+  // Why the connection has ended, given the error of a write or read. Aborted:
+  // the agent has closed it before the handshake, perhaps for want of room.
+  absl::Status ExplainBreak(int error_number) const;
   std::optional<LocalReply> TakeReply();
 
   // For poll(): readable when replies have come. Replies may also have been

@@ -2,6 +2,7 @@
 #define IO_LOCAL_CONNECTION_H_
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <string>
 #include <utility>
@@ -20,137 +21,94 @@
 
 namespace cachalot {
 
-// One program. Kept by its unanswered requests, too.
+// The bytes of one program: reads its requests, hands them to the Custodian or
+// answers them, and writes the replies.
 class LocalServer::Connection
     : public EventLoop::Handler,
       public std::enable_shared_from_this<LocalServer::Connection> {
  public:
-  // `secure` and `from`: of a program on another machine.
+  // `process`: zero if it is not known. `secure` and `from`: of a program on
+  // another machine.
   Connection(LocalServer* server, FileDescriptor socket, Caller caller,
-             std::unique_ptr<SecureStream> secure = nullptr, Address from = {})
+             pid_t process, std::unique_ptr<SecureStream> secure = nullptr,
+             Address from = {})
       : server_(server),
         socket_(std::move(socket)),
-        caller_(std::make_shared<const Caller>(std::move(caller))),
+        caller_(std::move(caller)),
+        process_(process),
         secure_(std::move(secure)),
         from_(from),
         reader_(is_remote() ? kRemoteRequestBytesMax : kLocalFrameBytesMax) {}
 
+  ConnectionId id() const { return id_; }
   int fd() const { return socket_.get(); }
+  const Caller& caller() const { return caller_; }
+  pid_t process() const { return process_; }
+  ClientIdentity Identify() const;
+  // Its client does not say who it is, so the process at the other end counts
+  // as the holder of its locks.
+  bool is_peer_the_holder() const { return !is_remote() && !knows_lifelines_; }
   // Asks for nothing, holds nothing and watches no lock: it can be closed
   // without harm.
   bool IsIdle() const {
-    return in_flight_ == 0 && acquires_.empty() && grants_.empty() &&
-           awaited_.empty() && writer_.empty();
+    return own_calls_ == 0 && writer_.empty() &&
+           server_->custodian().IsIdle(id_);
   }
-  // It is beyond the server's limit, and may only read.
-  void MarkSpare() { is_spare_ = true; }
   // Rises with what any connection says.
   uint64_t spoke_at() const { return spoke_at_; }
   bool is_remote() const { return secure_ != nullptr; }
   const Address& from() const { return from_; }
   size_t unread_bytes() const { return writer_.bytes(); }
+
   // Closes it if its certificate is no longer good. False if it is closed.
   bool CheckTrust();
+  // REQUIRES: the clock was read after they arrived.
   void TakeBytes(absl::string_view bytes);
-  // `by_peer`: the program has closed it. Otherwise the program may go on
-  // believing in its portable locks.
+  // It is closed when what has arrived is read.
+  void EndInput();
+  // `by_peer`: the other end has closed it.
   void Close(bool by_peer = false);
   void RefuseIfSlow(FastInstant now);
   void OnReady(uint32_t events) override;
+  // Answers one deferred request. True if there are more.
+  bool ServeDeferred();
+  void Reply(AgentReply&& reply);
   // Writes the replies of the turn.
   void Flush();
-  // A lock that this connection watches is lost.
-  // `may_live`: it is portable, and only this agent may have lost it.
-  void OnLost(uint64_t id, FencingToken token, const LockLoss& loss,
-              bool may_live);
-  // A lock that this connection watches is to be released.
-  void OnRevoked(uint64_t id, Taken& taken);
 
  private:
-  // The largest request within the limits has less than 32 KiB.
-  static constexpr size_t kRemoteRequestBytesMax = size_t{64} << 10;
-
-  // What an acquire has asked for besides the lock.
-  struct Terms {
-    absl::Duration ttl;
-    uint64_t secret = 0;
-    uint64_t holder = 0;  // zero unless LocalRequest::is_portable
-    bool release_on_disconnect = false;
-    bool releases_itself = false;
-    bool keep_renewed = false;
-    // The program may learn of the grant through another request.
-    bool may_be_known = false;
-  };
-
-  // An acquire or a watch that has not been answered.
-  struct Wait {
-    RequestId request;
-    Terms terms;  // of an acquire
-  };
+  // The largest request within the limits, a kRenewMany, has about 270 KiB.
+  static constexpr size_t kRemoteRequestBytesMax = size_t{320} << 10;
 
   void Read();
+  ssize_t ReceiveFirst(std::vector<char>& buffer);
   void Translate(absl::string_view bytes);
   // Tells the server if the translator has a new deadline.
   void TimeRequest(FastInstant earlier_deadline);
-  // Carries out the requests that the translator has.
   void CarryTranslated();
   void FlushAtEndOfTurn();
   bool Take(absl::string_view frame);
   void Carry(LocalRequest&& request);
-  // `resumes`: see Portable.
-  void Acquire(LocalRequest&& request, FencingToken resumes = {});
-  void OnAcquired(uint64_t id, Answer&& answer, std::shared_ptr<Grant> grant);
-  // Of LocalRequest::is_portable.
-  void RenewOrMove(LocalRequest&& request);
-  void Move(LocalRequest&& request);
-  void Release(LocalRequest&& request);
-  // Answers a request for a portable lock that this agent does not have.
-  void ReplyElsewhere(LocalRequest&& request);
-  // Answers with the time for which the program may believe in the lock.
-  void ReplyHeld(uint64_t id, Answer&& answer, Taken& taken);
-  uint64_t HolderId(uint64_t secret);
-  void AwaitEvents(LocalRequest&& request);
-  // Notes a request that can be withdrawn. Refuses it, and returns null, if
-  // its number is in use.
-  Wait* BeginWait(uint64_t id, RequestId number);
-  void Withdraw(const LocalRequest& request);
-  void Keep(const LocalRequest& request);
-  void Check(const LocalRequest& request);
-  void OrphanGrants();
-  void AwaitLoss(const LocalRequest& request);
-  void AwaitRevocation(const LocalRequest& request);
-  void Await(Taken& taken, Watcher watcher);
-  void TellStatus(uint64_t id);
-  // `request` names no lock that was taken here, or one that is lost.
-  void ReplyNotHeld(uint64_t id, const LockLoss& loss = {});
-  void ReplyRevoked(uint64_t id, Taken& taken);
+  // What the Custodian does not serve.
+  void Administer(LocalRequest&& request);
+  uint64_t HolderOf(const LocalRequest& request);
   void Reply(LocalReply&& reply);
-  void Reply(uint64_t id, Answer&& answer);
-  // Keeps this object alive for a callback, which is then small enough to need
-  // no memory of its own. The callback keeps what EndCall() returns.
-  void BeginCall() {
-    if (calls_++ == 0) kept_for_calls_ = shared_from_this();
-  }
-  [[nodiscard]] std::shared_ptr<Connection> EndCall() {
-    return --calls_ == 0 ? std::move(kept_for_calls_) : nullptr;
-  }
   // An answer to the request `id`, to be passed on.
   LockService::AnswerCallback PassOn(uint64_t id);
-  void KeepUntilClosed(std::shared_ptr<Grant> grant);
-  // `is_lost`: the program had the lock, and has ended without a release.
-  void GiveBack(const Grant& grant, bool is_lost);
   void Watch(uint32_t events);
-
   LockService* service() { return server_->service_; }
 
   LocalServer* const server_;
   FileDescriptor socket_;
-  const std::shared_ptr<const Caller> caller_;
+  const Caller caller_;
+  const pid_t process_;
   const std::unique_ptr<SecureStream> secure_;
   const Address from_;
+  uint64_t spoke_at_ = ++server_->spoken_;
+  const ConnectionId id_{spoke_at_};
   bool is_closed_ = false;
-  bool has_program_ended_ = false;  // it has closed its Unix socket
-  bool is_spare_ = false;
+  bool has_read_ = false;
+  bool knows_lifelines_ = false;
   bool is_flush_due_ = false;
   uint32_t watched_ = EPOLLIN;
   FrameReader reader_;
@@ -159,21 +117,17 @@ class LocalServer::Connection
   std::string first_bytes_;
   bool knows_protocol_ = false;
   std::unique_ptr<Translator> translator_;  // null: the local protocol
-  const uint64_t number_ = ++server_->spoken_;
-  uint64_t spoke_at_ = number_;
-  // The last secret and its HolderId().
-  std::pair<uint64_t, uint64_t> holder_;
+
+  // The last HolderOf(), and what it was made of.
+  struct Holder {
+    uint64_t secret = 0;
+    std::string first_caller;
+    uint64_t id = 0;
+  } holder_;
   size_t in_flight_ = 0;
-  // Acquires and watches that wait for their answer, by the program's number.
-  ChunkedMap<uint64_t, Wait> acquires_;
-  size_t calls_ = 0;  // between BeginCall() and EndCall()
-  std::shared_ptr<Connection> kept_for_calls_;
-  // To be released when the connection ends. Some may be lost already: those
-  // are dropped when the list has doubled.
-  std::vector<std::shared_ptr<Grant>> grants_;
-  size_t sweep_at_ = 64;
-  // Whose loss it waits for.
-  absl::btree_multiset<FencingToken> awaited_;
+  size_t own_calls_ = 0;  // of these, for Administer()
+  // Nothing more is read while there are any.
+  std::deque<LocalRequest> deferred_;
   BackupTransfer backup_;
 };
 

@@ -13,6 +13,7 @@
 #include "engine/wire/reader.h"
 #include "flatbuffers/flatbuffers.h"
 #include "io/local/local_generated.h"
+#include "io/telemetry/survival_text.h"
 
 namespace cachalot {
 namespace {
@@ -165,7 +166,40 @@ LocalOperation ToOperation(Reader& reader, local::wire::Operation operation) {
   if (operation == Wire::AcquireWithTerms) return LocalOperation::kAcquire;
   if (operation == Wire::HandOver) return LocalOperation::kRelease;
   return ToEnum(reader, static_cast<uint8_t>(operation),
-                LocalOperation::kBackup, "operation");
+                LocalOperation::kAwaitNotices, "operation");
+}
+
+LeaseRequest ToLeaseRequest(Reader& reader,
+                            const local::wire::LeaseRequest& lease) {
+  return {.key = reader.Bytes(lease.key(), kKeyBytesMax, "key"),
+          .token = ToToken(reader, lease.token()),
+          .ttl = absl::Nanoseconds(lease.ttl_ns())};
+}
+
+LeaseReport ReadLeaseReport(Reader& reader,
+                            const local::wire::LeaseReport& lease) {
+  return {
+      .key = reader.Bytes(lease.key(), kKeyBytesMax, "key"),
+      .token = ToToken(reader, lease.token()),
+      .outcome = ToEnum(reader, lease.outcome(), Outcome::kDeadlock, "outcome"),
+      .text = reader.Text(lease.text(), kTextBytesMax, "text"),
+      .belief = absl::Nanoseconds(lease.belief_ns()),
+      .loss = ToEnum(reader, lease.loss(), LossReason::kKicked, "loss"),
+      .loss_text = reader.Text(lease.loss_text(), kTextBytesMax, "reason")};
+}
+
+Greeting ToGreeting(Reader& reader, const local::wire::Greeting& greeting) {
+  return {
+      .version = greeting.version(),
+      .member = ToId<NodeId>(greeting.member()),
+      .member_name = reader.Text(greeting.member_name(), kTextBytesMax, "name"),
+      .cluster = ToId<ClusterId>(greeting.cluster()),
+      .cluster_name =
+          reader.Text(greeting.cluster_name(), kTextBytesMax, "cluster_name"),
+      .has_leader = greeting.has_leader(),
+      .has_session = greeting.has_session(),
+      .caller = reader.Text(greeting.caller(), kTextBytesMax, "caller"),
+      .outage = reader.Text(greeting.outage(), kTextBytesMax, "outage")};
 }
 
 MemberInfo ToMember(Reader& reader, const local::wire::Member& member) {
@@ -360,6 +394,13 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
   read_text(body->idempotency_key(), kIdempotencyKeyBytesMax, "idempotency key",
             request.idempotency_key);
   request.is_lost = body->is_lost();
+  request.write_number = body->write_number();
+  request.leases = reader.Tables(body->leases(), kLeasesPerRequestMax, "leases",
+                                 ToLeaseRequest);
+  request.is_greeting = body->is_greeting();
+  request.has_lifeline = body->has_lifeline();
+  read_text(body->first_caller(), kTextBytesMax, "first caller",
+            request.first_caller);
   request.from = ToCursor(body->from());
   if (std::string why = WhyRefused(request); !why.empty()) {
     request.refusal = std::move(why);
@@ -417,6 +458,12 @@ absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
   if (body->loss_text() != nullptr)
     reply.loss_text = reader.Text(body->loss_text(), kTextBytesMax, "reason");
   reply.is_denied = body->is_denied();
+  reply.orders_writes = body->orders_writes();
+  reply.leases = reader.Tables(body->leases(), kLeasesPerRequestMax, "leases",
+                               ReadLeaseReport);
+  if (body->greeting() != nullptr) {
+    reply.greeting.Make() = ToGreeting(reader, *body->greeting());
+  }
   answer.term = Term(body->term());
   answer.remaining = absl::Nanoseconds(body->remaining_ns());
   return StatusAfter(reader);
@@ -433,6 +480,18 @@ absl::StatusOr<Message> DecodeAs(absl::string_view bytes) {
 }
 
 }  // namespace
+
+Greeting GreetingOf(const AgentStatus& status) {
+  const bool has_lost_quorum =
+      status.outage.kind == Outage::Kind::kMajorityLost;
+  return {.member = status.id,
+          .member_name = status.name,
+          .cluster = status.standing.joined ? status.cluster : ClusterId(),
+          .cluster_name = status.cluster_name,
+          .has_leader = status.standing.has_leader,
+          .has_session = status.standing.has_session && !status.is_leaving,
+          .outage = has_lost_quorum ? DescribeOutage(status.outage) : ""};
+}
 
 absl::StatusOr<LocalRequest> DecodeLocalRequest(absl::string_view bytes) {
   return DecodeAs<LocalRequest>(bytes);

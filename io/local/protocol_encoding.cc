@@ -104,6 +104,39 @@ Offset<local::wire::LimitUse> ToWire(Writer& writer, const LimitUse& use) {
                                      use.used, use.max);
 }
 
+Offset<local::wire::LeaseRequest> ToWire(Writer& writer,
+                                         const LeaseRequest& lease) {
+  return local::wire::CreateLeaseRequest(
+      writer.builder(), writer.Bytes(lease.key), lease.token.number(),
+      absl::ToInt64Nanoseconds(lease.ttl));
+}
+
+Offset<local::wire::LeaseReport> ToWire(Writer& writer,
+                                        const LeaseReport& lease) {
+  const auto key = writer.Bytes(lease.key);
+  const auto text =
+      writer.Text(absl::string_view(lease.text).substr(0, kLocalTextBytesMax));
+  const auto loss_text = writer.Text(lease.loss_text);
+  return local::wire::CreateLeaseReport(
+      writer.builder(), key, lease.token.number(),
+      static_cast<uint8_t>(lease.outcome), text,
+      absl::ToInt64Nanoseconds(lease.belief), static_cast<uint8_t>(lease.loss),
+      loss_text);
+}
+
+[[gnu::noinline]] Offset<local::wire::Greeting> ToWire(
+    Writer& writer, const Greeting& greeting) {
+  const local::wire::WideId member = ToWire(greeting.member);
+  const local::wire::WideId cluster = ToWire(greeting.cluster);
+  const auto member_name = writer.Text(greeting.member_name);
+  const auto cluster_name = writer.Text(greeting.cluster_name);
+  const auto caller = writer.Text(greeting.caller);
+  const auto outage = writer.Text(greeting.outage);
+  return local::wire::CreateGreeting(
+      writer.builder(), greeting.version, &member, member_name, &cluster,
+      cluster_name, greeting.has_leader, greeting.has_session, caller, outage);
+}
+
 template <typename Item>
 [[gnu::noinline]] auto ListToWire(Writer& writer,
                                   const std::vector<Item>& items) {
@@ -254,10 +287,12 @@ absl::string_view Finish(Writer& writer, Offset<Body> body) {
       local::wire::MessageIdentifier());
 }
 
-// With `id` and `answer` in place of those of `reply`.
+// `agent_status` may be null.
 [[gnu::flatten]] void EncodeReply(
-    uint64_t id, const Answer& answer, const LocalReply& reply,
+    const AgentReply& reply, const AgentStatus* agent_status,
+    absl::string_view backup_part,
     absl::FunctionRef<void(absl::string_view)> take) {
+  const Answer& answer = reply.answer;
   Writer writer(kUsualMessageBytes);
   // It may repeat what was asked for.
   const auto text =
@@ -265,19 +300,25 @@ absl::string_view Finish(Writer& writer, Offset<Body> body) {
   Offset<local::wire::Lock> holder;
   if (answer.holder.has_value()) holder = ToWire(writer, *answer.holder);
   Offset<local::wire::Status> status;
-  if (reply.status.has_value()) status = ToWire(writer, *reply.status);
+  if (agent_status != nullptr) status = ToWire(writer, *agent_status);
+  Offset<local::wire::Greeting> greeting;
+  if (reply.greeting != nullptr) greeting = ToWire(writer, *reply.greeting);
+  const auto leases = ListToWire(writer, reply.leases);
   const auto locks = ListToWire(writer, answer.locks);
   const auto waiters = ListToWire(writer, answer.waiters);
   const auto members = ListToWire(writer, answer.members);
   const auto events = ListToWire(writer, answer.news.events);
   const auto values = writer.Texts(answer.values);
   const auto loss_text = writer.Text(reply.loss_text);
-  const auto backup = writer.Text(reply.backup);
+  const auto backup = writer.Text(backup_part);
   const local::wire::Cursor next = ToWire(answer.news.next);
   local::wire::ReplyBuilder body(writer.builder());
   body.add_loss_text(loss_text);
   body.add_backup(backup);
-  body.add_id(id);
+  body.add_greeting(greeting);
+  body.add_leases(leases);
+  body.add_orders_writes(reply.orders_writes);
+  body.add_id(reply.id);
   body.add_outcome(static_cast<uint8_t>(answer.outcome));
   body.add_text(text);
   body.add_token(answer.token.number());
@@ -300,9 +341,16 @@ absl::string_view Finish(Writer& writer, Offset<Body> body) {
   take(Finish(writer, body.Finish()));
 }
 
-// Whether a reply needs no more of `answer` than its token. The binding stops
-// compiling when Answer gets another field.
-bool IsPlain(const Answer& answer) {
+// Whether a reply has no more than an id and a token. The bindings stop
+// compiling when a field is added.
+bool IsPlain(const AgentReply& reply) {
+  const auto& [id, answer, belief, loss, grants_portable, loss_text, is_denied,
+               orders_writes, is_queued, leases, greeting] = reply;
+  if (id == 0 || belief != absl::ZeroDuration() || loss != LossReason::kNone ||
+      grants_portable || !loss_text.empty() || is_denied || orders_writes ||
+      !leases.empty() || greeting != nullptr) {
+    return false;
+  }
   const auto& [outcome, token, lease_end, holder, locks, waiters, more, members,
                text, term, remaining, values, news, is_portable] = answer;
   return outcome == Outcome::kOk && !holder.has_value() && locks.empty() &&
@@ -318,10 +366,9 @@ void EncodePlainReply(uint64_t id, FencingToken token,
                       absl::FunctionRef<void(absl::string_view)> take) {
   struct Pattern {
     explicit Pattern(FencingToken token) {
-      EncodeLocal(
-          LocalReply{.id = 1,
-                     .answer = {.outcome = Outcome::kOk, .token = token}},
-          [this](absl::string_view encoded) {
+      EncodeReply(
+          {.id = 1, .answer = {.outcome = Outcome::kOk, .token = token}},
+          nullptr, "", [this](absl::string_view encoded) {
             size = encoded.copy(bytes.data(), bytes.size());
           });
     }
@@ -365,6 +412,8 @@ std::string EncodeLocal(const LocalRequest& request) {
   const auto also = ListToWire(writer, lock.also);
   const auto value = writer.Bytes(request.value);
   const auto idempotency_key = writer.Text(request.idempotency_key);
+  const auto leases = ListToWire(writer, request.leases);
+  const auto first_caller = writer.Text(request.first_caller);
   const local::wire::Demand demand = ToWire(lock.demand);
   const local::wire::Cursor from = ToWire(request.from);
   local::wire::RequestBuilder body(writer.builder());
@@ -401,6 +450,11 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_is_portable(request.is_portable);
   body.add_idempotency_key(idempotency_key);
   body.add_is_lost(request.is_lost);
+  body.add_write_number(request.write_number);
+  body.add_leases(leases);
+  body.add_is_greeting(request.is_greeting);
+  body.add_has_lifeline(request.has_lifeline);
+  body.add_first_caller(first_caller);
   take(Finish(writer, body.Finish()));
 }
 
@@ -414,16 +468,15 @@ std::string EncodeLocal(const LocalReply& reply) {
 
 void EncodeLocal(const LocalReply& reply,
                  absl::FunctionRef<void(absl::string_view)> take) {
-  EncodeReply(reply.id, reply.answer, reply, take);
+  EncodeReply(reply, reply.status.has_value() ? &*reply.status : nullptr,
+              reply.backup, take);
 }
 
-void EncodeLocal(uint64_t id, const Answer& answer,
+void EncodeLocal(const AgentReply& reply,
                  absl::FunctionRef<void(absl::string_view)> take) {
-  if (id != 0 && IsPlain(answer))
-    return EncodePlainReply(id, answer.token, take);
-  // Never destroyed, because an agent may run while its process exits.
-  static const LocalReply& nothing_else = *new LocalReply();
-  EncodeReply(id, answer, nothing_else, take);
+  if (IsPlain(reply))
+    return EncodePlainReply(reply.id, reply.answer.token, take);
+  EncodeReply(reply, nullptr, "", take);
 }
 
 }  // namespace cachalot

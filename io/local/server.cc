@@ -26,19 +26,18 @@
 namespace cachalot {
 namespace {
 
-// Connections beyond the limit, which may only read: a full agent still answers
-// probes, and says that it is full.
-constexpr size_t kSpareConnections = 4;
+// Descriptors beyond the limit, on which no lock can be acquired: a full agent
+// still renews and releases, answers probes, and says that it is full.
+constexpr size_t kSpareConnections = 8;
+// A status takes about as long as a hundred acquires.
+constexpr int kDeferredPerTurnMax = 8;
+constexpr absl::Duration kGreetingLifetime = absl::Milliseconds(200);
+// For so long the status reports a request that has exceeded a share.
+constexpr absl::Duration kRefusalLifetime = absl::Minutes(1);
 // For so long the listener is left alone when nobody can be taken or refused.
 constexpr auto kAcceptPause = std::chrono::milliseconds(100);
 // Of one connection and turn.
 constexpr size_t kReadBytesMax = size_t{64} << 10;
-
-uint64_t DrawSalt() {
-  uint64_t salt = 0;
-  CHECK(getentropy(&salt, sizeof salt) == 0) << errno;
-  return salt;
-}
 
 }  // namespace
 
@@ -67,20 +66,25 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
       service_(service),
       acceptor_(listener_.get()),
       connections_max_(ShareDescriptors(DescriptorsMax()).local),
-      buffer_(kReadBytesMax),
-      salt_(DrawSalt()) {
-  service_->set_on_turn_ended([this] {
-    if (remote_ != nullptr) LookAtRemote();
-    if (listener_.is_open()) RestoreFile();
-    if (!receiving_.empty()) RefuseSlowSenders();
-    Flush();
-  });
+      driver_(FindLimits(), service, this),
+      buffer_(kReadBytesMax) {
+  custodian().set_trusts_local_users(options_.rules == nullptr);
+}
+
+AgentLimits LocalServer::FindLimits() const {
+  const CallerLimits& callers = service_->limits();
+  const size_t remote_spare = std::min(remote_max_ / 8 + 1, remote_max_ - 1);
+  return {.local_connections = connections_max_,
+          .remote_connections =
+              options_.remote.IsNone() ? 0 : remote_max_ - remote_spare,
+          .acquires = callers.acquires_max,
+          .reads = callers.calls_max,
+          .locks_per_owner = callers.locks_per_owner_max};
 }
 
 LocalServer::~LocalServer() {
-  service_->set_on_turn_ended(nullptr);
   Flush();
-  for (const std::shared_ptr<Connection>& connection : connections_) {
+  for (const auto& [id, connection] : connections_) {
     service_->driver().loop()->Remove(connection->fd());
   }
   if (!listener_.is_open()) return;
@@ -96,36 +100,27 @@ void LocalServer::OnReady(uint32_t) {
     accept_at_ = std::chrono::steady_clock::now() + kAcceptPause;
   }
   if (!socket.is_open()) return;
-  if (IsFull()) PushOutIdle(/*is_remote=*/false);
-  if (connections_.size() - remote_count_ >=
-      connections_max_ + kSpareConnections) {
-    return NoteFull();
+  const size_t descriptors_max = connections_max_ + kSpareConnections;
+  while (CountLocalDescriptors() >= descriptors_max) {
+    if (PushOutIdle(/*is_remote=*/false)) continue;
+    ++refused_;
+    return denials_.Write(
+        driver_.ReadClock().fast, LogEvent::kDescriptorsShort, Address(), [&] {
+          return WithReason(
+              "",
+              absl::StrCat("the agent is full: all of its ", connections_max_,
+                           " local connections are in use; raise its limit of "
+                           "open files "
+                           "(LimitNOFILE, ulimit -n) and restart it"));
+        });
   }
   const absl::StatusOr<Peer> peer = GetPeer(socket.get());
   if (!peer.ok() || !IsWelcome(*peer)) return;
   Caller caller = Caller::Of(*peer);
   caller.description = SharedBytes(
       service_->process_names().Describe(peer->user, peer->process));
-  const auto connection =
-      std::make_shared<Connection>(this, std::move(socket), std::move(caller));
-  if (IsFull()) connection->MarkSpare();
-  Add(connection);
-}
-
-bool LocalServer::IsFull() const {
-  return connections_.size() - remote_count_ >= connections_max_;
-}
-
-std::string LocalServer::DescribeFull() const {
-  return absl::StrCat("the agent is full: all of its ", connections_max_,
-                      " local connections are in use; raise its limit of open "
-                      "files (LimitNOFILE, ulimit -n) and restart it");
-}
-
-void LocalServer::NoteFull() {
-  ++refused_;
-  denials_.Write(service_->ReadClock().fast, LogEvent::kDescriptorsShort,
-                 Address(), [&] { return WithReason("", DescribeFull()); });
+  Add(std::make_shared<Connection>(this, std::move(socket), std::move(caller),
+                                   peer->process));
 }
 
 bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
@@ -135,7 +130,9 @@ bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
            .ok()) {
     return false;
   }
-  connections_.insert(connection);
+  connections_[connection->id()] = connection;
+  custodian().OnConnected(connection->id(), connection->Identify(),
+                          connection->caller().description);
   if (connection->is_remote()) ++remote_count_;
   return true;
 }
@@ -180,7 +177,7 @@ void LocalServer::RestoreFile() {
 // Programs that connect and say nothing cannot shut others out.
 bool LocalServer::PushOutIdle(bool is_remote) {
   std::shared_ptr<Connection> longest;
-  for (const std::shared_ptr<Connection>& connection : connections_) {
+  for (const auto& [id, connection] : connections_) {
     if (!connection->IsIdle() || connection->is_remote() != is_remote) continue;
     if (longest == nullptr || connection->spoke_at() < longest->spoke_at()) {
       longest = connection;
@@ -204,8 +201,7 @@ void LocalServer::Flush() {
                    unflushed_.begin() + static_cast<ptrdiff_t>(count));
 }
 
-void LocalServer::RefuseSlowSenders() {
-  const FastInstant now = service_->ReadClock().fast;
+void LocalServer::RefuseSlowSenders(FastInstant now) {
   while (!receiving_.empty() && receiving_.front().first <= now) {
     const auto connection = receiving_.front().second.lock();
     receiving_.pop_front();
@@ -213,74 +209,108 @@ void LocalServer::RefuseSlowSenders() {
   }
 }
 
-void LocalServer::OnChange(const LockChange& change) {
-  if (change.belief == Belief::kSuspect && change.reason != LossReason::kNone) {
-    return OnRevoked(change);
-  }
-  if (change.belief != Belief::kLost) return;
-  const std::optional<Taken> found = taken_.Take(change.token);
-  if (!found.has_value()) return;
-  const Taken& taken = *found;
-  LockLoss loss = {.reason = change.reason, .text = change.text};
-  // Not its taker has released it, but this server.
-  if (taken.is_given_back) {
-    loss = taken.revocation.reason != LossReason::kNone
-               ? taken.revocation
-               : LockLoss{LossReason::kExpired, "its connection has ended"};
-  }
-  // Its holder may yet move it here, or to another agent.
-  const bool may_live = taken.holder != 0 &&
-                        loss.reason != LossReason::kReleased &&
-                        taken.revocation.reason == LossReason::kNone;
-  for (const Watcher& watcher : taken.watchers) {
-    watcher.connection->OnLost(watcher.request, change.token, loss, may_live);
+void LocalServer::ServeDeferred() {
+  for (int i = 0; i < kDeferredPerTurnMax && !deferring_.empty(); ++i) {
+    std::shared_ptr<Connection> connection = std::move(deferring_.front());
+    deferring_.pop_front();
+    if (connection->ServeDeferred())
+      deferring_.push_back(std::move(connection));
   }
 }
 
-void LocalServer::OnRevoked(const LockChange& change) {
-  Taken* const found = taken_.Find(change.token);
-  if (found == nullptr) return;
-  Taken& taken = *found;
-  taken.revocation = {.reason = change.reason, .text = change.text};
-  if (taken.taker->is_remote() && !taken.releases_itself) {
-    EndAfterPromise(taken);
-  } else if (!taken.releases_itself &&
-             !std::exchange(taken.is_given_back, true)) {
-    service_->Release({.key = change.key, .token = change.token},
-                      [](const Answer&) {},
-                      {.is_lost = true, .holder = taken.holder});
+void LocalServer::OnTurnEnded(const Now& now) {
+  if (remote_ != nullptr) LookAtRemote(now.fast);
+  if (listener_.is_open()) RestoreFile();
+  if (!receiving_.empty()) RefuseSlowSenders(now.fast);
+  ServeDeferred();
+  const Custodian::Refusals& refusals = custodian().refusals();
+  if (std::exchange(refusals_logged_, refusals.count) != refusals.count) {
+    const LogEvent event = refusals.resource == Resource::kLocalConnections
+                               ? LogEvent::kDescriptorsShort
+                               : LogEvent::kShareExceeded;
+    denials_.Write(now.fast, event, Address(), [&] {
+      return WithReason("refused a request of ", refusals.last);
+    });
   }
-  const auto first_told = std::stable_partition(
-      taken.watchers.begin(), taken.watchers.end(),
-      [](const Watcher& watcher) { return !watcher.awaits_revocation; });
-  const std::vector<Watcher> told(first_told, taken.watchers.end());
-  taken.watchers.erase(first_told, taken.watchers.end());
-  for (const Watcher& watcher : told) {
-    watcher.connection->OnRevoked(watcher.request, taken);
+  Flush();
+}
+
+void LocalServer::Send(ConnectionId connection, AgentReply&& reply) {
+  const auto found = connections_.find(connection);
+  if (found != connections_.end()) found->second->Reply(std::move(reply));
+}
+
+void LocalServer::Forget(ConnectionId connection) {
+  death_watches_.erase(connection);
+}
+
+void LocalServer::TakeLifeline(ConnectionId id, FileDescriptor lifeline) {
+  std::unique_ptr<DeathWatch> watch =
+      DeathWatch::OfLifeline(std::move(lifeline), service_->driver().loop(),
+                             [this, id] { OnDeath(id); });
+  if (watch == nullptr) return;
+  death_watches_[id] = std::move(watch);
+  custodian().OnLifeline(id);
+}
+
+void LocalServer::OnDeath(ConnectionId id) {
+  // What the program has sent before its end comes first.
+  const auto open = connections_.find(id);
+  if (open != connections_.end()) return open->second->EndInput();
+  custodian().OnDied(driver_.ReadClock(), id);
+  driver_.CarryOut();
+}
+
+void LocalServer::Remove(Connection& connection, bool by_peer) {
+  const ConnectionId id = connection.id();
+  if (connection.is_remote()) --remote_count_;
+  if (by_peer && connection.is_peer_the_holder() && !custodian().IsIdle(id) &&
+      !death_watches_.contains(id)) {
+    std::unique_ptr<DeathWatch> watch = DeathWatch::OfPeer(
+        connection.fd(), connection.process(), service_->driver().loop(),
+        [this, id] { OnDeath(id); });
+    if (watch != nullptr) death_watches_[id] = std::move(watch);
   }
-}
-
-LocalServer::Taken* LocalServer::FindTaken(const std::string& key,
-                                           FencingToken token) {
-  Taken* const found = taken_.Find(token);
-  if (found == nullptr || found->grant->key() != key) return nullptr;
-  BeginRenewal(*found);
-  return found;
-}
-
-void LocalServer::BeginRenewal(Taken& taken) {
-  const std::optional<Renewal> renewal =
-      std::exchange(taken.renewal, std::nullopt);
-  if (!renewal.has_value()) return;
-  // What is to be given back is not renewed.
-  if (taken.revocation.reason != LossReason::kNone || taken.is_ending) return;
-  service_->KeepRenewed(*taken.grant, renewal->granted, renewal->ttl);
-}
-
-void LocalServer::Forget(Connection* connection) {
-  if (connection->is_remote()) --remote_count_;
-  connections_.erase(connection->shared_from_this());
+  connections_.erase(id);
+  custodian().OnDisconnected(driver_.ReadClock(), id);
+  const auto watch = death_watches_.find(id);
+  if (watch != death_watches_.end() && watch->second->has_died()) {
+    custodian().OnDied(driver_.now(), id);
+  }
+  driver_.CarryOut();
   Watch(EPOLLIN);
+}
+
+// Many clients ask for it every second.
+const Greeting& LocalServer::greeting() {
+  const bool is_ready = service_->is_ready();
+  if (driver_.now().fast >= greeting_until_ ||
+      is_ready != greeting_.is_ready()) {
+    greeting_ = GreetingOf(service_->Status());
+    greeting_.version = kAgentProtocolVersion;
+    greeting_until_ = driver_.now().fast + kGreetingLifetime;
+  }
+  return greeting_;
+}
+
+AgentStatus LocalServer::Status() {
+  AgentStatus status = service_->Status();
+  status.local_malformed = malformed_;
+  for (LimitUse& use : custodian().ListLimits()) {
+    status.limits.push_back(std::move(use));
+  }
+  const Custodian::Refusals& refusals = custodian().refusals();
+  if (refusals.count > 0 &&
+      driver_.now().fast - refusals.last_at < kRefusalLifetime) {
+    status.problems.push_back(
+        absl::StrCat("refused a request of ", Escape(refusals.last)));
+  }
+  Measures& measures = status.measures;
+  measures.denied = denied_;
+  measures.clients = static_cast<int64_t>(connections_.size());
+  measures.clients_refused = refused_ + static_cast<int64_t>(refusals.count) +
+                             (remote_ == nullptr ? 0 : remote_->refused());
+  return status;
 }
 
 }  // namespace cachalot

@@ -1,9 +1,11 @@
 #ifndef IO_LOCAL_SERVER_H_
 #define IO_LOCAL_SERVER_H_
 
+#include <sys/epoll.h>
 #include <sys/types.h>
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <memory>
@@ -12,15 +14,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
-#include "absl/time/time.h"
-#include "engine/base/chunked_map.h"
-#include "engine/types/ids.h"
-#include "engine/types/instant.h"
 #include "io/local/access_rules.h"
 #include "io/local/client_codec.h"
+#include "io/local/custodian_driver.h"
+#include "io/local/death_watch.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 #include "io/local/remote_listener.h"
@@ -29,7 +28,6 @@
 #include "io/os/socket.h"
 #include "io/secure/handshakes.h"
 #include "io/secure/secure_stream.h"
-#include "io/service/grant.h"
 #include "io/service/lock_service.h"
 #include "io/telemetry/log.h"
 
@@ -52,11 +50,13 @@ struct LocalServerOptions {
 
 // Serves the programs on this machine: a Unix socket on which they send
 // LocalRequests and get LocalReplies. Programs on other machines do the same
-// over TLS; server_remote.cc has what is different for them.
+// over TLS (server_remote.cc). It knows who asks and what each may ask for; the
+// Custodian decides everything about their locks.
 //
 // Lives on the driver's thread. Bounded: connections, requests in flight and
 // replies that wait for each. Bytes that are no request end their connection.
-class LocalServer : private EventLoop::Handler {
+class LocalServer : private EventLoop::Handler,
+                    private CustodianDriver::Clients {
  public:
   // Listens at `options.path`. A file that a dead agent left there is replaced.
   // `service` is not owned, outlives the server, and is not running yet.
@@ -72,6 +72,7 @@ class LocalServer : private EventLoop::Handler {
   // In place of those of the options, also for connections that are open.
   void UseRules(std::shared_ptr<const AccessRules> rules) {
     options_.rules = std::move(rules);
+    custodian().set_trusts_local_users(options_.rules == nullptr);
   }
   void UseSecurity(std::shared_ptr<const StreamSecurity> security) {
     options_.security = std::move(security);
@@ -80,47 +81,10 @@ class LocalServer : private EventLoop::Handler {
  private:
   class Connection;
 
-  // A kAwaitLoss or kAwaitRevocation.
-  struct Watcher {
-    std::shared_ptr<Connection> connection;
-    uint64_t request = 0;
-    bool awaits_revocation = false;
-  };
-  // To be renewed, once the program is known to have read that it has the lock.
-  struct Renewal {
-    FastInstant granted;
-    absl::Duration ttl;
-  };
-  // A lock that was taken here, until it is lost.
-  struct Taken {
-    std::shared_ptr<Grant> grant;
-    std::optional<Renewal> renewal;
-    std::vector<Watcher> watchers;
-    // Why its program must release it; kNone: it need not.
-    LockLoss revocation;
-    std::shared_ptr<const Caller> taker;
-    Address taken_from;            // none: this machine
-    bool releases_itself = false;  // LocalRequest::releases_itself
-    uint64_t secret = 0;           // LocalRequest::secret
-    // Of a taker on another machine: it may believe in the lock until then,
-    // whatever happens here. Once `is_ending`, that does not move.
-    SlowInstant promised_until;
-    bool is_ending = false;
-    // Its connection was closed for its certificate. It ends with the promise,
-    // unless its taker checks it first with a valid certificate.
-    bool is_orphan = false;
-    bool is_given_back = false;
-    // Portable::holder if the grant is portable, else zero.
-    uint64_t holder = 0;
-    absl::Duration ttl;  // with which it was taken
-    // The number of the connection with which it ends; zero: none.
-    uint64_t bound_to = 0;
-    // Its taker asked for a portable lock, and may not await a revocation.
-    bool polls = false;
-  };
-
   LocalServer(LocalServerOptions options, FileDescriptor listener,
               LockService* service);
+  AgentLimits FindLimits() const;
+  Custodian& custodian() { return driver_.custodian(); }
 
   void OnReady(uint32_t events) override;  // of the listener
   void Watch(uint32_t events);
@@ -130,34 +94,36 @@ class LocalServer : private EventLoop::Handler {
   // Closes the one of that kind that has been idle for longest; false if none
   // is.
   bool PushOutIdle(bool is_remote);
-  bool IsFull() const;  // of local connections
-  std::string DescribeFull() const;
-  // A program was refused because the agent is full.
-  void NoteFull();
+  size_t CountLocalDescriptors() const {
+    return connections_.size() - remote_count_ + death_watches_.size();
+  }
   bool Add(const std::shared_ptr<Connection>& connection);
+  // The connection has ended. `by_peer`: this agent has not ended it.
+  void Remove(Connection& connection, bool by_peer);
+  void TakeLifeline(ConnectionId id, FileDescriptor lifeline);
+  void OnDeath(ConnectionId id);
   void Flush();
-  void Forget(Connection* connection);
-  void OnChange(const LockChange& change);
-  void OnRevoked(const LockChange& change);
-  // The lock that was taken here under `key` and `token`; null if it was not,
-  // or is lost. Whoever names the token has read the grant.
-  Taken* FindTaken(const std::string& key, FencingToken token);
-  void BeginRenewal(Taken& taken);
-  void RefuseSlowSenders();
+  void RefuseSlowSenders(FastInstant now);
+  void ServeDeferred();
 
-  // The refusal, if `caller` may not ask for this.
-  std::optional<Answer> FindDenial(const Caller& caller, const Address& from,
-                                   const LocalRequest& request);
-  // Whether the lock that `token` names is the caller's own.
-  bool IsTakenBy(const Caller& caller, FencingToken token);
+  void Send(ConnectionId connection, AgentReply&& reply) override;
+  void Forget(ConnectionId connection) override;
+  void OnTurnEnded(const Now& now) override;
+  bool has_work() const override {
+    return !unflushed_.empty() || !deferring_.empty();
+  }
 
+  // Why `caller` may not ask for this; empty: it may. Marks the locks of a
+  // kRenewMany that it may not renew.
+  std::string FindDenial(const Caller& caller, const Address& from,
+                         LocalRequest& request);
+  const Greeting& greeting();
+  AgentStatus Status();
+
+  static size_t RemoteClientsMax();
   absl::Status ListenToOtherMachines();
   void Welcome(ProvedStream client);
-  // For how long its taker is told to believe in the lock.
-  absl::Duration Promise(Taken& taken);
-  // Gives the lock back when all that was promised has run out.
-  void EndAfterPromise(Taken& taken);
-  void LookAtRemote();
+  void LookAtRemote(FastInstant now);
   void BoundUnread();
 
   LocalServerOptions options_;
@@ -167,29 +133,34 @@ class LocalServer : private EventLoop::Handler {
   LockService* const service_;
   Acceptor acceptor_;
   const size_t connections_max_;
+  const size_t remote_max_ = RemoteClientsMax();
+  CustodianDriver driver_;
   uint32_t watched_ = EPOLLIN;  // of the listener
   // If it is not watched: when it is again, at the end of a turn.
   std::chrono::steady_clock::time_point accept_at_;
   uint64_t spoken_ = 0;
-  absl::flat_hash_set<std::shared_ptr<Connection>> connections_;
-  ChunkedMap<FencingToken, Taken> taken_;
+  absl::flat_hash_map<ConnectionId, std::shared_ptr<Connection>> connections_;
+  // Also of connections that have ended, while locks are bound to them.
+  absl::flat_hash_map<ConnectionId, std::unique_ptr<DeathWatch>> death_watches_;
   // Have something to write at the end of the turn.
   std::vector<std::shared_ptr<Connection>> unflushed_;
+  // Have requests that take long, of which each turn serves a few.
+  std::deque<std::shared_ptr<Connection>> deferring_;
   std::vector<char> buffer_;  // for one read
   uint64_t malformed_ = 0;
   // By Translator::deadline(), which may have moved since.
   std::deque<std::pair<FastInstant, std::weak_ptr<Connection>>> receiving_;
-  // Makes the Portable::attempt of an acquire that has no idempotency key.
-  const uint64_t salt_;
+  Greeting greeting_;
+  FastInstant greeting_until_;
 
   const AccessRules default_rules_ = AccessRules::Default();
   RateLimitedLog denials_{options_.log};
   int64_t denied_ = 0;
-  int64_t refused_ = 0;                     // by NoteFull()
+  int64_t refused_ = 0;  // connections for which there was no room
+  uint64_t refusals_logged_ = 0;
+
   std::unique_ptr<RemoteListener> remote_;  // may be null
   size_t remote_count_ = 0;                 // of connections_
-  size_t remote_max_ = 0;
-  absl::btree_set<std::pair<SlowInstant, FencingToken>> ending_;
   // Whose certificates are checked next; filled anew when it is empty.
   std::vector<std::weak_ptr<Connection>> unchecked_;
   FastInstant check_at_;

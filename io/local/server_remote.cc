@@ -1,11 +1,4 @@
-// Programs on other machines.
-//
-// When a Unix socket closes, its process is gone. When a TCP connection breaks,
-// its process may work on, and hear nothing. So such a program holds a short
-// lease from this member (Promise()), as this member holds one from the
-// cluster, and its lock is not given back before that lease has run out. A
-// portable lock is never given back for it: this member only stops following
-// it.
+// Programs on other machines, which connect over TLS.
 
 #include <algorithm>
 #include <map>
@@ -28,27 +21,28 @@ constexpr size_t kHandshakesMax = 1024;
 // After a reload each takes the check of a signature.
 constexpr int kChecksPerTurnMax = 32;
 constexpr absl::Duration kCheckInterval = absl::Seconds(1);
-constexpr int kEndsPerTurnMax = 1024;
 constexpr size_t kAllUnreadBytesMax = size_t{64} << 20;
+
+size_t HandshakesMax() {
+  return std::clamp<size_t>(ShareDescriptors(DescriptorsMax()).remote / 4, 1,
+                            kHandshakesMax);
+}
 
 }  // namespace
 
+size_t LocalServer::RemoteClientsMax() {
+  return std::min(kClientsMax,
+                  ShareDescriptors(DescriptorsMax()).remote - HandshakesMax());
+}
+
 absl::Status LocalServer::ListenToOtherMachines() {
   if (options_.remote.IsNone()) return absl::OkStatus();
-  if (service_->driver().options().lease.leave_timeout < absl::Seconds(1)) {
-    return absl::InvalidArgumentError(
-        "--clients needs a --leave-timeout of at least 1s, because the leases "
-        "of remote clients must be shorter than that timeout");
-  }
-  const size_t share = ShareDescriptors(DescriptorsMax()).remote;
-  const size_t handshakes = std::clamp<size_t>(share / 4, 1, kHandshakesMax);
-  remote_max_ = std::min(kClientsMax, share - handshakes);
   auto listener = RemoteListener::Create(
       {.address = options_.remote,
        .security = &options_.security,
        .loop = service_->driver().loop(),
        .log = options_.log,
-       .handshakes_max = handshakes,
+       .handshakes_max = HandshakesMax(),
        .on_client =
            [this](ProvedStream client) { Welcome(std::move(client)); }},
       service_->ReadClock().fast);
@@ -69,9 +63,10 @@ void LocalServer::Welcome(ProvedStream client) {
       SharedBytes(absl::StrCat("certificate ", client.secure->peer().name,
                                " at ", client.from.ToString()));
   const auto connection = std::make_shared<Connection>(
-      this, std::move(client.socket), std::move(caller),
+      this, std::move(client.socket), std::move(caller), /*process=*/0,
       std::move(client.secure), client.from);
   if (!Add(connection)) return;
+  driver_.ReadClock();
   connection->TakeBytes(client.said);
   connection->Flush();
 }
@@ -84,56 +79,14 @@ bool LocalServer::Connection::CheckTrust() {
   // A client whose certificate was not renewed is reported when it reconnects.
   if (!secure_->IsPeerExpired())
     server_->remote_->NoteRefused(from_, secure_->problem());
-  OrphanGrants();
   Close();
   return false;
-}
-
-void LocalServer::Connection::OrphanGrants() {
-  std::erase_if(grants_, [this](const std::shared_ptr<Grant>& grant) {
-    Taken* const taken = server_->taken_.Find(grant->token());
-    if (taken == nullptr) return false;
-    taken->is_orphan = true;
-    server_->ending_.emplace(taken->promised_until, grant->token());
-    return true;
-  });
-}
-
-absl::Duration LocalServer::Promise(Taken& taken) {
-  const Now now = service_->ReadClock();
-  const LeaseOptions& lease = service_->lease();
-  // No agent can end a portable grant before its lease.
-  if (taken.holder != 0) return taken.grant->PromiseRemaining(now.fast, lease);
-  absl::Duration left = taken.grant->Remaining(now.fast);
-  // A program that is paused does not hear that this member leaves. With a
-  // shorter leave_timeout, no useful promise could be made to it.
-  const bool counts_on_promise =
-      taken.polls ||
-      (taken.releases_itself && lease.leave_timeout >= absl::Seconds(1));
-  if (!taken.taker->is_remote() && !counts_on_promise) return left;
-  // A member that leaves waits for its holders for leave_timeout, on a clock
-  // that may be slewed by a tenth.
-  left = std::min(left, lease.leave_timeout * 4 / 5);
-  if (taken.is_ending) {
-    left =
-        std::clamp(taken.promised_until - now.slow, absl::ZeroDuration(), left);
-  } else {
-    taken.promised_until = std::max(taken.promised_until, now.slow + left);
-  }
-  // Our clock may be fast, and the taker's slow.
-  return left - left * 2 * lease.rate_bound_ppm / 1'000'000;
-}
-
-void LocalServer::EndAfterPromise(Taken& taken) {
-  if (std::exchange(taken.is_ending, true)) return;
-  service_->StopRenewing(*taken.grant);
-  ending_.emplace(taken.promised_until, taken.grant->token());
 }
 
 // Whoever reads leaves little: those who leave most are closed.
 void LocalServer::BoundUnread() {
   std::multimap<size_t, std::shared_ptr<Connection>> by_size;
-  for (const std::shared_ptr<Connection>& connection : connections_) {
+  for (const auto& [id, connection] : connections_) {
     if (!connection->is_remote() || connection->unread_bytes() == 0) continue;
     by_size.emplace(connection->unread_bytes(), connection);
   }
@@ -147,34 +100,20 @@ void LocalServer::BoundUnread() {
   }
 }
 
-void LocalServer::LookAtRemote() {
-  const Now now = service_->ReadClock();
-  remote_->OnTime(now.fast);
+void LocalServer::LookAtRemote(FastInstant now) {
+  remote_->OnTime(now);
   if (std::exchange(has_unread_, false)) BoundUnread();
-  if (unchecked_.empty() && check_at_ <= now.fast) {
-    check_at_ = now.fast + kCheckInterval;
-    unchecked_.assign(connections_.begin(), connections_.end());
+  if (unchecked_.empty() && check_at_ <= now) {
+    check_at_ = now + kCheckInterval;
+    for (const auto& [id, connection] : connections_) {
+      if (connection->is_remote()) unchecked_.push_back(connection);
+    }
   }
   for (int i = 0; i < kChecksPerTurnMax && !unchecked_.empty(); ++i) {
     if (const auto connection = unchecked_.back().lock()) {
       connection->CheckTrust();
     }
     unchecked_.pop_back();
-  }
-  for (int i = 0; i < kEndsPerTurnMax && !ending_.empty(); ++i) {
-    const auto [end, token] = *ending_.begin();
-    if (end > now.slow) break;
-    ending_.erase(ending_.begin());
-    Taken* const taken = taken_.Find(token);
-    if (taken == nullptr || !(taken->is_ending || taken->is_orphan)) continue;
-    if (taken->promised_until > now.slow) {
-      ending_.emplace(taken->promised_until, token);
-      continue;
-    }
-    taken->is_ending = true;
-    if (std::exchange(taken->is_given_back, true)) continue;
-    service_->Release({.key = taken->grant->key(), .token = token},
-                      [](const Answer&) {}, {.is_lost = true});
   }
 }
 

@@ -233,6 +233,13 @@ int SecureStream::NoteHello(SSL* stream, int* /*alert*/, void* /*unused*/) {
     Of(stream).speaks_http_ |=
         SSL_client_hello_get0_ext(stream, extension, &bytes, &size) == 1;
   }
+  // Our own clients offer TLS 1.3 alone: a length, and one version.
+  const unsigned char* versions = nullptr;
+  size_t size = 0;
+  Of(stream).speaks_http_ |=
+      SSL_client_hello_get0_ext(stream, TLSEXT_TYPE_supported_versions,
+                                &versions, &size) == 1 &&
+      size > 3;
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 

@@ -73,6 +73,8 @@ class SecureStream {
   bool is_open() const { return is_open_; }
   // Of an open stream with certificates: who is at the other end. Else empty.
   const Speaker& peer() const { return peer_; }
+  // Of an accepted stream: false if the other side was sent the StreamUse.
+  bool speaks_http() const { return speaks_http_; }
   // A key that only the two ends know (RFC 8446, 7.5). REQUIRES: is_open().
   KeyRing ExportKey() const;
   // Whether `present`, which may have replaced what the stream began with,

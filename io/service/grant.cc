@@ -22,8 +22,7 @@ absl::Duration Grant::Remaining(FastInstant now) {
     LoseBecause(loss.reason, loss.text);
     return left;
   }
-  const int64_t end =
-      std::min({lease_end_.load(), session_end_->load(), end_by_.load()});
+  const int64_t end = std::min(lease_end_.load(), session_end_->load());
   const absl::Duration left = FastInstant::FromNanoseconds(end) - now;
   if (left > absl::ZeroDuration()) return left;
   Lose(LossReason::kExpired);
@@ -36,16 +35,6 @@ absl::Duration Grant::LeaseRemaining(FastInstant now) {
   const absl::Duration left =
       FastInstant::FromNanoseconds(lease_end_.load()) - now;
   return std::max(left, absl::ZeroDuration());
-}
-
-absl::Duration Grant::PromiseRemaining(FastInstant now,
-                                       const LeaseOptions& options) {
-  if (Remaining(now) == absl::ZeroDuration()) return absl::ZeroDuration();
-  const int64_t lease_end = std::min(lease_end_.load(), end_by_.load());
-  return PromiseEnd(FastInstant::FromNanoseconds(lease_end),
-                    FastInstant::FromNanoseconds(session_end_->load()),
-                    options) -
-         now;
 }
 
 Belief Grant::BeliefAt(FastInstant now) {
@@ -126,8 +115,6 @@ void Grant::Trip() {
 }
 
 void Grant::Tell(const LockChange& change) {
-  // No other thread has this grant, so none can silence it.
-  if (scope() == LockScope::kLocalSocket) return on_change_(change);
   {
     const absl::MutexLock lock(&mutex_);
     if (is_silent_) return;

@@ -29,9 +29,7 @@ struct LockChange {
   std::string key;
   FencingToken token;
   Belief belief = Belief::kHeld;
-  // With kLost: why. With kSuspect, where HoldTerms::releases_itself: why its
-  // holder must release it; kNone: it need not.
-  LossReason reason = LossReason::kNone;
+  LossReason reason = LossReason::kNone;  // with kLost: why
   // With kRevoked: why an administrator took the lock; empty: none did.
   std::string text;
 };
@@ -92,10 +90,10 @@ class Grant {
   // `now` must be a fresh reading. Once zero, always zero: who was told that
   // a lock is lost is not told later that it was not.
   absl::Duration Remaining(FastInstant now);
-  // The same of the lock's own lease, without the session's.
+  // To be called before the application is told Remaining().
+  void NoteRead() { (is_use() ? cached_->was_read_ : was_read_).store(true); }
+  // Remaining() of the lock's own lease, without the session's.
   absl::Duration LeaseRemaining(FastInstant now);
-  // What the holder of a portable grant may count on, even if this member ends.
-  absl::Duration PromiseRemaining(FastInstant now, const LeaseOptions& options);
   // kLost as soon as nothing remains, though the news may not be out yet.
   Belief BeliefAt(FastInstant now);
   // kNone while it is not lost.
@@ -135,8 +133,10 @@ class Grant {
   void ExtendLease(FastInstant end) {
     lease_end_.store(std::max(lease_end_.load(), end.nanoseconds()));
   }
-  // Belief ends at `end` at the latest, whatever the lease.
-  void EndBy(FastInstant end) { end_by_.store(end.nanoseconds()); }
+  bool is_release_sent() const { return is_release_sent_; }
+  bool is_loss_told() const { return is_loss_told_; }
+  // Of a cached grant: by any of its uses.
+  bool was_read() const { return was_read_.load(); }
   bool BeginRelease() { return !std::exchange(is_release_sent_, true); }
   // Takes in what the engine says, and tells the holder.
   void Change(Belief belief, LossReason reason, absl::string_view text = {})
@@ -156,7 +156,7 @@ class Grant {
       cached_;  // of a use, which has no ends of its own
   const std::shared_ptr<const SessionEnd> session_end_;
   std::atomic<int64_t> lease_end_;
-  std::atomic<int64_t> end_by_{FastInstant::Never().nanoseconds()};
+  std::atomic<bool> was_read_{false};
   std::atomic<Belief> belief_{Belief::kHeld};
   std::atomic<LossReason> loss_reason_{LossReason::kNone};
   std::atomic<bool> is_release_asked_{false};

@@ -14,12 +14,6 @@ constexpr size_t kUnindexedMax = 1024;
 
 // Why `claim` is not good for `grant`, and what would be.
 std::string HeldByAnother(const Grant& grant, const HeldClaim& claim) {
-  if (grant.scope() != claim.scope) {
-    return grant.scope() == LockScope::kEmbedder
-               ? "held by the application that embeds this member: pass the "
-                 "lock's token"
-               : "held through the local socket: pass the lock's token";
-  }
   if (grant.owner().empty()) {
     return absl::StrCat("held in this process without an owner, not by \"",
                         claim.owner, "\": pass the lock's token");
@@ -42,11 +36,9 @@ auto PlaceOf(Grants& grants, FencingToken token) {
 
 std::shared_ptr<Grant> GrantTable::Add(Grant::Identity&& identity,
                                        FastInstant lease_end,
-                                       ChangeCallback on_change,
-                                       bool releases_itself) {
+                                       ChangeCallback on_change) {
   auto grant = std::make_shared<Grant>(std::move(identity), lease_end,
                                        session_end_, std::move(on_change));
-  if (releases_itself) self_releasing_.insert(grant->request());
   grants_.TryEmplace(grant->request(), grant);
   // A portable grant that moves here again has the same token.
   if (unindexed_.size() == kUnindexedMax ||
@@ -81,25 +73,30 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(const HeldClaim& claim) {
       return absl::FailedPreconditionError(
           "a cached lock can be identified only by its token");
     }
-    if (grant->owner() == claim.owner && grant->scope() == claim.scope) {
+    if (grant->owner() == claim.owner) {
       return grant->token();
     }
   }
   return absl::PermissionDeniedError(HeldByAnother(*held->front(), claim));
 }
 
-void GrantTable::CountOwner(LockScope scope, const std::string& owner) {
-  const auto number = static_cast<size_t>(scope);
-  ++(owner.empty() ? locks_without_owner_[number]
-                   : locks_of_owners_[number].TryEmplace(owner).first);
+std::vector<std::shared_ptr<Grant>> GrantTable::List() const {
+  std::vector<std::shared_ptr<Grant>> all;
+  all.reserve(grants_.size());
+  for (const auto& [request, grant] : grants_) all.push_back(grant);
+  return all;
 }
 
-void GrantTable::UncountOwner(LockScope scope, const std::string& owner) {
-  const auto number = static_cast<size_t>(scope);
+void GrantTable::CountOwner(const std::string& owner) {
+  ++(owner.empty() ? locks_without_owner_
+                   : locks_of_owners_.TryEmplace(owner).first);
+}
+
+void GrantTable::UncountOwner(const std::string& owner) {
   if (owner.empty()) {
-    --locks_without_owner_[number];
-  } else if (--*locks_of_owners_[number].Find(owner) == 0) {
-    locks_of_owners_[number].Erase(owner);
+    --locks_without_owner_;
+  } else if (--*locks_of_owners_.Find(owner) == 0) {
+    locks_of_owners_.Erase(owner);
   }
 }
 
@@ -114,9 +111,8 @@ Grant* GrantTable::FindGrant(absl::string_view key, FencingToken token) const {
 }
 
 void GrantTable::DropGrant(const Grant& grant) {
-  UncountOwner(grant.scope(), grant.owner());
+  UncountOwner(grant.owner());
   grants_.Erase(grant.request());
-  self_releasing_.erase(grant.request());
   Grant* const* const recent = unindexed_.Find(grant.token());
   if (recent != nullptr && *recent == &grant) {
     return unindexed_.Erase(grant.token());

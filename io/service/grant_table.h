@@ -18,13 +18,12 @@
 namespace cachalot {
 
 // Proof that a caller may renew or release a lock: the token of the grant, or
-// the owner under which the lock was taken in the same scope. An empty owner
+// the owner under which the lock was taken. An empty owner
 // proves nothing.
 struct HeldClaim {
   std::string key;
   std::string owner;
   FencingToken token;  // none: `owner` decides
-  LockScope scope = LockScope::kEmbedder;
 };
 
 // The grants of one process, by request, key and owner. One thread.
@@ -32,7 +31,7 @@ class GrantTable {
  public:
   // The grant ends with the present session at the latest.
   std::shared_ptr<Grant> Add(Grant::Identity&& identity, FastInstant lease_end,
-                             ChangeCallback on_change, bool releases_itself);
+                             ChangeCallback on_change);
   // Also calls UncountOwner(). REQUIRES: the caller shares ownership of
   // `grant`.
   void DropGrant(const Grant& grant);
@@ -53,19 +52,14 @@ class GrantTable {
   // Errors: those of LockService::Find().
   absl::StatusOr<FencingToken> FindByOwner(const HeldClaim& claim);
   size_t size() const { return grants_.size(); }
-  const absl::btree_set<RequestId>& self_releasing() const {
-    return self_releasing_;
-  }
-  // The member may end without waiting for this grant.
-  void Excuse(RequestId request) { self_releasing_.erase(request); }
+  std::vector<std::shared_ptr<Grant>> List() const;
 
   // A lock counts for its owner from when it is requested.
-  void CountOwner(LockScope scope, const std::string& owner);
-  void UncountOwner(LockScope scope, const std::string& owner);
-  size_t CountOf(LockScope scope, const std::string& owner) const {
-    if (owner.empty()) return locks_without_owner_[static_cast<size_t>(scope)];
-    const size_t* const held =
-        locks_of_owners_[static_cast<size_t>(scope)].Find(owner);
+  void CountOwner(const std::string& owner);
+  void UncountOwner(const std::string& owner);
+  size_t CountOf(const std::string& owner) const {
+    if (owner.empty()) return locks_without_owner_;
+    const size_t* const held = locks_of_owners_.Find(owner);
     return held == nullptr ? 0 : *held;
   }
 
@@ -79,16 +73,14 @@ class GrantTable {
   // By token: of one key several may be held (engine/types/demand.h).
   using GrantsOfKey = absl::InlinedVector<Grant*, 1>;
   ShardedMap<std::string, GrantsOfKey> grants_by_key_;
-  // How many each owner holds or asks for, by LockScope.
-  std::array<ShardedMap<std::string, size_t>, 2> locks_of_owners_;
-  std::array<size_t, 2> locks_without_owner_ = {};
+  // How many each owner holds or asks for.
+  ShardedMap<std::string, size_t> locks_of_owners_;
+  size_t locks_without_owner_ = 0;
   // What the grants of this session read. Those of an earlier one keep theirs,
   // so that it never moves again.
   SessionId session_;
   std::shared_ptr<Grant::SessionEnd> session_end_ =
       std::make_shared<Grant::SessionEnd>(0);
-  // Grants with HoldTerms::releases_itself.
-  absl::btree_set<RequestId> self_releasing_;
 };
 
 }  // namespace cachalot

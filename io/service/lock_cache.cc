@@ -65,6 +65,15 @@ bool LockCache::Recall(FencingToken grant) {
   return !std::exchange(entry.is_recalled, true) && entry.use == nullptr;
 }
 
+FencingToken LockCache::RecallUse(FencingToken grant) {
+  const std::lock_guard lock(mutex_);
+  const auto found = entries_.find(grant);
+  if (found == entries_.end()) return {};
+  Entry& entry = found->second;
+  entry.is_recalled = true;
+  return entry.use == nullptr ? FencingToken() : entry.use->token();
+}
+
 bool LockCache::RecallIfIdle(FencingToken grant) {
   const std::lock_guard lock(mutex_);
   const auto found = entries_.find(grant);

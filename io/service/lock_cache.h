@@ -41,6 +41,8 @@ class LockCache {
   // The grant gets no further use. True: it has none now, so the caller has to
   // release it.
   bool Recall(FencingToken grant);
+  // The same. Returns the token of its present use; none if it has none.
+  FencingToken RecallUse(FencingToken grant);
   // The same, but only if it has had no use since the last call.
   bool RecallIfIdle(FencingToken grant);
   // The token under which the engine knows what `token` holds: the same, unless

@@ -19,14 +19,19 @@ namespace cachalot {
 namespace {
 
 constexpr char kClosed[] = "this member was closed before the answer arrived";
-// What one client of the engine may have open (limits::kRequestsPerSessionMax,
-// half of which is for callers), divided so that no kind keeps out another: a
-// process full of waiters must be able to release.
+// What the callers of a node may have open, divided so that no kind keeps out
+// another: a process full of waiters must be able to release.
 constexpr size_t kAcquiresInEngineMax = 7168;
 constexpr size_t kQuestionsInEngineMax = 512;
-static_assert(kAcquiresInEngineMax + kQuestionsInEngineMax +
+static_assert(kAcquiresInEngineMax + 2 * kQuestionsInEngineMax +
                   Renewer::kInEngineMax <=
-              limits::kRequestsPerSessionMax / 2);
+              limits::kCallersRequestsMax);
+
+bool IsUpkeep(const Request& body) {
+  return std::holds_alternative<RenewRequest>(body) ||
+         std::holds_alternative<ReleaseRequest>(body) ||
+         std::holds_alternative<SetValueRequest>(body);
+}
 
 Answer Closed(Outcome outcome) { return {.outcome = outcome, .text = kClosed}; }
 
@@ -85,18 +90,19 @@ LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
                  [this](RequestId request, Request&& body) {
                    Submit(request, std::move(body));
                  }),
+      upkeep_(questions_.options(),
+              [this](RequestId request, Request&& body) {
+                Submit(request, std::move(body));
+              }),
       renewer_(*driver_,
                [this](RequestId request, Request body) {
                  Submit(request, std::move(body));
                }),
-      shutdown_(*driver_) {
-  lease_ = LimitValidity(driver_->options().lease, limits::ValidityMax());
-}
+      shutdown_(*driver_) {}
 
 void LockService::Stop() {
   driver_->Stop();
   gate_.NoteStopped();
-  on_turn_ended_ = nullptr;
   AbandonCalls();
   AbandonGrants();
 }
@@ -129,7 +135,7 @@ std::optional<Answer> LockService::CheckAcquire(const AcquireRequest& body,
                    absl::StrCat("more than ", limits_.acquires_max,
                                 " lock requests of this process are pending"));
   }
-  const size_t held = grants_.CountOf(terms.scope, body.owner);
+  const size_t held = grants_.CountOf(body.owner);
   if (held > 0 && held >= limits_.locks_per_owner_max) {
     return Refused(
         Outcome::kBusy,
@@ -146,8 +152,8 @@ void LockService::Acquire(RequestId request, AcquireRequest&& body,
     return done(*std::move(refusal), nullptr);
   }
   LogWaiting(driver_->log(), body);
-  grants_.CountOwner(terms.scope, body.owner);
-  body.releases_itself = terms.releases_itself;
+  grants_.CountOwner(body.owner);
+  body.releases_itself = true;
   if (body.client.empty()) body.client = own_client_;
   for (FencingToken& token : body.holding) token = cache_.Resolve(token);
   const InPlace acquisition([&] {
@@ -174,23 +180,17 @@ void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
     return;
   }
   const Grant* const named = grants_.FindGrant(claim.key, *token);
-  const std::shared_ptr<Grant> grant =
-      named == nullptr ? nullptr : grants_.Find(named->request());
+  if (named == nullptr) return done({.outcome = Outcome::kNotHeld});
+  const std::shared_ptr<Grant> grant = grants_.Find(named->request());
   Ask(RenewRequest{.key = claim.key, .token = *token, .ttl = ttl},
       [this, grant, key = claim.key, token = *token, ttl,
        done = std::move(done)](Answer answer) mutable {
         LogRenewed(driver_->log(), key, token, ttl, answer);
-        if (grant != nullptr && answer.outcome == Outcome::kOk) {
+        if (answer.outcome == Outcome::kOk) {
           grant->ExtendLease(answer.lease_end);
         }
         done(std::move(answer));
       });
-}
-
-void LockService::KeepRenewed(const Grant& grant, FastInstant granted,
-                              absl::Duration ttl) {
-  if (grants_.Find(grant.request()) == nullptr) return;
-  renewer_.schedule().Add(granted, grant.request(), ttl, FastInstant::Never());
 }
 
 void LockService::Release(const HeldClaim& claim, AnswerCallback done,
@@ -201,24 +201,26 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
     return;
   }
   how.key = claim.key;
-  how.token = *token;
+  how.token = lingering_.Resolve(*token);
   // Before the lock is taken off the schedule: it stays held.
   if (!how.heir.empty() && !FindFault(how).empty()) {
     return done(Refused(Outcome::kInvalid, FindFault(how)));
   }
   // The engine ends belief, says so in a notice, and then sends the release.
-  Grant* const grant = grants_.FindGrant(claim.key, *token);
-  if (grant != nullptr && how.holder != 0 && !grant->is_portable()) {
-    return done({.outcome = Outcome::kNotHeld});
+  Grant* const grant = grants_.FindGrant(claim.key, how.token);
+  if (grant == nullptr) return done({.outcome = Outcome::kNotHeld});
+  renewer_.schedule().Remove(grant->request());
+  how.is_lost |= grant->loss_reason() == LossReason::kExpired;
+  if (lingering_.Remove(grant->request())) {
+    how.is_lost = true;
+    done = [done = std::move(done)](const Answer&) mutable {
+      done({.outcome = Outcome::kNotHeld});
+    };
   }
-  QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies;
-  if (grant != nullptr) {
-    renewer_.schedule().Remove(grant->request());
-    how.is_lost |= grant->loss_reason() == LossReason::kExpired;
-    // One for each grant: as many as there are grants.
-    if (grant->BeginRelease()) limit = QuestionQueue::Limit::kNone;
-  }
-  Ask(std::move(how), std::move(done), limit);
+  // One for each grant: as many as there are grants.
+  Ask(std::move(how), std::move(done),
+      grant->BeginRelease() ? QuestionQueue::Limit::kNone
+                            : QuestionQueue::Limit::kApplies);
 }
 
 void LockService::GiveBack(const Grant& grant) {
@@ -297,70 +299,80 @@ Answer LockService::StopUnlessNeeded(bool is_needed) {
     return Refused(Outcome::kRefused, std::move(why));
   }
   Answer answer = {.outcome = Outcome::kOk};
-  if (grants_.size() > 0)
-    answer.remaining = driver_->options().lease.session_ttl;
-  LogStopping(driver_->log(), has_vote, grants_.size());
+  const size_t locks =
+      grants_.size() + (guest_ == nullptr ? 0 : guest_->grant_count());
+  if (locks > 0) answer.remaining = driver_->options().lease.session_ttl;
+  LogStopping(driver_->log(), has_vote, locks);
   watcher_.on_stop();
   return answer;
 }
 
 void LockService::Leave(AnswerCallback done) {
-  Leave(std::move(done), /*is_forced=*/!HasVote(driver_->Status()));
+  Leave(std::move(done), LossReason::kLeft,
+        {.is_forced = !HasVote(driver_->Status())}, HolderWait::kAsTold);
 }
 
 void LockService::Leave(AnswerCallback done, bool is_forced) {
-  // Before any holder loses its lock.
-  if (!is_forced && !shutdown_.has_begun()) {
-    const std::string obstacle = driver_->FindLeaveObstacle();
-    if (!obstacle.empty()) return done(RefuseToLeave(obstacle));
-  }
-  Leave(std::move(done), LossReason::kLeft, {.is_forced = is_forced});
+  Leave(std::move(done), LossReason::kLeft, {.is_forced = is_forced},
+        HolderWait::kValidity);
 }
 
 void LockService::Shutdown(AnswerCallback done) {
   const bool keeps_log = driver_->options().keeps_log;
   const bool cluster_goes_on = keeps_log || driver_->Status().members_alive > 1;
   Leave(std::move(done), LossReason::kLeft,
-        {.comes_back = keeps_log, .is_forced = !keeps_log}, cluster_goes_on);
+        {.comes_back = keeps_log, .is_forced = !keeps_log}, HolderWait::kNone,
+        cluster_goes_on);
 }
 
 void LockService::Leave(AnswerCallback done, LossReason reason,
-                        const LeaveRequested& how, bool hands_over) {
+                        const LeaveRequested& how, HolderWait wait,
+                        bool hands_over) {
+  // Before any holder loses its lock.
+  if (!how.is_forced && !how.comes_back && !shutdown_.has_begun()) {
+    const std::string obstacle = driver_->FindLeaveObstacle();
+    if (!obstacle.empty()) return done(RefuseToLeave(obstacle));
+  }
   gate_.NoteLeaving();
-  if (!shutdown_.Begin(std::move(done), reason, how, hands_over)) return;
+  if (!shutdown_.Begin(std::move(done), reason, how)) return;
+  holder_wait_ = wait;
+  if (guest_ != nullptr) guest_->BeginLeave(reason, hands_over);
   // The callbacks may give locks up.
-  for (const RequestId request :
-       absl::btree_set<RequestId>(grants_.self_releasing())) {
-    const std::shared_ptr<Grant> grant = grants_.Find(request);
-    if (grant != nullptr) TellOfLeaving(*grant);
-  }
-  shutdown_.LeaveIfDue(ReadClock().fast, grants_);
+  for (const std::shared_ptr<Grant>& grant : grants_.List())
+    TellOfLeaving(grant);
+  LeaveIfDue();
 }
 
-void LockService::TellOfLeaving(Grant& grant) {
-  if (grant.is_portable() && shutdown_.hands_over()) {
-    return grants_.Excuse(grant.request());
-  }
-  TellToRelease(grant, shutdown_.reason(), "");
-}
-
-void LockService::RevokeUnreleased() {
-  for (const RequestId request : grants_.self_releasing()) {
-    const std::shared_ptr<Grant> grant = grants_.Find(request);
-    if (!grant->is_portable()) continue;
-    Submit(NewRequest(), RevokeRequest{.key = grant->key(),
-                                       .token = grant->token(),
-                                       .reason = "its agent left the cluster"});
+void LockService::TellOfLeaving(const std::shared_ptr<Grant>& grant) {
+  if (holder_wait_ == HolderWait::kNone) return;
+  const FastInstant now = ReadClock().fast;
+  Dismiss(grant, now + grant->Remaining(now), shutdown_.reason(), "");
+  if (holder_wait_ == HolderWait::kAsTold && !grant->was_read()) {
+    lingering_.Remove(grant->request());  // it ends with the session
   }
 }
 
-void LockService::TellToRelease(Grant& grant, LossReason reason,
-                                absl::string_view text) {
-  renewer_.schedule().Remove(grant.request());
-  if (shutdown_.awaits_holders()) grant.EndBy(shutdown_.NextDeadline());
-  LogBelief(driver_->log(), grant.key(), grant.owner(), grant.token(),
-            Belief::kSuspect, reason, text);
-  grant.Change(Belief::kSuspect, reason, text);
+void LockService::LeaveIfDue() {
+  if (shutdown_.awaits_holders() && lingering_.empty() &&
+      (guest_ == nullptr || guest_->MayLeave())) {
+    shutdown_.Proceed();
+  }
+}
+
+void LockService::Dismiss(const std::shared_ptr<Grant>& grant,
+                          FastInstant until, LossReason reason,
+                          absl::string_view text) {
+  if (grant->is_loss_told() || grant->is_release_sent()) return;
+  renewer_.schedule().Remove(grant->request());
+  FencingToken use;
+  if (grant->is_cached()) {
+    use = cache_.RecallUse(grant->token());
+    if (use.IsNone()) until = FastInstant();
+  }
+  lingering_.Add(grant->request(), grant->token(), use, until);
+  LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
+            Belief::kLost, reason, text);
+  grant->Change(Belief::kLost, reason, text);
 }
 
 absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
@@ -391,8 +403,9 @@ void LockService::Ask(Request&& body, AnswerCallback done,
     done(Left());
     return;
   }
-  questions_.Ask([this] { return ReadClock().fast; }, NewRequest(),
-                 std::move(body), limit, std::move(done));
+  (IsUpkeep(body) ? upkeep_ : questions_)
+      .Ask([this] { return ReadClock().fast; }, NewRequest(), std::move(body),
+           limit, std::move(done));
 }
 
 std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
@@ -415,17 +428,15 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
       cache_.OnChange(change);
     });
   }
-  std::shared_ptr<Grant> grant = grants_.Add(
-      {.request = request,
-       .key = std::move(acquisition.key),
-       .owner = std::move(acquisition.owner),
-       .scope = terms.scope,
-       .token = answer.token,
-       .must_progress = terms.must_progress,
-       .is_cached = acquisition.is_cached,
-       .values = answer.values,
-       .is_portable = answer.is_portable},
-      answer.lease_end, std::move(on_change), terms.releases_itself);
+  std::shared_ptr<Grant> grant =
+      grants_.Add({.request = request,
+                   .key = std::move(acquisition.key),
+                   .owner = std::move(acquisition.owner),
+                   .token = answer.token,
+                   .must_progress = terms.must_progress,
+                   .is_cached = acquisition.is_cached,
+                   .values = answer.values},
+                  answer.lease_end, std::move(on_change));
   if (!acquisition.is_cached) return grant;
   return cache_.Add(std::move(grant), acquisition.ttl, std::move(of_first_use));
 }
@@ -438,6 +449,7 @@ void LockService::AbandonCalls() {
     acquisition.done(Closed(Outcome::kUnknown), nullptr);
   }
   questions_.Abandon(kClosed);
+  upkeep_.Abandon(kClosed);
   for (auto& [request, done] : std::exchange(watches_, {})) {
     done(Closed(Outcome::kLeaving));
   }
@@ -455,6 +467,8 @@ void LockService::AbandonGrants() {
 void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (renewer_.OnAnswer(request, answer)) return;
   driver_->AddOutage(answer);
+  if (IsOfGuest(request)) return guest_->OnAnswer(request, std::move(answer));
+  if (upkeep_.OnAnswer(request, answer)) return;
   if (questions_.OnAnswer(request, answer)) return;
   if (auto watch = watches_.extract(request); !watch.empty()) {
     return watch.mapped()(std::move(answer));
@@ -468,16 +482,17 @@ void LockService::OnAnswer(RequestId request, Answer&& answer) {
   if (answer.outcome == Outcome::kOk) {
     grant = AddGrant(request, std::move(acquisition), answer);
   } else {
-    grants_.UncountOwner(acquisition.terms.scope, acquisition.owner);
+    grants_.UncountOwner(acquisition.owner);
   }
   done(std::move(answer), grant);
   // Asked for before this member was told to leave.
-  const bool is_late = grant != nullptr && shutdown_.awaits_holders() &&
-                       grants_.self_releasing().contains(request);
-  if (is_late) TellOfLeaving(*grant);
+  if (grant != nullptr && shutdown_.awaits_holders()) {
+    if (const auto granted = grants_.Find(request)) TellOfLeaving(granted);
+  }
 }
 
 void LockService::OnHolderNotified(const NotifyHolder& notice) {
+  if (IsOfGuest(notice.request)) return guest_->OnNotice(notice);
   const std::shared_ptr<Grant> grant = grants_.Find(notice.request);
   if (grant == nullptr) return;
   if (notice.is_wanted) {
@@ -486,19 +501,20 @@ void LockService::OnHolderNotified(const NotifyHolder& notice) {
   }
   if (notice.belief == Belief::kLost) {
     renewer_.schedule().Remove(notice.request);
+    lingering_.Remove(notice.request);
     grants_.DropGrant(*grant);
   } else {
     grant->ExtendLease(notice.lease_end);
     if (notice.lease_moved) return;
   }
   if (notice.belief == Belief::kSuspect && notice.reason != LossReason::kNone) {
-    TellToRelease(*grant, notice.reason, notice.text);
-    return;
+    const FastInstant now = ReadClock().fast;
+    return Dismiss(grant, now + grant->Remaining(now), notice.reason,
+                   notice.text);
   }
-  if (!grant->is_portable() || !shutdown_.hands_over()) {
-    LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
-              notice.belief, notice.reason, notice.text);
-  }
+  if (grant->is_loss_told()) return;
+  LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
+            notice.belief, notice.reason, notice.text);
   grant->Change(notice.belief, notice.reason, notice.text);
 }
 
@@ -510,18 +526,22 @@ void LockService::OnStanding(const AnnounceStanding& standing) {
                   standing.has_session);
   if (watcher_.on_standing != nullptr) watcher_.on_standing(standing);
   if (standing.was_kicked && !shutdown_.has_begun()) {
-    Leave([](const Answer&) {}, LossReason::kKicked, {.is_forced = true});
+    Leave([](const Answer&) {}, LossReason::kKicked, {.is_forced = true},
+          HolderWait::kValidity);
   }
 }
 
 void LockService::OnSession(const AnnounceSession& session) {
-  lease_ = LimitValidity(driver_->options().lease, session.validity_max);
   grants_.OnSession(session);
+  if (guest_ != nullptr) guest_->OnSession(session);
 }
 
 void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   std::vector<AnswerCallback> callers = shutdown_.OnRefused();
-  if (!shutdown_.has_begun()) gate_.NoteStaying();
+  if (!shutdown_.has_begun()) {
+    gate_.NoteStaying();
+    if (guest_ != nullptr) guest_->Stay();
+  }
   LogLeaveRefused(driver_->log(), refused.reason);
   for (AnswerCallback& done : callers) done(RefuseToLeave(refused.reason));
 }
@@ -534,19 +554,23 @@ void LockService::OnLeft() {
 
 void LockService::OnTurnEnded(const Now& now) {
   questions_.OnTime(now.fast);
+  upkeep_.OnTime(now.fast);
   for (const std::shared_ptr<Grant>& grant : renewer_.RenewDue(
            now.fast, grants_, cache_, [this] { return NewRequest(); })) {
     GiveBack(*grant);
   }
-  if (shutdown_.NextDeadline() <= now.fast) RevokeUnreleased();
-  shutdown_.LeaveIfDue(now.fast, grants_);
-  if (on_turn_ended_ != nullptr) on_turn_ended_();
+  while (const std::optional<RequestId> due = lingering_.FindDue(now.fast)) {
+    GiveBack(*grants_.Find(*due));
+  }
+  if (guest_ != nullptr) guest_->OnTurnEnded(now);
+  LeaveIfDue();
 }
 
 FastInstant LockService::NextDeadline() const {
-  FastInstant next =
-      std::min(questions_.NextDeadline(), shutdown_.NextDeadline());
-  return std::min(next, renewer_.NextDeadline());
+  return std::min(
+      {questions_.NextDeadline(), upkeep_.NextDeadline(),
+       renewer_.NextDeadline(), lingering_.NextDeadline(),
+       guest_ == nullptr ? FastInstant::Never() : guest_->NextDeadline()});
 }
 
 }  // namespace cachalot

@@ -29,8 +29,8 @@
 #include "io/service/caller_limits.h"
 #include "io/service/grant.h"
 #include "io/service/grant_table.h"
+#include "io/service/lingering_grants.h"
 #include "io/service/lock_cache.h"
-#include "io/service/lock_scope.h"
 #include "io/service/question_queue.h"
 #include "io/service/renewer.h"
 #include "io/service/shutdown_sequence.h"
@@ -40,16 +40,11 @@ namespace cachalot {
 
 // What a caller wants of a grant besides the lock.
 struct HoldTerms {
-  LockScope scope = LockScope::kEmbedder;
   ChangeCallback on_change;  // may be null
   // Renews the lock until it is lost, or until this long after the grant.
   bool renew = false;
   absl::Duration max_hold = absl::InfiniteDuration();
   bool must_progress = false;  // renewed only if Grant::TakeProgress()
-  // The holder has something to end before it gives the lock back. If the lock
-  // is revoked, or this member is to leave, it is told (Belief::kSuspect with a
-  // reason), and has the time that Grant::Remaining() says to release it.
-  bool releases_itself = false;
 };
 
 // What is wrong with the names of a member's seeds, for people.
@@ -58,8 +53,9 @@ struct SeedProblems {
   std::string without_cluster;  // only while the member has none; may be empty
 };
 
-// The locks of one process: its calls in flight and its grants. Both the
-// embedder's API and the agent's local socket stand on it.
+// The locks of one process: its calls in flight and its grants. A holder whose
+// lock is revoked is told that it is lost, but the lock is released only when
+// the holder does so, or when the validity that it had has ended.
 //
 // Callbacks come exactly once, on the driver's thread; if the service stops
 // first, within Stop() on the thread that called it. What was not answered then
@@ -76,6 +72,26 @@ class LockService : private EngineDriver::Delegate {
     std::function<void(const Standing&)> on_standing;
     std::function<void()> on_left;
     std::function<void()> on_stop;  // see StopWithoutLeaving()
+  };
+
+  // Another caller of the same node, with request ids of its own: the clients
+  // of an agent. Called on the driver's thread.
+  class Guest {
+   public:
+    // Its request ids have this bit.
+    static constexpr uint64_t kRequestBit = uint64_t{1} << 62;
+
+    virtual ~Guest() = default;
+    virtual void OnAnswer(RequestId request, Answer&& answer) = 0;
+    virtual void OnNotice(const NotifyHolder& notice) = 0;
+    virtual void OnSession(const AnnounceSession& session) = 0;
+    // As those of Custodian.
+    virtual void BeginLeave(LossReason reason, bool hands_over) = 0;
+    virtual bool MayLeave() const = 0;
+    virtual void Stay() = 0;
+    virtual void OnTurnEnded(const Now& now) = 0;
+    virtual FastInstant NextDeadline() const = 0;
+    virtual size_t grant_count() const = 0;
   };
 
   static std::shared_ptr<LockService> Create(
@@ -107,6 +123,7 @@ class LockService : private EngineDriver::Delegate {
   LockCache& cache() { return cache_; }
   const Address& address() const { return address_; }
   const std::string& name() const { return name_; }
+  const CallerLimits& limits() const { return limits_; }
   const ProcessNames& process_names() const { return process_names_; }
 
   // --- The driver's thread --------------------------------------------------
@@ -115,17 +132,6 @@ class LockService : private EngineDriver::Delegate {
                GrantCallback done);
   void Withdraw(RequestId request);
   void Renew(const HeldClaim& claim, absl::Duration ttl, AnswerCallback done);
-  // From now on the lock, granted at `granted`, is renewed for `ttl` at a time,
-  // as with HoldTerms::renew. Without effect if it is lost.
-  void KeepRenewed(const Grant& grant, FastInstant granted, absl::Duration ttl);
-  void StopRenewing(const Grant& grant) {
-    renewer_.schedule().Remove(grant.request());
-  }
-  // Whether a seventh or less is left of CallerLimits::acquires_max.
-  bool has_few_acquires_left() const {
-    return acquisitions_.size() >=
-           limits_.acquires_max - limits_.acquires_max / 7;
-  }
   // Never refused for there being too much at once, the first time.
   // Of `how`, the key and the token are not read.
   void Release(const HeldClaim& claim, AnswerCallback done,
@@ -143,15 +149,17 @@ class LockService : private EngineDriver::Delegate {
   // kNotHeld unless `token` holds `key` at the leader.
   void Verify(std::string key, FencingToken token, AnswerCallback done);
   void Watch(RequestId request, WatchRequest body, AnswerCallback done);
-  // First waits for up to LeaseOptions::leave_timeout for those holders that
-  // release their locks themselves. kRefused if the member cannot hand over its
-  // vote and is not forced: it remains a member then.
+  // An administrator's order. First tells all holders, and waits until they
+  // have released their locks or their validity has ended. kRefused if the
+  // member cannot hand over its vote and is not forced: it remains a member
+  // then.
   void Leave(AnswerCallback done, bool is_forced);
   // For an application, which is refused only if it knows that it is a voter.
+  // Of its own locks, only the validity that it has read is waited for.
   void Leave(AnswerCallback done);
   // The same for a process that ends: one that keeps its log stays a member,
-  // and its next process goes on. Portable grants stay with their holders,
-  // unless the cluster ends with this process.
+  // and its next process goes on. Its own locks end at once. Portable grants
+  // stay with their holders, unless the cluster ends with this process.
   void Shutdown(AnswerCallback done);
   // Asks whoever runs this member to end it without leaving, if it has a
   // Watcher::on_stop: to the others it has died. Answer::remaining says for how
@@ -162,13 +170,16 @@ class LockService : private EngineDriver::Delegate {
   // The token that `claim` is good for. Whether that token still holds the lock
   // is for the engine to say.
   // Errors: InvalidArgument (neither token nor owner), FailedPrecondition (not
-  // held here), PermissionDenied (held by another owner or in another scope).
+  // held here), PermissionDenied (held by another owner).
   absl::StatusOr<FencingToken> Find(const HeldClaim& claim);
 
   AgentStatus Status() const;
   EngineDriver& driver() { return *driver_; }
-  // The options, within the limit of the current session.
-  const LeaseOptions& lease() const { return lease_; }
+  // Whether it can take locks.
+  bool is_ready() const {
+    return standing_.joined && standing_.has_leader && standing_.has_session &&
+           !shutdown_.has_begun();
+  }
   // What is wrong with the seeds' names at present, for Status().
   void SetSeedProblems(SeedProblems problems) {
     seed_problems_ = std::move(problems);
@@ -178,10 +189,8 @@ class LockService : private EngineDriver::Delegate {
   // Start().
   void SetStateDir(std::string state_dir) { state_dir_ = std::move(state_dir); }
 
-  // Called when each turn has ended, until the service stops; null: nobody.
-  void set_on_turn_ended(absl::AnyInvocable<void()> callback) {
-    on_turn_ended_ = std::move(callback);
-  }
+  // Not owned; null: none. Before Start() or after Stop().
+  void set_guest(Guest* guest) { guest_ = guest; }
 
  private:
   // An acquire, until it is answered.
@@ -194,6 +203,9 @@ class LockService : private EngineDriver::Delegate {
     GrantCallback done;
   };
 
+  // How long a member that leaves waits for the locks of its own process.
+  enum class HolderWait { kNone, kAsTold, kValidity };
+
   LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
               CallerLimits limits);
 
@@ -204,17 +216,19 @@ class LockService : private EngineDriver::Delegate {
   void GiveBack(const Grant& grant);
   std::shared_ptr<Grant> AddGrant(RequestId request, Acquisition&& acquisition,
                                   const Answer& answer);
-  // The grant's holder is to release it: it is not renewed any more.
-  void TellToRelease(Grant& grant, LossReason reason, absl::string_view text);
+  // Tells the holder that the lock is lost, and releases it when the holder
+  // does or at `until`.
+  void Dismiss(const std::shared_ptr<Grant>& grant, FastInstant until,
+               LossReason reason, absl::string_view text);
   // Leaves, perhaps to come back; holders are told `reason`.
   void Leave(AnswerCallback done, LossReason reason, const LeaveRequested& how,
-             bool hands_over = false);
+             HolderWait wait, bool hands_over = false);
   Answer StopUnlessNeeded(bool is_needed);
-  // Tells the holder that this member leaves, unless it may keep the grant.
-  void TellOfLeaving(Grant& grant);
-  // Keeps the portable grants that were not released in time from being renewed
-  // at another member.
-  void RevokeUnreleased();
+  void TellOfLeaving(const std::shared_ptr<Grant>& grant);
+  void LeaveIfDue();
+  bool IsOfGuest(RequestId request) const {
+    return (request.value() & Guest::kRequestBit) != 0;
+  }
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();
@@ -232,7 +246,7 @@ class LockService : private EngineDriver::Delegate {
   const std::unique_ptr<EngineDriver> driver_;
   const Watcher watcher_;
   const CallerLimits limits_;
-  absl::AnyInvocable<void()> on_turn_ended_;
+  Guest* guest_ = nullptr;
   const Address address_;
   const std::string name_;
   const ProcessNames process_names_;
@@ -243,15 +257,17 @@ class LockService : private EngineDriver::Delegate {
   // Of the driver's thread.
   ChunkedMap<RequestId, Acquisition> acquisitions_;
   QuestionQueue questions_;
+  QuestionQueue upkeep_;  // renewals, writes and releases wait for no read
   // The engine limits their number.
   absl::btree_map<RequestId, AnswerCallback> watches_;
   GrantTable grants_;
   Renewer renewer_;
+  LingeringGrants lingering_;
   Standing standing_;
   ShutdownSequence shutdown_;
+  HolderWait holder_wait_ = HolderWait::kNone;
   SeedProblems seed_problems_;
   std::string state_dir_;
-  LeaseOptions lease_;
 };
 
 // A thread that is about to wait within a call, and keeps the service alive

@@ -52,6 +52,7 @@ class QuestionQueue {
   // Answers everything.
   void Abandon(const char* why);
 
+  const Options& options() const { return options_; }
   size_t size() const { return questions_.size(); }
 
  private:

@@ -17,7 +17,7 @@ namespace cachalot {
 // Renews the locks that keep themselves. One thread.
 class Renewer {
  public:
-  static constexpr size_t kInEngineMax = 512;
+  static constexpr size_t kInEngineMax = 2048;
 
   // `driver` is not owned and outlives this object.
   Renewer(EngineDriver& driver, QuestionQueue::Submit submit);

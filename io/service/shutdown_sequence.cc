@@ -5,7 +5,7 @@
 namespace cachalot {
 
 bool ShutdownSequence::Begin(Done done, LossReason reason,
-                             const LeaveRequested& how, bool hands_over) {
+                             const LeaveRequested& how) {
   if (has_left_ && comes_back_ && !how.comes_back) {
     done({.outcome = Outcome::kRefused,
           .text = "the member has shut down but remains a voter: remove it "
@@ -23,16 +23,13 @@ bool ShutdownSequence::Begin(Done done, LossReason reason,
   }
   leaves_for_ = reason;
   comes_back_ = how.comes_back;
-  hands_over_ = hands_over;
   LogLeaving(driver_.log(), how.comes_back);
-  leave_by_ = driver_.ReadClock().fast + driver_.options().lease.leave_timeout;
+  awaits_holders_ = true;
   return true;
 }
 
-void ShutdownSequence::LeaveIfDue(FastInstant now, const GrantTable& grants) {
-  if (!awaits_holders()) return;
-  if (!grants.self_releasing().empty() && now < leave_by_) return;
-  leave_by_ = FastInstant::Never();
+void ShutdownSequence::Proceed() {
+  awaits_holders_ = false;
   TellEngine();
 }
 

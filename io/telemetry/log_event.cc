@@ -105,6 +105,7 @@ constexpr LogEventInfo kEvents[] = {
     {kFilesRestored, kError, "files_restored", "path"},
     {kValuesRestored, kInfo, "values_restored", "written, skipped"},
     {kLeaveRefused, kWarning, "leave_refused", "reason"},
+    {kShareExceeded, kWarning, "share_exceeded", "reason, repeats, others"},
 };
 
 }  // namespace

@@ -96,6 +96,7 @@ enum class LogEvent : uint8_t {
   kFilesRestored,
   kValuesRestored,
   kLeaveRefused,
+  kShareExceeded,
 };
 
 struct LogEventInfo {

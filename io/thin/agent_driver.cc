@@ -1,12 +1,11 @@
 #include "io/thin/agent_driver.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <atomic>
-#include <optional>
+#include <cerrno>
 #include <thread>
 #include <utility>
 #include <variant>
@@ -14,43 +13,34 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
+#include "engine/holder/translation.h"
 #include "io/driver/task_queue.h"
-#include "io/os/clock.h"
 #include "io/os/fork_guard.h"
 #include "io/os/quiet_thread.h"
-#include "io/os/unshared.h"
-#include "io/thin/thin_client.h"
-#include "io/thin/translation.h"
+#include "io/os/socket.h"
+#include "io/thin/holder_session.h"
 
 namespace cachalot {
+
 namespace {
 
-constexpr absl::Duration kConnectTimeout = absl::Seconds(1);
-constexpr absl::Duration kConnectPause = absl::Milliseconds(50);
-// One of several agents is asked for its status at this interval, and given up
-// when it has not been ready for kAgentPatience.
-constexpr absl::Duration kProbeInterval = absl::Milliseconds(250);
-constexpr absl::Duration kAgentPatience = absl::Seconds(1);
+// How long the creation of a client waits for its first agent.
+constexpr absl::Duration kFirstConnectTimeout = absl::Seconds(2);
 // How long a read of the agent's own state may block the driver's thread.
 constexpr absl::Duration kLocalReadTimeout = absl::Milliseconds(500);
 
-using Connected = absl::StatusOr<std::unique_ptr<LocalClient>>;
-
-class AgentDriver final : public EngineDriver, private ThinClient::Output {
+class AgentDriver final : public EngineDriver, private HolderSession::Listener {
  public:
-  AgentDriver(Agents agents, NodeOptions options, std::shared_ptr<Logger> log,
-              std::unique_ptr<EventLoop> loop, uint64_t salt)
-      : agents_(std::move(agents)),
-        options_(std::move(options)),
+  AgentDriver(NodeOptions options, std::shared_ptr<Logger> log,
+              std::unique_ptr<EventLoop> loop)
+      : options_(std::move(options)),
         log_(std::move(log)),
         loop_(std::move(loop)),
-        tasks_(loop_.get()),
-        client_(options_.lease.request_timeout, salt, this),
-        lines_(agents_.size()) {}
+        tasks_(loop_.get()) {}
   ~AgentDriver() override { Stop(); }
 
-  // Uses the agent at `place`, or tries the next one after a pause.
-  void OnConnected(size_t place, Connected connected);
+  // Errors: those of CreateAgentDriver().
+  absl::Status Connect(Agents agents);
 
   void SetDelegate(Delegate* delegate) override { delegate_ = delegate; }
   absl::Status Start() override;
@@ -59,18 +49,18 @@ class AgentDriver final : public EngineDriver, private ThinClient::Output {
   bool IsOnThread() const override {
     return thread_id_.load() == std::this_thread::get_id();
   }
-  Now ReadClock() override { return clock_.Read(); }
+  Now ReadClock() override { return session_->ReadClock(); }
   void Learn(Event&& event) override { learnt_.push_back(std::move(event)); }
   const NodeOptions& options() const override { return options_; }
   Answer ReadLocally(const Request& request) override;
   AgentStatus Status() override;
-  void AddOutage(Answer&) const override {}
-  Answer Recover(bool) override {
+  void AddOutage(Answer& /*answer*/) const override {}
+  Answer Recover(bool /*is_confirmed*/) override {
     return {.outcome = Outcome::kRefused,
             .text = "a client cannot recover a cluster"};
   }
   std::string FindLeaveObstacle() const override { return ""; }
-  Answer MakeBackup(bool, Backup&) override {
+  Answer MakeBackup(bool /*with_values*/, Backup& /*backup*/) override {
     return {.outcome = Outcome::kRefused,
             .text = "a client has no state to back up"};
   }
@@ -78,67 +68,52 @@ class AgentDriver final : public EngineDriver, private ThinClient::Output {
   Logger* log() const override { return log_.get(); }
 
  private:
-  // The connection to one agent. It stays open when another agent is used,
-  // because locks may hang on it.
-  struct Line : EventLoop::Handler {
-    void OnReady(uint32_t) override { is_ready = true; }
-
-    std::unique_ptr<LocalClient> client;  // null: not connected
-    uint32_t watched = EPOLLIN;
-    bool is_ready = false;
-    uint64_t probe = 0;  // the kStatus that is not answered; zero: none
-  };
-
   void Run();
   void TakeTurn();
   absl::Duration TimeToWait();
-  void Read(FastInstant now, size_t place);
-  void Write(FastInstant now, size_t place);
-  void Disconnect(FastInstant now, size_t place, std::string problem);
-  void Use(FastInstant now, size_t place);
-  // Connects, probes, or gives the present agent up, as is due.
-  void LookAfterAgent(FastInstant now);
-  bool NeedsLook() const;
-  void OnStatus(FastInstant now, const AgentStatus& status);
+  void AnnounceStanding();
   absl::StatusOr<LocalReply> CallNow(LocalRequest request);
 
-  uint64_t Send(size_t place, const LocalRequest& request) override {
-    return lines_[place].client->Send(request);
-  }
   void OnAnswer(RequestId request, Answer&& answer) override {
     if (!fork_guard_.IsForked())
       delegate_->OnAnswer(request, std::move(answer));
   }
-  void OnHolderNotified(const NotifyHolder& notice) override {
-    if (!fork_guard_.IsForked()) delegate_->OnHolderNotified(notice);
+  void OnNotice(const LeaseNotice& notice) override {
+    if (!fork_guard_.IsForked()) delegate_->OnHolderNotified(notice.change);
   }
+  bool MayWrite() const override { return !fork_guard_.IsForked(); }
 
-  const Agents agents_;
   const NodeOptions options_;
   const std::shared_ptr<Logger> log_;  // may be null
   const ForkGuard fork_guard_;
   const std::unique_ptr<EventLoop> loop_;
   TaskQueue tasks_;
-  Clock clock_;
   Delegate* delegate_ = nullptr;
   std::thread thread_;
   std::atomic<std::thread::id> thread_id_{};
-  // Connects, since that may wait for a name server, a disk or a handshake.
-  std::thread dialer_;
-  std::atomic<bool> is_stopping_{false};
 
   // Of the driver's thread.
-  ThinClient client_;
+  std::unique_ptr<HolderSession> session_;
   std::vector<Event> learnt_;
-  std::vector<Line> lines_;
-  size_t place_ = 0;       // of the agent that is used, or is tried next
-  bool is_used_ = false;   // it is connected
-  bool is_ready_ = false;  // it has said that it can take locks
-  FastInstant ready_at_;   // when it last said so, or was chosen
-  FastInstant look_at_;
-  std::string problem_;  // why no agent is used
+  std::vector<Event> stepping_;
+  bool is_ready_ = false;  // as the delegate was told
   bool is_leaving_ = false;
 };
+
+absl::Status AgentDriver::Connect(Agents agents) {
+  HolderOptions holder = {.request_timeout = options_.lease.request_timeout};
+  if (getentropy(&holder.secret, sizeof holder.secret) != 0) {
+    return SystemError("getentropy", errno);
+  }
+  auto session =
+      HolderSession::Create(std::move(agents), holder, this, loop_.get());
+  if (!session.ok()) return session.status();
+  session_ = *std::move(session);
+  absl::Status status = session_->Connect(kFirstConnectTimeout);
+  const bool may_pass =
+      absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
+  return may_pass ? absl::OkStatus() : status;
+}
 
 absl::Status AgentDriver::Start() {
   absl::StatusOr<std::thread> thread = StartQuietThread([this] { Run(); });
@@ -149,204 +124,92 @@ absl::Status AgentDriver::Start() {
 }
 
 void AgentDriver::Stop() {
-  is_stopping_ = true;
   tasks_.BeginStop(/*is_running=*/thread_.joinable());
   if (!thread_.joinable()) return;
   CHECK(!IsOnThread()) << "a driver cannot be stopped from its own thread";
   thread_.join();
-  if (dialer_.joinable()) dialer_.join();
 }
 
 void AgentDriver::Run() {
   thread_id_.store(std::this_thread::get_id());
   // Each grant has its own promise, so no session limits it.
   delegate_->OnSession({.belief_end = FastInstant::Never()});
+  AnnounceStanding();
   for (bool is_running = true; is_running;) {
     loop_->Wait(TimeToWait());
     is_running = tasks_.Run(fork_guard_);
     TakeTurn();
     if (fork_guard_.IsForked()) return;
   }
-  // Belief ends before the connections do.
-  const FastInstant now = clock_.Read().fast;
-  client_.Close(now, LossReason::kClosed);
-  for (size_t place = 0; place < lines_.size(); ++place) {
-    Write(now, place);
-    Disconnect(now, place, "this client is closed");
-  }
+  // Validity ends before the connections do.
+  const FastInstant now = ReadClock().fast;
+  session_->holder().Close(now, LossReason::kClosed);
+  session_->Write(now);
+  if (!fork_guard_.IsForked()) session_->End();
 }
 
 absl::Duration AgentDriver::TimeToWait() {
-  const bool has_news =
-      std::any_of(lines_.begin(), lines_.end(),
-                  [](const Line& line) { return line.is_ready; });
-  if (has_news || !learnt_.empty() || !tasks_.MaySleep())
-    return absl::ZeroDuration();
-  FastInstant next =
-      std::min(client_.NextDeadline(), delegate_->NextDeadline());
-  if (NeedsLook()) next = std::min(next, look_at_);
-  if (next == FastInstant::Never()) return absl::Hours(1);
-  return std::max(next - clock_.Read().fast, absl::ZeroDuration());
+  const FastInstant next =
+      std::min(session_->NextDeadline(), delegate_->NextDeadline());
+  const absl::Duration wait =
+      next == FastInstant::Never() ? absl::Hours(1) : next - ReadClock().fast;
+  return wait <= absl::ZeroDuration() || !learnt_.empty() || !tasks_.MaySleep()
+             ? absl::ZeroDuration()
+             : wait;
 }
 
 void AgentDriver::TakeTurn() {
   if (fork_guard_.IsForked()) return;
-  // Read before anything is sent: belief counts from it.
-  const Now now = clock_.Read();
-  client_.OnTime(now.fast);
-  for (size_t place = 0; place < lines_.size(); ++place) {
-    if (std::exchange(lines_[place].is_ready, false)) Read(now.fast, place);
-  }
-  for (Event& event : std::exchange(learnt_, {})) {
+  // Read before anything is sent: validity counts from it.
+  const Now now = ReadClock();
+  LeaseHolder& holder = session_->holder();
+  session_->Read(now.fast);
+  // What the callbacks have asked for is sent in the same turn.
+  stepping_.swap(learnt_);
+  for (Event& event : stepping_) {
     if (auto* const submitted = std::get_if<RequestSubmitted>(&event)) {
-      client_.Submit(now.fast, submitted->request, std::move(submitted->body));
+      holder.Submit(now.fast, submitted->request, std::move(submitted->body));
     } else if (const auto* const withdrawn =
                    std::get_if<RequestWithdrawn>(&event)) {
-      client_.Withdraw(withdrawn->request);
+      holder.Withdraw(now.fast, withdrawn->request);
     } else if (std::holds_alternative<LeaveRequested>(event)) {
       is_leaving_ = true;
-      client_.Close(now.fast, LossReason::kLeft);
+      holder.Close(now.fast, LossReason::kLeft);
     }
   }
+  stepping_.clear();
+  session_->Write(now.fast);
   if (fork_guard_.IsForked()) return;
-  if (look_at_ <= now.fast && NeedsLook()) LookAfterAgent(now.fast);
-  for (size_t place = 0; place < lines_.size(); ++place) Write(now.fast, place);
-  if (is_leaving_ && client_.is_idle()) {
+  AnnounceStanding();
+  if (is_leaving_ && holder.is_idle()) {
     is_leaving_ = false;
     delegate_->OnLeft();
   }
   delegate_->OnTurnEnded(now);
 }
 
-void AgentDriver::Read(FastInstant now, size_t place) {
-  Line& line = lines_[place];
-  if (line.client == nullptr) return;
-  const absl::Status read = line.client->ReadSome();
-  while (std::optional<LocalReply> reply = line.client->TakeReply()) {
-    if (reply->id != line.probe) {
-      client_.OnReply(now, place, *std::move(reply));
-      continue;
-    }
-    line.probe = 0;
-    if (place == place_ && is_used_ && reply->status.has_value())
-      OnStatus(now, *reply->status);
-  }
-  if (!read.ok()) Disconnect(now, place, absl::StrCat(read.message()));
-}
-
-void AgentDriver::Write(FastInstant now, size_t place) {
-  Line& line = lines_[place];
-  if (line.client == nullptr) return;
-  const FrameWriter::Progress progress = line.client->WriteSome();
-  if (progress == FrameWriter::Progress::kBroken) {
-    return Disconnect(now, place, "the agent closed the connection");
-  }
-  const uint32_t wanted = progress == FrameWriter::Progress::kBlocked
-                              ? EPOLLIN | EPOLLOUT
-                              : EPOLLIN;
-  if (std::exchange(line.watched, wanted) != wanted)
-    loop_->Modify(line.client->fd(), wanted);
-}
-
-void AgentDriver::Disconnect(FastInstant now, size_t place,
-                             std::string problem) {
-  Line& line = lines_[place];
-  if (line.client == nullptr) return;
-  if (is_used_ && place == place_) {
-    is_used_ = false;
-    place_ = (place_ + 1) % lines_.size();
-    look_at_ = now + kConnectPause;
-    problem_ = std::move(problem);
-    client_.Use(now, std::nullopt, problem_);
-    if (std::exchange(is_ready_, false)) delegate_->OnStanding({});
-  }
-  client_.OnDisconnected(now, place);
-  loop_->Remove(line.client->fd());
-  line = Line();
-}
-
-void AgentDriver::OnConnected(size_t place, Connected connected) {
-  if (dialer_.joinable()) dialer_.join();
-  const FastInstant now = clock_.Read().fast;
-  const absl::Status added =
-      connected.ok() ? loop_->Add((*connected)->fd(), EPOLLIN, &lines_[place])
-                     : connected.status();
-  if (added.ok()) {
-    CloseInChildren((*connected)->fd());
-    lines_[place].client = *std::move(connected);
-    return Use(now, place);
-  }
-  problem_ = absl::StrCat(added.message());
-  client_.Use(now, std::nullopt, problem_);
-  place_ = (place + 1) % lines_.size();
-  look_at_ = now + kConnectPause;
-}
-
-void AgentDriver::Use(FastInstant now, size_t place) {
-  place_ = place;
-  is_used_ = true;
-  look_at_ = ready_at_ = now;
-  client_.Use(now, place);
-}
-
-bool AgentDriver::NeedsLook() const {
-  return !dialer_.joinable() &&
-         (!is_ready_ || (lines_.size() > 1 && !client_.is_idle()));
-}
-
-void AgentDriver::LookAfterAgent(FastInstant now) {
-  Line& line = lines_[place_];
-  // The time in which nobody has asked the agent does not count against it.
-  if (is_ready_ && line.probe == 0) ready_at_ = now;
-  look_at_ = now + (is_ready_ ? kProbeInterval : kConnectPause);
-  if (is_used_ && lines_.size() > 1 && now - ready_at_ > kAgentPatience) {
-    is_used_ = false;
-    place_ = (place_ + 1) % lines_.size();
-    problem_ = "no agent in the list is ready";
-    client_.Use(now, std::nullopt, problem_);
-    if (std::exchange(is_ready_, false)) delegate_->OnStanding({});
-    look_at_ = now;
-  } else if (is_used_) {
-    if (line.probe == 0)
-      line.probe = line.client->Send({.operation = LocalOperation::kStatus});
-  } else if (line.client != nullptr) {
-    Use(now, place_);
-  } else if (!is_stopping_) {
-    absl::StatusOr<std::thread> dialer =
-        StartQuietThread([this, place = place_] {
-          Connected connected = agents_.ConnectTo(
-              place, {.timeout = kConnectTimeout, .is_interrupted = [this] {
-                        return is_stopping_.load();
-                      }});
-          Post([this, place, connected = std::move(connected)]() mutable {
-            OnConnected(place, std::move(connected));
-          });
-        });
-    if (dialer.ok()) dialer_ = *std::move(dialer);
-  }
-}
-
-void AgentDriver::OnStatus(FastInstant now, const AgentStatus& status) {
-  Standing standing = status.standing;
-  standing.was_kicked = false;  // that ends the agent, not its clients
-  standing.has_session &= !status.is_leaving;
-  const bool is_ready =
-      standing.joined && standing.has_leader && standing.has_session;
-  if (is_ready) ready_at_ = now;
-  if (std::exchange(is_ready_, is_ready) != is_ready)
-    delegate_->OnStanding(standing);
+void AgentDriver::AnnounceStanding() {
+  const AgentChooser::Link* const link = session_->holder().chooser().active();
+  const Greeting none;
+  const Greeting& greeting =
+      link != nullptr && link->greeting.has_value() ? *link->greeting : none;
+  if (std::exchange(is_ready_, greeting.is_ready()) == greeting.is_ready())
+    return;
+  delegate_->OnStanding({.joined = !greeting.cluster.IsNone(),
+                         .has_leader = greeting.has_leader,
+                         .has_session = greeting.has_session});
 }
 
 absl::StatusOr<LocalReply> AgentDriver::CallNow(LocalRequest request) {
-  if (!is_used_) return absl::UnavailableError(problem_);
-  Line& line = lines_[place_];
-  // Replies to other requests may be read with it.
-  line.is_ready = true;
-  return line.client->Call(std::move(request), kLocalReadTimeout);
+  LocalClient* const client = session_->Borrow();
+  if (client == nullptr) {
+    return absl::UnavailableError(session_->holder().chooser().problem());
+  }
+  return client->Call(std::move(request), kLocalReadTimeout);
 }
 
 Answer AgentDriver::ReadLocally(const Request& request) {
-  LocalRequest local = ToLocalRequest(request);
+  LocalRequest local = ToLocalRequest(Request(request));
   local.is_local = true;
   absl::StatusOr<LocalReply> reply = CallNow(std::move(local));
   if (reply.ok()) return std::move(reply->answer);
@@ -368,17 +231,10 @@ absl::StatusOr<std::unique_ptr<EngineDriver>> CreateAgentDriver(
     Agents agents, NodeOptions options, std::shared_ptr<Logger> log) {
   absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
-  uint64_t salt = 0;
-  if (getentropy(&salt, sizeof salt) != 0)
-    return SystemError("getentropy", errno);
-  size_t place = 0;
-  Connected first = agents.Connect({.timeout = 2 * kConnectTimeout}, &place);
-  if (!first.ok() && !absl::IsUnavailable(first.status()))
-    return first.status();
-  auto driver =
-      std::make_unique<AgentDriver>(std::move(agents), std::move(options),
-                                    std::move(log), *std::move(loop), salt);
-  driver->OnConnected(place, std::move(first));
+  auto driver = std::make_unique<AgentDriver>(std::move(options),
+                                              std::move(log), *std::move(loop));
+  const absl::Status connected = driver->Connect(std::move(agents));
+  if (!connected.ok()) return connected;
   return driver;
 }
 

@@ -12,8 +12,8 @@
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
-#include "sim/judge/complaint.h"
-#include "sim/judge/demands.h"
+#include "sim/checkers/complaint.h"
+#include "sim/checkers/demands.h"
 #include "sim/world/instant.h"
 
 namespace cachalot::sim {

@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
+#include "sim/checkers/complaint.h"
 #include "sim/clients/history.h"
-#include "sim/judge/complaint.h"
 
 namespace cachalot::sim {
 

@@ -9,9 +9,9 @@
 #include "engine/types/demand.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
+#include "sim/checkers/demands.h"
 #include "sim/clients/history.h"
 #include "sim/clients/linearizability.h"
-#include "sim/judge/demands.h"
 #include "sim/world/instant.h"
 
 // The search through all orders. It shares nothing with linearizability.cc but

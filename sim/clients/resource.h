@@ -9,7 +9,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "engine/types/ids.h"
-#include "sim/judge/checkers.h"
+#include "sim/checkers/checkers.h"
 #include "sim/world/agenda.h"
 #include "sim/world/chance.h"
 #include "sim/world/choices.h"

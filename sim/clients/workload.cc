@@ -297,7 +297,7 @@ void Workload::DrawExtras(Client& client, AcquireRequest& request) {
   }
 }
 
-// The judge checks the answers (sim/judge/lock_stories.h).
+// The judge checks the answers (sim/checkers/lock_stories.h).
 void Workload::Watch(World& world, HostId host, Client& client) {
   WatchRequest& watch = client.watch;
   if (watch.key.empty() || client.chance.Happens(Rate::Percent(20))) {

@@ -7,7 +7,7 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/types/ids.h"
-#include "sim/judge/complaint.h"
+#include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
 

@@ -15,7 +15,7 @@
 #include "engine/types/request.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/message.h"
-#include "sim/judge/checkers.h"
+#include "sim/checkers/checkers.h"
 
 namespace cachalot::sim {
 namespace {

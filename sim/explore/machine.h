@@ -17,7 +17,7 @@
 #include "engine/types/instant.h"
 #include "engine/types/options.h"
 #include "engine/types/saved_state.h"
-#include "sim/judge/complaint.h"
+#include "sim/checkers/complaint.h"
 #include "sim/world/host.h"
 
 namespace cachalot::sim {

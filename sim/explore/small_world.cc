@@ -14,7 +14,7 @@
 #include "engine/node/node.h"
 #include "engine/types/event.h"
 #include "engine/types/fingerprint.h"
-#include "sim/judge/checkers.h"
+#include "sim/checkers/checkers.h"
 
 namespace cachalot::sim {
 namespace {

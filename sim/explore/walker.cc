@@ -6,8 +6,8 @@
 
 #include "engine/base/check.h"
 #include "engine/types/fingerprint.h"
+#include "sim/checkers/complaint.h"
 #include "sim/explore/beginning.h"
-#include "sim/judge/complaint.h"
 
 namespace cachalot::sim {
 namespace {

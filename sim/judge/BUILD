@@ -12,6 +12,8 @@ room(
         "//engine/node",
         "//engine/types",
         "//engine/wire",
+        "//sim/checkers",
+        "//sim/model",
         "//sim/world",
         "//sim/world:describe",
     ],

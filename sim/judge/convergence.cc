@@ -10,7 +10,7 @@
 #include "engine/types/ids.h"
 #include "engine/types/member.h"
 #include "engine/wire/message.h"
-#include "sim/judge/complaint.h"
+#include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
 namespace {

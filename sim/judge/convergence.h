@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "sim/judge/lock_model.h"
+#include "sim/model/lock_model.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {

@@ -706,7 +706,6 @@ void Judge::NoteBeliefs(const Step& step) {
                                               now, is_being_told));
     if (!options_.clocks_in_bound || cluster == clusters_.end()) continue;
     const RealInstant until = EndOf(step.world, step.host, held.belief_end);
-    if (held.is_portable) NotePromised(step, cluster->second, held);
     if (held.is_portable || until <= step.world.now()) continue;
     Check(step, cluster->second.leases.CheckBelief(held.key, client.session(),
                                                    held.token, until));
@@ -722,7 +721,6 @@ Complaint Judge::CheckSole(const World& world, ClusterId cluster,
                            const std::string& key) const {
   if (!options_.clocks_in_bound) return std::nullopt;
   std::vector<BeliefSpan> beliefs;
-  AddHolderBeliefs(cluster, key, beliefs);
   for (const auto& [host, process] : processes_) {
     const bool is_apart = options_.clusters_apart && process.cluster != cluster;
     if (is_apart) continue;
@@ -734,6 +732,7 @@ Complaint Judge::CheckSole(const World& world, ClusterId cluster,
                          held.holding});
     }
   }
+  AddHolderBeliefs(cluster, key, beliefs);
   return CheckSoleBelief(key, world.now(), beliefs);
 }
 

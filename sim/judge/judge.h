@@ -21,20 +21,20 @@
 #include "engine/types/observer.h"
 #include "engine/types/portable.h"
 #include "engine/types/saved_state.h"
-#include "sim/judge/belief_checkers.h"
-#include "sim/judge/checkers.h"
-#include "sim/judge/complaint.h"
-#include "sim/judge/departure.h"
-#include "sim/judge/election_checkers.h"
-#include "sim/judge/endings.h"
-#include "sim/judge/grant_order.h"
-#include "sim/judge/kicked.h"
-#include "sim/judge/lock_model.h"
-#include "sim/judge/lock_stories.h"
-#include "sim/judge/majority_reports.h"
-#include "sim/judge/promises.h"
-#include "sim/judge/session_lengths.h"
-#include "sim/judge/vote_rules.h"
+#include "sim/checkers/belief_checkers.h"
+#include "sim/checkers/checkers.h"
+#include "sim/checkers/complaint.h"
+#include "sim/checkers/departure.h"
+#include "sim/checkers/election_checkers.h"
+#include "sim/checkers/endings.h"
+#include "sim/checkers/grant_order.h"
+#include "sim/checkers/kicked.h"
+#include "sim/checkers/lock_stories.h"
+#include "sim/checkers/majority_reports.h"
+#include "sim/checkers/promises.h"
+#include "sim/checkers/session_lengths.h"
+#include "sim/checkers/vote_rules.h"
+#include "sim/model/lock_model.h"
 #include "sim/world/host.h"
 #include "sim/world/instant.h"
 #include "sim/world/world.h"
@@ -68,7 +68,7 @@ struct JudgeOptions {
   uint64_t frames_every = 16;
 };
 
-// What a client outside the nodes believes of a portable grant.
+// What a client outside the nodes believes of a grant.
 struct HolderBelief {
   std::string who;
   ClusterId cluster;
@@ -161,6 +161,10 @@ class Judge : public Watcher {
   // belief has another end now.
   void NoteHolderBelief(const World& world, HostId host,
                         const HolderBelief& belief);
+
+  // The agent at `host` would promise a portable grant until `end`.
+  void NoteAgentPromise(const World& world, HostId host, const std::string& key,
+                        FencingToken token, FastInstant end);
 
   // Adds a violation that the caller found.
   void Complain(const World& world, HostId host, std::string sentence);
@@ -351,8 +355,6 @@ class Judge : public Watcher {
   RealInstant EndOf(const World& world, HostId host, FastInstant until) const;
 
   // Portable grants: judge_portable.cc.
-  void NotePromised(const Step& step, Cluster& cluster,
-                    const Client::Held& held);
   void NoteRefusedMove(const Step& step, const std::string& key,
                        const Portable& portable);
   void NotePortableEnd(const Step& step, Cluster& cluster,

@@ -1,12 +1,12 @@
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "engine/client/client.h"
-#include "engine/node/node.h"
+#include "absl/algorithm/container.h"
 #include "sim/judge/judge.h"
 
-// Portable grants: what nodes promise, and what holders outside them believe.
+// Portable grants: what agents promise, and what their clients believe.
 
 namespace cachalot::sim {
 
@@ -32,6 +32,15 @@ void Judge::AddHolderBeliefs(ClusterId cluster, const std::string& key,
     for (const auto& [token, belief] : known.holders) {
       for (const KeyDemand& held : belief.keys) {
         if (held.key != key) continue;
+        // The node believes in a grant that is not portable, too.
+        const auto same =
+            absl::c_find_if(beliefs, [&belief](const BeliefSpan& span) {
+              return span.token == belief.token;
+            });
+        if (same != beliefs.end()) {
+          same->until = std::max(same->until, belief.until);
+          continue;
+        }
         beliefs.push_back(
             {belief.who, token, belief.until, held.demand, belief.holding});
       }
@@ -39,21 +48,24 @@ void Judge::AddHolderBeliefs(ClusterId cluster, const std::string& key,
   }
 }
 
-// The most that the node may promise now, whether or not a holder asks.
-void Judge::NotePromised(const Step& step, Cluster& cluster,
-                         const Client::Held& held) {
-  const RealInstant until =
-      EndOf(step.world, step.host,
-            PromiseEnd(held.lease_end, step.node.client().session_belief_end(),
-                       LimitValidity(step.node.options().lease,
-                                     step.node.client().validity_max())));
-  if (until <= step.world.now()) return;
-  Check(step, cluster.leases.CheckPromise(held.key, held.token, until));
-  Check(step,
-        cluster.leases.CheckQuarantine(
-            held.key, until, cluster.configurations.last().session_ttl_max,
-            cluster.time.last_stamped()));
-  Check(step, cluster.promises.ObservePromise(held.key, held.token, until));
+void Judge::NoteAgentPromise(const World& world, HostId host,
+                             const std::string& key, FencingToken token,
+                             FastInstant end) {
+  const auto found = clusters_.find(processes_.at(host).cluster);
+  const RealInstant until = EndOf(world, host, end);
+  if (!options_.clocks_in_bound || found == clusters_.end() ||
+      until <= world.now()) {
+    return;
+  }
+  Cluster& cluster = found->second;
+  Complaint complaint =
+      Either(cluster.leases.CheckPromise(key, token, until),
+             cluster.leases.CheckQuarantine(
+                 key, until, cluster.configurations.last().session_ttl_max,
+                 cluster.time.last_stamped()));
+  complaint = Either(std::move(complaint),
+                     cluster.promises.ObservePromise(key, token, until));
+  if (complaint.has_value()) Complain(world, host, *std::move(complaint));
 }
 
 // A grant never comes back, so one that can move now could when it was refused.

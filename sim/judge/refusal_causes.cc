@@ -21,7 +21,7 @@ void RefusalCauses::Stepped(const World& world, HostId host, const Event& event,
     if (is_calm_ && first_calm_ == RequestId())
       first_calm_ = submitted->request;
     const auto* acquire = std::get_if<AcquireRequest>(&submitted->body);
-    // Roaming clients may still repeat their requests.
+    // The clients of agents may still repeat their requests.
     asked.was_calm =
         is_calm_ && acquire != nullptr && !acquire->portable.is_set();
     if (acquire != nullptr && acquire->wait > absl::ZeroDuration())

@@ -130,10 +130,10 @@ void Operator::RaiseTokens(HostId host, absl::Duration ahead_of_clock) {
                     absl::ToUnixNanos(world_.wall_time() + ahead_of_clock)))});
 }
 
-// Rebuild() stops every holder but the roaming clients.
+// Rebuild() stops every holder but the clients of agents.
 void Operator::EndQuarantine(HostId host) {
   const Node& node = *world_.node(host);
-  if (!plan_.roaming.clocks.empty() || judge_.grants() > grants_ ||
+  if (plan_.agents.has_agents || judge_.grants() > grants_ ||
       world_.IsPaused(host) ||
       node.client().quarantine_end() <= node.now().fast)
     return;

@@ -419,16 +419,46 @@ void DrawSplit(Plan& plan, ChoiceSource* choices) {
   }
 }
 
-// In many worlds with the features, clients outside the nodes hold portable
-// grants. As in io/, a process without a memory promises nothing beyond its
-// session.
-void DrawRoaming(Plan& plan, ChoiceSource* choices) {
+ApplicationOptions DrawApplication(const Plan& plan, ChoiceSource* choices,
+                                   uint64_t number) {
+  Chance chance(choices, "plan-application", number);
+  ApplicationOptions options = {
+      .clock = DrawClock(Chance(choices, "plan-application-clock", number),
+                         plan.judge.rate_bound_ppm, plan.judge.clocks_in_bound)
+                   .fast,
+      .role = chance.Happens(Rate::Percent(35)) ? HolderRole::kJob
+                                                : HolderRole::kLibrary,
+      .has_one_name = chance.Happens(Rate::Percent(20)),
+      .has_proxy = chance.Happens(Rate::Percent(30)),
+      .uses_old_protocol = chance.Happens(Rate::Percent(15))};
+  if (chance.Happens(Rate::Percent(60))) {
+    options.stops_within =
+        chance.Between(absl::ZeroDuration(), absl::Seconds(20));
+  }
+  for (const HostId host : HostRange(plan.hosts.size())) {
+    options.agents.push_back(host);
+  }
+  chance.Shuffle(options.agents);
+  options.agents.resize(
+      std::min<size_t>(options.agents.size(), 1 + chance.Below(4)));
+  if (!options.has_one_name && chance.Happens(Rate::Percent(50))) {
+    options.home = options.agents.front();
+  }
+  return options;
+}
+
+// In many worlds each process has an agent, with applications as its clients.
+// As in io/, a process without a memory promises nothing beyond its session.
+void DrawAgents(Plan& plan, ChoiceSource* choices) {
   for (HostOptions& host : plan.hosts) {
     host.node.lease.promise_max = absl::ZeroDuration();
   }
-  Chance chance(choices, "plan-roaming");
-  if (plan.hosts[0].node.features == 0 || !chance.Happens(Rate::Percent(45))) {
-    return;
+  Chance chance(choices, "plan-agents");
+  if (!chance.Happens(Rate::Percent(45))) return;
+  plan.agents.has_agents = true;
+  plan.has_drill = chance.Happens(Rate::Percent(50));
+  if (chance.Happens(Rate::Percent(50))) {
+    plan.agents.limits = {.acquires = 32, .locks = 32, .upkeep_open = 8};
   }
   const absl::Duration promise_max =
       chance.Between(absl::ZeroDuration(), absl::Seconds(15));
@@ -437,18 +467,26 @@ void DrawRoaming(Plan& plan, ChoiceSource* choices) {
     host.node.lease.promise_max =
         promise_max * (chance.Happens(Rate::Percent(20)) ? 10 : 1);
   }
-  RoamingOptions& options = plan.roaming;
+  UserOptions& options = plan.users;
   options.pause =
       chance.Between(absl::Milliseconds(15), absl::Milliseconds(150));
   options.ttl.min = chance.Between(absl::Milliseconds(100), absl::Seconds(3));
   options.ttl.max = options.ttl.min +
                     chance.Between(absl::Milliseconds(1), absl::Seconds(20));
-  options.latency.tail = DrawRate(chance, Rate::Percent(20));
-  options.latency.tail_max = absl::Seconds(1);
-  options.roams = Rate::Percent(static_cast<uint32_t>(5 + chance.Below(80)));
+  plan.agents.latency.tail = DrawRate(chance, Rate::Percent(10));
+  plan.agents.latency.tail_max = absl::Milliseconds(500);
+  options.mishaps = DrawRate(chance, Rate::Percent(5));
   options.releases = Rate::Percent(static_cast<uint32_t>(2 + chance.Below(20)));
   options.dies = DrawRate(chance, Rate::Percent(2));
+  options.pauses = DrawRate(chance, Rate::Percent(1));
   options.intrudes = DrawRate(chance, Rate::Percent(15));
+  options.revokes = DrawRate(chance, Rate::Percent(3));
+  // Their keys would fill a small table for good.
+  if (plan.hosts[0].node.consensus.portions.lock_bytes ==
+      Portions().lock_bytes) {
+    options.floods = DrawRate(chance, Rate::Percent(3));
+    options.long_leases = Rate::Percent(40);
+  }
   // Sessions end often, and grants outlive them.
   if (chance.Happens(Rate::Percent(60))) {
     options.ttl.min += plan.hosts[0].node.lease.session_ttl;
@@ -459,10 +497,7 @@ void DrawRoaming(Plan& plan, ChoiceSource* choices) {
     }
   }
   for (uint64_t i = 2 + chance.Below(4); i > 0; --i) {
-    options.clocks.push_back(DrawClock(Chance(choices, "plan-roaming-clock", i),
-                                       plan.judge.rate_bound_ppm,
-                                       plan.judge.clocks_in_bound)
-                                 .fast);
+    options.applications.push_back(DrawApplication(plan, choices, i));
   }
 }
 
@@ -591,7 +626,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
   DrawReordering(plan, choices);
   DrawRarities(plan, choices);
   DrawSplit(plan, choices);
-  DrawRoaming(plan, choices);
+  DrawAgents(plan, choices);
   DrawSuccessors(plan, choices);
   DrawMembersWithoutLog(plan, choices);
   DrawShortDepartures(plan, choices);
@@ -629,10 +664,10 @@ std::string Plan::Describe() const {
       " clients each, ", workload.keys, " keys",
       workload.shares == Rate::Never() ? "" : ", which they share",
       workload.extras == Rate::Never() ? "" : ", with extras",
-      roaming.clocks.empty()
+      !agents.has_agents
           ? ""
-          : absl::StrCat("; ", roaming.clocks.size(),
-                         " roaming clients, promises of ",
+          : absl::StrCat("; ", users.applications.size(),
+                         " clients of agents, promises of ",
                          absl::FormatDuration(node.lease.promise_max)),
       "; faults:");
   for (size_t i = 0; i < kNemesisFaultCount; ++i) {

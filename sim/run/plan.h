@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "sim/clients/roaming_clients.h"
+#include "sim/agents/client_world.h"
+#include "sim/agents/random_users.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
 #include "sim/run/nemesis.h"
@@ -27,7 +28,9 @@ struct Plan {
   std::vector<HostId> latecomers;  // not started at the beginning
   NemesisOptions nemesis;
   WorkloadOptions workload;
-  RoamingOptions roaming;
+  ClientWorldOptions agents;
+  UserOptions users;
+  bool has_drill = false;  // in the healed world
   JudgeOptions judge;
   // The founder founds a cluster each time it starts and finds none. So there
   // may be several clusters, which merge when they meet.

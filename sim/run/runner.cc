@@ -16,11 +16,13 @@
 #include "engine/types/options.h"
 #include "engine/types/request.h"
 #include "engine/types/saved_state.h"
+#include "sim/agents/client_world.h"
+#include "sim/agents/drill.h"
+#include "sim/agents/random_users.h"
+#include "sim/checkers/checkers.h"
 #include "sim/clients/job_client.h"
 #include "sim/clients/relay.h"
-#include "sim/clients/roaming_clients.h"
 #include "sim/clients/workload.h"
-#include "sim/judge/checkers.h"
 #include "sim/judge/lineage.h"
 #include "sim/judge/refusal_causes.h"
 #include "sim/run/excuse.h"
@@ -46,6 +48,9 @@ constexpr absl::Duration LeavingMax() { return absl::Milliseconds(700); }
 constexpr int kElectionsWhileLeaving = 2;
 constexpr int kRoundsOfLeaving = 3;
 
+// Longer than a pause, a stall and the timeout of a request.
+constexpr absl::Duration CleanUpMax() { return absl::Seconds(20); }
+
 // How often an administrator looks whether the cluster is lost.
 constexpr absl::Duration RecoveryInterval() { return absl::Milliseconds(500); }
 
@@ -57,7 +62,8 @@ class Runner {
         world_(plan.world, choices, options.trace),
         judge_(plan.judge),
         workload_(plan.workload, choices),
-        roaming_(plan.roaming, choices, &workload_, &judge_),
+        clients_(plan.agents, choices, &judge_, &workload_),
+        users_(plan.users, choices, &clients_, &workload_),
         nemesis_(plan.nemesis, choices, RealInstant() + plan.quiet),
         lineage_(&judge_, plan.judge.clocks_in_bound),
         causes_(&judge_),
@@ -69,7 +75,7 @@ class Runner {
     world_.AddWatcher(&causes_);
     world_.AddWatcher(&jobs_);
     world_.AddWatcher(&workload_);
-    world_.AddWatcher(&roaming_);
+    world_.AddWatcher(&clients_);
     for (Watcher* watcher : options.watchers) {
       world_.AddWatcher(watcher, /*listens=*/true);
     }
@@ -99,6 +105,8 @@ class Runner {
   void RestoreRaisedTokens();
   void DemandProgress();
   bool TakesPortableGrants(HostId host) const;
+  void DemandCleanUp();
+  void RunDrill();
   void DemandMoves();
   void RunRelay(size_t members);
   void KillForGood(HostId host);
@@ -122,7 +130,8 @@ class Runner {
   World world_;
   Judge judge_;
   Workload workload_;
-  RoamingClients roaming_;
+  ClientWorld clients_;
+  RandomUsers users_;
   Nemesis nemesis_;
   Lineage lineage_;
   RefusalCauses causes_;
@@ -151,7 +160,9 @@ RunResult Runner::Run() {
   RunResult result;
   if (judge_.violations().empty()) result.excuse = DemandRecovery();
   if (judge_.violations().empty() && result.excuse.empty()) {
+    DemandCleanUp();
     DemandMoves();
+    if (plan_.has_drill) RunDrill();
     if (plan_.stays_calm) DemandCalm();
     if (plan_.rebuilds) RestoreRaisedTokens();
     if (plan_.victim && CanLose(*plan_.victim)) {
@@ -159,7 +170,7 @@ RunResult Runner::Run() {
     }
     if (plan_.ends_by_leaving) LeaveInTheEnd();
   }
-  roaming_.Finish();
+  clients_.Finish(world_);
   if (judge_.violations().empty()) JudgeClients(workload_.Check());
   result.seed = plan_.seed;
   if (!judge_.violations().empty()) {
@@ -246,8 +257,9 @@ void Runner::RunUntil(RealInstant end, bool with_nemesis) {
     const RealInstant client_due = workload_.NextDue();
     const RealInstant fault_due =
         with_nemesis ? nemesis_.NextDue() : RealInstant::Never();
-    const RealInstant due =
-        std::min({world_due, client_due, roaming_.NextDue(), fault_due});
+    const RealInstant agents_due = clients_.NextDue();
+    const RealInstant due = std::min(
+        {world_due, client_due, agents_due, users_.NextDue(), fault_due});
     if (due > end) break;
     if (world_due == due) {
       world_.RunNext();
@@ -258,8 +270,10 @@ void Runner::RunUntil(RealInstant end, bool with_nemesis) {
     if (client_due == due) {
       workload_.RunNext(world_);
       JudgeClients(workload_.complaint());
-    } else if (roaming_.NextDue() == due) {
-      roaming_.RunNext(world_);
+    } else if (agents_due == due) {
+      clients_.RunNext(world_);
+    } else if (users_.NextDue() == due) {
+      users_.RunNext(world_);
     } else {
       nemesis_.RunNext(world_);
     }
@@ -310,7 +324,8 @@ void Runner::Heal() {
     world_.SlowDisk(host, {absl::ZeroDuration(), absl::Milliseconds(1)});
   }
   workload_.Stop();
-  roaming_.Stop();
+  users_.Stop();
+  clients_.Heal();
 }
 
 // Progress comes first. Returns an excuse only if there is none.
@@ -400,13 +415,52 @@ void Runner::RestoreRaisedTokens() {
 
 bool Runner::TakesPortableGrants(HostId host) const {
   const Node* const node = world_.node(host);
-  if (plan_.roaming.clocks.empty() || !judge_.violations().empty() ||
+  if (!plan_.agents.has_agents || !judge_.violations().empty() ||
       node == nullptr || world_.IsOld(host) ||
       node->identity().cluster.IsNone()) {
     return false;
   }
   return (judge_.configuration(node->identity().cluster).features &
           kFeaturePortableGrants) != 0;
+}
+
+// No application waits for an answer, and no lock is held against its will.
+void Runner::DemandCleanUp() {
+  const RealInstant began = world_.now();
+  for (const bool with_late_copies : {false, true}) {
+    const RealInstant deadline =
+        began + CleanUpMax() +
+        (with_late_copies ? limits::ValidityMax() : absl::ZeroDuration());
+    while (judge_.violations().empty()) {
+      const std::string left = clients_.FindLeftover(world_, with_late_copies);
+      if (left.empty()) break;
+      if (world_.now() >= deadline) JudgeClients("in a healed world, " + left);
+      Wait(absl::Milliseconds(500));
+      StartAll();
+    }
+  }
+}
+
+void Runner::RunDrill() {
+  std::vector<HostId> hosts;
+  for (const HostId host : world_.hosts()) {
+    if (!TakesPortableGrants(host)) return;
+    const ClusterId cluster = world_.node(host)->identity().cluster;
+    if (judge_.configuration(cluster).features != kAllFeatures) return;
+    hosts.push_back(host);
+  }
+  if (SendsLittle() || !plan_.judge.clocks_in_bound) return;
+  // What the faults have begun ends first.
+  Wait(absl::Seconds(5));
+  DemandProgress();
+  if (!judge_.violations().empty()) return;
+  Chance chance(choices_, "drill");
+  chance.Shuffle(hosts);
+  const Complaint complaint = Drill(&world_, &judge_, &clients_, hosts, chance,
+                                    [this](absl::Duration time) { Wait(time); })
+                                  .Run();
+  if (judge_.violations().empty()) JudgeClients(complaint);
+  DemandCleanUp();
 }
 
 // Once the feature is enabled, a portable grant must move through all members
@@ -528,7 +582,8 @@ void Runner::LeaveTogether(const std::vector<HostId>& leavers, Chance& chance) {
     RunUntil(world_.now() + chance.Between(absl::ZeroDuration(), spread),
              /*with_nemesis=*/false);
     gone_.insert(leaver);
-    if (world_.node(leaver) != nullptr) world_.Leave(leaver);
+    // No application is left for its agent to wait for.
+    if (world_.node(leaver) != nullptr) world_.LeaveNow(leaver, {});
   }
   // A new voter may need a round trip for each entry of the log. As long as the
   // shortest log still grows towards the longest, nobody waits for nothing.

@@ -380,7 +380,14 @@ void World::Withdraw(HostId id, RequestId request) {
   Enqueue(id, RequestWithdrawn{request});
 }
 
-void World::Leave(HostId id, LeaveRequested how) { Enqueue(id, how); }
+void World::Leave(HostId id, LeaveRequested how) {
+  for (Watcher* watcher : watchers_) {
+    if (watcher->DefersLeave(*this, id, how)) return;
+  }
+  LeaveNow(id, how);
+}
+
+void World::LeaveNow(HostId id, LeaveRequested how) { Enqueue(id, how); }
 
 void World::Recover(HostId id) {
   CHECK(At(id).node.has_value()) << HostName(id) << " does not run";

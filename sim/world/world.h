@@ -99,6 +99,11 @@ class Watcher {
   virtual void Observed(const World&, HostId, const Observation&) {}
   // The process is about to stop.
   virtual void Stopping(const World&, HostId) {}
+  // True if the watcher has work to do in that process first, and calls
+  // World::LeaveNow() itself.
+  virtual bool DefersLeave(const World&, HostId, const LeaveRequested&) {
+    return false;
+  }
 
   // --- Only for watchers that were added with `listens`
   // ------------------------
@@ -185,6 +190,7 @@ class World {
   RequestId Submit(HostId host, Request request);
   void Withdraw(HostId host, RequestId request);
   void Leave(HostId host, LeaveRequested how = {});
+  void LeaveNow(HostId host, LeaveRequested how);
   // An administrator says that the cluster is lost (RecoveryOrdered).
   void Recover(HostId host);
   // What nodes told their callers since the last call, in order.

@@ -3,8 +3,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
-#include <optional>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -13,11 +11,10 @@
 #include "absl/time/time.h"
 #include "engine/base/random.h"
 #include "engine/types/ids.h"
-#include "io/local/client.h"
 #include "sim/clients/history.h"
 #include "sim/world/instant.h"
 #include "tools/cli/client/ask.h"
-#include "tools/cli/run/belief_watch.h"
+#include "tools/cli/client/command_lock.h"
 
 namespace cachalot::tools {
 
@@ -41,28 +38,15 @@ class RecordedClient {
 
  private:
   void Run(const std::stop_token& stop);
-  void Connect();
   // Takes a lock, holds it for a while, and gives it up in one of several ways.
   void Visit();
-  std::optional<FencingToken> Acquire(const std::string& key);
-  // Until its time is over, or the lock's, or the agent is to leave.
-  void Hold(BeliefWatch& watch, absl::Duration time);
-  void Renew(const std::string& key, FencingToken token);
-  void Release(const std::string& key, FencingToken token);
-  // It does not say that it gives the lock up.
-  void Abandon(const std::string& key, FencingToken token);
-  // It believed in the lock until `end`.
-  void Lose(const std::string& key, FencingToken token, sim::RealInstant end);
-
-  // Asks, and records question and answer. Without an answer the connection is
-  // given up.
-  std::optional<Answer> Ask(sim::Operation operation, LocalRequest request);
+  // None if it is refused.
+  FencingToken Acquire(CommandLock& lock, const std::string& key);
 
   const Options options_;
   Random random_;
-  std::unique_ptr<LocalClient> agent_;  // null: to be connected
-  int connections_ = 0;
-  std::string name_;  // another one for each connection
+  int visits_ = 0;
+  std::string name_;  // another one for each visit
   sim::History history_;
   std::atomic<int> grants_ = 0;
   std::jthread thread_;

@@ -302,12 +302,14 @@ TEST_F(OneAgentRunTest, OneThatIsStoppedWhileItWaitsDoesNotKeepTheLock) {
   stopped.Signal(SIGSTOP);
   holder.Signal(SIGTERM);
   EXPECT_EQ(Finish(holder).exit_status.value, 0);
-  EXPECT_EQ(Run({"--wait", "20s"}, "true").exit_status.value, 0);
+  ChildProcess next = Begin({}, "echo granted; exec sleep 1000");
+  EXPECT_EQ(ReadLine(next), "granted");
+  // It finds that its grant has ended, and waits again.
   stopped.Signal(SIGCONT);
-  const CommandResult result = Finish(stopped);
-  EXPECT_EQ(result.exit_status.value, 76);
-  EXPECT_THAT(result.output,
-              AllOf(HasSubstr("lost job"), Not(HasSubstr("ran"))));
+  EXPECT_TRUE(AwaitWaiters(*cluster_, 0, 1));
+  next.Signal(SIGTERM);
+  Finish(next);
+  EXPECT_EQ(Finish(stopped).output, "ran\n");
 }
 
 TEST_F(OneAgentRunTest, TheLockIsHeldWhileAGrandchildWorks) {

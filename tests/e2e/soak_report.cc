@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "engine/base/check.h"
-#include "tools/cli/run/belief_watch.h"
+#include "tools/cli/run/belief_instant.h"
 #include "tools/monitor/process_use.h"
 
 namespace cachalot::tools {

@@ -28,15 +28,15 @@ LocalReply Echo(const LocalRequest& request) {
   const LockInfo lock = {.key = request.lock.key,
                          .token = request.token,
                          .owner = request.lock.owner};
-  return {
-      .id = request.id,
-      .answer = {.outcome = request.id % 3 == 0 ? Outcome::kHeld : Outcome::kOk,
-                 .holder = lock,
-                 .locks = {lock},
-                 .text = request.reason + request.idempotency_key,
-                 .values = {request.value},
-                 .news = {.next = request.from}},
-      .belief = request.lock.ttl};
+  return {{.id = request.id,
+           .answer = {.outcome =
+                          request.id % 3 == 0 ? Outcome::kHeld : Outcome::kOk,
+                      .holder = lock,
+                      .locks = {lock},
+                      .text = request.reason + request.idempotency_key,
+                      .values = {request.value},
+                      .news = {.next = request.from}},
+           .belief = request.lock.ttl}};
 }
 
 // All that the codec sends when `input` arrives in pieces of `piece_size`.

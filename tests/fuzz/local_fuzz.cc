@@ -36,12 +36,13 @@ std::vector<std::string> Corpus() {
                                          .also = {{"other"}}}}),
        EncodeLocal(LocalRequest{.operation = LocalOperation::kListLocks,
                                 .list = {"a", "b"}}),
-       EncodeLocal(LocalReply{.answer = {.locks = {{"key"}},
-                                         .waiters = {{}},
-                                         .members = {{}},
-                                         .values = {"value"},
-                                         .news = {{{}}}},
-                              .status = AgentStatus()})});
+       EncodeLocal(LocalReply{{.answer = {.locks = {{"key"}},
+                                          .waiters = {{}},
+                                          .members = {{}},
+                                          .values = {"value"},
+                                          .news = {{{}}}},
+                               .leases = {{}}},
+                              AgentStatus()})});
 }
 
 const FuzzTarget kTarget("local_fuzz", TakeInput, Corpus);

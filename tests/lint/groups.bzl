@@ -7,9 +7,11 @@ not listed has its own run.
 
 TIDY_GROUPS = {
     "engine": [
+        "//engine/agent:agent",
         "//engine/base:base",
         "//engine/consensus:consensus",
         "//engine/core:core",
+        "//engine/holder:holder",
         "//engine/lifecycle:lifecycle",
         "//engine/locks:locks",
         "//engine/record:fingerprint",
@@ -28,8 +30,11 @@ TIDY_GROUPS = {
         "//io/thin:thin",
     ],
     "sim": [
+        "//sim/agents:agents",
+        "//sim/checkers:checkers",
         "//sim/clients:clients",
         "//sim/judge:judge",
+        "//sim/model:model",
         "//sim/run:run",
     ],
     "tools": [

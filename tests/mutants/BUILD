@@ -6,6 +6,22 @@ mutants(
     name = "mutants",
     caught_by = {
         SIMULATOR: {
+            "//engine/agent:custodian.cc": [
+                "all_callers_share_alike",
+                "closed_connection_loses_its_place",
+                "closed_connection_taken_for_death",
+                "death_waits_for_the_promise",
+                "leave_does_not_wait",
+                "promises_of_other_agents_ignored",
+                "release_without_custody",
+                "revocation_ignores_the_promise",
+            ],
+            "//engine/agent:custodian_requests.cc": ["write_numbers_ignored"],
+            "//engine/agent:custody.cc": [
+                "check_promises_too_much",
+                "promise_ignores_its_confirmation",
+            ],
+            "//engine/agent:ownership.cc": ["job_released_by_another_client"],
             "//engine/birth:majority_watch.cc": [
                 "lost_majority_not_reported",
                 "majority_lost_at_once",
@@ -90,6 +106,18 @@ mutants(
                 "dead_voter_keeps_its_vote",
                 "leaver_is_made_a_voter_again",
             ],
+            "//engine/holder:agent_chooser.cc": ["silent_connection_kept"],
+            "//engine/holder:lease_holder.cc": [
+                "doubt_answered_as_refusal",
+                "given_up_acquire_not_cancelled",
+                "release_given_up_with_its_answer",
+                "retry_draws_a_new_key",
+            ],
+            "//engine/holder:lease_holder_leases.cc": [
+                "holder_releases_when_told",
+                "late_copy_releases_the_grant",
+                "thin_belief_from_the_reply",
+            ],
             "//engine/lifecycle:departure.cc": [
                 "last_leavers_wait_for_somebody_to_stay",
                 "last_voter_leaves_at_its_timeout",
@@ -134,10 +162,7 @@ mutants(
             ],
             "//engine/locks:lock_table_claims.cc": [
                 "delayed_lock_counts_as_uncontended",
-                "grant_moved_by_any_holder",
                 "loss_counts_as_an_uncontended_release",
-                "move_does_not_extend_the_lease",
-                "moved_grant_repeated_without_its_value",
                 "token_from_a_counter_in_the_lock",
                 "waiter_does_not_recall",
             ],
@@ -147,6 +172,11 @@ mutants(
                 "terms_not_in_the_snapshot",
                 "values_not_in_the_snapshot",
                 "waiters_not_in_the_snapshot",
+            ],
+            "//engine/locks:lock_table_portable.cc": [
+                "grant_moved_by_any_holder",
+                "move_does_not_extend_the_lease",
+                "moved_grant_repeated_without_its_value",
             ],
             "//engine/locks:sessions.cc": [
                 "grace_shortens_the_session",
@@ -174,6 +204,7 @@ mutants(
             ],
             "//engine/requests:request_router.cc": [
                 "promise_longer_than_is_remembered",
+                "revocation_waits_for_the_lease",
                 "validity_beyond_the_limit",
             ],
             "//engine/requests:table_orders.cc": ["raise_confirmed_before_its_commit"],
@@ -234,7 +265,11 @@ mutants(
         },
         "//tests/engine/client:portable_client_test": {
             "//engine/client:client.cc": ["move_refused_on_old_news"],
-            "//engine/client:client_requests.cc": ["releases_elsewhere_without_bound"],
+            "//engine/client:client_belief.cc": ["lent_lock_given_back"],
+            "//engine/client:client_requests.cc": [
+                "releases_elsewhere_without_bound",
+                "withdrawal_ends_with_its_session",
+            ],
         },
         "//tests/engine/consensus:change_test": {
             "//engine/consensus:consensus_leader.cc": [
@@ -309,6 +344,7 @@ mutants(
         "//tests/engine/locks:portable_test": {
             "//engine/locks:lock.cc": ["late_move_reorders_writes"],
             "//engine/locks:lock_table.cc": ["write_overtaken_by_a_move_acknowledged"],
+            "//engine/locks:lock_table_portable.cc": ["retry_for_another_owner"],
             "//engine/locks:sessions.cc": ["parked_session_awaited"],
         },
         "//tests/engine/locks:sharing_test": {
@@ -367,9 +403,7 @@ mutants(
         "//tests/engine/node:successor_test": {
             "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],
             "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],
-            "//engine/lifecycle:metadata.cc": [
-                "backup_without_its_lead",
-            ],
+            "//engine/lifecycle:metadata.cc": ["backup_without_its_lead"],
             "//engine/lifecycle:value_restore.cc": [
                 "recovery_ignores_the_end_of_the_log",
                 "values_kept_only_in_memory",
@@ -513,9 +547,7 @@ mutants(
             "//engine/core:voter_health.cc": ["kicked_member_votes_again"],
         },
         "//tests/engine/node:portable_node_test": {
-            "//engine/lifecycle:metadata.cc": [
-                "last_voter_forgets_its_promises",
-            ],
+            "//engine/lifecycle:metadata.cc": ["last_voter_forgets_its_promises"],
         },
         "//tests/engine/node:ranking_test": {
             "//engine/core:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
@@ -634,6 +666,7 @@ mutants(
             ],
         },
         "//tests/io/judge:io_judge_test": {
+            "//engine/agent:custodian.cc": ["unread_grant_renewed"],
             "//engine/client:client_belief.cc": ["revoked_lock_taken_from_who_releases_it"],
             "//io/api:async_coordinator.cc": [
                 "child_stops_its_parent",
@@ -647,19 +680,11 @@ mutants(
                 "release_by_destructor_not_sent",
                 "release_does_not_trip",
             ],
-            "//io/local:connection.cc": [
-                "check_promises_too_much",
-                "closed_connection_waits_on",
-                "connection_takes_its_locks_along",
-                "unread_grant_renewed",
-                "withdrawal_answers_the_acquire_too",
-            ],
             "//io/service:grant.cc": [
                 "holder_called_after_it_gave_up",
                 "suspicion_does_not_trip",
             ],
             "//io/service:grant_table.cc": [
-                "claim_across_the_doors",
                 "claim_without_proof",
                 "session_end_not_told_to_grants",
             ],
@@ -679,14 +704,10 @@ mutants(
             ],
         },
         "//tests/io/local:access_test": {
+            "//engine/agent:custodian.cc": ["give_back_told_as_release"],
+            "//engine/agent:custody.cc": ["promise_outlasts_leaving"],
+            "//engine/agent:ownership.cc": ["token_is_proof_for_anybody"],
             "//io/local:access_rules.cc": ["only_the_first_key_needs_a_rule"],
-            "//io/local:server_access.cc": ["token_is_proof_for_anybody"],
-            "//io/local:server_remote.cc": [
-                "ending_lock_promised_again",
-                "give_back_told_as_release",
-                "promise_outlasts_leaving",
-                "reset_frees_a_lock_at_once",
-            ],
         },
         "//tests/io/net:peer_watch_test": {
             "//io/net:peer_watch.cc": ["unreachable_peer_told_once"],
@@ -705,9 +726,6 @@ mutants(
                 "stuck_stream_kept",
             ],
             "//io/net:transport.cc": ["unfinished_input_uncounted"],
-        },
-        "//tests/io/local:local_test": {
-            "//io/local:connection.cc": ["job_released_by_another_client"],
         },
         "//tests/io/recipes:cron_schedule_test": {
             "//io/recipes:cron_schedule.cc": [
@@ -761,15 +779,8 @@ mutants(
             ],
         },
         "//tests/io/thin:agent_driver_test": {
+            "//engine/agent:custodian.cc": ["restart_ends_portable_locks"],
             "//io/local:access_rules.cc": ["holder_without_its_secret"],
-            "//io/local:connection.cc": ["closing_agent_releases_a_portable_lock"],
-            "//io/service:lock_service.cc": ["restart_ends_portable_locks"],
-        },
-        "//tests/io/thin:thin_client_test": {
-            "//io/thin:thin_client.cc": [
-                "late_copy_releases_the_grant",
-                "thin_belief_from_the_reply",
-            ],
         },
         "//tests/scenarios:scenario_test": {
             "//engine/core:leader_duties.cc": ["expiries_wait_as_long_as_the_pause"],
@@ -780,13 +791,13 @@ mutants(
             "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],
         },
         "//tests/sim/judge:belief_checkers_test": {
-            "//sim/judge:belief_checkers.cc": [
+            "//sim/checkers:belief_checkers.cc": [
                 "judge_lengthens_leases",
                 "judge_lets_beliefs_come_back",
             ],
         },
         "//tests/sim/judge:checkers_test": {
-            "//sim/judge:checkers.cc": [
+            "//sim/checkers:checkers.cc": [
                 "judge_allows_a_thousand_times_the_rate",
                 "judge_compares_no_beliefs",
                 "judge_forgets_the_last_token",
@@ -797,13 +808,13 @@ mutants(
             ],
         },
         "//tests/sim/judge:departure_test": {
-            "//sim/judge:departure.cc": ["judge_lets_leavers_keep_their_votes"],
+            "//sim/checkers:departure.cc": ["judge_lets_leavers_keep_their_votes"],
         },
         "//tests/sim/judge:election_checkers_test": {
-            "//sim/judge:election_checkers.cc": ["judge_forgets_the_outgoing_voters"],
+            "//sim/checkers:election_checkers.cc": ["judge_forgets_the_outgoing_voters"],
         },
         "//tests/sim/judge:grant_order_test": {
-            "//sim/judge:grant_order.cc": [
+            "//sim/checkers:grant_order.cc": [
                 "judge_lets_anyone_jump_the_queue",
                 "judge_skips_what_is_free",
             ],
@@ -812,10 +823,10 @@ mutants(
             "//sim/judge:judge.cc": ["judge_drops_what_checkers_say"],
         },
         "//tests/sim/judge:majority_reports_test": {
-            "//sim/judge:majority_reports.cc": ["judge_lets_survivors_be_silent"],
+            "//sim/checkers:majority_reports.cc": ["judge_lets_survivors_be_silent"],
         },
         "//tests/sim/judge:promises_test": {
-            "//sim/judge:promises.cc": ["judge_keeps_the_last_promise_only"],
+            "//sim/checkers:promises.cc": ["judge_keeps_the_last_promise_only"],
         },
         "//tests/sim/run:runner_test": {
             "//sim/run:nemesis.cc": ["partition_with_one_side"],
@@ -842,6 +853,24 @@ mutants(
             "//tools/cli/run:proc_entry.cc": [
                 "hidden_process_not_signalled",
                 "job_found_by_reading_every_process",
+            ],
+        },
+        "//tests/engine/agent:custodian_test": {
+            "//engine/agent:custodian.cc": [
+                "clean_up_takes_the_whole_lane",
+                "closed_connection_waits_on",
+            ],
+            "//engine/agent:custodian_requests.cc": [
+                "full_agent_refuses_holders",
+                "retry_takes_another_permit",
+                "stranger_adopts_an_orphan",
+            ],
+        },
+        "//tests/engine/holder:lease_holder_test": {
+            "//engine/holder:cluster_pin.cc": ["holder_changes_its_cluster"],
+            "//engine/holder:lease_holder_leases.cc": [
+                "job_renews_rarely",
+                "old_agent_trusted_for_long",
             ],
         },
     },

@@ -24,7 +24,7 @@
 #include "engine/types/request.h"
 #include "gtest/gtest.h"
 #include "rapidcheck/gtest.h"
-#include "sim/judge/lock_model.h"
+#include "sim/model/lock_model.h"
 #include "tests/engine/locks/command_generator.h"
 
 namespace cachalot {
@@ -225,7 +225,9 @@ RC_GTEST_PROP(LockTableProperty, DoesWhatTheModelDoesAndComesBackFromBytes,
     RC_ASSERT(due == model.Due(time, due_max));
     if (!due.empty()) commands.push_back(std::move(due));
     const std::vector<Reply> replies = table.Apply(index, time, commands);
-    RC_ASSERT(replies == model.Apply(index, time, commands).replies);
+    RC_ASSERT(!sim::CheckReplies(
+                   index, model.Apply(index, time, commands).replies, replies)
+                   .has_value());
     generator.Learn(replies);
     table.CheckInvariants();
     const absl::StatusOr<LockTable> decoded = LockTable::Decode(table.Encode());

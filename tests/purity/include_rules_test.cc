@@ -111,7 +111,7 @@ TEST(IncludeRulesTest, RoomsOfTheSimulatorSeeEachOtherOneWay) {
 TEST(IncludeRulesTest, ExploredWorldsAreNotTheLargeOne) {
   EXPECT_THAT(Violations("sim/explore/a.cc",
                          "#include \"sim/world/host.h\"\n"
-                         "#include \"sim/judge/checkers.h\"\n"),
+                         "#include \"sim/checkers/checkers.h\"\n"),
               IsEmpty());
   EXPECT_EQ(
       Violations("sim/explore/a.cc", "#include \"sim/world/world.h\"\n").size(),

@@ -33,7 +33,10 @@ namespace {
 constexpr absl::Duration HarmMax() { return absl::Milliseconds(300); }
 
 RunResult RunOfSeed() {
-  return RunSeed(7, {.harm_max = HarmMax(), .records = true});
+  // The clients of agents make more choices than a scenario may have.
+  return RunSeed(7, {.harm_max = HarmMax(),
+                     .records = true,
+                     .suppressed_streams = {"plan-agents"}});
 }
 
 // The scenario that the shrinker writes for a log.

@@ -46,10 +46,10 @@ QUICK_TO_COMPILE = select({
 # Every lock request, real or simulated, passes through these rooms. g++ limits
 # inlining to a share of the unit's size, which a whole room uses up before its
 # hot functions. Early inlining does not count against that share.
-_REQUEST_PATH = ["engine/" + name for name in ["client", "consensus", "core", "locks", "node", "requests", "wire"]] + [
+_REQUEST_PATH = ["engine/" + name for name in ["agent", "client", "consensus", "core", "holder", "locks", "node", "requests", "wire"]] + [
     "io/" + name
     for name in ["driver", "local", "os", "service"]
-] + ["sim/" + name for name in ["clients", "judge", "world"]]
+] + ["sim/" + name for name in ["checkers", "clients", "judge", "model", "world"]]
 _MORE_INLINING = [
     "--param=early-inlining-insns=30",
     "--param=inline-unit-growth=200",

@@ -6,6 +6,7 @@ room(
     name = "http",
     deps = [
         "//engine/base",
+        "//engine/agent",
         "//engine/types",
         "//io/api",
         "//io/local",

@@ -10,6 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "io/os/escape.h"
 #include "io/os/typed_text.h"
 #include "tools/base/spelling.h"
@@ -52,7 +53,13 @@ std::optional<std::string> FieldReader::Text(absl::string_view name,
   // Beside the encoded form the plain one is escaped, and may be longer.
   std::optional<std::string> text = String(name, kAnySize);
   const std::optional<std::string> encoded = String(encoded_name, kAnySize);
-  if (encoded.has_value() && !absl::Base64Unescape(*encoded, &text.emplace())) {
+  // In a query, a + that is not percent-encoded has become a space. The decoder
+  // would skip it, and yield another key.
+  if (encoded.has_value() &&
+      !absl::Base64Unescape(source_ == Source::kQuery
+                                ? absl::StrReplaceAll(*encoded, {{" ", "+"}})
+                                : *encoded,
+                            &text.emplace())) {
     Fail(encoded_name, "must be in base64 (RFC 4648, section 4)");
     return std::nullopt;
   }

@@ -10,6 +10,7 @@ namespace cachalot::tools {
 
 enum class HttpStatus {
   kOk = 200,
+  kAccepted = 202,
   kBadRequest = 400,
   kForbidden = 403,
   kNotFound = 404,

@@ -39,8 +39,9 @@ paths:
       summary: Acquire a lock
       description: |
         Waits in the lock's queue for up to `wait`. Closing the connection
-        withdraws a waiting request. After a long wait `valid_ms` may have passed
-        already: call `check` or `renew` before using the lock.
+        withdraws a waiting request, after two seconds if it has an idempotency key.
+        After a long wait `valid_ms` may have passed already: call `check` or
+        `renew` before using the lock.
       parameters:
         - name: Idempotency-Key
           in: header
@@ -57,6 +58,8 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Grant"}
+        "202":
+          description: A `background` request was taken. A notice tells its outcome.
         4XX: {$ref: "#/components/responses/Refused"}
         5XX: {$ref: "#/components/responses/Unavailable"}
   /v1/renew:
@@ -78,6 +81,68 @@ paths:
               schema: {$ref: "#/components/schemas/Lease"}
         4XX: {$ref: "#/components/responses/Refused"}
         5XX: {$ref: "#/components/responses/Unavailable"}
+  /v1/renew-many:
+    post:
+      operationId: renewMany
+      tags: [locks]
+      summary: Renew or check several leases
+      description: |
+        Each lock has its own outcome, as `renew` or `check` would answer it.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RenewManyRequest"}
+      responses:
+        "200":
+          description: One result for each lock, in the order of the request.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/LeaseResults"}
+        4XX: {$ref: "#/components/responses/Refused"}
+        5XX: {$ref: "#/components/responses/Unavailable"}
+  /v1/notices:
+    post:
+      operationId: awaitNotices
+      tags: [locks]
+      summary: Wait for news of all locks of a client
+      description: |
+        A long poll. It covers the locks that were acquired or renewed at this agent
+        with this `secret`, and the outcomes of `background` acquires.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/NoticesRequest"}
+      responses:
+        "200":
+          description: The notices so far; none if the wait has ended.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Notices"}
+        4XX: {$ref: "#/components/responses/Refused"}
+        5XX: {$ref: "#/components/responses/Unavailable"}
+  /v1/cancel:
+    post:
+      operationId: cancel
+      tags: [locks]
+      summary: Give up an acquire whose outcome is not known
+      description: |
+        Withdraws the acquire, or releases its grant, at any agent. 409 `not-held`
+        means that there was nothing to undo.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CancelRequest"}
+      responses:
+        "200":
+          description: The acquire was undone.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Released"}
+        4XX: {$ref: "#/components/responses/Refused"}
+        5XX: {$ref: "#/components/responses/Unavailable"}
   /v1/check:
     post:
       operationId: check
@@ -90,7 +155,7 @@ paths:
         required: true
         content:
           application/json:
-            schema: {$ref: "#/components/schemas/LockReference"}
+            schema: {$ref: "#/components/schemas/CheckRequest"}
       responses:
         "200":
           description: The lock is held.
@@ -162,7 +227,7 @@ paths:
       operationId: revoke
       tags: [locks]
       summary: Take a lock from its holder
-      description: The lock is free when its holder releases it or its lease ends. It cannot be renewed.
+      description: The lock is free when its holder releases it or its last validity ends, so within about a minute. It cannot be renewed.
       requestBody:
         required: true
         content:
@@ -401,9 +466,21 @@ components:
     ReleaseOnDisconnect:
       type: boolean
       description: |
-        Release the lock as soon as the client closes this connection, so do not
-        use it with a connection pool. Effective only on the Unix socket, and
-        refused with `Connection: close`.
+        Binds the lock to this connection, so do not use it with a connection pool.
+        The lock is released when the client is proven dead, or when the connection
+        has closed and its last `valid_ms` has passed. Refused with `Connection: close`.
+    Secret:
+      type: string
+      description: |
+        A random string that one client sends with all its requests. Only a request
+        with the same secret can release or move its locks.
+      minLength: 16
+      maxLength: 128
+      example: 5f0c2a9e7b1d4c68
+    FirstCaller:
+      type: string
+      description: With `secret`, the name under which the first agent knew the client, if this one knows it under another.
+      maxLength: 128
     Portable:
       type: boolean
       description: Whether the lock outlives this agent and can be renewed at another.
@@ -450,6 +527,57 @@ components:
           minLength: 1
           maxLength: 256
         release_on_disconnect: {$ref: "#/components/schemas/ReleaseOnDisconnect"}
+        background:
+          type: boolean
+          description: |
+            Answer 202 at once, and tell the outcome in a notice. Fetch a grant within five
+            seconds by repeating the request without this field. Needs `secret` and `idempotency_key`.
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
+    CancelRequest:
+      type: object
+      additionalProperties: false
+      required: [key, idempotency_key]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        key_base64: {$ref: "#/components/schemas/Base64"}
+        mode: {$ref: "#/components/schemas/Mode"}
+        permits: {$ref: "#/components/schemas/Permits"}
+        takes: {$ref: "#/components/schemas/Takes"}
+        also: {type: array, maxItems: 15, items: {$ref: "#/components/schemas/AdditionalLock"}}
+        idempotency_key: {type: string, minLength: 1, maxLength: 256, description: "That of the acquire, as are the other fields."}
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
+    RenewManyRequest:
+      type: object
+      additionalProperties: false
+      required: [locks]
+      properties:
+        locks: {type: array, minItems: 1, maxItems: 256, items: {$ref: "#/components/schemas/LeaseToRenew"}}
+        release_on_disconnect: {$ref: "#/components/schemas/ReleaseOnDisconnect"}
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
+    LeaseToRenew:
+      type: object
+      additionalProperties: false
+      required: [key, token]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        key_base64: {$ref: "#/components/schemas/Base64"}
+        token: {$ref: "#/components/schemas/Token"}
+        ttl:
+          description: The lease from now. Without it, the lock is only checked.
+          allOf: [{$ref: "#/components/schemas/Duration"}]
+    NoticesRequest:
+      type: object
+      additionalProperties: false
+      required: [secret]
+      properties:
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
+        wait:
+          description: How long to wait for a notice. The default is zero.
+          allOf: [{$ref: "#/components/schemas/Duration"}]
     AdditionalLock:
       type: object
       additionalProperties: false
@@ -465,6 +593,8 @@ components:
       additionalProperties: false
       required: [key, token]
       properties:
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
         token: {$ref: "#/components/schemas/Token"}
@@ -472,6 +602,16 @@ components:
           description: The lease from now, from 100ms to 24h; never shortens it. The default is the grant's ttl.
           allOf: [{$ref: "#/components/schemas/Duration"}]
         release_on_disconnect: {$ref: "#/components/schemas/ReleaseOnDisconnect"}
+    CheckRequest:
+      type: object
+      additionalProperties: false
+      required: [key, token]
+      properties:
+        key: {$ref: "#/components/schemas/Key"}
+        key_base64: {$ref: "#/components/schemas/Base64"}
+        token: {$ref: "#/components/schemas/Token"}
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
     LockReference:
       type: object
       additionalProperties: false
@@ -485,6 +625,8 @@ components:
       additionalProperties: false
       required: [key, token]
       properties:
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
         token: {$ref: "#/components/schemas/Token"}
@@ -501,6 +643,14 @@ components:
       additionalProperties: false
       required: [key, token, value]
       properties:
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
+        number:
+          type: integer
+          minimum: 0
+          description: |
+            Rises with each write of this client, and is the same for its retries. A write
+            never replaces one with a higher number. Only if the grant has `orders_writes`.
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
         token: {$ref: "#/components/schemas/Token"}
@@ -531,6 +681,7 @@ components:
         valid_ms: {$ref: "#/components/schemas/ValidMs"}
         must_release: {$ref: "#/components/schemas/MustRelease"}
         portable: {$ref: "#/components/schemas/Portable"}
+        orders_writes: {type: boolean, description: The cluster orders writes by their `number`.}
         values:
           type: array
           description: The values of `key` and of the locks in `also`, in order. Absent if none has a value.
@@ -555,6 +706,37 @@ components:
       required: [outcome, valid_ms]
       properties:
         outcome: {$ref: "#/components/schemas/Ok"}
+        valid_ms: {$ref: "#/components/schemas/ValidMs"}
+        must_release: {$ref: "#/components/schemas/MustRelease"}
+    LeaseResults:
+      type: object
+      required: [outcome, locks]
+      properties:
+        outcome: {$ref: "#/components/schemas/Ok"}
+        locks: {type: array, items: {$ref: "#/components/schemas/LeaseReport"}}
+    Notices:
+      type: object
+      required: [outcome, notices]
+      properties:
+        outcome: {$ref: "#/components/schemas/Ok"}
+        notices: {type: array, items: {$ref: "#/components/schemas/LeaseReport"}}
+    LeaseReport:
+      type: object
+      required: [outcome]
+      properties:
+        outcome:
+          type: string
+          description: |
+            `ok` or an outcome of `Error`. In a notice with a token, `ok` comes with
+            `must_release`, `not-held` means that the lock has ended, and `unavailable`
+            that it must be renewed. In a notice with `idempotency_key`, it is the
+            outcome of that acquire.
+        key: {$ref: "#/components/schemas/Key"}
+        key_base64: {$ref: "#/components/schemas/Base64"}
+        token: {$ref: "#/components/schemas/Token"}
+        idempotency_key: {type: string}
+        text: {type: string}
+        text_base64: {$ref: "#/components/schemas/Base64"}
         valid_ms: {$ref: "#/components/schemas/ValidMs"}
         must_release: {$ref: "#/components/schemas/MustRelease"}
     MustRelease:

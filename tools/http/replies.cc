@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "engine/agent/replies.h"
 #include "io/api/lock_query.h"
 #include "io/os/escape.h"
 #include "tools/cli/client/ask.h"
@@ -65,7 +66,7 @@ ErrorKind KindOf(Outcome outcome) {
           "the request may have taken effect; retry it to find out"};
 }
 
-void AddValidity(Json& body, const LocalReply& reply) {
+void AddValidity(Json& body, const AgentReply& reply) {
   // Rounds down: a client is never promised more than it has.
   body["valid_ms"] =
       std::max<int64_t>(0, absl::ToInt64Milliseconds(reply.belief));
@@ -82,6 +83,21 @@ void AddLease(Json& body, const std::string& key, FencingToken token,
   AddToken(body, token);
   AddValidity(body, reply);
   body["portable"] = reply.is_portable;
+}
+
+// A result of /v1/renew-many, or a notice.
+Json LeaseReportToJson(const LeaseReport& report, bool is_notice) {
+  Json body = {{"outcome", OutcomeName(report.outcome)}};
+  if (is_notice) AddText(body, "key", report.key);
+  if (!report.token.IsNone()) AddToken(body, report.token);
+  if (!report.idempotency_key.empty())
+    body["idempotency_key"] = report.idempotency_key;
+  if (!report.text.empty()) AddText(body, "text", report.text);
+  if (report.outcome == Outcome::kOk || report.loss != LossReason::kNone) {
+    AddValidity(body, ToAgentReply(LeaseReport(report)));
+  }
+  if (is_notice || report.outcome != Outcome::kOk) body.erase("valid_ms");
+  return body;
 }
 
 // AddText() for an array: if any value is not UTF-8, all are in base64 too.
@@ -117,7 +133,18 @@ void AddResult(Json& body, const RequestSummary& request,
   switch (request.operation) {
     case LocalOperation::kAcquire:
       AddLease(body, request.key, answer.token, reply);
+      if (reply.orders_writes) body["orders_writes"] = true;
       return AddValues(body, answer.values);
+    case LocalOperation::kRenewMany:
+    case LocalOperation::kAwaitNotices: {
+      const bool are_notices =
+          request.operation == LocalOperation::kAwaitNotices;
+      Json& list = body[are_notices ? "notices" : "locks"] = Json::array();
+      for (const LeaseReport& report : reply.leases) {
+        list.push_back(LeaseReportToJson(report, are_notices));
+      }
+      return;
+    }
     case LocalOperation::kRenew:
       return AddLease(body, request.key, request.token, reply);
     case LocalOperation::kCheck:
@@ -175,6 +202,9 @@ HttpResponse ToHttpResponse(const RequestSummary& request,
     HttpResponse response = ErrorResponse(reply.answer);
     if (reply.is_denied) response.status = HttpStatus::kForbidden;
     return response;
+  }
+  if (reply.is_queued) {
+    return {.status = HttpStatus::kAccepted, .body = {{"outcome", "queued"}}};
   }
   HttpResponse response;
   response.body["outcome"] = OutcomeName(Outcome::kOk);

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "engine/base/checksum.h"
 #include "engine/types/demand.h"
 #include "engine/types/limits.h"
 #include "tools/http/cursor.h"
@@ -23,7 +24,8 @@ namespace cachalot::tools {
 namespace {
 
 constexpr uint32_t kCountMax = std::numeric_limits<uint32_t>::max();
-constexpr size_t kWordBytesMax = 128;  // a mode or a cursor
+constexpr size_t kWordBytesMax = 128;  // a mode, a cursor or a secret
+constexpr size_t kSecretBytesMin = 16;
 
 std::string ReadKey(FieldReader& fields) {
   std::string key = fields.Text("key", limits::kKeyBytesMax).value_or("");
@@ -40,10 +42,33 @@ void ReadKeyAndToken(FieldReader& fields, LocalRequest& request) {
   }
 }
 
-// A lock of this caller, which any agent may have granted.
+// Who the caller is, for locks that any agent may have granted.
+void ReadHolder(FieldReader& fields, LocalRequest& request) {
+  request.is_portable = true;
+  const std::optional<std::string> secret =
+      fields.String("secret", kWordBytesMax);
+  request.first_caller =
+      fields.String("first_caller", kWordBytesMax).value_or("");
+  if (!secret.has_value()) return;
+  if (secret->size() < kSecretBytesMin) {
+    fields.Fail("secret", absl::StrCat("is too short; send at least ",
+                                       kSecretBytesMin, " random characters"));
+  }
+  request.secret = Checksum(*secret) | 1;
+  // Such a client passes a lifeline if it wants its death to count.
+  request.has_lifeline = true;
+}
+
+void RequireSecret(FieldReader& fields, const LocalRequest& request) {
+  if (request.secret != 0) return;
+  fields.Fail(
+      "secret",
+      "is missing; send one random string with all requests of this client");
+}
+
 void ReadOwnLock(FieldReader& fields, LocalRequest& request) {
   ReadKeyAndToken(fields, request);
-  request.is_portable = true;
+  ReadHolder(fields, request);
 }
 
 // Zero if it is absent.
@@ -109,29 +134,16 @@ void ReadLease(FieldReader& fields, LocalRequest& request) {
   request.lock.releases_itself = true;
 }
 
-void ReadAcquire(FieldReader& fields, LocalRequest& request) {
+// What identifies an acquire.
+void ReadClaim(FieldReader& fields, LocalRequest& request) {
   AcquireRequest& lock = request.lock;
-  request.is_portable = true;
   lock.key = ReadKey(fields);
-  ReadLease(fields, request);
-  if (lock.ttl == absl::ZeroDuration()) {
-    fields.Fail("ttl",
-                R"(is missing; set the length of the lease, such as "30s")");
-  }
-  lock.wait = ReadWait(fields);
-  lock.owner = fields.Text("owner", limits::kOwnerBytesMax).value_or("");
+  ReadHolder(fields, request);
   lock.demand = ReadDemand(fields);
   fields.Objects("also", limits::kKeysPerClaimMax - 1,
                  [&lock](FieldReader& item) {
                    lock.also.push_back({ReadKey(item), ReadDemand(item)});
                  });
-  lock.holding = fields.Tokens("holding", limits::kHoldingMax);
-  lock.delay = fields.Duration("delay").value_or(absl::ZeroDuration());
-  if (lock.delay > limits::DelayMax()) {
-    fields.Fail("delay",
-                absl::StrCat("must be at most ",
-                             absl::FormatDuration(limits::DelayMax())));
-  }
   const std::optional<std::string> idempotency_key =
       fields.String("idempotency_key", kIdempotencyKeyBytesMax);
   if (idempotency_key == "") {
@@ -141,9 +153,64 @@ void ReadAcquire(FieldReader& fields, LocalRequest& request) {
   request.idempotency_key = idempotency_key.value_or("");
 }
 
+void RequireIdempotencyKey(FieldReader& fields, const LocalRequest& request) {
+  if (!request.idempotency_key.empty()) return;
+  fields.Fail("idempotency_key", "is missing; it names the acquire");
+}
+
+void ReadCancel(FieldReader& fields, LocalRequest& request) {
+  ReadClaim(fields, request);
+  RequireIdempotencyKey(fields, request);
+}
+
+void ReadAcquire(FieldReader& fields, LocalRequest& request) {
+  AcquireRequest& lock = request.lock;
+  ReadClaim(fields, request);
+  ReadLease(fields, request);
+  if (lock.ttl == absl::ZeroDuration()) {
+    fields.Fail("ttl",
+                R"(is missing; set the length of the lease, such as "30s")");
+  }
+  lock.wait = ReadWait(fields);
+  lock.owner = fields.Text("owner", limits::kOwnerBytesMax).value_or("");
+  lock.holding = fields.Tokens("holding", limits::kHoldingMax);
+  lock.delay = fields.Duration("delay").value_or(absl::ZeroDuration());
+  if (lock.delay > limits::DelayMax()) {
+    fields.Fail("delay",
+                absl::StrCat("must be at most ",
+                             absl::FormatDuration(limits::DelayMax())));
+  }
+  request.in_background = fields.Boolean("background").value_or(false);
+  if (request.in_background) {
+    RequireSecret(fields, request);
+    RequireIdempotencyKey(fields, request);
+  }
+}
+
 void ReadRenew(FieldReader& fields, LocalRequest& request) {
   ReadOwnLock(fields, request);
   ReadLease(fields, request);
+}
+
+void ReadRenewMany(FieldReader& fields, LocalRequest& request) {
+  ReadHolder(fields, request);
+  request.release_on_disconnect =
+      fields.Boolean("release_on_disconnect").value_or(false);
+  fields.Objects("locks", kLeasesPerRequestMax, [&request](FieldReader& item) {
+    LocalRequest lock;
+    ReadKeyAndToken(item, lock);
+    request.leases.push_back(
+        {std::move(lock.lock.key), lock.token, ReadTtl(item)});
+  });
+  if (request.leases.empty()) {
+    fields.Fail("locks", "is missing or empty; list the locks to renew");
+  }
+}
+
+void ReadAwaitNotices(FieldReader& fields, LocalRequest& request) {
+  ReadHolder(fields, request);
+  RequireSecret(fields, request);
+  request.lock.wait = ReadWait(fields);
 }
 
 void ReadRelease(FieldReader& fields, LocalRequest& request) {
@@ -165,6 +232,7 @@ void ReadSetValue(FieldReader& fields, LocalRequest& request) {
   }
   request.value = value.value_or("");
   request.stays = fields.Boolean("stays").value_or(false);
+  request.write_number = fields.Count("number", kCountMax).value_or(0);
 }
 
 void ReadRevoke(FieldReader& fields, LocalRequest& request) {
@@ -225,6 +293,9 @@ void ReadNothing(FieldReader& /*fields*/, LocalRequest& /*request*/) {}
 constexpr HttpRoute kRoutes[] = {
     {"POST", "/v1/acquire", LocalOperation::kAcquire, ReadAcquire},
     {"POST", "/v1/renew", LocalOperation::kRenew, ReadRenew},
+    {"POST", "/v1/renew-many", LocalOperation::kRenewMany, ReadRenewMany},
+    {"POST", "/v1/notices", LocalOperation::kAwaitNotices, ReadAwaitNotices},
+    {"POST", "/v1/cancel", LocalOperation::kRelease, ReadCancel},
     {"POST", "/v1/check", LocalOperation::kCheck, ReadOwnLock},
     {"POST", "/v1/release", LocalOperation::kRelease, ReadRelease},
     {"POST", "/v1/value", LocalOperation::kSetValue, ReadSetValue},

@@ -107,8 +107,11 @@ joined_program(
     name = "quick_simulate",
     units = [
         [
+            "//sim/agents:agents",
+            "//sim/checkers:checkers",
             "//sim/clients:clients",
             "//sim/judge:judge",
+            "//sim/model:model",
         ],
         [
             "//sim/report:report",
@@ -120,6 +123,7 @@ joined_program(
     ],
     deps = [
         ":command_page",
+        "//engine/holder",
         "//engine/node",
         "//engine/storage",
         "//io/os",

@@ -49,7 +49,9 @@ room(
     alwayslink = True,
     deps = [
         "//sim/explore",
+        "//sim/checkers",
         "//sim/judge",
+        "//sim/model",
         "//tools/base",
         "//tools/base:flags",
         "@cli11//:cli11",

@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "nlohmann/json.hpp"
+#include "sim/checkers/complaint.h"
 #include "sim/explore/beginning.h"
 #include "sim/explore/choice.h"
 #include "sim/explore/explorer.h"
@@ -23,7 +24,6 @@
 #include "sim/explore/small_world.h"
 #include "sim/explore/story.h"
 #include "sim/explore/walker.h"
-#include "sim/judge/complaint.h"
 #include "tools/base/flags.h"
 
 namespace cachalot::sim {

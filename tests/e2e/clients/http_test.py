@@ -69,12 +69,38 @@ class HttpTest(ClusterTest):
         more = b.post("acquire", mode="shared", also=[{"key": "more"}], **request)
         self.assertNotEqual(more["token"], token)
 
-    def test_a_bound_lock_ends_with_its_connection(self):
+    def test_a_bound_lock_outlasts_its_connection_until_its_promise_ends(self):
         a, b, _ = self.start_cluster()
         connection = Connection(a.socket)
-        connection.post("acquire", key="k", ttl="1h", release_on_disconnect=True)
+        grant = connection.post("acquire", key="k", ttl="2s", release_on_disconnect=True)
         connection.close()
-        self.assertEqual(b.post("acquire", key="k", ttl="1s", wait="50s")["status"], 200)
+        self.assert_kept_until_its_end(grant, b)
+
+    def test_many_locks_are_renewed_and_watched_together(self):
+        a, b, _ = self.start_cluster()
+        me = {"secret": "a secret of this client"}
+        locks = [
+            {"key": key, "token": a.post("acquire", key=key, ttl="1m", **me)["token"], "ttl": "1m"}
+            for key in ("one", "two")
+        ]
+        self.assertEqual(a.post("release", key="one", token=locks[0]["token"])["status"], 409)
+        renewed = b.post("renew-many", locks=[*locks, {**locks[0], "token": "1"}], **me)["locks"]
+        self.assertEqual([lock["outcome"] for lock in renewed], ["ok", "ok", "not-held"])
+        a.post("revoke", key="two", reason="hangs")
+        (notice,) = b.post("notices", wait="50s", **me)["notices"]
+        self.assertEqual((notice["key"], notice["must_release"]["text"]), ("two", "hangs"))
+
+    def test_a_wait_needs_no_connection_and_can_be_cancelled_anywhere(self):
+        a, b, _ = self.start_cluster()
+        token = a.post("acquire", key="k", ttl="1m")["token"]
+        claim = {"key": "k", "idempotency_key": "first", "secret": "a secret of this client"}
+        self.assertEqual(a.post("acquire", ttl=60, wait=50, background=True, **claim)["status"], 202)
+        a.post("release", key="k", token=token)
+        (notice,) = a.post("notices", wait="50s", secret=claim["secret"])["notices"]
+        self.assertEqual((notice["idempotency_key"], notice["outcome"]), ("first", "ok"))
+        self.assertEqual(a.post("acquire", ttl=60, **claim)["status"], 200)
+        self.assertEqual(b.post("cancel", **claim)["status"], 200)
+        self.assertEqual(b.post("acquire", key="k", ttl=1)["status"], 200)
 
     def test_leave_ends_a_lock_but_not_before_its_promise(self):
         a, b, _ = self.start_cluster("--leave-timeout", "300ms")

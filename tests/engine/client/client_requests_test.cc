@@ -532,7 +532,7 @@ TEST(TimeOutTest, AnUnknownRenewalThatDidHappenCounts) {
 TEST(LimitTest, MoreRequestsThanASessionMayHaveAreRefused) {
   LoneClient lone;
   lone.Open();
-  const size_t most = limits::kRequestsPerSessionMax / 2;
+  const size_t most = limits::kCallersRequestsMax;
   RequestId last;
   for (size_t i = 0; i < most; ++i) {
     last = lone.Wait("k" + std::to_string(i), absl::Hours(1));
@@ -553,7 +553,7 @@ TEST(LimitTest, ALockIsGivenBackHoweverMuchIsOpen) {
   lone.Open();
   lone.Take("k", 10);
   std::vector<RequestId> waiting;
-  for (uint64_t i = 0; i < limits::kRequestsPerSessionMax / 4; ++i) {
+  for (uint64_t i = 0; i < limits::kHoldersRequestsMax / 2; ++i) {
     waiting.push_back(lone.Wait(absl::StrCat("k", i), absl::Hours(1)));
   }
   for (const RequestId request : waiting) lone.Withdraw(request);

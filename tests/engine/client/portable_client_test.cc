@@ -96,6 +96,35 @@ TEST_F(PortableClientTest, WithoutTheFeatureNothingMovesOrIsReleased) {
   EXPECT_EQ(lone_.CountOf<Acquire>() + lone_.CountOf<Release>(), 0);
 }
 
+TEST_F(PortableClientTest, ALentLockIsFreedOnlyByItsCaller) {
+  Open(0);
+  lone_.Submit(AcquireRequest{.key = "a",
+                              .ttl = absl::Seconds(1),
+                              .releases_itself = true,
+                              .is_lent = true});
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kOk, 5);
+  lone_.Pass(absl::Seconds(2));
+  EXPECT_TRUE(lone_.client().held().empty());
+  EXPECT_EQ(lone_.CountOf<Release>(), 0);
+  lone_.Submit(ReleaseRequest{
+      .key = "a", .token = FencingToken(5), .needs_custody = true});
+  EXPECT_EQ(lone_.CountOf<Release>(), 1);
+}
+
+// The grant would outlive the session, and nobody would know of it.
+TEST_F(PortableClientTest, ARefusedAcquireIsWithdrawnInTheNextSession) {
+  Open(kAllFeatures);
+  const RequestId request = lone_.Submit(Asking(kFirstAttempt));
+  const Acquire sent = lone_.Sent<Acquire>().value();
+  lone_.Withdraw(request);
+  lone_.SessionGone();
+  lone_.Ignore();
+  Opened(kAllFeatures);
+  const Withdraw withdrawal = lone_.Sent<Withdraw>().value_or(Withdraw());
+  EXPECT_EQ(withdrawal.former_session, sent.session.number);
+  EXPECT_EQ(withdrawal.acquire, sent.sequence);
+}
+
 // Another member has heard of the feature first.
 TEST_F(PortableClientTest, AMoveIsNotRefusedOnOldNewsOfTheFeature) {
   Open(0);
@@ -154,7 +183,7 @@ TEST_F(PortableClientTest, ReleasesOfGrantsElsewhereAreBounded) {
   Take();
   ReleaseRequest elsewhere = Releasing(kHolder);
   elsewhere.key = "b";
-  for (size_t i = 0; i < limits::kRequestsPerSessionMax / 2; ++i) {
+  for (size_t i = 0; i < limits::kHoldersRequestsMax; ++i) {
     lone_.Submit(elsewhere);
   }
   EXPECT_EQ(lone_.OutcomeOf(lone_.Submit(elsewhere)), Outcome::kBusy);

@@ -18,6 +18,8 @@ room_tests(
         "//engine/base:random",
         "//engine/locks",
         "//engine/types",
+        "//sim/checkers",
         "//sim/judge",
+        "//sim/model",
     ],
 )

@@ -161,6 +161,7 @@ LockCommand CommandGenerator::MakeAcquire() {
   acquire.demand = AnyDemandOf(acquire.key);
   acquire.holding = AnyHoldingOf(client);
   acquire.is_fair = random_.Chance(2, 3);
+  acquire.keeps_place = random_.Chance(1, 2);
   if (acquire.is_fair && random_.Chance(1, 2))
     acquire.client = SharedBytes("ann@db1 pid 7");
   const bool is_plain = acquire.demand.IsPlain() && acquire.holding.empty();
@@ -196,6 +197,13 @@ LockCommand CommandGenerator::MakeMove() {
   for (auto asked = history_.rbegin(); asked != history_.rend(); ++asked) {
     const auto* earlier = std::get_if<Acquire>(&*asked);
     if (earlier == nullptr || earlier->portable.attempt == 0) continue;
+    if (random_.Chance(1, 2)) {
+      Acquire copy = *earlier;
+      copy.session = acquire.session;
+      copy.sequence = acquire.sequence;
+      copy.first_outstanding = acquire.first_outstanding;
+      return copy;
+    }
     acquire.key = earlier->key;
     acquire.portable = earlier->portable;
     break;
@@ -214,7 +222,8 @@ LockCommand CommandGenerator::MakeSetValue() {
                   .key = random_.Chance(1, 6) ? AnyKey() : grant.key,
                   .token = grant.token,
                   .value = SharedBytes(std::string(bytes, 'v')),
-                  .stays = random_.Chance(1, 2)};
+                  .stays = random_.Chance(1, 2),
+                  .number = random_.Chance(1, 2) ? random_.Below(6) : 0};
 }
 
 std::vector<FencingToken> CommandGenerator::AnyHoldingOf(const Client& client) {
@@ -270,7 +279,9 @@ LockCommand CommandGenerator::MakeRelease() {
                  .token = grant.token,
                  .heir = heirs[random_.Below(std::size(heirs))],
                  .is_lost = random_.Chance(1, 5),
-                 .holder = holder};
+                 .holder = holder,
+                 .needs_custody = random_.Chance(1, 6),
+                 .attempt = random_.Chance(1, 6) ? grant.portable.attempt : 0};
 }
 
 LockCommand CommandGenerator::MakeWithdraw() {
@@ -281,6 +292,9 @@ LockCommand CommandGenerator::MakeWithdraw() {
       .first_outstanding = FirstOutstanding(client),
       .key = AnyKey(),
       .acquire = Sequence(random_.Below(client.last_sequence + 4))};
+  if (random_.Chance(1, 12)) {
+    withdraw.former_session = client.session.number - random_.Below(2);
+  }
   // Mostly of something that was really asked.
   for (auto asked = history_.rbegin(); asked != history_.rend(); ++asked) {
     const auto* acquire = std::get_if<Acquire>(&*asked);
@@ -315,7 +329,8 @@ LockCommand CommandGenerator::MakeRevoke() {
                 .sequence = NumberFor(client),
                 .first_outstanding = FirstOutstanding(client),
                 .key = AnyKey(),
-                .reason = absl::StrCat("reason ", random_.Below(3))};
+                .reason = absl::StrCat("reason ", random_.Below(3)),
+                .ends_within = absl::Seconds(random_.Below(3))};
   if (random_.Chance(1, 2)) {
     const Granted grant = AnyGrant();
     revoke.key = grant.key;

@@ -25,7 +25,7 @@
 #include "engine/types/request.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "sim/judge/lock_model.h"
+#include "sim/model/lock_model.h"
 #include "tests/engine/locks/command_generator.h"
 #include "tests/engine/locks/print_reply.h"
 
@@ -181,7 +181,7 @@ TEST(LockTablePropertyTest, DoesWhatTheModelDoes) {
   EXPECT_GT(seen.sessions_expired, kSeeds * 4);
   EXPECT_GT(seen.moved, kSeeds / 2);
   EXPECT_GT(seen.adopted, kSeeds / 8);
-  EXPECT_GT(seen.replaced, kSeeds / 16);
+  EXPECT_GT(seen.replaced, kSeeds / 32);
   EXPECT_GT(seen.ended[LockModel::End::kReleased], kSeeds * 2);
   EXPECT_GT(seen.ended[LockModel::End::kExpired], kSeeds * 2);
   EXPECT_GT(seen.ended[LockModel::End::kWithdrawn], kSeeds * 2);

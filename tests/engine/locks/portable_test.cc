@@ -223,6 +223,80 @@ TEST_F(PortableTest, ARetryReplacesItsWaiterAndStandsLast) {
   EXPECT_EQ(Find("a").waiters, 1);
 }
 
+TEST_F(PortableTest, ARetryKeepsThePlaceOfItsWaiter) {
+  Apply({AsAttempt(Wait(kAlice, 2, "a"), 2), Wait(kCarol, 1, "a")});
+  Acquire retry = AsAttempt(Wait(kBob, 1, "a"), 2);
+  retry.keeps_place = true;
+  EXPECT_THAT(Apply({retry}), Contains(Answers(kAlice, 2, Outcome::kNotHeld)));
+  ASSERT_NO_FATAL_FAILURE(Reload());
+  EXPECT_THAT(Apply({ByHolder(Free(kAlice, 3, "a", token_))}),
+              Contains(GrantsNow(kBob, 1)));
+}
+
+TEST_F(PortableTest, ARetryForAnotherOwnerIsRefused) {
+  Acquire retry = AsAttempt(Try(kBob, 1, "a"));
+  retry.keeps_place = true;
+  retry.owner = "another";
+  EXPECT_THAT(Apply({retry}), ElementsAre(Answers(kBob, 1, Outcome::kRefused)));
+}
+
+TEST_F(PortableTest, AnAgentWithoutCustodyReleasesNothing) {
+  Apply({Resume(kBob, 1, token_)});
+  Release late = ByHolder(Free(kAlice, 2, "a", token_));
+  late.needs_custody = true;
+  Apply({late});
+  EXPECT_EQ(Find("a").token, token_);
+}
+
+TEST_F(PortableTest, ItsHolderCancelsAnAttemptInAnySession) {
+  Release cancel = ByHolder(Free(kBob, 1, "a", FencingToken()));
+  cancel.attempt = 1;
+  EXPECT_THAT(Apply({cancel}), Contains(Answers(kBob, 1, Outcome::kOk)));
+  EXPECT_EQ(table_.lock_count(), 0);
+}
+
+TEST_F(PortableTest, AWriteNeverReplacesOneWithAHigherNumber) {
+  SetValue second = Write(kAlice, 2, "second");
+  second.number = 2;
+  SetValue first = Write(kBob, 2, "first");
+  first.number = 1;
+  Apply({second, Resume(kBob, 1, token_)});
+  ASSERT_NO_FATAL_FAILURE(Reload());
+  Apply({first});
+  EXPECT_THAT(Values(), ElementsAre("second"));
+}
+
+TEST_F(PortableTest, WritesUnderNestedGrantsHaveOneOrder) {
+  Acquire nested = AsAttempt(Try(kAlice, 2, "a"), 2);
+  nested.holding = {token_};
+  Apply({nested});
+  SetValue first = Write(kAlice, 5, "first");
+  first.token = Token();
+  first.number = 1;
+  SetValue second = Write(kAlice, 3, "second");
+  second.number = 2;
+  Apply({second, ByHolder(Free(kAlice, 4, "a", token_)), first});
+  EXPECT_THAT(Values(), ElementsAre("second"));
+}
+
+TEST_F(PortableTest, ARevocationEndsItWithTheLastPromise) {
+  Revoke revoke = TakeAway(kBob, 1, "a", "why");
+  revoke.ends_within = absl::Seconds(10);
+  EXPECT_EQ(Apply({revoke}).at(0).lease_remaining, absl::Seconds(10));
+  EXPECT_EQ(Find("a").remaining, absl::Seconds(10));
+}
+
+TEST_F(PortableTest, TheNextSessionOfItsNodeTakesItBack) {
+  const SessionId next = {kAlice.node, 2};
+  auto opening = std::get<OpenSession>(opening_[0]);
+  opening.session = next;
+  Apply({CloseSession{kAlice}, opening});
+  Withdraw withdrawal = TakeBack(next, 1, "a", 1);
+  withdrawal.former_session = kAlice.number;
+  Apply({withdrawal});
+  EXPECT_EQ(table_.lock_count(), 0);
+}
+
 TEST_F(PortableTest, OnlyItsHolderReleasesItInAnySession) {
   Release lost = Free(kAlice, 2, "a", token_);
   lost.is_lost = true;

@@ -70,7 +70,8 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
           .portable = DrawBool()
                           ? Portable{DrawNumber(), DrawNumber(), DrawToken()}
                           : Portable(),
-          .promise = DrawPromise()};
+          .promise = DrawPromise(),
+          .keeps_place = DrawBool()};
     case 4:
       return Renew{.session = session,
                    .sequence = sequence,
@@ -87,13 +88,16 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                      .token = DrawToken(),
                      .heir = DrawBytes(0, limits::kNameBytesMax),
                      .is_lost = DrawBool(),
-                     .holder = DrawNumber()};
+                     .holder = DrawNumber(),
+                     .needs_custody = DrawBool(),
+                     .attempt = DrawNumber()};
     case 6:
       return Withdraw{.session = session,
                       .sequence = sequence,
                       .first_outstanding = first_outstanding,
                       .key = DrawKey(),
-                      .acquire = Sequence(DrawOrdinal())};
+                      .acquire = Sequence(DrawOrdinal()),
+                      .former_session = DrawNumber()};
     case 7:
       return Expire{.sessions = DrawList(5,
                                          [this] {
@@ -111,7 +115,8 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                     .first_outstanding = first_outstanding,
                     .key = DrawKey(),
                     .token = DrawToken(),
-                    .reason = DrawBytes(0, limits::kReasonBytesMax)};
+                    .reason = DrawBytes(0, limits::kReasonBytesMax),
+                    .ends_within = DrawPromise()};
     case 10:
       return WelcomeCluster{
           .number = DrawOrdinal(),
@@ -121,8 +126,9 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                         .number = DrawOrdinal(),
                         .address = DrawAddress()};
     case 12:
-      return SetValue{session,     sequence,    first_outstanding, DrawKey(),
-                      DrawToken(), DrawValue(), DrawBool()};
+      return SetValue{session,    sequence,    first_outstanding,
+                      DrawKey(),  DrawToken(), DrawValue(),
+                      DrawBool(), DrawNumber()};
     case 13:
       return RestoreValues{session,
                            random_.Next(),

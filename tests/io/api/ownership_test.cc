@@ -144,7 +144,7 @@ TEST_F(OwnershipTest, ALockWithoutOwnerIsNobodysByName) {
   EXPECT_EQ(lock.state(), Belief::kHeld);
 }
 
-TEST_F(OwnershipTest, TheLocalSocketDoesNotReleaseTheProgramsLockByName) {
+TEST_F(OwnershipTest, TheLocalSocketDoesNotReleaseTheProgramsLock) {
   Changes changes;
   LockOptions options = OwnedBy("pool");
   options.on_change = changes.callback();
@@ -156,22 +156,18 @@ TEST_F(OwnershipTest, TheLocalSocketDoesNotReleaseTheProgramsLockByName) {
       EXPECT_THAT(refused.text, HasSubstr("token"));
     }
   }
+  EXPECT_EQ(AskToRelease("", lock.token()).outcome, Outcome::kNotHeld);
   EXPECT_EQ(lock.state(), Belief::kHeld);
   EXPECT_THAT(changes.all(), IsEmpty());
-
-  EXPECT_EQ(AskToRenew("", lock.token()).outcome, Outcome::kOk);
-  EXPECT_EQ(AskToRelease("", lock.token()).outcome, Outcome::kOk);
-  EXPECT_THAT(changes.AwaitLosses(), ElementsAre(LossReason::kReleased));
 }
 
-TEST_F(OwnershipTest, TheProgramDoesNotReleaseALocalLockByName) {
+TEST_F(OwnershipTest, TheProgramDoesNotReleaseALocalLock) {
   const Answer granted = AskToLock("pool");
   ASSERT_EQ(granted.outcome, Outcome::kOk);
-  EXPECT_TRUE(absl::IsPermissionDenied(member_->Release("key", "pool")));
-  EXPECT_TRUE(
-      absl::IsPermissionDenied(member_->Renew("key", LongTtl(), "pool")));
+  EXPECT_FALSE(member_->Release("key", "pool").ok());
+  EXPECT_FALSE(member_->Renew("key", LongTtl(), "pool").ok());
+  EXPECT_FALSE(member_->Release("key", granted.token).ok());
   EXPECT_EQ(AskToRenew("pool").outcome, Outcome::kOk);
-  EXPECT_TRUE(member_->Release("key", granted.token).ok());
 }
 
 // Three shells that run `try key && work; release key`.
@@ -211,11 +207,6 @@ TEST_F(OwnershipTest, ItsHolderIsToldOfEachLossOnce) {
          member_->ReleaseAsync("key", "pool",
                                [&](absl::Status) { is_done.Notify(); });
          is_done.WaitForNotification();
-       },
-       LossReason::kReleased},
-      {"at the local socket",
-       [&](const HeldLock& lock) {
-         EXPECT_EQ(AskToRelease("", lock.token()).outcome, Outcome::kOk);
        },
        LossReason::kReleased},
       {"by time",

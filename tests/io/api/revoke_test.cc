@@ -65,14 +65,33 @@ TEST(ForceReleaseTest, TheHolderIsToldWhyAndTheNextIsGranted) {
   EXPECT_EQ(holder->revoke_reason, "it hangs");
   EXPECT_GT(holder->remaining, absl::ZeroDuration());
   EXPECT_GT(holder->lease_remaining, holder->session_remaining);
+  EXPECT_EQ(changes.AwaitLosses(),
+            std::vector<LossReason>({LossReason::kRevoked}));
+  // The holder may still count on the validity that it has read.
+  EXPECT_EQ(two.joiner->GetWaiters("job").value().size(), 1u);
+  EXPECT_TRUE(absl::IsFailedPrecondition(held->Release()));
   ASSERT_TRUE(granted.WaitForNotificationWithTimeout(LongWait()));
   ASSERT_TRUE(next.ok()) << next.status();
   EXPECT_GT(next->token(), held->token());
-  EXPECT_EQ(changes.AwaitLosses(),
-            std::vector<LossReason>({LossReason::kRevoked}));
   EXPECT_EQ(changes.all().back().text, "it hangs");
   EXPECT_EQ(held->state(), Belief::kLost);
   EXPECT_EQ(held->loss_reason(), LossReason::kRevoked);
+}
+
+TEST(ForceReleaseTest, AMemberLeavesOnlyWhenItsHolderHasStopped) {
+  Two two;
+  Changes changes;
+  HeldLock held =
+      two.joiner->TryLock("job", LongTtl(), {.on_change = changes.callback()})
+          .value();
+  ASSERT_GT(held.remaining(), absl::ZeroDuration());
+  absl::Notification has_left;
+  two.joiner->LeaveAsync([&](const absl::Status&) { has_left.Notify(); });
+  EXPECT_EQ(changes.AwaitLosses(), std::vector{LossReason::kLeft});
+  EXPECT_TRUE(two.founder->Verify("job", held.token()).ok());
+  EXPECT_FALSE(has_left.HasBeenNotified());
+  EXPECT_TRUE(absl::IsFailedPrecondition(held.Release()));
+  EXPECT_TRUE(has_left.WaitForNotificationWithTimeout(LongWait()));
 }
 
 TEST(ForceReleaseTest, OfWhatIsNotHeldSoIsRefused) {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/types/event.h"
 #include "engine/types/instant.h"
-#include "sim/judge/complaint.h"
+#include "sim/checkers/complaint.h"
 
 namespace cachalot::io_judge {
 namespace {
@@ -207,6 +207,11 @@ bool Judge::IsPermitted(const Process& process, absl::string_view key,
   if (found == grants_.end()) return false;
   const Granted& granted = found->second;
   if (granted.process != process.id || granted.key != key) return false;
+  if (granted.is_lost) return true;
+  if ((granted.is_revoked || process.is_leaving) &&
+      granted.read_until <= process.clock->At(time_->now()).fast) {
+    return true;
+  }
   // An embedder hears of a grant at once, a program when it reads the answer.
   const Door door = granted.door.value_or(Door::kLocalSocket);
   if (!granted.door.has_value() &&
@@ -320,10 +325,6 @@ void Judge::CheckSoleBelief(absl::string_view key, FencingToken token) {
     }
     const Process& process = At(granted.process);
     if (process.is_leaving) continue;
-    // What a program was promised ends with a revocation, unless it is the one
-    // to release the lock.
-    const bool is_taken = granted.is_lost && !granted.text.empty();
-    if (is_taken && !granted.releases_itself) continue;
     const FastInstant now = process.clock->At(time_->now()).fast;
     if (granted.local_belief_end <= now) continue;
     Complain(sim::Say(key, " was granted with token ", token,
@@ -372,22 +373,14 @@ void Judge::MustBeReleased(ProcessId id, FencingToken token) {
 }
 
 void Judge::MustBeGivenBack(ProcessId id, absl::string_view key,
-                            absl::string_view owner, bool also_granted) {
+                            absl::string_view owner) {
   Process& process = At(id);
   if (process.life != Life::kRunning) return;
   for (auto& [request, item] : process.asked) {
     if (!item.is_acquire || item.is_answered) continue;
     if (item.key != key || item.owner != owner) continue;
     item.withdraw_by = process.turns + kTurnsMax;
-    item.is_abandoned = also_granted;
     process.withdrawals_due.insert(request);
-  }
-  if (!also_granted) return;
-  for (const FencingToken& token : live_by_key_[std::string(key)]) {
-    const Granted& granted = grants_.at(token);
-    if (granted.process == id && granted.owner == owner) {
-      MustBeReleased(id, token);
-    }
   }
 }
 
@@ -453,7 +446,7 @@ void Judge::CheckStop(const Process& process, Holding& holding) {
   if (!holding.stop.has_value()) return;
   const bool has_stopped = holding.stop->stop_requested();
   if (has_stopped) ++counters_.stops;
-  if (has_stopped && !holding.must_stop) {
+  if (has_stopped && !holding.must_stop && !process.is_leaving) {
     Complain(sim::Say(NameOf(process.id), "'s holder of ", holding.key,
                       " is stopped, though the lock is held for certain"));
   }
@@ -485,8 +478,9 @@ void Judge::CheckLossReason(const Granted& granted, LossReason reason) {
   if (reason == LossReason::kClosed && process.life == Life::kRunning) {
     lie(", and it has not been closed");
   }
+  // The service itself tells holders that it leaves.
   if (granted.is_lost && reason != granted.reason &&
-      reason != LossReason::kExpired) {
+      reason != LossReason::kExpired && reason != LossReason::kLeft) {
     lie(absl::StrCat(", and the engine says ", LossReasonName(granted.reason)));
   }
 }
@@ -518,8 +512,13 @@ void Judge::CheckHolding(Process& process, Holding& holding) {
       holding.was_zero || holding.is_silent || holding.is_loss_told;
   if (expected > absl::ZeroDuration() && !is_over) {
     const auto granted = grants_.find(holding.token);
-    if (granted != grants_.end() && granted->second.is_release_asked) return;
+    if (granted == grants_.end() || granted->second.is_release_asked) return;
     const absl::Duration left = holding.lock->remaining();
+    if (left == absl::ZeroDuration() &&
+        (granted->second.is_revoked || process.is_leaving)) {
+      return;
+    }
+    granted->second.read_until = held->belief_end;
     if (left == expected) return;
     Complain(sim::Say(NameOf(process.id), "'s holder of ", holding.key,
                       " sees another ", left, ", its engine ", expected));
@@ -548,7 +547,6 @@ void Judge::Process::OnLearned(const Event& event) {
   Asked item;
   if (const auto* acquire = std::get_if<AcquireRequest>(&submitted->body)) {
     item.is_acquire = true;
-    item.releases_itself = acquire->releases_itself;
     item.is_cached = acquire->is_cached;
     item.key = acquire->key;
     item.owner = acquire->owner;
@@ -597,12 +595,10 @@ void Judge::Process::OnAnswered(const AnswerRequest& answer) {
                                    .owner = item.owner,
                                    .door = std::nullopt,
                                    .holding = {},
-                                   .releases_itself = item.releases_itself,
                                    .tell_by = std::nullopt,
                                    .release_by = std::nullopt});
   judge->live_by_key_[item.key].insert(answer.answer.token);
   if (item.is_cached) judge->Permit(answer.answer.token);
-  if (item.is_abandoned) judge->MustBeReleased(id, answer.answer.token);
   const std::optional<Client::Held> held =
       driver->node().client().Find(answer.request);
   const bool believes =
@@ -642,10 +638,13 @@ void Judge::Process::OnNotified(const NotifyHolder& notice) {
   if (holding != nullptr && notice.belief != Belief::kHeld) {
     holding->must_stop = true;
   }
+  if (notice.reason != LossReason::kNone && !granted->second.is_revoked) {
+    granted->second.is_revoked = notice.belief != Belief::kLost;
+    granted->second.reason = notice.reason;
+    granted->second.text = notice.text;
+  }
   if (notice.belief != Belief::kLost) return;
   granted->second.is_lost = true;
-  granted->second.reason = notice.reason;
-  granted->second.text = notice.text;
   granted->second.release_by.reset();
   granted->second.tell_by = turns + kTurnsMax;
   due.insert(notice.token);

@@ -85,7 +85,9 @@ struct JudgeCounters {
 //   - nobody is called after the end: of the handle, or of the service;
 //   - each call is answered once, by the end of the service at the latest;
 //   - nothing is released or renewed but with the proof of the one who may;
-//   - what was given up is released, at once;
+//   - what was given up is released, at once; what was taken away, not before
+//   the
+//     validity that its holder has read;
 //   - a cached lock has one use at a time, each under a higher token of its
 //     grant, none after its recall, and none that outlasts the grant;
 //   - the work of a turn is bounded by what the turn brought;
@@ -178,14 +180,12 @@ class Judge {
   void BelievesLocally(FencingToken token, RealInstant asked,
                        absl::Duration belief);
   void ToldLocally(FencingToken token, LossReason reason);
-  // A connection ended, with which this lock is to be given up.
+  // Its holder has given this lock up.
   void MustBeReleased(ProcessId process, FencingToken token);
 
-  // A connection ended that waited for `key` under an owner of its own, or had
-  // been granted it and had not read so. If `also_granted`, such a grant is to
-  // be given up, too, whenever it comes.
+  // A connection ended that waited for `key` under an owner of its own.
   void MustBeGivenBack(ProcessId process, absl::string_view key,
-                       absl::string_view owner, bool also_granted);
+                       absl::string_view owner);
 
   // --- The end --------------------------------------------------------------
 
@@ -208,8 +208,9 @@ class Judge {
     bool is_lost = false;  // says the engine
     LossReason reason = LossReason::kNone;
     std::string text;  // of the loss
-    bool releases_itself = false;
     bool is_release_asked = false;
+    bool is_revoked = false;
+    FastInstant read_until;  // the validity that its embedder has read
     // Until when a program believes in it.
     FastInstant local_belief_end;
     // Turns of its process by the end of which it must be told, or released.
@@ -225,13 +226,10 @@ class Judge {
     std::string key;  // of an acquire
     std::string owner;
     bool is_acquire = false;
-    bool releases_itself = false;
     bool is_cached = false;
     bool is_answered = false;
     // The turn by the end of which it must be withdrawn or answered.
     std::optional<uint64_t> withdraw_by;
-    // Nobody is there any more who could be told of a grant.
-    bool is_abandoned = false;
   };
 
   struct Process : public DriverWatcher {

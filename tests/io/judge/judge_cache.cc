@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "engine/types/limits.h"
-#include "sim/judge/complaint.h"
+#include "sim/checkers/complaint.h"
 #include "tests/io/judge/judge.h"
 
 namespace cachalot::io_judge {

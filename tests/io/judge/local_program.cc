@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "io/local/path.h"
-#include "sim/judge/complaint.h"
+#include "sim/checkers/complaint.h"
 
 namespace cachalot::io_judge {
 namespace {
@@ -236,8 +236,7 @@ void LocalProgram::ClaimStrangers(LocalOperation operation) {
 
 void LocalProgram::AskAbout(LocalOperation operation) {
   if (locks_.empty()) return;
-  Lock& lock = locks_[static_cast<size_t>(chance_.Below(locks_.size()))];
-  if (operation == LocalOperation::kKeep) lock.keep_asked = true;
+  const Lock& lock = locks_[static_cast<size_t>(chance_.Below(locks_.size()))];
   LocalRequest request;
   request.id = ++last_id_;
   request.operation = operation;
@@ -397,16 +396,11 @@ void LocalProgram::End() {
       judge_->Abandon(pending.call);
       if (pending.operation != LocalOperation::kAcquire) continue;
       if (absl::StartsWith(pending.owner, "program-")) {
-        judge_->MustBeGivenBack(process_, pending.key, pending.owner,
-                                /*also_granted=*/pending.release_on_disconnect);
+        judge_->MustBeGivenBack(process_, pending.key, pending.owner);
       }
     }
   }
   pending_.clear();
-  for (const Lock& lock : locks_) {
-    if (!lock.release_on_disconnect || lock.keep_asked) continue;
-    judge_->MustBeReleased(process_, lock.token);
-  }
   locks_.clear();
   socket_.Close();
   poke_();

@@ -50,7 +50,7 @@ class LocalProgram {
   void ReadSome();
   // Sends all that is to be sent, and reads from now on.
   void Behave();
-  // The program dies.
+  // The program closes its connection, but its process lives on.
   void Close();
 
  private:
@@ -69,7 +69,6 @@ class LocalProgram {
     std::string owner;
     FencingToken token;
     bool release_on_disconnect = false;
-    bool keep_asked = false;  // not to be released at the end, after all
   };
 
   void Acquire(uint64_t id);

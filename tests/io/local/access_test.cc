@@ -201,18 +201,13 @@ TEST_F(RemoteTest, ABrokenConnectionFreesALockAfterItsPromise) {
   ExpectFreeAfter(belief);
 }
 
-TEST_F(RemoteTest, AnEndingLockIsPromisedNoLonger) {
+TEST_F(RemoteTest, ALockThatTheAgentTakesBackIsNotToldAsReleased) {
   const auto watchdog = Connect("web-1");
-  WaitDeadline belief = Hold();
+  Hold();
   watchdog->Send(
       {.operation = kAwaitLoss, .lock = {.key = "jobs/a"}, .token = token_});
+  const WaitDeadline belief = Check(*watchdog);
   web_.reset();
-  const WaitDeadline end = WaitDeadline::After(kPatience);
-  for (WaitDeadline next = belief; !next.has_passed() && !end.has_passed();
-       next = Check(*watchdog)) {
-    belief = next;
-  }
-  ASSERT_FALSE(end.has_passed());
   ExpectFreeAfter(belief);
   // Who hears of a release stops watching, and lets his command run.
   EXPECT_EQ(watchdog->Receive(kPatience)->loss, LossReason::kExpired);

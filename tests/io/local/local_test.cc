@@ -640,7 +640,7 @@ TEST(LocalServerTest, OfTwoThatStartAtOnceOneWaits) {
 TEST(LocalServerTest, WhoWaitsForThousandsLeavesRoomForOthers) {
   const std::string path = NewPath();
   CoordinatorOptions options = Agent(path);
-  options.limits.acquires_max = 105;  // 15 are for others
+  options.limits.acquires_max = 105;
   const std::unique_ptr<Coordinator> agent =
       Coordinator::Create(std::move(options)).value();
   ASSERT_TRUE(agent->Connect(LongWait()).ok());
@@ -656,9 +656,14 @@ TEST(LocalServerTest, WhoWaitsForThousandsLeavesRoomForOthers) {
   LocalRequest last = AcquireOf("key");
   last.lock.wait = LongWait();
   EXPECT_EQ(greedy->Call(last, LongWait())->answer.outcome, Outcome::kBusy);
-  const std::unique_ptr<LocalClient> other = LocalClient::Connect(path).value();
-  EXPECT_EQ(other->Call(AcquireOf("other"), LongWait())->answer.outcome,
-            Outcome::kOk);
+  // The share is that of its process, however many connections it opens.
+  const std::unique_ptr<LocalClient> again = LocalClient::Connect(path).value();
+  EXPECT_EQ(again->Call(AcquireOf("other"), LongWait())->answer.outcome,
+            Outcome::kBusy);
+  EXPECT_THAT(
+      again->Call({}, LongWait())->status->problems,
+      testing::Contains(testing::HasSubstr("reserved for other clients")));
+  EXPECT_TRUE(agent->TryLock("other", LongTtl()).ok());
 }
 
 TEST(LocalServerTest, AFileThatIsNoSocketIsLeftAlone) {
@@ -689,53 +694,52 @@ LocalReply FullReply() {
                              .address = *Address::Parse("[2001:db8::1]:7946"),
                              .state = MemberState::kSuspect,
                              .role = MemberRole::kVoter};
-  return {.id = 42,
-          .answer = {.outcome = Outcome::kHeld,
-                     .token = lock.token,
-                     .holder = lock,
-                     .locks = {lock, lock},
-                     .waiters = {{.session = lock.holder,
-                                  .name = "waiter",
-                                  .owner = "its owner"}},
-                     .more = true,
-                     .members = {member},
-                     .text = "text"},
-          .status =
-              AgentStatus{.id = member.id,
-                          .name = "agent",
-                          .address = member.address,
-                          .is_leaving = true,
-                          .role = MemberRole::kLearner,
-                          .session_ttl_max = absl::Hours(22),
-                          .survival = {.voters = {{.id = member.id,
-                                                   .name = "v\n",
-                                                   .is_alive = true}},
-                                       .has_majority = true,
-                                       .deaths = 3},
-                          .outage = {.kind = Outage::Kind::kMajorityLost,
-                                     .leaderless = absl::Seconds(7),
-                                     .hears_nobody = true,
-                                     .voters = 3,
-                                     .missing = {{.id = member.id,
-                                                  .name = "gone\n",
-                                                  .address = member.address,
-                                                  .silent = absl::Seconds(8)}}},
-                          .snapshots_installed = 11,
-                          .impersonations = 19,
-                          .unasked = 20,
-                          .strangers_refused = 14,
-                          .members_refused = 15,
-                          .streams_closed = 16,
-                          .streams_refused = 17,
-                          .links_stuck = 18,
-                          .longest_turn = absl::Milliseconds(21),
-                          .busiest_turn = absl::Milliseconds(4),
-                          .saves = {.saves = 3,
-                                    .total = absl::Milliseconds(5),
-                                    .longest = absl::Milliseconds(2)},
-                          .local_malformed = 12},
-          .belief = absl::Milliseconds(13),
-          .loss = LossReason::kRevoked};
+  return {{.id = 42,
+           .answer = {.outcome = Outcome::kHeld,
+                      .token = lock.token,
+                      .holder = lock,
+                      .locks = {lock, lock},
+                      .waiters = {{.session = lock.holder,
+                                   .name = "waiter",
+                                   .owner = "its owner"}},
+                      .more = true,
+                      .members = {member},
+                      .text = "text"},
+           .belief = absl::Milliseconds(13),
+           .loss = LossReason::kRevoked},
+          AgentStatus{.id = member.id,
+                      .name = "agent",
+                      .address = member.address,
+                      .is_leaving = true,
+                      .role = MemberRole::kLearner,
+                      .session_ttl_max = absl::Hours(22),
+                      .survival = {.voters = {{.id = member.id,
+                                               .name = "v\n",
+                                               .is_alive = true}},
+                                   .has_majority = true,
+                                   .deaths = 3},
+                      .outage = {.kind = Outage::Kind::kMajorityLost,
+                                 .leaderless = absl::Seconds(7),
+                                 .hears_nobody = true,
+                                 .voters = 3,
+                                 .missing = {{.id = member.id,
+                                              .name = "gone\n",
+                                              .address = member.address,
+                                              .silent = absl::Seconds(8)}}},
+                      .snapshots_installed = 11,
+                      .impersonations = 19,
+                      .unasked = 20,
+                      .strangers_refused = 14,
+                      .members_refused = 15,
+                      .streams_closed = 16,
+                      .streams_refused = 17,
+                      .links_stuck = 18,
+                      .longest_turn = absl::Milliseconds(21),
+                      .busiest_turn = absl::Milliseconds(4),
+                      .saves = {.saves = 3,
+                                .total = absl::Milliseconds(5),
+                                .longest = absl::Milliseconds(2)},
+                      .local_malformed = 12}};
 }
 
 TEST(LocalProtocolTest, RepliesSurviveTheTrip) {
@@ -796,9 +800,9 @@ TEST(LocalProtocolTest, AnAnswerAloneHasTheBytesOfItsReply) {
   for (const Answer& answer : answers) {
     for (const uint64_t id : {uint64_t{0}, uint64_t{1}, UINT64_MAX}) {
       std::string bytes;
-      EncodeLocal(id, answer,
+      EncodeLocal(AgentReply{.id = id, .answer = answer},
                   [&](absl::string_view it) { bytes = std::string(it); });
-      EXPECT_EQ(bytes, EncodeLocal(LocalReply{.id = id, .answer = answer}))
+      EXPECT_EQ(bytes, EncodeLocal(LocalReply{{.id = id, .answer = answer}}))
           << id << " " << &answer - answers;
     }
   }

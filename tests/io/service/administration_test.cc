@@ -90,7 +90,14 @@ TEST(AdministrationTest, WhoIsKickedGivesItsLocksBackAndLeaves) {
   const std::unique_ptr<Coordinator> joiner =
       Coordinator::Create(std::move(options)).value();
   ASSERT_TRUE(joiner->Connect(LongWait()).ok());
-  const absl::StatusOr<HeldLock> held = joiner->TryLock("job", LongTtl());
+  // The member waits for its holder.
+  LockOptions releasing;
+  releasing.on_change = [&joiner](const LockChange& change) {
+    if (change.belief != Belief::kLost) return;
+    joiner->ReleaseAsync("job", change.token, [](const absl::Status&) {});
+  };
+  const absl::StatusOr<HeldLock> held =
+      joiner->TryLock("job", LongTtl(), releasing);
   ASSERT_TRUE(held.ok()) << held.status();
   EXPECT_TRUE(
       absl::IsFailedPrecondition(joiner->Kick(joiner->name()).status()));

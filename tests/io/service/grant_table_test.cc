@@ -11,12 +11,12 @@ namespace {
 class GrantTableTest : public testing::Test {
  protected:
   std::shared_ptr<Grant> Add(uint64_t number, const std::string& owner) {
-    table_.CountOwner(LockScope::kEmbedder, owner);
+    table_.CountOwner(owner);
     return table_.Add({.request = RequestId(number),
                        .key = "key",
                        .owner = owner,
                        .token = FencingToken(number)},
-                      FastInstant::Never(), nullptr, /*releases_itself=*/true);
+                      FastInstant::Never(), nullptr);
   }
 
   GrantTable table_;
@@ -32,8 +32,7 @@ TEST_F(GrantTableTest, FindsEachGrantOfASharedKeyUntilItIsDropped) {
   EXPECT_EQ(table_.Find(RequestId(2)), nullptr);
   EXPECT_TRUE(absl::IsPermissionDenied(
       table_.FindByOwner({.key = "key", .owner = "b"}).status()));
-  EXPECT_EQ(table_.CountOf(LockScope::kEmbedder, "b"), 0);
-  EXPECT_EQ(table_.self_releasing().size(), 1);
+  EXPECT_EQ(table_.CountOf("b"), 0);
 }
 
 TEST_F(GrantTableTest, FindsGrantsBeforeAndAfterTheyAreIndexedByKey) {
@@ -53,10 +52,10 @@ TEST_F(GrantTableTest, FindsGrantsBeforeAndAfterTheyAreIndexedByKey) {
 TEST_F(GrantTableTest, TwoGrantsWithOneTokenAreDroppedSeparately) {
   for (const bool drops_older : {true, false}) {
     const std::shared_ptr<Grant> older = Add(1, "a");
-    table_.CountOwner(LockScope::kEmbedder, "");
+    table_.CountOwner("");
     const std::shared_ptr<Grant> newer = table_.Add(
         {.request = RequestId(2), .key = "key", .token = older->token()},
-        FastInstant::Never(), nullptr, /*releases_itself=*/false);
+        FastInstant::Never(), nullptr);
     EXPECT_EQ(table_.FindGrant("key", older->token()), newer.get());
     EXPECT_TRUE(table_.FindByOwner({.key = "key", .owner = "a"}).ok());
     table_.DropGrant(drops_older ? *older : *newer);

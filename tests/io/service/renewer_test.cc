@@ -19,7 +19,7 @@ class RenewerTest : public testing::Test {
                             FastInstant::Never());
     return grants_.Add(
         {.request = RequestId(1), .key = "key", .must_progress = must_progress},
-        driver_.now + kTtl, nullptr, /*releases_itself=*/false);
+        driver_.now + kTtl, nullptr);
   }
   std::vector<std::shared_ptr<Grant>> RenewNext() {
     driver_.now = renewer_.NextDeadline();

@@ -36,7 +36,7 @@ TEST(LogEventTest, TheListIsInTheOrderOfTheEnumAndNamesAreUnique) {
     EXPECT_THAT(names, Not(testing::Contains(info.name)));
     names.push_back(info.name);
   }
-  EXPECT_EQ(LogEvents().back().event, LogEvent::kLeaveRefused);
+  EXPECT_EQ(LogEvents().back().event, LogEvent::kShareExceeded);
 }
 
 TEST(LogTest, NoTextIsMadeIfNobodyListens) {

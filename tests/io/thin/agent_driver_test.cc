@@ -94,16 +94,21 @@ TEST_F(AgentDriverTest, AHolderIsToldOfARevocationAndOfALeave) {
   const auto client = Client(SocketOf("a"));
   Changes revoked;
   Changes left;
-  const HeldLock first =
+  HeldLock first =
       client->Lock("first", LongTtl(), {.on_change = revoked.callback()})
           .value();
-  const HeldLock second =
+  HeldLock second =
       client->Lock("second", LongTtl(), {.on_change = left.callback()}).value();
   ASSERT_TRUE(ann_->ForceRelease("first", "it hangs").ok());
   EXPECT_EQ(revoked.AwaitLosses(), std::vector{LossReason::kRevoked});
   EXPECT_EQ(first.loss().text, "it hangs");
-  ASSERT_TRUE(agent_->Leave().ok());
+  agent_->LeaveAsync([](const absl::Status&) {});
   EXPECT_EQ(left.AwaitLosses(), std::vector{LossReason::kLeft});
+  // The application may still be at work.
+  for (HeldLock* const lock : {&first, &second}) {
+    EXPECT_TRUE(ann_->Verify(lock->key(), lock->token()).ok());
+    EXPECT_TRUE(absl::IsFailedPrecondition(lock->Release()));
+  }
   for (const char* const key : {"first", "second"}) {
     EXPECT_TRUE(ann_->Lock(key, LongTtl(), {.wait = LongWait()}).ok()) << key;
   }

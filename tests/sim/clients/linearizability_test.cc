@@ -15,8 +15,8 @@
 #include "engine/types/request.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "sim/checkers/demands.h"
 #include "sim/clients/history.h"
-#include "sim/judge/demands.h"
 #include "sim/world/instant.h"
 
 namespace cachalot::sim {

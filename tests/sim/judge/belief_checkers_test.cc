@@ -1,4 +1,4 @@
-#include "sim/judge/belief_checkers.h"
+#include "sim/checkers/belief_checkers.h"
 
 #include "absl/time/time.h"
 #include "engine/types/action.h"

@@ -1,4 +1,4 @@
-#include "sim/judge/checkers.h"
+#include "sim/checkers/checkers.h"
 
 #include <map>
 #include <optional>

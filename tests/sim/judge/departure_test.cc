@@ -1,4 +1,4 @@
-#include "sim/judge/departure.h"
+#include "sim/checkers/departure.h"
 
 #include "gtest/gtest.h"
 

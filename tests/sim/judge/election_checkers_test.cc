@@ -1,4 +1,4 @@
-#include "sim/judge/election_checkers.h"
+#include "sim/checkers/election_checkers.h"
 
 #include "engine/types/ids.h"
 #include "engine/types/saved_state.h"

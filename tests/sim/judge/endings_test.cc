@@ -1,4 +1,4 @@
-#include "sim/judge/endings.h"
+#include "sim/checkers/endings.h"
 
 #include "absl/time/time.h"
 #include "engine/types/ids.h"

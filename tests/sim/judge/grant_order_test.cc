@@ -1,4 +1,4 @@
-#include "sim/judge/grant_order.h"
+#include "sim/checkers/grant_order.h"
 
 #include <string>
 #include <utility>

@@ -22,7 +22,7 @@
 #include "engine/wire/message.h"
 #include "gtest/gtest.h"
 #include "sim/judge/convergence.h"
-#include "sim/judge/lock_model.h"
+#include "sim/model/lock_model.h"
 #include "sim/world/choices.h"
 #include "sim/world/host.h"
 #include "sim/world/instant.h"

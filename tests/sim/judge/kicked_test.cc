@@ -1,4 +1,4 @@
-#include "sim/judge/kicked.h"
+#include "sim/checkers/kicked.h"
 
 #include "engine/types/command.h"
 #include "engine/types/ids.h"

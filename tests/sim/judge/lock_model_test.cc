@@ -1,4 +1,4 @@
-#include "sim/judge/lock_model.h"
+#include "sim/model/lock_model.h"
 
 #include <string>
 #include <utility>

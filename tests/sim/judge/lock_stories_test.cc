@@ -1,4 +1,4 @@
-#include "sim/judge/lock_stories.h"
+#include "sim/checkers/lock_stories.h"
 
 #include <string>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "sim/judge/majority_reports.h"
+#include "sim/checkers/majority_reports.h"
 
 #include "absl/time/time.h"
 #include "engine/types/ids.h"

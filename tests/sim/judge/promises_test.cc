@@ -1,4 +1,4 @@
-#include "sim/judge/promises.h"
+#include "sim/checkers/promises.h"
 
 #include <cstdint>
 

@@ -1,4 +1,4 @@
-#include "sim/judge/session_lengths.h"
+#include "sim/checkers/session_lengths.h"
 
 #include "absl/time/time.h"
 #include "engine/types/command.h"

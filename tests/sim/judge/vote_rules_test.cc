@@ -1,4 +1,4 @@
-#include "sim/judge/vote_rules.h"
+#include "sim/checkers/vote_rules.h"
 
 #include "engine/types/ids.h"
 #include "engine/types/options.h"

@@ -6,7 +6,9 @@ room_tests(
         "runner_test": {"size": "large", "shard_count": 4},
     },
     deps = [
+        "//sim/checkers",
         "//sim/judge",
+        "//sim/model",
         "//sim/run",
         "//sim/world",
     ],

@@ -195,12 +195,12 @@ TEST(SeedsTest, ADisasterSparesAFounderThoughAnotherMemberSurvives) {
   EXPECT_EQ(attempted, 3u);
 }
 
-TEST(SeedsTest, RoamingClientsMoveTheirGrants) {
+TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
   PortableCounters all;
   uint64_t runs = 0;
   for (uint64_t seed = 1; seed <= 80; ++seed) {
     SeededRun run(seed, absl::Seconds(15));
-    if (run.plan.roaming.clocks.empty()) continue;
+    if (!run.plan.agents.has_agents) continue;
     ++runs;
     const RunResult result = RunPlan(run.plan, &run.choices);
     EXPECT_FALSE(result.failed()) << seed;
@@ -221,12 +221,14 @@ TEST(SeedsTest, RoamingClientsMoveTheirGrants) {
 }
 
 // The judge sees what clients outside the nodes believe.
-TEST(SeedsTest, RoamingClientsWithClocksTooSlowAreCaught) {
+TEST(SeedsTest, ClientsOfAgentsWithClocksTooSlowAreCaught) {
   bool is_caught = false;
   for (uint64_t seed = 1; seed <= 80 && !is_caught; ++seed) {
     SeededRun run(seed, absl::Seconds(15));
-    if (run.plan.roaming.clocks.empty()) continue;
-    for (Clock& clock : run.plan.roaming.clocks) clock = Clock(0, -600000);
+    if (!run.plan.agents.has_agents) continue;
+    for (ApplicationOptions& application : run.plan.users.applications) {
+      application.clock = Clock(0, -600000);
+    }
     const RunResult result = RunPlan(run.plan, &run.choices);
     is_caught = result.failed() &&
                 absl::StartsWith(result.violation->sentence, "holder ");
@@ -250,6 +252,8 @@ TEST(SeedsTest, InjectedRatesMatchTheConfiguredOnes) {
     run.plan.nemesis.fault_interval = absl::Milliseconds(500);
     // These would prolong the healed world.
     run.plan.stays_calm = run.plan.rebuilds = false;
+    run.plan.agents.has_agents = false;
+    run.plan.users = {};
     run.plan.nemesis.disaster.reset();
     run.plan.harm = absl::Seconds(15);
     const RunResult result = RunPlan(run.plan, &run.choices);
@@ -281,6 +285,8 @@ TEST(SeedsTest, PartitionsHaveSides) {
     run.plan.nemesis.fault_interval = absl::Milliseconds(500);
     // These would prolong the healed world.
     run.plan.stays_calm = run.plan.rebuilds = false;
+    run.plan.agents.has_agents = false;
+    run.plan.users = {};
     run.plan.nemesis.disaster.reset();
     // Shorter than the interval: there is only one partition at a time.
     run.plan.nemesis.partition = {absl::Milliseconds(1), absl::Milliseconds(9)};

@@ -74,7 +74,7 @@ inline Response Exchange(absl::string_view bytes, const LocalReply& reply) {
                                                : step.bytes);
 }
 
-inline LocalReply OkReply() { return {.answer = {.outcome = Outcome::kOk}}; }
+inline LocalReply OkReply() { return {{.answer = {.outcome = Outcome::kOk}}}; }
 
 }  // namespace cachalot::tools
 

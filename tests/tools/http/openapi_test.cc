@@ -44,16 +44,23 @@ LocalReply FullReply() {
                              .owner = kBinary,
                              .waits_for = kBinary,
                              .client = kBinary};
-  LocalReply reply = {.answer = {.outcome = Outcome::kOk,
-                                 .token = lock.token,
-                                 .holder = lock,
-                                 .locks = {lock, lock, {.key = "unheld"}},
-                                 .waiters = {waiter, {.demand = permits}},
-                                 .text = kBinary,
-                                 .values = {kBinary}},
-                      .status = AgentStatus(),
-                      .belief = second,
-                      .loss = LossReason::kRevoked};
+  LocalReply reply = {{.answer = {.outcome = Outcome::kOk,
+                                  .token = lock.token,
+                                  .holder = lock,
+                                  .locks = {lock, lock, {.key = "unheld"}},
+                                  .waiters = {waiter, {.demand = permits}},
+                                  .text = kBinary,
+                                  .values = {kBinary}},
+                       .belief = second,
+                       .loss = LossReason::kRevoked,
+                       .orders_writes = true,
+                       .leases = {{.key = kBinary,
+                                   .token = lock.token,
+                                   .outcome = Outcome::kOk,
+                                   .text = kBinary,
+                                   .loss = LossReason::kRevoked,
+                                   .idempotency_key = "k"}}},
+                      AgentStatus()};
   Answer& answer = reply.answer;
   answer.locks[1].demand = permits;
   for (size_t mode = 0; mode < kLockModes; ++mode) {
@@ -265,8 +272,8 @@ TEST_F(OpenApiTest, TheRequiredFieldsAreNecessaryAndSufficient) {
 
 TEST_F(OpenApiTest, HasExactlyTheFieldsOfTheResponses) {
   for (const HttpRoute& route : HttpRoutes()) {
-    ValidateResponse(
-        route, {.answer = {.outcome = Outcome::kOk}, .status = AgentStatus()});
+    ValidateResponse(route,
+                     {{.answer = {.outcome = Outcome::kOk}}, AgentStatus()});
     LocalReply reply = FullReply();
     for (int outcome = 0; outcome <= static_cast<int>(Outcome::kDeadlock);
          ++outcome) {

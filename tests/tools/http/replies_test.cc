@@ -51,10 +51,10 @@ TEST(RepliesTest, AllValuesAreInBase64IfOneIsNotUtf8) {
 
 TEST(RepliesTest, ACheckTellsOfARevocation) {
   const LocalReply reply = {
-      .answer = {.outcome = Outcome::kOk, .text = "revoked (hangs)"},
-      .belief = absl::Seconds(2),
-      .loss = LossReason::kRevoked,
-      .loss_text = "hangs"};
+      {.answer = {.outcome = Outcome::kOk, .text = "revoked (hangs)"},
+       .belief = absl::Seconds(2),
+       .loss = LossReason::kRevoked,
+       .loss_text = "hangs"}};
   EXPECT_EQ(
       Exchange(PostForToken("/v1/check"), reply).body.dump(),
       R"({"outcome":"ok","valid_ms":2000,"must_release":{"reason":"revoked","text":"hangs"}})");
@@ -109,7 +109,7 @@ TEST(RepliesTest, EveryErrorHasItsStatusItsEffectAndAText) {
       {Outcome::kUnknown, 504}};
   for (const auto& [outcome, status] : cases) {
     const Response response =
-        Exchange(PostAcquire(), {.answer = {.outcome = outcome}});
+        Exchange(PostAcquire(), {{.answer = {.outcome = outcome}}});
     EXPECT_EQ(response.status, status) << outcome;
     EXPECT_EQ(response.body.at("outcome"), OutcomeName(outcome));
     EXPECT_EQ(response.body.at("effect"),
@@ -121,8 +121,8 @@ TEST(RepliesTest, EveryErrorHasItsStatusItsEffectAndAText) {
 TEST(RepliesTest, ADenialIsForbidden) {
   const Response response =
       Exchange(PostAcquire(),
-               {.answer = {.outcome = Outcome::kInvalid, .text = "no rule"},
-                .is_denied = true});
+               {{.answer = {.outcome = Outcome::kInvalid, .text = "no rule"},
+                 .is_denied = true}});
   EXPECT_EQ(response.status, 403);
   EXPECT_EQ(response.body.dump(),
             R"({"outcome":"invalid","effect":"refused","text":"no rule"})");
@@ -132,7 +132,7 @@ TEST(RepliesTest, ARefusalNamesTheHolder) {
   const LockInfo holder = {.token = FencingToken(7), .holder_name = "n1"};
   const Json body =
       Exchange(PostAcquire(),
-               {.answer = {.outcome = Outcome::kHeld, .holder = holder}})
+               {{.answer = {.outcome = Outcome::kHeld, .holder = holder}}})
           .body;
   EXPECT_EQ(body.at("token"), "7");
   EXPECT_EQ(body.at("holder").at("name"), "n1");

@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "client",
     deps = [
+        "//engine/holder",
         "//engine/types",
         "//io/api",
         "//io/discovery",
@@ -10,6 +11,7 @@ room(
         "//io/os",
         "//io/secure",
         "//io/telemetry",
+        "//io/thin",
         "//tools/base",
         "//tools/monitor",
     ],

@@ -160,12 +160,10 @@ ExitCode ExitCodeOf(Outcome outcome) {
 }
 
 Agents AgentsOf(const ClientOptions& options) {
-  thread_local const std::shared_ptr<Agents::Cache> cache = Agents::NewCache();
   return Agents({.list = options.socket,
                  .port = options.port,
                  .user = options.agent_user,
-                 .certificates = options.certificates,
-                 .cache = cache});
+                 .certificates = options.certificates});
 }
 
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
@@ -259,18 +257,21 @@ Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
       request.token.ToString() == Environment("CACHALOT_TOKEN");
   absl::StatusOr<LocalReply> reply = Ask(options, **client, request, deadline);
   const Agents agents = AgentsOf(options);
+  size_t addresses = 1;
   for (size_t i = 1; reply.ok() && MayBeElsewhere(request, reply->answer);
        ++i) {
     // The watchdog of a job is about to move its lock to one of them.
     const bool is_moving =
         request.is_portable && reply->answer.outcome == Outcome::kUnavailable;
-    if (i >= agents.size() &&
+    if (i == agents.size()) addresses = agents.CountAddresses();
+    if (i >= agents.size() * (addresses == 1 ? 1 : addresses + 1) &&
         (!is_moving || deadline.left() < options.timeout / 2 ||
          !Pause(kReconnectPause)))
       break;
     const auto other = agents.ConnectTo(
         (place + i) % agents.size(),
-        {.timeout = deadline.left(), .is_interrupted = Interrupted});
+        {.timeout = deadline.left(), .is_interrupted = Interrupted},
+        i / agents.size());
     if (!other.ok()) continue;
     absl::StatusOr<LocalReply> again = Ask(options, **other, request, deadline);
     if (!again.ok() || !MayBeElsewhere(request, again->answer))

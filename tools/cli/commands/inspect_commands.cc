@@ -110,7 +110,7 @@ Asked GetFrom(const Node& node, const ClientOptions& options,
               const GetRequest& request) {
   Answer answer = node.LocalLock(request, node.now());
   if (answer.outcome == Outcome::kOk) {
-    return {LocalReply{.answer = std::move(answer)}};
+    return {LocalReply{{.answer = std::move(answer)}}};
   }
   return {.exit_code = Refuse(options, "not in this record", answer)};
 }

@@ -26,6 +26,7 @@
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
+#include "tools/cli/client/command_lock.h"
 #include "tools/cli/client/lock_json.h"
 
 namespace cachalot::tools {
@@ -34,9 +35,6 @@ namespace {
 
 // An agent that runs takes a request back, or a lock, at once.
 constexpr absl::Duration GiveBackTimeout() { return absl::Seconds(2); }
-
-// How often somebody who waits for a lock asks whether there is a majority.
-constexpr absl::Duration LookInterval() { return absl::Seconds(2); }
 
 // A word for a shell.
 std::string Quoted(absl::string_view word) {
@@ -81,27 +79,6 @@ void SayWhatReleasesIt(const ClientOptions& options,
   std::fputs(command.c_str(), stderr);
 }
 
-// Takes back an acquire that nobody waits for any more. Its answer, which may
-// yet be the grant, or why there is none: then the lock is not taken either,
-// since it hangs on the connection.
-Answer Withdraw(LocalClient& client, uint64_t acquire, absl::Status reason) {
-  LetNextInterruptEndTheProcess();
-  const WaitDeadline deadline = WaitDeadline::After(GiveBackTimeout());
-  client.Send({.operation = LocalOperation::kWithdraw, .withdrawn = acquire});
-  absl::Status status = client.Flush(deadline.left());
-  while (status.ok()) {
-    absl::StatusOr<LocalReply> reply = client.Receive(deadline.left());
-    status = reply.status();
-    if (!reply.ok() || reply->id != acquire) continue;
-    if (reply->answer.outcome != Outcome::kWithdrawn &&
-        reply->answer.outcome != Outcome::kOk) {
-      return reply->answer;
-    }
-    break;
-  }
-  return NoAnswer(reason);
-}
-
 // Leaves the lock to the agent when this connection ends.
 Answer Keep(LocalClient& client, const LockArguments& arguments,
             const FencingToken& token, const WaitDeadline& deadline) {
@@ -124,55 +101,6 @@ Answer Keep(LocalClient& client, const LockArguments& arguments,
               released.ok()
                   ? "the lock was released"
                   : "the lock is released when the agent resumes or exits")};
-}
-
-// Waits for the reply to `id`, as Await() does. If it takes long, asks where
-// the agent stands, and says once on stderr that the majority is lost: nothing
-// is granted for as long as that lasts. If `has_others`, an agent that is
-// silent or has no leader is given up for another: Aborted.
-absl::StatusOr<std::optional<LocalReply>> AwaitGrant(
-    LocalClient& client, uint64_t id, const WaitDeadline& deadline,
-    bool has_others) {
-  WaitDeadline next_look = WaitDeadline::After(LookInterval());
-  uint64_t status_id = 0;
-  bool awaits_status = false;
-  bool is_told = false;
-  while (true) {
-    absl::StatusOr<LocalReply> reply = client.Receive(absl::ZeroDuration());
-    if (reply.ok() && reply->id == id) {
-      // The details were printed already.
-      std::string& text = reply->answer.text;
-      if (is_told) text = WithoutQuorumDetails(text);
-      return *std::move(reply);
-    }
-    if (reply.ok()) {
-      if (!awaits_status || reply->id != status_id) continue;
-      awaits_status = false;
-      if (!reply->status.has_value()) continue;
-      const Outage& outage = reply->status->outage;
-      if (outage.kind != Outage::Kind::kMajorityLost || is_told) continue;
-      if (has_others) return absl::AbortedError(DescribeOutage(outage));
-      is_told = true;
-      Complain(absl::StrCat("waiting: ", DescribeOutage(outage)));
-      continue;
-    }
-    if (!absl::IsDeadlineExceeded(reply.status())) {
-      return absl::UnknownError(reply.status().message());
-    }
-    const WaitDeadline until =
-        WaitDeadline::After(std::min(deadline.left(), next_look.left()));
-    if (WaitUntilReadable(client.fd(), until)) continue;
-    if (Interrupted() || deadline.has_passed()) return std::nullopt;
-    if (!next_look.has_passed()) continue;
-    next_look = WaitDeadline::After(LookInterval());
-    if (awaits_status && has_others)
-      return absl::AbortedError("the agent does not answer");
-    if (awaits_status || is_told) continue;
-    status_id = client.Send({.operation = LocalOperation::kStatus});
-    awaits_status = true;
-    const absl::Status flushed = client.Flush(deadline.left());
-    if (!flushed.ok()) return absl::UnknownError(flushed.message());
-  }
 }
 
 // What shows that renew and release come from the holder.
@@ -228,81 +156,7 @@ absl::Status WriteDone(const ClientOptions& options, absl::string_view done,
   return WriteOutput(absl::StrCat(words, "\n"), deadline);
 }
 
-static uint64_t DrawNumber() {
-  uint64_t number = 0;
-  CHECK(getentropy(&number, sizeof number) == 0) << errno;
-  return number;
-}
-
-// Errors: Aborted (see AwaitGrant()), Unavailable (the agent went away).
-static absl::StatusOr<LocalReply> AskForLock(const ClientOptions& options,
-                                             LocalClient& client,
-                                             const LocalRequest& request,
-                                             const WaitDeadline& deadline) {
-  const uint64_t id = client.Send(request);
-  const absl::Status flushed = client.Flush(deadline.left());
-  if (!flushed.ok()) return flushed;
-  absl::StatusOr<std::optional<LocalReply>> reply =
-      AwaitGrant(client, id, deadline, AgentsOf(options).size() > 1);
-  if (absl::IsAborted(reply.status())) return reply.status();
-  if (!reply.ok()) {
-    return absl::UnavailableError(
-        absl::StrCat(reply.status().message(), ", which releases the lock"));
-  }
-  if (reply->has_value()) return **std::move(reply);
-  if (Interrupted()) {
-    return LocalReply{
-        .answer = Withdraw(client, id, absl::CancelledError("interrupted"))};
-  }
-  return LocalReply{
-      .answer = Withdraw(client, id,
-                         absl::UnavailableError(absl::StrCat(
-                             "no answer from the agent within ",
-                             Words(request.lock.wait + options.timeout))))};
-}
-
-TakenLock TakeLock(const ClientOptions& options, LocalRequest request) {
-  const WaitDeadline deadline =
-      WaitDeadline::After(options.timeout + request.lock.wait);
-  const WaitDeadline wait_end = WaitDeadline::After(request.lock.wait);
-  const bool has_others = AgentsOf(options).size() > 1;
-  TakenLock taken;
-  auto client = ConnectToAgent(options, deadline, &taken.place);
-  if (!client.ok()) return {.answer = NoAnswer(client.status())};
-  taken.client = *std::move(client);
-  if (request.is_portable) request.idempotency_key = absl::StrCat(DrawNumber());
-  absl::StatusOr<LocalReply> reply;
-  while (true) {
-    reply = AskForLock(options, *taken.client, request, deadline);
-    if (reply.ok() && reply->answer.outcome != Outcome::kLeaving) break;
-    // That agent may release the grant of this attempt when it sees the
-    // connection close, so no other agent must hand the same grant out.
-    if (absl::IsAborted(reply.status()) && request.is_portable) {
-      request.idempotency_key = absl::StrCat(DrawNumber());
-    }
-    if (!Reconnect(options, taken.client, taken.place,
-                   has_others ? deadline : wait_end))
-      break;
-    request.lock.wait = std::max(wait_end.left(), absl::ZeroDuration());
-  }
-  if (Interrupted() &&
-      (!reply.ok() || reply->answer.outcome == Outcome::kLeaving)) {
-    reply = absl::CancelledError("interrupted");
-  }
-  taken.answer = reply.ok() ? reply->answer : NoAnswer(reply.status());
-  if (reply.ok() && reply->is_portable) {
-    taken.renewal = {.operation = LocalOperation::kRenew,
-                     .lock = {.key = request.lock.key,
-                              .owner = request.lock.owner,
-                              .releases_itself = request.lock.releases_itself},
-                     .token = taken.answer.token,
-                     .secret = request.secret,
-                     .is_portable = true};
-  }
-  return taken;
-}
-
-LocalRequest HoldRequest(const LockArguments& arguments) {
+AcquireRequest ToAcquireRequest(const LockArguments& arguments) {
   AcquireRequest lock = arguments;
   if (lock.owner.empty()) lock.owner = Environment("CACHALOT_OWNER");
   if (lock.demand.permits != 0) lock.demand.takes = arguments.takes;
@@ -315,11 +169,7 @@ LocalRequest HoldRequest(const LockArguments& arguments) {
   for (const std::string& key : arguments.also_shared) {
     lock.also.push_back({key, {.mode = LockMode::kShared}});
   }
-  return {.operation = LocalOperation::kAcquire,
-          .lock = std::move(lock),
-          .release_on_disconnect = true,
-          .keep_renewed = true,
-          .is_portable = true};
+  return lock;
 }
 
 ExitCode RefuseHold(const ClientOptions& options,
@@ -340,41 +190,33 @@ ExitCode RefuseHold(const ClientOptions& options,
   }
 }
 
-ExitCode RefuseUnwatched(const ClientOptions& options,
-                         const LockArguments& arguments,
-                         const absl::Status& why) {
-  if (!absl::IsFailedPrecondition(why)) {
-    return RefuseHold(options, arguments, NoAnswer(why));
-  }
-  Complain(absl::StrCat("lost ", Escape(arguments.key),
-                        ": its lease expired, or it was revoked, before this "
-                        "process learned that it held the lock"));
-  return ExitCode::kLost;
-}
-
 ExitCode Acquire(const ClientOptions& options, const LockArguments& arguments) {
   CatchInterrupts();
   const std::string doing =
       absl::StrCat("cannot acquire ", Escape(arguments.key));
-  LocalRequest request = HoldRequest(arguments);
-  // No process would be left to move it to another agent.
-  request.keep_renewed = request.is_portable = false;
-  const TakenLock taken = TakeLock(options, std::move(request));
-  const Answer& answer = taken.answer;
+  CommandLock lock(options, HolderRole::kScript);
+  const Answer answer = lock.Acquire(ToAcquireRequest(arguments));
   if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);
+  LocalClient* const client = lock.session().Borrow();
+  if (client == nullptr) {
+    return Refuse(
+        options, doing,
+        {.outcome = Outcome::kUnavailable,
+         .text = "the agent closed the connection, which releases the lock"});
+  }
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
     // Waited for, so that the next who tries finds it free.
-    static_cast<void>(taken.client->Call({.operation = LocalOperation::kRelease,
-                                          .lock = {.key = arguments.key},
-                                          .token = answer.token},
-                                         GiveBackTimeout()));
+    static_cast<void>(client->Call({.operation = LocalOperation::kRelease,
+                                    .lock = {.key = arguments.key},
+                                    .token = answer.token},
+                                   GiveBackTimeout()));
     Complain(absl::StrCat(doing, ": ", written.message(),
                           "; the lock was released"));
     return ExitCodeOf(written);
   }
-  const Answer kept = Keep(*taken.client, arguments, answer.token,
+  const Answer kept = Keep(*client, arguments, answer.token,
                            WaitDeadline::After(options.timeout));
   if (kept.outcome != Outcome::kOk) {
     Complain(absl::StrCat("lost ", Escape(arguments.key), ": ", kept.text));

@@ -21,7 +21,8 @@ namespace cachalot::tools {
 // The commands that take, renew and release one lock. Each prints its answer on
 // stdout, in words or as one line of JSON, and what went wrong on stderr.
 
-// The request as the flags give it, and what HoldRequest() has yet to convert.
+// The request as the flags give it, and what ToAcquireRequest() has yet to
+// convert.
 struct LockArguments : AcquireRequest {
   LockArguments() { ttl = absl::Seconds(30); }
   LockArguments(absl::Duration default_ttl, absl::Duration default_wait)
@@ -62,26 +63,11 @@ ExitCode Revoke(const ClientOptions& options, const RevokeArguments& arguments);
 
 // --- Parts that `run` and `lock --hold` share --------------------------------
 
-struct TakenLock {
-  // Without an answer, or interrupted, why nothing was taken.
-  Answer answer;
-  // The connection on which the lock hangs, and its agent's place in the list.
-  std::unique_ptr<LocalClient> client;
-  size_t place = 0;
-  // If the lock is portable: the request that renews it at any agent.
-  std::optional<LocalRequest> renewal;
-};
-// Connects and asks for the lock. A wait goes on if the agent restarts.
-TakenLock TakeLock(const ClientOptions& options, LocalRequest request);
-// For a portable lock that ends with this process and is kept renewed.
-LocalRequest HoldRequest(const LockArguments& arguments);
+AcquireRequest ToAcquireRequest(const LockArguments& arguments);
+
 // Prints that the lock was not taken, and says how `run` ends then.
 ExitCode RefuseHold(const ClientOptions& options,
                     const LockArguments& arguments, const Answer& answer);
-// The same for one that was granted and of which StartBeliefWatch() says `why`.
-ExitCode RefuseUnwatched(const ClientOptions& options,
-                         const LockArguments& arguments,
-                         const absl::Status& why);
 // Writes "DONE KEY, token TOKEN", or its form for machines.
 absl::Status WriteDone(const ClientOptions& options, absl::string_view done,
                        const LockArguments& arguments,

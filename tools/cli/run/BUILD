@@ -9,6 +9,7 @@ room(
         "//io/local",
         "//io/os",
         "//io/recipes",
+        "//io/thin",
         "//tools/base",
         "//tools/cli/client",
         "//tools/cli/commands",

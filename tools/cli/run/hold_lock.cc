@@ -10,6 +10,7 @@
 #include <array>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -20,7 +21,7 @@
 #include "io/os/escape.h"
 #include "io/os/wait_deadline.h"
 #include "tools/base/interrupt.h"
-#include "tools/cli/run/belief_watch.h"
+#include "tools/cli/client/command_lock.h"
 
 namespace cachalot::tools {
 
@@ -62,26 +63,27 @@ bool SkipInput() {
 
 enum class End { kInput, kInterrupt, kReleased, kLost };
 
-End AwaitEnd(BeliefWatch& belief) {
+End AwaitEnd(CommandLock& lock) {
   const bool input_can_end = InputCanEnd();
   while (true) {
-    belief.Turn();
-    if (belief.loss().has_value()) {
-      return belief.loss()->reason == LossReason::kReleased ? End::kReleased
-                                                            : End::kLost;
+    lock.session().Turn();
+    if (lock.loss().has_value() &&
+        lock.loss()->reason == LossReason::kReleased) {
+      return End::kReleased;
     }
-    const absl::Duration left = belief.end().Until();
-    if (left <= absl::ZeroDuration()) return End::kLost;
+    const absl::Duration left = lock.Left();
+    if (lock.loss().has_value() || lock.revocation().has_value() ||
+        left <= absl::ZeroDuration()) {
+      return End::kLost;
+    }
     if (Interrupted()) return End::kInterrupt;
     // Looked at early: poll(2) does not count suspend, and may be slewed.
     const WaitDeadline deadline = WaitDeadline::After(
-        std::min({belief.UntilTurn(), left * 0.9, absl::Seconds(1)}));
-    std::array<pollfd, 3> fds = {
-        pollfd{.fd = input_can_end && !IsInBackground() ? STDIN_FILENO : -1,
-               .events = POLLIN,
-               .revents = 0},
-        pollfd{.fd = belief.fd(), .events = POLLIN, .revents = 0},
-        pollfd{.fd = InterruptFd(), .events = POLLIN, .revents = 0}};
+        std::min({lock.UntilTurn(), left * 0.9, absl::Seconds(1)}));
+    std::vector<pollfd> fds = {
+        {input_can_end && !IsInBackground() ? STDIN_FILENO : -1, POLLIN, 0},
+        {InterruptFd(), POLLIN, 0}};
+    lock.session().AppendPollFds(fds);
     poll(fds.data(), fds.size(), deadline.PollTimeout());
     if (fds[0].revents != 0 && !SkipInput()) return End::kInput;
   }
@@ -93,49 +95,39 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   CatchInterrupts();
   RefuseToBeStopped();
   const std::string key = Escape(arguments.key);
-  TakenLock taken = TakeLock(options, HoldRequest(arguments));
-  const Answer& answer = taken.answer;
+  // Without a secret, so that the script can release the lock by its token.
+  CommandLock lock(options, HolderRole::kJob);
+  const Answer answer = lock.Acquire(ToAcquireRequest(arguments));
   if (answer.outcome != Outcome::kOk) {
     return RefuseHold(options, arguments, answer);
-  }
-  const LocalRequest release = {.operation = LocalOperation::kRelease,
-                                .lock = {.key = arguments.key},
-                                .token = answer.token};
-  if (taken.renewal.has_value()) taken.renewal->release_on_disconnect = true;
-  const absl::StatusOr<std::unique_ptr<BeliefWatch>> belief =
-      StartBeliefWatch(options, arguments.key, answer.token, taken);
-  if (!belief.ok()) {
-    return RefuseUnwatched(options, arguments, belief.status());
   }
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
-    static_cast<void>(
-        (*belief)->Release(*taken.client, release, HeldReleaseTimeout()));
+    lock.Release(HeldReleaseTimeout());
     return Fail(kProgram, written);
   }
-  const End end = AwaitEnd(**belief);
+  const End end = AwaitEnd(lock);
   if (end == End::kReleased) return ExitCode::kOk;
   if (end == End::kLost) {
-    const auto& loss = (*belief)->loss().has_value() ? (*belief)->loss()
-                                                     : (*belief)->revocation();
+    const auto& loss =
+        lock.loss().has_value() ? lock.loss() : lock.revocation();
     Complain(absl::StrCat("lost ", key, ": ",
                           loss.has_value()
                               ? Escape(loss->text)
                               : "no agent confirmed the lock in time"));
+    lock.Release(HeldReleaseTimeout() / 10, /*is_lost=*/true);
     return ExitCode::kLost;
   }
   LetNextInterruptEndTheProcess();
-  const bool is_late = (*belief)->end().Until() <= absl::ZeroDuration();
-  const absl::StatusOr<LocalReply> reply =
-      (*belief)->Release(*taken.client, release, HeldReleaseTimeout());
-  if (reply.ok() && reply->answer.outcome == Outcome::kNotHeld) {
-    Complain(absl::StrCat("lost ", key, ": ", Escape(reply->answer.text)));
-    return ExitCode::kLost;
-  }
-  // After a pause of the machine, in which the agent has died, too.
-  if (!reply.ok() && is_late) {
-    Complain(absl::StrCat("lost ", key, ": its lease expired"));
+  const bool is_late = lock.Left() <= absl::ZeroDuration();
+  const Answer released = lock.Release(HeldReleaseTimeout());
+  // After a pause of the machine, in which the agent may have died, too.
+  if (released.outcome == Outcome::kNotHeld ||
+      (is_late && released.outcome != Outcome::kOk)) {
+    Complain(
+        absl::StrCat("lost ", key, ": ",
+                     is_late ? "its lease expired" : Escape(released.text)));
     return ExitCode::kLost;
   }
   return ExitCode::kOk;

@@ -37,7 +37,6 @@
 #include "tools/base/child_process.h"
 #include "tools/base/exit_codes.h"
 #include "tools/base/interrupt.h"
-#include "tools/cli/run/belief_watch.h"
 #include "tools/cli/run/dead_man_switch.h"
 #include "tools/cli/run/process_tree.h"
 
@@ -156,13 +155,11 @@ pollfd ForInput(int fd) { return {.fd = fd, .events = POLLIN, .revents = 0}; }
 // itself.
 class Command {
  public:
-  Command(const ClientOptions& options, const RunArguments& arguments,
-          const TakenLock& taken, uint64_t secret, const SignalState& signals)
-      : options_(options),
-        arguments_(arguments),
-        taken_(taken),
-        client_(*taken.client),
-        grant_(taken.answer),
+  Command(const RunArguments& arguments, CommandLock& lock, const Answer& grant,
+          uint64_t secret, const SignalState& signals)
+      : arguments_(arguments),
+        lock_(lock),
+        grant_(grant),
         secret_(secret),
         signals_(signals) {}
   ~Command() {
@@ -170,13 +167,12 @@ class Command {
   }
 
   // Errors: those of SystemError(), Internal. Then the command has not run.
-  absl::Status Start(std::unique_ptr<BeliefWatch> belief);
+  absl::Status Start();
   // The exit code.
   int AwaitEnd();
 
  private:
-  [[noreturn]] void BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,
-                                   FileDescriptor doorbell);
+  [[noreturn]] void BecomeWatchdog(FileDescriptor doorbell);
   [[noreturn]] void BecomeCommand();
   Watchdog::Options WatchdogOptions() const;
   void OpenSignals();
@@ -188,10 +184,8 @@ class Command {
   void CheckWatchdog();
   void GiveTerminal();
 
-  const ClientOptions& options_;
   const RunArguments& arguments_;
-  const TakenLock& taken_;
-  LocalClient& client_;
+  CommandLock& lock_;
   const Answer& grant_;
   const uint64_t secret_;
   const SignalState& signals_;
@@ -208,7 +202,7 @@ class Command {
   std::optional<Watchdog> own_watchdog_;
 };
 
-absl::Status Command::Start(std::unique_ptr<BeliefWatch> belief) {
+absl::Status Command::Start() {
   int ends[2];
   if (!dead_man_switch_.is_open() || pipe2(ends, O_CLOEXEC | O_NONBLOCK) != 0) {
     return SystemError("pipe", errno);
@@ -219,14 +213,15 @@ absl::Status Command::Start(std::unique_ptr<BeliefWatch> belief) {
                             MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   if (memory == MAP_FAILED) return SystemError("mmap", errno);
   state_ = new (memory) JobState;
-  state_->end_boottime = belief->end().boottime;
-  state_->end_raw = belief->end().raw;
-  state_->span_ns = absl::ToInt64Nanoseconds(belief->span());
+  lock_.session().PrepareFork();
+  state_->NoteValidity(lock_);
+  if (lock_.Left() <= absl::ZeroDuration()) {
+    return absl::UnavailableError("the lease expired before it could start");
+  }
   OpenSignals();
 
-  absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start([&]() -> int {
-    BecomeWatchdog(std::move(belief), std::move(write_end));
-  });
+  absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start(
+      [&]() -> int { BecomeWatchdog(std::move(write_end)); });
   if (!watchdog.ok()) return watchdog.status();
   watchdog_ = *std::move(watchdog);
   write_end.Close();
@@ -239,8 +234,7 @@ absl::Status Command::Start(std::unique_ptr<BeliefWatch> belief) {
   return absl::InternalError("cannot create a process");
 }
 
-void Command::BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,
-                             FileDescriptor doorbell) {
+void Command::BecomeWatchdog(FileDescriptor doorbell) {
   // No signal for the job's group, or for that of `run`, reaches this process.
   setpgid(0, 0);
   sigset_t all;
@@ -252,7 +246,6 @@ void Command::BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,
     state_->command = getpid();
     setpgid(0, 0);
     doorbell.Close();
-    close(belief->fd());
     BecomeCommand();
   });
   if (!command.ok()) _exit(1);
@@ -268,8 +261,7 @@ void Command::BecomeWatchdog(std::unique_ptr<BeliefWatch> belief,
   };
   ring();
 
-  Watchdog watchdog(WatchdogOptions(), state_, std::move(job),
-                    std::move(belief));
+  Watchdog watchdog(WatchdogOptions(), state_, std::move(job), &lock_);
   while (true) {
     Drain(signal_fd_.get());
     // A pipe without a reader has POLLERR.
@@ -293,15 +285,18 @@ void Command::BecomeCommand() {
   dead_man_switch_.Arm(getpid());
   dead_man_switch_.Close();
   if (starts_in_foreground_) terminal_.GiveTo(getpid());
-  // With this the job keeps the lock even if `run` and the watchdog die.
-  Inherit(client_.fd());
+  // With these the job keeps the lock even if `run` and the watchdog die.
+  HolderSession& session = lock_.session();
+  const LocalClient* const client = session.Borrow();
+  if (client != nullptr) Inherit(client->fd());
+  Inherit(session.lifeline());
   const std::string& key = arguments_.lock.key;
   // A variable cannot hold a zero byte.
   const bool has_zero = key.find('\0') != std::string::npos;
   setenv("CACHALOT_KEY", (has_zero ? Escape(key) : key).c_str(), 1);
   setenv("CACHALOT_TOKEN", grant_.token.ToString().c_str(), 1);
   setenv(kJobSecretVariable, absl::StrCat(secret_).c_str(), 1);
-  AgentsOf(options_).Export(client_);
+  session.agents().Export(client);
   signals_.Restore();
   _exit(arguments_.body != nullptr ? arguments_.body(grant_)
                                    : Execute(arguments_.command));
@@ -311,11 +306,7 @@ Watchdog::Options Command::WatchdogOptions() const {
   return {.on_lost = arguments_.on_lost,
           .leftovers = arguments_.leftovers,
           .grace = arguments_.grace,
-          .client = &client_,
-          .release = {.operation = LocalOperation::kRelease,
-                      .lock = {.key = arguments_.lock.key},
-                      .token = grant_.token,
-                      .secret = secret_},
+          .key = arguments_.lock.key,
           .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration()};
 }
 
@@ -402,13 +393,12 @@ void Command::CheckWatchdog() {
   // No process would be left to watch the leftovers when this one has ended.
   Watchdog::Options options = WatchdogOptions();
   options.leftovers = Leftovers::kEnd;
-  own_watchdog_.emplace(std::move(options), state_, descendants_,
-                        std::make_unique<BeliefWatch>(
-                            options_, arguments_.lock.key, grant_.token,
-                            BeliefInstant{.boottime = state_->end_boottime,
-                                          .raw = state_->end_raw},
-                            absl::Nanoseconds(state_->span_ns.load()),
-                            taken_.place, taken_.renewal));
+  lock_.TakeOver([this] {
+    return BeliefInstant{.boottime = state_->end_boottime,
+                         .raw = state_->end_raw}
+        .Until();
+  });
+  own_watchdog_.emplace(std::move(options), state_, descendants_, &lock_);
 }
 
 void Command::OnStopped(int signal) {
@@ -460,29 +450,17 @@ int Execute(const std::vector<std::string>& command) {
 int Run(const ClientOptions& options, const RunArguments& arguments) {
   const SignalState signals = SignalState::Take();
   CatchInterrupts();
-  const LockArguments& lock = arguments.lock;
-  LocalRequest request = HoldRequest(lock);
-  // Given back when the command has ended, unless nothing ends it.
-  request.lock.releases_itself = arguments.on_lost != OnLost::kWarn;
   uint64_t secret = 0;
   CHECK(getentropy(&secret, sizeof secret) == 0) << errno;
-  request.secret = secret;
-  const TakenLock taken = TakeLock(options, std::move(request));
-  const Answer& answer = taken.answer;
+  CommandLock lock(options, HolderRole::kJob, secret);
+  const Answer answer = lock.Acquire(ToAcquireRequest(arguments.lock));
   if (answer.outcome != Outcome::kOk) {
-    return static_cast<int>(RefuseHold(options, lock, answer));
+    return static_cast<int>(RefuseHold(options, arguments.lock, answer));
   }
-  // A lock that has moved hangs on no connection, because the watchdog may die
-  // before the job does.
-  absl::StatusOr<std::unique_ptr<BeliefWatch>> belief =
-      StartBeliefWatch(options, lock.key, answer.token, taken);
-  if (!belief.ok()) {
-    return static_cast<int>(RefuseUnwatched(options, lock, belief.status()));
-  }
-  Command command(options, arguments, taken, secret, signals);
-  const absl::Status started = command.Start(*std::move(belief));
+  Command command(arguments, lock, answer, secret, signals);
+  const absl::Status started = command.Start();
   if (started.ok()) return command.AwaitEnd();
-  // The agent releases the lock when the connection closes.
+  lock.Release(absl::Seconds(2));
   Complain(absl::StrCat("cannot run ", Escape(arguments.command[0]), ": ",
                         started.message()));
   return static_cast<int>(ExitCode::kUnreachable);

@@ -61,11 +61,11 @@ void SayAtOnce(absl::string_view text) {
 }  // namespace
 
 Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
-                   std::unique_ptr<BeliefWatch> belief)
+                   CommandLock* lock)
     : options_(std::move(options)),
       state_(state),
       job_(std::move(job)),
-      belief_(std::move(belief)),
+      lock_(lock),
       timer_(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)) {
   CHECK(timer_.is_open()) << errno;
 }
@@ -75,10 +75,8 @@ void Watchdog::Turn() {
   if (job_.IsEmpty()) return Finish();
   const bool had_killed = state_->has_killed;
   if (!state_->is_disarmed) {
-    belief_->Turn();
-    state_->end_boottime = belief_->end().boottime;
-    state_->end_raw = belief_->end().raw;
-    state_->span_ns = absl::ToInt64Nanoseconds(belief_->span());
+    lock_->session().Turn();
+    state_->NoteValidity(*lock_);
     Guard();
   }
   if (state_->has_command_ended) {
@@ -87,7 +85,7 @@ void Watchdog::Turn() {
   }
   if (had_killed || HasPassed(kill_at_)) Kill();
   if (HasPassed(over_at_) && !state_->is_over) {
-    const std::string key = Escape(options_.release.lock.key);
+    const std::string key = Escape(options_.key);
     SayAtOnce(state_->has_killed
                   ? absl::StrCat("SIGKILL has not ended all processes under ",
                                  key, "; they may belong to another user")
@@ -113,9 +111,9 @@ void Watchdog::Wait(std::vector<pollfd> others) {
     }
     // CLOCK_BOOTTIME, by which the timer goes, may be slewed by a tenth: look
     // earlier, and again.
-    wait = std::clamp(std::min(belief_->UntilTurn(), left * 0.9),
+    wait = std::clamp(std::min(lock_->UntilTurn(), left * 0.9),
                       absl::Milliseconds(1), wait);
-    others.push_back({.fd = belief_->fd(), .events = POLLIN, .revents = 0});
+    lock_->session().AppendPollFds(others);
   }
   const itimerspec time = {.it_interval = {},
                            .it_value = absl::ToTimespec(wait)};
@@ -146,19 +144,20 @@ void Watchdog::Reap() {
 }
 
 void Watchdog::Guard() {
-  const std::optional<BeliefWatch::Loss>& loss = belief_->loss();
+  const std::optional<CommandLock::Loss>& loss = lock_->loss();
   if (loss.has_value() && loss->reason == LossReason::kReleased) {
     // The agent accepts a release only from the job: LocalRequest::secret.
     state_->is_disarmed = true;
     return;
   }
-  const bool is_taken = loss.has_value() || belief_->revocation().has_value();
+  const bool is_taken = loss.has_value() || lock_->revocation().has_value();
   const absl::Duration left = TimeLeft();
   bool must_kill = left <= absl::ZeroDuration();
   switch (options_.on_lost) {
     case OnLost::kWarn:
-      if (!loss.has_value() && !must_kill) return;
+      if (!is_taken && !must_kill) return;
       SayLost("another client may hold it now; the command keeps running");
+      if (is_taken) lock_->Release(LostReleaseTimeout(), /*is_lost=*/true);
       state_->is_disarmed = true;
       return;
     case OnLost::kTerminate:
@@ -217,54 +216,43 @@ void Watchdog::Finish() {
   if (!state_->has_command_ended) state_->wait_status = SIGKILL;
   // After a pause of the machine the command may end before it is signalled.
   const bool is_late =
-      !state_->is_disarmed && belief_->end().Until() <= absl::ZeroDuration();
+      !state_->is_disarmed && lock_->Left() <= absl::ZeroDuration();
   const int status = state_->wait_status;
-  // Without a release the lock is lost when its connection closes.
-  if (!state_->is_lost &&
-      !(WIFSIGNALED(status) && options_.is_lost_if_killed)) {
-    const absl::StatusOr<LocalReply> released =
-        belief_->Release(*options_.client, options_.release, ReleaseTimeout());
-    // The agent may be gone, and with it the lock.
-    if (is_late &&
-        (!released.ok() || released->answer.outcome == Outcome::kNotHeld)) {
-      state_->is_lost = true;
-      SayAtOnce(absl::StrCat(Escape(options_.release.lock.key),
-                             " was lost before the command ended"));
-    }
-  } else if (belief_->is_portable() && !belief_->loss().has_value()) {
-    LocalRequest release = options_.release;
-    release.is_lost = true;
-    static_cast<void>(
-        belief_->Release(*options_.client, release, LostReleaseTimeout()));
+  if (state_->is_lost || (WIFSIGNALED(status) && options_.is_lost_if_killed)) {
+    lock_->Release(LostReleaseTimeout(), /*is_lost=*/true);
+  } else if (lock_->Release(ReleaseTimeout()).outcome != Outcome::kOk &&
+             is_late) {
+    state_->is_lost = true;
+    SayAtOnce(absl::StrCat(Escape(options_.key),
+                           " was lost before the command ended"));
   }
   state_->is_finished = true;
   state_->is_over = true;
 }
 
 absl::Duration Watchdog::TimeLeft() const {
-  return belief_->end().Until() -
-         std::min(MarginMax(), belief_->span() / kMarginPart);
+  return lock_->Left() - std::min(MarginMax(), lock_->span() / kMarginPart);
 }
 
 absl::Duration Watchdog::Grace() const {
   // Of a lock that is taken away nothing is renewed: all that is left of it
   // may be used.
-  if (belief_->revocation().has_value()) return options_.grace;
-  return std::min(options_.grace, belief_->span() / kGracePart);
+  if (lock_->revocation().has_value()) return options_.grace;
+  return std::min(options_.grace, lock_->span() / kGracePart);
 }
 
 void Watchdog::SayLost(absl::string_view action) const {
-  const std::optional<BeliefWatch::Loss>& loss = belief_->loss();
-  const std::optional<BeliefWatch::Loss>& cause =
-      loss.has_value() ? loss : belief_->revocation();
-  const bool is_gone = loss.has_value() || (!cause.has_value() &&
-                                            TimeLeft() <= absl::ZeroDuration());
-  SayAtOnce(absl::StrCat(is_gone ? "lost " : "about to lose ",
-                         Escape(options_.release.lock.key), ": ",
-                         cause.has_value()
-                             ? Escape(cause->text)
-                             : "no agent confirmed the lock in time",
-                         "; ", action));
+  const std::optional<CommandLock::Loss>& loss = lock_->loss();
+  const std::optional<CommandLock::Loss>& cause =
+      loss.has_value() ? loss : lock_->revocation();
+  const bool is_gone =
+      loss.has_value() || options_.on_lost == OnLost::kWarn ||
+      (!cause.has_value() && TimeLeft() <= absl::ZeroDuration());
+  SayAtOnce(absl::StrCat(
+      is_gone ? "lost " : "about to lose ", Escape(options_.key), ": ",
+      cause.has_value() ? Escape(cause->text)
+                        : "no agent confirmed the lock in time",
+      "; ", action));
 }
 
 }  // namespace cachalot::tools

@@ -16,7 +16,8 @@
 #include "io/local/protocol.h"
 #include "io/os/process_id.h"
 #include "io/os/socket.h"
-#include "tools/cli/run/belief_watch.h"
+#include "tools/cli/client/command_lock.h"
+#include "tools/cli/run/belief_instant.h"
 #include "tools/cli/run/process_tree.h"
 
 namespace cachalot::tools {
@@ -42,10 +43,16 @@ struct JobState {
     return has_command_ended ? std::nullopt : ProcessId::From(command);
   }
 
-  // BeliefWatch::end() and span().
+  void NoteValidity(CommandLock& lock) {
+    const BeliefInstant now = BeliefInstant::Now();
+    const BeliefInstant end = now + lock.Left();
+    end_boottime = end.boottime;
+    end_raw = end.raw;
+  }
+
+  // When the validity of the lock ends.
   std::atomic<int64_t> end_boottime = 0;
   std::atomic<int64_t> end_raw = 0;
-  std::atomic<int64_t> span_ns = 0;
 
   std::atomic<pid_t> command = 0;  // also the id of its process group
   // The signal that stopped the command, until `run` has reacted to it.
@@ -77,16 +84,14 @@ class Watchdog {
     OnLost on_lost = OnLost::kTerminate;
     Leftovers leftovers = Leftovers::kWait;
     absl::Duration grace;
-    // The connection that holds the lock, and the request that releases it.
-    LocalClient* client = nullptr;
-    LocalRequest release;
+    std::string key;
     // If a signal kills the command, the lock counts as lost, not as released.
     bool is_lost_if_killed = false;
   };
 
-  // `state` is not owned.
+  // `state` and `lock` are not owned.
   Watchdog(Options options, JobState* state, ProcessTree job,
-           std::unique_ptr<BeliefWatch> belief);
+           CommandLock* lock);
 
   // Reaps children, asks the agent and signals the job, as far as that is due.
   void Turn();
@@ -113,7 +118,7 @@ class Watchdog {
   Options options_;
   JobState* const state_;
   const ProcessTree job_;
-  const std::unique_ptr<BeliefWatch> belief_;
+  CommandLock* const lock_;
   const FileDescriptor timer_;
   std::optional<BeliefInstant> kill_at_;
   // When `run` stops waiting for the remaining processes.

@@ -1,0 +1,68 @@
+#include "engine/agent/client_table.h"
+
+#include "engine/base/check.h"
+
+namespace cachalot {
+
+void ClientTable::Add(ConnectionId id, const ClientIdentity& identity,
+                      SharedBytes description) {
+  const bool is_new =
+      clients_
+          .try_emplace(id,
+                       ClientConnection{.id = id,
+                                        .identity = identity,
+                                        .description = std::move(description)})
+          .second;
+  CHECK(is_new) << "connection " << id << " was opened twice";
+}
+
+ClientConnection* ClientTable::Find(ConnectionId id) {
+  const auto found = clients_.find(id);
+  return found == clients_.end() ? nullptr : &found->second;
+}
+
+const ClientConnection* ClientTable::Find(ConnectionId id) const {
+  const auto found = clients_.find(id);
+  return found == clients_.end() ? nullptr : &found->second;
+}
+
+void ClientTable::Settle(ClientConnection& client, Shares& shares) {
+  const bool is_in_use = !client.waits.empty() || !client.bound.empty();
+  if (is_in_use != (client.charged > 0)) {
+    FairShare& share = shares[ResourceOf(client)];
+    if (is_in_use) {
+      client.charged = DescriptorsOf(client);
+      share.Take(client.identity.caller, client.charged);
+    } else {
+      share.Give(client.identity.caller, std::exchange(client.charged, 0));
+    }
+  }
+  if (client.is_open || is_in_use || client.calls > 0) return;
+  SweepAt(client, SlowInstant::Never());
+  forgotten_.push_back(client.id);
+  clients_.erase(forgotten_.back());
+}
+
+void ClientTable::SweepAt(ClientConnection& client, SlowInstant at) {
+  sweeps_.erase({client.sweep_at, client.id});
+  client.sweep_at = at;
+  client.swept = FencingToken();
+  client.next_sweep_at = SlowInstant();
+  if (at != SlowInstant::Never()) sweeps_.emplace(at, client.id);
+}
+
+std::vector<ConnectionId> ClientTable::ListSweepsDue(SlowInstant now) const {
+  std::vector<ConnectionId> due;
+  for (const auto& [at, id] : sweeps_) {
+    if (at > now) break;
+    due.push_back(id);
+  }
+  return due;
+}
+
+SlowInstant ClientTable::NextSweep(SlowInstant now) const {
+  const auto next = sweeps_.upper_bound({now, ConnectionId(UINT64_MAX)});
+  return next == sweeps_.end() ? SlowInstant::Never() : next->first;
+}
+
+}  // namespace cachalot

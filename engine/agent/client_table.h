@@ -1,0 +1,80 @@
+#ifndef ENGINE_AGENT_CLIENT_TABLE_H_
+#define ENGINE_AGENT_CLIENT_TABLE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/container/btree_set.h"
+#include "engine/agent/custody.h"
+#include "engine/agent/shares.h"
+#include "engine/base/chunked_map.h"
+#include "engine/base/shared_bytes.h"
+
+namespace cachalot {
+
+// One connection of a client, from its first request until it has ended and
+// nothing depends on it.
+struct ClientConnection {
+  ConnectionId id;
+  ClientIdentity identity;
+  SharedBytes description;  // AcquireRequest::client
+  bool is_open = true;
+  bool has_lifeline = false;  // the driver reports the program's death
+  bool is_dead = false;
+
+  size_t calls = 0;
+  // Its acquires and watches, by LocalRequest::id.
+  ChunkedMap<uint64_t, RequestId> waits;
+  ChunkedMap<FencingToken, std::monostate> bound;
+  size_t charged = 0;  // descriptors that count against its caller's share
+
+  // The release of `bound` goes on after this token at `sweep_at`.
+  FencingToken swept;
+  SlowInstant sweep_at = SlowInstant::Never();
+  SlowInstant next_sweep_at;  // when what this sweep has left is due
+
+  // Its program is known to be there.
+  bool is_attached() const { return !is_dead && (is_open || has_lifeline); }
+};
+
+// The connections of an agent's clients.
+class ClientTable {
+ public:
+  void Add(ConnectionId id, const ClientIdentity& identity,
+           SharedBytes description);
+  // Null if there is none.
+  ClientConnection* Find(ConnectionId id);
+  const ClientConnection* Find(ConnectionId id) const;
+
+  static Resource ResourceOf(const ClientConnection& client) {
+    return client.identity.is_remote() ? Resource::kRemoteConnections
+                                       : Resource::kLocalConnections;
+  }
+  static size_t DescriptorsOf(const ClientConnection& client) {
+    return client.has_lifeline ? 2 : 1;
+  }
+  // To be called after a change of `client`. Charges its descriptors while it
+  // waits or is bound to a lock, and removes it if it is of no more use.
+  void Settle(ClientConnection& client, Shares& shares);
+  // The connections that were removed. To be cleared.
+  std::vector<ConnectionId>& forgotten() { return forgotten_; }
+
+  // Never() cancels the sweep.
+  void SweepAt(ClientConnection& client, SlowInstant at);
+  std::vector<ConnectionId> ListSweepsDue(SlowInstant now) const;
+  // The first sweep that is due after `now`.
+  SlowInstant NextSweep(SlowInstant now) const;
+
+ private:
+  std::map<ConnectionId, ClientConnection> clients_;
+  absl::btree_set<std::pair<SlowInstant, ConnectionId>> sweeps_;
+  std::vector<ConnectionId> forgotten_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_AGENT_CLIENT_TABLE_H_

@@ -1,0 +1,699 @@
+#include "engine/agent/custodian.h"
+
+#include <algorithm>
+
+#include "engine/base/check.h"
+#include "engine/client/client.h"
+#include "engine/types/features.h"
+
+namespace cachalot {
+
+namespace {
+
+// Until a release is tried again that would race with a retry of the acquire.
+constexpr absl::Duration kRetryPatience = absl::Milliseconds(200);
+constexpr absl::Duration kFetchPatience = absl::Seconds(5);
+// A turn takes well under a millisecond for so many.
+constexpr int kGrantsPerTurnMax = 512;
+
+// What a call counts against, besides the locks that it may be granted.
+Resource ResourceOfCall(Custodian::Call::Kind kind) {
+  using enum Custodian::Call::Kind;
+  if (kind == kAcquire) return Resource::kAcquires;
+  if (kind == kWatch) return Resource::kWatches;
+  return kind == kVerify || kind == kOther ? Resource::kReads
+                                           : Resource::kUpkeep;
+}
+
+}  // namespace
+
+Custodian::Custodian(const CustodianOptions& options)
+    : options_(options),
+      grants_(options.lease),
+      shares_(options.limits),
+      upkeep_lane_(options.limits.upkeep_open),
+      read_lane_(options.limits.reads_open) {}
+
+// --- Connections -------------------------------------------------------------
+
+void Custodian::OnConnected(ConnectionId id, const ClientIdentity& identity,
+                            SharedBytes description) {
+  clients_.Add(id, identity, std::move(description));
+}
+
+void Custodian::OnLifeline(ConnectionId id) {
+  clients_.Find(id)->has_lifeline = true;
+}
+
+// The program may work on behind a proxy, so its locks stay (A3).
+void Custodian::OnDisconnected(const Now& now, ConnectionId id) {
+  ClientConnection& client = *clients_.Find(id);
+  client.is_open = false;
+  board_.OnDisconnected(id);
+  for (const auto& [number, request] : client.waits) {
+    Call& call = calls_.at(request);
+    if (call.terms.attempt == 0) {
+      WithdrawCall(request, call);
+    } else {
+      Detach(request, call, now.fast + kReconnectGrace);
+    }
+  }
+  if (!client.is_attached()) clients_.SweepAt(client, now.slow);
+  clients_.Settle(client, shares_);
+}
+
+void Custodian::OnDied(const Now& now, ConnectionId id) {
+  ClientConnection* const client = clients_.Find(id);
+  if (client == nullptr) return;
+  CHECK(!client->is_open) << "connection " << id;
+  client->is_dead = true;
+  for (const auto& [number, request] : client->waits) {
+    WithdrawCall(request, calls_.at(request));
+  }
+  clients_.SweepAt(*client, now.slow);
+}
+
+bool Custodian::IsIdle(ConnectionId id) const {
+  const ClientConnection& client = *clients_.Find(id);
+  return client.calls == 0 && client.bound.empty() && !board_.IsWatching(id);
+}
+
+// Releases the grants of a client that has gone, as far as the lane has room:
+// the answers make room for more, and bring the next turn.
+void Custodian::Sweep(const Now& now, ConnectionId id) {
+  // The last grant would remove the client.
+  ClientConnection& client = *clients_.Find(id);
+  ++client.calls;
+  const bool may_release_portable =
+      (features_.value_or(0) & kFeatureCustody) != 0;
+  while (upkeep_lane_.HasRoomFor(client.identity.caller)) {
+    const auto next = client.bound.After(client.swept);
+    if (next == client.bound.end()) {
+      const SlowInstant again = client.next_sweep_at;
+      clients_.SweepAt(client, again > now.slow ? again : SlowInstant::Never());
+      break;
+    }
+    client.swept = (*next).first;
+    const Custody& custody = *grants_.Find(client.swept);
+    SlowInstant due = custody.promised_until;
+    if (HasRetryUnderWay(custody)) {
+      due = std::max(due, now.slow + kRetryPatience);
+    }
+    if (client.is_dead) {
+      GiveBack(now, client.swept);
+    } else if (!custody.is_portable || may_release_portable) {
+      client.next_sweep_at = std::max(client.next_sweep_at, due);
+      if (due <= now.slow) GiveBack(now, client.swept);
+    }
+  }
+  --client.calls;
+  clients_.Settle(client, shares_);
+}
+
+// --- Calls -------------------------------------------------------------------
+
+Lane* Custodian::LaneOf(Kind kind) {
+  const Resource resource = ResourceOfCall(kind);
+  if (resource == Resource::kUpkeep) return &upkeep_lane_;
+  return resource == Resource::kReads ? &read_lane_ : nullptr;
+}
+
+const Custodian::Call* Custodian::FindCall(RequestId request) const {
+  const auto found = calls_.find(request);
+  return found == calls_.end() ? nullptr : &found->second;
+}
+
+void Custodian::Begin(Call&& call, Request&& body) {
+  const RequestId request(kRequestBit | ++last_request_);
+  const uint64_t caller = call.terms.client.caller;
+  const Kind kind = call.kind;
+  shares_[ResourceOfCall(kind)].Take(
+      caller, kind == Kind::kAcquire ? call.terms.keys : 1);
+  if (kind == Kind::kAcquire) {
+    shares_[Resource::kLocks].Take(caller, call.terms.keys);
+    CountOwner(call.owner, 1);
+    if (call.terms.attempt != 0) {
+      attempts_[{call.terms.holder, call.terms.attempt}].push_back(request);
+    }
+  }
+  Lane* const lane = LaneOf(kind);
+  if (ClientConnection* const client = clients_.Find(call.connection)) {
+    ++client->calls;
+    if (lane == nullptr) client->waits.TryEmplace(call.to.id, request);
+  }
+  calls_.emplace_hint(calls_.end(), request, std::move(call));
+  if (lane != nullptr && !lane->HasRoomFor(caller)) {
+    return lane->Enqueue(caller, {request, std::move(body)});
+  }
+  if (lane != nullptr) lane->Open(caller);
+  output_.submissions.push_back({request, std::move(body)});
+}
+
+// The caller takes the call off its connection.
+Custodian::Call Custodian::End(RequestId request) {
+  const auto found = FindOldestFirst(calls_, request);
+  CHECK(found != calls_.end()) << "request " << request << " is not open";
+  Call call = std::move(found->second);
+  calls_.erase(found);
+  const uint64_t caller = call.terms.client.caller;
+  const bool is_acquire = call.kind == Kind::kAcquire;
+  shares_[ResourceOfCall(call.kind)].Give(caller,
+                                          is_acquire ? call.terms.keys : 1);
+  if (Lane* const lane = LaneOf(call.kind)) lane->Close(caller);
+  if (!is_acquire) return call;
+  shares_[Resource::kLocks].Give(caller, call.terms.keys);
+  CountOwner(call.owner, -1);
+  if (call.withdraw_at != FastInstant::Never()) {
+    detached_.erase({call.withdraw_at, request});
+  }
+  if (call.terms.attempt != 0) {
+    const auto copies = attempts_.find({call.terms.holder, call.terms.attempt});
+    copies->second.erase(
+        std::find(copies->second.begin(), copies->second.end(), request));
+    if (copies->second.empty()) attempts_.erase(copies);
+  }
+  return call;
+}
+
+void Custodian::CountOwner(const std::string& owner, int change) {
+  if (options_.limits.locks_per_owner >= options_.limits.locks) return;
+  size_t& count = owners_[owner];
+  count = change > 0 ? count + 1 : count - 1;
+  if (count == 0) owners_.erase(owner);
+}
+
+void Custodian::FillLanes(const Now& now) {
+  for (Lane* const lane : {&upkeep_lane_, &read_lane_}) {
+    while (std::optional<RequestSubmitted> next = lane->OpenNext()) {
+      const Call& call = calls_.at(next->request);
+      // Nothing else would free the lock of a release.
+      if (call.kind == Kind::kRelease ||
+          now.fast - call.asked_at < options_.lease.request_timeout) {
+        output_.submissions.push_back(*std::move(next));
+        continue;
+      }
+      OnAnswer(now, next->request,
+               {.outcome = Outcome::kUnavailable,
+                .text = "the request timed out behind other requests of this "
+                        "client"});
+    }
+  }
+}
+
+void Custodian::Move(const Now& now, Call&& call) {
+  if (leave_.has_value()) {
+    return replies_.Refuse(call.to, Outcome::kLeaving,
+                           "this member is leaving the cluster");
+  }
+  call.asked_at = now.fast;
+  if (call.terms.ttl == absl::ZeroDuration()) {
+    call.kind = Kind::kFindTtl;
+    GetRequest body = {call.key, call.token};
+    return Begin(std::move(call), std::move(body));
+  }
+  call.kind = Kind::kMove;
+  AcquireRequest body = {
+      .key = call.key,
+      .ttl = call.terms.ttl,
+      .owner = call.owner,
+      .releases_itself = true,
+      .portable = {.holder = call.terms.holder, .resumes = call.token},
+      .is_lent = true};
+  Begin(std::move(call), std::move(body));
+}
+
+void Custodian::Refresh(const Now& now, Custody& custody, Call&& call) {
+  custody.is_refreshing = true;
+  call.key = custody.key;
+  call.token = custody.token;
+  call.asked_at = now.fast;
+  call.terms.ttl =
+      std::clamp(custody.lease_end - now.fast, limits::TtlMin(),
+                 std::max(grants_.promise_max(), limits::TtlMin()));
+  RenewRequest body = {custody.key, custody.token, call.terms.ttl};
+  Begin(std::move(call), std::move(body));
+}
+
+void Custodian::WithdrawCall(RequestId request, Call& call) {
+  detached_.erase(
+      {std::exchange(call.withdraw_at, FastInstant::Never()), request});
+  if (!std::exchange(call.is_withdrawn, true)) {
+    output_.withdrawals.push_back(request);
+  }
+}
+
+void Custodian::Detach(RequestId request, Call& call, FastInstant until) {
+  call.to.connection = ConnectionId();
+  if (call.is_withdrawn || call.withdraw_at != FastInstant::Never()) return;
+  call.withdraw_at = until;
+  detached_.emplace(until, request);
+}
+
+void Custodian::Refuse(const Now& now, Call& call, Answer&& answer) {
+  const CustodyTerms& terms = call.terms;
+  // The outcome of a copy that a retry has replaced is no news.
+  const bool is_replaced = answer.outcome == Outcome::kUnavailable &&
+                           attempts_.contains({terms.holder, terms.attempt});
+  if (!call.background_key.empty() && !is_replaced) {
+    board_.Post(now.fast, {.holder = terms.holder},
+                {.key = call.key,
+                 .outcome = answer.outcome,
+                 .text = answer.text,
+                 .idempotency_key = std::exchange(call.background_key, "")});
+  }
+  replies_.Send(call.to, std::move(answer));
+}
+
+// The grant of a client that is not listening is undone, unless a retry fetches
+// it in time.
+void Custodian::KeepUnclaimed(const Now& now, const Call& call,
+                              Custody& custody) {
+  custody.is_unclaimed = true;
+  absl::Duration grace;
+  if (!call.is_withdrawn && call.background_key.empty()) {
+    grace = std::min(call.withdraw_at - now.fast, kReconnectGrace);
+  } else if (!call.is_withdrawn) {
+    grace = kFetchPatience;
+    board_.Post(now.fast, {.holder = call.terms.holder},
+                {.key = custody.key,
+                 .outcome = Outcome::kOk,
+                 .idempotency_key = call.background_key});
+  }
+  grants_.ReleaseAt(custody, now.slow + grace);
+}
+
+void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
+  Call call = End(request);
+  ClientConnection* const client = clients_.Find(call.connection);
+  if (client != nullptr && LaneOf(call.kind) == nullptr) {
+    client->waits.Erase(call.to.id);
+  }
+  switch (call.kind) {
+    case Kind::kAcquire:
+    case Kind::kMove:
+      if (answer.outcome == Outcome::kOk) {
+        OnGranted(now, request, std::move(call), std::move(answer));
+      } else {
+        Refuse(now, call, std::move(answer));
+      }
+      break;
+    case Kind::kRenew:
+    case Kind::kRefresh:
+    case Kind::kKeepRenewed:
+      OnRenewed(now, std::move(call), std::move(answer));
+      break;
+    case Kind::kFindTtl:
+    case Kind::kLocate:
+    case Kind::kVerify:
+      OnRead(now, std::move(call), std::move(answer));
+      break;
+    case Kind::kWrite:
+      // The grant may only have moved, and kNotHeld is final for a client.
+      if (answer.outcome == Outcome::kNotHeld && call.terms.holder != 0) {
+        call.kind = Kind::kLocate;
+        call.asked_at = now.fast;
+        GetRequest body = {call.key, call.token};
+        Begin(std::move(call), std::move(body));
+        break;
+      }
+      [[fallthrough]];
+    case Kind::kRelease:
+    case Kind::kWatch:
+    case Kind::kOther:
+      replies_.Send(call.to, std::move(answer));
+      break;
+  }
+  if (client == nullptr) return;
+  --client->calls;
+  clients_.Settle(*client, shares_);
+}
+
+void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
+                          Answer&& answer) {
+  const FencingToken token = answer.token;
+  // The node tells of the earlier custody's end in the same step.
+  if (grants_.Find(token) != nullptr) Drop(now, token, LossReason::kNone, "");
+  const CustodyTerms& terms = call.terms;
+  shares_[Resource::kLocks].Take(terms.client.caller, terms.keys);
+  CountOwner(call.owner, 1);
+  Custody& custody = grants_.Add(
+      {.request = request,
+       .key = std::move(call.key),
+       .owner = std::move(call.owner),
+       .token = token,
+       .terms = terms,
+       .is_portable = answer.is_portable,
+       .named_by = call.connection,
+       .lease_end = answer.lease_end,
+       // A waiter's lease begins long after its request.
+       .confirmed_at =
+           std::max(call.asked_at,
+                    answer.lease_end - BeliefSpan(terms.ttl, options_.lease))});
+  const bool is_move = call.kind == Kind::kMove;
+  if (custody.is_portable && (is_move || terms.attempt != 0)) {
+    grants_.AllowForOtherPromises(now, custody);
+  }
+  if (!custody.is_portable && terms.attempt != 0)
+    custody.values = answer.values;
+
+  ClientConnection* const client = clients_.Find(call.connection);
+  if (!is_move && (call.is_withdrawn || call.to.connection == ConnectionId())) {
+    replies_.Refuse(call.to, Outcome::kWithdrawn, "");
+    const bool is_dead = client != nullptr && client->is_dead && terms.binds;
+    return is_dead ? GiveBack(now, token, /*was_told=*/false)
+                   : KeepUnclaimed(now, call, custody);
+  }
+  if (terms.binds) Bind(custody, client->id);
+  if (terms.binds && !client->is_attached())
+    clients_.SweepAt(*client, now.slow);
+  // The renewal of a new grant waits until its program names it: one that is
+  // stopped never reads its answer, and must not keep the lock for ever.
+  if (is_move) KeepRenewed(custody);
+  if (terms.holder != 0) {
+    ReplyHeld(now, call.to, std::move(answer), custody);
+  } else {
+    replies_.Send(call.to, std::move(answer));
+  }
+  if (leave_.has_value()) TellOfLeaving(now, custody);
+}
+
+void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
+  Custody* const custody = grants_.Find(call.token);
+  const Outcome outcome = answer.outcome;
+  if (custody != nullptr && outcome == Outcome::kOk) {
+    custody->lease_end = std::max(custody->lease_end, answer.lease_end);
+    custody->confirmed_at = std::max(custody->confirmed_at, call.asked_at);
+  }
+  if (custody != nullptr && call.kind == Kind::kRefresh) {
+    custody->is_refreshing = false;
+  }
+  if (custody != nullptr &&
+      (call.kind == Kind::kKeepRenewed || outcome == Outcome::kOk)) {
+    grants_.RenewAt(*custody, FastInstant::Never());
+    KeepRenewed(*custody, now.fast + custody->terms.ttl / 12);
+  }
+  if (call.kind == Kind::kKeepRenewed) return;
+  if (call.kind == Kind::kRefresh) {
+    if (custody == nullptr) return replies_.Send(call.to, LockNotHere());
+    if (call.to.connection == ConnectionId()) return;
+    return ReplyPromise(now, call.to, *custody, /*tells_revocation=*/true);
+  }
+  if (custody != nullptr && custody->is_revoked()) {
+    return replies_.Send(call.to, LockRevoked(*custody, Outcome::kNotHeld));
+  }
+  if (call.terms.holder == 0 ||
+      (outcome != Outcome::kOk && outcome != Outcome::kNotHeld)) {
+    return replies_.Send(call.to, std::move(answer));
+  }
+  if (custody != nullptr && outcome == Outcome::kOk) {
+    return ReplyHeld(now, call.to, std::move(answer), *custody);
+  }
+  // It may have moved away, or this member's session may have ended.
+  Move(now, std::move(call));
+}
+
+void Custodian::OnRead(const Now& now, Call&& call, Answer&& answer) {
+  if (answer.outcome == Outcome::kOk && answer.locks.empty()) {
+    return replies_.Refuse(call.to, Outcome::kNotHeld,
+                           "the lock is not held under this token");
+  }
+  if (answer.outcome != Outcome::kOk || call.kind == Kind::kVerify) {
+    return replies_.Send(call.to, std::move(answer));
+  }
+  const absl::Duration ttl = answer.locks.front().portable_ttl;
+  if (ttl == absl::ZeroDuration()) return replies_.Send(call.to, LockNotHeld());
+  if (call.kind == Kind::kLocate) return replies_.Send(call.to, LockNotHere());
+  call.terms.ttl = ttl;
+  Move(now, std::move(call));
+}
+
+// --- Grants ------------------------------------------------------------------
+
+void Custodian::ReplyHeld(const Now& now, const ReplyTo& to, Answer&& answer,
+                          Custody& custody) {
+  replies_.Send(
+      to, {.answer = std::move(answer),
+           .belief = grants_.Promise(now, custody),
+           .is_portable = custody.is_portable,
+           .orders_writes = (features_.value_or(0) & kFeatureCustody) != 0});
+}
+
+void Custodian::ReplyPromise(const Now& now, const ReplyTo& to,
+                             Custody& custody, bool tells_revocation) {
+  const absl::Duration left = grants_.Promise(now, custody);
+  if (left == absl::ZeroDuration()) {
+    if (custody.is_revoked()) {
+      return replies_.Send(
+          to, LockNotHeld(custody.revocation, custody.revocation_text));
+    }
+    return replies_.Send(to, custody.is_portable
+                                 ? LockNotHere()
+                                 : LockNotHeld(LossReason::kExpired));
+  }
+  AgentReply reply = tells_revocation && custody.is_revoked()
+                         ? LockRevoked(custody, Outcome::kOk)
+                         : AgentReply{.answer = {.outcome = Outcome::kOk}};
+  reply.belief = left;
+  replies_.Send(to, std::move(reply));
+}
+
+bool Custodian::IsAttached(const Custody& custody) const {
+  const ClientConnection* const client = clients_.Find(custody.bound_to);
+  return client != nullptr && client->is_attached();
+}
+
+void Custodian::Bind(Custody& custody, ConnectionId id) {
+  const ConnectionId before = std::exchange(custody.bound_to, id);
+  if (before == id) return;
+  if (ClientConnection* const client = clients_.Find(id)) {
+    client->bound.TryEmplace(custody.token);
+  }
+  if (ClientConnection* const client = clients_.Find(before)) {
+    client->bound.Erase(custody.token);
+    clients_.Settle(*client, shares_);
+  }
+}
+
+void Custodian::KeepRenewed(Custody& custody, FastInstant earliest) {
+  if (!custody.terms.keep_renewed || custody.is_revoked() ||
+      custody.renew_at != FastInstant::Never()) {
+    return;
+  }
+  grants_.RenewAt(
+      custody,
+      std::max(custody.confirmed_at + custody.terms.ttl / 4, earliest));
+}
+
+// The holder keeps what it was promised, and is promised no more.
+void Custodian::Revoke(const Now& now, Custody& custody, LossReason reason,
+                       const std::string& text) {
+  if (custody.is_revoked()) return;
+  if (custody.terms.is_told && !custody.is_unclaimed) {
+    grants_.Promise(now, custody);
+  }
+  custody.end_by = custody.promised_end;
+  if (leave_.has_value()) custody.end_by = std::min(custody.end_by, leave_->by);
+  custody.revocation = reason;
+  custody.revocation_text = text;
+  grants_.RenewAt(custody, FastInstant::Never());
+  // The lock table ends a portable grant: other agents may have promised it.
+  if (!custody.is_portable) grants_.ReleaseAt(custody, custody.promised_until);
+  output_.revoked.push_back(custody.token);
+  board_.Post(now.fast, custody, LockRevoked(custody, Outcome::kOk));
+  for (const ReplyTo& to : board_.TakeWatchers(custody.token, false)) {
+    ReplyPromise(now, to, custody, /*tells_revocation=*/true);
+  }
+}
+
+Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
+                        const std::string& text, ConnectionId except) {
+  Bind(*grants_.Find(token), ConnectionId());
+  Custody custody = grants_.Take(token);
+  shares_[Resource::kLocks].Give(custody.terms.client.caller,
+                                 custody.terms.keys);
+  CountOwner(custody.owner, -1);
+  if (custody.is_awaited && leave_.has_value()) --leave_->awaited;
+  const std::vector<ReplyTo> watchers = board_.TakeWatchers(token, true);
+  const bool is_news = custody.named_by != except && !custody.is_unclaimed;
+  if (watchers.empty() && !is_news) return custody;
+  const AgentReply news =
+      reason == LossReason::kNone ? LockNotHere() : LockNotHeld(reason, text);
+  if (is_news) board_.Post(now.fast, custody, news);
+  for (const ReplyTo& to : watchers) replies_.Send(to, AgentReply(news));
+  return custody;
+}
+
+void Custodian::GiveBack(const Now& now, FencingToken token, bool was_told) {
+  const Custody& held = *grants_.Find(token);
+  const ClientConnection* const client = clients_.Find(held.bound_to);
+  const LossReason reason =
+      held.is_revoked() ? held.revocation : LossReason::kExpired;
+  const std::string text =
+      held.is_revoked() ? held.revocation_text : "its connection has ended";
+  Custody custody =
+      Drop(now, token, reason, text,
+           client != nullptr && client->is_dead ? client->id : ConnectionId());
+  ReleaseRequest release = {
+      .key = custody.key,
+      .token = token,
+      .is_lost = custody.has_expired || (was_told && !custody.is_unclaimed),
+      // Without it, the table ends only a grant that no other request has had.
+      .holder = custody.is_portable && !custody.is_unclaimed
+                    ? custody.terms.holder
+                    : 0,
+      .needs_custody = true};
+  Begin({.kind = Kind::kRelease,
+         .terms = {.client = custody.terms.client},
+         // The log has told of the expiry.
+         .key = custody.has_expired ? "" : std::move(custody.key),
+         .owner = std::move(custody.owner),
+         .token = token},
+        std::move(release));
+}
+
+// The release would follow the retry in the log, and end the grant that the
+// retry hands out.
+bool Custodian::HasRetryUnderWay(const Custody& custody) const {
+  return attempts_.contains({custody.terms.holder, custody.terms.attempt});
+}
+
+void Custodian::OnNotice(const Now& now, const NotifyHolder& notice) {
+  Custody* const custody = grants_.Find(notice.token);
+  if (custody == nullptr || custody->request != notice.request) return;
+  if (notice.belief != Belief::kLost) {
+    custody->lease_end = std::max(custody->lease_end, notice.lease_end);
+    if (notice.reason != LossReason::kNone) {
+      Revoke(now, *custody, notice.reason, notice.text);
+    }
+    return;
+  }
+  const bool has_expired =
+      notice.reason == LossReason::kExpired ||
+      (notice.reason == LossReason::kRevoked && custody->is_revoked());
+  if (has_expired && !custody->is_portable) return Expire(now, *custody);
+  if (custody->is_revoked()) {
+    Drop(now, notice.token, custody->revocation,
+         std::string(custody->revocation_text));
+  } else {
+    // The holder of a portable grant may yet move it here, or to another agent.
+    Drop(now, notice.token,
+         custody->is_portable ? LossReason::kNone : notice.reason, notice.text);
+  }
+}
+
+// The node's fast clock may run ahead of the holder's, so only the slow clock
+// tells when the promises have ended.
+void Custodian::Expire(const Now& now, Custody& custody) {
+  custody.has_expired = true;
+  custody.end_by = std::min(custody.end_by, now.fast);
+  if (!custody.is_revoked()) custody.revocation = LossReason::kExpired;
+  grants_.RenewAt(custody, FastInstant::Never());
+  grants_.ReleaseAt(custody, custody.promised_until);
+  if (custody.promised_until <= now.slow) GiveBack(now, custody.token);
+}
+
+void Custodian::OnSession(const AnnounceSession& session) {
+  features_ = session.features;
+  grants_.OnSession(session);
+}
+
+// --- Leaving and time --------------------------------------------------------
+
+void Custodian::BeginLeave(const Now& now, LossReason reason, bool hands_over) {
+  if (leave_.has_value()) return;
+  leave_ = {.reason = reason,
+            .hands_over = hands_over,
+            .by = now.fast + options_.lease.leave_timeout};
+  for (const FencingToken token : grants_.ListTokens()) {
+    grants_.Find(token)->is_awaited = false;
+    TellOfLeaving(now, *grants_.Find(token));
+  }
+  // A waiter that retries at another agent before this one has left keeps its
+  // place.
+  for (auto& [request, call] : calls_) {
+    if (call.kind != Kind::kAcquire || call.terms.attempt == 0) continue;
+    Refuse(now, call,
+           {.outcome = Outcome::kLeaving,
+            .text = "this member is leaving the cluster"});
+    Detach(request, call, std::min(now.fast + kReconnectGrace / 2, leave_->by));
+  }
+}
+
+void Custodian::TellOfLeaving(const Now& now, Custody& custody) {
+  if (custody.is_portable && leave_->hands_over) return;
+  custody.is_awaited = true;
+  ++leave_->awaited;
+  Revoke(now, custody, leave_->reason, "");
+}
+
+bool Custodian::MayLeave(const Now& now) const {
+  if (!leave_.has_value()) return true;
+  if (leave_->awaited == 0 && detached_.empty() && !upkeep_lane_.has_queue()) {
+    return true;
+  }
+  return leave_->has_revoked && grants_.session_promised_until() <= now.slow;
+}
+
+void Custodian::OnTime(const Now& now) {
+  last_time_ = now;
+  while (!detached_.empty() && detached_.begin()->first <= now.fast) {
+    const RequestId request = detached_.begin()->second;
+    WithdrawCall(request, calls_.at(request));
+  }
+  FillLanes(now);
+  for (int i = 0; i < kGrantsPerTurnMax; ++i) {
+    Custody* const custody = grants_.TakeRenewalDue(now.fast);
+    if (custody == nullptr) break;
+    if (!IsAttached(*custody)) continue;
+    Begin({.kind = Kind::kKeepRenewed,
+           .terms = custody->terms,
+           .key = custody->key,
+           .token = custody->token,
+           .asked_at = now.fast},
+          RenewRequest{custody->key, custody->token, custody->terms.ttl});
+  }
+  for (int i = 0; i < kGrantsPerTurnMax; ++i) {
+    Custody* const custody = grants_.TakeReleaseDue(now.slow);
+    if (custody == nullptr) break;
+    if (custody->is_portable && HasRetryUnderWay(*custody)) {
+      grants_.ReleaseAt(*custody, now.slow + kRetryPatience);
+    } else {
+      GiveBack(now, custody->token);
+    }
+  }
+  for (const ConnectionId id : clients_.ListSweepsDue(now.slow)) Sweep(now, id);
+  if (leave_.has_value() && leave_->by <= now.fast &&
+      !std::exchange(leave_->has_revoked, true)) {
+    RevokeUnreleased();
+  }
+  board_.OnTime(now.fast, replies_);
+}
+
+// Keeps them from being renewed at another member.
+void Custodian::RevokeUnreleased() {
+  for (const FencingToken token : grants_.ListTokens()) {
+    const Custody& custody = *grants_.Find(token);
+    if (!custody.is_awaited || !custody.is_portable) continue;
+    Begin({.terms = {.client = custody.terms.client},
+           .asked_at = last_time_.fast},
+          RevokeRequest{custody.key, token, "its agent left the cluster"});
+  }
+}
+
+Deadline Custodian::NextDeadline() const {
+  Deadline next = grants_.NextDeadline();
+  next.slow = std::min(next.slow, clients_.NextSweep(last_time_.slow));
+  next.fast = std::min(next.fast, board_.NextDeadline());
+  if (!detached_.empty()) {
+    next.fast = std::min(next.fast, detached_.begin()->first);
+  }
+  if (leave_.has_value() && !leave_->has_revoked) {
+    next.fast = std::min(next.fast, leave_->by);
+  } else if (leave_.has_value() &&
+             grants_.session_promised_until() > last_time_.slow) {
+    next.slow = std::min(next.slow, grants_.session_promised_until());
+  }
+  return next;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,268 @@
+#ifndef ENGINE_AGENT_CUSTODIAN_H_
+#define ENGINE_AGENT_CUSTODIAN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_set.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "engine/agent/client_table.h"
+#include "engine/agent/custody.h"
+#include "engine/agent/lane.h"
+#include "engine/agent/notice_board.h"
+#include "engine/agent/ownership.h"
+#include "engine/agent/protocol.h"
+#include "engine/agent/replies.h"
+#include "engine/agent/shares.h"
+#include "engine/base/recycling_map.h"
+#include "engine/types/action.h"
+#include "engine/types/event.h"
+
+namespace cachalot {
+
+struct CustodianOptions {
+  LeaseOptions lease;  // the node's
+  AgentLimits limits;
+  // Random. Makes the Portable::attempt of an acquire without an idempotency
+  // key.
+  uint64_t salt = 0;
+};
+
+// The agent's side of the contract with its clients (tools/docs/contract.md):
+// it turns their requests into requests to the node, promises them time, and
+// releases the locks of clients that are gone. README.md has its rules.
+//
+// It does no I/O and reads no clock. After each batch of events, the driver
+// calls OnTime() and carries out what the outputs hold. `now` must have been
+// read after the requests so far have arrived. A copyable value.
+class Custodian {
+ public:
+  // Its requests to the node have this bit; the node's other callers' do not.
+  static constexpr uint64_t kRequestBit = uint64_t{1} << 62;
+  static bool Owns(RequestId request) {
+    return (request.value() & kRequestBit) != 0;
+  }
+  // How long a wait with an idempotency key keeps its place without a client.
+  static constexpr absl::Duration kReconnectGrace = absl::Seconds(2);
+
+  // A request on its way through the node.
+  struct Call {
+    enum class Kind : uint8_t {
+      kAcquire,
+      kMove,
+      kRenew,
+      kRefresh,  // a renewal that lengthens only the promise
+      kKeepRenewed,
+      kRelease,
+      kWrite,
+      kFindTtl,  // a read before a move
+      kLocate,   // a read of a lock that is not here
+      kVerify,
+      kWatch,
+      kOther,
+    };
+    Kind kind = Kind::kOther;
+    ConnectionId connection;  // none: the agent's own
+    ReplyTo to;
+    CustodyTerms terms;
+    std::string key;
+    std::string owner;
+    FencingToken token;
+    FastInstant asked_at;  // precedes its entry in the log
+    // Of an acquire whose client has gone: when it is given up.
+    FastInstant withdraw_at = FastInstant::Never();
+    bool is_withdrawn = false;
+    std::string background_key;  // see LocalRequest::in_background
+  };
+
+  // What the driver must do, each list in order. To be moved from, and cleared.
+  struct Output {
+    std::vector<RequestSubmitted> submissions;
+    std::vector<RequestId> withdrawals;  // after the submissions
+    std::vector<FencingToken> revoked;   // for the log
+  };
+
+  explicit Custodian(const CustodianOptions& options);
+
+  // --- Clients ---------------------------------------------------------------
+
+  void OnConnected(ConnectionId id, const ClientIdentity& identity,
+                   SharedBytes description);
+  // The driver will report the death of this connection's program.
+  void OnLifeline(ConnectionId id);
+  // Whether OnRequest() takes it. The driver answers the others.
+  static bool Serves(const LocalRequest& request);
+  // The driver has applied the access rules, and has set lock.portable.holder
+  // if the request is portable.
+  void OnRequest(const Now& now, ConnectionId id, LocalRequest&& request);
+  void OnDisconnected(const Now& now, ConnectionId id);
+  // The program is proven dead. REQUIRES: OnDisconnected().
+  void OnDied(const Now& now, ConnectionId id);
+  void set_trusts_local_users(bool trusts) { trusts_local_users_ = trusts; }
+
+  // --- The node --------------------------------------------------------------
+
+  void OnAnswer(const Now& now, RequestId request, Answer&& answer);
+  void OnNotice(const Now& now, const NotifyHolder& notice);
+  void OnSession(const AnnounceSession& session);
+
+  // The member is to leave, once MayLeave(). `hands_over`: portable grants stay
+  // with their holders; others are told `reason`.
+  void BeginLeave(const Now& now, LossReason reason, bool hands_over);
+  bool MayLeave(const Now& now) const;
+  // The node has refused to leave.
+  void Stay() { leave_.reset(); }
+
+  void OnTime(const Now& now);
+  Deadline NextDeadline() const;
+
+  // --- Outputs ---------------------------------------------------------------
+
+  Output& output() { return output_; }
+  std::vector<SendReply>& replies() { return replies_.ready(); }
+  // Closed connections whose program's death no longer matters.
+  std::vector<ConnectionId>& forgotten() { return clients_.forgotten(); }
+
+  // --- Views -----------------------------------------------------------------
+
+  // Null if there is none.
+  const Call* FindCall(RequestId request) const;
+  const Custody* FindGrant(FencingToken token) const {
+    return grants_.Find(token);
+  }
+  const CustodyTable& grants() const { return grants_; }
+  // Whether closing the connection would cost its client only a reconnection.
+  bool IsIdle(ConnectionId id) const;
+  size_t grant_count() const { return grants_.size(); }
+  size_t call_count() const { return calls_.size(); }
+  std::vector<LimitUse> ListLimits() const { return shares_.List(); }
+
+  // Requests that exceeded a share.
+  struct Refusals {
+    uint64_t count = 0;
+    FastInstant last_at;
+    Resource resource = Resource::kAcquires;  // of the last
+    std::string last;                         // who and why, for people
+  };
+  const Refusals& refusals() const { return refusals_; }
+
+ private:
+  using Kind = Call::Kind;
+  using AttemptKey = std::pair<uint64_t, uint64_t>;
+
+  // One request of a client, while it is being admitted.
+  struct Asking {
+    const Now& now;
+    ClientConnection& client;
+    ReplyTo to;
+    Claimant claimant;
+  };
+
+  struct Leave {
+    LossReason reason = LossReason::kLeft;
+    bool hands_over = false;
+    FastInstant by;
+    size_t awaited = 0;  // grants whose holders were told
+    bool has_revoked = false;
+  };
+
+  // Requests: custodian_requests.cc.
+  void Serve(const Asking& asking, LocalRequest&& request);
+  void ServeHolder(const Asking& asking, LocalRequest&& request);
+  void ServeElsewhere(const Asking& asking, LocalRequest&& request);
+  void RenewMany(const Asking& asking, const LocalRequest& request);
+  void Acquire(const Asking& asking, LocalRequest&& request);
+  bool AdmitAcquire(const Asking& asking, const LocalRequest& request);
+  bool AnswerRetry(const Asking& asking, const LocalRequest& request,
+                   const CustodyTerms& terms);
+  void Watch(const Asking& asking, LocalRequest&& request);
+  void Withdraw(const Asking& asking, uint64_t withdrawn);
+  void Cancel(const Asking& asking, LocalRequest&& request);
+  void Renew(const Asking& asking, const LocalRequest& request,
+             Custody& custody);
+  void Check(const Asking& asking, bool is_portable, Custody& custody);
+  void Release(const Asking& asking, LocalRequest&& request, Custody& custody);
+  void Write(const Asking& asking, LocalRequest&& request,
+             const Custody& custody);
+  void Keep(const Asking& asking, Custody& custody);
+  void Adopt(const Asking& asking, Custody& custody);
+  void Ask(const Asking& asking, Kind kind, Request&& body);
+  // Refuses the request unless its caller's share has room.
+  bool Admit(const Asking& asking, Resource resource, size_t units = 1);
+  bool AdmitWait(const Asking& asking);
+  CustodyTerms TermsOf(const Asking& asking, const LocalRequest& request) const;
+  Call CallOf(const Asking& asking, Kind kind) const;
+
+  // Calls.
+  void Begin(Call&& call, Request&& body);
+  void Move(const Now& now, Call&& call);
+  void Refresh(const Now& now, Custody& custody, Call&& call);
+  void WithdrawCall(RequestId request, Call& call);
+  // Tells the client of an acquire that it has failed.
+  void Refuse(const Now& now, Call& call, Answer&& answer);
+  void KeepUnclaimed(const Now& now, const Call& call, Custody& custody);
+  void Detach(RequestId request, Call& call, FastInstant until);
+  Call End(RequestId request);
+  Lane* LaneOf(Kind kind);
+  void FillLanes(const Now& now);
+  void OnGranted(const Now& now, RequestId request, Call&& call,
+                 Answer&& answer);
+  void OnRenewed(const Now& now, Call&& call, Answer&& answer);
+  void OnRead(const Now& now, Call&& call, Answer&& answer);
+
+  // Grants.
+  void ReplyHeld(const Now& now, const ReplyTo& to, Answer&& answer,
+                 Custody& custody);
+  void ReplyPromise(const Now& now, const ReplyTo& to, Custody& custody,
+                    bool tells_revocation);
+  bool IsAttached(const Custody& custody) const;
+  void Bind(Custody& custody, ConnectionId id);
+  void KeepRenewed(Custody& custody, FastInstant earliest = FastInstant());
+  void Revoke(const Now& now, Custody& custody, LossReason reason,
+              const std::string& text);
+  void Expire(const Now& now, Custody& custody);
+  void TellOfLeaving(const Now& now, Custody& custody);
+  void RevokeUnreleased();
+  // Forgets the grant, and tells its holder unless that is at `except`. Without
+  // a reason, the grant may last elsewhere.
+  Custody Drop(const Now& now, FencingToken token, LossReason reason,
+               const std::string& text, ConnectionId except = ConnectionId());
+  // Releases a grant that its holder does not.
+  void GiveBack(const Now& now, FencingToken token, bool was_told = true);
+  bool HasRetryUnderWay(const Custody& custody) const;
+  void Sweep(const Now& now, ConnectionId id);
+  void CountOwner(const std::string& owner, int change);
+
+  CustodianOptions options_;
+  bool trusts_local_users_ = true;
+  std::optional<uint32_t> features_;  // nothing before the first session
+  std::optional<Leave> leave_;
+  Now last_time_;  // of OnTime()
+
+  ClientTable clients_;
+  CustodyTable grants_;
+  NoticeBoard board_;
+  Shares shares_;
+  Refusals refusals_;
+  absl::flat_hash_map<std::string, size_t> owners_;  // never walked
+
+  uint64_t last_request_ = 0;
+  RecyclingMap<RequestId, Call> calls_;
+  Lane upkeep_lane_;
+  Lane read_lane_;
+  // The open acquires of each holder and attempt. Never walked.
+  absl::flat_hash_map<AttemptKey, absl::InlinedVector<RequestId, 1>> attempts_;
+  absl::btree_set<std::pair<FastInstant, RequestId>> detached_;
+
+  ReplyQueue replies_;
+  Output output_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_AGENT_CUSTODIAN_H_

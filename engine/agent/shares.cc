@@ -1,0 +1,65 @@
+#include "engine/agent/shares.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace cachalot {
+
+namespace {
+
+struct ResourceWords {
+  const char* name;  // LimitUse::name
+  const char* units;
+  const char* remedy;
+};
+
+constexpr char kRaiseDescriptors[] =
+    "use fewer connections, or raise the agent's limit of open files "
+    "(LimitNOFILE, ulimit -n)";
+constexpr char kRetryLater[] = "retry when some have been answered";
+
+constexpr std::array<ResourceWords, 7> kResourceWords = {{
+    {"local_connections", "local connections", kRaiseDescriptors},
+    {"remote_connections", "remote connections", kRaiseDescriptors},
+    {"client_acquires", "pending acquires", kRetryLater},
+    {"client_locks", "locks", "release some, or use another agent"},
+    {"client_watches", "watches", "watch a prefix instead of many keys"},
+    {"client_renewals", "pending renewals, writes and releases", kRetryLater},
+    {"client_reads", "pending reads", kRetryLater},
+}};
+
+}  // namespace
+
+Shares::Shares(const AgentLimits& limits)
+    : shares_{FairShare(limits.local_connections),
+              FairShare(limits.remote_connections),
+              FairShare(limits.acquires),
+              FairShare(limits.locks),
+              FairShare(limits.watches),
+              FairShare(limits.upkeep),
+              FairShare(limits.reads)} {}
+
+std::string Shares::Explain(Resource resource, uint64_t caller) const {
+  const FairShare& share = shares_[static_cast<size_t>(resource)];
+  const ResourceWords& words = kResourceWords[static_cast<size_t>(resource)];
+  const size_t own = share.UsedBy(caller);
+  if (own == 0) {
+    return absl::StrCat("the agent is full: all of its ", share.capacity(), " ",
+                        words.units, " are in use; ", words.remedy);
+  }
+  return absl::StrCat("this client has ", own, " of the agent's ",
+                      share.capacity(), " ", words.units,
+                      ", and the rest is reserved for other clients; ",
+                      words.remedy);
+}
+
+std::vector<LimitUse> Shares::List() const {
+  std::vector<LimitUse> uses;
+  for (size_t i = 0; i < shares_.size(); ++i) {
+    if (shares_[i].capacity() == 0) continue;
+    uses.push_back(
+        {kResourceWords[i].name, shares_[i].used(), shares_[i].capacity()});
+  }
+  return uses;
+}
+
+}  // namespace cachalot

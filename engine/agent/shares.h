@@ -1,0 +1,63 @@
+#ifndef ENGINE_AGENT_SHARES_H_
+#define ENGINE_AGENT_SHARES_H_
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "engine/agent/fair_share.h"
+#include "engine/types/limits.h"
+#include "engine/types/request.h"
+
+namespace cachalot {
+
+// How much the clients of one agent may use together.
+struct AgentLimits {
+  // Descriptors of connections that wait for a lock or are bound to one. The
+  // driver keeps some more for the requests of holders.
+  size_t local_connections = 1024;
+  size_t remote_connections = 1024;
+  // Each key of a request counts, in these two.
+  size_t acquires = 7168;
+  size_t locks = limits::kLocksPerSessionMax;
+  size_t watches = limits::kWatchesPerNodeMax;
+  // Unanswered requests of holders, and other unanswered requests.
+  size_t upkeep = 65536;
+  size_t reads = 65536;
+  // How many of these are open at the node.
+  size_t upkeep_open = 2048;
+  size_t reads_open = 1024;
+  size_t locks_per_owner = limits::kLocksPerSessionMax;
+};
+
+enum class Resource : uint8_t {
+  kLocalConnections,
+  kRemoteConnections,
+  kAcquires,
+  kLocks,
+  kWatches,
+  kUpkeep,
+  kReads,
+};
+
+// Each bounded resource of an agent, divided among its callers.
+class Shares {
+ public:
+  explicit Shares(const AgentLimits& limits);
+
+  FairShare& operator[](Resource resource) {
+    return shares_[static_cast<size_t>(resource)];
+  }
+  // Why `caller` is not admitted, for people.
+  std::string Explain(Resource resource, uint64_t caller) const;
+  std::vector<LimitUse> List() const;
+
+ private:
+  std::array<FairShare, 7> shares_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_AGENT_SHARES_H_

@@ -1,0 +1,280 @@
+#include "engine/holder/agent_chooser.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+
+namespace cachalot {
+
+namespace {
+
+// How long an agent may be silent, as a part of the shortest promise.
+constexpr int kPatiencePart = 8;
+constexpr absl::Duration kPatienceMin = absl::Milliseconds(100);
+constexpr absl::Duration kPatienceMax = absl::Seconds(1);
+// The next attempt begins beside one that has taken so long (RFC 8305).
+constexpr absl::Duration kDialStagger = absl::Milliseconds(400);
+// An attempt may make room for another after this time, which doubles twice.
+constexpr absl::Duration kDialPatience = absl::Milliseconds(1500);
+// After all agents have been tried. It doubles three times.
+constexpr absl::Duration kDialPause = absl::Milliseconds(50);
+constexpr absl::Duration kUnreadyInterval = absl::Milliseconds(100);
+
+}  // namespace
+
+const AgentChooser::Link* AgentChooser::Find(LinkId id) const {
+  const auto found = links_.find(id);
+  return found == links_.end() ? nullptr : &found->second;
+}
+
+std::string AgentChooser::FirstCaller(const Link& link) const {
+  return first_caller_.has_value() && first_caller_->first != link.facts.caller
+             ? first_caller_->second
+             : "";
+}
+
+bool AgentChooser::has_alternatives() const {
+  return problems_.size() > 1 ||
+         (active() != nullptr && active()->facts.addresses > 1);
+}
+
+std::string AgentChooser::problem() const {
+  std::string all;
+  for (const std::string& problem : problems_) {
+    if (!problem.empty())
+      absl::StrAppend(&all, all.empty() ? "" : "; ", problem);
+  }
+  return all.empty() ? "no answer from the agent" : all;
+}
+
+void AgentChooser::OnConnected(FastInstant now, LinkId id, LinkFacts facts,
+                               HolderOutput& out) {
+  Link& link = links_.at(id);
+  link.facts = std::move(facts);
+  tries_per_agent_ = std::max(tries_per_agent_, link.facts.addresses);
+  Greet(now, link, out);
+}
+
+void AgentChooser::Greet(FastInstant now, Link& link, HolderOutput& out) {
+  link.awaits_greeting = true;
+  link.greeted_at = now;
+  out.sends.push_back({link.id,
+                       {.id = kGreetingId,
+                        .operation = LocalOperation::kStatus,
+                        .is_greeting = true}});
+}
+
+void AgentChooser::OnDisconnected(FastInstant now, LinkId id,
+                                  std::string problem) {
+  const auto link = links_.extract(id);
+  if (link.empty()) return;
+  if (id == active_) {
+    active_ = LinkId();
+    failures_ = 0;
+    // An agent that drops each connection after its greeting is not hurried.
+    dial_at_ = std::max(now, link.mapped().opened_at + kDialPause);
+    problems_[link.mapped().agent] = std::move(problem);
+    return;
+  }
+  NoteFailure(now, link.mapped().agent, std::move(problem));
+}
+
+void AgentChooser::NoteFailure(FastInstant now, size_t agent,
+                               std::string problem) {
+  problems_[agent] = std::move(problem);
+  const size_t round = problems_.size() * tries_per_agent_;
+  const size_t rounds = ++failures_ / round;
+  const bool ends_round = failures_ % round == 0;
+  dial_at_ = ends_round
+                 ? now + kDialPause * (1 << std::min<size_t>(rounds - 1, 3))
+                 : now;
+}
+
+void AgentChooser::NoteHeard(FastInstant now, LinkId id, bool is_leaving) {
+  Link& link = links_.at(id);
+  link.heard_at = now;
+  if (is_leaving) link.unready_since = FastInstant();
+}
+
+std::string AgentChooser::FindObjection(const Link& link,
+                                        const Needs& needs) const {
+  if (needs.member != NodeId() && needs.member != link.member()) {
+    return "the locks of this client cannot move until all voters are upgraded";
+  }
+  if (needs.has_grants && link.version() == 0 && !FirstCaller(link).empty()) {
+    return "an agent of an earlier release cannot take over locks that were "
+           "acquired with other credentials; upgrade it";
+  }
+  return "";
+}
+
+void AgentChooser::OnGreeting(FastInstant now, LinkId id,
+                              const AgentReply& reply, const Needs& needs,
+                              HolderOutput& out) {
+  Link& link = links_.at(id);
+  const bool was_known = link.greeting.has_value();
+  // Before the reply counts as a sign of life.
+  const bool is_wanted = FailingAt(needs) <= now;
+  link.awaits_greeting = false;
+  link.heard_at = now;
+  std::string objection = reply.answer.text;
+  if (reply.greeting != nullptr) {
+    link.greeting = *reply.greeting;
+    objection = id == active_ ? "" : FindObjection(link, needs);
+    if (objection.empty())
+      objection = pin_.Admit(now, link.agent, *reply.greeting);
+  }
+  if (reply.greeting == nullptr || !objection.empty()) {
+    if (id == active_) active_ = LinkId();
+    NoteFailure(now, link.agent, std::move(objection));
+    return Dismiss(id, out);
+  }
+  const bool is_ready = reply.greeting->is_ready();
+  if (is_ready) {
+    link.unready_since = FastInstant::Never();
+  } else {
+    link.unready_since =
+        std::min(link.unready_since, was_known ? now : FastInstant());
+  }
+  if (id == active_) {
+    round_trip_ = std::min(now - link.greeted_at, kPatienceMax / 2);
+    return;
+  }
+  const Link* const present = active();
+  if (present == nullptr || SilentAt(*present, needs) <= now ||
+      (is_wanted && is_ready && link.member() != present->member())) {
+    return Activate(link, out);
+  }
+  NoteFailure(now, link.agent, "");
+  Dismiss(id, out);
+}
+
+void AgentChooser::Activate(Link& link, HolderOutput& out) {
+  active_ = link.id;
+  link.must_stay_open = link.facts.is_local && link.version() == 0;
+  if (!first_caller_.has_value()) {
+    const std::string known_as =
+        link.greeting.has_value() ? link.greeting->caller : "";
+    first_caller_ = {link.facts.caller,
+                     known_as.empty() ? link.facts.caller : known_as};
+  }
+  next_agent_ = (link.agent + 1) % problems_.size();
+  dial_at_ = link.heard_at;
+  failures_ = 0;
+  abandoned_ = 0;
+  problems_.assign(problems_.size(), "");
+  std::vector<LinkId> others;
+  for (const auto& [id, other] : links_) {
+    if (id != active_) others.push_back(id);
+  }
+  for (const LinkId id : others) Dismiss(id, out);
+}
+
+void AgentChooser::Dismiss(LinkId id, HolderOutput& out) {
+  if (links_.at(id).must_stay_open) return;
+  links_.erase(id);
+  out.closes.push_back(id);
+}
+
+void AgentChooser::Abandon() {
+  links_.clear();
+  active_ = LinkId();
+  dial_at_ = FastInstant();
+  next_deadline_ = FastInstant();
+}
+
+absl::Duration AgentChooser::Patience(const Needs& needs) const {
+  const absl::Duration share =
+      needs.span >= kPatienceMax * kPatiencePart
+          ? kPatienceMax
+          : std::max(needs.span / kPatiencePart, kPatienceMin);
+  return share + round_trip_ + round_trip_;
+}
+
+FastInstant AgentChooser::SilentAt(const Link& link, const Needs& needs) const {
+  if (!link.awaits_greeting) return FastInstant::Never();
+  return std::max(link.greeted_at, link.heard_at) + Patience(needs);
+}
+
+FastInstant AgentChooser::FailingAt(const Needs& needs) const {
+  const Link* const link = active();
+  if (link == nullptr) return FastInstant();
+  const FastInstant silent_at = SilentAt(*link, needs);
+  if (!has_alternatives() || needs.member != NodeId()) return silent_at;
+  const absl::Duration patience = Patience(needs);
+  // An agent that leaves, or was never ready, gets no patience.
+  const FastInstant unready_at = link->unready_since == FastInstant()
+                                     ? FastInstant()
+                                     : link->unready_since + patience;
+  return std::min(
+      {silent_at, unready_at, needs.stalled_since + patience + patience});
+}
+
+// Greetings also keep a proxy from closing the connection of a waiter.
+FastInstant AgentChooser::NextGreeting(const Link& link,
+                                       const Needs& needs) const {
+  if (link.awaits_greeting) return FastInstant::Never();
+  if (link.unready_since != FastInstant::Never()) {
+    return link.greeted_at + kUnreadyInterval;
+  }
+  return needs.is_busy ? link.greeted_at + Patience(needs)
+                       : FastInstant::Never();
+}
+
+void AgentChooser::Dial(FastInstant now, HolderOutput& out) {
+  const size_t agent = next_agent_;
+  next_agent_ = (agent + 1) % problems_.size();
+  dial_at_ = now + kDialStagger;
+  size_t count = 0;
+  const Link* oldest = nullptr;
+  for (auto& [id, link] : links_) {
+    if (link.agent != agent) continue;
+    if (link.must_stay_open && !link.awaits_greeting && id != active_) {
+      return Greet(now, link, out);
+    }
+    ++count;
+    if (oldest == nullptr && id != active_ && !link.must_stay_open)
+      oldest = &link;
+  }
+  if (count >= kLinksPerAgentMax) {
+    if (oldest == nullptr ||
+        now - oldest->opened_at < kDialPatience * (1 << abandoned_)) {
+      return;
+    }
+    abandoned_ = std::min(abandoned_ + 1, 2);
+    Dismiss(oldest->id, out);
+  }
+  last_link_ = last_link_.Next();
+  links_[last_link_] = {.id = last_link_, .agent = agent, .opened_at = now};
+  out.opens.push_back({last_link_, agent});
+}
+
+void AgentChooser::OnTime(FastInstant now, const Needs& needs,
+                          HolderOutput& out) {
+  next_deadline_ = FastInstant::Never();
+  if (const auto found = links_.find(active_); found != links_.end()) {
+    if (NextGreeting(found->second, needs) <= now)
+      Greet(now, found->second, out);
+    next_deadline_ = NextGreeting(found->second, needs);
+  }
+  pin_.NoteReachable(now, active() != nullptr &&
+                              SilentAt(*active(), needs) > now &&
+                              active()->unready_since == FastInstant::Never());
+  const FastInstant failing_at = FailingAt(needs);
+  if (failing_at <= now) {
+    if (dial_at_ <= now) Dial(now, out);
+    next_deadline_ = std::min(next_deadline_, dial_at_);
+    return;
+  }
+  next_deadline_ = std::min(next_deadline_, failing_at);
+  if (links_.size() == 1) return;
+  for (auto next = links_.begin(); next != links_.end();) {
+    Link& link = (next++)->second;
+    if (link.id == active_) continue;
+    link.must_stay_open &= needs.is_busy;
+    Dismiss(link.id, out);
+  }
+}
+
+}  // namespace cachalot

@@ -1,0 +1,72 @@
+#ifndef ENGINE_HOLDER_LEASE_H_
+#define ENGINE_HOLDER_LEASE_H_
+
+#include <algorithm>
+#include <string>
+
+#include "absl/time/time.h"
+#include "engine/agent/protocol.h"
+#include "engine/base/boxed.h"
+#include "engine/holder/holder_output.h"
+#include "engine/types/instant.h"
+#include "engine/types/request.h"
+
+namespace cachalot {
+
+// One lock as its holder knows it: until when it is valid, what the application
+// was told, and what to ask the agent next.
+struct Lease {
+  RequestId request;  // of its acquire
+  std::string key;
+  FencingToken token;
+  bool is_portable = false;
+  bool orders_writes = false;  // AgentReply::orders_writes
+  // The answer to its acquire, while too little of the lease is known to be
+  // left for handing it out.
+  Boxed<Answer> unconfirmed;
+
+  absl::Duration ttl;
+  FastInstant lease_end;  // that its holder has asked for
+  FastInstant valid_until;
+  absl::Duration span;  // the longest promise
+  Belief belief = Belief::kHeld;
+
+  // Why the application must stop; kNone: it need not. See LeaseNotice.
+  LossReason reason = LossReason::kNone;
+  std::string text;
+  std::string words;
+  bool is_gone = false;
+  FastInstant stop_by = FastInstant::Never();
+
+  bool must_renew = false;  // the present agent may not have it
+  bool must_check = false;
+  bool is_asking = false;  // a renewal or check is open, or waits for its turn
+  bool is_listening = false;
+  FastInstant ask_at = FastInstant::Never();
+  RequestId last_write;                    // that was sent
+  FastInstant due = FastInstant::Never();  // its timer
+
+  bool must_stop() const { return reason != LossReason::kNone; }
+  // From when on the application should start nothing new.
+  FastInstant suspect_from() const {
+    return valid_until -
+           absl::Nanoseconds(absl::ToInt64Nanoseconds(std::min(ttl, span)) / 3);
+  }
+  LeaseNotice Notice() const {
+    return {.change = {.request = request,
+                       .key = key,
+                       .token = token,
+                       .belief = belief,
+                       .reason = reason,
+                       .text = text,
+                       .lease_end = valid_until},
+            .span = span,
+            .words = words,
+            .is_gone = is_gone,
+            .stop_by = stop_by};
+  }
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_HOLDER_LEASE_H_

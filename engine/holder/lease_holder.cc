@@ -1,0 +1,576 @@
+// The requests of a LeaseHolder and its connections. lease_holder_leases.cc has
+// what keeps its locks valid.
+
+#include "engine/holder/lease_holder.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/agent/replies.h"
+#include "engine/client/refusals.h"
+#include "engine/holder/translation.h"
+#include "engine/types/limits.h"
+
+namespace cachalot {
+
+namespace {
+
+constexpr uint64_t kFirstOwnCall = uint64_t{1} << 63;
+// Doubles four times.
+constexpr absl::Duration kRetryPause = absl::Milliseconds(50);
+constexpr size_t kOwnCallsMax = 2048;
+// An agent answers a listener after this, so that one on a dead connection
+// ends.
+constexpr absl::Duration kListenerWait = absl::Hours(1);
+
+bool IsOwn(RequestId number) { return number.value() >= kFirstOwnCall; }
+
+Answer ClientClosed() {
+  return {.outcome = Outcome::kLeaving, .text = "this client is closed"};
+}
+
+bool HasEffect(LocalOperation operation) {
+  return !MayRepeat(operation) || operation == LocalOperation::kAcquire ||
+         operation == LocalOperation::kRenew ||
+         operation == LocalOperation::kRelease;
+}
+
+bool IsRepeatable(const LocalRequest& request) {
+  return MayRepeat(request.operation) || request.write_number != 0;
+}
+
+}  // namespace
+
+// --- The application ---------------------------------------------------------
+
+void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
+  const auto refuse = [&](Answer answer) {
+    out_.answers.push_back({request, std::move(answer)});
+  };
+  if (is_closed_) return refuse(ClientClosed());
+  if (std::string fault = FindFault(body); !fault.empty()) {
+    return refuse({.outcome = Outcome::kInvalid, .text = std::move(fault)});
+  }
+  using enum LocalOperation;
+  LocalRequest local = ToLocalRequest(std::move(body));
+  const LocalOperation operation = local.operation;
+  if (operation == kAcquire && options_.role != HolderRole::kScript) {
+    local.idempotency_key =
+        absl::StrCat(absl::Hex(options_.salt + request.value()));
+  }
+  if (operation != kRenew && operation != kRelease && operation != kSetValue) {
+    return SendCall(now, request, Begin(now, request, std::move(local)));
+  }
+  Lease* const lease = FindLease(local.token);
+  if (lease == nullptr || lease->unconfirmed != nullptr ||
+      (operation != kSetValue && lease->key != local.lock.key) ||
+      (operation == kRenew && lease->must_stop())) {
+    return refuse({.outcome = Outcome::kNotHeld});
+  }
+  if (operation == kSetValue && lease->orders_writes) {
+    local.write_number = ++last_write_;
+  }
+  local.is_portable = lease->is_portable || operation == kRenew;
+  Call& call = Begin(now, request, std::move(local));
+  if (operation == kRelease) {
+    call.is_anchored = !lease->is_portable;
+    anchored_ += call.is_anchored ? 1 : 0;
+    call.give_up_at = call.answer_by;
+    if (lease->is_portable) {
+      call.give_up_at =
+          std::max({call.answer_by, lease->lease_end, now + lease->ttl});
+    }
+    // Validity ends before the release is sent.
+    Lose(now, *lease, LossReason::kReleased);
+  }
+  SendCall(now, request, call);
+}
+
+void LeaseHolder::Withdraw(FastInstant now, RequestId request) {
+  const auto call = calls_.find(request);
+  if (call == calls_.end()) return;
+  const LocalOperation operation = call->second.request.operation;
+  if (operation == LocalOperation::kAcquire ||
+      operation == LocalOperation::kWatch) {
+    Finish(now, request, {.outcome = Outcome::kWithdrawn});
+  }
+}
+
+void LeaseHolder::Close(FastInstant now, LossReason reason) {
+  is_closed_ = true;
+  std::vector<RequestId> open;
+  for (const auto& [number, call] : calls_) {
+    // The answers to the others are awaited, since they may have an effect.
+    if (MayRepeat(call.request.operation) &&
+        call.request.operation != LocalOperation::kRelease) {
+      open.push_back(number);
+    }
+  }
+  for (const RequestId number : open) Finish(now, number, ClientClosed());
+  while (!leases_.empty()) GiveUp(now, leases_.begin()->second, reason);
+  const FastInstant end = now + options_.request_timeout;
+  for (GiveBack& release : give_backs_) release.give_up_at = end;
+  for (auto& [number, call] : calls_) {
+    if (call.give_up_at == FastInstant::Never()) continue;
+    call.give_up_at = std::min(call.give_up_at, end);
+    SetTimer(call_timers_, number, call.due, std::min(call.due, end));
+  }
+}
+
+void LeaseHolder::TakeOver(FastInstant now, FastInstant valid_until) {
+  for (auto& [token, lease] : leases_) {
+    lease.valid_until = std::max(lease.valid_until, valid_until);
+  }
+  chooser_.Abandon();
+  pending_.Forget(link_);
+  FollowChooser(now, out_.closes.size());
+}
+
+// --- Calls -------------------------------------------------------------------
+
+void LeaseHolder::SetTimer(Timers& timers, RequestId number, FastInstant& due,
+                           FastInstant at) {
+  if (due != FastInstant::Never()) timers.Erase({due, number});
+  due = at;
+  if (at != FastInstant::Never()) timers.TryEmplace({at, number});
+}
+
+LeaseHolder::Call& LeaseHolder::Begin(FastInstant now, RequestId number,
+                                      LocalRequest&& request) {
+  const absl::Duration wait =
+      std::clamp(request.lock.wait, absl::ZeroDuration(), limits::WaitMax());
+  const bool waits_for_lock = request.operation == LocalOperation::kAcquire &&
+                              wait > absl::ZeroDuration();
+  Call& call = calls_.try_emplace(calls_.end(), number)->second;
+  call.request = std::move(request);
+  call.wait_end = now + wait;
+  call.answer_by =
+      waits_for_lock ? call.wait_end : call.wait_end + options_.request_timeout;
+  return call;
+}
+
+void LeaseHolder::BeginOwn(FastInstant now, LocalRequest&& request,
+                           FastInstant until, bool is_anchored) {
+  const RequestId number(kFirstOwnCall + ++own_calls_);
+  Call& call = Begin(now, number, std::move(request));
+  call.answer_by = FastInstant::Never();
+  call.give_up_at = until;
+  call.is_anchored = is_anchored;
+  ++own_calls_open_;
+  SendCall(now, number, call);
+}
+
+void LeaseHolder::SendGiveBacks(FastInstant now) {
+  while (!give_backs_.empty() && own_calls_open_ < kOwnCallsMax) {
+    GiveBack release = std::move(give_backs_.front());
+    give_backs_.pop_front();
+    BeginOwn(now,
+             {.operation = LocalOperation::kRelease,
+              .lock = {.key = std::move(release.key)},
+              .token = release.token,
+              .is_portable = release.is_portable,
+              .is_lost = release.is_lost},
+             release.give_up_at, /*is_anchored=*/!release.is_portable);
+  }
+}
+
+void LeaseHolder::Sign(const Link& link, LocalRequest& request) const {
+  request.secret = options_.secret;
+  if (options_.secret != 0) request.first_caller = chooser_.FirstCaller(link);
+  const bool is_acquire = request.operation == LocalOperation::kAcquire;
+  if (!is_acquire && request.operation != LocalOperation::kRenew &&
+      request.operation != LocalOperation::kCheck) {
+    return;
+  }
+  const bool is_job = options_.role == HolderRole::kJob;
+  // An agent of an earlier release takes a closed connection for the end of a
+  // job, so only the connection that the job has inherited may have its lock.
+  request.release_on_disconnect = is_acquire || !is_job || link.version() > 0;
+  request.keep_renewed = is_job && request.release_on_disconnect;
+  if (options_.role == HolderRole::kScript) {
+    request.is_portable = request.lock.releases_itself = false;
+  } else if (is_acquire && link.version() > 0) {
+    // A late copy may be granted after its cancellation, and its agent may fail
+    // before it undoes that. The first renewal asks for the rest (H3).
+    request.lock.ttl = std::min(request.lock.ttl, limits::ValidityMax());
+  }
+}
+
+bool LeaseHolder::AwaitsRenewal(const LocalRequest& request) const {
+  const auto moves = [this](FencingToken token) {
+    const Lease* const lease = Find(token);
+    return lease != nullptr && lease->must_renew && !lease->must_stop();
+  };
+  return absl::c_any_of(request.lock.holding, moves) ||
+         (request.operation == LocalOperation::kSetValue &&
+          moves(request.token));
+}
+
+void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
+  const FastInstant last = std::min(call.answer_by, call.give_up_at);
+  const Link* const link = chooser_.active();
+  if (link == nullptr) return SetTimer(call_timers_, number, call.due, last);
+  LocalRequest& request = call.request;
+  if (AwaitsRenewal(request)) {
+    return SetTimer(call_timers_, number, call.due,
+                    std::min(now + kRetryPause, last));
+  }
+  if (request.operation == LocalOperation::kSetValue &&
+      !MayWrite(*link, number, call)) {
+    return Finish(now, number,
+                  {.outcome = Outcome::kUnavailable,
+                   .text = "the agent has changed during the write"});
+  }
+  if (request.operation == LocalOperation::kRelease && request.token.IsNone() &&
+      link->version() == 0) {
+    return Finish(now, number, {});  // it cannot cancel an acquire
+  }
+  if (request.lock.wait > absl::ZeroDuration()) {
+    request.lock.wait = std::max(call.wait_end - now, absl::Nanoseconds(1));
+  }
+  if (request.operation == LocalOperation::kRenew) {
+    stalled_since_ = std::min(stalled_since_, now);
+  }
+  LocalRequest copy = request;
+  Sign(*link, copy);
+  call.was_sent = true;
+  call.sent_as = pending_.Send(
+      *link, std::move(copy),
+      {.number = number, .token = request.token, .at = now}, out_);
+  SetTimer(call_timers_, number, call.due, last + options_.answer_margin);
+}
+
+// Only the numbers of writes keep a repeated one from overtaking a later one.
+bool LeaseHolder::MayWrite(const Link& link, RequestId number, Call& call) {
+  if (link.version() == 0) call.request.write_number = 0;
+  Lease* const lease = FindLease(call.request.token);
+  const bool is_overtaken = lease != nullptr && lease->last_write > number;
+  if (call.request.write_number == 0 && (call.is_in_doubt || is_overtaken)) {
+    return false;
+  }
+  if (lease != nullptr && !is_overtaken) lease->last_write = number;
+  return true;
+}
+
+void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
+  Call& call = calls_.at(number);
+  const bool is_waiting = call.sent_as != 0 || !call.granted.IsNone();
+  if (!is_waiting && now < std::min(call.answer_by, call.give_up_at)) {
+    return SendCall(now, number, call);
+  }
+  Answer answer = {.outcome = Outcome::kUnavailable, .text = call.refusal};
+  if (answer.text.empty() || chooser_.active() == nullptr) {
+    answer.text = chooser_.active() == nullptr
+                      ? chooser_.problem()
+                      : "no answer from the agent in time";
+  }
+  if (call.request.operation != LocalOperation::kRelease) {
+    call.is_in_doubt |= call.sent_as != 0 && IsDoubtful(call.request);
+    return Finish(now, number, std::move(answer));
+  }
+  answer.outcome = Outcome::kUnknown;
+  if (call.give_up_at <= now) return Finish(now, number, std::move(answer));
+  // The release goes on without the application.
+  out_.answers.push_back({number, std::move(answer)});
+  call.answer_by = FastInstant::Never();
+  if (call.sent_as == 0) return SendCall(now, number, call);
+  SetTimer(call_timers_, number, call.due, call.give_up_at);
+}
+
+// The agent undoes the acquire of a script when its connection ends.
+bool LeaseHolder::IsDoubtful(const LocalRequest& request) const {
+  return HasEffect(request.operation) && options_.role != HolderRole::kScript;
+}
+
+bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
+                        const Answer& answer) {
+  using enum LocalOperation;
+  const Outcome outcome = answer.outcome;
+  const bool is_release = sent.operation == kRelease;
+  // Before the deadline, kUnavailable says that the agent lacks the lock, or
+  // that a stale copy has replaced this request.
+  const bool is_passing =
+      outcome == Outcome::kLeaving ||
+      (outcome == Outcome::kUnavailable && sent.operation != kWatch) ||
+      (outcome == Outcome::kUnknown && IsRepeatable(call.request)) ||
+      (outcome == Outcome::kBusy && is_release);
+  call.is_in_doubt |= outcome == Outcome::kUnknown;
+  if (!is_passing) return false;
+  const FastInstant next =
+      now + kRetryPause * (1 << std::min(call.retries++, 4));
+  // A request that does not wait is repeated only if there is time for it.
+  const FastInstant done = call.request.lock.wait > absl::ZeroDuration()
+                               ? next
+                               : next + (now - sent.at);
+  if (!is_release && done >= call.answer_by) return false;
+  call.refusal = answer.text;
+  SetTimer(call_timers_, sent.number, call.due,
+           std::min({next, call.answer_by, call.give_up_at}));
+  return true;
+}
+
+void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
+                              AgentReply&& reply) {
+  using enum LocalOperation;
+  Answer& answer = reply.answer;
+  Lease* const lease = FindLease(sent.token);
+  if (lease != nullptr && sent.operation == kRenew) {
+    if (answer.outcome == Outcome::kOk) lease->ttl = sent.ttl;
+    OnLeaseReply(now, *lease, sent, reply);
+  } else if (lease != nullptr && sent.operation == kSetValue &&
+             answer.outcome == Outcome::kUnavailable) {
+    OnNews(now, *lease, reply);
+  }
+  Call& call = calls_.at(sent.number);
+  if (Retry(now, sent, call, answer)) return;
+  if (answer.outcome == Outcome::kLeaving)
+    answer.outcome = Outcome::kUnavailable;
+  // An earlier copy may have released it.
+  if (sent.operation == kRelease && answer.outcome == Outcome::kNotHeld &&
+      call.is_in_doubt) {
+    answer = {.outcome = Outcome::kOk};
+  }
+  if (sent.operation == kRenew && answer.outcome == Outcome::kOk) {
+    const Lease* const renewed = Find(sent.token);
+    answer = renewed == nullptr ? Answer{.outcome = Outcome::kNotHeld}
+                                : Answer{.outcome = Outcome::kOk,
+                                         .token = sent.token,
+                                         .lease_end = renewed->valid_until};
+  }
+  Finish(now, sent.number, std::move(answer));
+}
+
+void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
+  const auto found = FindOldestFirst(calls_, number);
+  Call& call = found->second;
+  LocalRequest& request = call.request;
+  const Outcome outcome = answer.outcome;
+  const bool is_acquire = request.operation == LocalOperation::kAcquire;
+  if (call.sent_as != 0 &&
+      (is_acquire || request.operation == LocalOperation::kWatch)) {
+    pending_.SendOnly(
+        link_,
+        {.operation = LocalOperation::kWithdraw, .withdrawn = call.sent_as},
+        out_);
+  }
+  // A later copy of an acquire that the lock table has decided speaks for all.
+  const bool is_decided = outcome == Outcome::kOk ||
+                          outcome == Outcome::kWithdrawn ||
+                          (request.operation == LocalOperation::kRenew &&
+                           outcome == Outcome::kNotHeld) ||
+                          (is_acquire && (outcome == Outcome::kHeld ||
+                                          outcome == Outcome::kTimedOut ||
+                                          outcome == Outcome::kDeadlock));
+  if (call.is_in_doubt && !is_decided) answer.outcome = Outcome::kUnknown;
+  // An agent undoes what it has refused, but may fail before it can.
+  const bool cancels =
+      is_acquire && outcome != Outcome::kOk &&
+      !request.idempotency_key.empty() && call.was_sent &&
+      (call.is_in_doubt || call.sent_as != 0 || outcome == Outcome::kTimedOut ||
+       outcome == Outcome::kUnavailable || outcome == Outcome::kWithdrawn ||
+       outcome == Outcome::kLeaving);
+  const FencingToken unconfirmed =
+      outcome == Outcome::kOk ? FencingToken() : call.granted;
+  std::optional<LocalRequest> cancel;
+  if (cancels) cancel = std::move(request);
+  if (call.answer_by != FastInstant::Never()) {
+    out_.answers.push_back({number, std::move(answer)});
+  }
+  if (IsOwn(number)) --own_calls_open_;
+  if (call.is_anchored) --anchored_;
+  SetTimer(call_timers_, number, call.due, FastInstant::Never());
+  calls_.erase(found);
+  if (Lease* const lease = FindLease(unconfirmed)) {
+    GiveUp(now, *lease, LossReason::kWithdrawn);
+  }
+  if (cancel.has_value()) {
+    const absl::Duration patience =
+        is_closed_ ? options_.request_timeout
+                   : std::max(cancel->lock.ttl, options_.request_timeout);
+    BeginOwn(now, ToCancellation(*std::move(cancel)), now + patience,
+             /*is_anchored=*/false);
+  }
+}
+
+// --- Connections -------------------------------------------------------------
+
+AgentChooser::Needs LeaseHolder::FindNeeds() const {
+  return {.is_busy = !is_idle(),
+          .has_grants = !leases_.empty(),
+          .member = anchored_ > 0 ? anchor_ : NodeId(),
+          .span = span_min_,
+          .stalled_since = stalled_since_};
+}
+
+void LeaseHolder::OnConnected(FastInstant now, LinkId link, LinkFacts facts) {
+  if (chooser_.Find(link) == nullptr) return;
+  chooser_.OnConnected(now, link, std::move(facts), out_);
+}
+
+void LeaseHolder::OnDisconnected(FastInstant now, LinkId id,
+                                 std::string problem) {
+  const Link* const link = chooser_.Find(id);
+  if (link == nullptr) return;
+  // An agent of an earlier release does not keep such a lock for its holder.
+  const bool ends_locks = id == link_ && link->version() == 0 && anchored_ > 0;
+  chooser_.OnDisconnected(now, id, std::move(problem));
+  pending_.Forget(id);
+  for (auto next = leases_.begin(); ends_locks && next != leases_.end();) {
+    Lease& lease = (next++)->second;
+    if (!lease.is_portable) Lose(now, lease, LossReason::kClosed);
+  }
+  FollowChooser(now, out_.closes.size());
+}
+
+void LeaseHolder::OnReply(FastInstant now, LinkId link, AgentReply&& reply) {
+  if (chooser_.Find(link) == nullptr) return;
+  if (reply.id == AgentChooser::kGreetingId) {
+    const size_t closes = out_.closes.size();
+    chooser_.OnGreeting(now, link, reply, FindNeeds(), out_);
+    return FollowChooser(now, closes);
+  }
+  chooser_.NoteHeard(now, link, reply.answer.outcome == Outcome::kLeaving);
+  const std::vector<uint64_t> batch = pending_.TakeBatch(reply.id);
+  if (batch.empty()) return Dispatch(now, reply.id, std::move(reply));
+  const bool is_whole = reply.leases.size() == batch.size();
+  // A refusal of the batch says nothing about its locks.
+  const Answer failed = {.outcome = Outcome::kUnavailable,
+                         .text = reply.answer.text};
+  for (size_t i = 0; i < batch.size(); ++i) {
+    Dispatch(now, batch[i],
+             is_whole ? ToAgentReply(std::move(reply.leases[i]))
+                      : AgentReply{.answer = failed});
+  }
+}
+
+void LeaseHolder::Dispatch(FastInstant now, uint64_t id, AgentReply&& reply) {
+  const std::optional<Sent> sent = pending_.Take(id);
+  if (!sent.has_value()) return;
+  if (sent->purpose == Purpose::kCall) {
+    const auto call = FindOldestFirst(calls_, sent->number);
+    const bool is_awaited = call != calls_.end() && call->second.sent_as == id;
+    if (is_awaited) call->second.sent_as = 0;
+    if (sent->operation == LocalOperation::kAcquire &&
+        reply.answer.outcome == Outcome::kOk) {
+      OnGranted(now, *sent, is_awaited, std::move(reply));
+    } else if (is_awaited) {
+      OnCallReply(now, *sent, std::move(reply));
+    }
+    return;
+  }
+  if (sent->link != link_) return;
+  if (sent->operation == LocalOperation::kAwaitNotices) {
+    listen_at_ = reply.answer.outcome == Outcome::kOk
+                     ? now
+                     : now + options_.request_timeout;
+    for (LeaseReport& notice : reply.leases) {
+      Lease* const lease = FindLease(notice.token);
+      if (lease != nullptr)
+        OnNews(now, *lease, ToAgentReply(std::move(notice)));
+    }
+    return;
+  }
+  Lease* const lease = FindLease(sent->token);
+  if (lease == nullptr || lease->request != sent->number) return;
+  if (sent->purpose == Purpose::kListener) {
+    lease->is_listening = false;
+    return OnNews(now, *lease, reply);
+  }
+  lease->is_asking = false;
+  OnLeaseReply(now, *lease, *sent, reply);
+}
+
+// Moves the requests and locks to the connection that the chooser has chosen.
+void LeaseHolder::FollowChooser(FastInstant now, size_t closes_before) {
+  for (size_t i = closes_before; i < out_.closes.size(); ++i) {
+    pending_.Forget(out_.closes[i]);
+  }
+  const Link* const link = chooser_.active();
+  const LinkId former =
+      std::exchange(link_, link == nullptr ? LinkId() : link->id);
+  if (former == link_) return;
+  listen_at_ = now;
+  stalled_since_ = FastInstant::Never();
+  askers_.clear();
+  for (auto next = leases_.begin(); next != leases_.end();) {
+    Lease& lease = (next++)->second;
+    lease.must_renew =
+        lease.is_portable || (link != nullptr && link->version() > 0);
+    lease.is_asking = lease.is_listening = false;
+    lease.ask_at = now;
+    Review(now, lease);
+  }
+  std::vector<RequestId> open;
+  for (const auto& [number, call] : calls_) {
+    if (call.granted.IsNone()) open.push_back(number);
+  }
+  for (const RequestId number : open) ResumeCall(now, number, former);
+}
+
+void LeaseHolder::ResumeCall(FastInstant now, RequestId number, LinkId former) {
+  Call& call = calls_.at(number);
+  const LocalRequest& request = call.request;
+  const uint64_t sent_as = std::exchange(call.sent_as, 0);
+  call.is_in_doubt |= sent_as != 0 && IsDoubtful(request);
+  call.retries = 0;
+  // A retry with an idempotency key replaces its earlier copy.
+  if (sent_as != 0 && chooser_.Find(former) != nullptr &&
+      request.lock.wait > absl::ZeroDuration() &&
+      request.idempotency_key.empty()) {
+    pending_.SendOnly(
+        former, {.operation = LocalOperation::kWithdraw, .withdrawn = sent_as},
+        out_);
+  }
+  if (sent_as != 0 && !IsRepeatable(request)) {
+    return Finish(now, number,
+                  {.outcome = Outcome::kUnknown,
+                   .text = "the agent disconnected before it answered"});
+  }
+  SendCall(now, number, call);
+}
+
+// --- Time --------------------------------------------------------------------
+
+void LeaseHolder::OnTime(FastInstant now) {
+  while (!lease_timers_.empty() && lease_timers_.front().first.first <= now) {
+    Review(now, leases_.at(lease_timers_.front().first.second));
+  }
+  while (!call_timers_.empty() && call_timers_.front().first.first <= now) {
+    OnCallDue(now, call_timers_.front().first.second);
+  }
+  if (!give_backs_.empty()) SendGiveBacks(now);
+  const Link* const link = chooser_.active();
+  if (link != nullptr && !askers_.empty()) SendUpkeep(now, *link);
+  if (link != nullptr && listen_at_ <= now) {
+    listen_at_ = FastInstant::Never();
+    if (link->version() > 0 && options_.role != HolderRole::kScript) {
+      LocalRequest listener = {.operation = LocalOperation::kAwaitNotices,
+                               .lock = {.wait = kListenerWait},
+                               .is_portable = true};
+      Sign(*link, listener);
+      pending_.Send(*link, std::move(listener),
+                    {.purpose = Purpose::kListener, .at = now}, out_);
+    }
+  }
+  pending_.Flush(out_);
+  const size_t closes = out_.closes.size();
+  chooser_.OnTime(now, FindNeeds(), out_);
+  FollowChooser(now, closes);
+}
+
+FastInstant LeaseHolder::NextDeadline() const {
+  FastInstant next = chooser_.NextDeadline();
+  if (link_ != LinkId()) next = std::min(next, listen_at_);
+  if (!lease_timers_.empty()) {
+    next = std::min(next, lease_timers_.front().first.first);
+  }
+  if (!call_timers_.empty()) {
+    next = std::min(next, call_timers_.front().first.first);
+  }
+  return next;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,212 @@
+#ifndef ENGINE_HOLDER_LEASE_HOLDER_H_
+#define ENGINE_HOLDER_LEASE_HOLDER_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/agent/protocol.h"
+#include "engine/base/chunked_map.h"
+#include "engine/base/recycling_map.h"
+#include "engine/holder/agent_chooser.h"
+#include "engine/holder/holder_output.h"
+#include "engine/holder/lease.h"
+#include "engine/holder/pending_requests.h"
+#include "engine/types/request.h"
+
+namespace cachalot {
+
+// Who keeps the locks of a holder alive.
+enum class HolderRole : uint8_t {
+  // The application renews them. They end with its process.
+  kLibrary,
+  // The holder renews them often, so that nearly a whole lease is left when an
+  // outage begins. The agent renews them too, for a job that outlives the
+  // holder's process.
+  kJob,
+  // Nobody does: the holder only acquires them, at one agent.
+  kScript,
+};
+
+struct HolderOptions {
+  size_t agents = 1;  // in the list
+  HolderRole role = HolderRole::kLibrary;
+  absl::Duration request_timeout = absl::Seconds(5);
+  // How much later than its own deadline an agent's answer may come.
+  absl::Duration answer_margin = absl::Seconds(1);
+  uint64_t secret = 0;  // LocalRequest::secret; random, or zero for none
+  uint64_t salt = 0;    // random; makes the idempotency keys
+};
+
+// The client's side of the contract with the agents (tools/docs/contract.md):
+// it answers each request of its application once, repeats what an agent has
+// left open, keeps its locks valid at any agent, and releases them only when
+// the application has stopped using them. README.md has its rules.
+//
+// It does no I/O and reads no clock. After each batch of events, the driver
+// calls OnTime() and carries out output(). `now` must have been read before
+// that. A copyable value.
+class LeaseHolder {
+ public:
+  // How often a HolderRole::kJob renews.
+  static constexpr absl::Duration kJobRenewalInterval = absl::Milliseconds(500);
+
+  explicit LeaseHolder(const HolderOptions& options)
+      : options_(options), chooser_(options.agents) {}
+
+  // --- The application -------------------------------------------------------
+
+  // A ReleaseRequest says that the application has stopped using the lock.
+  // REQUIRES: `request` is new, and below 2^63.
+  void Submit(FastInstant now, RequestId request, Request&& body);
+  void Withdraw(FastInstant now, RequestId request);
+  // The application has stopped using all locks. Refuses what is open or comes
+  // later.
+  void Close(FastInstant now, LossReason reason);
+  // This is a copy of a holder that has ended, and that knew its locks to be
+  // valid until `valid_until`. It goes on with new connections.
+  void TakeOver(FastInstant now, FastInstant valid_until);
+
+  // --- Connections -----------------------------------------------------------
+
+  void OnConnected(FastInstant now, LinkId link, LinkFacts facts);
+  void OnReply(FastInstant now, LinkId link, AgentReply&& reply);
+  void OnDisconnected(FastInstant now, LinkId link, std::string problem);
+
+  void OnTime(FastInstant now);
+  FastInstant NextDeadline() const;
+  HolderOutput& output() { return out_; }
+
+  // --- Views -----------------------------------------------------------------
+
+  const AgentChooser& chooser() const { return chooser_; }
+  // Null unless the application holds it.
+  const Lease* Find(FencingToken token) const;
+  // It holds nothing, and has nothing to ask or to clean up.
+  bool is_idle() const {
+    return calls_.empty() && leases_.empty() && give_backs_.empty() &&
+           pending_.count(Purpose::kCall) == 0;
+  }
+
+ private:
+  using Link = AgentChooser::Link;
+  using Purpose = PendingRequests::Purpose;
+  using Sent = PendingRequests::Sent;
+  using Timers = ChunkedMap<std::pair<FastInstant, RequestId>, std::monostate>;
+
+  // A request until it has been answered, or a release until it is done.
+  struct Call {
+    LocalRequest request;
+    FastInstant wait_end;  // of an acquire or a watch
+    // When the application is answered at the latest; Never(): it is not.
+    FastInstant answer_by = FastInstant::Never();
+    // Of a release: when the lease has ended anyway.
+    FastInstant give_up_at = FastInstant::Never();
+    FastInstant due = FastInstant::Never();  // its timer
+    uint64_t sent_as = 0;  // to the present agent; zero: it is to be sent
+    int retries = 0;
+    bool was_sent = false;
+    bool is_in_doubt = false;  // a copy may have had an effect
+    bool is_anchored = false;  // it releases a lock that cannot move
+    FencingToken granted;      // of an acquire whose grant is unconfirmed
+    std::vector<FencingToken> given_up;  // grants of its earlier copies
+    std::string refusal;                 // why the last copy has failed
+  };
+
+  // A release of the holder's own that waits for its turn.
+  struct GiveBack {
+    std::string key;
+    FencingToken token;
+    bool is_lost = false;
+    bool is_portable = false;
+    FastInstant give_up_at;
+  };
+
+  // Calls: lease_holder.cc.
+  Call& Begin(FastInstant now, RequestId number, LocalRequest&& request);
+  void BeginOwn(FastInstant now, LocalRequest&& request, FastInstant until,
+                bool is_anchored);
+  void Sign(const Link& link, LocalRequest& request) const;
+  void SendCall(FastInstant now, RequestId number, Call& call);
+  bool AwaitsRenewal(const LocalRequest& request) const;
+  bool MayWrite(const Link& link, RequestId number, Call& call);
+  // Whether a copy without an answer may have had an effect.
+  bool IsDoubtful(const LocalRequest& request) const;
+  void ResumeCall(FastInstant now, RequestId number, LinkId former);
+  void OnCallDue(FastInstant now, RequestId number);
+  void OnCallReply(FastInstant now, const Sent& sent, AgentReply&& reply);
+  bool Retry(FastInstant now, const Sent& sent, Call& call,
+             const Answer& answer);
+  void Finish(FastInstant now, RequestId number, Answer&& answer);
+  void SendGiveBacks(FastInstant now);
+  void Dispatch(FastInstant now, uint64_t id, AgentReply&& reply);
+  void FollowChooser(FastInstant now, size_t closes_before);
+  AgentChooser::Needs FindNeeds() const;
+  static void SetTimer(Timers& timers, RequestId number, FastInstant& due,
+                       FastInstant at);
+
+  // Leases: lease_holder_leases.cc.
+  Lease* FindLease(FencingToken token);
+  void OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
+                 AgentReply&& reply);
+  void OnLateGrant(FastInstant now, const Sent& sent, const AgentReply& reply);
+  // How much of a promise of the present agent the holder counts on.
+  absl::Duration CountOn(const Lease& lease, absl::Duration promise) const;
+  void HandOut(FastInstant now, Lease& lease, const Sent& sent,
+               absl::Duration promise, Answer&& answer);
+  // Takes in the reply to a renewal or a check.
+  void OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
+                    const AgentReply& reply);
+  void OnNews(FastInstant now, Lease& lease, const AgentReply& news);
+  void Extend(FastInstant now, Lease& lease, const Sent& sent,
+              absl::Duration promise);
+  FastInstant NextAsk(FastInstant now, const Lease& lease,
+                      const Sent& sent) const;
+  // Tells the application to stop. May end the lease.
+  void Stop(FastInstant now, Lease& lease, const AgentReply& why, bool is_gone);
+  // Compares the lease with `now`, tells the application, and sets its timer.
+  // May end it.
+  void Review(FastInstant now, Lease& lease);
+  void SendUpkeep(FastInstant now, const Link& link);
+  void Ask(FastInstant now, const Link& link, Lease& lease);
+  // Ends its validity, and tells the application.
+  void Lose(FastInstant now, Lease& lease, LossReason reason);
+  // The same, and releases it.
+  void GiveUp(FastInstant now, Lease& lease, LossReason reason);
+
+  HolderOptions options_;
+  bool is_closed_ = false;
+  AgentChooser chooser_;
+  LinkId link_;            // that `calls_` and `leases_` are set up for
+  FastInstant listen_at_;  // when a kAwaitNotices is sent; Never(): one is open
+  PendingRequests pending_;
+
+  RecyclingMap<RequestId, Call> calls_;
+  Timers call_timers_;
+  uint64_t own_calls_ = 0;
+  size_t own_calls_open_ = 0;
+  std::deque<GiveBack> give_backs_;
+  uint64_t last_write_ = 0;
+
+  RecyclingMap<FencingToken, Lease> leases_;
+  ChunkedMap<std::pair<FastInstant, FencingToken>, std::monostate>
+      lease_timers_;
+  std::deque<FencingToken> askers_;  // in the order of their turns
+  // The leases and releases that cannot move, and the member that has them.
+  size_t anchored_ = 0;
+  NodeId anchor_;
+  absl::Duration span_min_ = absl::InfiniteDuration();
+  FastInstant stalled_since_ = FastInstant::Never();
+
+  HolderOutput out_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_HOLDER_LEASE_HOLDER_H_

@@ -1,0 +1,358 @@
+// How a LeaseHolder keeps its locks valid, and when it gives them up.
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "engine/holder/lease_holder.h"
+#include "engine/holder/translation.h"
+#include "engine/types/limits.h"
+
+namespace cachalot {
+
+namespace {
+
+constexpr absl::Duration kAskPause = absl::Milliseconds(50);
+// An agent takes limits::kRequestsPerSessionMax on one connection.
+constexpr size_t kUpkeepMax = limits::kRequestsPerSessionMax / 4;
+
+// An agent of an earlier release tells of one lock in each request. A lock that
+// is released soon needs none, and locks beyond the limit are only checked.
+constexpr absl::Duration kListenAfter = absl::Milliseconds(20);
+constexpr size_t kListenersMax = limits::kRequestsPerSessionMax / 4;
+// An agent of 0.9.0 that is stopped releases its locks after five seconds by
+// default, whatever it has promised.
+constexpr absl::Duration kOldPromiseMax = absl::Seconds(4);
+
+absl::Duration Quarter(absl::Duration time) {
+  return absl::Nanoseconds(absl::ToInt64Nanoseconds(time) / 4);
+}
+
+}  // namespace
+
+Lease* LeaseHolder::FindLease(FencingToken token) {
+  if (token.IsNone()) return nullptr;
+  const auto found = FindOldestFirst(leases_, token);
+  return found == leases_.end() ? nullptr : &found->second;
+}
+
+const Lease* LeaseHolder::Find(FencingToken token) const {
+  const auto found = leases_.find(token);
+  return found == leases_.end() || found->second.unconfirmed != nullptr
+             ? nullptr
+             : &found->second;
+}
+
+void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
+                            AgentReply&& reply) {
+  const FencingToken token = reply.answer.token;
+  if (!is_awaited) return OnLateGrant(now, sent, reply);
+  if (options_.role == HolderRole::kScript) {
+    return Finish(now, sent.number, std::move(reply.answer));
+  }
+  Call& call = calls_.at(sent.number);
+  // The release of this grant is under way, and would end it under the
+  // application.
+  if (absl::c_linear_search(call.given_up, token) || leases_.contains(token)) {
+    call.request.idempotency_key.push_back('+');
+    return SendCall(now, sent.number, call);
+  }
+  call.granted = token;
+  Lease& lease = leases_.try_emplace(leases_.end(), token)->second;
+  lease.request = sent.number;
+  lease.key = sent.key;
+  lease.token = token;
+  lease.is_portable = reply.is_portable;
+  lease.orders_writes = reply.orders_writes;
+  lease.ttl = call.request.lock.ttl;
+  lease.lease_end = sent.at + lease.ttl;
+  if (!lease.is_portable) {
+    ++anchored_;
+    anchor_ = chooser_.active()->member();
+  }
+  const absl::Duration promise = CountOn(lease, reply.belief);
+  // After a wait the promise, counted from the request, is used up.
+  if (now - sent.at < Quarter(promise)) {
+    return HandOut(now, lease, sent, promise, std::move(reply.answer));
+  }
+  lease.unconfirmed.Make() = std::move(reply.answer);
+  lease.ask_at = now;
+  SetTimer(call_timers_, sent.number, call.due, now + options_.request_timeout);
+  Review(now, lease);
+}
+
+// The grant of a copy that is no longer awaited.
+void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
+                              const AgentReply& reply) {
+  const FencingToken token = reply.answer.token;
+  // Another copy of the request has had the same grant.
+  if (leases_.contains(token)) return;
+  const auto call = calls_.find(sent.number);
+  // The copy at the present agent moves a portable grant there, and gets any
+  // other if the agent is the same.
+  if (call != calls_.end() && call->second.granted.IsNone() &&
+      reply.is_portable) {
+    return;
+  }
+  if (reply.is_portable) {
+    return give_backs_.push_back({.key = sent.key,
+                                  .token = token,
+                                  .is_portable = true,
+                                  .give_up_at = now + sent.ttl});
+  }
+  if (call != calls_.end()) call->second.given_up.push_back(token);
+  pending_.SendOnly(sent.link,
+                    {.operation = LocalOperation::kRelease,
+                     .lock = {.key = sent.key},
+                     .token = token,
+                     .secret = options_.secret},
+                    out_);
+}
+
+absl::Duration LeaseHolder::CountOn(const Lease& lease,
+                                    absl::Duration promise) const {
+  const bool may_be_broken =
+      !lease.is_portable && chooser_.active()->version() == 0;
+  return may_be_broken ? std::min(promise, kOldPromiseMax) : promise;
+}
+
+// A promise counts from before its request was sent (README.md, H1).
+void LeaseHolder::HandOut(FastInstant now, Lease& lease, const Sent& sent,
+                          absl::Duration promise, Answer&& answer) {
+  lease.span = promise;
+  span_min_ = std::min(span_min_, promise);
+  lease.valid_until = std::min(sent.at + promise, lease.lease_end);
+  lease.ask_at = NextAsk(now, lease, sent);
+  answer.lease_end = lease.valid_until;
+  answer.is_portable = lease.is_portable;
+  Finish(now, lease.request, std::move(answer));
+  Review(now, lease);
+}
+
+FastInstant LeaseHolder::NextAsk(FastInstant now, const Lease& lease,
+                                 const Sent& sent) const {
+  const bool is_old = chooser_.active()->version() == 0;
+  if (is_old && !lease.is_listening &&
+      pending_.count(Purpose::kListener) < kListenersMax) {
+    return now + kListenAfter;
+  }
+  const absl::Duration quarter = std::max(Quarter(lease.span), kAskPause / 2);
+  if (options_.role == HolderRole::kJob) {
+    return sent.at + std::min(quarter, kJobRenewalInterval);
+  }
+  // Otherwise the agent has promised all of the lease, and tells of its end.
+  const absl::Duration rounding =
+      (now - sent.at) + (now - sent.at) + kAskPause +
+      absl::Nanoseconds(absl::ToInt64Nanoseconds(lease.ttl) / 200);
+  const bool is_cut_short = lease.lease_end - lease.valid_until > rounding;
+  return is_old || is_cut_short ? sent.at + quarter : FastInstant::Never();
+}
+
+void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
+                               const AgentReply& reply) {
+  const Outcome outcome = reply.answer.outcome;
+  const bool is_renewal = sent.operation == LocalOperation::kRenew;
+  if (outcome == Outcome::kOk || outcome == Outcome::kNotHeld) {
+    stalled_since_ = FastInstant::Never();
+  }
+  if (outcome == Outcome::kNotHeld) {
+    // A lock that may not be renewed is held until its end all the same.
+    return Stop(now, lease, reply,
+                !is_renewal || reply.loss == LossReason::kNone);
+  }
+  if (outcome != Outcome::kOk) {
+    if (sent.purpose == Purpose::kCall) return;
+    lease.must_renew |= lease.is_portable;
+    lease.ask_at = now + kAskPause;
+    return Review(now, lease);
+  }
+  if (reply.loss != LossReason::kNone || lease.must_stop()) {
+    if (!is_renewal)
+      lease.stop_by = std::min(lease.stop_by, sent.at + reply.belief);
+    return Stop(now, lease, reply, /*is_gone=*/false);
+  }
+  if (is_renewal) {
+    lease.must_renew = false;
+    lease.lease_end = std::max(lease.lease_end, sent.at + sent.ttl);
+  }
+  // An agent of 0.9.0 promises time only in answer to a check.
+  lease.must_check = is_renewal && reply.belief == absl::ZeroDuration();
+  Extend(now, lease, sent, CountOn(lease, reply.belief));
+}
+
+void LeaseHolder::Extend(FastInstant now, Lease& lease, const Sent& sent,
+                         absl::Duration promise) {
+  const FastInstant end = std::min(sent.at + promise, lease.lease_end);
+  if (lease.unconfirmed != nullptr) {
+    if (end <= now) {
+      lease.ask_at = lease.must_check ? now : now + kAskPause;
+      return Review(now, lease);
+    }
+    Answer answer = std::move(*lease.unconfirmed);
+    lease.unconfirmed.reset();
+    return HandOut(now, lease, sent, promise, std::move(answer));
+  }
+  lease.span = std::max(lease.span, promise);
+  // What has ended stays so.
+  if (now < lease.valid_until && lease.valid_until < end) {
+    lease.valid_until = end;
+    out_.notices.emplace_back(lease.Notice()).change.lease_moved = true;
+  }
+  lease.ask_at = lease.must_check ? now : NextAsk(now, lease, sent);
+  Review(now, lease);
+}
+
+void LeaseHolder::OnNews(FastInstant now, Lease& lease,
+                         const AgentReply& news) {
+  const Outcome outcome = news.answer.outcome;
+  if (outcome == Outcome::kNotHeld)
+    return Stop(now, lease, news, /*is_gone=*/true);
+  if (outcome == Outcome::kOk && news.loss != LossReason::kNone) {
+    return Stop(now, lease, news, /*is_gone=*/false);
+  }
+  lease.must_renew |= lease.is_portable;
+  lease.ask_at = std::min(lease.ask_at, now);
+  Review(now, lease);
+}
+
+// The release waits for the application, or for the end of validity (H2).
+void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
+                       bool is_gone) {
+  if (lease.unconfirmed != nullptr)
+    return GiveUp(now, lease, LossReason::kWithdrawn);
+  const bool is_news = !lease.must_stop();
+  if (is_news) {
+    lease.reason =
+        why.loss == LossReason::kNone ? LossReason::kRevoked : why.loss;
+    lease.text = why.loss_text;
+    lease.words = why.answer.text;
+  }
+  // The application has released it through another client.
+  if (why.loss == LossReason::kReleased) return Lose(now, lease, why.loss);
+  if (lease.valid_until <= now) return GiveUp(now, lease, LossReason::kExpired);
+  lease.is_gone |= is_gone;
+  lease.belief = Belief::kSuspect;
+  out_.notices.push_back(lease.Notice());
+  // One check tells how long the agent stays.
+  lease.ask_at = is_news && !is_gone ? now : FastInstant::Never();
+  Review(now, lease);
+}
+
+void LeaseHolder::Review(FastInstant now, Lease& lease) {
+  FastInstant due = FastInstant::Never();
+  if (lease.unconfirmed == nullptr) {
+    if (lease.valid_until <= now)
+      return GiveUp(now, lease, LossReason::kExpired);
+    const FastInstant suspect_from = lease.suspect_from();
+    const Belief belief = suspect_from <= now || lease.must_stop()
+                              ? Belief::kSuspect
+                              : Belief::kHeld;
+    if (std::exchange(lease.belief, belief) != belief) {
+      out_.notices.push_back(lease.Notice());
+    }
+    due = belief == Belief::kHeld ? suspect_from : lease.valid_until;
+  }
+  if (!lease.is_asking && link_ != LinkId() && !lease.is_gone) {
+    lease.is_asking = lease.ask_at <= now;
+    if (lease.is_asking) {
+      askers_.push_back(lease.token);
+    } else {
+      due = std::min(due, lease.ask_at);
+    }
+  }
+  if (due == lease.due) return;
+  if (lease.due != FastInstant::Never())
+    lease_timers_.Erase({lease.due, lease.token});
+  lease.due = due;
+  if (due != FastInstant::Never()) lease_timers_.TryEmplace({due, lease.token});
+}
+
+void LeaseHolder::SendUpkeep(FastInstant now, const Link& link) {
+  while (!askers_.empty() && pending_.count(Purpose::kUpkeep) < kUpkeepMax) {
+    Lease* const lease = FindLease(askers_.front());
+    askers_.pop_front();
+    if (lease != nullptr) Ask(now, link, *lease);
+  }
+}
+
+void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
+  const bool is_old = link.version() == 0;
+  const bool is_held = lease.unconfirmed == nullptr;
+  const bool is_job = options_.role == HolderRole::kJob;
+  if (!is_held || is_job)
+    lease.lease_end = std::max(lease.lease_end, now + lease.ttl);
+  LocalRequest request = {.operation = LocalOperation::kCheck,
+                          .lock = {.key = lease.key},
+                          .token = lease.token,
+                          .is_portable = lease.is_portable};
+  if (is_old && is_held && !lease.must_renew && !lease.is_listening &&
+      pending_.count(Purpose::kListener) < kListenersMax) {
+    LocalRequest listener = request;
+    listener.operation = lease.must_stop() ? LocalOperation::kAwaitLoss
+                                           : LocalOperation::kAwaitRevocation;
+    lease.is_listening = true;
+    pending_.Send(link, std::move(listener),
+                  {.purpose = Purpose::kListener,
+                   .number = lease.request,
+                   .token = lease.token,
+                   .at = now},
+                  out_);
+  }
+  // A check costs no entry in the log, but only a renewal lengthens the promise
+  // of a present agent for sure.
+  const bool renews =
+      lease.must_renew || (is_held && !lease.must_check && (is_job || !is_old));
+  if (renews && !lease.must_stop()) {
+    request = ToLocalRequest(
+        RenewRequest{lease.key, lease.token,
+                     std::max(lease.lease_end - now, limits::TtlMin())});
+  }
+  Sign(link, request);
+  if (!lease.must_stop()) stalled_since_ = std::min(stalled_since_, now);
+  pending_.Send(link, std::move(request),
+                {.purpose = Purpose::kUpkeep,
+                 .number = lease.request,
+                 .token = lease.token,
+                 .at = now},
+                out_);
+}
+
+void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
+  if (lease.unconfirmed == nullptr) {
+    if (!lease.must_stop() || reason == LossReason::kReleased)
+      lease.reason = reason;
+    lease.belief = Belief::kLost;
+    out_.notices.push_back(lease.Notice());
+  } else if (const auto found = calls_.find(lease.request);
+             found != calls_.end()) {
+    // It asks again, under a key that the release of this grant does not touch.
+    Call& call = found->second;
+    call.granted = FencingToken();
+    call.is_in_doubt = false;
+    call.request.idempotency_key.push_back('+');
+    SetTimer(call_timers_, lease.request, call.due, now);
+  }
+  if (!lease.is_portable) --anchored_;
+  if (lease.due != FastInstant::Never())
+    lease_timers_.Erase({lease.due, lease.token});
+  leases_.erase(FindOldestFirst(leases_, lease.token));
+  if (!leases_.empty()) return;
+  span_min_ = absl::InfiniteDuration();
+  stalled_since_ = FastInstant::Never();
+}
+
+void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
+  const FastInstant timeout = now + options_.request_timeout;
+  give_backs_.push_back(
+      {.key = lease.key,
+       .token = lease.token,
+       .is_lost = lease.unconfirmed == nullptr,
+       .is_portable = lease.is_portable,
+       .give_up_at = lease.is_portable
+                         ? std::max({timeout, lease.lease_end, now + lease.ttl})
+                         : timeout});
+  if (!lease.is_portable) ++anchored_;
+  Lose(now, lease, reason);
+}
+
+}  // namespace cachalot

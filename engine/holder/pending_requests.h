@@ -1,0 +1,75 @@
+#ifndef ENGINE_HOLDER_PENDING_REQUESTS_H_
+#define ENGINE_HOLDER_PENDING_REQUESTS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "engine/agent/protocol.h"
+#include "engine/base/chunked_map.h"
+#include "engine/holder/agent_chooser.h"
+#include "engine/holder/holder_output.h"
+
+namespace cachalot {
+
+// The requests of a holder that no agent has answered yet. It gathers the
+// renewals and checks of a turn into batches, if the agent takes them.
+class PendingRequests {
+ public:
+  enum class Purpose : uint8_t {
+    kCall,      // `number` is that of a request of the application
+    kUpkeep,    // a renewal or check of the grant `token`
+    kListener,  // waits for news of the grant `token`, or of all
+  };
+
+  struct Sent {
+    Purpose purpose = Purpose::kCall;
+    RequestId number;
+    FencingToken token;
+    FastInstant at;  // before it was sent
+    LinkId link;
+    LocalOperation operation = LocalOperation::kStatus;
+    absl::Duration ttl;
+    std::string key;  // of an acquire
+  };
+
+  // Fills in `sent`. Returns the id of the request.
+  uint64_t Send(const AgentChooser::Link& link, LocalRequest&& request,
+                Sent&& sent, HolderOutput& out);
+  // For a request whose reply does not matter.
+  void SendOnly(LinkId link, LocalRequest&& request, HolderOutput& out);
+  // Sends the batch that has been gathered.
+  void Flush(HolderOutput& out);
+
+  // Nothing if no reply with this id is awaited.
+  std::optional<Sent> Take(uint64_t id);
+  // The ids of the requests in a batch; empty if `id` names none.
+  std::vector<uint64_t> TakeBatch(uint64_t id);
+  // No reply will come on this link.
+  void Forget(LinkId link);
+
+  size_t count(Purpose purpose) const {
+    return counts_[static_cast<size_t>(purpose)];
+  }
+
+ private:
+  struct Batch {
+    LinkId link;
+    std::vector<uint64_t> ids;
+  };
+
+  uint64_t last_id_ = AgentChooser::kGreetingId;
+  ChunkedMap<uint64_t, Sent> sent_;
+  size_t counts_[3] = {};
+  std::map<uint64_t, Batch> batches_;
+  Batch gathered_;
+  LocalRequest gathered_request_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_HOLDER_PENDING_REQUESTS_H_

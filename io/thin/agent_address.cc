@@ -1,0 +1,38 @@
+#include "io/thin/agent_address.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/discovery/resolver.h"
+
+namespace cachalot {
+
+AgentAddress::AgentAddress(std::string name, HostLookup lookup)
+    : name_(std::move(name)), lookup_(std::move(lookup)) {}
+
+std::optional<absl::StatusOr<Address>> AgentAddress::Next() {
+  const auto resolve = [name = name_, lookup = lookup_] {
+    return Resolve(name, EmptyHost::kThisMachine, lookup);
+  };
+  const absl::StatusOr<HostPort> parsed = ParseHostPort(name_);
+  const bool needs_lookup = parsed.ok() && !parsed->literal.has_value();
+  auto resolved = needs_lookup ? resolving_.Take() : resolve();
+  if (!resolved.has_value()) {
+    resolving_.Start(resolve);
+  } else if (resolved->ok()) {
+    known_ = **std::move(resolved);
+  } else if (known_.empty()) {
+    return resolved->status();
+  }
+  if (known_.empty()) return std::nullopt;
+  // Name servers rotate their answers, so the order is our own.
+  std::sort(known_.begin(), known_.end(), [](const auto& a, const auto& b) {
+    return std::pair(!a.IsV4(), a) < std::pair(!b.IsV4(), b);
+  });
+  auto next = std::find(known_.begin(), known_.end(), last_);
+  if (next != known_.end()) ++next;
+  last_ = next == known_.end() ? known_.front() : *next;
+  return last_;
+}
+
+}  // namespace cachalot

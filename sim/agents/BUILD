@@ -1,0 +1,17 @@
+load("//tools/build:room.bzl", "room")
+
+room(
+    name = "agents",
+    deps = [
+        "//engine/agent",
+        "//engine/base",
+        "//engine/holder",
+        "//engine/locks",
+        "//engine/node",
+        "//engine/types",
+        "//sim/checkers",
+        "//sim/clients",
+        "//sim/judge",
+        "//sim/world",
+    ],
+)

@@ -1,0 +1,137 @@
+#include "sim/agents/agent.h"
+
+#include <variant>
+
+#include "engine/node/node.h"
+
+namespace cachalot::sim {
+
+void Agent::Receive(const World& world, Incoming&& incoming) {
+  inbox_.push_back(std::move(incoming));
+  has_work_ = true;
+  due_ = world.now();
+}
+
+void Agent::Stepped(const World& world, const Actions& actions) {
+  bool has_news = false;
+  for (const Action& action : actions) {
+    if (const auto* session = std::get_if<AnnounceSession>(&action)) {
+      custodian_.OnSession(*session);
+      has_news = true;
+    } else if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
+      const auto own = own_numbers_.find(answer->request);
+      if (own == own_numbers_.end()) continue;
+      const RequestId number = own->second;
+      world_numbers_.erase(number);
+      custodian_.OnAnswer(world.Read(host_), number, Answer(answer->answer));
+      const Custody* const granted = custodian_.FindGrant(answer->answer.token);
+      if (granted == nullptr || granted->request != number) {
+        own_numbers_.erase(own);
+      }
+      has_news = has_work_ = true;
+    } else if (const auto* notice = std::get_if<NotifyHolder>(&action)) {
+      const auto own = own_numbers_.find(notice->request);
+      if (own == own_numbers_.end()) continue;
+      NotifyHolder translated = *notice;
+      translated.request = own->second;
+      if (notice->belief == Belief::kLost) own_numbers_.erase(own);
+      custodian_.OnNotice(world.Read(host_), translated);
+      has_news = has_work_ = true;
+    } else if (std::holds_alternative<LeaveRefused>(action)) {
+      custodian_.Stay();
+      is_leaving_ = false;
+    }
+  }
+  if (has_news) TellPromises(world);
+  // The clocks may have jumped, or the process may have been resumed.
+  due_ = has_work_ ? world.now()
+                   : world.clock(host_).When(custodian_.NextDeadline());
+}
+
+// The most that the agent would promise now, whether or not its holder asks.
+void Agent::TellPromises(const World& world) {
+  const CustodyTable& grants = custodian_.grants();
+  for (const FencingToken token : grants.ListTokens()) {
+    const Custody& custody = *grants.Find(token);
+    // A grant that no client has heard of may be undone at any time.
+    if (!custody.is_portable || custody.promised_end == FastInstant()) continue;
+    judge_->NoteAgentPromise(world, host_, custody.key, token,
+                             grants.PromisableEnd(custody));
+  }
+}
+
+void Agent::BeginLeave(const World& world, const LeaveRequested& how,
+                       bool hands_over) {
+  custodian_.BeginLeave(world.Read(host_), LossReason::kLeft, hands_over);
+  leaves_.push_back(how);
+  is_leaving_ = has_work_ = true;
+  due_ = world.now();
+}
+
+void Agent::RunTurn(World& world) {
+  due_ = RealInstant::Never();
+  if (world.IsPaused(host_)) return;
+  has_work_ = false;
+  const Now now = world.Read(host_);
+  for (Incoming& incoming : std::exchange(inbox_, {})) {
+    Handle(world, now, std::move(incoming));
+  }
+  custodian_.OnTime(now);
+  Submit(world);
+  if (!leaves_.empty() && custodian_.MayLeave(now)) {
+    for (const LeaveRequested& how : std::exchange(leaves_, {})) {
+      world.LeaveNow(host_, how);
+    }
+  }
+  due_ = world.clock(host_).When(custodian_.NextDeadline());
+}
+
+void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
+  const ConnectionId id = incoming.connection;
+  if (std::holds_alternative<Opened>(incoming.what)) {
+    custodian_.OnConnected(id, incoming.identity, SharedBytes());
+    if (incoming.has_lifeline) custodian_.OnLifeline(id);
+    return;
+  }
+  if (std::holds_alternative<Closed>(incoming.what)) {
+    return custodian_.OnDisconnected(now, id);
+  }
+  if (std::holds_alternative<Died>(incoming.what)) {
+    return custodian_.OnDied(now, id);
+  }
+  auto& request = std::get<LocalRequest>(incoming.what);
+  if (request.is_greeting) {
+    AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
+    reply.greeting.Make() = Greet(world);
+    return custodian_.replies().push_back({id, std::move(reply)});
+  }
+  // The real driver takes a digest of the caller's name and the secret.
+  if (request.is_portable) request.lock.portable.holder = ~request.secret;
+  custodian_.OnRequest(now, id, std::move(request));
+}
+
+Greeting Agent::Greet(const World& world) const {
+  const Node& node = *world.node(host_);
+  return {.version = kAgentProtocolVersion,
+          .member = node.id(),
+          .member_name = HostName(host_),
+          .cluster = node.identity().cluster,
+          .has_leader = !node.consensus().leader().IsNone(),
+          .has_session = node.client().has_session() && !is_leaving_};
+}
+
+void Agent::Submit(World& world) {
+  Custodian::Output output = std::exchange(custodian_.output(), {});
+  for (RequestSubmitted& submitted : output.submissions) {
+    const RequestId number = world.Submit(host_, std::move(submitted.body));
+    own_numbers_[number] = submitted.request;
+    world_numbers_[submitted.request] = number;
+  }
+  for (const RequestId own : output.withdrawals) {
+    const auto number = world_numbers_.find(own);
+    if (number != world_numbers_.end()) world.Withdraw(host_, number->second);
+  }
+  custodian_.forgotten().clear();
+}
+
+}  // namespace cachalot::sim

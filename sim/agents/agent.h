@@ -1,0 +1,64 @@
+#ifndef SIM_AGENTS_AGENT_H_
+#define SIM_AGENTS_AGENT_H_
+
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "engine/agent/custodian.h"
+#include "sim/agents/connections.h"
+#include "sim/judge/judge.h"
+#include "sim/world/world.h"
+
+namespace cachalot::sim {
+
+// Drives the Custodian of one process, as io/local does with sockets.
+class Agent {
+ public:
+  struct Incoming {
+    ConnectionId connection;
+    Arrival what;
+    // Of Opened.
+    ClientIdentity identity;
+    bool has_lifeline = false;
+  };
+
+  // `judge` outlives this object.
+  Agent(HostId host, const CustodianOptions& options, Judge* judge)
+      : host_(host), judge_(judge), custodian_(options) {}
+
+  void Receive(const World& world, Incoming&& incoming);
+  void Stepped(const World& world, const Actions& actions);
+  // The node leaves once the holders have had their time.
+  void BeginLeave(const World& world, const LeaveRequested& how,
+                  bool hands_over);
+
+  RealInstant due() const { return due_; }
+  void RunTurn(World& world);
+  // To be moved from, and cleared.
+  std::vector<SendReply>& replies() { return custodian_.replies(); }
+
+ private:
+  void Handle(const World& world, const Now& now, Incoming&& incoming);
+  Greeting Greet(const World& world) const;
+  void Submit(World& world);
+  void TellPromises(const World& world);
+
+  HostId host_;
+  Judge* judge_;
+  Custodian custodian_;
+  std::vector<Incoming> inbox_;
+  RealInstant due_ = RealInstant::Never();
+  bool has_work_ = false;
+  bool is_leaving_ = false;
+  std::vector<LeaveRequested> leaves_;  // that the node has not heard of
+  // The custodian's number of each of the world's requests, until its answer or
+  // the end of its grant; and the reverse, until its answer.
+  std::map<RequestId, RequestId> own_numbers_;
+  std::map<RequestId, RequestId> world_numbers_;
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_AGENTS_AGENT_H_

@@ -1,0 +1,263 @@
+#include "sim/agents/client_world.h"
+
+#include <algorithm>
+#include <optional>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "engine/node/node.h"
+#include "sim/agents/describe_arrival.h"
+
+namespace cachalot::sim {
+
+namespace {
+
+constexpr uint64_t kTurnsAtOnceMax = 10'000;
+constexpr int kConnectionsPerAgentMax = 3;  // rule 5 of the contract
+
+}  // namespace
+
+ClientWorld::ClientWorld(const ClientWorldOptions& options,
+                         ChoiceSource* choices, Judge* judge,
+                         Workload* workload)
+    : options_(options),
+      judge_(judge),
+      workload_(workload),
+      chance_(choices, "agents"),
+      connections_(options.latency, choices) {}
+
+// --- Agents ------------------------------------------------------------------
+
+// The agents of earlier releases are not simulated.
+void ClientWorld::Started(const World& world, HostId host) {
+  if (!options_.has_agents || world.IsOld(host)) return;
+  agents_.try_emplace(
+      host, host,
+      CustodianOptions{.lease = world.node(host)->options().lease,
+                       .limits = options_.limits,
+                       .salt = world.steps() << 24},
+      judge_);
+}
+
+void ClientWorld::Stepped(const World& world, HostId host, const Event&,
+                          const Actions& actions) {
+  const auto agent = agents_.find(host);
+  if (agent == agents_.end()) return;
+  agent->second.Stepped(world, actions);
+  SendReplies(world, host, agent->second);
+  const uint64_t entries = judge_->counters().entries;
+  if (std::exchange(entries_checked_, entries) != entries) {
+    CheckWrites(world, host);
+  }
+}
+
+void ClientWorld::CheckWrites(const World& world, HostId host) {
+  for (const ClusterId cluster : judge_->clusters()) {
+    const Complaint complaint =
+        answers_.CheckValues(cluster, judge_->table(cluster), world.now());
+    if (complaint.has_value()) judge_->Complain(world, host, *complaint);
+  }
+}
+
+void ClientWorld::Stopping(const World& world, HostId host) {
+  if (agents_.erase(host) == 0) return;
+  chance_.BeginItem();
+  connections_.NoteAgentStopped(world.now(), host,
+                                !chance_.Happens(Rate::Percent(30)));
+}
+
+// A process that is stopped by a signal hands its clients' locks over.
+bool ClientWorld::DefersLeave(const World& world, HostId host,
+                              const LeaveRequested& how) {
+  const auto agent = agents_.find(host);
+  if (agent == agents_.end()) return false;
+  chance_.BeginItem();
+  agent->second.BeginLeave(
+      world, how,
+      how.comes_back || (how.is_forced && chance_.Happens(Rate::Percent(50))));
+  return true;
+}
+
+void ClientWorld::SendReplies(const World& world, HostId host, Agent& agent) {
+  for (auto& [connection, reply] : std::exchange(agent.replies(), {})) {
+    Send(world, connection, Side::kClient,
+         Replied{std::move(reply), world.node(host)->identity().cluster});
+  }
+}
+
+// --- Applications ------------------------------------------------------------
+
+ApplicationId ClientWorld::Launch(const ApplicationOptions& options) {
+  last_application_ = last_application_.Next();
+  processes_.emplace(last_application_,
+                     Process{Application(last_application_, options,
+                                         {judge_, &answers_, workload_})});
+  return last_application_;
+}
+
+Application* ClientWorld::Find(ApplicationId id) {
+  const auto found = processes_.find(id);
+  return found == processes_.end() ? nullptr : &found->second.application;
+}
+
+void ClientWorld::Kill(const World& world, ApplicationId id) {
+  Find(id)->Die(world, connections_.NoteDeath(world.now(), id));
+  processes_.erase(id);
+}
+
+void ClientWorld::Finish(const World& world) {
+  while (!processes_.empty()) Kill(world, processes_.begin()->first);
+}
+
+void ClientWorld::Inflict(const World& world, ApplicationId id, Mishap mishap) {
+  for (const auto& [link, open] : processes_.at(id).links) {
+    connections_.Inflict(world.now(), open.first, Side::kAgent, mishap);
+  }
+}
+
+void ClientWorld::Heal() {
+  misfortune_ = nullptr;
+  connections_.set_latency(ClientWorldOptions().latency);
+}
+
+void ClientWorld::RunApplication(const World& world, ApplicationId id,
+                                 Process& process) {
+  Application& application = process.application;
+  application.RunTurn(world);
+  HolderOutput& out = application.output();
+  for (auto& [link, request] : std::exchange(out.sends, {})) {
+    const auto open = process.links.find(link);
+    if (open == process.links.end()) continue;
+    Send(world, open->second.first, Side::kAgent, std::move(request));
+  }
+  for (const LinkId link : std::exchange(out.closes, {})) {
+    const auto open = process.links.extract(link);
+    if (open.empty()) continue;
+    connections_.Close(world.now(), open.mapped().first, Side::kClient);
+  }
+  for (const OpenLink& open : std::exchange(out.opens, {})) {
+    const ApplicationOptions& options = application.options();
+    const HostId host = application.Resolve(open.agent);
+    const bool is_local = host == options.home;
+    process.links[open.link] = {
+        connections_.Open(
+            world.now(), {id, open.link, host, is_local && !options.has_proxy}),
+        open.agent};
+    // All run as one user, or with one certificate name.
+    identities_.push_back(
+        {.principal = 1,
+         .process = is_local ? id.value() : 0,
+         .machine = is_local ? 0 : id.value(),
+         .caller = options.caller != 0 ? options.caller : id.value()});
+    const auto count = absl::c_count_if(process.links, [&](const auto& other) {
+      return other.second.second == open.agent;
+    });
+    if (count > kConnectionsPerAgentMax) {
+      judge_->Complain(world, host,
+                       Say("holder ", id, " has ", count, " connections here"));
+    }
+  }
+}
+
+// --- Connections and time ----------------------------------------------------
+
+void ClientWorld::Send(const World& world, ConnectionId id, Side to,
+                       Arrival&& what) {
+  const Mishap mishap =
+      misfortune_ ? misfortune_(connections_.ends(id)) : Mishap::kNone;
+  const bool is_here =
+      mishap != Mishap::kNone && mishap <= kLastConnectionMishap;
+  if (is_here) connections_.Inflict(world.now(), id, to, mishap);
+  connections_.Send(world.now(), id, to, std::move(what));
+}
+
+// The kernel accepts a connection, also for a process that is paused.
+void ClientWorld::Accept(const World& world, ConnectionId id) {
+  const Connections::Ends& ends = connections_.ends(id);
+  const auto agent = agents_.find(ends.host);
+  if (agent == agents_.end()) {
+    return connections_.NoteAgentStopped(world.now(), ends.host,
+                                         /*is_noticed=*/true);
+  }
+  agent->second.Receive(
+      world, {id, Opened{}, identities_[id.value() - 1], ends.is_direct});
+  Send(world, id, Side::kClient, Opened{});
+}
+
+void ClientWorld::Deliver(const World& world,
+                          Connections::Delivery&& delivery) {
+  const ConnectionId id = delivery.connection;
+  const Connections::Ends& ends = connections_.ends(id);
+  if (delivery.to == Side::kClient) {
+    Process& process = processes_.at(ends.application);
+    if (std::holds_alternative<Closed>(delivery.what)) {
+      connections_.Close(world.now(), id, Side::kClient);
+      process.links.erase(ends.link);
+    }
+    process.application.Receive(world, ends.link, ends.host,
+                                std::move(delivery.what));
+  } else if (std::holds_alternative<Opened>(delivery.what)) {
+    Accept(world, id);
+  } else {
+    agents_.at(ends.host).Receive(world, {id, std::move(delivery.what)});
+  }
+}
+
+RealInstant ClientWorld::NextDue() const {
+  RealInstant next = connections_.NextDue();
+  for (const auto& [host, agent] : agents_) next = std::min(next, agent.due());
+  for (const auto& [id, process] : processes_) {
+    next = std::min(next, process.application.due());
+  }
+  return next;
+}
+
+void ClientWorld::RunNext(World& world) {
+  const RealInstant now = world.now();
+  turns_ = std::exchange(last_turn_, now) == now ? turns_ + 1 : 0;
+  if (turns_ == kTurnsAtOnceMax) {
+    return judge_->Complain(world, HostId(1), "an agent or a holder spins");
+  }
+  if (connections_.NextDue() <= now) {
+    std::optional<Connections::Delivery> delivery = connections_.TakeNext();
+    if (!delivery.has_value()) return;
+    if (world.trace().is_on()) {
+      const Connections::Ends& ends = connections_.ends(delivery->connection);
+      world.trace().Line(
+          now,
+          Say(HostName(ends.host), delivery->to == Side::kAgent ? " <" : " >"),
+          Say("holder ", ends.application, ", link ", ends.link, ": ",
+              DescribeArrival(delivery->what)));
+    }
+    return Deliver(world, *std::move(delivery));
+  }
+  for (auto& [host, agent] : agents_) {
+    if (agent.due() > now) continue;
+    agent.RunTurn(world);
+    return SendReplies(world, host, agent);
+  }
+  for (auto& [id, process] : processes_) {
+    if (process.application.due() <= now) {
+      return RunApplication(world, id, process);
+    }
+  }
+}
+
+std::string ClientWorld::FindLeftover(const World& world,
+                                      bool with_late_copies) const {
+  for (const auto& [id, process] : processes_) {
+    const Application& application = process.application;
+    if (application.has_unanswered() || !application.held().empty()) {
+      return Say("holder ", id, " has not finished");
+    }
+  }
+  for (const auto& [host, agent] : agents_) {
+    const ClusterId cluster = world.node(host)->identity().cluster;
+    if (cluster.IsNone()) continue;
+    return answers_.CheckReleased(judge_->table(cluster), with_late_copies)
+        .value_or("");
+  }
+  return "";
+}
+
+}  // namespace cachalot::sim

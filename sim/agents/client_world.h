@@ -1,0 +1,99 @@
+#ifndef SIM_AGENTS_CLIENT_WORLD_H_
+#define SIM_AGENTS_CLIENT_WORLD_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "engine/agent/shares.h"
+#include "sim/agents/agent.h"
+#include "sim/agents/application.h"
+#include "sim/agents/connections.h"
+#include "sim/agents/mishap.h"
+#include "sim/checkers/true_answers.h"
+#include "sim/world/world.h"
+
+namespace cachalot::sim {
+
+struct ClientWorldOptions {
+  bool has_agents = false;
+  AgentLimits limits;
+  Delay latency = {absl::Microseconds(20), absl::Milliseconds(2)};
+};
+
+// What lies outside the nodes: an agent in each process of this release,
+// applications, and the connections between them.
+class ClientWorld : public Watcher {
+ public:
+  // Decides on each message. A mishap of a process is its own to carry out.
+  using Misfortune = std::function<Mishap(const Connections::Ends&)>;
+
+  // The pointers outlive this object. `workload` may be null.
+  ClientWorld(const ClientWorldOptions& options, ChoiceSource* choices,
+              Judge* judge, Workload* workload);
+
+  void Started(const World& world, HostId host) override;
+  void Stepped(const World& world, HostId host, const Event& event,
+               const Actions& actions) override;
+  void Stopping(const World& world, HostId host) override;
+  bool DefersLeave(const World& world, HostId host,
+                   const LeaveRequested& how) override;
+
+  RealInstant NextDue() const;
+  void RunNext(World& world);
+
+  ApplicationId Launch(const ApplicationOptions& options);
+  void Kill(const World& world, ApplicationId id);
+  // Null if it is dead.
+  Application* Find(ApplicationId id);
+  // On all its connections.
+  void Inflict(const World& world, ApplicationId id, Mishap mishap);
+  void set_misfortune(Misfortune misfortune) {
+    misfortune_ = std::move(misfortune);
+  }
+  // No more mishaps or long delays.
+  void Heal();
+  // At the end of a run: completes the history.
+  void Finish(const World& world);
+
+  // What applications have left open, or left held against their will. For
+  // people; empty if there is nothing.
+  std::string FindLeftover(const World& world, bool with_late_copies) const;
+
+ private:
+  struct Process {
+    Application application;
+    // Its open links, with their entries in its list of agents.
+    std::map<LinkId, std::pair<ConnectionId, size_t>> links;
+  };
+
+  void Deliver(const World& world, Connections::Delivery&& delivery);
+  void Accept(const World& world, ConnectionId id);
+  void Send(const World& world, ConnectionId id, Side to, Arrival&& what);
+  void SendReplies(const World& world, HostId host, Agent& agent);
+  void RunApplication(const World& world, ApplicationId id, Process& process);
+  void CheckWrites(const World& world, HostId host);
+
+  ClientWorldOptions options_;
+  Judge* judge_;
+  Workload* workload_;
+  TrueAnswers answers_;
+  Chance chance_;
+  Misfortune misfortune_;
+  Connections connections_;
+  std::map<HostId, Agent> agents_;
+  std::map<ApplicationId, Process> processes_;
+  std::vector<ClientIdentity> identities_;  // by connection
+  ApplicationId last_application_;
+  uint64_t entries_checked_ = 0;
+  // Turns since time last advanced.
+  RealInstant last_turn_;
+  uint64_t turns_ = 0;
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_AGENTS_CLIENT_WORLD_H_

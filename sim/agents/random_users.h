@@ -1,0 +1,68 @@
+#ifndef SIM_AGENTS_RANDOM_USERS_H_
+#define SIM_AGENTS_RANDOM_USERS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "sim/agents/client_world.h"
+#include "sim/clients/workload.h"
+#include "sim/world/agenda.h"
+#include "sim/world/chance.h"
+
+namespace cachalot::sim {
+
+struct UserOptions {
+  std::vector<ApplicationOptions> applications;
+  absl::Duration pause = absl::Milliseconds(300);  // mean, between two actions
+  Delay ttl = {absl::Seconds(1), absl::Seconds(10)};
+  Rate mishaps;  // of a connection, per message
+  // Each of these is per action.
+  Rate releases = Rate::Percent(15);
+  Rate long_leases;  // per acquire, on a key that is never used again
+  Rate dies;         // and starts again as another holder
+  Rate pauses;
+  Rate intrudes;  // names another application's grant
+  Rate revokes;
+  Rate floods;  // asks for more locks than its agent takes
+};
+
+// Uses the applications of a ClientWorld at random. They contend for the keys
+// of the workload and for keys of their own.
+class RandomUsers {
+ public:
+  // The pointers outlive this object.
+  RandomUsers(const UserOptions& options, ChoiceSource* choices,
+              ClientWorld* clients, const Workload* workload);
+
+  RealInstant NextDue() const { return turns_.NextDue(); }
+  void RunNext(const World& world);
+  // From now on they release their locks and acquire none.
+  void Stop() { is_stopped_ = true; }
+
+ private:
+  struct User {
+    ApplicationId id;
+    Chance chance;
+  };
+
+  void Act(const World& world, size_t number);
+  bool Misbehave(const World& world, size_t number);
+  void Acquire(const World& world, Application& application, Chance& chance);
+  void Intrude(const World& world, Application& application,
+               const HolderBelief& grant, Chance& chance);
+
+  UserOptions options_;
+  ClientWorld* clients_;
+  const Workload* workload_;
+  Chance mishaps_;
+  bool is_stopped_ = false;
+  uint64_t last_key_ = 0;
+  std::vector<User> users_;
+  Agenda<size_t> turns_;
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_AGENTS_RANDOM_USERS_H_

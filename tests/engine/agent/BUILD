@@ -1,0 +1,9 @@
+load("//tools/build:room_tests.bzl", "room_tests")
+
+room_tests(
+    name = "tests",
+    deps = [
+        "//engine/agent",
+        "//engine/types",
+    ],
+)

@@ -1,0 +1,238 @@
+#include "engine/agent/custodian.h"
+
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "engine/types/features.h"
+#include "gtest/gtest.h"
+
+namespace cachalot {
+namespace {
+
+// Plays the node and the clients. Each connection is a process of its own, and
+// all run as one user.
+class CustodianTest : public testing::Test {
+ protected:
+  using enum LocalOperation;
+  static constexpr ConnectionId kOwn{1};
+  static constexpr ConnectionId kOther{2};
+  static constexpr absl::Duration kLease = absl::Seconds(30);
+
+  CustodianTest() { Start({}); }
+
+  void Start(const AgentLimits& limits, uint32_t features = kAllFeatures) {
+    custodian_ = Custodian({.limits = limits});
+    is_portable_ = features != 0;
+    custodian_.OnSession({.belief_end = now_.fast + absl::Seconds(9),
+                          .validity_max = absl::Minutes(1),
+                          .features = features});
+    for (const ConnectionId id : {kOwn, kOther}) {
+      custodian_.OnConnected(
+          id, {.principal = 1, .process = id.value(), .caller = id.value()},
+          SharedBytes());
+    }
+  }
+  void Pass(absl::Duration time = absl::ZeroDuration()) {
+    now_ = {.slow = now_.slow + time, .fast = now_.fast + time};
+    custodian_.OnTime(now_);
+    for (auto& [connection, reply] : std::exchange(custodian_.replies(), {})) {
+      replies_[reply.id] = std::move(reply);
+    }
+  }
+  uint64_t Send(ConnectionId id, LocalRequest request) {
+    request.id = ++last_id_;
+    request.is_portable = true;
+    request.lock.portable.holder = 100 + request.secret;
+    custodian_.OnRequest(now_, id, std::move(request));
+    Pass();
+    return last_id_;
+  }
+  uint64_t Ask(ConnectionId id, const std::string& key, uint64_t secret = 7) {
+    return Send(id, {.operation = kAcquire,
+                     .lock = {.key = key, .ttl = kLease, .wait = kLease},
+                     .release_on_disconnect = true,
+                     .secret = secret,
+                     .idempotency_key = key});
+  }
+  std::vector<RequestSubmitted>& submitted() {
+    return custodian_.output().submissions;
+  }
+  // Grants the last acquire.
+  void Grant() {
+    token_ = FencingToken(++grants_);
+    request_ = submitted().back().request;
+    submitted().pop_back();
+    custodian_.OnAnswer(now_, request_,
+                        {.outcome = Outcome::kOk,
+                         .token = token_,
+                         .lease_end = now_.fast + kLease - absl::Seconds(1),
+                         .is_portable = is_portable_});
+    Pass();
+  }
+  // Returns the promise.
+  absl::Duration Hold(uint64_t secret = 7) {
+    const uint64_t id = Ask(kOwn, "key", secret);
+    Grant();
+    return replies_.at(id).belief;
+  }
+  uint64_t Name(ConnectionId id, LocalOperation operation, uint64_t secret) {
+    return Send(id, {.operation = operation,
+                     .lock = {.key = "key"},
+                     .token = token_,
+                     .secret = secret});
+  }
+  void Kill(ConnectionId id) {
+    custodian_.OnDisconnected(now_, id);
+    custodian_.OnDied(now_, id);
+    Pass();
+  }
+  bool HasReleased() {
+    return !submitted().empty() &&
+           std::holds_alternative<ReleaseRequest>(submitted().back().body);
+  }
+
+  Now now_;
+  bool is_portable_ = true;
+  uint64_t last_id_ = 0;
+  uint64_t grants_ = 0;
+  RequestId request_;
+  FencingToken token_;
+  std::map<uint64_t, AgentReply> replies_;
+  Custodian custodian_{{}};
+};
+
+TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
+  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
+    Start({}, features);
+    const absl::Duration promise = Hold();
+    ASSERT_GT(promise, absl::Seconds(3));
+    custodian_.OnDisconnected(now_, kOwn);
+    Pass(promise);
+    EXPECT_FALSE(HasReleased());
+    Pass(absl::Minutes(1));
+    ASSERT_TRUE(HasReleased());
+    EXPECT_TRUE(std::get<ReleaseRequest>(submitted()[0].body).needs_custody);
+  }
+}
+
+TEST_F(CustodianTest, ADeathFreesTheLockAtOnce) {
+  Hold();
+  Kill(kOwn);
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(CustodianTest, AnotherProcessOfTheUserIsNotTheHolder) {
+  for (const uint64_t secret : {7U, 0U}) {
+    Start({});
+    Hold(secret);
+    EXPECT_EQ(replies_.at(Name(kOther, kRelease, 0)).answer.outcome,
+              Outcome::kNotHeld);
+    EXPECT_FALSE(HasReleased());
+  }
+}
+
+TEST_F(CustodianTest, AStrangerThatChecksAnOrphanDoesNotTakeItAlong) {
+  Start({}, 0);
+  Hold();
+  custodian_.OnDisconnected(now_, kOwn);
+  Name(kOther, kCheck, 8);
+  Kill(kOther);
+  EXPECT_FALSE(HasReleased());
+}
+
+TEST_F(CustodianTest, ARevocationIsToldAndWaitsForThePromise) {
+  Start({}, 0);
+  const absl::Duration promise = Hold();
+  const uint64_t listener =
+      Send(kOwn,
+           {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 7});
+  custodian_.OnNotice(now_, {.request = request_,
+                             .token = token_,
+                             .belief = Belief::kSuspect,
+                             .reason = LossReason::kRevoked});
+  Pass(promise);
+  EXPECT_EQ(replies_.at(listener).leases.at(0).loss, LossReason::kRevoked);
+  EXPECT_FALSE(HasReleased());
+  Pass(absl::Seconds(1));
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(CustodianTest, AFastClockThatJumpsEndsNoPromise) {
+  Start({}, 0);
+  const absl::Duration promise = Hold();
+  now_.fast = now_.fast + absl::Hours(1);
+  custodian_.OnNotice(now_, {.request = request_,
+                             .token = token_,
+                             .belief = Belief::kLost,
+                             .reason = LossReason::kExpired});
+  EXPECT_EQ(replies_.at(Name(kOwn, kCheck, 7)).loss, LossReason::kExpired);
+  Pass(promise);
+  EXPECT_FALSE(HasReleased());
+  Pass(absl::Seconds(1));
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(CustodianTest, ItLeavesWhenTheHolderHasReleased) {
+  Hold();
+  custodian_.BeginLeave(now_, LossReason::kLeft, /*hands_over=*/false);
+  Pass(absl::Seconds(1));
+  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_FALSE(HasReleased());
+  Name(kOwn, kRelease, 7);
+  EXPECT_TRUE(custodian_.MayLeave(now_));
+}
+
+TEST_F(CustodianTest, AWaiterKeepsItsPlaceForAMomentWithoutItsConnection) {
+  Ask(kOwn, "key");
+  custodian_.OnDisconnected(now_, kOwn);
+  Pass(Custodian::kReconnectGrace / 2);
+  EXPECT_TRUE(custodian_.output().withdrawals.empty());
+  Pass(Custodian::kReconnectGrace / 2);
+  EXPECT_EQ(custodian_.output().withdrawals.size(), 1);
+}
+
+TEST_F(CustodianTest, ARetryGetsTheSameGrantWhileAVoterIsOld) {
+  Start({}, 0);
+  Hold();
+  EXPECT_EQ(replies_.at(Ask(kOther, "key")).answer.token, token_);
+  EXPECT_TRUE(submitted().empty());
+}
+
+TEST_F(CustodianTest, AGreedyCallerIsRefusedAndOthersAreNot) {
+  Start({.acquires = 64});
+  uint64_t id = 0;
+  for (int i = 0; i < 64; ++i) id = Ask(kOwn, absl::StrCat(i));
+  EXPECT_EQ(replies_.at(id).answer.outcome, Outcome::kBusy);
+  EXPECT_GT(custodian_.refusals().count, 0);
+  EXPECT_FALSE(replies_.contains(Ask(kOther, "key", 8)));
+}
+
+TEST_F(CustodianTest, AFullAgentTakesTheRequestsOfHolders) {
+  Start({.local_connections = 1, .acquires = 1, .locks = 1});
+  Hold();
+  EXPECT_EQ(replies_.at(Ask(kOther, "other", 8)).answer.outcome,
+            Outcome::kBusy);
+  EXPECT_EQ(replies_.at(Name(kOther, kCheck, 7)).answer.outcome, Outcome::kOk);
+  Name(kOther, kRelease, 7);
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(CustodianTest, ARenewalDoesNotWaitForTheCleanUpOfAnotherClient) {
+  Start({.upkeep_open = 32});
+  for (int i = 0; i < 200; ++i) {
+    Ask(kOther, absl::StrCat(i), 8);
+    Grant();
+  }
+  Hold();
+  Kill(kOther);
+  EXPECT_LT(submitted().size(), 32);
+  Name(kOwn, kRenew, 7);
+  EXPECT_TRUE(std::holds_alternative<RenewRequest>(submitted().back().body));
+}
+
+}  // namespace
+}  // namespace cachalot

@@ -1,0 +1,303 @@
+#include "engine/holder/lease_holder.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace cachalot {
+namespace {
+
+// Plays two agents. They accept connections and answer greetings at once; the
+// test answers the rest.
+class LeaseHolderTest : public testing::Test {
+ protected:
+  using enum LocalOperation;
+  static constexpr absl::Duration kLease = absl::Seconds(30);
+  static constexpr RequestId kFirst{1};
+
+  struct Seen {
+    LinkId link;
+    LocalRequest request;
+  };
+
+  LeaseHolderTest() {
+    for (uint64_t i = 0; i < 2; ++i) {
+      greetings_.push_back({.version = kAgentProtocolVersion,
+                            .member = NodeId{0, i + 1},
+                            .member_name = absl::StrCat("n", i + 1),
+                            .cluster = ClusterId{0, 1},
+                            .has_leader = true,
+                            .has_session = true});
+    }
+  }
+
+  void Turn() {
+    for (int i = 0; i < 5; ++i) {
+      holder_.OnTime(now_);
+      CarryOut(std::exchange(holder_.output(), {}));
+    }
+  }
+  void CarryOut(HolderOutput out) {
+    for (AnswerRequest& answer : out.answers) {
+      EXPECT_TRUE(answers_.emplace(answer.request, answer.answer).second);
+    }
+    for (const LeaseNotice& notice : out.notices) told_ = notice.change;
+    for (auto& [link, request] : out.sends) {
+      if (!request.is_greeting) {
+        sent_.push_back({link, std::move(request)});
+      } else if (!silent_.contains(link)) {
+        AgentReply reply = {.id = request.id};
+        reply.greeting.Make() = greetings_[agents_.at(link)];
+        holder_.OnReply(now_, link, std::move(reply));
+      }
+    }
+    for (const OpenLink& open : out.opens) {
+      agents_[open.link] = open.agent;
+      if (down_.contains(open.agent)) {
+        holder_.OnDisconnected(now_, open.link, "gone");
+      } else {
+        holder_.OnConnected(now_, open.link, {});
+      }
+    }
+  }
+  void Pass(absl::Duration time) {
+    const FastInstant end = now_ + time;
+    while (holder_.NextDeadline() <= end) {
+      now_ = std::max(now_, holder_.NextDeadline());
+      Turn();
+    }
+    now_ = end;
+  }
+  void Submit(uint64_t number, Request body) {
+    Turn();
+    holder_.Submit(now_, RequestId(number), std::move(body));
+    Turn();
+  }
+  void Ask(absl::Duration wait = absl::ZeroDuration()) {
+    Submit(1, AcquireRequest{.key = "key", .ttl = kLease, .wait = wait});
+  }
+  size_t Count(LocalOperation operation) const {
+    return static_cast<size_t>(std::count_if(
+        sent_.begin(), sent_.end(),
+        [=](const Seen& seen) { return seen.request.operation == operation; }));
+  }
+  Seen Last(LocalOperation operation) const {
+    for (auto seen = sent_.rbegin(); seen != sent_.rend(); ++seen) {
+      if (seen->request.operation == operation) return *seen;
+    }
+    ADD_FAILURE() << "not sent: " << static_cast<int>(operation);
+    return {};
+  }
+  void Answer(const Seen& seen, AgentReply reply) {
+    reply.id = seen.request.id;
+    holder_.OnReply(now_, seen.link, std::move(reply));
+    Turn();
+  }
+  void Grant(const Seen& seen, absl::Duration promise = kLease,
+             bool is_portable = true) {
+    Answer(seen, {.answer = {.outcome = Outcome::kOk, .token = token_},
+                  .belief = promise,
+                  .is_portable = is_portable,
+                  .orders_writes = orders_writes_});
+  }
+  void Confirm(absl::Duration promise) {
+    Answer(Last(kRenewMany),
+           {.leases = {{.outcome = Outcome::kOk, .belief = promise}}});
+  }
+  void Disconnect() {
+    holder_.OnDisconnected(now_, holder_.chooser().active()->id, "gone");
+    Turn();
+    Pass(absl::Milliseconds(100));
+  }
+  size_t agent() const { return holder_.chooser().active()->agent; }
+
+  FencingToken token_{65536};
+  bool orders_writes_ = false;
+  FastInstant now_ = FastInstant::FromNanoseconds(1'000'000'000);
+  std::vector<Greeting> greetings_;
+  std::set<size_t> down_;
+  std::set<LinkId> silent_;
+  std::map<LinkId, size_t> agents_;
+  std::vector<Seen> sent_;
+  std::map<RequestId, cachalot::Answer> answers_;
+  NotifyHolder told_;
+  LeaseHolder holder_{{.agents = 2, .secret = 7}};
+};
+
+TEST_F(LeaseHolderTest, ValidityCountsFromBeforeTheRequest) {
+  const FastInstant asked = now_;
+  Ask();
+  Pass(absl::Seconds(1));
+  Grant(Last(kAcquire), absl::Seconds(20));
+  EXPECT_EQ(answers_.at(kFirst).lease_end, asked + absl::Seconds(20));
+  Pass(absl::Seconds(19) - absl::Nanoseconds(1));
+  EXPECT_EQ(Count(kRelease), 0);
+  Pass(absl::Nanoseconds(1));
+  EXPECT_EQ(told_.reason, LossReason::kExpired);
+  EXPECT_EQ(Count(kRelease), 1);
+}
+
+TEST_F(LeaseHolderTest, AGrantAfterALongWaitIsCheckedBeforeItIsHandedOut) {
+  Ask(absl::Hours(1));
+  Pass(absl::Minutes(5));
+  Grant(Last(kAcquire));
+  EXPECT_TRUE(answers_.empty());
+  const FastInstant checked = now_;
+  Pass(absl::Milliseconds(3));
+  Confirm(absl::Seconds(29));
+  EXPECT_EQ(answers_.at(kFirst).lease_end, checked + absl::Seconds(29));
+}
+
+TEST_F(LeaseHolderTest, ALongLeaseBeginsWithAMinute) {
+  Submit(1, AcquireRequest{.key = "key", .ttl = absl::Hours(1)});
+  EXPECT_EQ(Last(kAcquire).request.lock.ttl, absl::Minutes(1));
+  Grant(Last(kAcquire), absl::Minutes(1));
+  Pass(absl::Seconds(15));
+  EXPECT_EQ(Last(kRenewMany).request.leases.at(0).ttl,
+            absl::Hours(1) - absl::Seconds(15));
+}
+
+TEST_F(LeaseHolderTest, ALockMovesWithWhatIsLeftOfItsLease) {
+  Ask();
+  Grant(Last(kAcquire));
+  Pass(absl::Seconds(10));
+  Disconnect();
+  EXPECT_EQ(agent(), 1);
+  const LeaseRequest move = Last(kRenewMany).request.leases.at(0);
+  EXPECT_EQ(move.token, token_);
+  EXPECT_EQ(move.ttl, absl::Seconds(20));
+  EXPECT_EQ(told_.reason, LossReason::kNone);
+}
+
+TEST_F(LeaseHolderTest, ASilentConnectionIsReplacedWithinSeconds) {
+  down_ = {1};
+  Ask(absl::Hours(1));
+  const Seen first = Last(kAcquire);
+  silent_.insert(first.link);
+  Pass(absl::Seconds(3));
+  EXPECT_NE(Last(kAcquire).link, first.link);
+  EXPECT_EQ(Last(kAcquire).request.idempotency_key,
+            first.request.idempotency_key);
+}
+
+TEST_F(LeaseHolderTest, ItStaysWithItsCluster) {
+  greetings_[1].cluster_name = "another";
+  Ask(absl::Hours(1));
+  down_ = {0};
+  Disconnect();
+  Pass(absl::Minutes(2));
+  EXPECT_EQ(Count(kAcquire), 1);
+  EXPECT_THAT(holder_.chooser().problem(), testing::HasSubstr("another"));
+}
+
+TEST_F(LeaseHolderTest, AnAgentOfTheFirstReleaseIsTrustedForSecondsOnly) {
+  greetings_[0].version = 0;
+  const FastInstant asked = now_;
+  Ask();
+  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  EXPECT_EQ(answers_.at(kFirst).lease_end, asked + absl::Seconds(4));
+  Disconnect();
+  EXPECT_EQ(told_.reason, LossReason::kClosed);
+}
+
+TEST_F(LeaseHolderTest, ARevokedLockIsReleasedOnlyByItsApplication) {
+  Ask();
+  Grant(Last(kAcquire));
+  Answer(Last(kAwaitNotices), {.answer = {.outcome = Outcome::kOk},
+                               .leases = {{.token = token_,
+                                           .outcome = Outcome::kOk,
+                                           .loss = LossReason::kLeft}}});
+  EXPECT_EQ(told_.reason, LossReason::kLeft);
+  Pass(kLease - absl::Seconds(1));
+  EXPECT_EQ(Count(kRelease), 0);
+  Submit(2, ReleaseRequest{"key", token_});
+  EXPECT_EQ(Count(kRelease), 1);
+}
+
+TEST_F(LeaseHolderTest, AWithdrawnAcquireIsCancelledAtAnyAgent) {
+  Ask(absl::Hours(1));
+  holder_.Withdraw(now_, kFirst);
+  Disconnect();
+  EXPECT_EQ(answers_.at(kFirst).outcome, Outcome::kWithdrawn);
+  EXPECT_EQ(agents_.at(Last(kRelease).link), 1);
+  EXPECT_EQ(Last(kRelease).request.idempotency_key,
+            Last(kAcquire).request.idempotency_key);
+}
+
+TEST_F(LeaseHolderTest, AReleaseGoesOnAfterItsAnswer) {
+  Ask();
+  Grant(Last(kAcquire));
+  down_ = {0, 1};
+  Disconnect();
+  Submit(2, ReleaseRequest{"key", token_});
+  Pass(absl::Seconds(14));
+  EXPECT_EQ(answers_.at(RequestId(2)).outcome, Outcome::kUnknown);
+  down_.clear();
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(Last(kRelease).request.token, token_);
+}
+
+TEST_F(LeaseHolderTest, AWriteWithoutANumberIsNotRepeated) {
+  Ask();
+  Grant(Last(kAcquire));
+  Submit(2, SetValueRequest{.key = "key", .token = token_, .value = "v"});
+  Disconnect();
+  EXPECT_EQ(answers_.at(RequestId(2)).outcome, Outcome::kUnknown);
+  EXPECT_EQ(Count(kSetValue), 1);
+}
+
+TEST_F(LeaseHolderTest, AWriteIsRepeatedUnderItsNumberOnceTheLockHasMoved) {
+  orders_writes_ = true;
+  Ask();
+  Grant(Last(kAcquire));
+  Submit(2, SetValueRequest{.key = "key", .token = token_, .value = "v"});
+  Disconnect();
+  EXPECT_EQ(Count(kSetValue), 1);
+  Confirm(kLease);
+  Pass(absl::Milliseconds(100));
+  EXPECT_EQ(Count(kSetValue), 2);
+  EXPECT_EQ(Last(kSetValue).request.write_number, 1);
+}
+
+TEST_F(LeaseHolderTest, WithoutAnAgentARequestIsRefusedWithTheCause) {
+  down_ = {0, 1};
+  Ask();
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(answers_.at(kFirst).outcome, Outcome::kUnavailable);
+  EXPECT_THAT(answers_.at(kFirst).text, testing::HasSubstr("gone"));
+}
+
+TEST_F(LeaseHolderTest, ManyLocksCostNoPollingAndMoveInBatches) {
+  for (uint64_t number = 1; number <= 512; ++number) {
+    Submit(number, AcquireRequest{.key = absl::StrCat(number), .ttl = kLease});
+    token_ = FencingToken(number);
+    Grant(Last(kAcquire));
+  }
+  sent_.clear();
+  Pass(absl::Seconds(10));
+  EXPECT_TRUE(sent_.empty());
+  Disconnect();
+  EXPECT_EQ(Count(kRenewMany), 2);
+  EXPECT_EQ(sent_.size(), 3);
+}
+
+TEST_F(LeaseHolderTest, AJobHasNearlyAWholeLeaseLeftAtAnyTime) {
+  holder_ = LeaseHolder({.agents = 2, .role = HolderRole::kJob});
+  Ask();
+  Grant(Last(kAcquire));
+  for (int i = 0; i < 10; ++i) {
+    Pass(absl::Milliseconds(500));
+    Confirm(kLease);
+    EXPECT_EQ(told_.lease_end, now_ + kLease);
+  }
+}
+
+}  // namespace
+}  // namespace cachalot

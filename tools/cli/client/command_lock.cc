@@ -1,0 +1,163 @@
+#include "tools/cli/client/command_lock.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/types/limits.h"
+#include "io/os/wait_deadline.h"
+#include "io/telemetry/survival_text.h"
+#include "tools/base/interrupt.h"
+#include "tools/base/output.h"
+#include "tools/base/words.h"
+
+namespace cachalot::tools {
+
+namespace {
+
+// An agent that runs takes a request back at once.
+constexpr absl::Duration kCleanUpTimeout = absl::Milliseconds(500);
+// A waiter is told of a lost quorum after this time.
+constexpr absl::Duration kQuietWait = absl::Seconds(2);
+
+}  // namespace
+
+Answer CommandLock::Acquire(AcquireRequest request) {
+  auto session = HolderSession::Create(AgentsOf(options_),
+                                       {.role = role_,
+                                        .request_timeout = options_.timeout,
+                                        .answer_margin = options_.timeout,
+                                        .secret = secret_},
+                                       this);
+  if (!session.ok()) return NoAnswer(session.status());
+  session_ = *std::move(session);
+  const bool waits = request.wait > absl::ZeroDuration();
+  const WaitDeadline wait_end = WaitDeadline::After(request.wait);
+  const absl::Duration patience = options_.timeout + request.wait;
+  const absl::Status connected = session_->Connect(patience, InterruptFd());
+  if (Interrupted()) return NoAnswer(absl::CancelledError("interrupted"));
+  if (absl::IsDeadlineExceeded(connected)) {
+    return {.outcome = Outcome::kUnavailable,
+            .text = absl::StrCat("no answer from the agent within ",
+                                 Words(patience))};
+  }
+  if (!connected.ok()) return NoAnswer(connected);
+  if (waits) request.wait = std::max(wait_end.left(), absl::Milliseconds(1));
+  // No agent promises more, and others should not wait longer for a job that
+  // has died with its machine.
+  if (role_ == HolderRole::kJob && request.ttl <= limits::TtlMax()) {
+    request.ttl = std::min(request.ttl, limits::ValidityMax());
+  }
+  key_ = request.key;
+  last_request_ = last_request_.Next();
+  session_->holder().Submit(Now(), last_request_, std::move(request));
+  Answer answer = AwaitGrant(waits);
+  if (answer.outcome != Outcome::kOk) {
+    CleanUp(kCleanUpTimeout);
+    return answer;
+  }
+  token_ = answer.token;
+  valid_until_ = std::max(valid_until_, answer.lease_end);
+  if (const Lease* const lease = session_->holder().Find(token_))
+    span_ = lease->span;
+  return answer;
+}
+
+Answer CommandLock::AwaitGrant(bool waits) {
+  const AgentChooser& chooser = session_->holder().chooser();
+  const WaitDeadline quiet = WaitDeadline::After(kQuietWait);
+  WaitDeadline patience = WaitDeadline::Never();
+  bool is_told = false;
+  const auto give_up = [this](Answer answer) {
+    session_->holder().Withdraw(Now(), last_request_);
+    return answer;
+  };
+  for (session_->Turn(); !answer_.has_value(); session_->Turn()) {
+    if (Interrupted()) {
+      LetNextInterruptEndTheProcess();
+      return give_up(NoAnswer(absl::CancelledError("interrupted")));
+    }
+    const AgentChooser::Link* const link = chooser.active();
+    if (link != nullptr) {
+      patience = WaitDeadline::After(options_.timeout);
+    } else if (patience.has_passed() || (!waits && chooser.is_unreachable())) {
+      return give_up(
+          {.outcome = Outcome::kUnavailable, .text = chooser.problem()});
+    }
+    if (link != nullptr && link->greeting.has_value() &&
+        !link->greeting->outage.empty() && quiet.has_passed() &&
+        !std::exchange(is_told, true)) {
+      Complain(absl::StrCat("waiting: ", link->greeting->outage));
+    }
+    session_->Wait(patience.left(), InterruptFd());
+  }
+  // The details were printed already.
+  if (is_told) answer_->text = WithoutQuorumDetails(answer_->text);
+  return *std::exchange(answer_, std::nullopt);
+}
+
+void CommandLock::CleanUp(absl::Duration timeout) {
+  const WaitDeadline deadline = WaitDeadline::After(timeout);
+  const LeaseHolder& holder = session_->holder();
+  for (session_->Turn(); !holder.is_idle() && !deadline.has_passed() &&
+                         !holder.chooser().is_unreachable();
+       session_->Turn()) {
+    session_->Wait(deadline.left());
+  }
+}
+
+absl::Duration CommandLock::UntilTurn() {
+  const FastInstant next = session_->NextDeadline();
+  if (next == FastInstant::Never()) return absl::InfiniteDuration();
+  return std::max(next - Now(), absl::ZeroDuration());
+}
+
+absl::Duration CommandLock::Left() {
+  return std::min(valid_until_, stop_by_) - Now();
+}
+
+Answer CommandLock::Release(absl::Duration timeout, bool is_lost) {
+  const WaitDeadline deadline = WaitDeadline::After(timeout);
+  answer_.reset();
+  last_request_ = last_request_.Next();
+  session_->holder().Submit(
+      Now(), last_request_,
+      ReleaseRequest{.key = key_, .token = token_, .is_lost = is_lost});
+  for (session_->Turn(); !answer_.has_value() && !deadline.has_passed();
+       session_->Turn()) {
+    session_->Wait(deadline.left());
+  }
+  // The holder releases a lock whose validity has ended by itself.
+  CleanUp(std::min(deadline.left(), kCleanUpTimeout));
+  return answer_.value_or(Answer{.outcome = Outcome::kUnknown});
+}
+
+void CommandLock::TakeOver(absl::FunctionRef<absl::Duration()> left) {
+  const FastInstant before = Now();
+  valid_until_ = before + left();
+  session_->TakeOver(valid_until_);
+}
+
+void CommandLock::OnAnswer(RequestId request, Answer&& answer) {
+  if (request == last_request_) answer_ = std::move(answer);
+}
+
+void CommandLock::OnNotice(const LeaseNotice& notice) {
+  const NotifyHolder& change = notice.change;
+  valid_until_ = std::max(valid_until_, change.lease_end);
+  stop_by_ = notice.stop_by;
+  span_ = notice.span;
+  const Loss why = {.reason = change.reason, .text = notice.words};
+  const bool has_ended = change.belief == Belief::kLost &&
+                         (change.reason == LossReason::kReleased ||
+                          change.reason == LossReason::kClosed);
+  if (notice.is_gone || has_ended) {
+    loss_ = why;
+    if (why.text.empty()) loss_->text = "the agent closed the connection";
+  } else if (change.belief == Belief::kSuspect &&
+             change.reason != LossReason::kNone) {
+    revocation_ = why;
+  }
+}
+
+}  // namespace cachalot::tools
