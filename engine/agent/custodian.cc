@@ -387,8 +387,9 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
   if (custody != nullptr && call.kind == Kind::kRefresh) {
     custody->is_refreshing = false;
   }
-  if (custody != nullptr &&
-      (call.kind == Kind::kKeepRenewed || outcome == Outcome::kOk)) {
+  if (custody != nullptr && (call.kind == Kind::kKeepRenewed ||
+                             (outcome == Outcome::kOk &&
+                              custody->renew_at != FastInstant::Never()))) {
     grants_.RenewAt(*custody, FastInstant::Never());
     KeepRenewed(*custody, now.fast + custody->terms.ttl / 12);
   }
@@ -536,7 +537,7 @@ void Custodian::GiveBack(const Now& now, FencingToken token, bool was_told) {
   ReleaseRequest release = {
       .key = custody.key,
       .token = token,
-      .is_lost = custody.has_expired || (was_told && !custody.is_unclaimed),
+      .is_lost = was_told && !custody.is_unclaimed,
       // Without it, the table ends only a grant that no other request has had.
       .holder = custody.is_portable && !custody.is_unclaimed
                     ? custody.terms.holder

@@ -491,7 +491,7 @@ void Custodian::Release(const Asking& asking, LocalRequest&& request,
       .key = std::move(request.lock.key),
       .token = custody.token,
       .heir = std::move(request.member),
-      .is_lost = request.is_lost || custody.has_expired,
+      .is_lost = request.is_lost,
       .holder = custody.is_portable ? custody.terms.holder : 0,
       .needs_custody = !custody.is_portable};
   if (!release.heir.empty()) {

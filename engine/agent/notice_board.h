@@ -32,6 +32,7 @@ class NoticeBoard {
       return secret != 0 && holder != 0 ? Audience{holder, ConnectionId()}
                                         : Audience{0, connection};
     }
+    // NOLINTNEXTLINE(modernize-use-nullptr): it mistakes the comparison with 0
     friend auto operator<=>(const Audience&, const Audience&) = default;
   };
 

@@ -77,6 +77,7 @@ struct LeaseRequest {
 };
 
 // What a program asks of the agent on its machine.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): ordered by subject
 struct LocalRequest {
   // Chosen by the program, for its reply. Not used twice at a time on one
   // connection; one that is gets kInvalid.

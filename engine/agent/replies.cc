@@ -67,7 +67,7 @@ AgentReply LockNotHeld(LossReason reason, absl::string_view text) {
                                  : absl::StrCat("the lock is lost: ",
                                                 LossInWords(reason, text))},
           .loss = reason,
-          .loss_text = std::string(text)};
+          .loss_text = absl::StrCat(text)};
 }
 
 AgentReply LockNotHere() {

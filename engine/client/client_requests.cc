@@ -143,10 +143,11 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
   }
   // Belief ends before the release is sent (lemma 5).
   if (grant != nullptr) Lose(grant->sequence, LossReason::kReleased);
+  const bool has_expired = grant == nullptr && body.holder == 0;
   Release release = {.key = body.key,
                      .token = body.token,
                      .heir = body.heir,
-                     .is_lost = body.is_lost,
+                     .is_lost = body.is_lost || has_expired,
                      .holder = body.holder,
                      .needs_custody = body.needs_custody && is_portable,
                      .attempt = body.attempt};

@@ -36,7 +36,8 @@ std::unique_ptr<DeathWatch> DeathWatch::Start(FileDescriptor watched,
   const bool is_watched =
       watch->has_died() ||
       loop->Add(watch->watched_.get(), events, watch.get()).ok();
-  return is_watched ? std::move(watch) : nullptr;
+  if (!is_watched) watch.reset();
+  return watch;
 }
 
 std::unique_ptr<DeathWatch> DeathWatch::OfLifeline(
@@ -46,6 +47,7 @@ std::unique_ptr<DeathWatch> DeathWatch::OfLifeline(
     return nullptr;
   }
   // What a program writes into it is no event.
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): std::function
   return Start(std::move(lifeline), EPOLLHUP, loop, std::move(on_death));
 }
 
@@ -64,6 +66,7 @@ std::unique_ptr<DeathWatch> DeathWatch::OfPeer(int socket, pid_t process,
     }
     if (fd < 0 && !is_gone) return nullptr;
   }
+  // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): std::function
   return Start(FileDescriptor(fd), EPOLLIN, loop, std::move(on_death));
 }
 

@@ -34,8 +34,8 @@ void Judge::AddHolderBeliefs(ClusterId cluster, const std::string& key,
         if (held.key != key) continue;
         // The node believes in a grant that is not portable, too.
         const auto same =
-            absl::c_find_if(beliefs, [&belief](const BeliefSpan& span) {
-              return span.token == belief.token;
+            absl::c_find_if(beliefs, [own = token](const BeliefSpan& span) {
+              return span.token == own;
             });
         if (same != beliefs.end()) {
           same->until = std::max(same->until, belief.until);

@@ -94,7 +94,8 @@ class HttpTest(ClusterTest):
         a, b, _ = self.start_cluster()
         token = a.post("acquire", key="k", ttl="1m")["token"]
         claim = {"key": "k", "idempotency_key": "first", "secret": "a secret of this client"}
-        self.assertEqual(a.post("acquire", ttl=60, wait=50, background=True, **claim)["status"], 202)
+        queued = a.post("acquire", ttl=60, wait=50, background=True, **claim)
+        self.assertEqual(queued["status"], 202)
         a.post("release", key="k", token=token)
         (notice,) = a.post("notices", wait="50s", secret=claim["secret"])["notices"]
         self.assertEqual((notice["idempotency_key"], notice["outcome"]), ("first", "ok"))

@@ -478,9 +478,11 @@ void Judge::CheckLossReason(const Granted& granted, LossReason reason) {
   if (reason == LossReason::kClosed && process.life == Life::kRunning) {
     lie(", and it has not been closed");
   }
-  // The service itself tells holders that it leaves.
+  // The service itself tells holders that it leaves, and an agent that a lock
+  // was released while it lingered.
   if (granted.is_lost && reason != granted.reason &&
-      reason != LossReason::kExpired && reason != LossReason::kLeft) {
+      reason != LossReason::kExpired && reason != LossReason::kLeft &&
+      reason != LossReason::kReleased) {
     lie(absl::StrCat(", and the engine says ", LossReasonName(granted.reason)));
   }
 }
