@@ -12,15 +12,10 @@ mutants(
                 "closed_connection_taken_for_death",
                 "death_waits_for_the_promise",
                 "leave_does_not_wait",
-                "promises_of_other_agents_ignored",
-                "release_without_custody",
                 "revocation_ignores_the_promise",
             ],
             "//engine/agent:custodian_requests.cc": ["write_numbers_ignored"],
-            "//engine/agent:custody.cc": [
-                "check_promises_too_much",
-                "promise_ignores_its_confirmation",
-            ],
+            "//engine/agent:custody.cc": ["check_promises_too_much"],
             "//engine/agent:ownership.cc": ["job_released_by_another_client"],
             "//engine/birth:majority_watch.cc": [
                 "lost_majority_not_reported",
@@ -110,14 +105,9 @@ mutants(
             "//engine/holder:lease_holder.cc": [
                 "doubt_answered_as_refusal",
                 "given_up_acquire_not_cancelled",
-                "release_given_up_with_its_answer",
                 "retry_draws_a_new_key",
             ],
-            "//engine/holder:lease_holder_leases.cc": [
-                "holder_releases_when_told",
-                "late_copy_releases_the_grant",
-                "thin_belief_from_the_reply",
-            ],
+            "//engine/holder:lease_holder_leases.cc": ["holder_releases_when_told"],
             "//engine/lifecycle:departure.cc": [
                 "last_leavers_wait_for_somebody_to_stay",
                 "last_voter_leaves_at_its_timeout",
@@ -859,18 +849,24 @@ mutants(
             "//engine/agent:custodian.cc": [
                 "clean_up_takes_the_whole_lane",
                 "closed_connection_waits_on",
+                "promises_of_other_agents_ignored",
+                "release_without_custody",
             ],
             "//engine/agent:custodian_requests.cc": [
                 "full_agent_refuses_holders",
                 "retry_takes_another_permit",
                 "stranger_adopts_an_orphan",
             ],
+            "//engine/agent:custody.cc": ["promise_ignores_its_confirmation"],
         },
         "//tests/engine/holder:lease_holder_test": {
             "//engine/holder:cluster_pin.cc": ["holder_changes_its_cluster"],
+            "//engine/holder:lease_holder.cc": ["release_given_up_with_its_answer"],
             "//engine/holder:lease_holder_leases.cc": [
                 "job_renews_rarely",
+                "late_copy_releases_the_grant",
                 "old_agent_trusted_for_long",
+                "thin_belief_from_the_reply",
             ],
         },
     },

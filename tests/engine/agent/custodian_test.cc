@@ -53,7 +53,7 @@ class CustodianTest : public testing::Test {
   }
   uint64_t Ask(ConnectionId id, const std::string& key, uint64_t secret = 7) {
     return Send(id, {.operation = kAcquire,
-                     .lock = {.key = key, .ttl = kLease, .wait = kLease},
+                     .lock = {.key = key, .ttl = lease_, .wait = kLease},
                      .release_on_disconnect = true,
                      .secret = secret,
                      .idempotency_key = key});
@@ -69,7 +69,7 @@ class CustodianTest : public testing::Test {
     custodian_.OnAnswer(now_, request_,
                         {.outcome = Outcome::kOk,
                          .token = token_,
-                         .lease_end = now_.fast + kLease - absl::Seconds(1),
+                         .lease_end = now_.fast + lease_ - absl::Seconds(1),
                          .is_portable = is_portable_});
     Pass();
   }
@@ -96,6 +96,7 @@ class CustodianTest : public testing::Test {
   }
 
   Now now_;
+  absl::Duration lease_ = kLease;
   bool is_portable_ = true;
   uint64_t last_id_ = 0;
   uint64_t grants_ = 0;
@@ -117,6 +118,24 @@ TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
     ASSERT_TRUE(HasReleased());
     EXPECT_TRUE(std::get<ReleaseRequest>(submitted()[0].body).needs_custody);
   }
+}
+
+// The retry may have been granted at another agent before.
+TEST_F(CustodianTest, AClosedConnectionWaitsForThePromisesOfOtherAgents) {
+  Hold();
+  custodian_.OnDisconnected(now_, kOwn);
+  Pass(absl::Minutes(1));
+  EXPECT_FALSE(HasReleased());
+}
+
+TEST_F(CustodianTest, AKeepAliveLengthensNoPromise) {
+  lease_ = absl::Hours(1);
+  const FastInstant end = now_.fast + Hold();
+  Pass(absl::Seconds(10));
+  custodian_.OnSession(
+      {.belief_end = now_.fast + absl::Seconds(9), .features = kAllFeatures});
+  EXPECT_LE(now_.fast + replies_.at(Name(kOwn, kCheck, 7)).belief,
+            end + absl::Milliseconds(1));
 }
 
 TEST_F(CustodianTest, ADeathFreesTheLockAtOnce) {

@@ -63,7 +63,7 @@ class LeaseHolderTest : public testing::Test {
       if (down_.contains(open.agent)) {
         holder_.OnDisconnected(now_, open.link, "gone");
       } else {
-        holder_.OnConnected(now_, open.link, {});
+        holder_.OnConnected(now_, open.link, {.is_local = is_local_});
       }
     }
   }
@@ -120,6 +120,7 @@ class LeaseHolderTest : public testing::Test {
 
   FencingToken token_{65536};
   bool orders_writes_ = false;
+  bool is_local_ = false;
   FastInstant now_ = FastInstant::FromNanoseconds(1'000'000'000);
   std::vector<Greeting> greetings_;
   std::set<size_t> down_;
@@ -185,6 +186,21 @@ TEST_F(LeaseHolderTest, ASilentConnectionIsReplacedWithinSeconds) {
   EXPECT_NE(Last(kAcquire).link, first.link);
   EXPECT_EQ(Last(kAcquire).request.idempotency_key,
             first.request.idempotency_key);
+}
+
+TEST_F(LeaseHolderTest, ALateCopyOfAnAcquireDoesNotReleaseTheGrant) {
+  // The connection to an agent of an earlier release stays open.
+  greetings_[0].version = 0;
+  is_local_ = true;
+  Ask(absl::Hours(1));
+  const Seen first = Last(kAcquire);
+  silent_.insert(first.link);
+  Pass(absl::Seconds(3));
+  ASSERT_EQ(agent(), 1);
+  Grant(Last(kAcquire));
+  Grant(first);
+  EXPECT_EQ(answers_.at(kFirst).token, token_);
+  EXPECT_EQ(Count(kRelease), 0);
 }
 
 TEST_F(LeaseHolderTest, ItStaysWithItsCluster) {
