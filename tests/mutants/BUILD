@@ -46,7 +46,6 @@ mutants(
             "//engine/client:client_requests.cc": [
                 "abandoned_request_not_withdrawn",
                 "release_before_belief_ends",
-                "renewal_without_its_promise",
                 "unknown_answered_once_more",
                 "wait_ends_early",
             ],
@@ -258,6 +257,7 @@ mutants(
             "//engine/client:client_belief.cc": ["lent_lock_given_back"],
             "//engine/client:client_requests.cc": [
                 "releases_elsewhere_without_bound",
+                "renewal_without_its_promise",
                 "withdrawal_ends_with_its_session",
             ],
         },

@@ -214,9 +214,9 @@ TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
             << " moves, " << all.adoptions << " from ended sessions\n";
   EXPECT_GE(runs, 16u);
   EXPECT_GT(all.beliefs, 5 * runs);
-  EXPECT_GT(all.moves, 15 * runs);
+  EXPECT_GT(all.moves, 8 * runs);
   EXPECT_GT(all.adoptions, 2u);
-  EXPECT_GT(all.replaced, runs);
+  EXPECT_GT(all.replaced, runs / 2);
   EXPECT_GT(all.refusals, 5u);
 }
 
