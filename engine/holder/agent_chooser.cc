@@ -102,6 +102,13 @@ std::string AgentChooser::FindObjection(const Link& link,
   if (needs.member != NodeId() && needs.member != link.member()) {
     return "the locks of this client cannot move until all voters are upgraded";
   }
+  // The agent in use has granted a lock before it named its cluster.
+  const Link* const present = active();
+  if (needs.has_grants && present != nullptr && present->greeting.has_value() &&
+      present->greeting->cluster.IsNone() &&
+      present->member() != link.member()) {
+    return "the cluster of this client's locks is not known yet";
+  }
   if (needs.has_grants && link.version() == 0 && !FirstCaller(link).empty()) {
     return "an agent of an earlier release cannot take over locks that were "
            "acquired with other credentials; upgrade it";

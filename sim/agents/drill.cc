@@ -13,13 +13,13 @@ constexpr int kGreedyLocks = 40;
 
 }  // namespace
 
-Complaint Drill::Run() {
+Complaint Drill::Run(absl::Duration hop) {
   const Ending ending = chance_.Pick(
       std::vector{Ending::kRelease, Ending::kDeath, Ending::kRevocation});
   Flood();
   Complaint complaint = Hold(ending);
   if (!complaint.has_value()) complaint = Queue();
-  if (!complaint.has_value()) complaint = PassOn(ending);
+  if (!complaint.has_value()) complaint = PassOn(ending, hop);
   // A lock may be granted before its acquire is withdrawn.
   for (int round = 0; round < 2; ++round) {
     for (const ApplicationId id : launched_) {
@@ -96,13 +96,12 @@ Complaint Drill::Queue() {
   return std::nullopt;
 }
 
-Complaint Drill::PassOn(Ending ending) {
+Complaint Drill::PassOn(Ending ending, absl::Duration hop) {
   Application& holder = At(holder_);
   if (holder.losses() > 0) return "a holder loses its lock without a cause";
   const HolderBelief grant = holder.held().begin()->second.belief;
   // The release may cross the network four times.
-  absl::Duration time =
-      absl::Milliseconds(50) + 4 * world_.network().options().distance_max;
+  absl::Duration time = absl::Milliseconds(50) + 4 * hop;
   const char* cause = "release";
   if (ending == Ending::kRelease) {
     holder.Quit(world_);

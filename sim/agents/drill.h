@@ -30,7 +30,8 @@ class Drill {
         chance_(chance),
         wait_(std::move(wait)) {}
 
-  Complaint Run();
+  // `hop`: how long one step between two nodes may take beyond the usual.
+  Complaint Run(absl::Duration hop);
 
  private:
   enum class Ending : uint8_t { kRelease, kDeath, kRevocation };
@@ -41,7 +42,7 @@ class Drill {
   void Flood();
   Complaint Hold(Ending ending);
   Complaint Queue();
-  Complaint PassOn(Ending ending);
+  Complaint PassOn(Ending ending, absl::Duration hop);
 
   const World& world_;
   const Judge& judge_;

@@ -456,9 +456,13 @@ void Runner::RunDrill() {
   if (!judge_.violations().empty()) return;
   Chance chance(choices_, "drill");
   chance.Shuffle(hosts);
+  const Delay& scheduling = plan_.world.scheduling;
+  const absl::Duration hop =
+      plan_.world.network.distance_max +
+      (scheduling.tail == Rate::Never() ? scheduling.max : scheduling.tail_max);
   const Complaint complaint = Drill(&world_, &judge_, &clients_, hosts, chance,
                                     [this](absl::Duration time) { Wait(time); })
-                                  .Run();
+                                  .Run(hop);
   if (judge_.violations().empty()) JudgeClients(complaint);
   DemandCleanUp();
 }

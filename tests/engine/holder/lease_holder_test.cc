@@ -213,6 +213,16 @@ TEST_F(LeaseHolderTest, ItStaysWithItsCluster) {
   EXPECT_THAT(holder_.chooser().problem(), testing::HasSubstr("another"));
 }
 
+TEST_F(LeaseHolderTest, ALockDoesNotMoveBeforeItsClusterIsKnown) {
+  greetings_[0].cluster = ClusterId();
+  down_ = {1};
+  Ask();
+  Grant(Last(kAcquire));
+  down_.clear();
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(agent(), 0);
+}
+
 TEST_F(LeaseHolderTest, AnAgentOfTheFirstReleaseIsTrustedForSecondsOnly) {
   greetings_[0].version = 0;
   const FastInstant asked = now_;

@@ -41,7 +41,9 @@ class PageTest(unittest.TestCase):
         self.wait(lambda: self.text("shown") != "")
 
     def tearDown(self):
-        self.assertEqual(self.browser.get_log("browser"), [])
+        # The browser's own start page complains that there is no network.
+        log = self.browser.get_log("browser")
+        self.assertEqual([e for e in log if not e["message"].startswith("chrome://")], [])
 
     # What the page says.
 
