@@ -22,7 +22,11 @@ cc_binary(
         "//tests:__subpackages__",
         "//tools:__subpackages__",
     ],
-    deps = ["//tools/cli:cachalot_main"],
+    deps = [
+        # Do not sort.
+        "//tools/cli:cachalot_main",
+        "//tools/build:link_time_optimization",
+    ],
 )
 
 # Three members that survive what is done to them.

@@ -59,6 +59,22 @@ _MORE_INLINING = [
     "-Wno-unused-command-line-argument",
 ]
 
+# //tools:cachalot optimizes these rooms together when it is linked. Other
+# programs, and the libraries, take their machine code as it is.
+_LINK_TIME = [name for name in _REQUEST_PATH if not name.startswith("sim/")] + [
+    "engine/base",
+    "engine/lifecycle",
+    "engine/types",
+    "io/net",
+    "io/telemetry",
+]
+
+def _in_opt(flags):
+    """The flags, for -c opt and a room of _LINK_TIME."""
+    if native.package_name() not in _LINK_TIME:
+        return []
+    return select({"//tools/build:opt": flags, "//conditions:default": []})
+
 def _optimization(top):
     # The tests simulate thousands of clusters, so the engine and the simulator
     # are optimized by default, too. They keep their assertions.
@@ -158,7 +174,7 @@ def joined_tests(name, parts):
     )
     tidy_test(name, [part + "_new" for part in parts])
 
-def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = False, deps = [], copts = [], **kwargs):
+def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = False, deps = [], copts = [], linkopts = [], **kwargs):
     """A cc_library whose sources are compiled together, and the test that lints its new files.
 
     Args:
@@ -170,6 +186,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
       is_part: whether joined_tests() compiles and lints the sources instead.
       deps: what its files include, besides Abseil.
       copts: as for cc_library.
+      linkopts: as for cc_library.
       **kwargs: as for cc_library.
     """
     if srcs == None:
@@ -197,7 +214,8 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
             "//conditions:default": [] if is_part else _joined(name, srcs, units),
         }),
         hdrs = hdrs,
-        copts = _optimization(top) + _headers_or_inlining() + copts,
+        copts = _optimization(top) + _headers_or_inlining() + _in_opt(["$(FAT_LTO)"]) + copts,
+        linkopts = _in_opt(["-fno-lto"]) + linkopts,
         linkstatic = True,
         toolchains = [precompiled],
         deps = ABSEIL + [precompiled] + deps,

@@ -15,13 +15,15 @@ def _archive_impl(ctx):
     toolchain = find_cpp_toolchain(ctx)
     arguments = ctx.actions.args()
     arguments.add(toolchain.ar_executable)
+    arguments.add(toolchain.objcopy_executable)
     arguments.add(archive)
     arguments.add_all(objects)
     ctx.actions.run_shell(
         inputs = depset(objects, transitive = [toolchain.all_files]),
         outputs = [archive],
         # "q": two objects may have one name, from two folders.
-        command = "ar=$1; shift; rm -f \"$1\"; \"$ar\" qcsD \"$@\"",
+        # Only the g++ that wrote the intermediate code could link it.
+        command = """ar=$1 objcopy=$2; shift 2; rm -f "$1"; "$ar" qcsD "$@" && "$objcopy" -D -R '.gnu.lto_*' "$1" """,
         arguments = [arguments],
         mnemonic = "CachalotArchive",
     )
