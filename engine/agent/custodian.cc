@@ -149,18 +149,14 @@ void Custodian::Begin(Call&& call, Request&& body) {
   output_.submissions.push_back({request, std::move(body)});
 }
 
-// The caller takes the call off its connection.
-Custodian::Call Custodian::End(RequestId request) {
-  const auto found = FindOldestFirst(calls_, request);
-  CHECK(found != calls_.end()) << "request " << request << " is not open";
-  Call call = std::move(found->second);
-  calls_.erase(found);
+// Gives back what Begin() has taken of the shares and lanes.
+void Custodian::End(RequestId request, const Call& call) {
   const uint64_t caller = call.terms.client.caller;
   const bool is_acquire = call.kind == Kind::kAcquire;
   shares_[ResourceOfCall(call.kind)].Give(caller,
                                           is_acquire ? call.terms.keys : 1);
   if (Lane* const lane = LaneOf(call.kind)) lane->Close(caller);
-  if (!is_acquire) return call;
+  if (!is_acquire) return;
   shares_[Resource::kLocks].Give(caller, call.terms.keys);
   CountOwner(call.owner, -1);
   if (call.withdraw_at != FastInstant::Never()) {
@@ -172,7 +168,6 @@ Custodian::Call Custodian::End(RequestId request) {
         std::find(copies->second.begin(), copies->second.end(), request));
     if (copies->second.empty()) attempts_.erase(copies);
   }
-  return call;
 }
 
 void Custodian::CountOwner(const std::string& owner, int change) {
@@ -283,7 +278,10 @@ void Custodian::KeepUnclaimed(const Now& now, const Call& call,
 }
 
 void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
-  Call call = End(request);
+  const auto found = FindOldestFirst(calls_, request);
+  CHECK(found != calls_.end()) << "request " << request << " is not open";
+  Call& call = found->second;
+  End(request, call);
   ClientConnection* const client = clients_.Find(call.connection);
   if (client != nullptr && LaneOf(call.kind) == nullptr) {
     client->waits.Erase(call.to.id);
@@ -323,6 +321,7 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
       replies_.Send(call.to, std::move(answer));
       break;
   }
+  calls_.erase(found);
   if (client == nullptr) return;
   --client->calls;
   clients_.Settle(*client, shares_);

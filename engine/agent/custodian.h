@@ -207,7 +207,7 @@ class Custodian {
   void Refuse(const Now& now, Call& call, Answer&& answer);
   void KeepUnclaimed(const Now& now, const Call& call, Custody& custody);
   void Detach(RequestId request, Call& call, FastInstant until);
-  Call End(RequestId request);
+  void End(RequestId request, const Call& call);
   Lane* LaneOf(Kind kind);
   void FillLanes(const Now& now);
   void OnGranted(const Now& now, RequestId request, Call&& call,

@@ -496,7 +496,7 @@ class Client {
   ChunkedMap<RequestId, Sequence> by_request_;
   // The AcquireRequests with releases_itself whose callers are not answered
   // yet, or hold the lock; with AcquireRequest::is_lent.
-  absl::btree_map<RequestId, bool> self_releasing_;
+  ChunkedMap<RequestId, bool> self_releasing_;
   // The session that is lost in parts had a lent lock, so it is left to expire.
   bool was_lent_lost_ = false;
   // The tries that wait for a moment, for the recall of a cached lock.

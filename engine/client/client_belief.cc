@@ -159,7 +159,7 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   });
   Grant& grant = grants_.try_emplace(grants_.end(), sequence, made)->second;
   // Its holder must be able to release it after a revocation.
-  if (is_portable) self_releasing_.try_emplace(request, false);
+  if (is_portable) self_releasing_.TryEmplace(request, false);
   if (is_shared) {
     shared_.Put(token, sequence);
   } else {
@@ -229,13 +229,13 @@ FastInstant Client::SessionSuspectFrom() const {
   return session_belief_end_ - keep_alive_interval_;
 }
 
-// Compares the grant's ends with `now`: loses it, or tells its holder if belief
-// has changed, and sets when the lease is checked next.
 bool Client::IsLent(const Grant& grant) const {
-  const auto found = self_releasing_.find(grant.request);
-  return found != self_releasing_.end() && found->second;
+  const bool* const is_lent = self_releasing_.Find(grant.request);
+  return is_lent != nullptr && *is_lent;
 }
 
+// Compares the grant's ends with `now`: loses it, or tells its holder if belief
+// has changed, and sets when the lease is checked next.
 void Client::Reconsider(FastInstant now, Grant& grant) {
   const Sequence sequence = grant.sequence;
   if (BeliefEnd(grant) <= now) {
@@ -348,7 +348,7 @@ void Client::Lose(Sequence sequence, LossReason reason,
     by_key_.Erase(grant.key);
   }
   by_grant_.Erase(grant.request);
-  self_releasing_.erase(grant.request);
+  self_releasing_.Erase(grant.request);
   grants_.erase(found);
 }
 

@@ -103,7 +103,7 @@ void Client::SubmitAcquire(FastInstant now, RequestId request,
     acquire.client.Reuse(body.client.view().substr(0, limits::kClientBytesMax));
   }
   if (body.portable.is_set()) acquire.promise = PromiseOf(body.ttl);
-  if (body.releases_itself) self_releasing_.emplace(request, body.is_lent);
+  if (body.releases_itself) self_releasing_.TryEmplace(request, body.is_lent);
   TryAgain(now, request, std::move(acquire), now + patience);
 }
 
@@ -209,7 +209,7 @@ void Client::Answer(RequestId request, Outcome outcome, std::string text) {
     return AnswerRequest{request,
                          {.outcome = outcome, .text = std::move(text)}};
   }));
-  if (outcome != Outcome::kOk) self_releasing_.erase(request);
+  if (outcome != Outcome::kOk) self_releasing_.Erase(request);
 }
 
 // What was ordered may happen although nobody here will hear of it.
