@@ -408,10 +408,13 @@ void LockTable::Do(const RestoreValues& command, Turn& turn) {
 void LockTable::Do(const Withdraw& command, Turn& turn) {
   const std::optional<SessionSlot> session = Admit(command, turn);
   if (!session.has_value()) return;
-  if (command.former_session != 0) {
-    return WithdrawFormer(*session, command, turn);
-  }
-  const Memos& memos = sessions_[*session].memos;
+  // A former session stays open: its other locks may be promised to clients.
+  const std::optional<SessionSlot> asker =
+      command.former_session == 0
+          ? session
+          : sessions_.FindOpen({command.session.node, command.former_session});
+  if (!asker.has_value()) return WithdrawFormer(*session, command, turn);
+  const Memos& memos = sessions_[*asker].memos;
   const bool can_be_known =
       memos.IsForgotten(command.acquire) || memos.HasRoomFor(command.acquire);
   if (!can_be_known || command.acquire == command.sequence) {
@@ -428,7 +431,7 @@ void LockTable::Do(const Withdraw& command, Turn& turn) {
                        (std::holds_alternative<Unseen>(memo) &&
                         !memos.IsForgotten(command.acquire));
   if (is_open) {
-    Decide(*session, command.acquire, {.outcome = Outcome::kWithdrawn}, turn);
+    Decide(*asker, command.acquire, {.outcome = Outcome::kWithdrawn}, turn);
   }
   Decide(*session, command.sequence, {.outcome = Outcome::kOk}, turn);
   // It may have been in the way of those behind it.
@@ -438,7 +441,7 @@ void LockTable::Do(const Withdraw& command, Turn& turn) {
   const std::optional<LockSlot> lock = locks_.Find(command.key);
   if (!lock.has_value()) return;
   const Holder* holder =
-      locks_[*lock].holders.FindGrantOf(*session, command.acquire);
+      locks_[*lock].holders.FindGrantOf(*asker, command.acquire);
   // The holder may have heard of a grant that has moved from another member.
   if (holder == nullptr || holder->claim.has_moved) return;
   PassOn(*lock, holder->token, LockEvent::Kind::kReleased, turn);

@@ -324,6 +324,7 @@ class LockTable {
   bool TakePlace(const Place& first, SessionSlot session,
                  const Acquire& command, Turn& turn);
   void CancelAttempt(SessionSlot session, const Release& command, Turn& turn);
+  // REQUIRES: the former session is not open.
   void WithdrawFormer(SessionSlot session, const Withdraw& command, Turn& turn);
   // Tells the node of `session` that it no longer has the grant.
   void TellTaken(SessionSlot session, LockSlot lock, FencingToken token,

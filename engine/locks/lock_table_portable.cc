@@ -138,12 +138,7 @@ void LockTable::CancelAttempt(SessionSlot session, const Release& command,
 
 void LockTable::WithdrawFormer(SessionSlot session, const Withdraw& command,
                                Turn& turn) {
-  if (command.former_session >= command.session.number) {
-    return Decide(session, command.sequence, {.outcome = Outcome::kInvalid},
-                  turn);
-  }
   const SessionId id = {command.session.node, command.former_session};
-  if (sessions_.FindOpen(id).has_value()) Do(CloseSession{id}, turn);
   Decide(session, command.sequence, {.outcome = Outcome::kOk}, turn);
   const std::optional<SessionSlot> former = sessions_.Find(id);
   const std::optional<LockSlot> lock = locks_.Find(command.key);

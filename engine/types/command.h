@@ -156,7 +156,7 @@ struct Withdraw {
   std::string key;  // the Acquire's
   Sequence acquire;
   // If set, the Acquire was portable and belongs to this earlier session of the
-  // same node, which is closed if it is still open.
+  // same node.
   uint64_t former_session = 0;
 
   friend bool operator==(const Withdraw&, const Withdraw&) = default;

@@ -381,28 +381,29 @@ void LockModel::ApplyFeatures(uint32_t features) {
 }
 
 void LockModel::Do(const Withdraw& command) {
-  Session* session = Admit(command);
-  if (session == nullptr) return;
-  if (command.former_session != 0) return WithdrawFormer(command);
-  const SessionId& id = command.session;
+  if (Admit(command) == nullptr) return;
+  SessionId id = command.session;  // of the Acquire
+  if (command.former_session != 0) id.number = command.former_session;
+  if (!HasSession(id)) return WithdrawFormer(command);
+  const Session* const session = &sessions_.at(id);
   const Sequence acquire = command.acquire;
   const bool is_forgotten = acquire < session->first;
   if (acquire == command.sequence ||
       (!is_forgotten && !IsInWindow(session->first, acquire))) {
-    return Decide(id, command.sequence, Outcome::kInvalid);
+    return Decide(command.session, command.sequence, Outcome::kInvalid);
   }
   if (session->waiting.contains(acquire)) {
     const Claim claim = FindWaiter(id, acquire);
     GiveUp(claim);
     Decide(id, acquire, Outcome::kWithdrawn);
-    Decide(id, command.sequence, Outcome::kOk);
+    Decide(command.session, command.sequence, Outcome::kOk);
     return Serve(claim.keys);
   }
   if (!is_forgotten && !session->decided.contains(acquire)) {
     // It has not arrived yet, and is not to be granted when it does.
     Decide(id, acquire, Outcome::kWithdrawn);
   }
-  Decide(id, command.sequence, Outcome::kOk);
+  Decide(command.session, command.sequence, Outcome::kOk);
   const auto* grant = FindGrantOf(command.key, id, acquire);
   if (grant == nullptr || grant->second.claim.has_moved) return;  // P4
   PassOn(command.key, grant->first, End::kWithdrawn);

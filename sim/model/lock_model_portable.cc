@@ -122,11 +122,7 @@ void LockModel::CancelAttempt(const Release& command) {
 
 void LockModel::WithdrawFormer(const Withdraw& command) {
   const SessionId& id = command.session;
-  if (command.former_session >= id.number) {
-    return Decide(id, command.sequence, Outcome::kInvalid);
-  }
   const SessionId former = {id.node, command.former_session};
-  if (HasSession(former)) Do(CloseSession{former});
   Decide(id, command.sequence, Outcome::kOk);
   const auto* const grant = FindGrantOf(command.key, former, command.acquire);
   if (grant == nullptr) return;

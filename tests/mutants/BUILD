@@ -333,7 +333,10 @@ mutants(
         },
         "//tests/engine/locks:portable_test": {
             "//engine/locks:lock.cc": ["late_move_reorders_writes"],
-            "//engine/locks:lock_table.cc": ["write_overtaken_by_a_move_acknowledged"],
+            "//engine/locks:lock_table.cc": [
+                "withdrawal_closes_the_former_session",
+                "write_overtaken_by_a_move_acknowledged",
+            ],
             "//engine/locks:lock_table_portable.cc": ["retry_for_another_owner"],
             "//engine/locks:sessions.cc": ["parked_session_awaited"],
         },

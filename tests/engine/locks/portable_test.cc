@@ -297,6 +297,20 @@ TEST_F(PortableTest, TheNextSessionOfItsNodeTakesItBack) {
   EXPECT_EQ(table_.lock_count(), 0);
 }
 
+// The node may have promised its other locks to clients.
+TEST_F(PortableTest, AWithdrawalLeavesTheFormerSessionItsOtherLocks) {
+  const SessionId next = {kAlice.node, 2};
+  auto opening = std::get<OpenSession>(opening_[0]);
+  opening.session = next;
+  Apply({Try(kAlice, 2, "lent"), opening});
+  Withdraw granted = TakeBack(next, 4, "a", 1);
+  Withdraw unseen = TakeBack(next, 5, "late", 3);
+  granted.former_session = unseen.former_session = kAlice.number;
+  Apply({granted, unseen, AsAttempt(Try(kAlice, 3, "late"), 2)});
+  EXPECT_EQ(table_.lock_count(), 1);
+  EXPECT_EQ(Find("lent").holder, kAlice);
+}
+
 TEST_F(PortableTest, OnlyItsHolderReleasesItInAnySession) {
   Release lost = Free(kAlice, 2, "a", token_);
   lost.is_lost = true;
