@@ -275,6 +275,7 @@ void Custodian::KeepUnclaimed(const Now& now, const Call& call,
                  .idempotency_key = call.background_key});
   }
   grants_.ReleaseAt(custody, now.slow + grace);
+  if (leave_.has_value()) TellOfLeaving(now, custody);
 }
 
 void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
@@ -620,10 +621,13 @@ void Custodian::BeginLeave(const Now& now, LossReason reason, bool hands_over) {
 }
 
 void Custodian::TellOfLeaving(const Now& now, Custody& custody) {
-  if (custody.is_portable && leave_->hands_over) return;
+  if (custody.is_portable && leave_->hands_over && !custody.is_unclaimed) {
+    return;
+  }
   custody.is_awaited = true;
   ++leave_->awaited;
-  Revoke(now, custody, leave_->reason, "");
+  // An unclaimed grant has no holder to tell, and only this agent undoes it.
+  if (!custody.is_unclaimed) Revoke(now, custody, leave_->reason, "");
 }
 
 bool Custodian::MayLeave(const Now& now) const {
@@ -673,7 +677,9 @@ void Custodian::OnTime(const Now& now) {
 void Custodian::RevokeUnreleased() {
   for (const FencingToken token : grants_.ListTokens()) {
     const Custody& custody = *grants_.Find(token);
-    if (!custody.is_awaited || !custody.is_portable) continue;
+    if (!custody.is_awaited || !custody.is_portable || custody.is_unclaimed) {
+      continue;
+    }
     Begin({.terms = {.client = custody.terms.client},
            .asked_at = last_time_.fast},
           RevokeRequest{custody.key, token, "its agent left the cluster"});

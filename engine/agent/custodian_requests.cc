@@ -431,7 +431,9 @@ void Custodian::Renew(const Asking& asking, const LocalRequest& request,
       if (request.release_on_disconnect) {
         custody.terms.client.process = asking.client.identity.process;
         Bind(custody, asking.client.id);
-      } else if (!is_attached) {
+      } else if (!is_attached && custody.is_portable) {
+        // A client of 0.9.1 counts on any other lock to end with its
+        // connection.
         Bind(custody, ConnectionId());
       }
     } else if (request.release_on_disconnect) {

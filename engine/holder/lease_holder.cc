@@ -306,6 +306,7 @@ bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
                                ? next
                                : next + (now - sent.at);
   if (!is_release && done >= call.answer_by) return false;
+  call.was_refused = true;
   call.refusal = answer.text;
   SetTimer(call_timers_, sent.number, call.due,
            std::min({next, call.answer_by, call.give_up_at}));
@@ -369,9 +370,9 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
   const bool cancels =
       is_acquire && outcome != Outcome::kOk &&
       !request.idempotency_key.empty() && call.was_sent &&
-      (call.is_in_doubt || call.sent_as != 0 || outcome == Outcome::kTimedOut ||
-       outcome == Outcome::kUnavailable || outcome == Outcome::kWithdrawn ||
-       outcome == Outcome::kLeaving);
+      (call.is_in_doubt || call.was_refused || call.sent_as != 0 ||
+       outcome == Outcome::kTimedOut || outcome == Outcome::kUnavailable ||
+       outcome == Outcome::kWithdrawn || outcome == Outcome::kLeaving);
   const FencingToken unconfirmed =
       outcome == Outcome::kOk ? FencingToken() : call.granted;
   std::optional<LocalRequest> cancel;

@@ -112,6 +112,7 @@ class LeaseHolder {
     uint64_t sent_as = 0;  // to the present agent; zero: it is to be sent
     int retries = 0;
     bool was_sent = false;
+    bool was_refused = false;  // a copy was, by an agent that has to undo it
     bool is_in_doubt = false;  // a copy may have had an effect
     bool is_anchored = false;  // it releases a lock that cannot move
     FencingToken granted;      // of an acquire whose grant is unconfirmed

@@ -34,6 +34,7 @@ class Agent {
   void BeginLeave(const World& world, const LeaveRequested& how,
                   bool hands_over);
 
+  bool is_leaving() const { return is_leaving_; }
   RealInstant due() const { return due_; }
   void RunTurn(World& world);
   // To be moved from, and cleared.

@@ -91,6 +91,8 @@ void Application::Release(const World& world, FencingToken token) {
   witnesses_.answers->NoteUnwanted(id_.value(), Label(held.request),
                                    "was released");
   witnesses_.answers->NoteUndoing(Label(held.request), token);
+  if (options_.uses_old_protocol)
+    witnesses_.answers->NoteOldClient(id_.value());
   Submit(world, ReleaseRequest{held.belief.keys[0].key, token});
 }
 

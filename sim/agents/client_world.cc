@@ -78,6 +78,11 @@ bool ClientWorld::DefersLeave(const World& world, HostId host,
   return true;
 }
 
+bool ClientWorld::IsLeaving(HostId host) const {
+  const auto agent = agents_.find(host);
+  return agent != agents_.end() && agent->second.is_leaving();
+}
+
 void ClientWorld::SendReplies(const World& world, HostId host, Agent& agent) {
   for (auto& [connection, reply] : std::exchange(agent.replies(), {})) {
     Send(world, connection, Side::kClient,
@@ -139,9 +144,11 @@ void ClientWorld::RunApplication(const World& world, ApplicationId id,
     const ApplicationOptions& options = application.options();
     const HostId host = application.Resolve(open.agent);
     const bool is_local = host == options.home;
+    const bool is_direct = is_local && !options.has_proxy;
     process.links[open.link] = {
-        connections_.Open(
-            world.now(), {id, open.link, host, is_local && !options.has_proxy}),
+        connections_.Open(world.now(),
+                          {id, open.link, host, is_direct,
+                           is_direct && !options.uses_old_protocol}),
         open.agent};
     // All run as one user, or with one certificate name.
     identities_.push_back(
@@ -180,7 +187,7 @@ void ClientWorld::Accept(const World& world, ConnectionId id) {
                                          /*is_noticed=*/true);
   }
   agent->second.Receive(
-      world, {id, Opened{}, identities_[id.value() - 1], ends.is_direct});
+      world, {id, Opened{}, identities_[id.value() - 1], ends.has_lifeline});
   Send(world, id, Side::kClient, Opened{});
 }
 

@@ -42,6 +42,9 @@ class ClientWorld : public Watcher {
   bool DefersLeave(const World& world, HostId host,
                    const LeaveRequested& how) override;
 
+  // Its node may not have heard of it yet.
+  bool IsLeaving(HostId host) const;
+
   RealInstant NextDue() const;
   void RunNext(World& world);
 

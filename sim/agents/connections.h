@@ -39,6 +39,8 @@ class Connections {
     LinkId link;
     HostId host;
     bool is_direct = false;  // a Unix socket without a proxy
+    // Without one, the agent learns of a death but not of life.
+    bool has_lifeline = false;
   };
   struct Delivery {
     ConnectionId connection;

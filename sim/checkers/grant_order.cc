@@ -58,13 +58,12 @@ void GrantOrder::ObserveCommand(const LockCommand& command) {
               .has_heir = !release->heir.empty()});
   }
   if (const auto* withdraw = std::get_if<Withdraw>(&command)) {
-    // The grant of a former session ends with a reply of its own.
-    const bool is_former = withdraw->former_session != 0;
-    asked_.try_emplace(
-        {withdraw->session, withdraw->sequence},
-        Asked{.kind = Kind::kWithdraw,
-              .key = withdraw->key,
-              .acquire = is_former ? Sequence() : withdraw->acquire});
+    SessionId asker = withdraw->session;
+    if (withdraw->former_session != 0) asker.number = withdraw->former_session;
+    asked_.try_emplace({withdraw->session, withdraw->sequence},
+                       Asked{.kind = Kind::kWithdraw,
+                             .key = withdraw->key,
+                             .acquire = {asker, withdraw->acquire}});
   }
   if (const auto* expire = std::get_if<Expire>(&command)) {
     for (const Expire::OfSession& part : expire->sessions) {
@@ -127,7 +126,7 @@ Complaint GrantOrder::ObserveAnswer(const Reply& reply) {
       return std::nullopt;
     case Asked::Kind::kWithdraw: {
       if (!is_ok) return std::nullopt;
-      const RequestKey acquire(reply.session, asked.acquire);
+      const RequestKey acquire = asked.acquire;
       LeaveQueues(acquire);
       touched_.insert(asked.key);
       for (const auto& [token, holder] : locks_[asked.key].holders) {

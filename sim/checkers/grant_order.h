@@ -57,7 +57,7 @@ class GrantOrder {
     std::map<std::string, Demand> demands;  // of an acquire, by key
     std::vector<FencingToken> holding;      // of an acquire
     FencingToken token;                     // of a release
-    Sequence acquire;                       // of a withdrawal
+    RequestKey acquire;                     // of a withdrawal
     FencingToken grant;                    // of an acquire, once it was granted
     bool has_delay = false;                // of an acquire
     bool is_cached = false;                // of an acquire

@@ -85,9 +85,11 @@ Complaint TrueAnswers::CheckReleased(const LockTable& table,
     const auto unwanted = unwanted_.find(lock.owner);
     if (unwanted == unwanted_.end()) continue;
     const auto undone = undone_.find(lock.owner);
-    if (!with_late_copies && undone != undone_.end() &&
-        lock.token > undone->second)
+    const bool is_late = undone != undone_.end() && lock.token > undone->second;
+    if (is_late &&
+        (!with_late_copies || old_clients_.contains(unwanted->second.first))) {
       continue;
+    }
     return Say(lock.key, " (token ", lock.token, ") is held for ", lock.owner,
                ", which ", unwanted->second.second);
   }

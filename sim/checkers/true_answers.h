@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -35,6 +36,9 @@ class TrueAnswers {
   void NoteUndoing(const std::string& owner, FencingToken token) {
     undone_[owner] = token;
   }
+  // Its acquires ask for their whole lease at once, as those of 0.9.1 do, so
+  // nothing bounds the grant of a late copy.
+  void NoteOldClient(uint64_t application) { old_clients_.insert(application); }
   // It is dead, and cleans nothing up.
   void Forget(uint64_t application);
   // This must hold soon after the world was healed; `with_late_copies`, after a
@@ -61,6 +65,7 @@ class TrueAnswers {
   std::map<std::pair<ClusterId, std::string>, RealInstant> watched_;
   std::map<std::string, std::pair<uint64_t, std::string>> unwanted_;
   std::map<std::string, FencingToken> undone_;
+  std::set<uint64_t> old_clients_;
 };
 
 }  // namespace cachalot::sim

@@ -86,6 +86,9 @@ void Judge::NotePortableEnd(const Step& step, Cluster& cluster,
   const RealInstant now = step.world.now();
   Check(step, cluster.promises.ObserveEnd(ended.key, ended.token,
                                           ended.is_by_holder, now));
+  // Its holder has cancelled it at another member, so its node's answer, which
+  // may come after the next grant, is no news.
+  if (ended.is_by_holder) cluster.portable_told.insert(ended.token);
   const auto holder = cluster.holders.find(ended.token);
   if (holder == cluster.holders.end() || holder->second.until <= now) return;
   Fail(step, Say(holder->second.who, " believes in ", ended.key, " (token ",

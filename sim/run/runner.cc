@@ -683,7 +683,10 @@ bool Runner::HasConverged() {
     if (gone_.contains(host)) continue;
     const Node* node = world_.node(host);
     if (node == nullptr) return false;
-    if (node->identity().cluster != cluster || node->is_leaving()) return false;
+    if (node->identity().cluster != cluster || node->is_leaving() ||
+        clients_.IsLeaving(host)) {
+      return false;
+    }
     const bool can_restore =
         (judge_.configuration(cluster).features & kFeatureRecovery) != 0 &&
         node->has_table_copy();

@@ -852,6 +852,7 @@ mutants(
             "//engine/agent:custodian.cc": [
                 "clean_up_takes_the_whole_lane",
                 "closed_connection_waits_on",
+                "leaving_agent_abandons_a_grant",
                 "promises_of_other_agents_ignored",
                 "release_without_custody",
             ],
@@ -864,7 +865,10 @@ mutants(
         },
         "//tests/engine/holder:lease_holder_test": {
             "//engine/holder:cluster_pin.cc": ["holder_changes_its_cluster"],
-            "//engine/holder:lease_holder.cc": ["release_given_up_with_its_answer"],
+            "//engine/holder:lease_holder.cc": [
+                "refused_copy_not_cancelled",
+                "release_given_up_with_its_answer",
+            ],
             "//engine/holder:lease_holder_leases.cc": [
                 "job_renews_rarely",
                 "late_copy_releases_the_grant",

@@ -120,6 +120,15 @@ TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
   }
 }
 
+TEST_F(CustodianTest, ALockThatCannotMoveStaysBoundToItsClosedConnection) {
+  Start({}, 0);
+  Hold();
+  custodian_.OnDisconnected(now_, kOwn);
+  Name(kOther, kRenew, 7);
+  Pass(absl::Minutes(1));
+  EXPECT_TRUE(HasReleased());
+}
+
 // The retry may have been granted at another agent before.
 TEST_F(CustodianTest, AClosedConnectionWaitsForThePromisesOfOtherAgents) {
   Hold();
@@ -203,6 +212,20 @@ TEST_F(CustodianTest, ItLeavesWhenTheHolderHasReleased) {
   EXPECT_FALSE(HasReleased());
   Name(kOwn, kRelease, 7);
   EXPECT_TRUE(custodian_.MayLeave(now_));
+}
+
+TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
+  for (const bool hands_over : {false, true}) {
+    Start({});
+    const uint64_t id = Ask(kOwn, "key");
+    custodian_.BeginLeave(now_, LossReason::kLeft, hands_over);
+    Grant();
+    EXPECT_EQ(replies_.at(id).answer.outcome, Outcome::kLeaving);
+    EXPECT_FALSE(custodian_.MayLeave(now_));
+    Pass(Custodian::kReconnectGrace);
+    EXPECT_TRUE(HasReleased());
+    EXPECT_TRUE(custodian_.MayLeave(now_));
+  }
 }
 
 TEST_F(CustodianTest, AWaiterKeepsItsPlaceForAMomentWithoutItsConnection) {

@@ -257,6 +257,16 @@ TEST_F(LeaseHolderTest, AWithdrawnAcquireIsCancelledAtAnyAgent) {
             Last(kAcquire).request.idempotency_key);
 }
 
+TEST_F(LeaseHolderTest, ARefusedCopyIsCancelledThoughItsRetryFailsOtherwise) {
+  Ask(absl::Hours(1));
+  Answer(Last(kAcquire), {.answer = {.outcome = Outcome::kLeaving}});
+  Pass(absl::Seconds(1));
+  Answer(Last(kAcquire), {.answer = {.outcome = Outcome::kNotHeld}});
+  EXPECT_EQ(answers_.at(kFirst).outcome, Outcome::kNotHeld);
+  EXPECT_EQ(Last(kRelease).request.idempotency_key,
+            Last(kAcquire).request.idempotency_key);
+}
+
 TEST_F(LeaseHolderTest, AReleaseGoesOnAfterItsAnswer) {
   Ask();
   Grant(Last(kAcquire));
