@@ -1,0 +1,89 @@
+#!/bin/bash
+# Builds, packs and installs the Node.js client, and tests the installed package.
+# Run it from the top of the tree, with $CACHALOT_PROGRAM naming the cachalot binary.
+set -euo pipefail
+
+top=$PWD
+program=$(realpath "${CACHALOT_PROGRAM:?must name the cachalot binary}")
+work=$(mktemp -d "${TEST_TMPDIR:-/tmp}/node.XXXXXX")
+# The path of a socket has at most 107 bytes, which $TEST_TMPDIR can exceed.
+sockets=$(mktemp -d /tmp/node-socket.XXXXXX)
+agent=
+clean_up() {
+  [[ -z $agent ]] || kill "$agent" || true
+  wait
+  rm -rf "$work" "$sockets"
+}
+trap clean_up EXIT
+
+export HOME=$work/home npm_config_cache=$work/cache PYTHONDONTWRITEBYTECODE=1
+export npm_config_audit=false npm_config_fund=false npm_config_update_notifier=false
+unset "${!CACHALOT_@}"
+mkdir "$HOME"
+
+suite() {
+  (cd "$top" && /usr/bin/python3 -m tests.conformance.suite "$@")
+}
+
+# mutant RULE FILE OLD NEW: with OLD replaced in the installed core, the suite must report RULE.
+mutant() {
+  local rule=$1 old=$3 new=$4 copy file source
+  copy=$(mktemp -d "$work/mutant.XXXXXX")
+  cp -r "$work/project/." "$copy"
+  file=$copy/node_modules/cachalot/dist/core/$2
+  source=$(<"$file")
+  if [[ $source != *"$old"* || ${source#*"$old"} == *"$old"* ]]; then
+    echo "'$old' must occur exactly once in $2" >&2
+    return 1
+  fi
+  printf '%s\n' "${source%%"$old"*}$new${source#*"$old"}" >"$file"
+  node --check "$file"
+  if suite --core --rule "$rule" -- node "$copy/core_adapter.mjs" >"$copy/log" 2>&1 ||
+    ! grep "^BROKEN  *$rule" "$copy/log"; then
+    cat "$copy/log"
+    echo "rule $rule did not find the mutant '$new' in $2" >&2
+    return 1
+  fi
+}
+
+"$program" agent --bind 127.0.0.1:0 --bootstrap --state-dir "" --socket "$sockets/agent.sock" \
+  >"$work/agent.log" &
+agent=$!
+
+echo "== build and lint"
+cp -rL tools/node "$work/package"
+cp -rL tests/tools/node "$work/package/tests"
+cp -rL tests/tools/node "$work/project"
+cd "$work/package"
+npm ci --ignore-scripts
+node_modules/.bin/eslint --max-warnings 0 src tests &
+lint=$!
+node_modules/.bin/tsc --strict
+npm pack --ignore-scripts --silent --pack-destination "$work"
+
+echo "== install, and run the manual's example"
+cd "$work/project"
+echo '{"private": true, "type": "module"}' >package.json
+npm install --offline "$work"/cachalot-*.tgz
+awk '/^```/ { inside = ($0 == "```ts"); next } inside' "$top/tools/docs/node.md" >example.ts
+"$work/package/node_modules/.bin/tsc" --strict --target es2022 --lib es2022 --module nodenext \
+  --skipLibCheck --typeRoots "$work/package/node_modules/@types" --types node example.ts
+wait "$lint"
+# Deleting thousands of files is slow, so it runs beside the tests.
+rm -rf "$work/package" "$work/cache" &
+CACHALOT_AGENT=$sockets/agent.sock timeout 30 node example.js | grep '^run 1 has the fencing token'
+
+echo "== withLock"
+CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
+
+echo "== conformance"
+suite --cachalot "$program" -- node "$PWD/adapter.mjs"
+suite --core -- node "$PWD/core_adapter.mjs"
+
+echo "== mutants"
+mutant 1.1 keeper.js 'lease.extend(report, sentAt)' 'lease.extend(report, now)'
+mutant 1.2 lease.js 'this.stopReason = reason;' ''
+mutant 2.1 acquisition.js '...claim,' '...claim, idempotency_key: core.random(),'
+mutant 2.2 acquisition.js 'this.call.doubtful ||' 'false ||'
+mutant 2.4 core.js 'Math.max(lease.ttlMs, this.timeoutMs)' '500'
+mutant 3.4 links.js 'if (this.isForeign(hello))' 'if (false)'

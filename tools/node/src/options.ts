@@ -1,0 +1,95 @@
+const MODES = [
+  "exclusive", "protected-write", "shared", "concurrent-write", "concurrent-read", "null",
+] as const;
+
+export type Mode = (typeof MODES)[number];
+
+export interface ConnectOptions {
+  /** Socket paths and HOST:PORT, as an array or with commas. Default: $CACHALOT_AGENT. */
+  agents?: string | readonly string[];
+  /** Paths of PEM files. Defaults: $CACHALOT_CLIENT_CERT, _KEY, _CA and _CRL. */
+  cert?: string;
+  key?: string;
+  ca?: string;
+  crl?: string;
+  /** A user whose socket is trusted, besides root and the user of this process. */
+  agentUid?: number;
+  /** The timeout of a call, not counting the wait for a lock. Default: 10,000. */
+  timeoutMs?: number;
+}
+
+export interface CallOptions {
+  signal?: AbortSignal;
+}
+
+/** `signal` cancels the wait. It has no effect once the callback runs. */
+export interface CampaignOptions extends CallOptions {
+  /** The length of the lease. Default: 30,000. */
+  ttlMs?: number;
+  /** How long to wait in the queue; 0 tries once. Default: for ever. */
+  waitMs?: number;
+  /** A label that others see. Default: HOSTNAME:PID. */
+  owner?: string;
+}
+
+export interface LockOptions extends CampaignOptions {
+  mode?: Mode;
+  /** Makes the lock a semaphore of this size. */
+  permits?: number;
+  /** More locks, granted together with the first. A plain key is exclusive. */
+  also?: readonly (string | { key: string; mode?: Mode; permits?: number })[];
+}
+
+type Check = (value: unknown, name: string) => void;
+
+const must = (wanted: string, test: (value: unknown) => boolean): Check => (value, name) => {
+  if (!test(value)) throw new TypeError(`${name} must be ${wanted}`);
+};
+
+const range = (min: number, max: number, whole = false): Check => (value, name) => {
+  if (typeof value !== "number") throw new TypeError(`${name} must be a number`);
+  if (!(value >= min && value <= max) || (whole && !Number.isInteger(value))) {
+    throw new RangeError(`${name} must be ${whole ? "an integer " : ""}from ${min} to ${max}`);
+  }
+};
+
+export const text = (min: number, max: number): Check =>
+  must(`a well-formed string of ${min} to ${max} bytes`, (value) => typeof value === "string"
+    && !/\p{Cs}/u.test(value) && value.length >= min && Buffer.byteLength(value) <= max);
+
+export function checkOptions(options: unknown, checks: Record<string, Check>): void {
+  must("an object", (value) => typeof value === "object" && value !== null)(options, "options");
+  for (const [name, value] of Object.entries(options as object)) {
+    if (!Object.hasOwn(checks, name)) throw new TypeError(`unknown option ${JSON.stringify(name)}`);
+    if (value !== undefined) checks[name](value, name);
+  }
+}
+
+export const checkKey = text(1, 1024);
+export const checkCallback = must("a function", (value) => typeof value === "function");
+export const checkToken = must("a bigint", (value) => typeof value === "bigint");
+
+const path = text(0, 4096);
+const mode = must(`one of ${MODES.join(", ")}`, (value) => MODES.includes(value as Mode));
+const permits = range(1, 65535, true);
+const also: Check = (list, name) => {
+  must("an array of at most 15 locks", () => Array.isArray(list) && list.length <= 15)(list, name);
+  for (const each of list as ({ key?: unknown } | string)[]) {
+    checkKey(typeof each === "string" ? each : each?.key, `a key in ${name}`);
+    if (typeof each !== "string") checkOptions(each, { key: checkKey, mode, permits });
+  }
+};
+
+export const CONNECT = {
+  agents: must("a string or an array of strings",
+    (value) => [value].flat().every((each) => typeof each === "string")),
+  cert: path, key: path, ca: path, crl: path,
+  agentUid: range(0, 2 ** 32 - 1, true),
+  timeoutMs: range(1, 2 ** 31 - 1),
+};
+export const CALL = { signal: must("an AbortSignal", (value) => value instanceof AbortSignal) };
+export const CAMPAIGN = {
+  ...CALL, ttlMs: range(100, 24 * 3600_000), waitMs: range(0, Infinity), owner: text(0, 64),
+};
+export const LOCK = { ...CAMPAIGN, mode, permits, also };
+export const VALUE = { stays: must("a boolean", (value) => typeof value === "boolean") };

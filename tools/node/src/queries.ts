@@ -1,0 +1,82 @@
+import type { Mode } from "./options.js";
+import type { Session } from "./session.js";
+
+export interface Holder { token: bigint; owner: string; member: string; mode: Mode }
+
+export interface LockSummary { key: string; holders: Holder[]; waiters: number }
+
+export interface LockState extends LockSummary { value: string }
+
+export interface Change {
+  kind: "granted" | "wanted" | "gave-up" | "delay-ended" | "revoked" | "value-set" | "released"
+    | "lost" | "expired" | "session-ended";
+  owner: string;
+  token?: bigint;
+  value?: string;
+  reason?: string;
+}
+
+/** A watch begins with a snapshot, and yields another whenever it has missed events. */
+export type LockEvent = Change | { kind: "snapshot"; state: LockState };
+
+interface Row {
+  key: string;
+  key_base64?: string;
+  waiters: number;
+  token?: string;
+  owner: string;
+  holder: string;
+  mode?: Mode;
+}
+
+interface EventPage {
+  events: (Omit<Change, "kind" | "token"> & { event: Change["kind"]; token?: string })[];
+  cursor: string;
+  missed: boolean;
+}
+
+const holdersOf = ({ token, owner, holder, mode = "exclusive" }: Row): Holder[] =>
+  token ? [{ token: BigInt(token), owner, member: holder, mode }] : [];
+
+export async function snapshot(session: Session, key: string, signal?: AbortSignal) {
+  const { locks, waiters, value = "", cursor } = await session.read<
+    { locks: Row[]; waiters: unknown[]; value?: string; cursor: string }>("lock", { key }, signal);
+  const state: LockState = {
+    key, value, holders: locks.flatMap(holdersOf), waiters: locks[0]?.waiters ?? waiters.length,
+  };
+  return { state, cursor };
+}
+
+export async function list(session: Session, prefix: string, signal?: AbortSignal) {
+  const found: LockSummary[] = [];
+  let last: Row | undefined;
+  for (let more = true; more;) {
+    const after = last?.key_base64 ? { after_base64: last.key_base64 } : { after: last?.key };
+    const page = await session.read<{ locks: Row[]; more: boolean }>(
+      "locks", { prefix, ...after, after_token: last?.token }, signal);
+    for (const row of page.locks) {
+      if (row.key !== last?.key) found.push({ key: row.key, holders: [], waiters: row.waiters });
+      found[found.length - 1].holders.push(...holdersOf(row));
+      last = row;
+    }
+    more = page.more;
+  }
+  return found;
+}
+
+export async function* watch(
+  session: Session, key: string, signal?: AbortSignal,
+): AsyncGenerator<LockEvent, void> {
+  for (;;) {
+    const start = await snapshot(session, key, signal);
+    yield { kind: "snapshot", state: start.state };
+    for (let { cursor } = start; ;) {
+      const page = await session.read<EventPage>("events", { key, cursor, wait: "30s" }, signal);
+      if (page.missed) break;
+      for (const { event: kind, owner, token, value, reason } of page.events) {
+        yield { kind, owner, token: token ? BigInt(token) : undefined, value, reason };
+      }
+      cursor = page.cursor;
+    }
+  }
+}
