@@ -229,20 +229,22 @@ FastInstant AgentChooser::NextGreeting(const Link& link,
                        : FastInstant::Never();
 }
 
-void AgentChooser::Dial(FastInstant now, HolderOutput& out) {
+void AgentChooser::Dial(FastInstant now, const Needs& needs,
+                        HolderOutput& out) {
   const size_t agent = next_agent_;
   next_agent_ = (agent + 1) % problems_.size();
   dial_at_ = now + kDialStagger;
   size_t count = 0;
-  const Link* oldest = nullptr;
+  Link* oldest = nullptr;
   for (auto& [id, link] : links_) {
     if (link.agent != agent) continue;
     if (link.must_stay_open && !link.awaits_greeting && id != active_) {
       return Greet(now, link, out);
     }
     ++count;
-    if (oldest == nullptr && id != active_ && !link.must_stay_open)
-      oldest = &link;
+    // Silent connections must not keep it from an agent for ever.
+    const bool has_locks = link.must_stay_open && needs.has_grants;
+    if (oldest == nullptr && id != active_ && !has_locks) oldest = &link;
   }
   if (count >= kLinksPerAgentMax) {
     if (oldest == nullptr ||
@@ -250,6 +252,7 @@ void AgentChooser::Dial(FastInstant now, HolderOutput& out) {
       return;
     }
     abandoned_ = std::min(abandoned_ + 1, 2);
+    oldest->must_stay_open = false;
     Dismiss(oldest->id, out);
   }
   last_link_ = last_link_.Next();
@@ -270,7 +273,7 @@ void AgentChooser::OnTime(FastInstant now, const Needs& needs,
                               active()->unready_since == FastInstant::Never());
   const FastInstant failing_at = FailingAt(needs);
   if (failing_at <= now) {
-    if (dial_at_ <= now) Dial(now, out);
+    if (dial_at_ <= now) Dial(now, needs, out);
     next_deadline_ = std::min(next_deadline_, dial_at_);
     return;
   }

@@ -113,7 +113,7 @@ class AgentChooser {
   FastInstant NextGreeting(const Link& link, const Needs& needs) const;
   std::string FindObjection(const Link& link, const Needs& needs) const;
   void Greet(FastInstant now, Link& link, HolderOutput& out);
-  void Dial(FastInstant now, HolderOutput& out);
+  void Dial(FastInstant now, const Needs& needs, HolderOutput& out);
   void Activate(Link& link, HolderOutput& out);
   void NoteFailure(FastInstant now, size_t agent, std::string problem);
   void Dismiss(LinkId id, HolderOutput& out);

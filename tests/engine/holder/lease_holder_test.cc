@@ -267,6 +267,19 @@ TEST_F(LeaseHolderTest, ARefusedCopyIsCancelledThoughItsRetryFailsOtherwise) {
             Last(kAcquire).request.idempotency_key);
 }
 
+TEST_F(LeaseHolderTest,
+       SilentConnectionsToAnOldAgentMakeRoomOnceNothingIsHeld) {
+  is_local_ = true;
+  greetings_[0].version = 0;
+  down_ = {1};
+  Ask(absl::Hours(1));
+  for (size_t i = 0; i <= AgentChooser::kLinksPerAgentMax; ++i) {
+    silent_.insert(holder_.chooser().active()->id);
+    Pass(absl::Seconds(10));
+    EXPECT_FALSE(silent_.contains(Last(kAcquire).link)) << i;
+  }
+}
+
 TEST_F(LeaseHolderTest, AReleaseGoesOnAfterItsAnswer) {
   Ask();
   Grant(Last(kAcquire));
