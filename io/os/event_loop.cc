@@ -22,6 +22,8 @@ constexpr int64_t kNanosecondsPerSecond = 1'000'000'000;
 constexpr int kEventsPerWaitMax = 64;
 // No wait is longer, so that the arithmetic stays within 64 bits.
 constexpr int64_t kTimeoutMax = 24 * 3600 * kNanosecondsPerSecond;
+// How late a timer may be left, as the kernel's default timer slack (prctl(2)).
+constexpr int64_t kSlackMax = 50'000;
 
 // The thread's CPU time is read after turns of this length in all.
 constexpr int64_t kUnmeteredMax = 1'000'000;
@@ -148,13 +150,14 @@ void EventLoop::Wake() {
 
 // A timer that fires early costs one empty turn; moving it on each time that a
 // deadline moves back, as a follower's does with each heartbeat, would cost a
-// system call in every turn.
+// system call in every turn. So would a deadline of the fast clock, which comes
+// a little earlier with each reading.
 void EventLoop::Arm(int64_t now, absl::Duration timeout) {
   if (timeout == absl::InfiniteDuration()) return;
-  const int64_t target =
-      now +
+  const int64_t wait =
       std::clamp<int64_t>(absl::ToInt64Nanoseconds(timeout), 1, kTimeoutMax);
-  if (armed_for_ <= target) return;
+  const int64_t target = now + wait;
+  if (armed_for_ <= target + std::min(wait / 16, kSlackMax)) return;
   armed_for_ = target;
   const itimerspec time = {
       .it_interval = {},
