@@ -68,15 +68,18 @@ std::string DescribeFailure(X509_STORE_CTX* check, absl::Time now) {
   }
 }
 
-std::string FirstDnsNameOf(const X509* certificate) {
+// The first DNS name, or else the first URI, such as a SPIFFE id.
+std::string AlternativeNameOf(const X509* certificate) {
   auto* const names = static_cast<GENERAL_NAMES*>(
       X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
   std::string first;
-  for (int i = 0; i < sk_GENERAL_NAME_num(names) && first.empty(); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names, i);
-    if (name->type != GEN_DNS) continue;
-    const unsigned char* const bytes = ASN1_STRING_get0_data(name->d.dNSName);
-    first.assign(bytes, bytes + ASN1_STRING_length(name->d.dNSName));
+  for (const int type : {GEN_DNS, GEN_URI}) {
+    for (int i = 0; i < sk_GENERAL_NAME_num(names) && first.empty(); ++i) {
+      const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names, i);
+      if (name->type != type) continue;
+      const unsigned char* const bytes = ASN1_STRING_get0_data(name->d.ia5);
+      first.assign(bytes, bytes + ASN1_STRING_length(name->d.ia5));
+    }
   }
   GENERAL_NAMES_free(names);
   return first.size() <= limits::kNameBytesMax ? first : "";
@@ -87,7 +90,7 @@ std::string FirstDnsNameOf(const X509* certificate) {
 std::string CommonNameOf(const X509* certificate) {
   const X509_NAME* const subject = X509_get_subject_name(certificate);
   const int place = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  if (place < 0) return FirstDnsNameOf(certificate);
+  if (place < 0) return AlternativeNameOf(certificate);
   if (X509_NAME_get_index_by_NID(subject, NID_commonName, place) >= 0) {
     return "";
   }
@@ -223,7 +226,8 @@ Certified Certificates::Verify(X509* certificate, STACK_OF(X509) * others,
   } else if (result.name.empty()) {
     result.error = X509_V_ERR_CERT_REJECTED;
     result.problem =
-        "needs one common name (CN) of up to 64 bytes, or a DNS name";
+        "needs a name of up to 64 bytes: one common name (CN), or else its "
+        "first DNS name or URI";
   } else {
     for (int i = 0; i < sk_X509_num(chain); ++i) {
       result.end = std::min(

@@ -31,6 +31,7 @@ namespace {
 
 constexpr char kCipherSuite[] = "TLS_AES_128_GCM_SHA256";
 constexpr std::array<unsigned char, 2> kCipherSuiteNumber = {0x13, 0x01};
+constexpr std::array<unsigned char, 2> kRenegotiationSignal = {0x00, 0xff};
 // So much is sealed before the socket takes it.
 constexpr size_t kSealedBytesMax = size_t{256} << 10;
 // So much memory of it a stream keeps for later.
@@ -100,7 +101,8 @@ const char* ExplainRefusal(int reason) {
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return "our certificate has expired according to the peer's clock";
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
-      return "the peer refuses our certificate: its clock may be behind";
+      return "the peer refuses our certificate: it may expect another name "
+             "(`cachalot cert node --san`), or its clock may be behind";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_REVOKED:
       return "the peer reports that our certificate is revoked";
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
@@ -213,6 +215,12 @@ void SecureStream::UpdateKey() {
   ERR_clear_error();
 }
 
+void SecureStream::End(int socket) {
+  SSL_shutdown(stream_.get());
+  ERR_clear_error();
+  send(socket, sealed_.data() + written_, bytes_waiting(), MSG_NOSIGNAL);
+}
+
 int SecureStream::FindKey(SSL* stream, const unsigned char* id,
                           size_t id_length, SSL_SESSION** session) {
   const KeyRing::Key* const key = RingOf(stream).Find(
@@ -233,13 +241,15 @@ int SecureStream::NoteHello(SSL* stream, int* /*alert*/, void* /*unused*/) {
     Of(stream).speaks_http_ |=
         SSL_client_hello_get0_ext(stream, extension, &bytes, &size) == 1;
   }
-  // Our own clients offer TLS 1.3 alone: a length, and one version.
-  const unsigned char* versions = nullptr;
-  size_t size = 0;
-  Of(stream).speaks_http_ |=
-      SSL_client_hello_get0_ext(stream, TLSEXT_TYPE_supported_versions,
-                                &versions, &size) == 1 &&
-      size > 3;
+  // They also offer one cipher suite of TLS 1.3, and at most a signalling value
+  // (RFC 5746, 3.3) beside it.
+  const unsigned char* suites = nullptr;
+  const size_t size = SSL_client_hello_get0_ciphers(stream, &suites);
+  for (size_t i = 0; i + 1 < size; i += 2) {
+    const std::array<unsigned char, 2> suite = {suites[i], suites[i + 1]};
+    Of(stream).speaks_http_ |=
+        suite != kCipherSuiteNumber && suite != kRenegotiationSignal;
+  }
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 

@@ -99,6 +99,8 @@ class SecureStream {
   // Gives Write() a few bytes that the other side takes in silence (RFC
   // 8446, 4.6.3). ExportKey() stays as it is. REQUIRES: is_open().
   void UpdateKey();
+  // Sends close_notify (RFC 8446, 6.1), if the socket has room for it.
+  void End(int socket);
   // That are sealed, and wait for the socket.
   size_t bytes_waiting() const { return sealed_.size() - written_; }
 

@@ -108,6 +108,13 @@ void AddKeyCommand(CLI::App& app, CommandLine& line) {
   command.callback([&line] { line.exit_code = EditKeys(line.key); });
 }
 
+// Splits the items further at any of `separators`, and drops empty ones.
+std::vector<std::string> SplitList(const std::vector<std::string>& items,
+                                   absl::string_view separators) {
+  return absl::StrSplit(absl::StrJoin(items, separators.substr(0, 1)),
+                        absl::ByAnyChar(separators), absl::SkipEmpty());
+}
+
 void AddCert(CLI::App& app, CommandLine& line) {
   CLI::App& command = AddCommand(
       app, "cert",
@@ -124,7 +131,13 @@ void AddCert(CLI::App& app, CommandLine& line) {
   AddOption(command, "--days", "N", line.cert.days,
             "the validity in days [365; for an authority 3650]")
       ->check(CLI::Range(1, 36500));
-  command.callback([&line] { line.exit_code = MakeCertificates(line.cert); });
+  AddOption(command, "--san", "HOST,...", line.cert.hosts,
+            "more DNS names or IP addresses of the members, for HTTPS clients")
+      ->allow_extra_args(false);
+  command.callback([&line] {
+    line.cert.hosts = SplitList(line.cert.hosts, ", \t\n");
+    line.exit_code = MakeCertificates(line.cert);
+  });
 }
 
 void AddAccess(CLI::App& app, CommandLine& line) {
@@ -187,13 +200,6 @@ void AddReplay(CLI::App& app, CommandLine& line) {
     line.exit_code = Finish(status);
     if (absl::IsAborted(status)) line.exit_code = ExitCode::kRefused;
   });
-}
-
-// Splits the items further at any of `separators`, and drops empty ones.
-std::vector<std::string> SplitList(const std::vector<std::string>& items,
-                                   absl::string_view separators) {
-  return absl::StrSplit(absl::StrJoin(items, separators.substr(0, 1)),
-                        absl::ByAnyChar(separators), absl::SkipEmpty());
 }
 
 // `run` is called when the options are complete.

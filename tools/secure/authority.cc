@@ -1,11 +1,13 @@
 #include "tools/secure/authority.h"
 
+#include <arpa/inet.h>
 #include <openssl/ec.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -15,6 +17,9 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "engine/base/check.h"
 #include "engine/storage/bytes.h"
 #include "engine/types/limits.h"
@@ -175,6 +180,50 @@ bool IsName(const std::string& name) {
          name != "issued";
 }
 
+// An entry of subjectAltName, as OpenSSL's configuration writes it.
+std::optional<std::string> ToAlternativeName(absl::string_view host) {
+  if (absl::ConsumePrefix(&host, "[")) absl::ConsumeSuffix(&host, "]");
+  in6_addr address;
+  for (const int family : {AF_INET, AF_INET6}) {
+    if (inet_pton(family, std::string(host).c_str(), &address) == 1) {
+      return absl::StrCat("IP:", host);
+    }
+  }
+  absl::ConsumeSuffix(&host, ".");
+  const std::vector<absl::string_view> labels =
+      absl::StrSplit(absl::StripPrefix(host, "*."), '.');
+  const auto is_label = [](absl::string_view label) {
+    return !label.empty() && label.size() <= 63 &&
+           absl::c_all_of(label, [](char c) {
+             return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+                    c == '-' || c == '_';
+           });
+  };
+  if (host.size() > 253 || !absl::c_all_of(labels, is_label))
+    return std::nullopt;
+  return absl::StrCat("DNS:", absl::AsciiStrToLower(host));
+}
+
+absl::StatusOr<std::string> ListAlternativeNames(
+    const std::string& name, CertificateRole role,
+    const std::vector<std::string>& hosts) {
+  std::vector<std::string> entries;
+  const std::optional<std::string> own = ToAlternativeName(name);
+  if (role == CertificateRole::kMember && own.has_value())
+    entries.push_back(*own);
+  for (const std::string& host : hosts) {
+    const std::optional<std::string> entry = ToAlternativeName(host);
+    if (!entry.has_value()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--san \"", Escape(host),
+                       "\" is neither a DNS name nor an IP address; give it "
+                       "without a scheme or port"));
+    }
+    if (!absl::c_linear_search(entries, *entry)) entries.push_back(*entry);
+  }
+  return absl::StrJoin(entries, ",");
+}
+
 }  // namespace
 
 CertificateFiles Authority::FilesOf(const std::string& name) const {
@@ -208,12 +257,16 @@ absl::Status Authority::Create(const Validity& validity) const {
 }
 
 absl::Status Authority::Issue(const std::string& name, CertificateRole role,
-                              const Validity& validity) const {
+                              const Validity& validity,
+                              const std::vector<std::string>& hosts) const {
   if (!IsName(name)) {
     return absl::InvalidArgumentError(
         "a name must have 1 to 64 letters, digits and ._-@, and must not be "
         "ca, crl or issued");
   }
+  const absl::StatusOr<std::string> names =
+      ListAlternativeNames(name, role, hosts);
+  if (!names.ok()) return names.status();
   const absl::StatusOr<Signer> authority = LoadAuthority(FilesOf("ca"));
   if (!authority.ok()) return authority.status();
   const auto lock = LockDirectory(directory_);
@@ -222,14 +275,15 @@ absl::Status Authority::Issue(const std::string& name, CertificateRole role,
   const absl::StatusOr<std::string> issued =
       ReadSmallFile(path, "the list of issued certificates");
   if (!issued.ok()) return issued.status();
-  const Signer made = Make(name, validity,
-                           {{NID_basic_constraints, "critical,CA:FALSE"},
-                            {NID_key_usage, "critical,digitalSignature"},
-                            {NID_ext_key_usage, role == CertificateRole::kMember
-                                                    ? "serverAuth,clientAuth"
-                                                    : "clientAuth"},
-                            {NID_authority_key_identifier, "keyid"}},
-                           &*authority);
+  Extensions extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
+                           {NID_key_usage, "critical,digitalSignature"},
+                           {NID_ext_key_usage, role == CertificateRole::kMember
+                                                   ? "serverAuth,clientAuth"
+                                                   : "clientAuth"},
+                           {NID_authority_key_identifier, "keyid"}};
+  if (!names->empty())
+    extensions.emplace_back(NID_subject_alt_name, names->c_str());
+  const Signer made = Make(name, validity, extensions, &*authority);
   // First, or there might be one that cannot be revoked.
   const std::string list = *issued + ToPem(made.certificate);
   if (list.size() > kSmallFileBytesMax) {

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/time/clock.h"
@@ -31,8 +32,11 @@ class Authority {
   // Makes the directory, too. Never replaces an authority.
   absl::Status Create(const Validity& validity) const;
   // Replaces the files of that name; the earlier certificate stays valid.
+  // `hosts` are DNS names or IP addresses, under which HTTPS clients reach a
+  // member. A member's own name is one, too, if it has such a form.
   absl::Status Issue(const std::string& name, CertificateRole role,
-                     const Validity& validity) const;
+                     const Validity& validity,
+                     const std::vector<std::string>& hosts = {}) const;
   // Lists all that were issued for `name` so far.
   absl::Status Revoke(const std::string& name) const;
 

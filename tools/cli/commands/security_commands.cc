@@ -38,6 +38,9 @@ absl::StatusOr<std::string> Make(const CertArguments& arguments) {
         is_authority ? "`cert ca` does not take a name"
                      : "the name of a member or client is required");
   }
+  if (!arguments.hosts.empty() && arguments.what != "node") {
+    return absl::InvalidArgumentError("--san applies only to `cert node`");
+  }
   Authority::Validity validity;
   if (is_authority) validity.length *= 10;
   if (arguments.days > 0) validity.length = arguments.days * absl::Hours(24);
@@ -61,7 +64,7 @@ absl::StatusOr<std::string> Make(const CertArguments& arguments) {
                                   arguments.what == "node"
                                       ? CertificateRole::kMember
                                       : CertificateRole::kClient,
-                                  validity));
+                                  validity, arguments.hosts));
     absl::StrAppend(&said, "--cert ", files.cert, " --key ", files.key,
                     " --ca ", files.ca, " --crl ", files.crl, "\n");
   }

@@ -22,6 +22,7 @@ ExitCode EditKeys(const KeyArguments& arguments);
 struct CertArguments {
   std::string what;  // ca, node, client, revoke
   std::vector<std::string> names;
+  std::vector<std::string> hosts;  // --san
   std::string directory = ".";
   int days = 0;  // 0: ten years for an authority, else one
 };
