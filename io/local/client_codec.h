@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "io/local/protocol.h"
@@ -12,15 +13,17 @@
 namespace cachalot {
 
 // Translates a second protocol, such as HTTP, for one connection of a
-// LocalServer. At most one request is open at a time. A codec does no I/O and
-// reads no clock.
+// LocalServer. A codec does no I/O, and no decision of it depends on a clock.
 class ClientCodec {
  public:
   // What the connection must do next, in this order.
   struct Step {
-    std::string bytes;                    // to send
-    bool closes = false;                  // once the bytes are sent
-    std::optional<LocalRequest> request;  // to carry out and pass to Reply()
+    std::string bytes;    // to send
+    bool closes = false;  // once the bytes are sent
+    // To carry out and pass to Reply(). No other follows before its reply.
+    std::optional<LocalRequest> request;
+    // The same, but their replies may come in any order.
+    std::vector<LocalRequest> concurrent;
   };
 
   virtual ~ClientCodec() = default;
@@ -28,7 +31,7 @@ class ClientCodec {
   // Takes bytes from the client. Bytes behind an open request are kept, up to a
   // limit, until that request is answered.
   virtual Step Receive(absl::string_view bytes) = 0;
-  // Takes the reply to the open request.
+  // Takes the reply to an open request.
   virtual Step Reply(const LocalReply& reply) = 0;
   // Whether a request has begun to arrive and is not complete.
   virtual bool is_receiving() const = 0;

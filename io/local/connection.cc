@@ -46,7 +46,7 @@ void LocalServer::Connection::OnReady(uint32_t events) {
   if ((events & EPOLLOUT) != 0) Flush();
   if (!is_closed_ && deferred_.empty() &&
       (events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
-    Read();
+    Read(/*has_hung_up=*/(events & EPOLLHUP) != 0);
   }
 }
 
@@ -75,13 +75,18 @@ ssize_t LocalServer::Connection::ReceiveFirst(std::vector<char>& buffer) {
   return count;
 }
 
-void LocalServer::Connection::Read() {
+void LocalServer::Connection::Read(bool has_hung_up) {
   std::vector<char>& buffer = server_->buffer_;
   const ssize_t count =
       has_read_ || is_remote()
           ? recv(socket_.get(), buffer.data(), buffer.size(), 0)
           : ReceiveFirst(buffer);
   if (count < 0 && (errno == EAGAIN || errno == EINTR)) return;
+  // A program such as `nc` ends its output, and then reads the response.
+  if (count == 0 && !has_hung_up && !is_remote() && translator_ != nullptr &&
+      translator_->will_answer_soon()) {
+    return Watch(0);
+  }
   if (count <= 0) return Close(/*by_peer=*/count == 0 || errno == ECONNRESET);
   server_->driver_.ReadClock();
   const absl::string_view bytes(buffer.data(), static_cast<size_t>(count));
@@ -107,7 +112,7 @@ void LocalServer::Connection::TakeBytes(absl::string_view bytes) {
         server_->remote_->NoteRefused(
             from_,
             "an HTTPS client must send a server name, offer ALPN, or "
-            "offer TLS 1.2 beside 1.3");
+            "offer more than one cipher suite");
         return Close();
       }
       translator_ = std::make_unique<Translator>(server_->options_.make_codec(),
@@ -137,12 +142,15 @@ void LocalServer::Connection::TimeRequest(FastInstant earlier_deadline) {
   server_->receiving_.emplace_back(deadline, weak_from_this());
 }
 
-// One in each turn, so that a long pipeline delays nobody.
+// Of a pipeline one in each turn, so that a long one delays nobody.
 void LocalServer::Connection::CarryTranslated() {
-  std::optional<LocalRequest> request = translator_->TakeRequest();
-  if (!request.has_value() || is_closed_) return;
-  ++in_flight_;
-  Carry(*std::move(request));
+  if (is_closed_) return;
+  if (std::optional<LocalRequest> request = translator_->TakeRequest()) {
+    Admit(*std::move(request));
+  }
+  for (LocalRequest& request : translator_->TakeConcurrent()) {
+    Admit(std::move(request));
+  }
   server_->driver_.CarryOut();
 }
 
@@ -155,15 +163,15 @@ void LocalServer::Connection::RefuseIfSlow(FastInstant now) {
 bool LocalServer::Connection::Take(absl::string_view frame) {
   absl::StatusOr<LocalRequest> request = DecodeLocalRequest(frame);
   if (!request.ok()) return false;
-  if (++in_flight_ > kRequestsInFlightMax) {
-    Reply(
-        AgentReply{.id = request->id,
+  Admit(*std::move(request));
+  return true;
+}
+
+void LocalServer::Connection::Admit(LocalRequest&& request) {
+  if (++in_flight_ <= kRequestsInFlightMax) return Carry(std::move(request));
+  Reply(AgentReply{.id = request.id,
                    .answer = {.outcome = Outcome::kBusy,
                               .text = "too many requests on this connection"}});
-  } else {
-    Carry(*std::move(request));
-  }
-  return true;
 }
 
 void LocalServer::Connection::Carry(LocalRequest&& request) {
@@ -302,8 +310,10 @@ void LocalServer::Connection::Flush() {
   switch (is_remote() ? secure_->Write(writer_, socket_.get())
                       : writer_.WriteTo(socket_.get())) {
     case FrameWriter::Progress::kDrained:
-      if (translator_ != nullptr && translator_->closes()) return Close();
-      return Watch(EPOLLIN);
+      if (translator_ == nullptr || !translator_->closes())
+        return Watch(EPOLLIN);
+      if (is_remote()) secure_->End(socket_.get());
+      return Close();
     case FrameWriter::Progress::kBlocked:
       if (writer_.bytes() > kUnreadBytesMax) return Close();
       server_->has_unread_ |= is_remote();

@@ -80,7 +80,7 @@ class LocalServer::Connection
   // The largest request within the limits, a kRenewMany, has about 270 KiB.
   static constexpr size_t kRemoteRequestBytesMax = size_t{320} << 10;
 
-  void Read();
+  void Read(bool has_hung_up);
   ssize_t ReceiveFirst(std::vector<char>& buffer);
   void Translate(absl::string_view bytes);
   // Tells the server if the translator has a new deadline.
@@ -88,6 +88,8 @@ class LocalServer::Connection
   void CarryTranslated();
   void FlushAtEndOfTurn();
   bool Take(absl::string_view frame);
+  // Counts the request, and refuses it if the connection has too many.
+  void Admit(LocalRequest&& request);
   void Carry(LocalRequest&& request);
   // What the Custodian does not serve.
   void Administer(LocalRequest&& request);

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -37,6 +38,11 @@ class Translator {
   std::optional<LocalRequest> TakeRequest() {
     return std::exchange(request_, std::nullopt);
   }
+  std::vector<LocalRequest> TakeConcurrent() {
+    return std::exchange(concurrent_, {});
+  }
+  // A request is open that waits for no lock or event.
+  bool will_answer_soon() const { return is_answering_ && !waits_; }
   // By when the rest of a request must arrive; Never() if none has begun.
   FastInstant deadline() const { return deadline_; }
   // The connection is to be closed once its bytes are sent.
@@ -48,8 +54,10 @@ class Translator {
   const std::unique_ptr<ClientCodec> codec_;
   FrameWriter* const out_;
   std::optional<LocalRequest> request_;
+  std::vector<LocalRequest> concurrent_;
   FastInstant deadline_ = FastInstant::Never();
   bool is_answering_ = false;
+  bool waits_ = false;  // the last request_
   bool closes_ = false;
 };
 

@@ -41,8 +41,9 @@ LocalReply Echo(const LocalRequest& request) {
 
 // All that the codec sends when `input` arrives in pieces of `piece_size`.
 std::string Converse(absl::string_view input, size_t piece_size) {
-  const auto codec = tools::MakeHttpCodec();
+  const auto codec = tools::MakeHttpCodec(absl::UnixEpoch);
   std::string sent;
+  std::string streamed;  // apart, because a stream answers in any order
   bool is_closed = false;
   for (size_t at = 0; at < input.size(); at += piece_size) {
     ClientCodec::Step step = codec->Receive(input.substr(at, piece_size));
@@ -53,17 +54,21 @@ std::string Converse(absl::string_view input, size_t piece_size) {
       step = codec->Reply(Echo(*step.request));
       sent += step.bytes;
     }
+    for (const LocalRequest& request : step.concurrent) {
+      streamed += codec->Reply(Echo(request)).bytes;
+    }
     is_closed = step.closes;
   }
   if (codec->is_receiving()) sent += codec->RefuseSlowSender();
   // It is left out if the body arrives with the headers.
-  return absl::StrReplaceAll(sent, {{"HTTP/1.1 100 Continue\r\n\r\n", ""}});
+  return absl::StrReplaceAll(sent + streamed,
+                             {{"HTTP/1.1 100 Continue\r\n\r\n", ""}});
 }
 
 std::string PostOf(absl::string_view path, absl::string_view body) {
   return absl::StrCat("POST /v1/", path,
-                      " HTTP/1.1\r\nContent-Length: ", body.size(), "\r\n\r\n",
-                      body);
+                      " HTTP/1.1\r\nHost: x\r\nContent-Length: ", body.size(),
+                      "\r\n\r\n", body);
 }
 
 }  // namespace
@@ -72,25 +77,29 @@ void TakeInput(const std::string& input) {
   const std::string whole = Converse(input, input.size());
   // Beyond that limit it matters when a request is answered.
   if (input.size() > tools::kHttpPipelinedBytesMax) return;
-  CHECK(Converse(input, 1 + input.size() % 7) == whole);
+  const std::string in_pieces = Converse(input, 1 + input.size() % 7);
+  CHECK(in_pieces == whole) << input << "\n" << whole << "\n" << in_pieces;
 }
 
 std::vector<std::string> Corpus() {
   const std::string lock = R"({"key":"a","token":"7")";
   const std::string chunked =
-      "POST /v1/acquire HTTP/1.1\r\nIdempotency-Key: x\r\n"
+      "POST /v1/acquire HTTP/1.1\r\nHost: x\r\nIdempotency-Key: x\r\n"
       "Expect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n"
       "b;x\r\n{\"key\":\"a\",\r\n8\r\n\"ttl\":1}\r\n0\r\nTrailer: x\r\n\r\n";
   const std::string reads =
       "GET /v1/lock?key=a+%FF&events=true HTTP/1.0\r\n"
       "Connection: keep-alive\r\n\r\n"
-      "GET http://a/v1/locks?prefix=a&after=b&after_token=7 HTTP/1.1\r\n\r\n"
-      "GET /v1/waiters?key=a&skip=1 HTTP/1.1\r\nConnection: close\r\n\r\n";
+      "GET http://a/v1/locks?prefix=a&after=b&after_token=7 HTTP/1.1\r\nHost: "
+      "x\r\n\r\n"
+      "GET /v1/waiters?key=a&skip=1 HTTP/1.1\r\nHost: x\r\nConnection: "
+      "close\r\n\r\n";
   const std::string watch =
       "GET /v1/events?prefix=&wait=1s&"
-      "cursor=0000000000000001-0000000000000002-3-4 HTTP/1.1\r\n\r\n"
-      "GET /v1/members HTTP/1.1\r\nConnection: upgrade\r\nUpgrade: h2c\r\n\r\n"
-      "HEAD /v1/status HTTP/1.1\r\n\r\n";
+      "cursor=0000000000000001-0000000000000002-3-4 HTTP/1.1\r\nHost: x\r\n\r\n"
+      "GET /v1/members HTTP/1.1\r\nHost: x\r\nConnection: upgrade\r\nUpgrade: "
+      "h2c\r\n\r\n"
+      "HEAD /v1/status HTTP/1.1\r\nHost: x\r\n\r\n";
   return WithMutations(
       {PostOf(
            "acquire",
@@ -103,6 +112,12 @@ std::vector<std::string> Corpus() {
            PostOf("release", lock + R"(,"heir":"n","lost":true})"),
        PostOf("value", lock + R"(,"value":"x","stays":true})") +
            PostOf("revoke", lock + R"(,"reason":"x"})"),
+       "GET /v1/stream HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\n"
+       "Upgrade: cachalot-json\r\n\r\n"
+       R"({"id":1,"route":"acquire","body":{"key":"a","ttl":1}})"
+       "\n"
+       R"({"id":2,"route":"locks","body":{"limit":1}})"
+       "\n\n{\"id\":3,\n",
        chunked, reads, watch, "HEAD POST / HTTP/1.1"});
 }
 

@@ -80,13 +80,20 @@ std::optional<bool> FieldReader::Boolean(absl::string_view name) {
 
 std::optional<uint32_t> FieldReader::Count(absl::string_view name,
                                            uint32_t max) {
+  const std::optional<uint64_t> count = Number(name, max);
+  if (!count.has_value()) return std::nullopt;
+  return static_cast<uint32_t>(*count);
+}
+
+std::optional<uint64_t> FieldReader::Number(absl::string_view name,
+                                            uint64_t max) {
   const Json* const value = Find(name);
   if (value == nullptr) return std::nullopt;
   const std::string* const text = QueryText(*value);
   uint64_t count = value->is_number_unsigned() ? value->get<uint64_t>() : 0;
   const bool is_number = value->is_number_unsigned() ||
                          (text != nullptr && absl::SimpleAtoi(*text, &count));
-  if (is_number && count <= max) return static_cast<uint32_t>(count);
+  if (is_number && count <= max) return count;
   Fail(name, absl::StrCat("must be an integer from 0 to ", max));
   return std::nullopt;
 }
@@ -94,15 +101,15 @@ std::optional<uint32_t> FieldReader::Count(absl::string_view name,
 std::optional<absl::Duration> FieldReader::Duration(absl::string_view name) {
   const Json* const value = Find(name);
   if (value == nullptr) return std::nullopt;
-  const std::string* const text = QueryText(*value);
+  const auto* const text = value->get_ptr<const std::string*>();
   std::optional<absl::Duration> duration;
   double seconds = 0;
   if (value->is_number()) {
     duration = FromSeconds(value->get<double>());
   } else if (text != nullptr && absl::SimpleAtod(*text, &seconds)) {
     duration = FromSeconds(seconds);
-  } else if (value->is_string()) {
-    duration = ParseTypedDuration(value->get_ref<const std::string&>());
+  } else if (text != nullptr) {
+    duration = ParseTypedDuration(*text);
   }
   if (!duration.has_value()) {
     Fail(name, R"(must be a duration with a unit, such as "30s" or "1500ms", )"

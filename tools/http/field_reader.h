@@ -35,6 +35,7 @@ class FieldReader {
   std::optional<std::string> Text(absl::string_view name, size_t bytes_max);
   std::optional<bool> Boolean(absl::string_view name);
   std::optional<uint32_t> Count(absl::string_view name, uint32_t max);
+  std::optional<uint64_t> Number(absl::string_view name, uint64_t max);
   std::optional<absl::Duration> Duration(absl::string_view name);
   // In a query, an empty token counts as absent.
   std::optional<FencingToken> Token(absl::string_view name);

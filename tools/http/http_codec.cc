@@ -15,6 +15,7 @@
 #include "tools/http/replies.h"
 #include "tools/http/request_parser.h"
 #include "tools/http/requests.h"
+#include "tools/http/stream_codec.h"
 
 namespace cachalot::tools {
 namespace {
@@ -33,11 +34,13 @@ struct Framing {
 };
 
 void AppendResponse(std::string& bytes, const HttpResponse& response,
-                    const Framing& framing) {
+                    const Framing& framing, absl::Time now) {
   const std::string line = ToLine(response.body);
   const int code = static_cast<int>(response.status);
   absl::StrAppend(&bytes, "HTTP/1.1 ", code, " ",
                   http_status_str(static_cast<http_status>(code)),
+                  absl::FormatTime("\r\nDate: %a, %d %b %Y %H:%M:%S GMT", now,
+                                   absl::UTCTimeZone()),
                   "\r\nContent-Type: application/json"
                   "\r\nCache-Control: no-store"
                   "\r\nContent-Length: ",
@@ -55,6 +58,8 @@ void AppendResponse(std::string& bytes, const HttpResponse& response,
 
 class HttpCodec final : public ClientCodec {
  public:
+  explicit HttpCodec(absl::Time (*now)()) : now_(now) {}
+
   Step Receive(absl::string_view bytes) override {
     Step step;
     Advance(bytes, step);
@@ -62,8 +67,12 @@ class HttpCodec final : public ClientCodec {
   }
 
   Step Reply(const LocalReply& reply) override {
-    CHECK(open_.has_value());
     Step step;
+    if (stream_ != nullptr) {
+      stream_->Reply(reply, step);
+      return step;
+    }
+    CHECK(open_.has_value());
     Respond(ToHttpResponse(open_->request, reply), open_->framing, step);
     open_.reset();
     if (has_overflowed_ && !is_closed_) {
@@ -103,6 +112,11 @@ class HttpCodec final : public ClientCodec {
   // Answers requests until one needs the agent, and keeps the bytes behind it.
   void Advance(absl::string_view bytes, Step& step) {
     while (!bytes.empty() && !is_closed_ && !open_.has_value()) {
+      if (stream_ != nullptr) {
+        stream_->Receive(bytes, step);
+        is_closed_ = step.closes;
+        break;
+      }
       if (parser_ == nullptr) parser_ = std::make_unique<RequestParser>();
       parser_->Read(bytes);
       if (const auto& failure = parser_->failure(); failure.has_value()) {
@@ -118,7 +132,25 @@ class HttpCodec final : public ClientCodec {
     step.closes = is_closed_;
   }
 
+  void Upgrade(const HttpRequest& http, Step& step) {
+    if (http.method != "GET" || http.upgrade != kStreamProtocol) {
+      return Respond(
+          InvalidRequest(
+              HttpStatus::kBadRequest,
+              absl::StrCat("a stream needs GET with the header "
+                           "\"Upgrade: ",
+                           kStreamProtocol, "\"; a proxy may have removed it")),
+          Framing::Of(http), step);
+    }
+    absl::StrAppend(&step.bytes,
+                    "HTTP/1.1 101 Switching Protocols\r\nConnection: "
+                    "Upgrade\r\nUpgrade: ",
+                    kStreamProtocol, "\r\n\r\n");
+    stream_ = std::make_unique<StreamCodec>();
+  }
+
   void Dispatch(const HttpRequest& http, Step& step) {
+    if (http.path == kStreamPath) return Upgrade(http, step);
     std::variant<LocalRequest, HttpResponse> result = ToLocalRequest(http);
     if (const auto* const refusal = std::get_if<HttpResponse>(&result)) {
       return Respond(*refusal, Framing::Of(http), step);
@@ -152,10 +184,12 @@ class HttpCodec final : public ClientCodec {
 
   void Respond(const HttpResponse& response, const Framing& framing,
                Step& step) {
-    AppendResponse(step.bytes, response, framing);
+    AppendResponse(step.bytes, response, framing, now_());
     is_closed_ = framing.closes;
   }
 
+  absl::Time (*now_)();
+  std::unique_ptr<StreamCodec> stream_;  // after an upgrade
   // Null between requests, so that an idle connection keeps no buffers.
   std::unique_ptr<RequestParser> parser_;
   std::optional<OpenRequest> open_;
@@ -167,8 +201,8 @@ class HttpCodec final : public ClientCodec {
 
 }  // namespace
 
-std::unique_ptr<ClientCodec> MakeHttpCodec() {
-  return std::make_unique<HttpCodec>();
+std::unique_ptr<ClientCodec> MakeHttpCodec(absl::Time (*now)()) {
+  return std::make_unique<HttpCodec>(now);
 }
 
 }  // namespace cachalot::tools

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <memory>
 
+#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "io/local/client_codec.h"
 
 namespace cachalot::tools {
@@ -15,8 +17,9 @@ inline constexpr size_t kHttpPipelinedBytesMax = size_t{128} << 10;
 // The HTTP API (tools/http/openapi.yaml) for one connection.
 //
 // It closes the connection only if the client asks for that, or if the start of
-// the next request cannot be found. Reply() requires an open request.
-std::unique_ptr<ClientCodec> MakeHttpCodec();
+// the next request cannot be found. Reply() requires an open request. `now` is
+// for the header Date.
+std::unique_ptr<ClientCodec> MakeHttpCodec(absl::Time (*now)() = absl::Now);
 
 }  // namespace cachalot::tools
 

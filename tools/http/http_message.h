@@ -32,6 +32,7 @@ struct HttpRequest {
   std::string body;
   // The header Idempotency-Key.
   std::optional<std::string> idempotency_key;
+  std::string upgrade;  // the protocol that the client asks for, if any
   bool is_http_1_0 = false;
   bool keeps_alive = false;
 };

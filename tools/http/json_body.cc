@@ -37,6 +37,10 @@ class BoundedBuilder final : public Json::json_sax_t {
   bool end_array() override { return Close(); }
 
   bool key(string_t& name) override {
+    if (open_.back()->size() == kJsonFieldsMax) {
+      return Fail(absl::StrCat("an object has more than ", kJsonFieldsMax,
+                               " fields; send only the documented fields"));
+    }
     const auto [field, is_new] = open_.back()->emplace(name, nullptr);
     if (!is_new) {
       return Fail(absl::StrCat("the field ", QuoteInput(name),

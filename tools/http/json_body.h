@@ -9,10 +9,11 @@
 
 namespace cachalot::tools {
 
-// Both are above what any valid request needs. They bound the time that a body
+// All are above what any valid request needs. They bound the time that a body
 // takes: an object finds its fields by linear search.
 inline constexpr size_t kJsonDepthMax = 8;
-inline constexpr size_t kJsonValuesMax = 512;
+inline constexpr size_t kJsonValuesMax = 2048;
+inline constexpr size_t kJsonFieldsMax = 64;  // of one object
 
 // Reads a body that is one JSON object in UTF-8, with or without a byte order
 // mark.

@@ -11,8 +11,9 @@ info:
     cannot describe either form of authentication.
 
     A POST body is one JSON object in UTF-8, whatever its Content-Type. Unknown
-    and repeated fields are refused. A field that is null counts as absent.
-    Responses may gain fields.
+    and repeated fields are refused. Responses may gain fields. The agent is more
+    lenient than these schemas: it takes a field that is null as absent, and a token
+    as an exact JSON integer too.
 
     Keys, owners and values may hold any bytes. Bytes that are not UTF-8 go in
     the field of the same name with the suffix `_base64`, which takes precedence;
@@ -32,6 +33,35 @@ tags:
   - name: queries
     description: Read locks and the cluster.
 paths:
+  /v1/stream:
+    get:
+      operationId: openStream
+      tags: [locks]
+      summary: Carry any number of requests on one connection
+      description: |
+        After the response 101, both sides send lines: each is one JSON object and a
+        line feed. A request names a path without `/v1/`, and has the fields of its
+        body or query in `body`:
+
+            {"id":1,"route":"acquire","body":{"key":"report","ttl":"30s"}}
+
+        Each request gets one response with its `id`, in any order:
+
+            {"id":1,"status":200,"body":{"outcome":"ok","token":"1790000000000000001",...}}
+
+        `id` is an unsigned integer, and should be the first field. After a line whose
+        id it cannot read, the agent responds with `"id":null` and closes the connection.
+        A line has at most 256 KiB. Past 16,384 open requests, more are refused with 429.
+        A query's fields have the JSON types of their schemas. A long poll cannot be
+        withdrawn: ignore its response.
+        Agents of 0.9.1 and earlier respond with 404.
+      parameters:
+        - {name: Connection, in: header, required: true, schema: {type: string, enum: [Upgrade]}}
+        - {name: Upgrade, in: header, required: true, schema: {type: string, enum: [cachalot-json]}}
+      responses:
+        "101":
+          description: The connection now carries lines.
+        4XX: {$ref: "#/components/responses/Refused"}
   /v1/acquire:
     post:
       operationId: acquire
@@ -108,7 +138,8 @@ paths:
       summary: Wait for news of all locks of a client
       description: |
         A long poll. It covers the locks that were acquired or renewed at this agent
-        with this `secret`, and the outcomes of `background` acquires.
+        with this `secret`, and the outcomes of `background` acquires. The agent keeps
+        notices while no poll is open. A token alone identifies a lock.
       requestBody:
         required: true
         content:
@@ -183,6 +214,27 @@ paths:
               schema: {$ref: "#/components/schemas/Released"}
         4XX: {$ref: "#/components/responses/Refused"}
         5XX: {$ref: "#/components/responses/Unavailable"}
+  /v1/detach:
+    post:
+      operationId: detach
+      tags: [locks]
+      summary: Undo `release_on_disconnect`
+      description: |
+        The lock then lasts until its release or the end of its lease, even if this client dies.
+        409 `not-held` unless the lock is bound to this connection: renew it here first.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/CheckRequest"}
+      responses:
+        "200":
+          description: The lock is no longer bound to the connection.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Done"}
+        4XX: {$ref: "#/components/responses/Refused"}
+        5XX: {$ref: "#/components/responses/Unavailable"}
   /v1/value:
     post:
       operationId: setValue
@@ -209,6 +261,7 @@ paths:
       operationId: verify
       tags: [locks]
       summary: Ask the leader whether a token holds a lock
+      description: Responds with 409 `not-held` if it does not.
       requestBody:
         required: true
         content:
@@ -354,6 +407,20 @@ paths:
               schema: {$ref: "#/components/schemas/MemberList"}
         4XX: {$ref: "#/components/responses/Refused"}
         5XX: {$ref: "#/components/responses/Unavailable"}
+  /v1/hello:
+    get:
+      operationId: hello
+      tags: [queries]
+      summary: Ask who the agent is, and whether it is ready
+      description: Answered by the agent alone, and cheap enough to ask every second.
+      responses:
+        "200":
+          description: The agent and its cluster.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Hello"}
+        4XX: {$ref: "#/components/responses/Refused"}
+        5XX: {$ref: "#/components/responses/Unavailable"}
   /v1/status:
     get:
       operationId: getStatus
@@ -417,15 +484,14 @@ components:
   schemas:
     Key:
       type: string
-      description: The name of a lock.
+      description: The name of a lock, of at most 1024 bytes. Its escaped form in a response may be longer.
       minLength: 1
-      maxLength: 1024
       example: report
     Token:
       type: string
       description: |
         A fencing token: an integer from 1 to 2^63 - 1 that rises with every
-        grant. A request may also send it as an exact JSON integer.
+        grant. It exceeds 2^53, so do not convert it to a floating-point number.
       pattern: "^[0-9]+$"
       example: "1790000000000000001"
     Duration:
@@ -444,7 +510,7 @@ components:
       enum: [exclusive, protected-write, shared, concurrent-write, concurrent-read, "null"]
     Permits:
       type: integer
-      description: The size of a semaphore. All its holders and waiters must send the same number.
+      description: The size of a semaphore. All its holders and waiters must send the same number. 0 is no semaphore.
       minimum: 0
       maximum: 65535
     Takes:
@@ -479,7 +545,7 @@ components:
       example: 5f0c2a9e7b1d4c68
     FirstCaller:
       type: string
-      description: With `secret`, the name under which the first agent knew the client, if this one knows it under another.
+      description: With `secret`, the `caller` of the client's first `hello`. It lets a lock move between a socket and a certificate.
       maxLength: 128
     Portable:
       type: boolean
@@ -647,7 +713,9 @@ components:
         first_caller: {$ref: "#/components/schemas/FirstCaller"}
         number:
           type: integer
+          format: int64
           minimum: 0
+          maximum: 9007199254740991
           description: |
             Rises with each write of this client, and is the same for its retries. A write
             never replaces one with a higher number. Only if the grant has `orders_writes`.
@@ -826,6 +894,22 @@ components:
       properties:
         outcome: {$ref: "#/components/schemas/Ok"}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
+    Hello:
+      type: object
+      required: [outcome, name, id, cluster, cluster_name, ready, caller]
+      properties:
+        outcome: {$ref: "#/components/schemas/Ok"}
+        name: {type: string, description: The name of the agent's member.}
+        name_base64: {$ref: "#/components/schemas/Base64"}
+        id: {type: string, description: The id of that member.}
+        cluster: {type: string, description: The cluster's id; empty before the agent has joined.}
+        cluster_name: {type: string}
+        cluster_name_base64: {$ref: "#/components/schemas/Base64"}
+        ready: {type: boolean, description: "The agent has a leader and a session, and is not leaving."}
+        caller: {type: string, description: "The name under which the agent knows this client, for `first_caller`."}
+        caller_base64: {$ref: "#/components/schemas/Base64"}
+        text: {type: string, description: Why the cluster has no quorum.}
+        text_base64: {$ref: "#/components/schemas/Base64"}
     Status:
       description: Only the main fields are listed.
       additionalProperties: true

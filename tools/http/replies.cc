@@ -126,6 +126,17 @@ void AddLockState(Json& body, const LockState& lock, bool with_events) {
   if (with_events) body["events"] = ListToJson(lock.events, EventToJson);
 }
 
+void AddGreeting(Json& body, const Greeting& greeting) {
+  AddText(body, "name", greeting.member_name);
+  body["id"] = greeting.member.ToString();
+  body["cluster"] =
+      greeting.cluster.IsNone() ? "" : greeting.cluster.ToString();
+  AddText(body, "cluster_name", greeting.cluster_name);
+  body["ready"] = greeting.is_ready();
+  AddText(body, "caller", greeting.caller);
+  if (!greeting.outage.empty()) AddText(body, "text", greeting.outage);
+}
+
 // Adds the fields of a reply that is kOk.
 void AddResult(Json& body, const RequestSummary& request,
                const LocalReply& reply) {
@@ -179,9 +190,10 @@ void AddResult(Json& body, const RequestSummary& request,
                                    MemberToJson);
       return;
     case LocalOperation::kStatus:
+      if (reply.greeting != nullptr) return AddGreeting(body, *reply.greeting);
       if (reply.status.has_value()) body.update(StatusToJson(*reply.status));
       return;
-    default:  // kSetValue has no result, and the others have no route
+    default:  // kSetValue and kKeep have no result, and the others no route
       return;
   }
 }

@@ -106,11 +106,27 @@ void RequestParser::OnHeaderValue(absl::string_view piece) {
 }
 
 void RequestParser::EndHeader() {
-  const absl::string_view value = absl::StripAsciiWhitespace(value_);
-  if (absl::EqualsIgnoreCase(name_, "Expect")) {
+  absl::string_view value = absl::StripAsciiWhitespace(value_);
+  // A proxy could frame these two otherwise (RFC 9112, 5.1 and 6.1).
+  if (absl::StrContains(name_, ' ')) {
+    bad_header_ = "a header's name contains a space; remove it";
+  } else if (absl::EqualsIgnoreCase(name_, "Transfer-Encoding")) {
+    if (!absl::EqualsIgnoreCase(value, "chunked")) {
+      bad_header_ =
+          "the Transfer-Encoding is not supported; send chunked, or none";
+    }
+  } else if (absl::EqualsIgnoreCase(name_, "Host")) {
+    ++hosts_;
+  } else if (absl::EqualsIgnoreCase(name_, "Upgrade")) {
+    request_.upgrade = absl::AsciiStrToLower(value);
+  } else if (absl::EqualsIgnoreCase(name_, "Expect")) {
     expects_continue_ = absl::EqualsIgnoreCase(value, "100-continue");
   } else if (absl::EqualsIgnoreCase(name_, "Idempotency-Key")) {
     repeats_idempotency_key_ = request_.idempotency_key.has_value();
+    // The IETF's draft has it in quotes.
+    if (value.size() > 2 && value.front() == '"' && value.back() == '"') {
+      value = value.substr(1, value.size() - 2);
+    }
     request_.idempotency_key.emplace(value);
   }
   name_.clear();
@@ -133,7 +149,12 @@ void RequestParser::OnHeadComplete() {
     Fail(HttpStatus::kBadRequest,
          "the header Idempotency-Key is repeated; send it once");
   }
+  if (bad_header_ != nullptr) Fail(HttpStatus::kBadRequest, bad_header_);
   SplitTarget();
+  if (hosts_ > 1 || (hosts_ == 0 && !request_.is_http_1_0)) {
+    Fail(HttpStatus::kBadRequest,
+         "the header Host is missing or repeated; send it once, with any name");
+  }
   if ((parser_.flags & F_CONTENTLENGTH) != 0 &&
       parser_.content_length > kHttpBodyBytesMax) {
     FailAsTooLarge();

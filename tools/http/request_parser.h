@@ -73,6 +73,9 @@ class RequestParser {
   bool is_complete_ = false;
   bool expects_continue_ = false;
   bool repeats_idempotency_key_ = false;
+  int hosts_ = 0;  // headers of that name
+  // Reported with the whole head, so that its pieces do not choose the error.
+  const char* bad_header_ = nullptr;
 };
 
 }  // namespace cachalot::tools

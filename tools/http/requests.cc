@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
@@ -92,7 +93,8 @@ absl::Duration ReadWait(FieldReader& fields) {
 LockMode ReadMode(FieldReader& fields) {
   const std::optional<std::string> name = fields.String("mode", kWordBytesMax);
   if (!name.has_value()) return LockMode::kExclusive;
-  const std::optional<LockMode> mode = ParseLockMode(*name);
+  const std::optional<LockMode> mode =
+      ParseLockMode(absl::AsciiStrToLower(*name));
   if (mode.has_value()) return *mode;
   std::string problem = absl::StrCat("is ", QuoteInput(*name), "; use one of");
   for (size_t i = 0; i < kLockModes; ++i) {
@@ -232,7 +234,8 @@ void ReadSetValue(FieldReader& fields, LocalRequest& request) {
   }
   request.value = value.value_or("");
   request.stays = fields.Boolean("stays").value_or(false);
-  request.write_number = fields.Count("number", kCountMax).value_or(0);
+  request.write_number =
+      fields.Number("number", limits::kWriteNumberMax).value_or(0);
 }
 
 void ReadRevoke(FieldReader& fields, LocalRequest& request) {
@@ -288,6 +291,10 @@ void ReadWatch(FieldReader& fields, LocalRequest& request) {
   request.lock.wait = ReadWait(fields);
 }
 
+void ReadHello(FieldReader& /*fields*/, LocalRequest& request) {
+  request.is_greeting = true;
+}
+
 void ReadNothing(FieldReader& /*fields*/, LocalRequest& /*request*/) {}
 
 constexpr HttpRoute kRoutes[] = {
@@ -298,6 +305,7 @@ constexpr HttpRoute kRoutes[] = {
     {"POST", "/v1/cancel", LocalOperation::kRelease, ReadCancel},
     {"POST", "/v1/check", LocalOperation::kCheck, ReadOwnLock},
     {"POST", "/v1/release", LocalOperation::kRelease, ReadRelease},
+    {"POST", "/v1/detach", LocalOperation::kKeep, ReadOwnLock},
     {"POST", "/v1/value", LocalOperation::kSetValue, ReadSetValue},
     {"POST", "/v1/verify", LocalOperation::kVerify, ReadKeyAndToken},
     {"POST", "/v1/revoke", LocalOperation::kRevoke, ReadRevoke},
@@ -306,11 +314,12 @@ constexpr HttpRoute kRoutes[] = {
     {"GET", "/v1/waiters", LocalOperation::kListWaiters, ReadListWaiters},
     {"GET", "/v1/events", LocalOperation::kWatch, ReadWatch},
     {"GET", "/v1/members", LocalOperation::kListMembers, ReadNothing},
+    {"GET", "/v1/hello", LocalOperation::kStatus, ReadHello},
     {"GET", "/v1/status", LocalOperation::kStatus, ReadNothing},
 };
 
 absl::StatusOr<Json> ParseFields(const HttpRequest& http) {
-  if (http.method == "GET") {
+  if (http.method != "POST") {
     if (http.body.empty()) return ParseQuery(http.query);
     return absl::InvalidArgumentError(
         "a GET request takes no body; send its fields in the query");
@@ -340,7 +349,7 @@ absl::Status ReadRequest(const HttpRoute& route, const HttpRequest& http,
     absl::Status merged = MergeIdempotencyKey(*http.idempotency_key, *object);
     if (!merged.ok()) return merged;
   }
-  FieldReader fields(&*object, http.method == "GET"
+  FieldReader fields(&*object, route.method == "GET"
                                    ? FieldReader::Source::kQuery
                                    : FieldReader::Source::kBody);
   route.read(fields, request);
@@ -351,6 +360,12 @@ absl::Status ReadRequest(const HttpRoute& route, const HttpRequest& http,
                 "\"Connection: close\"");
   }
   return fields.Finish();
+}
+
+const HttpRoute* FindRoute(absl::string_view path) {
+  const HttpRoute* const route = absl::c_find_if(
+      kRoutes, [path](const HttpRoute& each) { return each.path == path; });
+  return route == std::end(kRoutes) ? nullptr : route;
 }
 
 HttpResponse RefusePath(absl::string_view path) {
@@ -368,12 +383,23 @@ HttpResponse RefusePath(absl::string_view path) {
 absl::Span<const HttpRoute> HttpRoutes() { return kRoutes; }
 
 std::variant<LocalRequest, HttpResponse> ToLocalRequest(
+    absl::string_view route_name, const Json& body) {
+  const std::string path = absl::StrCat("/v1/", route_name);
+  const HttpRoute* const route = FindRoute(path);
+  if (route == nullptr) return RefusePath(path);
+  LocalRequest request = {.operation = route->operation};
+  FieldReader fields(&body, FieldReader::Source::kBody);
+  route->read(fields, request);
+  const absl::Status status = fields.Finish();
+  if (status.ok()) return request;
+  return InvalidRequest(HttpStatus::kBadRequest, status.message());
+}
+
+std::variant<LocalRequest, HttpResponse> ToLocalRequest(
     const HttpRequest& http) {
-  const HttpRoute* const route = absl::c_find_if(
-      kRoutes,
-      [&http](const HttpRoute& each) { return each.path == http.path; });
-  if (route == std::end(kRoutes)) return RefusePath(http.path);
-  if (route->method != http.method) {
+  const HttpRoute* const route = FindRoute(http.path);
+  if (route == nullptr) return RefusePath(http.path);
+  if (route->method != (http.method == "HEAD" ? "GET" : http.method)) {
     HttpResponse response =
         InvalidRequest(HttpStatus::kMethodNotAllowed,
                        absl::StrCat(route->path, " does not support ",

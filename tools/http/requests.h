@@ -26,6 +26,9 @@ absl::Span<const HttpRoute> HttpRoutes();
 // The request to carry out, without its id, or the response that refuses it.
 std::variant<LocalRequest, HttpResponse> ToLocalRequest(
     const HttpRequest& http);
+// The same for a request on a stream, such as "acquire". `body` is an object.
+std::variant<LocalRequest, HttpResponse> ToLocalRequest(
+    absl::string_view route_name, const Json& body);
 
 }  // namespace cachalot::tools
 

@@ -3,6 +3,7 @@
 
 import os
 import signal
+import socket
 import sys
 import unittest
 
@@ -109,6 +110,15 @@ class HttpTest(ClusterTest):
         a.ask("leave")
         self.assertEqual(b.post("renew", key="k", token=grant["token"])["status"], 409)
         self.assert_kept_until_its_end(grant, b)
+
+    def test_a_request_before_a_half_close_is_answered(self):
+        agent = self.start_cluster()[0]
+        for number in range(10):
+            connection = Connection(agent.socket)
+            self.addCleanup(connection.close)
+            connection.begin("acquire", key=f"k{number}", ttl="30s")
+            connection.sock.shutdown(socket.SHUT_WR)
+            self.assertEqual(connection.finish()["status"], 200)
 
     def test_a_job_and_the_agents_own_locks_are_not_another_clients(self):
         a, b, _ = self.start_cluster()

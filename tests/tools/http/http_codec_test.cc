@@ -19,14 +19,14 @@ using testing::Not;
 
 constexpr char kCheckBody[] = R"({"key": "a", "token": "7"})";
 constexpr char kChunkedHead[] =
-    "POST /v1/check HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+    "POST /v1/check HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n";
 
 class HttpCodecTest : public testing::Test {
  protected:
   // `bytes` are refused with `status`, and nothing is read after them.
   void ExpectAbandoned(const std::string& bytes, int status) {
     SCOPED_TRACE(bytes.substr(0, 100));
-    codec_ = MakeHttpCodec();
+    codec_ = MakeHttpCodec(absl::UnixEpoch);
     const ClientCodec::Step step = codec_->Receive(bytes);
     EXPECT_TRUE(step.closes);
     EXPECT_FALSE(step.request.has_value());
@@ -40,7 +40,7 @@ class HttpCodecTest : public testing::Test {
     EXPECT_FALSE(codec_->is_receiving());
   }
 
-  std::unique_ptr<ClientCodec> codec_ = MakeHttpCodec();
+  std::unique_ptr<ClientCodec> codec_ = MakeHttpCodec(absl::UnixEpoch);
 };
 
 TEST_F(HttpCodecTest, ServesRequestsOneAfterAnother) {
@@ -50,10 +50,42 @@ TEST_F(HttpCodecTest, ServesRequestsOneAfterAnother) {
     const ClientCodec::Step step = codec_->Reply(OkReply());
     EXPECT_FALSE(step.closes);
     EXPECT_EQ(step.bytes,
-              "HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n"
+              "HTTP/1.1 200 OK\r\nDate: Thu, 01 Jan 1970 00:00:00 GMT\r\n"
+              "Content-Type: application/json\r\n"
               "Cache-Control: no-store\r\nContent-Length: 30\r\n\r\n"
               "{\"outcome\":\"ok\",\"valid_ms\":0}\n");
   }
+}
+
+TEST_F(HttpCodecTest, RefusesWhatAProxyCouldFrameOtherwise) {
+  ExpectAbandoned(Get("/v1/status", "Transfer-Encoding : chunked\r\n"), 400);
+  ExpectAbandoned(Get("/v1/status", "Transfer-Encoding: gzip, chunked\r\n"),
+                  400);
+  ExpectAbandoned(Get("/v1/status", "Host: other\r\n"), 400);
+  ExpectAbandoned("GET /v1/status HTTP/1.1\r\n\r\n", 400);
+}
+
+TEST_F(HttpCodecTest, AcceptsWhatTheCommandAccepts) {
+  const LocalRequest request = Accepted(
+      Post("/v1/acquire", R"({"key": "a", "ttl": "30.5", "mode": "SHARED"})",
+           "Idempotency-Key: \"x\"\r\n"));
+  EXPECT_EQ(request.lock.ttl, absl::Milliseconds(30500));
+  EXPECT_EQ(request.lock.demand.mode, LockMode::kShared);
+  EXPECT_EQ(request.idempotency_key, "x");
+}
+
+TEST_F(HttpCodecTest, TakesAFullBatchAndAHighWriteNumber) {
+  const std::vector<Json> locks(kLeasesPerRequestMax,
+                                {{"key", "a"}, {"token", "7"}, {"ttl", 30}});
+  EXPECT_EQ(Accepted(Post("/v1/renew-many", Json{{"locks", locks}}.dump()))
+                .leases.size(),
+            kLeasesPerRequestMax);
+  EXPECT_EQ(
+      Accepted(
+          Post("/v1/value",
+               R"({"key":"a","token":"7","value":"","number":4294967296})"))
+          .write_number,
+      uint64_t{1} << 32);
 }
 
 TEST_F(HttpCodecTest, ReadsARequestByteByByte) {
@@ -98,7 +130,7 @@ TEST_F(HttpCodecTest, ClosesAfterTheResponseIfAskedTo) {
   for (const std::string& bytes :
        {Get("/v1/status", "Connection: close\r\n"),
         std::string("GET /v1/status HTTP/1.0\r\n\r\n")}) {
-    codec_ = MakeHttpCodec();
+    codec_ = MakeHttpCodec(absl::UnixEpoch);
     EXPECT_FALSE(codec_->Receive(bytes + Get("/v1/members")).closes);
     const ClientCodec::Step step = codec_->Reply(OkReply());
     EXPECT_TRUE(step.closes);
@@ -224,8 +256,9 @@ TEST_F(HttpCodecTest, StaysOpenAfterARefusalOfAWellFramedRequest) {
 }
 
 TEST_F(HttpCodecTest, SendsNoBodyForHead) {
-  const std::string bytes =
-      codec_->Receive("HEAD /v1/status HTTP/1.1\r\n\r\n").bytes;
+  codec_->Receive("HEAD /v1/locks HTTP/1.1\r\nHost: x\r\n\r\n");
+  const std::string bytes = codec_->Reply(OkReply()).bytes;
+  EXPECT_THAT(bytes, HasSubstr("200 OK"));
   EXPECT_THAT(bytes, EndsWith("\r\n\r\n"));
   EXPECT_THAT(bytes, Not(HasSubstr("{")));
 }
@@ -238,7 +271,7 @@ TEST_F(HttpCodecTest, AnEmptyLineAfterABodyBeginsNoRequest) {
 }
 
 TEST_F(HttpCodecTest, RefusesASlowSenderForGood) {
-  codec_->Receive("GET /v1/status HTTP/1.1\r\n");
+  codec_->Receive("GET /v1/status HTTP/1.1\r\nHost: x\r\n");
   EXPECT_EQ(OnlyResponse(codec_->RefuseSlowSender()).status, 408);
   EXPECT_FALSE(codec_->Receive("\r\n").request.has_value());
 }

@@ -16,6 +16,7 @@
 #include "tests/tools/http/exchange.h"
 #include "tools/http/field_reader.h"
 #include "tools/http/requests.h"
+#include "tools/http/stream_codec.h"
 
 namespace cachalot::tools {
 namespace {
@@ -192,7 +193,13 @@ class OpenApiTest : public testing::Test {
     }
   }
 
-  void ValidateResponse(const HttpRoute& route, const LocalReply& reply) {
+  void ValidateResponse(const HttpRoute& route, LocalReply reply) {
+    if (route.path == "/v1/hello") {
+      reply.greeting.Make() = {.member_name = kBinary,
+                               .cluster_name = kBinary,
+                               .caller = kBinary,
+                               .outage = kBinary};
+    }
     const Response response = Exchange(FullRequest(route), reply);
     const std::string status = response.status == 200
                                    ? "200"
@@ -230,7 +237,8 @@ TEST_F(OpenApiTest, HasExactlyTheRoutesEachWithItsOwnId) {
   }
   size_t operations = 0;
   for (const Json& path : spec_.at("paths")) operations += path.size();
-  EXPECT_EQ(operations, HttpRoutes().size());
+  EXPECT_TRUE(spec_.at("paths").contains(kStreamPath));
+  EXPECT_EQ(operations, HttpRoutes().size() + 1);
   EXPECT_EQ(ids.size(), HttpRoutes().size());
 }
 

@@ -147,7 +147,7 @@ TEST(RequestsTest, NamesTheFieldThatIsWrong) {
       {R"("key": 1)", R"("key" must be a string)"},
       {R"("key_base64": "*")", R"("key_base64" must be in base64)"},
       {R"("ttl": null)", R"("ttl" is missing)"},
-      {R"("ttl": "30")", R"("ttl" must be a duration with a unit)"},
+      {R"("ttl": "30 years")", R"("ttl" must be a duration with a unit)"},
       {R"("ttl": 0)", R"("ttl" is 0; it must be from 100ms to 24h)"},
       {R"("ttl": 1e300)", "it must be from 100ms to 24h"},
       {R"("wait": -1)", R"("wait" must be a duration)"},
@@ -246,7 +246,7 @@ TEST(RequestsTest, RefusesABodyThatIsNotOneSmallObject) {
       {"[]", "not an object"},
       {R"({"key": "a", "key": "b"})", R"("key" is repeated)"},
       {std::string(100000, '['), "nested more than 8"},
-      {many, "more than 512"},
+      {many, "more than 2048"},
   };
   for (const auto& [body, text] : cases) {
     EXPECT_THAT(WhyInvalid(Post("/v1/acquire", body)), HasSubstr(text));

@@ -343,7 +343,7 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
     }
   };
   options.on_standing(Standing{});  // the member reports only changes
-  options.client_codec = MakeHttpCodec;
+  options.client_codec = [] { return MakeHttpCodec(); };
   options.on_left = [&end] { end.Raise(); };
   options.on_stop = [&end] { end.Raise(); };
   options.on_failed_sync = [&end](const absl::Status& status) {
