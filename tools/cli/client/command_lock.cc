@@ -17,6 +17,8 @@ namespace {
 
 // An agent that runs takes a request back at once.
 constexpr absl::Duration kCleanUpTimeout = absl::Milliseconds(500);
+// Long enough to replace a silent connection. A second signal ends the wait.
+constexpr absl::Duration kInterruptedCleanUpTimeout = absl::Seconds(3);
 // A waiter is told of a lost quorum after this time.
 constexpr absl::Duration kQuietWait = absl::Seconds(2);
 
@@ -53,7 +55,9 @@ Answer CommandLock::Acquire(AcquireRequest request) {
   session_->holder().Submit(Now(), last_request_, std::move(request));
   Answer answer = AwaitGrant(waits);
   if (answer.outcome != Outcome::kOk) {
-    CleanUp(kCleanUpTimeout);
+    CleanUp(Interrupted() && role_ == HolderRole::kJob
+                ? kInterruptedCleanUpTimeout
+                : kCleanUpTimeout);
     return answer;
   }
   token_ = answer.token;
