@@ -16,15 +16,18 @@ EXEMPT = ast.literal_eval((TREE / "tests/lint/exempt.bzl").read_text().partition
 # Of the exempt files' original paths, which never change.
 EXEMPT_SHA256 = "0a7bb1a1b62dffd32b46abae9a8d8a5269d275b71c9222389c2fcce68da0057e"
 
+IGNORED = (".git", ".cache", "node_modules", "dist")
 FLAKE8 = ["/usr/bin/python3", "-m", "flake8", f"--config={TREE}/.flake8"]
 MYPY = ["env", "MYPYPATH=tools/python", "/usr/bin/python3", "-m", "mypy", "--strict"]
 MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/dev/null"]
 SHELLCHECK = ["shellcheck"]
 GO_MODULES = ("tools/go/", "tests/tools/go/")
+NODE_PACKAGES = ("tools/node/src/",)
 
 
 def language_of(path):
     by_suffix = {".cc": "c++", ".h": "c++", ".c": "c", ".py": "python", ".sh": "shell", ".go": "go"}
+    by_suffix[".ts"] = "typescript"
     if path.suffix:
         return by_suffix.get(path.suffix)
     with open(path, "rb") as file:
@@ -38,7 +41,7 @@ def new_files(language):
     exempt = {today or original for original, today in EXEMPT.items()}
     found = []
     for folder, subfolders, names in os.walk(TREE):
-        subfolders[:] = [name for name in subfolders if name not in (".git", ".cache")]
+        subfolders[:] = [name for name in subfolders if name not in IGNORED]
         for path in (pathlib.Path(folder, name) for name in names):
             relative = str(path.relative_to(TREE))
             if relative not in exempt and path.is_file() and language_of(path) == language:
@@ -87,6 +90,10 @@ class NewFiles(unittest.TestCase):
         self.assertIn("tools/go/coordinator.go", new_files("go"))
         outside = [file for file in new_files("go") if not file.startswith(GO_MODULES)]
         self.assertEqual(outside, [], "move these to where go_lint_test checks them")
+
+    def test_typescript_is_in_the_linted_package(self):
+        outside = [file for file in new_files("typescript") if not file.startswith(NODE_PACKAGES)]
+        self.assertEqual(outside, [], "move these to where node_test checks them")
 
     def test_every_language_has_a_linter(self):
         self.assertEqual(new_files("c"), [], "add clang-tidy for C to this test")

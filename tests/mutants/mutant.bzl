@@ -54,6 +54,7 @@ def _mutant(name, source, test):
         outs = [name + ".cc"],
         cmd = "$(location apply.sh) $(location %s.patch) $(location %s) $@" % (name, source),
         tools = ["apply.sh"],
+        visibility = ["//tests/conformance:__subpackages__"],
         **common
     )
 

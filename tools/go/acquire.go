@@ -2,12 +2,10 @@ package cachalot
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/hex"
-	"errors"
 	"time"
 
-	"example.com/cachalot/internal/boottime"
+	"example.com/cachalot/internal/holder"
+	"example.com/cachalot/internal/wire"
 )
 
 // Mode says which other holders a lock admits. The modes are those of the VMS
@@ -28,8 +26,8 @@ const (
 const NoWait time.Duration = -1
 
 const (
-	forever = 100 * 365 * 24 * time.Hour
-	waitMax = 7 * 24 * time.Hour // of one request
+	ttlMin = 100 * time.Millisecond
+	ttlMax = 24 * time.Hour
 )
 
 // Options are the settings of one Acquire. Every field is optional.
@@ -53,6 +51,9 @@ type Options struct {
 	Holding []Token
 	// Delay postpones the next grant if this lock is lost rather than released.
 	Delay time.Duration
+	// HoldAtLeast keeps the lock from others for so long after its grant, even if
+	// it is released or this process ends.
+	HoldAtLeast time.Duration
 }
 
 // Key is an additional key of a request. Its other fields are as in Options.
@@ -65,157 +66,73 @@ type Key struct {
 // Acquire waits for key in a fair queue and returns the lock, whose lease of ttl
 // is renewed until Release. ctx limits only the wait. options may be nil.
 //
-// After an error that matches ErrUnknown, the lock may stay taken until its
-// lease expires.
+// After an error that matches ErrUnknown, the request is cancelled in the
+// background.
 func (c *Coordinator) Acquire(ctx context.Context, key string, ttl time.Duration, options *Options) (*HeldLock, error) {
-	a := acquisition{coordinator: c, key: key, ttl: ttl}
-	if options != nil {
-		a.Options = *options
+	if options == nil {
+		options = &Options{}
 	}
-	if a.Owner == "" {
-		a.Owner = c.config.Owner
+	a := &holder.Acquisition{
+		Claim: options.claim(key, c.config.Owner),
+		Terms: holder.Terms{TTL: ttl, Renews: !options.NoRenew, HoldAtLeast: options.HoldAtLeast},
+		Wait:  holder.Max(options.Wait, 0),
 	}
-	wait := shortest(longest(a.Wait, 0), forever)
-	if a.Wait == 0 {
-		wait = forever
+	if options.Wait == 0 {
+		a.Wait = holder.Never
 	}
-	a.waitEnd = boottime.Now() + wait
-
-	var lock *HeldLock
-	err := c.run(ctx, wait+shortest(c.config.Timeout, forever), func(ctx context.Context) (err *Error) {
-		for {
-			lock, err = a.acquire(ctx)
-			if lock != nil || !a.again {
-				return err
-			}
-		}
-	})
+	lock, err := c.acquire(ctx, a)
 	return lock, err.of("acquire", key)
 }
 
-// acquisition is the state of one call of Acquire.
-type acquisition struct {
-	Options
-	coordinator *Coordinator
-	key         string
-	ttl         time.Duration
-	waitEnd     time.Duration // boot time
-	again       bool          // acquire has failed, but a new request may succeed
+func (o *Options) claim(key, owner string) wire.Claim {
+	claim := wire.Claim{Name: wire.NameOf(key, 0), Demand: wire.Demand{Mode: string(o.Mode), Permits: o.Permits, Takes: o.Takes}}
+	if o.Owner != "" {
+		owner = o.Owner
+	}
+	claim.Owner, claim.OwnerBase64 = wire.Split(owner)
+	for _, other := range o.Also {
+		demand := wire.Demand{Mode: string(other.Mode), Permits: other.Permits, Takes: other.Takes}
+		claim.Also = append(claim.Also, wire.Key{Name: wire.NameOf(other.Name, 0), Demand: demand})
+	}
+	for _, token := range o.Holding {
+		claim.Holding = append(claim.Holding, token.String())
+	}
+	if o.Delay != 0 {
+		claim.Delay = wire.Duration(o.Delay)
+	}
+	return claim
 }
 
-func (a *acquisition) body(idempotencyKey string) object {
-	body := object{
-		"ttl":             milliseconds(a.ttl),
-		"wait":            milliseconds(shortest(longest(a.waitEnd-boottime.Now(), 0), waitMax)),
-		"idempotency_key": idempotencyKey,
-	}.withText("key", a.key).withText("owner", a.Owner).withDemand(a.Mode, a.Permits, a.Takes)
-	if len(a.Also) > 0 {
-		also := make([]object, len(a.Also))
-		for i, key := range a.Also {
-			also[i] = object{}.withText("key", key.Name).withDemand(key.Mode, key.Permits, key.Takes)
-		}
-		body["also"] = also
+func checkTTL(ttl time.Duration) *Error {
+	if ttl < ttlMin || ttl > ttlMax {
+		return failure(ErrInvalid, "the ttl is %v; it must be from %v to %v", ttl, ttlMin, ttlMax)
 	}
-	if len(a.Holding) > 0 {
-		holding := make([]string, len(a.Holding))
-		for i, token := range a.Holding {
-			holding[i] = token.String()
-		}
-		body["holding"] = holding
-	}
-	if a.Delay != 0 {
-		body["delay"] = milliseconds(a.Delay)
-	}
-	return body
+	return nil
 }
 
-// acquire makes one request, and repeats it under the same idempotency key
-// until it has an answer.
-func (a *acquisition) acquire(ctx context.Context) (*HeldLock, *Error) {
-	a.again = false
-	var random [16]byte
-	if _, err := rand.Read(random[:]); err != nil {
-		return nil, failure(ErrUnavailable, "%v", err)
+func (c *Coordinator) acquire(ctx context.Context, a *holder.Acquisition) (*HeldLock, *Error) {
+	switch err, hold := checkTTL(a.Terms.TTL), a.Terms.HoldAtLeast; {
+	case c.invalid != nil:
+		return nil, c.invalid
+	case err != nil:
+		return nil, err
+	case hold < 0 || hold > ttlMax:
+		return nil, failure(ErrInvalid, "HoldAtLeast is %v; it must be from 0 to %v", hold, ttlMax)
+	case ctx.Err() != nil:
+		return nil, &Error{Reason: ctx.Err()}
 	}
-	link := a.coordinator.newLink()
-	began := boottime.Now()
-	var grant *reply
-	unanswered := false // an agent may still act on an attempt
-	err := link.retry(ctx, func() (err *Error) {
-		grant, err = a.attempt(ctx, link, a.body(hex.EncodeToString(random[:])))
-		unanswered = unanswered || link.current() != nil && link.current().pending != ""
-		return err
-	})
-	if err != nil {
-		if err.Reason == ErrHeld || err.Reason == ErrTimedOut {
-			// A repeated request would have received an earlier attempt's grant.
-			err.Unknown = unanswered
-			if a.Wait >= 0 && err.Reason == ErrHeld && boottime.Now() >= a.waitEnd {
-				err.Reason = ErrTimedOut
-			}
-			a.again = err.Reason == ErrTimedOut && a.waitEnd-began > waitMax && ctx.Err() == nil
+	var lock *HeldLock
+	replies := newReplies()
+	a.OnDone = func(reply *wire.Reply) {
+		if reply.IsOK() {
+			lock = newHeldLock(c, a.Lease)
 		}
-		a.abandon(link, err.Unknown || unanswered)
+		replies.put(reply)
+	}
+	a.OnLoss = func() { lock.onLoss() }
+	c.driver.do(func() { c.driver.holder.Acquire(a) })
+	if _, err := c.driver.await(ctx, replies, a.Abandon); err != nil {
 		return nil, err
 	}
-
-	lock := newHeldLock(a, link, grant, began)
-	if err = lock.begin(ctx); err == nil {
-		return lock, nil
-	}
-	if errors.Is(err, ErrNotHeld) {
-		// The grant ended before it could be used, for example in a suspend.
-		a.again = boottime.Now() < a.waitEnd && ctx.Err() == nil
-		return nil, failure(ErrUnavailable, "the grant ended before it could be used: %v", err.Reason)
-	}
-	err.Unknown = true
-	return nil, err
-}
-
-// attempt waits at the agent in use for as long as that agent seems to work.
-func (a *acquisition) attempt(ctx context.Context, link *link, body object) (*reply, *Error) {
-	connecting, cancel := context.WithTimeout(ctx, attemptTimeout)
-	c, err := link.start(connecting, pathAcquire, body)
-	cancel()
-	if err != nil {
-		return nil, err
-	}
-	if len(link.connections) == 1 {
-		return c.receive(ctx)
-	}
-	for {
-		waiting, cancel := context.WithTimeout(ctx, probeInterval)
-		grant, err := c.receive(waiting)
-		cancel()
-		if c.pending == "" || ctx.Err() != nil {
-			return grant, err
-		}
-		if link.agent().seemsDown(ctx, a.coordinator) && len(c.answers) == 0 {
-			return nil, err
-		}
-	}
-}
-
-// abandon closes the link of a failed request. A grant may have crossed the
-// withdrawal; over TLS only a release frees it before its lease expires.
-func (a *acquisition) abandon(link *link, mayBeGranted bool) {
-	c := link.current()
-	if c == nil || c.pending == "" || link.agent().isLocal() {
-		link.close(!mayBeGranted)
-		return
-	}
-	c.withdraw()
-	a.coordinator.busy.Add(1)
-	go func() {
-		defer a.coordinator.busy.Done()
-		ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
-		defer cancel()
-		grant, _ := c.receive(ctx)
-		link.drop()
-		if grant != nil {
-			body := object{"token": grant.Token.String()}.withText("key", a.key)
-			_, _ = link.call(context.Background(), attemptTimeout, pathRelease, body)
-		}
-		link.close(false)
-	}()
+	return lock, nil
 }

@@ -3,143 +3,153 @@ package cachalot
 import (
 	"context"
 	"net"
+	"os"
+	"reflect"
+	"sort"
 	"strings"
 	"sync"
 	"time"
-
-	"example.com/cachalot/internal/boottime"
 )
 
-const (
-	idleConnectionsMax = 4 // for each agent
-	probeInterval      = 500 * time.Millisecond
-	// An agent that is not ready for longer than an election is given up.
-	unreadyProbesMax = 4
-)
+// For each step of a connection. The holder gives an attempt up sooner if it
+// needs the room.
+const stepTimeout = 30 * time.Second
 
 // agent is one entry of a coordinator's list.
 type agent struct {
-	sockets []string // the paths to try, if it is local
-	address string   // HOST:PORT, if it is not
+	name        string
+	trustedUser uint32
+	lifeline    *lifeline
+	host, port  string // empty if it is local
+	credentials *credentialFiles
 
-	mutex  sync.Mutex
-	idle   []*connection
-	closed bool
-
-	probing  chan struct{} // a semaphore for the following fields
-	probedAt time.Duration
-	silent   bool
-	unready  int // consecutive probes
+	mutex       sync.Mutex
+	sockets     []string // the paths to try, if it is local
+	addresses   []string
+	turn        int
+	isLookingUp bool
 }
 
-func newAgent(sockets []string, address string) *agent {
-	return &agent{sockets: sockets, address: address, probing: make(chan struct{}, 1)}
+// lifeline is a pipe. A local agent gets its read end, and frees the client's
+// locks when the write end is closed.
+type lifeline struct {
+	once        sync.Once
+	read, write *os.File
+}
+
+func (l *lifeline) close() {
+	l.once.Do(func() {})
+	l.read.Close()
+	l.write.Close()
+}
+
+// openLifeline returns nil for an agent on another machine. Without a pipe, the
+// locks of a dead process last until their promises end.
+func (a *agent) openLifeline() *os.File {
+	if !a.isLocal() {
+		return nil
+	}
+	l := a.lifeline
+	l.once.Do(func() { l.read, l.write, _ = os.Pipe() })
+	return l.read
 }
 
 // parseAgents reads a comma-separated list of socket paths and HOST:PORT.
 func parseAgents(list string) ([]*agent, *Error) {
 	var agents []*agent
 	for _, name := range strings.Split(list, ",") {
-		switch name = strings.TrimSpace(name); {
-		case name == "":
-		case strings.Contains(name, "/") || !strings.Contains(name, ":"):
-			agents = append(agents, newAgent([]string{name}, ""))
-		default:
-			if _, _, err := net.SplitHostPort(name); err != nil {
-				return nil, failure(ErrInvalid, "%v", err)
-			}
-			agents = append(agents, newAgent(nil, name))
+		if name = strings.TrimSpace(name); strings.HasPrefix(name, "https://") {
+			name = strings.TrimSuffix(name[len("https://"):], "/")
 		}
+		switch {
+		case name == "":
+		case strings.ContainsAny(name, `/\`) || !strings.Contains(name, ":"):
+			agents = append(agents, &agent{name: name, sockets: []string{name}})
+		default:
+			host, port, err := net.SplitHostPort(name)
+			if err != nil || port == "" {
+				return nil, failure(ErrInvalid, "the agent %q is neither a socket path nor HOST:PORT", name)
+			}
+			if host == "" {
+				host = "localhost"
+			}
+			agents = append(agents, &agent{name: name, host: host, port: port})
+		}
+	}
+	if len(agents) == 0 {
+		return nil, failure(ErrInvalid, "%q names no agent", list)
 	}
 	return agents, nil
 }
 
-func (a *agent) isLocal() bool { return a.address == "" }
+func (a *agent) isLocal() bool { return a.host == "" }
 
-// connect returns an idle connection, or a new one.
-func (a *agent) connect(ctx context.Context, c *Coordinator) (*connection, *Error) {
-	if idle := a.takeIdle(); idle != nil {
-		return idle, nil
-	}
-	var socket net.Conn
-	var err *Error
-	if a.isLocal() {
-		socket, err = dialLocal(ctx, a.sockets, c.agentUser)
-	} else {
-		socket, err = dialRemote(ctx, a.address, &c.config)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return newConnection(socket), nil
-}
-
-func (a *agent) takeIdle() *connection {
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	for len(a.idle) > 0 {
-		last := a.idle[len(a.idle)-1]
-		a.idle = a.idle[:len(a.idle)-1]
-		if last.isIdle() {
-			return last
-		}
-		last.socket.Close()
-	}
-	return nil
-}
-
-// recycle keeps or closes a connection on which no lock depends.
-func (a *agent) recycle(c *connection) {
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	if a.closed || !c.isIdle() || len(a.idle) == idleConnectionsMax {
-		c.socket.Close()
-		return
-	}
-	a.idle = append(a.idle, c)
-}
-
-func (a *agent) close() {
-	a.mutex.Lock()
-	defer a.mutex.Unlock()
-	for _, c := range a.idle {
-		c.socket.Close()
-	}
-	a.idle, a.closed = nil, true
-}
-
-// seemsDown tells a waiter whether its agent is stopped or cut off from the
-// cluster; on the waiter's connection, both look like a lock that is still held.
-// All waiters share one probe.
-func (a *agent) seemsDown(ctx context.Context, c *Coordinator) bool {
-	select {
-	case a.probing <- struct{}{}:
-		defer func() { <-a.probing }()
-	case <-ctx.Done():
-		return false
-	}
-	if boottime.Now()-a.probedAt >= probeInterval {
-		status, err := a.probe(ctx, c)
-		if ctx.Err() != nil {
-			return false
-		}
-		a.probedAt = boottime.Now()
-		a.silent = err != nil && err.Reason == ErrUnavailable
-		if a.unready++; err != nil || status.isReady {
-			a.unready = 0
-		}
-	}
-	return a.silent || a.unready >= unreadyProbesMax
-}
-
-func (a *agent) probe(ctx context.Context, c *Coordinator) (*reply, *Error) {
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+// connect returns a connection that is closed when ctx ends: to address, or else
+// to the agent's next one. An *Error says that a retry will not help.
+func (a *agent) connect(ctx context.Context, address string) (*connection, error) {
+	dialing, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	connection, err := a.connect(ctx, c)
+	if a.isLocal() {
+		a.mutex.Lock()
+		paths := a.sockets
+		a.mutex.Unlock()
+		socket, path, err := dialLocal(dialing, paths, a.trustedUser)
+		if err != nil {
+			return nil, err
+		}
+		a.mutex.Lock()
+		defer a.mutex.Unlock()
+		a.sockets = []string{path} // the agents at the other paths may belong to other clusters
+		return newConnection(ctx, socket, path, 1), nil
+	}
+	loaded, err := a.credentials.load()
+	count := 1
+	if err == nil && address == "" {
+		address, count, err = a.nextAddress(dialing)
+	}
 	if err != nil {
 		return nil, err
 	}
-	defer a.recycle(connection)
-	connection.send(pathStatus, nil)
-	return connection.receive(ctx)
+	socket, err := loaded.dial(dialing, address)
+	if err != nil {
+		return nil, err
+	}
+	return newConnection(ctx, socket, address, count), nil
+}
+
+// nextAddress uses known addresses at once, so that a slow name server costs no lock.
+func (a *agent) nextAddress(ctx context.Context) (address string, count int, err error) {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	if a.addresses == nil {
+		a.mutex.Unlock()
+		err = a.lookUp(ctx)
+		a.mutex.Lock()
+	} else if !a.isLookingUp {
+		a.isLookingUp = true
+		go func() { _ = a.lookUp(context.Background()) }() // after a failure the known ones remain
+	}
+	if err != nil {
+		return "", 0, err
+	}
+	a.turn++
+	return net.JoinHostPort(a.addresses[(a.turn-1)%len(a.addresses)], a.port), len(a.addresses), nil
+}
+
+func (a *agent) lookUp(ctx context.Context) error {
+	found, err := net.DefaultResolver.LookupHost(ctx, a.host)
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	a.isLookingUp = false
+	// A name server may change their order each time.
+	if err == nil && !reflect.DeepEqual(sorted(found), sorted(a.addresses)) {
+		a.addresses = found
+	}
+	return err
+}
+
+func sorted(texts []string) []string {
+	texts = append([]string(nil), texts...)
+	sort.Strings(texts)
+	return texts
 }

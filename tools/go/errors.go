@@ -3,6 +3,9 @@ package cachalot
 import (
 	"errors"
 	"fmt"
+	"net/http"
+
+	"example.com/cachalot/internal/wire"
 )
 
 // The error of every call matches exactly one of these two with errors.Is.
@@ -85,9 +88,45 @@ func (e *Error) of(op, key string) error {
 	return &named
 }
 
-// isTransient reports whether another attempt, or another agent, may succeed.
-func (e *Error) isTransient() bool {
-	return e.Reason == ErrUnavailable || e.Reason == ErrBusy
+// Outcomes that no agent sends.
+const (
+	outcomeUntrusted     = "untrusted"
+	outcomeMisconfigured = "misconfigured"
+)
+
+var reasonOfOutcome = map[string]error{
+	"held":               ErrHeld,
+	"timed-out":          ErrTimedOut,
+	"not-held":           ErrNotHeld,
+	"deadlock":           ErrDeadlock,
+	"refused":            errNotPossible,
+	"busy":               ErrBusy,
+	"closed":             ErrClosed,
+	outcomeUntrusted:     ErrDenied,
+	outcomeMisconfigured: ErrInvalid,
+}
+
+// toError returns the error that a failure stands for.
+func toError(reply *wire.Reply) *Error {
+	err := &Error{Reason: reasonOfOutcome[reply.Outcome], Detail: wire.Printable(reply.Text), Unknown: reply.IsUnknown()}
+	switch {
+	case err.Reason != nil:
+	case reply.Status == http.StatusForbidden:
+		err.Reason = ErrDenied
+	case reply.IsTransient():
+		err.Reason = ErrUnavailable
+	default:
+		err.Reason = ErrInvalid
+	}
+	if reply.Obstacle.Item != nil {
+		holder := toLockInfo(reply.Obstacle.Item)
+		holder.Token = Token(reply.Token)
+		err.Holder = &holder
+		if err.Reason == ErrHeld || err.Reason == ErrTimedOut {
+			err.Detail = fmt.Sprintf("owner %q at agent %q, token %v", holder.Owner, holder.Agent, holder.Token)
+		}
+	}
+	return err
 }
 
 func failure(reason error, format string, arguments ...any) *Error {

@@ -64,7 +64,7 @@ func checkFolder(folder string, agentUser uint32) *Error {
 }
 
 // checkListener refuses a socket on which an untrusted user listens.
-func checkListener(socket *net.UnixConn, agentUser uint32) *Error {
+func checkListener(socket *net.UnixConn, agentUser uint32) error {
 	var peer *syscall.Ucred
 	raw, err := socket.SyscallConn()
 	if err == nil {
@@ -74,7 +74,7 @@ func checkListener(socket *net.UnixConn, agentUser uint32) *Error {
 		})
 	}
 	if peer == nil || err != nil {
-		return failure(ErrUnavailable, "SO_PEERCRED: %v", err)
+		return fmt.Errorf("SO_PEERCRED: %v", err)
 	}
 	if !isTrusted(peer.Uid, agentUser) {
 		return failure(ErrDenied, "a process of user %d is listening at %s; %s", peer.Uid, socket.RemoteAddr(), trustHint)
@@ -83,25 +83,42 @@ func checkListener(socket *net.UnixConn, agentUser uint32) *Error {
 }
 
 // dialLocal connects to the first of paths at which an agent listens.
-func dialLocal(ctx context.Context, paths []string, agentUser uint32) (net.Conn, *Error) {
+func dialLocal(ctx context.Context, paths []string, agentUser uint32) (net.Conn, string, error) {
 	var problems []string
 	for _, path := range paths {
 		if err := checkFolder(filepath.Dir(path), agentUser); err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		socket, err := new(net.Dialer).DialContext(ctx, "unix", path)
+		if errors.Is(err, os.ErrPermission) {
+			return nil, "", failure(ErrDenied, "%v", err)
+		}
 		if err != nil {
-			if errors.Is(err, os.ErrPermission) {
-				return nil, failure(ErrDenied, "%v", err)
-			}
 			problems = append(problems, err.Error())
 			continue
 		}
 		if err := checkListener(socket.(*net.UnixConn), agentUser); err != nil {
 			socket.Close()
-			return nil, err
+			return nil, "", err
 		}
-		return socket, nil
+		return socket, path, nil
 	}
-	return nil, failure(ErrUnavailable, "%s", strings.Join(problems, "; "))
+	return nil, "", errors.New(strings.Join(problems, "; "))
+}
+
+// writeWithLifeline passes lifeline with the data, unless it is nil.
+func writeWithLifeline(socket net.Conn, data []byte, lifeline *os.File) error {
+	if lifeline == nil {
+		_, err := socket.Write(data)
+		return err
+	}
+	raw, err := lifeline.SyscallConn()
+	if err != nil {
+		return err
+	}
+	// Control fails only once the coordinator is closed.
+	_ = raw.Control(func(fd uintptr) {
+		_, _, err = socket.(*net.UnixConn).WriteMsgUnix(data, syscall.UnixRights(int(fd)), nil)
+	})
+	return err
 }

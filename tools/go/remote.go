@@ -3,6 +3,7 @@ package cachalot
 import (
 	"bytes"
 	"context"
+	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -10,20 +11,49 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"sync"
 )
 
-// The rules for certificates are those of io/secure/certificates.h.
+// The rules for certificates are those of contract.md, section 6.
 
-// credentials are read for each connection, so renewed files take effect.
+const rsaBitsMin = 2048
+
+// credentialFiles are read for each connection, so renewed files take effect.
+type credentialFiles struct {
+	config Config
+	mutex  sync.Mutex
+	last   *credentials
+}
+
+func (f *credentialFiles) load() (*credentials, error) {
+	loaded, err := loadCredentials(&f.config)
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	if err == nil {
+		f.last = loaded
+	} else if f.last == nil { // files that are being replaced may not match for a moment
+		return nil, failure(ErrInvalid, "%v", err)
+	}
+	return f.last, nil
+}
+
+type serial struct{ issuer, number string }
+
 type credentials struct {
 	own         tls.Certificate
 	authorities []*x509.Certificate
-	revocations []*x509.RevocationList
+	revoked     map[serial]bool
+}
+
+// readFile drops byte order marks, which editors put before a file's first block.
+func readFile(path string) ([]byte, error) {
+	text, err := os.ReadFile(path)
+	return bytes.ReplaceAll(text, []byte("\uFEFF"), nil), err
 }
 
 // readPEM parses the blocks of one type, of which the file must have some.
 func readPEM[T any](path, blockType string, parse func([]byte) (T, error)) ([]T, error) {
-	rest, err := os.ReadFile(path)
+	rest, err := readFile(path)
 	if err != nil {
 		return nil, err
 	}
@@ -44,53 +74,68 @@ func readPEM[T any](path, blockType string, parse func([]byte) (T, error)) ([]T,
 	return all, nil
 }
 
-func loadCredentials(config *Config) (c credentials, err error) {
+func loadCredentials(config *Config) (*credentials, error) {
 	if config.CertFile == "" || config.KeyFile == "" || config.CAFile == "" {
-		return c, errors.New("an agent at HOST:PORT needs CertFile, KeyFile and CAFile, " +
+		return nil, errors.New("an agent at HOST:PORT needs CertFile, KeyFile and CAFile, " +
 			"or CACHALOT_CLIENT_CERT, CACHALOT_CLIENT_KEY and CACHALOT_CLIENT_CA")
 	}
-	if c.own, err = tls.LoadX509KeyPair(config.CertFile, config.KeyFile); err != nil {
-		return c, err
+	c := &credentials{revoked: map[serial]bool{}}
+	chain, err := readPEM(config.CertFile, "CERTIFICATE", x509.ParseCertificate)
+	if err != nil {
+		return nil, err
+	}
+	if c.own, err = readKeyPair(config.CertFile, config.KeyFile); err != nil {
+		return nil, err
 	}
 	if c.authorities, err = readPEM(config.CAFile, "CERTIFICATE", x509.ParseCertificate); err != nil {
-		return c, err
+		return nil, err
 	}
-	if config.CRLFile == "" {
-		return c, nil
-	}
-	if c.revocations, err = readPEM(config.CRLFile, "X509 CRL", x509.ParseRevocationList); err != nil {
-		return c, err
-	}
-	for _, list := range c.revocations {
-		if !c.hasSigned(list) {
-			return c, fmt.Errorf("%s is not signed by an authority in %s", config.CRLFile, config.CAFile)
+	if config.CRLFile != "" {
+		if err = c.readRevocations(config); err != nil {
+			return nil, err
 		}
+	}
+	if err = c.verify(chain, x509.ExtKeyUsageClientAuth); err != nil {
+		return nil, fmt.Errorf("the certificate %s cannot be used: %w", config.CertFile, err)
 	}
 	return c, nil
 }
 
-func (c *credentials) hasSigned(list *x509.RevocationList) bool {
-	for _, authority := range c.authorities {
-		if authority.CheckSignature(list.SignatureAlgorithm, list.RawTBSRevocationList, list.Signature) == nil {
-			return true
-		}
+func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	certificates, err := readFile(certFile)
+	if err != nil {
+		return tls.Certificate{}, err
 	}
-	return false
+	key, err := readFile(keyFile)
+	if err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(certificates, key)
 }
 
-// isRevoked honors a list even after it has expired.
-func (c *credentials) isRevoked(certificate *x509.Certificate) bool {
-	for _, list := range c.revocations {
-		if !bytes.Equal(list.RawIssuer, certificate.RawIssuer) {
-			continue
-		}
-		for _, entry := range list.RevokedCertificates {
-			if entry.SerialNumber.Cmp(certificate.SerialNumber) == 0 {
-				return true
+// readRevocations honors a list even after it has expired. It uses the deprecated
+// parser, because x509.ParseRevocationList refuses lists of version 1.
+func (c *credentials) readRevocations(config *Config) error {
+	lists, err := readPEM(config.CRLFile, "X509 CRL", x509.ParseDERCRL)
+	if err != nil {
+		return err
+	}
+	for _, list := range lists {
+		isSigned := false
+		for _, authority := range c.authorities {
+			if authority.CheckCRLSignature(list) != nil {
+				continue
+			}
+			isSigned = true
+			for _, entry := range list.TBSCertList.RevokedCertificates {
+				c.revoked[serial{string(authority.RawSubject), entry.SerialNumber.String()}] = true
 			}
 		}
+		if !isSigned {
+			return fmt.Errorf("%s is not signed by an authority in %s", config.CRLFile, config.CAFile)
+		}
 	}
-	return false
+	return nil
 }
 
 func hasUsage(certificate *x509.Certificate, wanted x509.ExtKeyUsage) bool {
@@ -102,13 +147,12 @@ func hasUsage(certificate *x509.Certificate, wanted x509.ExtKeyUsage) bool {
 	return false
 }
 
-// verifyAgent accepts every member of the cluster. A member's certificate names
-// the member and not its host, so host names are not compared.
-func (c *credentials) verifyAgent(presented []*x509.Certificate) error {
+// verify compares no host names: a certificate names a member, and not its host.
+func (c *credentials) verify(presented []*x509.Certificate, usages ...x509.ExtKeyUsage) error {
 	if len(presented) == 0 {
 		return errors.New("it has no certificate")
 	}
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), KeyUsages: usages}
 	for _, authority := range c.authorities {
 		options.Roots.AddCert(authority)
 	}
@@ -119,43 +163,38 @@ func (c *credentials) verifyAgent(presented []*x509.Certificate) error {
 	if err != nil {
 		return err
 	}
-	if !hasUsage(presented[0], x509.ExtKeyUsageServerAuth) || !hasUsage(presented[0], x509.ExtKeyUsageClientAuth) {
-		return errors.New("a member's certificate needs serverAuth and clientAuth")
+	for _, usage := range usages {
+		if !hasUsage(presented[0], usage) {
+			return errors.New("a member's certificate needs serverAuth and clientAuth, and a client's clientAuth")
+		}
 	}
 	for _, chain := range chains {
 		for _, certificate := range chain {
-			if c.isRevoked(certificate) {
+			if c.revoked[serial{string(certificate.RawIssuer), certificate.SerialNumber.String()}] {
 				return fmt.Errorf("the certificate of %q is revoked", certificate.Subject.CommonName)
+			}
+			if key, isRSA := certificate.PublicKey.(*rsa.PublicKey); isRSA && key.N.BitLen() < rsaBitsMin {
+				return fmt.Errorf("the key of %q is too weak", certificate.Subject.CommonName)
 			}
 		}
 	}
 	return nil
 }
 
-func dialRemote(ctx context.Context, address string, config *Config) (net.Conn, *Error) {
-	c, err := loadCredentials(config)
-	if err != nil {
-		return nil, failure(ErrInvalid, "%v", err)
-	}
-	var distrust error
+func (c *credentials) dial(ctx context.Context, address string) (net.Conn, error) {
 	dialer := tls.Dialer{Config: &tls.Config{
 		MinVersion:           tls.VersionTLS13,
 		NextProtos:           []string{"http/1.1"},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &c.own, nil },
 		InsecureSkipVerify:   true, // VerifyConnection replaces the default check
 		VerifyConnection: func(state tls.ConnectionState) error {
-			distrust = c.verifyAgent(state.PeerCertificates)
-			return distrust
+			if err := c.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth); err != nil {
+				return failure(ErrDenied, "it is not trusted: %v", err)
+			}
+			return nil
 		},
 	}}
-	socket, err := dialer.DialContext(ctx, "tcp", address)
-	if distrust != nil {
-		return nil, failure(ErrDenied, "the agent at %s is not trusted: %v", address, distrust)
-	}
-	if err != nil {
-		return nil, failure(ErrUnavailable, "%s: %v", address, err)
-	}
-	return socket, nil
+	return dialer.DialContext(ctx, "tcp", address)
 }
 
 // isAlert reports whether the agent ended the connection with a TLS alert. In

@@ -22,7 +22,7 @@ COMMON = [
 COUNTERS = COMMON + [
     "counter.sh",
     ":counter",
-    "//tests/tools/go:counter",
+    "//tests/tools/go:programs",
     "//tests/tools/python:counter_client.py",
     "//tools/python",
 ]

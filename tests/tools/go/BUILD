@@ -25,24 +25,36 @@ sh_test(
     tags = SECOND_STAGE,
 )
 
-# A client for tests in several languages: see counter/main.go.
+# Clients for the tests of all languages.
 genrule(
-    name = "counter",
+    name = "programs",
     testonly = True,
-    srcs = [
-        "counter/main.go",
+    srcs = glob(["*/*.go"]) + [
         "go.mod",
         "//tools/go",
     ],
-    outs = ["go_counter"],
+    outs = [
+        "go_adapter",
+        "go_counter",
+        "go_fetch",
+        "go_load",
+    ],
     cmd = """
-        program="$$PWD/$@"
+        folder="$$PWD/$(RULEDIR)"
         scratch="$$(mktemp -d)"
         trap 'rm -rf "$$scratch"' EXIT
         cd "$$(dirname $(location go.mod))"
-        CGO_ENABLED=0 GOCACHE="$$scratch/cache" GOPATH="$$scratch/path" GOENV=off GOPROXY=off \\
-            go build -buildvcs=false -o "$$program" ./counter
+        for name in adapter counter fetch load; do
+            CGO_ENABLED=0 GOCACHE="$$scratch/cache" GOPATH="$$scratch/path" GOENV=off GOPROXY=off \\
+                go build -buildvcs=false -o "$$folder/go_$$name" "./$$name"
+        done
     """,
-    executable = True,
     visibility = ["//tests:__subpackages__"],
+)
+
+# For the mutants of the conformance suite.
+filegroup(
+    name = "adapter_sources",
+    srcs = glob(["adapter/*.go"]) + ["go.mod"],
+    visibility = ["//tests/conformance:__pkg__"],
 )

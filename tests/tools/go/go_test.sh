@@ -22,6 +22,9 @@ if [[ "${1:-}" == --lint ]]; then
   fi
   cd tests/tools/go
   go vet example.com/cachalot/...
+  for system in darwin windows; do
+    GOOS="${system}" go vet example.com/cachalot example.com/cachalot/examples/...
+  done
   exit
 fi
 cd tests/tools/go

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -275,11 +276,57 @@ func TestCertificatesAreChecked(t *testing.T) {
 	config.CAFile = c.file("ca.pem")
 	refuses(config, cachalot.ErrInvalid, "is not signed")
 	config.CRLFile = ""
-	refuses(config, cachalot.ErrDenied, "refuses our certificate")
+	refuses(config, cachalot.ErrInvalid, "web.pem cannot be used")
 
 	// Only the client gets the list that revokes the agent.
 	copied := &cluster{pki: filepath.Join(t.TempDir(), "pki")}
 	receive(t, start(t, nil, "cp", "-a", c.pki, copied.pki).exited)
 	cli(t, "cert", "revoke", "n0", "--dir", copied.pki)
 	refuses(copied.credentials(), cachalot.ErrDenied, "is revoked")
+}
+
+func TestAMoveDoesNotProlongALease(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 3)
+	client, observer := c.local(t, 0, 1), c.local(t, 2)
+	must(t, client.Lock("job", time.Minute))
+	end := time.Now().Add(time.Minute)
+	time.Sleep(3 * time.Second)
+	c.agents[0].end(t, syscall.SIGKILL)
+	must(t, client.Held("job").SetValue(bounded(t), "moved", false))
+	left := time.Until(end)
+	locks, err := observer.List(bounded(t), "job")
+	must(t, err)
+	expect(t, locks[0].Agent, "n1")
+	if locks[0].Remaining > left+2*time.Second {
+		t.Fatalf("the lease has %v left instead of %v", locks[0].Remaining, left)
+	}
+}
+
+func TestTextOfOtherClientsIsEscapedInErrors(t *testing.T) {
+	t.Parallel()
+	cluster := cachalot.NewTestCluster(&cachalot.Config{Owner: "a\x1b\nb"})
+	defer cluster.Close()
+	lock := acquire(t, cluster.Coordinator, "job", time.Minute, nil)
+	held := cluster.Lock("job", time.Minute)
+	must(t, cluster.Revoke(bounded(t), "job", 0, "c\x1b\nd"))
+	receive(t, lock.Context().Done())
+	expect(t, strings.ContainsAny(held.Error()+lock.Err().Error(), "\x1b\n"), false)
+}
+
+func TestAnObserverAwaitsEachLeader(t *testing.T) {
+	t.Parallel()
+	cluster := cachalot.NewTestCluster(nil)
+	defer cluster.Close()
+	election := cluster.Election("boss")
+	leadership, err := election.Campaign(bounded(t), "first", time.Minute)
+	must(t, err)
+	leader, err := election.AwaitChange(bounded(t), nil)
+	must(t, err)
+	expect(t, *leader, cachalot.Leader{Token: leadership.Token(), Label: "first"})
+	must(t, cluster.Lose("election/boss"))
+	expectError(t, leadership.Err(), cachalot.ErrExpired)
+	leader, err = election.AwaitChange(bounded(t), leader)
+	must(t, err)
+	expect(t, leader == nil, true)
 }

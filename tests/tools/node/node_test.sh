@@ -18,6 +18,8 @@ trap clean_up EXIT
 
 export HOME=$work/home npm_config_cache=$work/cache PYTHONDONTWRITEBYTECODE=1
 export npm_config_audit=false npm_config_fund=false npm_config_update_notifier=false
+# Debian's authorities, which other builds of Node.js do not read.
+export NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt
 unset "${!CACHALOT_@}"
 mkdir "$HOME"
 
@@ -79,6 +81,8 @@ CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
 echo "== conformance"
 suite --cachalot "$program" -- node "$PWD/adapter.mjs"
 suite --core -- node "$PWD/core_adapter.mjs"
+(cd "$top" && CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test Node.js \
+  node "$work/project/adapter.mjs")
 
 echo "== mutants"
 mutant 1.1 keeper.js 'lease.extend(report, sentAt)' 'lease.extend(report, now)'

@@ -3,7 +3,7 @@
     name = name,
     size = "medium",
     srcs = ["python_test.sh"],
-    args = [file],
+    args = ["tests/tools/python/" + file],
     data = data + [
         file,
         "agents.py",
@@ -17,15 +17,36 @@
     ("python_test", "cachalot_test.py", []),
     ("guest_test", "guest_test.py", []),
     ("client_test", "client_test.py", []),
-    ("failover_test", "failover_test.py", ["counter_client.py"]),
+    ("misuse_test", "misuse_test.py", []),
     ("package_test", "package_test.py", [
         "//tools/docs:python.md",
         "//tools/python:pyproject.toml",
     ]),
 ]]
 
-# A contender for the test of all languages.
+sh_test(
+    name = "versions_test",
+    size = "large",
+    srcs = ["versions_test.sh"],
+    data = [
+        "agents.py",
+        "client_test.py",
+        "misuse_test.py",
+        "python_test.sh",
+        "//tests/conformance:suite",
+        "//tools/python",
+        "//tools/python:pyproject.toml",
+    ],
+    tags = [
+        "manual",
+        "requires-network",
+    ],
+)
+
 exports_files(
-    ["counter_client.py"],
+    [
+        "counter_client.py",
+        "python_test.sh",
+    ],
     visibility = ["//tests:__subpackages__"],
 )

@@ -266,10 +266,7 @@ class Connecting(ClientTest):
         self.assertRaisesRegex(cachalot.Error, "others may write", self.cluster.lock, "k")
 
     def test_an_agent_of_another_user_must_be_named(self):
-        def getsockopt(*_):
-            return b"".join(number.to_bytes(4, "little") for number in (1, 4321, 4321))
-
-        with unittest.mock.patch("socket.socket.getsockopt", getsockopt):
+        with unittest.mock.patch("cachalot._transport._user_of", lambda *_: 4321):
             self.assertRaisesRegex(cachalot.Error, "agent_user=4321", self.cluster.lock, "k")
             with cachalot.connect(self.agent.socket, agent_user="4321") as cluster:
                 cluster.lock(self.key).release()
@@ -370,14 +367,14 @@ class Processes(ClientTest):
             """
             cluster.lock(key).release()
             print({"asyncio", "ssl", "inspect"} & set(sys.modules))
-            for make in ("cachalot.Member(':0')", "cachalot.testing.Cluster()"):
-                import cachalot.testing
-                try:
-                    eval(make)
-                except ImportError as error:
-                    print("CACHALOT_LIBRARY" in str(error))
+            import cachalot.testing
+            cachalot.testing.Cluster().lock(key).release()
+            try:
+                cachalot.Member(":0")
+            except ImportError as error:
+                print("CACHALOT_LIBRARY" in str(error))
             """,
-            "set()\nTrue\nTrue\n",
+            "set()\nTrue\n",
         )
 
     def test_a_killed_process_frees_its_lock_although_its_children_live(self):

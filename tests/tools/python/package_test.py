@@ -77,7 +77,7 @@ class Installed(AgentTest):
         )
         self.assertEqual(
             " ".join(re.findall(r"^\W?(\w+)", said, re.M)),
-            "wrote Holder granted value released sent LockState Leader scheduled wrote",
+            "wrote wrote Holder granted value released sent LockState Leader scheduled wrote wrote",
         )
 
 
@@ -123,8 +123,7 @@ class TestCluster(unittest.TestCase):
                         await cluster.verify(election.key, held.token)
                         cluster.lose(election.key, "revoked")
                         await asyncio.sleep(PATIENCE_S)
-                with self.assertRaisesRegex(cachalot.Error, "cannot read"):
-                    await election.leader()
+                self.assertIsNone(await election.leader())
 
         asyncio.run(main())
 

@@ -1,4 +1,6 @@
 #!/bin/bash
+#
+# python_test.sh FILE [ARGUMENT...]: runs a test that uses the Python package and the program.
 
 set -euo pipefail
 
@@ -6,4 +8,4 @@ export CACHALOT_LIBRARY="${PWD}/tools/install/libcachalot.so"
 export CACHALOT_PROGRAM="${PWD}/tools/cachalot"
 export PYTHONPATH="${PWD}/tools/python:${PWD}"
 export PYTHONDONTWRITEBYTECODE=1
-exec /usr/bin/python3 "tests/tools/python/$1"
+exec "${PYTHON:-/usr/bin/python3}" "$@"

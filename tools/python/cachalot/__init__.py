@@ -23,15 +23,16 @@ from __future__ import annotations
 import contextlib
 import ctypes
 import logging
+import os
 import sys
 import threading
 import time
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Iterable, Mapping, Optional, Sequence, Type, Union
+from typing import TYPE_CHECKING, Iterable, Optional, Sequence, Type, Union
 
 from cachalot import _arguments, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
-from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Acquisition, Call, Grant, Request
+from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Attempt, Grant, Request
 from cachalot._client import AsyncClient, Client, connect
 from cachalot._election import AsyncElection, Election, Leader
 from cachalot._errors import (
@@ -44,6 +45,7 @@ from cachalot._errors import (
     OutcomeUnknown,
     Unavailable,
 )
+from cachalot._locker import Locker, current_lock
 from cachalot._results import Event, Holder, LockState, MemberInfo, Waiter
 
 __all__ = [
@@ -68,6 +70,7 @@ __all__ = [
     "Unavailable",
     "Waiter",
     "connect",
+    "current_lock",
     "version",
 ]
 
@@ -87,7 +90,7 @@ else:
             return __version__
 
 
-class Member:
+class Member(Locker):
     """A member of a cluster. Shuts down at the end of a `with`, when it is
     dropped, or at the program's exit, after the handlers of atexit."""
 
@@ -155,7 +158,8 @@ class Member:
 
     def __exit__(self, *error: object) -> None:
         try:
-            self.shutdown()
+            if self._life.pid == os.getpid():
+                self.shutdown()
         finally:
             self.close()
 
@@ -174,80 +178,6 @@ class Member:
                     raise self._with_warnings(error) from None
             if yields:
                 sys.modules["gevent"].sleep(PAUSE_MAX)
-
-    def lock(
-        self,
-        key: Text,
-        ttl: Duration = 30,
-        *,
-        wait: Optional[Duration] = None,
-        owner: Optional[Text] = None,
-        renew: bool = True,
-        raise_on_loss: bool = False,
-        cancel: Optional[threading.Event] = None,
-        mode: str = "exclusive",
-        permits: int = 0,
-        takes: int = 1,
-        holding: Union[Lock, Iterable[Lock]] = (),
-        must_progress: bool = False,
-        also: Union[None, Text, Iterable[Text], Mapping[str, str]] = None,
-        delay: Duration = 0,
-        cache: bool = False,
-    ) -> Lock:
-        """Takes `key`, waiting for it in the order of arrival.
-
-        ttl: how long the lock outlives a process that hangs or is cut off.
-        wait: at most so long; None: for as long as it takes; 0: not at all, and
-            AlreadyHeld is raised if another holds it.
-        owner: a label that others see.
-        renew: whether the lock is kept until it is released.
-        raise_on_loss: in a `with`, LockLost is raised in the middle of the
-            block when the lock is lost: at the next step of Python code, not
-            while C code runs or waits. To tell it, the member waits for the
-            interpreter's lock: not for programs in which one call keeps that
-            for seconds. A task of asyncio is cancelled at its next `await`,
-            and the `with` turns that into LockLost. Without this option, the
-            loss is logged as a warning.
-        cancel: ends the wait when it is set.
-        mode: "shared" lets others hold the lock who also say so: for those that
-            only read what it protects.
-        permits: makes the lock a semaphore with so many permits, of which this
-            takes `takes`. All must say the same number.
-        holding: locks that the caller has and keeps while it waits. They are
-            not in its way: so it can take a lock once more, or in another mode.
-            Deadlock is raised if it waited for somebody who waits for them.
-        must_progress: keeps the lock only while made_progress() is called now
-            and then, so that a process that hangs loses it.
-        also: more keys, which are granted together with `key` or not at all.
-            A mapping gives the mode of each.
-        delay: if the lock is lost and not released, nobody else gets it for so
-            long after its end.
-        cache: the lock stays with this member after its release until another
-            wants it, and is taken again without the network.
-
-        Raises NotGrantedInTime, AlreadyHeld, Cancelled, Deadlock, Unavailable,
-        OutcomeUnknown, or another Error.
-        """
-        request = Request(
-            key, ttl, wait=wait, owner=owner, renew=renew,
-            raise_on_loss=raise_on_loss, cancel=cancel, mode=mode, permits=permits,
-            takes=takes, holding=holding, must_progress=must_progress, also=also,
-            delay=delay, cache=cache,
-        )
-        return Call(self, request).wait()
-
-    def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition:
-        """lock() for asyncio, which does not block the event loop:
-
-            async with cluster.lock_async("report") as held: ...
-
-        The result can also be awaited. Cancelling the task ends the wait.
-        """
-        return Acquisition(Call(self, Request(key, ttl, **options)))
-
-    def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
-        """The election `name`, in which this member is a candidate called `label`."""
-        return Election(self, name, label, ttl)
 
     def verify(self, key: Text, token: Union[int, str]) -> None:
         """Asks the leader whether `token` holds `key`. Raises LockLost if not.
@@ -285,7 +215,9 @@ class Member:
     def _is_open(self) -> bool:
         return self._life.handle is not None
 
-    def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> _native.MemberAttempt:
+    def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> Attempt:
+        if request.hold_ms:
+            raise Error("hold_at_least needs cachalot.connect(); a member's locks end with it")
         return _native.MemberAttempt(self, request, watch)
 
     def _open(self) -> _library.MemberHandle:
@@ -306,7 +238,7 @@ class Lock:
 
     def __init__(
         self,
-        member: Union[Member, Client],
+        member: Locker,
         keys: Sequence[Text],
         handle: Grant,
         watch: Optional[_watch.Watch],
@@ -319,6 +251,9 @@ class Lock:
         self._member = member
         self._handle = handle
         self._watch = watch
+        self._written: dict[int, bytes] = {}
+        # Emptied by the block, in one step.
+        self._entries = [True]
         self._is_released = False
 
     def __del__(self) -> None:
@@ -332,12 +267,20 @@ class Lock:
                 self.key,
             )
 
+    def __reduce__(self) -> str:
+        raise TypeError("a Lock belongs to its process; pass the result of detach() to another")
+
     def __enter__(self) -> Lock:
-        self._member._blocks[id(self)] = threading.get_ident()
-        if self._watch is None:
-            return self
+        if self._is_released:
+            raise LockLost("released: a Lock serves one block, so call lock() again")
         try:
-            self._watch.begin(lambda: 1 if self._is_released else self.remaining)
+            self._entries.pop()
+        except IndexError:
+            raise Error("a Lock serves one block, and this one has been entered") from None
+        self._member._blocks[id(self)] = threading.get_ident()
+        try:
+            if self._watch is not None:
+                self._watch.begin(lambda: 1 if self._is_released else self.remaining)
             if self._is_lost():
                 raise LockLost()
         except LockLost:
@@ -353,7 +296,7 @@ class Lock:
     ) -> None:
         try:
             loss = self._end_block(error)
-            if _watch.uses_gevent():
+            if not self._handle.yields and _watch.uses_gevent():
                 sys.modules["gevent"].get_hub().threadpool.apply(self._release_after_block)
             else:
                 self._release_after_block()
@@ -425,8 +368,10 @@ class Lock:
         return self._handle.remaining()
 
     def value(self, key: Optional[Text] = None) -> bytes:
-        """The value that the lock, or one of `also`, had when it was granted."""
-        return self._handle.value(self._keys.index(key or self.key))
+        """The value that the lock, or one of `also`, had when it was granted, or the last
+        that this holder has set."""
+        number = self._number_of(key)
+        return self._written[number] if number in self._written else self._handle.value(number)
 
     def set_value(
         self, value: Text, *, key: Optional[Text] = None, stays: bool = False
@@ -435,6 +380,7 @@ class Lock:
         holds the lock or waits any more. Raises LockLost."""
         value = _arguments.to_value(value)
         self._open().set_value(_arguments.to_bytes(key), value, stays)
+        self._written[self._number_of(key)] = value
 
     def made_progress(self) -> None:
         """Says that the work under the lock gets on: see `must_progress`."""
@@ -458,12 +404,21 @@ class Lock:
         finally:
             self._is_released = self.remaining == 0
 
+    def detach(self, ttl: Duration = 30) -> str:
+        """Ends this holder's use of the lock, but keeps it held for `ttl`, even if the process
+        exits. Another process passes the result to Client.adopt()."""
+        try:
+            return self._open().detach(_arguments.to_ms(ttl))
+        finally:
+            self._is_released = self.remaining == 0
+
     async def set_value_async(
         self, value: Text, *, key: Optional[Text] = None, stays: bool = False
     ) -> None:
         """set_value() without blocking the event loop."""
         value = _arguments.to_value(value)
         await self._open().set_value_async(_arguments.to_bytes(key), value, stays)
+        self._written[self._number_of(key)] = value
 
     async def renew_async(self, ttl: Duration = 30) -> None:
         """renew() without blocking the event loop."""
@@ -481,6 +436,16 @@ class Lock:
             return await self._open().hand_over_async(_arguments.to_bytes(heir))
         finally:
             self._is_released = self.remaining == 0
+
+    async def detach_async(self, ttl: Duration = 30) -> str:
+        """detach() without blocking the event loop."""
+        try:
+            return await self._open().detach_async(_arguments.to_ms(ttl))
+        finally:
+            self._is_released = self.remaining == 0
+
+    def _number_of(self, key: Optional[Text]) -> int:
+        return [*map(_arguments.to_bytes, self._keys)].index(_arguments.to_bytes(key or self.key))
 
     def _open(self) -> Grant:
         if self._is_released:

@@ -5,12 +5,18 @@ from __future__ import annotations
 import abc
 import sys
 import threading
-from typing import Any, Callable, Generator, Iterable, Mapping, Optional, TypeVar, Union
+from typing import (
+    TYPE_CHECKING, Any, Callable, Coroutine, Generator, Iterable, Mapping, Optional, TypeVar, Union,
+)
 
 import cachalot
 from cachalot import _arguments, _watch
 from cachalot._arguments import Duration, Text
-from cachalot._errors import Cancelled
+from cachalot._errors import Cancelled, Error
+
+if TYPE_CHECKING:
+    from cachalot._grant import Ticket
+    from cachalot._locker import Locker
 
 T = TypeVar("T")
 
@@ -41,7 +47,7 @@ class Request:
     def __init__(
         self,
         key: Text,
-        ttl: Duration,
+        ttl: Duration = 30,
         *,
         wait: Optional[Duration] = None,
         owner: Optional[Text] = None,
@@ -56,6 +62,7 @@ class Request:
         also: Union[None, Text, Iterable[Text], Mapping[str, str]] = None,
         delay: Duration = 0,
         cache: bool = False,
+        hold_at_least: Duration = 0,
     ) -> None:
         self.also = _arguments.to_modes(also)
         self.keys = [key, *self.also]
@@ -73,12 +80,16 @@ class Request:
         self.must_progress = must_progress
         self.delay_ms = _arguments.to_ms(delay or None)
         self.cache = cache
+        self.hold_ms = _arguments.to_ms(hold_at_least or None)
+        self.ticket: Optional[Ticket] = None
 
 
 class Grant(abc.ABC):
     """What a Lock stands on. The lock is released when this object is dropped."""
 
     token: int
+    # Whether its methods let other greenlets run.
+    yields = False
 
     @abc.abstractmethod
     def remaining(self) -> float:
@@ -112,6 +123,12 @@ class Grant(abc.ABC):
     def hand_over(self, heir: Optional[bytes]) -> bool:
         ...
 
+    def detach(self, ttl_ms: int) -> str:
+        raise Error("detach() needs cachalot.connect(); a member's locks end with it")
+
+    async def detach_async(self, ttl_ms: int) -> str:
+        return self.detach(ttl_ms)
+
     def end_use(self) -> None:
         """The holder of a lost lock has stopped working under it. Does not wait."""
 
@@ -131,6 +148,8 @@ class Grant(abc.ABC):
 class Attempt(abc.ABC):
     """A request for a lock. It is sent by the first poll()."""
 
+    # Whether poll() lets other greenlets run while it waits.
+    yields = False
     _pause = PAUSE_MIN
 
     @abc.abstractmethod
@@ -156,20 +175,20 @@ class Attempt(abc.ABC):
 class Call:
     """Waits for an attempt in a thread, a greenlet or a task."""
 
-    def __init__(self, cluster: Union[cachalot.Member, cachalot.Client], request: Request) -> None:
+    def __init__(self, cluster: Locker, request: Request) -> None:
         self._cluster = cluster
         self._request = request
         self._watch = _watch.Watch() if request.raise_on_loss else None
         self._attempt: Attempt = cluster._attempt(request, self._watch)
 
     def wait(self) -> cachalot.Lock:
-        yields = _watch.uses_gevent()
+        polls = not self._attempt.yields and _watch.uses_gevent()
         try:
             while True:
-                held = self._poll(0 if yields else SIGNALS_EVERY_MS)
+                held = self._poll(0 if polls else SIGNALS_EVERY_MS)
                 if held is not None:
                     return held
-                if yields:
+                if polls:
                     sys.modules["gevent"].sleep(self._attempt.next_pause())
         except BaseException:
             self._attempt.abandon()
@@ -194,14 +213,27 @@ class Call:
         return cachalot.Lock(self._cluster, self._request.keys, grant, self._watch)
 
 
-class Acquisition:
-    """The result of lock_async(), for `async with` or `await`."""
+class Acquisition(Coroutine[Any, Any, "cachalot.Lock"]):
+    """The result of lock_async(), for `async with`, `await` or asyncio.create_task()."""
 
     def __init__(self, call: Call) -> None:
         self._call: Optional[Call] = call
+        self._task: Optional[Coroutine[Any, Any, cachalot.Lock]] = None
 
     def __await__(self) -> Generator[Any, None, cachalot.Lock]:
         return self._acquire().__await__()
+
+    def send(self, value: Any) -> Any:
+        self._task = self._task or self._acquire()
+        return self._task.send(value)
+
+    def throw(self, *error: Any) -> Any:
+        self._task = self._task or self._acquire()
+        return self._task.throw(*error)
+
+    def close(self) -> None:
+        if self._task is not None:
+            self._task.close()
 
     async def __aenter__(self) -> cachalot.Lock:
         self._held = await self._acquire()

@@ -2,22 +2,47 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import threading
-from typing import Any, AsyncIterator, Iterable, Iterator, Mapping, Optional, TypeVar, Union
+from typing import Any, AsyncIterator, Iterable, Iterator, NamedTuple, Optional, TypeVar, Union
 
 import cachalot
-from cachalot import _arguments, _queries, _transport, _watch
-from cachalot._acquire import ClientAttempt
-from cachalot._agents import Agents, Query
+from cachalot import _arguments, _driver, _queries, _transport, _watch
 from cachalot._arguments import Address, Duration, Path, Text
 from cachalot._call import Acquisition, Call, Request
-from cachalot._election import AsyncElection, Election
-from cachalot._errors import Error
+from cachalot._driver import Driver
+from cachalot._election import AsyncElection
+from cachalot._errors import Error, NotGrantedInTime, Unavailable
+from cachalot._grant import ClientAttempt, Ticket, result, result_async
+from cachalot._locker import Decorator, Key, Locker, takes_a_key_and_the_rest_of, takes_all_of
 from cachalot._results import Event, Holder, LockState, MemberInfo
 
 T = TypeVar("T")
 AgentNames = Union[None, Address, Path, Iterable[Union[Address, Path]]]
+
+
+class Settings(NamedTuple):
+    """What a client needs to begin again in another process."""
+
+    # Each is a HOST:PORT, or the socket paths at which one agent may listen.
+    agents: list[Union[str, list[str]]]
+    trusted_user: Optional[int]
+    files: tuple[str, ...]
+    timeout: float
+
+    def make_agents(self) -> list[_transport.Agent]:
+        agents: list[_transport.Agent] = []
+        credentials = None
+        for each in self.agents:
+            if isinstance(each, list):
+                agents.append(_transport.LocalAgent(each, self.trusted_user))
+                continue
+            from cachalot import _tls  # Slow to import.
+
+            credentials = credentials or _tls.Credentials(_tls.Files(*self.files))
+            agents.append(_tls.RemoteAgent(each, credentials))
+        return agents
 
 
 def connect(
@@ -44,31 +69,37 @@ def connect(
     timeout: for how long a call tries the agents before it raises Unavailable. Waits for a lock
         and watches go on for longer, once an agent has been reached.
     """
-    seconds = _arguments.to_ms(timeout) / 1000
     if agent is None and port is None:
         agent = os.environ.get("CACHALOT_AGENT") or None
         if agent_user is None:
             agent_user = os.environ.get("CACHALOT_AGENT_USER")
-    user = _transport.find_user(agent_user)
-    if agent is None:
-        paths = _transport.default_sockets(os.geteuid(), port or _transport.DEFAULT_PORT)
-        return Client(Agents([_transport.LocalAgent(paths, user)], seconds))
-
-    agents: list[_transport.Agent] = []
-    for name in dict.fromkeys(_to_names(agent)):
-        if "/" in name or ":" not in name:
-            agents.append(_transport.LocalAgent([os.path.abspath(name)], user))
-        else:
-            files = {"CERT": cert_file, "KEY": private_key_file, "CA": ca_file, "CRL": crl_file}
-            agents.append(_remote_agent(name, files))
-    if not agents:
+    names = [] if agent is None else list(dict.fromkeys(_to_names(agent)))
+    if agent is not None and not names:
         raise Error("the list of agents is empty")
-    return Client(Agents(agents, seconds))
+    remote = [name for name in names if ":" in name and "/" not in name and "\\" not in name]
+    user = None
+    if remote != names or agent is None:
+        _transport.require_sockets()
+        user = _transport.find_user(agent_user)
+    agents: list[Union[str, list[str]]] = [
+        name if name in remote else [os.path.abspath(name)] for name in names
+    ] or [_transport.default_sockets(os.geteuid(), port or _transport.DEFAULT_PORT)]
+    given = {"CERT": cert_file, "KEY": private_key_file, "CA": ca_file, "CRL": crl_file}
+    files = tuple(_to_file(file, variable) for variable, file in given.items())
+    if remote and not all(files[:3]):
+        raise Error(
+            f"the agent {remote[0]} needs cert_file, private_key_file and ca_file, or "
+            "CACHALOT_CLIENT_CERT, _KEY and _CA; `cachalot cert client` makes the files"
+        )
+    settings = Settings(agents, user, files, _arguments.to_ms(timeout) / 1000)
+    settings.make_agents()  # Checks their names.
+    return Client(settings)
 
 
 def _to_names(agent: Any) -> list[str]:
     if isinstance(agent, str):
-        return _arguments.to_list(agent)
+        names = _arguments.to_list(agent)
+        return [name[8:].rstrip("/") if name.startswith("https://") else name for name in names]
     if isinstance(agent, (bytes, os.PathLike)):
         return [os.path.abspath(os.fsdecode(agent))]
     if isinstance(agent, tuple) and len(agent) == 2 and isinstance(agent[1], int):
@@ -76,28 +107,39 @@ def _to_names(agent: Any) -> list[str]:
     return [name for each in agent for name in _to_names(each)]
 
 
-def _remote_agent(name: str, files: Mapping[str, Optional[Path]]) -> _transport.Agent:
-    from cachalot import _tls  # Slow to import.
-
-    paths = []
-    for variable, file in files.items():
-        path = _arguments.to_path(file or os.environ.get(f"CACHALOT_CLIENT_{variable}"))
-        paths.append(os.path.abspath(os.fsdecode(path)) if path else "")
-    if not all(paths[:3]):
-        raise Error(
-            f"the agent {name} needs cert_file, private_key_file and ca_file, or "
-            "CACHALOT_CLIENT_CERT, _KEY and _CA; `cachalot cert client` makes the files"
-        )
-    return _tls.RemoteAgent(name, _tls.Credentials(*paths))
+def _to_file(file: Optional[Path], variable: str) -> str:
+    path = _arguments.to_path(file or os.environ.get(f"CACHALOT_CLIENT_{variable}"))
+    return os.path.abspath(os.fsdecode(path)) if path else ""
 
 
-class Client:
-    """The result of connect(). Its locks are released by close(), at the end of a `with`, or at
-    the program's exit. A child of os.fork() can use the client, but inherits no lock."""
+def _to_adoption(ticket: str, ttl: Duration, renew: bool, raise_on_loss: bool) -> Request:
+    parsed = Ticket(ticket)
+    request = Request(parsed.keys[0], ttl, wait=0, renew=renew, raise_on_loss=raise_on_loss)
+    request.keys, request.ticket = list(parsed.keys), parsed
+    return request
 
-    def __init__(self, agents: Agents) -> None:
-        self._agents = agents
-        self._blocks = agents.blocks
+
+class Client(Locker):
+    """The result of connect(). Its locks outlive a restart of their agent. They are released by
+    close(), at the end of a `with`, or at the program's exit.
+
+    A child of os.fork() and a pickled copy can use the client, but inherit no lock.
+    """
+
+    def __init__(self, agents: Settings) -> None:
+        self._settings = agents
+        self._is_closed = False
+        # By process id, since servers such as uWSGI fork without calling Python's hooks.
+        self._drivers: dict[int, Driver] = {}
+
+    def __del__(self) -> None:
+        driver = getattr(self, "_drivers", {}).get(os.getpid())
+        if driver is not None and not self._is_closed:
+            with contextlib.suppress(RuntimeError):  # The interpreter is exiting.
+                driver.close()
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return Client, (self._settings,)
 
     def __enter__(self) -> Client:
         return self
@@ -113,43 +155,17 @@ class Client:
 
     def connect(self, timeout: Optional[Duration] = None) -> None:
         """Waits until locks can be taken. Not needed: lock() waits by itself."""
-        self._run(_queries.await_ready(timeout))
+        try:
+            self._run(_queries.await_ready(timeout))
+        except Unavailable as error:
+            raise NotGrantedInTime(*error.args) from None
 
-    def lock(
-        self,
-        key: Text,
-        ttl: Duration = 30,
-        *,
-        wait: Optional[Duration] = None,
-        owner: Optional[Text] = None,
-        renew: bool = True,
-        raise_on_loss: bool = False,
-        cancel: Optional[threading.Event] = None,
-        mode: str = "exclusive",
-        permits: int = 0,
-        takes: int = 1,
-        holding: Union[cachalot.Lock, Iterable[cachalot.Lock]] = (),
-        must_progress: bool = False,
-        also: Union[None, Text, Iterable[Text], Mapping[str, str]] = None,
-        delay: Duration = 0,
-        cache: bool = False,
+    def adopt(
+        self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False
     ) -> cachalot.Lock:
-        """Takes `key`, waiting for it in the order of arrival. See Member.lock(); only `cache`
-        is refused. The lock outlives a restart of its agent."""
-        request = Request(
-            key, ttl, wait=wait, owner=owner, renew=renew, raise_on_loss=raise_on_loss,
-            cancel=cancel, mode=mode, permits=permits, takes=takes, holding=holding,
-            must_progress=must_progress, also=also, delay=delay, cache=cache,
-        )
-        return Call(self, request).wait()
-
-    def lock_async(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition:
-        """lock() for `async with` or `await`. Cancelling the task ends the wait."""
-        return Acquisition(Call(self, Request(key, ttl, **options)))
-
-    def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> Election:
-        """The election `name`, in which this client is an observer or the candidate `label`."""
-        return Election(self, name, label, ttl)
+        """Takes over the lock for which Lock.detach() returned `ticket`, ahead of all waiters and
+        under a new token. A ticket works once. Raises LockLost or AlreadyHeld otherwise."""
+        return Call(self, _to_adoption(ticket, ttl, renew, raise_on_loss)).wait()
 
     def verify(self, key: Text, token: Union[int, str]) -> None:
         """Asks the leader whether `token` holds `key`. Raises LockLost if not."""
@@ -183,33 +199,65 @@ class Client:
         """The events of `key`, or of all keys with that prefix, from now or from the `cursor`
         of get(). It goes on when agents restart, and ends after `wait`."""
         feed = _queries.Feed(key, prefix, cursor, wait)
-        if cursor is None:
-            self._run(feed.begin, cancel)
+        self._run(feed.begin(), cancel)
 
         def events() -> Iterator[Event]:
             while not feed.is_over:
-                yield from self._run(feed.read, cancel)
+                yield from self._run(feed.read(), cancel)
 
         return events()
 
     def close(self) -> None:
         """Releases all locks and ends all calls."""
-        self._agents.close().result()
+        if (driver := self._begin_close()) is not None:
+            driver.close().wait(min(self._settings.timeout, _driver.CLOSE_PATIENCE))
+
+    @property
+    def _blocks(self) -> dict[int, int]:
+        driver = self._drivers.get(os.getpid())
+        return {} if driver is None else driver.blocks
 
     @property
     def _is_open(self) -> bool:
-        return not self._agents.is_closed
+        return not self._is_closed
+
+    def _begin_close(self) -> Optional[Driver]:
+        self._is_closed = True
+        driver = self._drivers.get(os.getpid())
+        return driver if driver is not None and driver.end is None else None
+
+    def _new_driver(self) -> Driver:
+        return Driver(self._settings.make_agents(), self._settings.timeout)
+
+    def _driver(self) -> Driver:
+        if self._is_closed:
+            raise Error("this client is closed")
+        pid = os.getpid()
+        if pid not in self._drivers:
+            _driver.forget_inherited()
+            self._drivers.setdefault(pid, self._new_driver())
+        return self._drivers[pid]
 
     def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> ClientAttempt:
-        return ClientAttempt(self._agents, request, watch)
+        if request.cache:
+            raise Error("cache=True needs a cachalot.Member; a client cannot cache locks")
+        return ClientAttempt(self._driver(), request, watch)
 
     def _run(self, plan: _queries.Plan[T], cancel: Optional[threading.Event] = None) -> T:
-        query: Query[T] = Query(self._agents, plan)
-        try:
-            self._agents.start(query)
-            return query.task.future.result(cancel)
-        finally:
-            query.stop()
+        body: Any = None
+        while True:
+            try:
+                query = plan.send(body)
+            except StopIteration as end:
+                value: T = end.value
+                return value
+            driver = self._driver()
+            asking = _queries.Asking(driver, query)
+            try:
+                asking.begin()
+                body = result(driver, asking.future, cancel)
+            finally:
+                asking.end()
 
 
 class AsyncClient:
@@ -219,13 +267,26 @@ class AsyncClient:
         self._client = client
 
     async def connect(self, timeout: Optional[Duration] = None) -> None:
-        await self._run(_queries.await_ready(timeout))
+        try:
+            await self._run(_queries.await_ready(timeout))
+        except Unavailable as error:
+            raise NotGrantedInTime(*error.args) from None
 
+    @takes_all_of(Locker.lock)
     def lock(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition:
         """For `async with` or `await`. Cancelling the task ends the wait."""
         return self._client.lock_async(key, ttl, **options)
 
     lock_async = lock
+
+    @takes_a_key_and_the_rest_of(Locker.lock)
+    def locked(self, key: Key, ttl: Duration = 30, **options: Any) -> Decorator:
+        return self._client.locked(key, ttl, **options)
+
+    def adopt(
+        self, ticket: str, ttl: Duration = 30, *, renew: bool = True, raise_on_loss: bool = False
+    ) -> Acquisition:
+        return Acquisition(Call(self._client, _to_adoption(ticket, ttl, renew, raise_on_loss)))
 
     def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> AsyncElection:
         return AsyncElection(self._client, name, label, ttl)
@@ -255,19 +316,27 @@ class AsyncClient:
     ) -> AsyncIterator[Event]:
         """For `async for`. Without `cursor`, it begins when the iteration does."""
         feed = _queries.Feed(key, prefix, cursor, wait)
-        if cursor is None:
-            await self._run(feed.begin)
+        await self._run(feed.begin())
         while not feed.is_over:
-            for event in await self._run(feed.read):
+            for event in await self._run(feed.read()):
                 yield event
 
     async def close(self) -> None:
-        await self._client._agents.close().result_async()
+        if (driver := self._client._begin_close()) is not None:
+            await driver.close().wait_async(min(driver.holder.timeout, _driver.CLOSE_PATIENCE))
 
     async def _run(self, plan: _queries.Plan[T]) -> T:
-        query: Query[T] = Query(self._client._agents, plan)
-        try:
-            self._client._agents.start(query)
-            return await query.task.future.result_async()
-        finally:
-            query.stop()
+        body: Any = None
+        while True:
+            try:
+                query = plan.send(body)
+            except StopIteration as end:
+                value: T = end.value
+                return value
+            driver = self._client._driver()
+            asking = _queries.Asking(driver, query)
+            try:
+                asking.begin()
+                body = await result_async(driver, asking.future)
+            finally:
+                asking.end()

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import threading
-from typing import Any, AsyncIterator, Iterator, NamedTuple, Optional, Union
+from typing import Any, AsyncIterator, Iterator, NamedTuple, Optional
 
 import cachalot
 from cachalot import _queries
 from cachalot._arguments import Duration, Text, to_value
 from cachalot._call import Acquisition
 from cachalot._errors import Error
+from cachalot._locker import Locker, takes_the_options_of
 from cachalot._results import LockState
 
 _NAME_BYTES_MAX = 1000
@@ -37,9 +38,7 @@ def _leader_of(state: LockState) -> Optional[Leader]:
 
 
 class _Candidate:
-    def __init__(
-        self, cluster: Union[cachalot.Member, cachalot.Client], name: str, label: str, ttl: Duration
-    ) -> None:
+    def __init__(self, cluster: Locker, name: str, label: str, ttl: Duration) -> None:
         if not 1 <= len(name.encode(errors="surrogateescape")) <= _NAME_BYTES_MAX:
             raise Error(f"the name of an election must have 1 to {_NAME_BYTES_MAX} bytes")
         self.key = f"election/{name}"
@@ -56,6 +55,7 @@ class _Candidate:
 class Election(_Candidate):
     """The leader is the holder of the lock `key`. An observer need not campaign."""
 
+    @takes_the_options_of(Locker.lock)
     def campaign(self, **options: Any) -> cachalot.Lock:
         """Waits until this candidate leads. It resigns by releasing the result.
 
@@ -85,6 +85,7 @@ class Election(_Candidate):
 class AsyncElection(_Candidate):
     """Election for asyncio."""
 
+    @takes_the_options_of(Locker.lock)
     def campaign(self, **options: Any) -> Acquisition:
         return self._cluster.lock_async(self.key, self._ttl, owner=self._label, **options)
 

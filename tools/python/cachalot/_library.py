@@ -202,8 +202,8 @@ def _load() -> ctypes.CDLL:
     except OSError as error:
         raise ImportError(
             f"cannot load {path} ({error}): install Cachalot, or name its "
-            f"{SONAME} in CACHALOT_LIBRARY. Only cachalot.Member and "
-            "cachalot.testing need it; cachalot.connect() does not"
+            f"{SONAME} in CACHALOT_LIBRARY. Only cachalot.Member "
+            "needs it; cachalot.connect() does not"
         ) from error
     for name, (result, arguments) in _FUNCTIONS.items():
         function = getattr(library, name)

@@ -34,6 +34,7 @@ class Life:
     def __init__(self, handle: MemberHandle) -> None:
         # None once it is closed. Calls in other threads have their own reference.
         self.handle: Optional[MemberHandle] = handle
+        self.pid = os.getpid()
         # The threads that are in the blocks of its locks, by the id() of the lock.
         self.blocks: Dict[int, int] = {}
         # The latest warning of each kind since the member was last ready.
@@ -83,7 +84,8 @@ class _Process:
         """A child of fork() has none of its parent's members and threads."""
         self.mutex = threading.RLock()
         self._lives: weakref.WeakSet[Life] = weakref.WeakSet()
-        self._guests: weakref.WeakSet[Guest] = weakref.WeakSet()
+        # Without the mutex, which an interrupt could leave locked.
+        self._guests: set[weakref.ref[Guest]] = set()
         self._has_thread = False
 
     def add(self, life: Life) -> None:
@@ -96,19 +98,17 @@ class _Process:
         threading.Thread(target=self._pass_logs_on, name="cachalot-log", daemon=True).start()
 
     def add_guest(self, guest: Guest) -> None:
-        with self.mutex:
-            is_first = not self._guests
-            self._guests.add(guest)
+        is_first = not self._guests
+        self._guests.add(weakref.ref(guest, self._guests.discard))
         multiprocessing = sys.modules.get("multiprocessing")
         if is_first and multiprocessing and multiprocessing.parent_process() is not None:
             # Such a process ends by os._exit(), without the handlers of atexit.
             sys.modules["multiprocessing.util"].Finalize(None, self.end, exitpriority=-1000)
 
     def end(self) -> None:
-        with self.mutex:
-            guests = list(self._guests)
-        for guest in guests:
-            guest.end_at_exit()
+        for reference in self._guests.copy():
+            if (guest := reference()) is not None:
+                guest.end_at_exit()
 
     def _pass_logs_on(self) -> None:
         while self._pass_logs_on_once():
@@ -140,5 +140,6 @@ class _LastExitHandler:
 
 
 _process = _Process()
-os.register_at_fork(after_in_child=_process.forget)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_process.forget)
 atexit.register(_LastExitHandler())

@@ -1,98 +1,108 @@
-"""The calls of a client that need no lock. Each checks its arguments in the caller's thread,
-and returns what runs on the I/O thread."""
+"""The calls of a client that need no lock. Each is a generator that yields queries, is sent the
+bodies of their replies, and returns the result, so that threads and tasks can both run it."""
 
 from __future__ import annotations
 
-from typing import Any, Callable, Coroutine, Optional, TypeVar, Union
+import time
+from typing import Generator, NamedTuple, Optional, TypeVar, Union
 
-from cachalot import _http, _results
-from cachalot._agents import Query
+from cachalot import _results
 from cachalot._arguments import Duration, Text, to_bytes, to_seconds, to_token
-from cachalot._errors import NotGrantedInTime, Unavailable
-from cachalot._http import Json, Message
-from cachalot._loop import NEVER, now, pause
+from cachalot._calls import Call
+from cachalot._chooser import Link
+from cachalot._driver import Driver
+from cachalot._future import Future
 from cachalot._results import Event, Holder, LockState, MemberInfo
+from cachalot._timers import NEVER
+from cachalot._wire import CLOSED, Json, read_bytes, text_field, to_duration
 
 T = TypeVar("T")
-Plan = Callable[[Query[Any]], Coroutine[Any, Any, T]]
 
-# A watch notices a stopped agent after this time and PATIENCE.
-_POLL_SECONDS = 3.0
-_READY_INTERVAL = 0.02
-_ANSWER_MIN = 0.1
+# A watch that its caller has left counts against the agent's limit for so long.
+_POLL_SECONDS = 10.0
 
 
-def _end_of(wait: Optional[Duration]) -> float:
-    return NEVER if wait is None else now() + to_seconds(wait)
+class Query(NamedTuple):
+    route: str
+    body: Json
+    # For how long it is repeated. None: for the client's timeout.
+    patience: Optional[float] = None
 
 
-def _ask(message: Message, convert: Callable[[Json], T]) -> Plan[T]:
-    async def run(query: Query[Any]) -> T:
-        return convert(await query.ask(message))
+Plan = Generator[Query, Json, T]
 
-    return run
+
+class _QueryCall(Call):
+    def prepare(self, link: Link) -> Optional[Json]:
+        return None if self.route == "hello" and link.unready_since != NEVER else self.body
+
+
+class Asking:
+    """A query on the driver's thread."""
+
+    def __init__(self, driver: Driver, query: Query) -> None:
+        self.future = Future()
+        self._driver = driver
+        self._query = query
+        self._call = _QueryCall(query.route, query.body, NEVER, self.future.set)
+        self._call.waits = query.route == "events"
+        if query.route == "revoke":
+            # A repetition could hit the next holder.
+            self._call.has_effect, self._call.is_repeatable = True, False
+
+    def begin(self) -> None:
+        holder, patience = self._driver.holder, self._query.patience
+
+        def command() -> None:
+            seconds = holder.timeout if patience is None else patience
+            self._call.answer_by = holder.timers.now + seconds
+            holder.begin(self._call)
+
+        self._driver.post(command)
+
+    def end(self) -> None:
+        if self.future.reply is None:
+            self._driver.post(lambda: self._driver.holder.calls.finish(self._call, CLOSED))
 
 
 def await_ready(timeout: Optional[Duration]) -> Plan[None]:
-    until = _end_of(timeout)
-
-    async def run(query: Query[Any]) -> None:
-        try:
-            while True:
-                status = await query.ask(_http.get("status"), until=max(until, now() + _ANSWER_MIN))
-                if status["has_session"]:
-                    return
-                if now() >= until:
-                    raise Unavailable("; ".join(["the agent has no session", *status["problems"]]))
-                await pause(now() + _READY_INTERVAL)
-        except Unavailable as error:
-            raise NotGrantedInTime(*error.args) from None
-
-    return run
+    yield Query("hello", {}, NEVER if timeout is None else max(to_seconds(timeout), 0.1))
 
 
 def verify(key: Text, token: Union[int, str]) -> Plan[None]:
-    body = _http.text_field("key", to_bytes(key)) | {"token": str(to_token(token))}
-    return _ask(_http.post("verify", body), lambda _: None)
+    yield Query("verify", text_field("key", to_bytes(key)) | {"token": str(to_token(token))})
 
 
 def revoke(key: Text, reason: Text, token: Union[None, int, str]) -> Plan[None]:
-    body = _http.text_field("key", to_bytes(key)) | _http.text_field("reason", to_bytes(reason))
+    body = text_field("key", to_bytes(key)) | text_field("reason", to_bytes(reason))
     if token is not None:
         body["token"] = str(to_token(token))
-
-    async def run(query: Query[Any]) -> None:
-        # A repetition could hit the next holder. So it first finds an agent that answers.
-        await query.ask(_http.get("status"))
-        await query.ask(_http.post("revoke", body), repeats=False)
-
-    return run
+    # It is sent only once, so it first finds an agent that answers.
+    yield Query("hello", {})
+    yield Query("revoke", body)
 
 
-def get(key: Text, events: bool) -> Plan[LockState]:
-    message = _http.get("lock", key=to_bytes(key), events="true" if events else None)
-    return _ask(message, _results.to_state)
+def get(key: Text, events: bool, patience: Optional[float] = None) -> Plan[LockState]:
+    body = text_field("key", to_bytes(key)) | {"events": bool(events)}
+    return _results.to_state((yield Query("lock", body, patience)))
 
 
 def locks(prefix: Text) -> Plan[list[Holder]]:
-    beginning = to_bytes(prefix)
-
-    async def run(query: Query[Any]) -> list[Holder]:
-        found: list[Holder] = []
-        after: Json = {}
-        while True:
-            page = await query.ask(_http.get("locks", prefix=beginning, **after))
-            found += _results.to_holders(page)
-            if not page["more"]:
-                return found
-            last = page["locks"][-1]
-            after = {"after": _http.read_bytes(last, "key"), "after_token": last.get("token")}
-
-    return run
+    found: list[Holder] = []
+    after: Json = {}
+    while True:
+        page = yield Query("locks", text_field("prefix", to_bytes(prefix)) | after)
+        found += _results.to_holders(page)
+        if not page["more"]:
+            return found
+        last = page["locks"][-1]
+        after = text_field("after", read_bytes(last, "key"))
+        if "token" in last:
+            after["after_token"] = last["token"]
 
 
 def members() -> Plan[list[MemberInfo]]:
-    return _ask(_http.get("members"), _results.to_members)
+    return _results.to_members((yield Query("members", {})))
 
 
 class Feed:
@@ -102,36 +112,29 @@ class Feed:
         self, key: Text, prefix: bool, cursor: Optional[str], wait: Optional[Duration]
     ) -> None:
         self.cursor = cursor
-        self._key = key
-        self._subject = {"prefix" if prefix else "key": to_bytes(key)}
-        self._end = _end_of(wait)
         self.is_over = False
+        self._key = to_bytes(key) or b""
+        self._subject = text_field("prefix" if prefix else "key", self._key)
+        self._end = NEVER if wait is None else time.monotonic() + to_seconds(wait)
 
-    async def begin(self, query: Query[Any]) -> None:
-        message = _http.get("events", **self._subject, wait="0s")
-        self.cursor = (await query.ask(message))["cursor"]
+    def begin(self) -> Plan[None]:
+        if self.cursor is None:
+            self.cursor = (yield Query("events", self._subject))["cursor"]
 
-    async def read(self, query: Query[Any]) -> list[Event]:
-        wait = max(0, min(self._end - now(), _POLL_SECONDS))
-        message = _http.get(
-            "events", **self._subject, cursor=self.cursor, wait=_http.to_duration(wait)
-        )
-        body = await query.ask(message, until=self._end + query.timeout, wait=wait)
+    def read(self) -> Plan[list[Event]]:
+        left = max(0, self._end - time.monotonic())
+        position = {"cursor": self.cursor, "wait": to_duration(min(left, _POLL_SECONDS))}
+        body = yield Query("events", self._subject | position, left + _POLL_SECONDS)
         self.cursor = body["cursor"]
-        self.is_over = now() >= self._end
+        self.is_over = time.monotonic() >= self._end
         if body["missed"]:
-            key = to_bytes(self._key) or b""
-            return [Event("missed", key.decode(errors="surrogateescape"))]
+            return [Event("missed", self._key.decode(errors="surrogateescape"))]
         return _results.to_events(body)
 
 
 def await_change(key: Text, cursor: str) -> Plan[LockState]:
     """The state of a lock after its next event, however long the cluster is unavailable."""
     feed = Feed(key, False, cursor, None)
-
-    async def run(query: Query[Any]) -> LockState:
-        while not await feed.read(query):
-            pass
-        return _results.to_state(await query.ask(_http.get("lock", key=to_bytes(key)), until=NEVER))
-
-    return run
+    while not (yield from feed.read()):
+        pass
+    return (yield from get(key, False, NEVER))

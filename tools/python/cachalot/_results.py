@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import NamedTuple, Optional
 
-from cachalot._http import Json, read_bytes, read_text
+from cachalot._wire import Json, read_bytes, read_text
 
 
 class Holder(NamedTuple):

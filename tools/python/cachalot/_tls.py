@@ -1,29 +1,29 @@
-"""Agents on other machines, verified by the rules of io/secure/certificates.cc."""
+"""Agents on other machines, verified by the rules of contract.md, section 6."""
 
 from __future__ import annotations
 
-import errno
+import contextlib
+import itertools
 import os
-import selectors
-import socket
 import ssl
 from typing import Any, NamedTuple, Optional
 
 from cachalot import _x509
+from cachalot._connection import Connection, Untrusted
 from cachalot._errors import Error
-from cachalot._http import Reply
-from cachalot._loop import Future, close_socket, in_thread, now, open_socket, pause
-from cachalot._transport import Agent, Untrusted
+from cachalot._transport import Agent, Dial
+from cachalot._unpatched import socket, start_thread
 
-# How long a connection waits for fresh addresses and files if older ones are at hand.
-_REFRESH_PATIENCE = 0.05
-# The kernel breaks a connection whose peer is gone after about 5 s.
-_TCP_OPTIONS = {
-    socket.TCP_NODELAY: 1,
-    socket.TCP_KEEPIDLE: 2,
-    socket.TCP_KEEPINTVL: 1,
-    socket.TCP_USER_TIMEOUT: 5000,  # type: ignore[attr-defined]
-}
+# Of X509_verify_cert(3).
+_UNABLE_TO_GET_CRL = 3
+_CRL_SIGNATURE_FAILURE = 8
+
+
+class Files(NamedTuple):
+    cert: str
+    key: str
+    ca: str
+    crl: str
 
 
 class _Trust(NamedTuple):
@@ -31,52 +31,152 @@ class _Trust(NamedTuple):
     revoked: set[_x509.Serial]
 
 
+def _read_pem(path: str, label: str) -> list[bytes]:
+    with open(path, encoding="latin-1") as file:
+        blocks = _x509.from_pem(file.read(), label)
+    if not blocks:
+        raise ValueError(f"{path} has no {'revocation list' if 'CRL' in label else 'certificate'}")
+    return blocks
+
+
+def _new_context(files: Files, protocol: Any) -> ssl.SSLContext:
+    context = ssl.SSLContext(protocol)
+    # The setters of ssl.SSLContext recurse without end once gevent has replaced that class.
+    base: Any = vars(ssl)["_SSLContext"]
+    context.check_hostname = False
+    base.minimum_version.__set__(context, ssl.TLSVersion.TLSv1_3)
+    base.verify_mode.__set__(context, ssl.CERT_REQUIRED)
+    # A certificate names a member, not a host, and the authority need not be a root.
+    base.verify_flags.__set__(context, ssl.VERIFY_X509_PARTIAL_CHAIN)
+    context.load_verify_locations(cadata=b"".join(_read_pem(files.ca, "CERTIFICATE")))
+    context.load_cert_chain(files.cert, files.key, password=b"")
+    return context
+
+
+def _verify_own(files: Files, *, with_lists: bool) -> Any:
+    """Shows the client's certificate to a server in memory, since only a handshake makes the
+    module ssl verify anything. Returns that server."""
+    client = _new_context(files, ssl.PROTOCOL_TLS_CLIENT)
+    server = _new_context(files, ssl.PROTOCOL_TLS_SERVER)
+    base: Any = vars(ssl)["_SSLContext"]
+    base.verify_mode.__set__(client, ssl.CERT_NONE)
+    if with_lists:
+        server.load_verify_locations(files.crl)
+        base.verify_flags.__set__(server, ssl.VERIFY_X509_PARTIAL_CHAIN | ssl.VERIFY_CRL_CHECK_LEAF)
+    up, down = ssl.MemoryBIO(), ssl.MemoryBIO()
+    ends = client.wrap_bio(down, up), server.wrap_bio(up, down, server_side=True)
+    for end in ends * 3:
+        with contextlib.suppress(ssl.SSLWantReadError):
+            end.do_handshake()
+    return ends[1]
+
+
+def _read_revocations(files: Files) -> set[_x509.Serial]:
+    """OpenSSL's own check fails once a list has expired, so it only checks the signature."""
+    lists = _read_pem(files.crl, "X509 CRL")
+    authorities = {_x509.subject_of(each) for each in _read_pem(files.ca, "CERTIFICATE")}
+    is_signed = all(_x509.issuer_of_list(each) in authorities for each in lists)
+    try:
+        _verify_own(files, with_lists=True)
+    except ssl.SSLCertVerificationError as error:
+        own = _x509.serial_of(_read_pem(files.cert, "CERTIFICATE")[0]).issuer
+        is_unusable = error.verify_code == _UNABLE_TO_GET_CRL
+        is_signed &= not (is_unusable and own in map(_x509.issuer_of_list, lists))
+        is_signed &= error.verify_code != _CRL_SIGNATURE_FAILURE
+    if not is_signed:
+        raise ValueError(f"{files.crl} is not signed by an authority in {files.ca}")
+    return {serial for each in lists for serial in _x509.revoked_by(each)}
+
+
+def _read_trust(files: Files) -> _Trust:
+    context = _new_context(files, ssl.PROTOCOL_TLS_CLIENT)
+    context.set_alpn_protocols(["http/1.1"])
+    revoked = _read_revocations(files) if files.crl else set()
+    _check_chain(_verify_own(files, with_lists=False), {_x509.CLIENT_AUTH}, revoked)
+    return _Trust(context, revoked)
+
+
+def _check_chain(tls: Any, usages: set[bytes], revoked: set[_x509.Serial]) -> None:
+    # Python 3.13 makes this method public.
+    pem = "".join(each.public_bytes() for each in tls._sslobj.get_verified_chain())
+    chain = _x509.from_pem(pem, "CERTIFICATE")
+    # To OpenSSL, a certificate without extended key usages is good for every purpose.
+    if not _x509.usages_of(chain[0]) >= usages:
+        kind = "member's, which has serverAuth and" if len(usages) > 1 else "client's, which has"
+        raise Untrusted(f"its certificate is not a {kind} clientAuth")
+    if any(_x509.serial_of(each) in revoked for each in chain):
+        raise Untrusted("its certificate is revoked, or its authority is")
+
+
 class Credentials:
     """The certificate files of a client. They are read again when they have changed."""
 
-    def __init__(self, cert: str, key: str, ca: str, crl: str) -> None:
-        self._cert, self._key, self._ca, self._crl = cert, key, ca, crl
+    def __init__(self, files: Files) -> None:
+        self._files = files
         self._loaded: Optional[tuple[object, _Trust]] = None
 
     def load(self) -> _Trust:
-        files = [file for file in (self._cert, self._key, self._ca, self._crl) if file]
+        paths = [path for path in self._files if path]
         try:
-            version = [(each.st_ino, each.st_ctime_ns) for each in map(os.stat, files)]
+            version = [(s.st_ino, s.st_ctime_ns, s.st_mtime_ns) for s in map(os.stat, paths)]
             if self._loaded is None or self._loaded[0] != version:
-                self._loaded = version, self._read()
+                self._loaded = version, _read_trust(self._files)
         except (OSError, ValueError, IndexError) as error:
             # Files that are being replaced may not match for a moment.
             if self._loaded is None:
-                raise Untrusted(f"cannot use {', '.join(files)}: {error}") from None
+                why = getattr(error, "verify_message", error)
+                raise Untrusted(f"the client cannot use {', '.join(paths)}: {why}") from None
         return self._loaded[1]
 
-    def _read(self) -> _Trust:
-        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        context.minimum_version = ssl.TLSVersion.TLSv1_3
-        context.set_alpn_protocols(["http/1.1"])
-        # A certificate names a member, not a host, and the authority need not be a root.
-        context.check_hostname = False
-        context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
-        context.load_verify_locations(self._ca)
-        context.load_cert_chain(self._cert, self._key, password=b"")
-        if not self._crl:
-            return _Trust(context, set())
-        # OpenSSL's own check fails once a list has expired.
-        with open(self._crl, encoding="utf-8") as file:
-            lists = _x509.from_pem(file.read(), "X509 CRL")
-        if not lists:
-            raise ValueError(f"{self._crl} has no revocation list")
-        return _Trust(context, {serial for each in lists for serial in _x509.revoked_by(each)})
+
+class _TlsConnection(Connection):
+    def __init__(self, stream: Any, context: ssl.SSLContext) -> None:
+        super().__init__(stream)
+        self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+        self.tls = context.wrap_bio(self._incoming, self._outgoing)
+
+    def shake_hands(self) -> None:
+        while True:
+            try:
+                return self.tls.do_handshake()
+            except ssl.SSLWantReadError:
+                pass
+            except ssl.SSLError as error:
+                raise _explain(error) from None
+            finally:
+                super().write(self._outgoing.read())
+            self._incoming.write(self._receive())
+
+    def write(self, data: bytes) -> None:
+        # After a failure, the next read tells why.
+        with contextlib.suppress(ssl.SSLError):
+            self.tls.write(data)
+        super().write(self._outgoing.read())
+
+    def read(self) -> None:
+        self._incoming.write(self._receive())
+        try:
+            while self._incoming.pending or self.tls.pending():
+                data = self.tls.read(65536)
+                if not data:
+                    return  # The end of the connection follows.
+                self.input += data
+        except ssl.SSLWantReadError:
+            pass
+        except ssl.SSLError as error:
+            raise _explain(error) from None
 
 
-class _Route(NamedTuple):
-    addresses: list[tuple[socket.AddressFamily, Any]]
-    trust: _Trust
+def _explain(error: ssl.SSLError) -> OSError:
+    reason = str(error.reason)
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return Untrusted(f"its certificate is not accepted: {error.verify_message}")
+    if "ALERT" in reason and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason):
+        return Untrusted(f"it refuses the client's certificate: {reason}")
+    return error
 
 
 class RemoteAgent(Agent):
-    is_local = False
-
     def __init__(self, name: str, credentials: Credentials) -> None:
         host, _, port = name.rpartition(":")
         if not port.isdecimal() or not 0 < int(port) < 65536:
@@ -84,113 +184,40 @@ class RemoteAgent(Agent):
         self.name = name
         self._host, self._port = host.strip("[]") or "localhost", int(port)
         self._credentials = credentials
-        self._route: Optional[_Route] = None
-        self._lookup: Optional[tuple[int, Future[_Route]]] = None
-        self._failures = 0
+        self._addresses: list[Any] = []
+        self._is_looking_up = False
+        self._turns = itertools.count()
 
-    async def open(self, until: float) -> socket.socket:
-        route = await self._find_route(until)
-        for left in range(len(route.addresses), 1, -1):
-            try:
-                return await self._open(route, now() + (until - now()) / left)
-            except OSError:
-                pass
-        return await self._open(route, until)
-
-    def write(self, stream: socket.socket, data: bytes) -> int:
-        return stream.send(data)
-
-    def would_block(self, error: OSError) -> bool:
-        return isinstance(error, (ssl.SSLWantReadError, ssl.SSLWantWriteError, BlockingIOError))
-
-    def explain(self, error: OSError, *, was_sent: bool) -> Reply:
-        reason = str(getattr(error, "reason", ""))
-        if isinstance(error, ssl.SSLCertVerificationError):
-            error = Untrusted(f"its certificate is not accepted: {error.verify_message}")
-        elif "ALERT" in reason and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason):
-            error = Untrusted(f"it refuses the client's certificate: {reason}")
-        return super().explain(error, was_sent=was_sent)
-
-    def _look_up(self) -> _Route:
+    def connect(self, dial: Dial) -> Connection:
         trust = self._credentials.load()
-        found = socket.getaddrinfo(self._host, self._port, type=socket.SOCK_STREAM)
-        return _Route([(family, address) for family, _, _, _, address in found], trust)
+        if dial.address is None:
+            addresses = self._find_addresses()
+            dial.addresses = len(addresses)
+            dial.address = addresses[next(self._turns) % len(addresses)]
+        family, _, _, _, address = dial.address
+        stream = dial.open_socket(family, address)
+        stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        connection = _TlsConnection(stream, trust.context)
+        connection.shake_hands()
+        _check_chain(connection.tls, {_x509.SERVER_AUTH, _x509.CLIENT_AUTH}, trust.revoked)
+        return connection
 
-    async def _find_route(self, until: float) -> _Route:
-        """No renewal may wait for a name server or a disk."""
-        if self._lookup is None or self._lookup[0] != os.getpid():
-            self._lookup = os.getpid(), in_thread(self._look_up)
-        lookup = self._lookup[1]
-        if self._route is not None:
-            until = min(until, now() + _REFRESH_PATIENCE)
-        while not lookup.is_done and now() < until:
-            # Only the task that began the lookup is woken by it.
-            await pause(min(until, now() + _REFRESH_PATIENCE / 5))
-        if lookup.is_done:
-            self._lookup = None
-            try:
-                self._route = lookup.get()
-            except OSError:
-                if self._route is None:
-                    raise
-        if self._route is None:
-            raise TimeoutError("its address was not resolved in time")
-        return self._route
+    def _find_addresses(self) -> list[Any]:
+        """Known addresses serve at once, so that a slow name server costs no lock."""
+        if not self._addresses:
+            self._look_up()
+        elif not self._is_looking_up:
+            self._is_looking_up = True
+            start_thread(self._refresh, ())
+        return self._addresses
 
-    async def _open(self, route: _Route, until: float) -> socket.socket:
-        family, address = route.addresses[self._failures % len(route.addresses)]
-        stream = open_socket(lambda: socket.socket(family))
-        try:
-            await _connect(stream, address, until)
-            context = route.trust.context
-            stream = open_socket(lambda: context.wrap_socket(stream, do_handshake_on_connect=False))
-            assert isinstance(stream, ssl.SSLSocket)
-            await _shake_hands(stream, until)
-            _check_agent(stream, route.trust)
-            return stream
-        except BaseException:
-            self._failures += 1
-            close_socket(stream)
-            raise
+    def _look_up(self) -> None:
+        found = socket.getaddrinfo(self._host, self._port, 0, socket.SOCK_STREAM)
+        # A name server may change their order each time.
+        if sorted(found) != sorted(self._addresses):
+            self._addresses = found
 
-
-async def _wait(stream: socket.socket, events: int, until: float) -> None:
-    if now() >= until:
-        raise TimeoutError("no answer")
-    await pause(until, {stream: events})
-
-
-async def _connect(stream: socket.socket, address: Any, until: float) -> None:
-    stream.setblocking(False)
-    stream.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
-    for option, value in _TCP_OPTIONS.items():
-        stream.setsockopt(socket.IPPROTO_TCP, option, value)
-    while (code := stream.connect_ex(address)) not in (0, errno.EISCONN):
-        if code not in (errno.EINPROGRESS, errno.EALREADY, errno.EAGAIN):
-            raise OSError(code, os.strerror(code))
-        await _wait(stream, selectors.EVENT_WRITE, until)
-
-
-async def _shake_hands(stream: ssl.SSLSocket, until: float) -> None:
-    while True:
-        try:
-            return stream.do_handshake()
-        except ssl.SSLWantReadError:
-            await _wait(stream, selectors.EVENT_READ, until)
-        except ssl.SSLWantWriteError:
-            await _wait(stream, selectors.EVENT_WRITE, until)
-
-
-def _check_agent(stream: ssl.SSLSocket, trust: _Trust) -> None:
-    # To OpenSSL, a certificate without extended key usages is good for every purpose.
-    usages = _x509.usages_of(stream.getpeercert(binary_form=True) or b"")
-    if not usages >= {_x509.SERVER_AUTH, _x509.CLIENT_AUTH}:
-        raise Untrusted("its certificate is not a member's, which has serverAuth and clientAuth")
-    if trust.revoked and any(_x509.serial_of(each) in trust.revoked for each in _chain_of(stream)):
-        raise Untrusted("its certificate is revoked, or its authority is")
-
-
-def _chain_of(stream: Any) -> list[bytes]:
-    # Python 3.13 makes this method public.
-    chain = "".join(each.public_bytes() for each in stream._sslobj.get_verified_chain())
-    return _x509.from_pem(chain, "CERTIFICATE")
+    def _refresh(self) -> None:
+        with contextlib.suppress(OSError):
+            self._look_up()
+        self._is_looking_up = False

@@ -4,45 +4,75 @@ from __future__ import annotations
 
 import abc
 import os
-import pwd
-import socket
 import stat
 import struct
-from typing import Optional, Union
+import sys
+from typing import Any, Optional, Union
 
+from cachalot._connection import Connection, Untrusted
 from cachalot._errors import Error
-from cachalot._http import Reply
-from cachalot._loop import close_socket, open_socket
+from cachalot._unpatched import socket
 
 DEFAULT_PORT = 7946
 _PATH_BYTES_MAX = 107
-
-
-class Untrusted(OSError):
-    """One side does not accept the other, and a retry will not change that."""
+# The chooser gives an attempt up sooner if it needs the room.
+_STEP_SECONDS_MAX = 30
 
 
 class Agent(abc.ABC):
     name: str
-    # Whether closing a connection can release a lock.
-    is_local: bool
+    is_local = False
 
     @abc.abstractmethod
-    async def open(self, until: float) -> socket.socket:
-        """A non-blocking connection to a peer that is known to be an agent. Raises OSError."""
+    def connect(self, dial: Dial) -> Connection:
+        """Blocks until the peer is known to be an agent. Raises OSError."""
 
-    @abc.abstractmethod
-    def write(self, stream: socket.socket, data: bytes) -> int:
-        ...
 
-    def would_block(self, error: OSError) -> bool:
-        return isinstance(error, BlockingIOError)
+class Dial:
+    """One attempt to connect, which another thread can cancel."""
 
-    def explain(self, error: OSError, *, was_sent: bool) -> Reply:
-        if isinstance(error, Untrusted):
-            return Reply.failure(self, "untrusted", str(error))
-        text = error.strerror or str(error)
-        return Reply.failure(self, "unreachable", text, is_unknown=was_sent)
+    def __init__(self, agent: Agent, lifeline: Optional[int]) -> None:
+        # Chosen by the agent, among so many.
+        self.address: Any = None
+        self.addresses = 1
+        self.is_stream = False
+        self._agent = agent
+        self._lifeline = lifeline
+        self._upgrades = True
+        self._socket: Any = None
+        self._is_cancelled = False
+
+    def same_address(self) -> Dial:
+        """For one more plain connection to the same agent."""
+        dial = Dial(self._agent, None)
+        dial.address, dial._upgrades = self.address, False
+        return dial
+
+    def open_socket(self, family: int, address: Any) -> Any:
+        if self._socket is not None:
+            self._socket.close()
+        self._socket = socket.socket(family, socket.SOCK_STREAM)
+        if self._is_cancelled:
+            raise ConnectionAbortedError("cancelled")
+        self._socket.settimeout(_STEP_SECONDS_MAX)
+        self._socket.connect(address)
+        return self._socket
+
+    def run(self) -> Union[Connection, OSError]:
+        try:
+            connection = self._agent.connect(self)
+            self.is_stream = self._upgrades and connection.upgrade(self._lifeline)
+            connection.socket.setblocking(False)
+            return connection
+        except Exception as error:
+            if self._socket is not None:
+                self._socket.close()
+            return error if isinstance(error, OSError) else OSError(repr(error))
+
+    def cancel(self) -> None:
+        self._is_cancelled = True
+        if self._socket is not None:
+            Connection(self._socket).shut_down()
 
 
 class LocalAgent(Agent):
@@ -58,38 +88,30 @@ class LocalAgent(Agent):
         self._paths = paths
         self._trusted = {0, os.geteuid(), trusted_user}
 
-    async def open(self, until: float) -> socket.socket:
-        for path in self._paths[:-1]:
+    def connect(self, dial: Dial) -> Connection:
+        *preferred, last = self._paths
+        for path in preferred:
             try:
-                return self._open(path)
+                return self._connect(dial, path)
             except (FileNotFoundError, ConnectionRefusedError):
                 pass
-        return self._open(self._paths[-1])
+        return self._connect(dial, last)
 
-    def write(self, stream: socket.socket, data: bytes) -> int:
-        return stream.send(data, socket.MSG_NOSIGNAL)
-
-    def _open(self, path: str) -> socket.socket:
+    def _connect(self, dial: Dial, path: str) -> Connection:
         self._check_folder(os.path.dirname(path) or ".")
-        stream = open_socket(lambda: socket.socket(socket.AF_UNIX))
         try:
-            stream.setblocking(False)
-            stream.connect(path)
-            credentials = stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
-            user = struct.unpack("iII", credentials)[1]
-            if user not in self._trusted:
-                raise Untrusted(
-                    f"user {user} listens there, who is neither root nor you; "
-                    f"if that is your agent, pass agent_user={user}"
-                )
-        except OSError as error:
-            close_socket(stream)
-            if isinstance(error, PermissionError):
-                raise Untrusted("permission denied; see --socket-group of the agent") from None
-            raise
+            stream = dial.open_socket(socket.AF_UNIX, path)
+        except PermissionError:
+            raise Untrusted("permission denied; see --socket-group of the agent") from None
+        user = _user_of(stream)
+        if user not in self._trusted:
+            raise Untrusted(
+                f"user {user} listens there, who is neither root nor you; "
+                f"if that is your agent, pass agent_user={user}"
+            )
         # The agents at the other paths may belong to other clusters.
-        self.name, self._paths = path, [path]
-        return stream
+        self._paths = [path]
+        return Connection(stream)
 
     def _check_folder(self, folder: str) -> None:
         """Refuses a folder in which another user could replace the agent's socket."""
@@ -107,8 +129,20 @@ class LocalAgent(Agent):
             raise Untrusted(f'{unsafe}: others may write to it; "chmod go-w" it')
 
 
+def _user_of(stream: Any) -> int:
+    credentials = stream.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12)
+    return int(struct.unpack("iII", credentials)[1])
+
+
+def require_sockets() -> None:
+    if sys.platform != "linux":
+        raise Error("agents run only on Linux, so this system has no local one; pass HOST:PORT")
+
+
 def default_sockets(user: int, port: int) -> list[str]:
     """The rule of io/local/path.h."""
+    import pwd
+
     folders = []
     if user != 0:
         folders.append(f"/run/user/{user}/cachalot")
@@ -122,6 +156,8 @@ def default_sockets(user: int, port: int) -> list[str]:
 
 
 def find_user(user: Union[None, int, str]) -> Optional[int]:
+    import pwd
+
     if user is None or user == "":
         return None
     if isinstance(user, int) or user.isdecimal():

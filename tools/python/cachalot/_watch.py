@@ -8,6 +8,7 @@ import threading
 from types import FrameType
 from typing import Any, Callable, Optional, Type
 
+from cachalot import _unpatched
 from cachalot._errors import LockLost
 from cachalot._library import LOST, logger
 
@@ -71,7 +72,7 @@ class Watch:
 
     def __init__(self) -> None:
         self.is_lost = False
-        self._mutex = threading.Lock()
+        self._mutex = _unpatched.allocate_lock()
         self._thread: Optional[int] = None
         self._has_raised = False
         self._stop_polling: Optional[Callable[[], object]] = None

@@ -54,6 +54,14 @@ def serial_of(certificate: bytes) -> Serial:
     return Serial(issuer, number)
 
 
+def subject_of(certificate: bytes) -> bytes:
+    return _signed_fields(certificate, _VERSION)[4][1]
+
+
+def issuer_of_list(revocation_list: bytes) -> bytes:
+    return _signed_fields(revocation_list, _INTEGER)[1][1]
+
+
 def usages_of(certificate: bytes) -> set[bytes]:
     for tag, content in _signed_fields(certificate, _VERSION):
         for _, extension in _elements(_elements(content)[0][1]) if tag == _EXTENSIONS else ():

@@ -5,75 +5,91 @@
             cluster.lose("report")
             assert held.remaining == 0
 
-The locks are real ones of a Member, so this module needs libcachalot.
+It is the real client beside an agent in memory, and needs nothing but this package.
 """
 
 from __future__ import annotations
 
-import contextlib
-import socket
-import threading
 import weakref
-from typing import Any, Optional, Union
+from functools import partial
+from typing import Any, Optional
 
-from cachalot import AlreadyHeld, AsyncElection, Error, LockLost, Member
-from cachalot import _arguments, _library, _native, _watch
-from cachalot._arguments import Duration, Text
-from cachalot._call import Acquisition, Request, in_executor
+from cachalot import AsyncClient, Client, Error, Member, _arguments, _watch
+from cachalot._arguments import Text
+from cachalot._call import Request
+from cachalot._chooser import Link, Peer
+from cachalot._client import Settings
+from cachalot._connection import Connection
+from cachalot._driver import Driver
+from cachalot._fake_agent import FakeAgent
+from cachalot._grant import ClientAttempt, ClientGrant, _Owner
+from cachalot._leases import Lease
+from cachalot._transport import Agent, Dial
+from cachalot._wire import Reply
 
 __all__ = ["AsyncCluster", "Cluster"]
 
-_START_TIMEOUT = 30
-_PORT_TRIES = 100
-# Two founders bootstrap at once. A single one first listens for an existing cluster.
-_FOUNDERS = ["test", "test-peer"]
+
+class _Nowhere(Agent):
+    name = "the test cluster"
+
+    def connect(self, dial: Dial) -> Connection:
+        raise NotImplementedError("_FakeDriver does not dial")
 
 
-def _start_peer() -> tuple[Member, tuple[str, int]]:
-    for _ in range(_PORT_TRIES):
-        with socket.create_server(("127.0.0.1", 0)) as probe:
-            address = probe.getsockname()
-        with contextlib.suppress(AlreadyHeld):  # The port is taken.
-            return Member(address, name=_FOUNDERS[1], founders=_FOUNDERS, bootstrap=True), address
-    raise Error("found no free port on loopback")
+class _FakeDriver(Driver):
+    def __init__(self, timeout: float) -> None:
+        super().__init__([_Nowhere()], timeout)
+        self._link: Optional[Link] = None
+        self.agent = FakeAgent(self.holder.timers, self._deliver)
+
+    def _open(self, link: Link) -> None:
+        self._link = link
+        self.commands.append(lambda: self._attach(link, self.agent, Peer()))
+
+    def _deliver(self, number: int, reply: Reply) -> None:
+        assert self._link is not None
+        self.commands.append(partial(self.holder.chooser.on_reply, self._link, number, reply))
 
 
-class _Grant(_native.MemberGrant):
-    def __init__(
-        self, handle: _library.LockHandle, request: Request, watch: Optional[_watch.Watch]
-    ) -> None:
-        super().__init__(handle)
-        self.keys = {_arguments.to_bytes(key) for key in request.keys}
-        self.watch = watch
-        self.reason: Optional[str] = None
+class _Grant(ClientGrant):
+    keys: set[Optional[bytes]]
+    watch: Optional[_watch.Watch]
 
-    def loss_reason(self) -> str:
-        return self.reason or super().loss_reason()
+    def lose(self, reason: str) -> None:
+        self._loss = reason
+        driver, lease = self._driver, self._lease
+        assert isinstance(driver, _FakeDriver)
+        agent = driver.agent
+
+        def expire() -> None:
+            lease.loss = reason
+            driver.holder.leases.remove(lease)
+            agent.expire(lease.token)
+
+        driver.post(expire)
 
 
-class _Attempt(_native.MemberAttempt):
-    def __init__(self, cluster: Cluster, request: Request, watch: Optional[_watch.Watch]) -> None:
-        super().__init__(cluster, request, watch)
-        self._cluster = cluster
-        self._request = request
-        self._watch = watch
+class _Attempt(ClientAttempt):
+    grants: weakref.WeakSet[_Grant]
 
-    def _grant(self, handle: _library.LockHandle) -> _Grant:
-        grant = _Grant(handle, self._request, self._watch)
-        with self._cluster._mutex:
-            self._cluster._grants.add(grant)
+    def _grant(self, lease: Lease, owner: _Owner) -> _Grant:
+        grant = _Grant(lease, owner)
+        grant.keys = {_arguments.to_bytes(key) for key in self._request.keys}
+        grant.watch = self._watch
+        self.grants.add(grant)
         return grant
 
 
-class Cluster(Member):
-    """A new cluster on free loopback ports, without files. It is used like a Member."""
+class Cluster(Client, Member):
+    """A new, empty cluster. It stands in for a Client or a Member."""
 
     def __init__(self) -> None:
-        self._mutex = threading.Lock()
+        Client.__init__(self, Settings([], None, (), timeout=10))
         self._grants: weakref.WeakSet[_Grant] = weakref.WeakSet()
-        self._peer, seed = _start_peer()
-        super().__init__("127.0.0.1:0", seed, name=_FOUNDERS[0], founders=_FOUNDERS, bootstrap=True)
-        self.connect(_START_TIMEOUT)
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        raise TypeError("a test cluster exists only in its own process")
 
     def __enter__(self) -> Cluster:
         return self
@@ -81,51 +97,37 @@ class Cluster(Member):
     async def __aenter__(self) -> AsyncCluster:
         return AsyncCluster(self)
 
-    async def __aexit__(self, *error: object) -> None:
-        await in_executor(self.__exit__)
-
-    def shutdown(self) -> None:
-        """Ends the whole cluster, so there is nothing to leave."""
+    def leave(self) -> None:
         self.close()
 
-    def close(self) -> None:
-        super().close()
-        self._peer.close()
+    def shutdown(self) -> None:
+        self.close()
 
     def lose(self, key: Text, reason: str = "expired") -> None:
         """Makes the holders of `key` lose it. The next waiter gets it, as after a real loss."""
         name = _arguments.to_bytes(key)
-        with self._mutex:
-            grants = [each for each in self._grants if name in each.keys and each.remaining() > 0]
+        grants = [each for each in self._grants.copy() if name in each.keys and each.remaining()]
         if not grants:
             raise Error(f"the lock {key!r} is not held")
         for grant in grants:
-            grant.reason = reason
-            with contextlib.suppress(LockLost):
-                grant.release()
+            grant.lose(reason)
         watches = [grant.watch for grant in grants if grant.watch is not None]
         # The caller's own block last, because its interruption ends this call.
         for watch in sorted(watches, key=lambda each: each.interrupts_this_thread):
             watch.on_loss()
 
+    def _new_driver(self) -> Driver:
+        return _FakeDriver(self._settings.timeout)
+
     def _attempt(self, request: Request, watch: Optional[_watch.Watch]) -> _Attempt:
-        return _Attempt(self, request, watch)
+        attempt = _Attempt(self._driver(), request, watch)
+        attempt.grants = self._grants
+        return attempt
 
 
-class AsyncCluster:
-    """What `async with Cluster()` gives. It takes locks as an AsyncClient does."""
+class AsyncCluster(AsyncClient):
+    """What `async with Cluster()` gives."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+        super().__init__(cluster)
         self.lose = cluster.lose
-
-    def lock(self, key: Text, ttl: Duration = 30, **options: Any) -> Acquisition:
-        return self._cluster.lock_async(key, ttl, **options)
-
-    lock_async = lock
-
-    def election(self, name: str, *, label: str = "", ttl: Duration = 15) -> AsyncElection:
-        return AsyncElection(self._cluster, name, label, ttl)
-
-    async def verify(self, key: Text, token: Union[int, str]) -> None:
-        await in_executor(self._cluster.verify, key, token)

@@ -14,10 +14,11 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
+	"unsafe"
 
 	"example.com/cachalot"
-	"example.com/cachalot/internal/boottime"
 )
 
 const (
@@ -26,10 +27,20 @@ const (
 	holdMax = 100 * time.Millisecond
 )
 
+// sinceBoot reads a clock that all processes share.
+func sinceBoot() time.Duration {
+	const clockBoottime = 7
+	var now syscall.Timespec
+	if _, _, errno := syscall.Syscall(syscall.SYS_CLOCK_GETTIME, clockBoottime, uintptr(unsafe.Pointer(&now)), 0); errno != 0 {
+		log.Fatal(errno)
+	}
+	return time.Duration(now.Nano())
+}
+
 // hold returns the last instant at which the lock was seen to be valid, or zero.
 func hold(lock *cachalot.HeldLock, until time.Duration) (end time.Duration) {
 	for {
-		now := boottime.Now()
+		now := sinceBoot()
 		if lock.Context().Err() != nil {
 			return end
 		}
@@ -41,7 +52,7 @@ func hold(lock *cachalot.HeldLock, until time.Duration) (end time.Duration) {
 }
 
 func work(ctx context.Context, cluster *cachalot.Coordinator, key, name string, file *os.File) {
-	random := rand.New(rand.NewSource(int64(boottime.Now())))
+	random := rand.New(rand.NewSource(int64(sinceBoot())))
 	for ctx.Err() == nil {
 		lock, err := cluster.Acquire(ctx, key, ttl, &cachalot.Options{Owner: name})
 		if err != nil {
@@ -51,7 +62,7 @@ func work(ctx context.Context, cluster *cachalot.Coordinator, key, name string, 
 			}
 			continue
 		}
-		begin := boottime.Now()
+		begin := sinceBoot()
 		if end := hold(lock, begin+time.Duration(random.Int63n(int64(holdMax)))); end != 0 {
 			if _, err := fmt.Fprintln(file, lock.Token(), int64(begin), int64(end), name); err != nil {
 				log.Fatal(err)

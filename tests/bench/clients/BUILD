@@ -1,0 +1,14 @@
+# See measure.py.
+sh_binary(
+    name = "clients",
+    testonly = True,
+    srcs = ["//tests/tools/python:python_test.sh"],
+    args = ["tests/bench/clients/measure.py"],
+    data = [
+        "load.py",
+        "measure.py",
+        "//tests/conformance:suite",
+        "//tests/tools/go:programs",
+        "//tools/python",
+    ],
+)

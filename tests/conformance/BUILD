@@ -1,0 +1,50 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
+
+# See README.md.
+filegroup(
+    name = "suite",
+    testonly = True,
+    srcs = glob([
+        "*.py",
+        "adapters/*.py",
+    ]) + [
+        "//tests/released:survey.py",
+        "//tools:cachalot",
+        "//tools/docs:clients.md",
+    ],
+    visibility = ["//tests:__subpackages__"],
+)
+
+[sh_test(
+    name = name + "_test",
+    srcs = ["//tests/tools/python:python_test.sh"],
+    args = [
+        "tests/conformance/clients_test.py",
+        column,
+    ],
+    data = [
+        ":suite",
+        client,
+    ],
+    tags = tags,
+) for name, column, client, tags in [
+    ("commands", "commands", "//tests/conformance/adapters/cpp:adapter", []),
+    ("cpp", "C++", "//tests/conformance/adapters/cpp:adapter", []),
+    ("go", "Go", "//tests/tools/go:programs", ["uninstrumented"]),
+    ("python", "Python", "//tools/python", ["uninstrumented"]),
+]]
+
+sh_test(
+    name = "mutants_test",
+    srcs = ["//tests/tools/python:python_test.sh"],
+    args = ["tests/conformance/mutants_test.py"],
+    data = [
+        ":suite",
+        "//tests/conformance/adapters/cpp:holder_changes_its_cluster",
+        "//tests/conformance/adapters/cpp:holder_releases_when_told",
+        "//tests/tools/go:adapter_sources",
+        "//tools/go",
+        "//tools/python",
+    ],
+    tags = SECOND_STAGE,
+)

@@ -1,0 +1,23 @@
+"""The loop of the adapters that are written in Python."""
+
+import json
+import sys
+import threading
+
+
+def serve(features, client):
+    """Runs `client.OP(**fields)` for each request, in a thread of its own."""
+    printing = threading.Lock()
+
+    def say(line):
+        with printing:
+            print(json.dumps(line), flush=True)
+
+    def run(request):
+        say({"id": request["id"], "outcome": "ok"} | client.run(request))
+
+    say({"features": features})
+    for line in sys.stdin:
+        request = json.loads(line)
+        client.prepare(request)
+        threading.Thread(target=run, args=[request], daemon=True).start()

@@ -1,0 +1,308 @@
+"""Sections 1 to 5 of the contract, between a client and real agents."""
+
+import signal
+import subprocess
+
+from tests.conformance.rules import PATIENCE_S, await_true, expect, rule
+from tests.released import survey
+
+# Short enough to wait for its end.
+SHORT_MS = 3000
+
+
+def expect_no_overlap(world, client, lock):
+    expect(world.hub.is_granted(world.key), "the lock never passes on")
+    expect(not client.is_valid(lock), "a rival has the lock while the application counts on it")
+    client.ask("await_stop", lock=lock["id"])
+
+
+@rule("1.2")
+def a_lock_without_an_agent_is_lost_before_it_passes_on(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    lock = client.hold(world.key, SHORT_MS)
+    relay.is_down = True
+    relay.cut()
+    expect_no_overlap(world, client, lock)
+
+
+@rule("1.4")
+def a_revoked_lock_waits_for_the_application(world):
+    client = world.client()
+    lock = client.hold(world.key)
+    world.hub.post("revoke", key=world.key, reason="conformance")
+    client.ask("await_stop", lock=lock["id"])
+    expect(not world.hub.is_granted(world.key, 0.5), "it passed on before its release")
+    client.send("release", lock=lock["id"]).result("ok", "not-held")
+    expect(world.hub.is_granted(world.key), "its release had no effect")
+
+
+@rule("1.4")
+def a_revocation_reaches_a_holder_whose_agent_is_silent(world):
+    agent = world.agent(join=world.hub)
+    client = world.client(agent.socket, world.hub.socket)
+    lock = client.hold(world.key)
+    agent.process.send_signal(signal.SIGSTOP)
+    world.hub.post("revoke", key=world.key, reason="conformance")
+    client.ask("await_stop", lock=lock["id"])
+    client.send("release", lock=lock["id"]).result("ok", "not-held")
+    expect(world.hub.is_granted(world.key), "its release had no effect")
+
+
+@rule("1.4")
+def an_agent_that_leaves_waits_for_the_application(world):
+    agent = world.agent(join=world.hub)
+    client = world.client(agent.socket, world.hub.socket)
+    lock = client.hold(world.key)
+    with subprocess.Popen(agent.command("leave"), stdout=subprocess.DEVNULL):
+        client.ask("await_stop", lock=lock["id"])
+        expect(not world.hub.is_granted(world.key, 0.5), "it passed on before its release")
+        client.send("release", lock=lock["id"]).result("ok", "not-held")
+    expect(world.hub.is_granted(world.key), "its release had no effect")
+
+
+@rule("1.5")
+def a_closed_connection_costs_no_lock(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    lock = client.hold(world.key)
+    relay.cut()
+    expect(not world.hub.is_granted(world.key, 1), "it passed on when the proxy closed")
+    world.expect_kept(client, lock)
+    client.release(lock)
+
+
+@rule("1.6", "lifeline")
+def a_local_death_frees_its_locks_even_after_a_move(world):
+    agent = world.agent(join=world.hub)
+    client = world.client(agent.socket, world.hub.socket)
+    lock = client.hold(world.key)
+    agent.process.kill()
+    world.expect_kept(client, lock)
+    client.kill()
+    expect(world.hub.is_granted(world.key), "the lock outlives its process")
+
+
+@rule("1.7")
+def the_token_and_the_user_do_not_release_a_lock(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    lock = client.hold(world.key)
+    relay.is_down = True
+    relay.cut()
+    world.hub.post("release", key=world.key, token=lock["token"])
+    expect(world.hub.tokens(world.key) == [lock["token"]], "a stranger has released it")
+
+
+@rule("2.1")
+def an_acquire_whose_reply_is_lost_takes_effect_once(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    relay.trap(world.key, passes_request=True)
+    pending = client.request(world.key)
+    pair = relay.await_trapped()
+    await_true("the first copy is granted", lambda: world.hub.tokens(world.key))
+    granted = world.hub.tokens(world.key)
+    relay.disconnect_client(pair)
+    expect([pending.result()["token"]] == granted, "the retry got another grant")
+
+
+@rule("2.1")
+def a_replayed_connection_changes_nothing(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    lock = client.hold(world.key)
+    relay.replay(relay.pairs[0].requests)
+    world.expect_kept(client, lock)
+    client.release(lock)
+    expect(world.hub.is_granted(world.key), "the copy has kept the lock")
+
+
+@rule("2.2")
+def an_acquire_that_is_given_up_leaves_nothing_held(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    relay.trap(world.key, passes_request=True)
+    pending = client.request(world.key)
+    relay.await_trapped()
+    await_true("the request is granted", lambda: world.hub.tokens(world.key))
+    client.ask("cancel", lock=pending.id)
+    if pending.result("ok", "cancelled", "unknown")["outcome"] == "ok":
+        client.ask("release", lock=pending.id)
+    expect(world.hub.is_granted(world.key), "the grant that it never heard of stays")
+
+
+@rule("2.3", "values")
+def a_late_write_does_not_overtake_the_next(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    lock = client.hold(world.key)
+    relay.trap("the first value", passes_request=False)
+    first = client.send("write", lock=lock["id"], value="the first value")
+    pair = relay.await_trapped()
+    relay.disconnect_client(pair)
+    if first.result("ok", "unknown")["outcome"] == "ok":
+        client.ask("write", lock=lock["id"], value="second")
+        pair.deliver()
+        # The reply to this follows the late copy through the log.
+        world.hub.is_granted(f"{world.key}barrier")
+        expect(world.hub.state(world.key)["value"] == "second", "the first write came last")
+
+
+@rule("2.3", "values")
+def a_write_without_a_reply_is_not_called_refused(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    lock = client.hold(world.key, 2 * SHORT_MS)
+    relay.trap("the only value", passes_request=True)
+    write = client.send("write", lock=lock["id"], value="the only value")
+    relay.await_trapped()
+    relay.is_down = True
+    await_true("it is written", lambda: world.hub.state(world.key).get("value"))
+    relay.cut()
+    write.result("unknown", "ok")
+
+
+@rule("2.4")
+def a_release_outlasts_an_outage(world):
+    relay = world.relay()
+    client = world.client(relay.address)
+    lock = client.hold(world.key)
+    relay.is_down = True
+    relay.cut()
+    client.send("release", lock=lock["id"])
+    await_true("it tries again", lambda: relay.refusals >= 4)
+    relay.is_down = False
+    expect(world.hub.is_granted(world.key), "the release was given up")
+
+
+@rule("3.1")
+def holders_and_waiters_outlive_a_restart_of_the_only_agent(world):
+    agent = world.agent()
+    client = world.client(agent.socket)
+    for number in (signal.SIGTERM, signal.SIGKILL):
+        lock = client.hold(world.key)
+        waiter = client.request(world.key)
+        agent.await_waiters(world.key, 1)
+        agent.restart(number)
+        agent.await_portable_grants()
+        world.expect_kept(client, lock, at=agent)
+        expect(not waiter.future.done(), "the waiter was answered under the holder")
+        client.release(lock)
+        client.release(waiter.result())
+
+
+@rule("3.2")
+def holders_and_waiters_leave_a_silent_agent(world):
+    agent = world.agent(join=world.hub)
+    client = world.client(agent.clients, world.hub.clients)
+    lock = client.hold(world.key)
+    rival = world.hub.post("acquire", key=f"{world.key}busy", ttl="1h")
+    waiter = client.request(rival["key"])
+    world.hub.await_waiters(rival["key"], 1)
+    agent.process.send_signal(signal.SIGSTOP)
+    world.expect_kept(client, lock)
+    world.hub.post("release", key=rival["key"], token=rival["token"])
+    other = waiter.result()
+    # The requests that it finds when it wakes up cost nobody a lock.
+    agent.process.send_signal(signal.SIGCONT)
+    agent.await_portable_grants()
+    world.expect_kept(client, lock)
+    expect(client.is_valid(other), "the waiter's lock was lost")
+
+
+@rule("3.2")
+def a_silent_connection_to_the_only_agent_is_replaced(world):
+    relay = world.relay(over_tls=True)
+    client = world.client(relay.address)
+    rival = world.hub.post("acquire", key=world.key, ttl="1h")
+    waiter = client.request(world.key)
+    world.hub.await_waiters(world.key, 1)
+    relay.silence()
+    world.hub.post("release", key=world.key, token=rival["token"])
+    waiter.result()
+
+
+@rule("3.2")
+def a_dead_address_and_a_slow_handshake_are_survived(world):
+    relay = world.relay(over_tls=True)
+    relay.delay_s = 2.2
+    world.client(survey.free_address(), relay.address).hold(world.key)
+
+
+@rule("3.3")
+def a_waiter_that_reconnects_keeps_its_place(world):
+    relay = world.relay()
+    rival = world.hub.post("acquire", key=world.key, ttl="1h")
+    first = world.client(relay.address).request(world.key)
+    world.hub.await_waiters(world.key, 1)
+    second = world.client().request(world.key)
+    world.hub.await_waiters(world.key, 2)
+    relay.trap(world.key, passes_request=True)
+    relay.cut()
+    relay.disconnect_client(relay.await_trapped())
+    world.hub.post("release", key=world.key, token=rival["token"])
+    await_true("one is granted", lambda: first.future.done() or second.future.done())
+    expect(not second.future.done(), "a later waiter has overtaken it")
+    first.result()
+
+
+@rule("3.4")
+def a_waiter_does_not_move_to_another_cluster(world):
+    own, foreign = world.relay(), world.relay(world.agent(cluster="another"))
+    client = world.client(own.address, foreign.address)
+    rival = world.hub.post("acquire", key=world.key, ttl="1h")
+    waiter = client.request(world.key)
+    world.hub.await_waiters(world.key, 1)
+    own.is_down = True
+    own.cut()
+    await_true("it has tried the other", lambda: len(foreign.pairs) > 1 or waiter.future.done())
+    expect(not waiter.future.done(), "it was answered by another cluster")
+    own.is_down = False
+    world.hub.post("release", key=world.key, token=rival["token"])
+    world.expect_kept(client, waiter.result())
+
+
+@rule("3.5")
+def a_lock_moves_from_a_socket_to_a_certificate(world):
+    agent = world.agent(join=world.hub)
+    client = world.client(agent.socket, world.hub.clients)
+    lock = client.hold(world.key)
+    agent.process.kill()
+    agent.process.wait(PATIENCE_S)
+    world.expect_kept(client, lock)
+    client.release(lock)
+    expect(world.hub.is_granted(world.key), "its release had no effect")
+
+
+@rule("5.1", "many")
+def three_connections_serve_many_locks_and_waits(world):
+    relay = world.relay(over_tls=True)
+    client = world.client(relay.address)
+    keys = [f"{world.key}{number}" for number in range(150)]
+    locks = [each.result() for each in [client.request(key) for key in keys]]
+    waiters = [client.request(key) for key in keys]
+    world.hub.await_waiters(keys[-1], 1)
+    for lock in locks:
+        client.send("release", lock=lock["id"])
+    for waiter in waiters:
+        waiter.result()
+    expect(relay.most_open <= 3, f"it had {relay.most_open} connections")
+
+
+@rule("upgrade", "plain-http")
+def an_agent_without_the_stream_serves_the_client(world):
+    relay = world.relay()
+    relay.renames = {b"/v1/stream": b"/v1/absent"}
+    client = world.client(relay.address)
+    lock = client.hold(world.key, 2 * SHORT_MS)
+    waiter = client.request(world.key)
+    world.hub.await_waiters(world.key, 1)
+    client.ask("write", lock=lock["id"], value="v")
+    world.hub.post("revoke", key=world.key, reason="conformance")
+    client.ask("await_stop", lock=lock["id"])
+    client.send("release", lock=lock["id"]).result("ok", "not-held")
+    expect(waiter.result()["value"] == "v", "the waiter has another value")
+    requests = b"".join(pair.requests for pair in relay.pairs)
+    for word in (b"secret", b"/v1/hello", b"/v1/renew-many", b"/v1/notices"):
+        expect(word not in requests, f"an agent of 0.9.1 does not know {word}")

@@ -1,0 +1,36 @@
+"""What a rule is, and how it fails."""
+
+import collections
+import time
+
+# Shorter than the first lease of a lock, so that its end passes no rule.
+PATIENCE_S = 40
+
+Rule = collections.namedtuple("Rule", "name title kind needs check")
+RULES = []
+
+
+class Broken(Exception):
+    pass
+
+
+def rule(name, *needs, kind="agents"):
+    """`kind`: "agents" needs real ones, "any" suits a double too, and "core" uses virtual time."""
+
+    def register(check):
+        RULES.append(Rule(name, check.__name__.replace("_", " "), kind, set(needs), check))
+        return check
+
+    return register
+
+
+def expect(condition, complaint):
+    if not condition:
+        raise Broken(complaint)
+
+
+def await_true(what, condition):
+    deadline = time.monotonic() + PATIENCE_S
+    while not condition():
+        expect(time.monotonic() < deadline, f"waited {PATIENCE_S} s until {what}")
+        time.sleep(0.02)

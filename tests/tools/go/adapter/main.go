@@ -1,0 +1,194 @@
+// Command adapter connects the package to the conformance suite (tests/conformance/README.md).
+// With --double it wraps a TestCluster, and with --core the I/O-free core.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"example.com/cachalot"
+)
+
+type object = map[string]any
+
+type request struct {
+	ID, Lock, Watch, Permits     int
+	Op, Key, Owner, Heir, Prefix string
+	Name, Label, Value, Ticket   string
+	Mode                         cachalot.Mode
+	Also                         []string
+	Token                        cachalot.Token `json:",string"`
+	TTL                          time.Duration  `json:"ttl_ms"`
+	Wait                         time.Duration  `json:"wait_ms"`
+	Hold                         time.Duration  `json:"hold_ms"`
+}
+
+type adapter struct {
+	*cachalot.Coordinator
+	double *cachalot.TestCluster
+	// By the id of a request.
+	objects, cancellations sync.Map
+}
+
+func main() {
+	features := "modes permits keys values get list watch verify revoke hand-over elections hold " +
+		"tickets many lifeline plain-http"
+	a := &adapter{}
+	switch os.Args[len(os.Args)-1] {
+	case "--core":
+		serveCore()
+		return
+	case "--double":
+		a.double = cachalot.NewTestCluster(nil)
+		a.Coordinator, features = a.double.Coordinator, features+" lose"
+	default:
+		a.Coordinator = cachalot.NewCoordinator("", nil, nil)
+	}
+	var printing sync.Mutex
+	say := func(line object) {
+		printing.Lock()
+		defer printing.Unlock()
+		if json.NewEncoder(os.Stdout).Encode(line) != nil {
+			os.Exit(1)
+		}
+	}
+	say(object{"features": strings.Fields(features)})
+	for input := json.NewDecoder(os.Stdin); ; {
+		r := request{TTL: time.Hour / time.Millisecond}
+		if input.Decode(&r) != nil {
+			break
+		}
+		ctx, cancel := context.WithCancel(context.Background())
+		a.cancellations.Store(r.ID, cancel)
+		go func() {
+			response := object{"id": r.ID, "outcome": "ok"}
+			if err := a.run(ctx, &r, response); err != nil {
+				response["outcome"], response["text"] = outcomeOf(err), err.Error()
+			}
+			say(response)
+		}()
+	}
+	if a.Close() != nil {
+		os.Exit(1)
+	}
+}
+
+func outcomeOf(err error) string {
+	switch {
+	case errors.Is(err, cachalot.ErrUnknown):
+		return "unknown"
+	case errors.Is(err, cachalot.ErrHeld):
+		return "held"
+	case errors.Is(err, cachalot.ErrTimedOut):
+		return "timed-out"
+	case errors.Is(err, cachalot.ErrNotHeld):
+		return "not-held"
+	case errors.Is(err, context.Canceled):
+		return "cancelled"
+	}
+	return "refused"
+}
+
+func (a *adapter) take(ctx context.Context, r *request) (*cachalot.HeldLock, error) {
+	switch r.Op {
+	case "adopt":
+		return a.Adopt(ctx, r.Ticket, time.Minute)
+	case "campaign":
+		lock, err := a.Election(r.Name).Campaign(ctx, r.Label, time.Minute)
+		if err == nil {
+			err = a.Election(r.Name).Proclaim(ctx, lock, r.Value)
+		}
+		return lock, err
+	}
+	options := cachalot.Options{Wait: r.Wait * time.Millisecond, HoldAtLeast: r.Hold * time.Millisecond,
+		Owner: r.Owner, Mode: r.Mode, Permits: r.Permits}
+	if r.Wait == 0 {
+		options.Wait = cachalot.NoWait
+	}
+	for _, key := range r.Also {
+		options.Also = append(options.Also, cachalot.Key{Name: key})
+	}
+	return a.Acquire(ctx, r.Key, r.TTL*time.Millisecond, &options)
+}
+
+func (a *adapter) run(ctx context.Context, r *request, response object) (err error) {
+	found, _ := a.objects.Load(r.Lock)
+	lock, _ := found.(*cachalot.HeldLock)
+	switch r.Op {
+	case "acquire", "adopt", "campaign":
+		if lock, err = a.take(ctx, r); err == nil {
+			a.objects.Store(r.ID, lock)
+			response["token"], response["value"] = lock.Token().String(), lock.Value()
+		}
+	case "cancel":
+		cancel, _ := a.cancellations.Load(r.Lock)
+		cancel.(context.CancelFunc)()
+	case "state":
+		response["valid"] = lock.Remaining() > 0
+	case "await_stop":
+		<-lock.Context().Done()
+	case "release":
+		if r.Heir == "" {
+			return lock.Release()
+		}
+		_, err = lock.HandOver(r.Heir)
+	case "write":
+		return lock.SetValue(ctx, r.Value, true)
+	case "detach":
+		response["ticket"], err = lock.Detach(time.Minute)
+	case "verify":
+		return a.Verify(ctx, r.Key, r.Token)
+	case "revoke":
+		return a.Revoke(ctx, r.Key, 0, "conformance")
+	case "lose":
+		return a.double.Lose(r.Key)
+	default:
+		return a.read(ctx, r, response)
+	}
+	return err
+}
+
+func (a *adapter) read(ctx context.Context, r *request, response object) error {
+	names := []string{}
+	switch r.Op {
+	case "get":
+		state, err := a.Get(ctx, r.Key)
+		if err != nil {
+			return err
+		}
+		for _, holder := range state.Holders {
+			names = append(names, holder.Token.String())
+		}
+		response["tokens"], response["value"], response["waiters"] = names, state.Value, len(state.Waiters)
+		return nil
+	case "list":
+		locks, err := a.List(ctx, r.Prefix)
+		for _, lock := range locks {
+			names = append(names, lock.Key)
+		}
+		response["keys"] = names
+		return err
+	case "watch":
+		watcher, err := a.Watch(ctx, r.Key, nil)
+		a.objects.Store(r.ID, watcher)
+		return err
+	case "next":
+		watcher, _ := a.objects.Load(r.Watch)
+		event, err := watcher.(*cachalot.Watcher).Next(ctx)
+		response["kind"] = event.Kind
+		return err
+	case "leader":
+		leader, err := a.Election(r.Name).Leader(ctx)
+		if leader == nil {
+			leader = &cachalot.Leader{}
+		}
+		response["label"], response["value"] = leader.Label, leader.Value
+		return err
+	}
+	return errors.New("unknown op " + r.Op)
+}

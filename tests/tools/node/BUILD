@@ -1,0 +1,14 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
+
+# TypeScript and ESLint come from the npm registry.
+sh_test(
+    name = "node_test",
+    srcs = ["node_test.sh"],
+    data = glob(["*.mjs"]) + [
+        "//tests/conformance:suite",
+        "//tools/docs:node.md",
+        "//tools/node",
+    ],
+    env = {"CACHALOT_PROGRAM": "tools/cachalot"},
+    tags = SECOND_STAGE + ["requires-network"],
+)

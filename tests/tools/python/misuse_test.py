@@ -1,0 +1,166 @@
+"""No block runs without its lock, and the package needs nothing that only Linux has."""
+
+import asyncio
+import concurrent.futures
+import os
+import pickle
+import signal
+import unittest
+
+import cachalot
+import cachalot.testing
+from tests.released.survey import PATIENCE_S, await_true, free_address, output_of
+from tests.tools.python.agents import PROGRAM, Agent, AgentTest
+
+
+class Blocks(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(cachalot.testing.Cluster())
+
+    def test_a_lock_serves_one_block(self):
+        with self.cluster.lock("k") as held:
+            with self.assertRaisesRegex(cachalot.Error, "has been entered"), held:
+                self.fail("the inner block has run")
+            self.cluster.verify("k", held.token)
+        with self.assertRaisesRegex(cachalot.LockLost, "one block"), held:
+            self.fail("the second block has run")
+
+    def test_a_lost_lock_cannot_be_entered(self):
+        held = self.cluster.lock("k")
+        self.cluster.lose("k")
+        with self.assertRaisesRegex(cachalot.LockLost, "expired"), held:
+            self.fail("the block has run")
+
+    def test_an_awaitable_needs_async_with(self):
+        with self.assertRaises((TypeError, AttributeError)), self.cluster.lock_async("k"):
+            self.fail("the block has run")
+
+    def test_a_decorated_function_runs_under_its_lock(self):
+        @self.cluster.locked(lambda account: f"account/{account}", wait=0)
+        def pay(account):
+            self.cluster.verify(f"account/{account}", cachalot.current_lock().token)
+            return account
+
+        @self.cluster.locked("k")
+        async def report():
+            await asyncio.sleep(0)
+            return self.cluster.get("k").holders[0].token == cachalot.current_lock().token
+
+        self.assertEqual((pay(7), pay.__name__, asyncio.run(report())), (7, "pay", True))
+        self.assertEqual(self.cluster.locks(), [])
+        self.assertRaisesRegex(cachalot.Error, "decorated", cachalot.current_lock)
+
+    def test_the_decorator_refuses_work_that_would_outlast_the_lock(self):
+        def generate():
+            yield
+
+        locked = self.cluster.locked("k")
+        self.assertRaisesRegex(TypeError, "generator", locked, generate)
+        self.assertRaisesRegex(TypeError, "after the release", locked(lambda: asyncio.sleep(0)))
+        self.assertRaises(TypeError, self.cluster.locked(generate), 1)
+        self.assertRaises(TypeError, self.cluster.locked, "k", wiat=1)
+
+    def test_text_of_other_clients_is_escaped_in_errors(self):
+        held = self.cluster.lock("k", owner=b"a\x1b\n\xff")
+        with self.assertRaises(cachalot.AlreadyHeld) as refusal:
+            self.cluster.lock("k", wait=0)
+        self.cluster.revoke("k", "b\x1b\n")
+        await_true("the revocation", lambda: held.remaining == 0)
+        with self.assertRaises(cachalot.LockLost) as loss:
+            held.renew()
+        self.assertTrue(f"{refusal.exception}{loss.exception}".isprintable())
+
+
+def adopt(cluster, ticket):
+    with cluster.adopt(ticket) as held:
+        return held.value()
+
+
+class Processes(AgentTest):
+    def test_a_used_client_and_a_ticket_pass_to_another_process(self):
+        cluster = self.enterContext(cachalot.connect(self.agent.socket))
+        held = cluster.lock(self.key)
+        held.set_value("mine")
+        self.assertRaisesRegex(TypeError, "detach", pickle.dumps, held)
+        with concurrent.futures.ProcessPoolExecutor(1) as pool:
+            self.assertEqual(pool.submit(adopt, cluster, held.detach()).result(PATIENCE_S), b"mine")
+        self.assertRaisesRegex(ValueError, "not a ticket", cluster.adopt, "cachalot1.x")
+
+    def test_a_fork_that_bypasses_the_hooks_of_python_can_lock(self):
+        self.run_program(
+            """
+            import ctypes
+            cluster.lock(key).release()
+            if ctypes.PyDLL(None).fork() == 0:
+                cluster.lock(key, wait=30).release()
+                os._exit(0)
+            print(os.wait()[1])
+            """,
+            "0\n",
+        )
+
+    def test_a_move_does_not_prolong_a_lock(self):
+        def holder():
+            return self.agent.ask("locks", "--prefix", self.key)["locks"][0]
+
+        flags = ["--state-dir", "", "--vote", "never"]
+        first = self.enterContext(Agent(self.folder, "first", *flags, join=self.agent))
+        first.await_grants()
+        cluster = self.enterContext(cachalot.connect([first.socket, self.agent.socket]))
+        with cluster.lock(self.key, 50, renew=False):
+            await_true("it to age", lambda: holder()["lease_remaining_ms"] < 48_500)
+            first.end(signal.SIGKILL)
+            await_true("the move", lambda: "hub" in holder().values())
+            self.assertLess(holder()["lease_remaining_ms"], 49_500)
+
+
+HIDE = """
+import os, select, _socket, sys, time
+names = os.environ["HIDDEN"].split()
+for module in (os, select, _socket, time):
+    for name in names:
+        if hasattr(module, name):
+            delattr(module, name)
+for name in ("pwd", "grp", "fcntl", "resource"):
+    if name in names:
+        sys.modules[name] = None
+"""
+LINUX = "CLOCK_BOOTTIME SO_PEERCRED TCP_USER_TIMEOUT TCP_KEEPIDLE epoll eventfd pidfd_open pipe2"
+UNIX = """AF_UNIX SCM_RIGHTS socketpair poll fork register_at_fork geteuid getuid clock_gettime
+clock_gettime_ns CLOCK_MONOTONIC CLOCK_MONOTONIC_RAW pwd grp fcntl resource"""
+
+
+class OtherSystems(AgentTest):
+    @classmethod
+    def agent_flags(cls):
+        for words in (["ca"], ["node", "hub"], ["client", "web"]):
+            output_of(PROGRAM, "cert", *words, "--dir", cls.folder)
+        cls.address = free_address()
+        files = {"cert": "hub.pem", "key": "hub.key", "ca": "ca.pem"}
+        flags = [f"--{flag}={cls.folder / file}" for flag, file in files.items()]
+        return ["--state-dir", cls.folder / "state", f"--clients={cls.address}", *flags]
+
+    def test_tls_and_the_test_cluster_work_without_what_macos_or_windows_lacks(self):
+        (self.folder / "sitecustomize.py").write_text(HIDE)
+        for hidden in (LINUX, f"{LINUX} {UNIX}"):
+            self.run_program(
+                """
+                import cachalot.testing
+                assert not hasattr(time, "CLOCK_BOOTTIME")
+                for each in (cluster, cachalot.testing.Cluster()):
+                    with each.lock(key, raise_on_loss=True) as held:
+                        held.renew()
+                        print(0 < held.remaining <= 30)
+                """,
+                "True\nTrue\n",
+                HIDDEN=hidden,
+                PYTHONPATH=f"{self.folder}:{os.environ['PYTHONPATH']}",
+                CACHALOT_AGENT=self.address,
+                CACHALOT_CLIENT_CERT=self.folder / "web.pem",
+                CACHALOT_CLIENT_KEY=self.folder / "web.key",
+                CACHALOT_CLIENT_CA=self.folder / "ca.pem",
+            )
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)

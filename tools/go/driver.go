@@ -1,0 +1,220 @@
+package cachalot
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"sync"
+	"time"
+
+	"example.com/cachalot/internal/boottime"
+	"example.com/cachalot/internal/holder"
+	"example.com/cachalot/internal/wire"
+)
+
+// How soon the contexts of expired locks end after a suspend, during which Go's
+// timers stand still.
+const suspendPoll = 50 * time.Millisecond
+
+// carrier carries the requests of one link. send does not block.
+type carrier interface {
+	send([]wire.Request)
+}
+
+// route is the driver's side of a link.
+type route struct {
+	carrier carrier // nil until it is connected
+	cancel  context.CancelFunc
+}
+
+// driver drives a holder with connections and a clock. Whichever goroutine has
+// an event runs the holder, under the mutex.
+type driver struct {
+	mutex   sync.Mutex
+	holder  *holder.Holder
+	routes  map[*holder.Link]*route
+	open    func(context.Context, *holder.Link)
+	later   []func() // events that arose within a turn
+	timer   *time.Timer
+	wakeAt  time.Duration
+	onStop  func()        // may be nil
+	stopped chan struct{} // closed when the holder is closed and has cleaned up
+}
+
+func newDriver(names []string, timeout time.Duration) *driver {
+	var secret [16]byte
+	if _, err := rand.Read(secret[:]); err != nil {
+		panic("cachalot: no random numbers: " + err.Error())
+	}
+	config := holder.Config{Agents: names, Timeout: timeout, Secret: hex.EncodeToString(secret[:]), Slack: boottime.Granularity}
+	d := &driver{holder: holder.New(config), routes: map[*holder.Link]*route{}, wakeAt: holder.Never, stopped: make(chan struct{})}
+	d.timer = time.AfterFunc(holder.Never, func() { d.do(func() { d.wakeAt = holder.Never }) })
+	d.timer.Stop()
+	return d
+}
+
+// do runs an event, and then carries out what the holder wants.
+func (d *driver) do(event func()) {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	now := boottime.Now()
+	d.holder.Timers.Now = now
+	event()
+	deadline := d.flush()
+	for len(d.later) > 0 {
+		events := d.later
+		d.later = nil
+		for _, each := range events {
+			each()
+		}
+		deadline = d.flush()
+	}
+	if d.holder.IsIdle() {
+		if d.holder.IsClosed {
+			d.stop()
+		}
+		return
+	}
+	if d.holder.Leases.Count() > 0 {
+		deadline = holder.Min(deadline, now+suspendPoll)
+	}
+	if deadline < d.wakeAt || d.wakeAt < now-suspendPoll {
+		d.wakeAt = deadline
+		d.timer.Reset(deadline - now)
+	}
+}
+
+func (d *driver) flush() time.Duration {
+	deadline := d.holder.Flush()
+	for _, link := range d.holder.Chooser.Links {
+		if r := d.routes[link]; r == nil {
+			ctx, cancel := context.WithCancel(context.Background())
+			d.routes[link] = &route{cancel: cancel}
+			d.open(ctx, link)
+		} else if len(link.Outbox) > 0 {
+			r.carrier.send(link.Outbox)
+			link.Outbox = nil
+		}
+	}
+	if len(d.routes) > len(d.holder.Chooser.Links) {
+		for link, r := range d.routes {
+			if link.IsClosed {
+				r.cancel()
+				delete(d.routes, link)
+			}
+		}
+	}
+	return deadline
+}
+
+func (d *driver) stop() {
+	select {
+	case <-d.stopped:
+	default:
+		for _, r := range d.routes {
+			r.cancel()
+		}
+		d.timer.Stop()
+		if d.onStop != nil {
+			d.onStop()
+		}
+		close(d.stopped)
+	}
+}
+
+// attach needs the mutex.
+func (d *driver) attach(link *holder.Link, c carrier, peer holder.Peer) {
+	if !link.IsClosed {
+		d.routes[link].carrier = c
+		d.holder.Chooser.OnConnected(link, peer)
+	}
+}
+
+// serve connects a link to an agent, and passes its responses on until ctx ends.
+func (d *driver) serve(ctx context.Context, link *holder.Link, a *agent) {
+	deliver := func(responses []wire.Response) {
+		d.do(func() {
+			for i := range responses {
+				responses[i].Body.Status = responses[i].Status
+				d.holder.Chooser.OnReply(link, responses[i].ID, &responses[i].Body)
+			}
+		})
+	}
+	c, err := a.connect(ctx, "")
+	isStream := false
+	if err == nil {
+		isStream, err = c.upgrade(a.openLifeline())
+	}
+	if err == nil {
+		peer := holder.Peer{IsLocal: a.isLocal(), IsOld: !isStream, Addresses: c.addresses}
+		if isStream {
+			s := newStream(c)
+			d.do(func() { d.attach(link, s, peer) })
+			err = s.run(deliver)
+		} else {
+			old := newOldAgent(ctx, a, c, deliver)
+			d.do(func() { d.attach(link, old, peer) })
+			err = <-old.failed
+		}
+	}
+	problem, distrust := err.Error(), ""
+	var final *Error
+	if errors.As(err, &final) {
+		if problem, distrust = final.Detail, outcomeUntrusted; final.Reason == ErrInvalid {
+			distrust = outcomeMisconfigured
+		}
+	}
+	d.do(func() { d.holder.Chooser.OnDisconnected(link, problem, distrust) })
+}
+
+// call runs the call that prepare returns, until it is answered or ctx ends.
+// prepare may instead see to the answer itself, and return nil.
+func (d *driver) call(ctx context.Context, prepare func(onDone holder.Handler) *holder.Call) (*wire.Reply, *Error) {
+	if ctx.Err() != nil {
+		return nil, &Error{Reason: ctx.Err()}
+	}
+	replies := newReplies()
+	var call *holder.Call
+	d.do(func() {
+		if call = prepare(replies.put); call != nil {
+			d.holder.Begin(call)
+		}
+	})
+	return d.await(ctx, replies, func() {
+		if call != nil {
+			d.holder.Calls.Finish(call, d.holder.Calls.Explain(call))
+		}
+	})
+}
+
+// await waits for the reply. When ctx ends, it calls abandon, which must cause one.
+func (d *driver) await(ctx context.Context, replies replies, abandon func()) (*wire.Reply, *Error) {
+	var reply *wire.Reply
+	select {
+	case reply = <-replies:
+	case <-ctx.Done():
+		isAbandoned := false
+		d.do(func() {
+			if isAbandoned = len(replies) == 0; isAbandoned {
+				abandon()
+			}
+		})
+		if reply = <-replies; isAbandoned {
+			err := toError(reply)
+			err.Reason = ctx.Err()
+			return nil, err
+		}
+	}
+	if !reply.IsOK() {
+		return nil, toError(reply)
+	}
+	return reply, nil
+}
+
+// replies takes the one reply to a call.
+type replies chan *wire.Reply
+
+func newReplies() replies { return make(replies, 1) }
+
+func (r replies) put(reply *wire.Reply) { r <- reply }

@@ -1,0 +1,174 @@
+package holder
+
+import (
+	"strconv"
+	"time"
+
+	"example.com/cachalot/internal/wire"
+)
+
+// The longest wait that an agent accepts.
+const waitMax = 7 * 24 * time.Hour
+
+// Acquisition is an acquire, until the application has its lease.
+type Acquisition struct {
+	Claim wire.Claim
+	Terms Terms
+	Wait  time.Duration // zero: a single try
+	// Predecessor is a lease that another process has detached. It is replaced by
+	// a new grant, so a ticket works only once, and the new token fences that
+	// process off. May be nil.
+	Predecessor *Lease
+	// OnDone is called once. After a success, Lease is valid.
+	OnDone Handler
+	// OnLoss is called when that lease gets a Loss.
+	OnLoss func()
+	Lease  *Lease
+
+	holder            *Holder
+	call              *Call
+	waitEnd, answerBy time.Duration
+	timer             Timer
+	// Chosen with the first copy, since retries must come from the same holder.
+	who            wire.Who
+	idempotencyKey string
+}
+
+// Acquire starts an acquisition.
+func (h *Holder) Acquire(a *Acquisition) {
+	a.holder, a.waitEnd = h, Min(h.Timers.Now+Min(a.Wait, Never), Never)
+	a.answerBy = Min(a.waitEnd+h.timeout, Never)
+	a.ask()
+}
+
+// Abandon withdraws the request, or releases its lock.
+func (a *Acquisition) Abandon() {
+	a.holder.Calls.Finish(a.call, a.holder.Calls.Explain(a.call))
+	a.finish(wire.Unknown("the agent has not confirmed the grant"))
+	if a.Lease != nil {
+		a.holder.Release(a.Lease, "", nil)
+	}
+}
+
+func (a *Acquisition) ask() {
+	former := a.Predecessor
+	if former == nil {
+		a.acquire(wire.OK())
+		return
+	}
+	// The new grant must be asked for at the agent that has the old one.
+	a.call = &Call{Route: "renew", Body: wire.BodyOf(former.Name, former.Who), AnswerBy: a.answerBy, OnDone: a.acquire}
+	a.holder.Begin(a.call)
+}
+
+func (a *Acquisition) acquire(moved *wire.Reply) {
+	if !moved.IsOK() {
+		a.finish(moved)
+		return
+	}
+	call := &Call{
+		Route: "acquire", Body: wire.Body{Claim: a.Claim}, AnswerBy: a.answerBy, OnDone: a.onAnswer,
+		Waits: true, HasEffect: true, Prepare: a.prepare, decisive: []string{"held", "timed-out", "deadlock"},
+	}
+	call.onLate = func(link *Link, reply *wire.Reply) {
+		// An agent of 0.9.1 cannot cancel a grant. The copy that is awaited gets a portable one too.
+		isWanted := a.holder.Leases.byToken[reply.Token] != nil || reply.Portable && call.number != 0
+		if reply.IsOK() && link.peer.IsOld && !isWanted {
+			body := wire.BodyOf(wire.NameOf(a.Claim.ExactKey(), reply.Token), wire.Who{})
+			link.ask("release", &body, ignore)
+		}
+	}
+	a.call = call
+	a.holder.Begin(call)
+}
+
+func (a *Acquisition) prepare(link *Link, body *wire.Body) bool {
+	h := a.holder
+	for _, text := range a.Claim.Holding {
+		token, _ := strconv.ParseInt(text, 10, 64)
+		if held := h.Leases.byToken[token]; held != nil && !held.isHere && held.Loss == 0 {
+			return false
+		}
+	}
+	if !a.call.wasSent || a.who.Secret != "" && link.peer.IsOld {
+		a.cancel()
+		if a.who = h.who; link.peer.IsOld {
+			a.who = wire.Who{}
+		}
+		h.number++
+		// Without a secret it must differ from the keys of other clients.
+		a.idempotencyKey = h.who.Secret[:16] + "-" + strconv.FormatInt(h.number, 10)
+	}
+	body.Who, body.IdempotencyKey = a.who, a.idempotencyKey
+	// If a late copy is granted and its agent fails, the lock lasts for this long.
+	body.TTL = wire.Duration(Min(a.Terms.TTL, validityMax))
+	if a.Wait > 0 {
+		body.Wait = wire.Duration(Min(Max(a.waitEnd-h.Timers.Now, time.Millisecond), waitMax))
+	}
+	body.Binds = link.peer.IsLocal && a.Terms.HoldAtLeast == 0
+	return true
+}
+
+func (a *Acquisition) cancel() {
+	if !a.call.wasSent {
+		return
+	}
+	identity := wire.Claim{Name: a.Claim.Name, Demand: a.Claim.Demand, Also: a.Claim.Also}
+	a.holder.Calls.begin(&Call{
+		Route: "cancel", Body: wire.Body{Claim: identity, Who: a.who, IdempotencyKey: a.idempotencyKey},
+		AnswerBy: a.holder.Timers.Now + validityMax, OnDone: ignore, isCleanUp: true,
+		Prepare: func(link *Link, body *wire.Body) bool { return !link.peer.IsOld || body.Secret == "" },
+	})
+}
+
+func (a *Acquisition) onAnswer(reply *wire.Reply) {
+	h, call := a.holder, a.call
+	if reply.IsOK() {
+		lease := &Lease{
+			Claim: a.Claim, Name: a.Claim.Name, Who: a.who, Terms: a.Terms, IsPortable: reply.Portable,
+			Values: reply.ExactValues(), ordersWrites: reply.OrdersWrites, isHere: true, onChange: a.onLeaseChanged,
+		}
+		a.Lease, lease.Name.Token = lease, reply.Token
+		h.pin(lease, h.Chooser.active)
+		h.Leases.add(lease, call.sentAt, &reply.Item)
+		if a.OnDone != nil && a.Lease == lease {
+			h.Timers.Set(&a.timer, Max(a.answerBy, h.Timers.Now+h.timeout), a.Abandon)
+		}
+		return
+	}
+	// An agent undoes what it has refused, but may fail before it can.
+	if call.isInDoubt || call.refusal != nil || reply.Outcome == "timed-out" {
+		a.cancel()
+	}
+	hasMoved := reply.Outcome == "not-held" && a.Predecessor != nil
+	if hasMoved || reply.Outcome == "timed-out" && a.waitEnd-call.sentAt > waitMax {
+		a.ask()
+	} else {
+		a.finish(reply)
+	}
+}
+
+func (a *Acquisition) onLeaseChanged() {
+	switch lease := a.Lease; {
+	case lease.Loss == 0:
+		a.finish(wire.OK())
+		if a.Predecessor != nil {
+			a.holder.giveBack(a.Predecessor, "", nil)
+		}
+	case lease.isConfirmed:
+		a.OnLoss()
+	case a.OnDone != nil: // it has ended before the application could have it
+		a.Lease = nil
+		a.holder.Timers.Stop(&a.timer)
+		a.holder.Release(lease, "", nil)
+		a.ask()
+	}
+}
+
+func (a *Acquisition) finish(reply *wire.Reply) {
+	if onDone := a.OnDone; onDone != nil {
+		a.OnDone = nil
+		a.holder.Timers.Stop(&a.timer)
+		onDone(reply)
+	}
+}

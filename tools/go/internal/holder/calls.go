@@ -1,0 +1,192 @@
+package holder
+
+import (
+	"sort"
+	"time"
+
+	"example.com/cachalot/internal/wire"
+)
+
+const (
+	retryPause      = 50 * time.Millisecond // it doubles four times
+	unpreparedPause = 20 * time.Millisecond
+)
+
+// Open requests on a link, beyond which all calls, and those that wait, are held
+// back. The agent refuses any request beyond 16,384, even a renewal.
+var openMax = [2]int{12000, 7000}
+
+// Call is one request with its retries.
+type Call struct {
+	Route    string
+	Body     wire.Body
+	AnswerBy time.Duration
+	OnDone   Handler
+
+	Waits     bool // the agent may withhold its answer
+	HasEffect bool
+	IsOnce    bool // it must not be sent again after it may have taken effect
+	// Prepare completes the next copy. False: it cannot be sent yet. May be nil.
+	Prepare func(*Link, *wire.Body) bool
+
+	isCleanUp bool     // it goes on although no agent trusts the client, or that is closed
+	decisive  []string // answers that hold whatever became of earlier copies
+	onRefusal Handler
+	onLate    func(*Link, *wire.Reply) // takes the reply to a copy that is no longer awaited
+
+	number          int64 // zero unless it is open
+	link            *Link // where a copy is open
+	sentAt          time.Duration
+	wasSent         bool
+	isInDoubt       bool // an earlier copy may have had an effect
+	refusal         *wire.Reply
+	retries         int
+	deadline, pause Timer
+}
+
+func (c *Call) queue() int {
+	if c.Waits {
+		return 1
+	}
+	return 0
+}
+
+func (c *Call) isDecidedBy(reply *wire.Reply) bool {
+	for _, outcome := range c.decisive {
+		if reply.Outcome == outcome {
+			return true
+		}
+	}
+	return reply.IsOK()
+}
+
+// Calls repeats requests until each has one true answer (contract.md, section 2).
+type Calls struct {
+	timers  *Timers
+	chooser *Chooser
+	open    map[*Call]struct{}
+	last    int64
+	queues  [2][]*Call
+}
+
+func (c *Calls) begin(call *Call) {
+	c.last++
+	call.number, c.open[call] = c.last, struct{}{}
+	c.timers.Set(&call.deadline, call.AnswerBy, func() { c.Finish(call, c.Explain(call)) })
+	c.enqueue(call)
+}
+
+// Finish answers a call, unless it has been answered.
+func (c *Calls) Finish(call *Call, reply *wire.Reply) {
+	if call.number == 0 {
+		return
+	}
+	delete(c.open, call)
+	c.timers.Stop(&call.deadline)
+	c.timers.Stop(&call.pause)
+	call.isInDoubt = call.isInDoubt || call.HasEffect && call.link != nil
+	call.number, call.link = 0, nil
+	if !reply.IsOK() {
+		copied := *reply
+		if copied.Effect = "refused"; call.isInDoubt && !call.isDecidedBy(reply) || call.HasEffect && reply.IsUnknown() {
+			copied.Effect = "unknown"
+		}
+		reply = &copied
+	}
+	call.OnDone(reply)
+}
+
+// Explain says why a call has no answer yet.
+func (c *Calls) Explain(call *Call) *wire.Reply {
+	problem := c.chooser.problem()
+	if problem == "" && call.refusal != nil {
+		return call.refusal
+	}
+	if problem == "" {
+		problem = "no answer from the agent in time"
+	}
+	return wire.Failure(0, "unavailable", problem)
+}
+
+func (c *Calls) inOrder() []*Call {
+	calls := make([]*Call, 0, len(c.open))
+	for call := range c.open {
+		calls = append(calls, call)
+	}
+	sort.Slice(calls, func(i, j int) bool { return calls[i].number < calls[j].number })
+	return calls
+}
+
+func (c *Calls) refuseAll(reply *wire.Reply) {
+	for _, call := range c.inOrder() {
+		if !call.isCleanUp {
+			c.Finish(call, reply)
+		}
+	}
+}
+
+func (c *Calls) onLinkChanged() {
+	c.queues = [2][]*Call{}
+	for _, call := range c.inOrder() {
+		call.isInDoubt = call.isInDoubt || call.HasEffect && call.link != nil
+		call.link, call.retries = nil, 0
+		c.timers.Stop(&call.pause)
+		if call.isInDoubt && call.IsOnce {
+			c.Finish(call, wire.Unknown("the connection broke"))
+		} else {
+			c.enqueue(call)
+		}
+	}
+}
+
+func (c *Calls) enqueue(call *Call) { c.queues[call.queue()] = append(c.queues[call.queue()], call) }
+
+func (c *Calls) flush() {
+	link := c.chooser.active
+	for i := range c.queues {
+		for len(c.queues[i]) > 0 {
+			call := c.queues[i][0]
+			if call.number != 0 && (link == nil || len(link.pending) >= openMax[i]) {
+				break
+			}
+			c.queues[i][0], c.queues[i] = nil, c.queues[i][1:]
+			if call.number != 0 {
+				c.send(call, link)
+			}
+		}
+	}
+}
+
+func (c *Calls) send(call *Call, link *Link) {
+	body := call.Body
+	if call.Prepare == nil || call.Prepare(link, &body) {
+		call.link, call.sentAt, call.wasSent = link, c.timers.Now, true
+		link.ask(call.Route, &body, func(reply *wire.Reply) { c.onReply(call, link, reply) })
+	} else if call.number != 0 {
+		c.sendAfter(call, unpreparedPause)
+	}
+}
+
+func (c *Calls) sendAfter(call *Call, pause time.Duration) {
+	c.timers.Set(&call.pause, c.timers.Now+pause, func() { c.enqueue(call) })
+}
+
+func (c *Calls) onReply(call *Call, link *Link, reply *wire.Reply) {
+	if call.link != link {
+		if call.onLate != nil {
+			call.onLate(link, reply)
+		}
+		return
+	}
+	call.link = nil
+	call.isInDoubt = call.isInDoubt || call.HasEffect && reply.IsUnknown()
+	if !reply.IsTransient() || call.IsOnce && call.isInDoubt {
+		c.Finish(call, reply)
+		return
+	}
+	if call.refusal = reply; call.onRefusal != nil {
+		call.onRefusal(reply)
+	}
+	c.sendAfter(call, doubled(retryPause, call.retries, 4))
+	call.retries++
+}

@@ -1,0 +1,368 @@
+package holder
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"example.com/cachalot/internal/wire"
+)
+
+const (
+	linksPerAgentMax = 3
+	// The next attempt begins beside one that has taken so long (RFC 8305).
+	dialStagger = 400 * time.Millisecond
+	// An attempt may make room for another after this time, which doubles twice.
+	dialPatience = 1500 * time.Millisecond
+	// After all agents have failed. It doubles three times.
+	dialPause       = 50 * time.Millisecond
+	unreadyInterval = 100 * time.Millisecond
+	// No lock is valid for longer without its cluster.
+	validityMax = time.Minute
+)
+
+// Handler takes a reply.
+type Handler func(*wire.Reply)
+
+// Peer is what the driver knows of the other end of a link.
+type Peer struct {
+	IsLocal   bool
+	IsOld     bool // an agent of 0.9.1, which knows no secrets and sends no notices
+	Addresses int  // that its name has
+}
+
+// Link is one connection. The driver opens it, and sends what Outbox holds.
+type Link struct {
+	Agent  int
+	Outbox []wire.Request
+	// IsClosed says that it is no longer among the chooser's links.
+	IsClosed bool
+
+	peer                         Peer
+	pending                      map[int64]Handler
+	lastID                       int64
+	hello                        *wire.Reply
+	openedAt, greetedAt, heardAt time.Duration
+	unreadySince                 time.Duration
+	awaitsHello                  bool
+	// A local agent of 0.9.1 frees the locks of a connection that is closed.
+	isRetired bool
+}
+
+// IsReady reports whether the agent can grant locks.
+func (l *Link) IsReady() bool { return l.unreadySince == Never }
+
+func (l *Link) ask(route string, body *wire.Body, onReply Handler) {
+	l.lastID++
+	l.pending[l.lastID] = onReply
+	l.Outbox = append(l.Outbox, wire.Request{ID: l.lastID, Route: route, Body: body})
+}
+
+// needs is what the client's locks and calls ask of an agent.
+type needs struct {
+	isBusy       bool
+	span         time.Duration  // the shortest promise for a lock
+	stalledSince time.Duration  // since when no renewal was confirmed
+	anchored     map[int64]bool // locks that only the member anchor can renew or release
+	anchor       string
+	secret       map[int64]bool // locks that have a secret
+}
+
+// clusterPin keeps the client with one cluster. A recovery changes a cluster's
+// id, so the client follows a member that it knows, or any agent of the same
+// cluster name once none of its locks can be valid.
+type clusterPin struct {
+	unreachableSince time.Duration
+	cluster          string
+	name             *string
+	members          map[string]bool
+}
+
+// admit returns why not.
+func (p *clusterPin) admit(now time.Duration, agent int, hello *wire.Reply) string {
+	if p.name != nil && *p.name != hello.ClusterName {
+		return fmt.Sprintf("it belongs to cluster %q, but this client uses %q", hello.ClusterName, *p.name)
+	}
+	p.name = &hello.ClusterName
+	member := fmt.Sprint(agent, " ", hello.MemberName)
+	maySucceed := p.members[member] || p.unreachableSince+validityMax <= now
+	if p.cluster != "" && p.cluster != hello.Cluster && !maySucceed {
+		if hello.Cluster == "" {
+			return "it has not joined the cluster"
+		}
+		return "it belongs to another cluster"
+	}
+	if hello.Cluster != "" {
+		p.cluster, p.members[member] = hello.Cluster, true
+	}
+	return ""
+}
+
+// Chooser chooses the connection on which a client sends its requests, and keeps
+// it until it has found a better one (contract.md, section 3).
+type Chooser struct {
+	// Links are the connections that the driver keeps open.
+	Links []*Link
+
+	active    *Link
+	needs     needs
+	names     []string
+	timers    *Timers
+	onChange  func()
+	pin       clusterPin
+	problems  []string
+	distrust  map[int]string // the outcomes that a retry will not change, by agent
+	nextAgent int
+	failures  int
+	abandoned int
+	addresses int
+	dialAt    time.Duration
+	roundTrip time.Duration
+}
+
+func newChooser(names []string, timers *Timers, onChange func()) *Chooser {
+	return &Chooser{
+		needs:     needs{span: Never, stalledSince: Never, anchored: map[int64]bool{}, secret: map[int64]bool{}},
+		names:     names,
+		timers:    timers,
+		onChange:  onChange,
+		pin:       clusterPin{unreachableSince: Never, members: map[string]bool{}},
+		problems:  make([]string, len(names)),
+		distrust:  map[int]string{},
+		addresses: 1,
+	}
+}
+
+// OnConnected reports that the driver has opened a link.
+func (c *Chooser) OnConnected(link *Link, peer Peer) {
+	link.peer = peer
+	if peer.Addresses > c.addresses {
+		c.addresses = peer.Addresses
+	}
+	c.greet(link)
+}
+
+// OnReply takes a response.
+func (c *Chooser) OnReply(link *Link, id int64, reply *wire.Reply) {
+	handler := link.pending[id]
+	if handler == nil || link.IsClosed {
+		return
+	}
+	delete(link.pending, id)
+	handler(reply)
+	link.heardAt = c.timers.Now
+	if reply.Outcome == "leaving" {
+		link.unreadySince = -Never
+	}
+}
+
+// OnDisconnected reports that a link has failed. distrust is the outcome for the
+// calls if a retry will not help, and otherwise empty.
+func (c *Chooser) OnDisconnected(link *Link, problem, distrust string) {
+	if link.IsClosed {
+		return
+	}
+	c.dismiss(func(each *Link) bool { return each == link })
+	if link.isRetired {
+		return
+	}
+	c.problems[link.Agent] = problem
+	if link == c.active {
+		// An agent that drops each connection after its hello is not hurried.
+		c.dialAt, c.active = link.openedAt+dialPause, nil
+		c.onChange()
+		return
+	}
+	if delete(c.distrust, link.Agent); distrust != "" {
+		c.distrust[link.Agent] = distrust
+	}
+	c.failures++
+	c.dialAt = c.timers.Now
+	if round := len(c.names) * c.addresses; c.failures%round == 0 {
+		c.dialAt += doubled(dialPause, c.failures/round-1, 3)
+	}
+}
+
+// problem says why there is no agent that is ready, if there is none.
+func (c *Chooser) problem() string {
+	link := c.active
+	if link != nil && link.IsReady() && c.silentAt(link) > c.timers.Now {
+		return ""
+	}
+	var parts []string
+	for agent, problem := range c.problems {
+		if link != nil && link.Agent == agent && !link.IsReady() {
+			problem = "it is not ready; see `cachalot status`"
+		} else if problem == "" {
+			problem = "no answer"
+		}
+		parts = append(parts, fmt.Sprintf("the agent at %s: %s", c.names[agent], problem))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// takeDistrust returns a refusal, once, if no agent can be used with these credentials.
+func (c *Chooser) takeDistrust() *wire.Reply {
+	if len(c.distrust) < len(c.names) || c.active != nil {
+		return nil
+	}
+	outcome := c.distrust[0]
+	c.distrust = map[int]string{}
+	return wire.Failure(0, outcome, c.problem())
+}
+
+// flush greets and dials as necessary, and returns when it must be called again.
+func (c *Chooser) flush() time.Duration {
+	now, link := c.timers.Now, c.active
+	if !c.needs.isBusy {
+		c.dismiss(func(each *Link) bool { return each != link })
+		return Never
+	}
+	greetAt := Never
+	if link != nil && !link.awaitsHello {
+		if greetAt = link.greetedAt + unreadyInterval; link.IsReady() {
+			greetAt = link.greetedAt + c.patience()
+		}
+		if greetAt <= now {
+			c.greet(link)
+			greetAt = Never
+		}
+	}
+	if link != nil && link.IsReady() && now < c.silentAt(link) {
+		c.pin.unreachableSince = Never
+	} else {
+		c.pin.unreachableSince = Min(c.pin.unreachableSince, now)
+	}
+	if failingAt := c.failingAt(); failingAt > now {
+		c.dismiss(c.isCandidate)
+		return Min(greetAt, failingAt)
+	}
+	if c.dialAt <= now {
+		c.dial()
+	}
+	return Min(greetAt, c.dialAt)
+}
+
+func (c *Chooser) isCandidate(link *Link) bool { return link != c.active && !link.isRetired }
+
+func (c *Chooser) patience() time.Duration {
+	return Min(Max(c.needs.span/8, 100*time.Millisecond), time.Second) + 2*c.roundTrip
+}
+
+func (c *Chooser) silentAt(link *Link) time.Duration {
+	if !link.awaitsHello {
+		return Never
+	}
+	return Max(link.greetedAt, link.heardAt) + c.patience()
+}
+
+func (c *Chooser) failingAt() time.Duration {
+	link := c.active
+	if link == nil {
+		return -Never
+	}
+	if len(c.needs.anchored) > 0 || len(c.names)*c.addresses == 1 {
+		return c.silentAt(link)
+	}
+	patience := c.patience()
+	return Min(c.silentAt(link), Min(link.unreadySince+patience, c.needs.stalledSince+2*patience))
+}
+
+func (c *Chooser) greet(link *Link) {
+	link.awaitsHello, link.greetedAt = true, c.timers.Now
+	link.ask("hello", &wire.Body{}, func(reply *wire.Reply) { c.onHello(link, reply) })
+}
+
+func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
+	switch {
+	case !hello.IsOK():
+		return fmt.Sprintf("it answers %d: %s", hello.Status, wire.Printable(hello.Text))
+	case link == c.active:
+	case len(c.needs.anchored) > 0 && hello.ID != c.needs.anchor:
+		return "the locks of this client cannot move until all voters are upgraded"
+	case len(c.needs.secret) > 0 && link.peer.IsOld:
+		return "it cannot take over the locks of a later release; upgrade it"
+	case c.active != nil && c.pin.cluster == "" && c.needs.span != Never:
+		// The agent in use has granted a lock before it named its cluster.
+		return "the cluster of this client's locks is not known yet"
+	}
+	return c.pin.admit(c.timers.Now, link.Agent, hello)
+}
+
+func (c *Chooser) onHello(link *Link, hello *wire.Reply) {
+	now, present := c.timers.Now, c.active
+	if link.isRetired {
+		return
+	}
+	isWanted := c.failingAt() <= now
+	link.awaitsHello = false
+	if hello.IsTransient() && link == present {
+		link.unreadySince = Min(link.unreadySince, now)
+		return
+	}
+	if objection := c.objection(link, hello); objection != "" {
+		c.OnDisconnected(link, objection, "")
+		return
+	}
+	switch {
+	case hello.Ready:
+		link.unreadySince = Never
+	case link.hello == nil: // an agent that was never ready gets no patience
+		link.unreadySince = -Never
+	default:
+		link.unreadySince = Min(link.unreadySince, now)
+	}
+	link.hello = hello
+	switch {
+	case link == present:
+		c.roundTrip = Min(now-link.greetedAt, time.Second/2)
+	case present == nil, c.silentAt(present) <= now, isWanted && hello.Ready && hello.ID != present.hello.ID:
+		c.activate(link)
+	default:
+		c.OnDisconnected(link, "", "")
+	}
+}
+
+func (c *Chooser) activate(link *Link) {
+	if former := c.active; former != nil {
+		former.isRetired = former.peer.IsOld && former.peer.IsLocal
+	}
+	c.active = link
+	c.dismiss(c.isCandidate)
+	c.nextAgent = (link.Agent + 1) % len(c.names)
+	c.failures, c.abandoned, c.dialAt = 0, 0, c.timers.Now
+	c.problems, c.distrust = make([]string, len(c.names)), map[int]string{}
+	c.onChange()
+}
+
+func (c *Chooser) dismiss(isUnwanted func(*Link) bool) {
+	kept := c.Links[:0]
+	for _, link := range c.Links {
+		if link.IsClosed = isUnwanted(link); !link.IsClosed {
+			kept = append(kept, link)
+		}
+	}
+	c.Links = kept
+}
+
+func (c *Chooser) dial() {
+	now, agent := c.timers.Now, c.nextAgent
+	c.nextAgent, c.dialAt = (agent+1)%len(c.names), now+dialStagger
+	var oldest *Link
+	count := 0
+	for _, link := range c.Links {
+		if link.Agent == agent && !link.isRetired {
+			if count++; oldest == nil && link != c.active {
+				oldest = link
+			}
+		}
+	}
+	if count >= linksPerAgentMax {
+		if now-oldest.openedAt < doubled(dialPatience, c.abandoned, 2) {
+			return
+		}
+		c.abandoned++
+		c.dismiss(func(each *Link) bool { return each == oldest })
+	}
+	c.Links = append(c.Links, &Link{Agent: agent, pending: map[int64]Handler{}, openedAt: now, unreadySince: Never})
+}

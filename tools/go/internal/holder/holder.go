@@ -1,0 +1,273 @@
+// Package holder is the client's side of tools/docs/contract.md. It does no I/O,
+// reads no clock, and is not safe for concurrent use.
+//
+// After each batch of events the driver calls Flush. It then opens and closes
+// connections to match Chooser.Links, and sends their outboxes.
+package holder
+
+import (
+	"net/http"
+	"time"
+
+	"example.com/cachalot/internal/wire"
+)
+
+// Config has the settings of a Holder.
+type Config struct {
+	Agents  []string // for messages
+	Timeout time.Duration
+	Secret  string        // random, of at least 32 characters
+	Slack   time.Duration // by which the clock may lag
+}
+
+// Holder answers each call once, keeps its locks valid at any agent, and releases
+// them when the application has stopped using them.
+type Holder struct {
+	Timers   Timers
+	Chooser  *Chooser
+	Calls    Calls
+	Leases   Leases
+	IsClosed bool
+
+	timeout   time.Duration
+	who       wire.Who
+	number    int64           // for idempotency keys and writes
+	postponed map[*Lease]bool // releases that wait for the end of a minimum hold
+}
+
+// New returns a holder without locks.
+func New(config Config) *Holder {
+	h := &Holder{timeout: config.Timeout, who: wire.Who{Secret: config.Secret}, postponed: map[*Lease]bool{}}
+	h.Chooser = newChooser(config.Agents, &h.Timers, h.onLinkChanged)
+	h.Calls = Calls{timers: &h.Timers, chooser: h.Chooser, open: map[*Call]struct{}{}}
+	h.Leases = Leases{
+		timers: &h.Timers, chooser: h.Chooser, who: &h.who, slack: config.Slack, byToken: map[int64]*Lease{},
+		onExpiry: func(lease *Lease) { h.Release(lease, "", nil) },
+	}
+	return h
+}
+
+func closed() *wire.Reply { return wire.Failure(0, "closed", "") }
+
+func notHeld(lease *Lease) *wire.Reply {
+	return wire.Failure(http.StatusConflict, "not-held", lease.LossText)
+}
+
+func ignore(*wire.Reply) {}
+
+// IsIdle reports that it holds nothing, and has nothing to ask or to clean up.
+func (h *Holder) IsIdle() bool {
+	return len(h.Calls.open) == 0 && len(h.Leases.byToken) == 0 && len(h.postponed) == 0
+}
+
+// Flush returns when it must be called again.
+func (h *Holder) Flush() time.Duration {
+	h.Timers.fire()
+	if refusal := h.Chooser.takeDistrust(); refusal != nil {
+		h.Calls.refuseAll(refusal)
+	}
+	h.Leases.flush()
+	h.Calls.flush()
+	h.Chooser.needs.isBusy = !h.IsIdle()
+	return Min(h.Chooser.flush(), h.Timers.next())
+}
+
+// Begin starts a call.
+func (h *Holder) Begin(call *Call) {
+	if h.IsClosed {
+		call.OnDone(closed())
+	} else {
+		h.Calls.begin(call)
+	}
+}
+
+// Close refuses all calls. The application has stopped using all locks.
+func (h *Holder) Close() {
+	h.IsClosed = true
+	h.Calls.refuseAll(closed())
+	for _, lease := range h.Leases.inOrder() {
+		h.Leases.Stop(lease, Released, "")
+		h.Release(lease, "", nil)
+	}
+	for lease := range h.postponed {
+		h.Timers.Stop(&lease.timer)
+		delete(h.postponed, lease)
+	}
+}
+
+// Renew returns a call that extends the lease to ttl, which later renewals use too.
+func (h *Holder) Renew(lease *Lease, ttl time.Duration, onDone Handler) *Call {
+	call := &Call{
+		Route: "renew", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: h.Timers.Now + h.timeout,
+		HasEffect: true, decisive: []string{"not-held"},
+		Prepare: func(link *Link, body *wire.Body) bool {
+			body.TTL, body.Binds = wire.Duration(ttl), lease.bindsTo(link)
+			return true
+		},
+	}
+	call.OnDone = func(reply *wire.Reply) {
+		if reply.IsOK() {
+			lease.Terms.TTL, lease.leaseEnd = ttl, Max(lease.leaseEnd, call.sentAt+ttl)
+			lease.margin = Min(lease.margin, ttl/10)
+		}
+		if call.isDecidedBy(reply) {
+			h.Leases.onResult(lease, call.sentAt, &reply.Item, true)
+		}
+		onDone(reply)
+	}
+	return call
+}
+
+// Write returns a call that sets the value of one of the lease's keys.
+func (h *Holder) Write(lease *Lease, key, value string, stays bool, onDone Handler) *Call {
+	call := &Call{
+		Route: "value", Body: wire.BodyOf(wire.NameOf(key, lease.Name.Token), lease.Who),
+		AnswerBy: h.Timers.Now + h.timeout, OnDone: onDone, HasEffect: true,
+		// Only its number keeps a repeated write from overtaking a later one.
+		IsOnce: !lease.ordersWrites || lease.Who.Secret == "",
+		onRefusal: func(reply *wire.Reply) {
+			if reply.Status == http.StatusServiceUnavailable {
+				h.Leases.onResult(lease, 0, &reply.Item, false)
+			}
+		},
+	}
+	call.Body.Value, call.Body.Stays = wire.Bytes(value), stays
+	if !call.IsOnce {
+		h.number++
+		call.Body.Number = h.number
+	}
+	call.Prepare = func(*Link, *wire.Body) bool {
+		if lease.Loss != 0 {
+			h.Calls.Finish(call, notHeld(lease))
+		}
+		return lease.Loss == 0 && lease.isHere
+	}
+	return call
+}
+
+// Release says that the application has stopped using the lease. The release
+// outlasts onDone if necessary. onDone may be nil.
+func (h *Holder) Release(lease *Lease, heir string, onDone Handler) {
+	if !h.Leases.Remove(lease) {
+		if onDone != nil {
+			onDone(notHeld(lease))
+		}
+		return
+	}
+	if lease.isConfirmed {
+		h.Leases.Stop(lease, Released, "")
+	} else if lease.Loss == 0 {
+		lease.Loss = Released
+	}
+	if lease.Loss != Released || !lease.isConfirmed || heir != "" || lease.heldUntil <= h.Timers.Now {
+		h.giveBack(lease, heir, onDone)
+		return
+	}
+	h.unpin(lease)
+	if lease.leaseEnd > lease.heldUntil {
+		h.postponed[lease] = true
+		h.Timers.Set(&lease.timer, lease.heldUntil, func() {
+			delete(h.postponed, lease)
+			h.giveBack(lease, "", nil)
+		})
+	}
+	if onDone != nil {
+		onDone(wire.OK())
+	}
+}
+
+// Detach says that the application has stopped using the lease. It stays held
+// for ttl, or else is released. REQUIRES: it has no Loss.
+func (h *Holder) Detach(lease *Lease, ttl time.Duration, onDone Handler) {
+	h.Leases.Remove(lease)
+	h.Leases.Stop(lease, Released, "")
+	answerBy := h.Timers.Now + h.timeout
+	end := func(reply *wire.Reply) {
+		if reply.IsOK() {
+			h.unpin(lease)
+		} else {
+			h.giveBack(lease, "", nil)
+		}
+		onDone(reply)
+	}
+	var renew func()
+	onUnbound := func(reply *wire.Reply) {
+		if reply.Outcome == "not-held" {
+			renew() // it is bound to another connection than this one
+		} else {
+			end(reply)
+		}
+	}
+	renew = func() {
+		renewal := h.Renew(lease, ttl, func(reply *wire.Reply) {
+			if reply.IsOK() && lease.bindsTo(h.Chooser.active) {
+				h.Begin(&Call{Route: "detach", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: answerBy, OnDone: onUnbound})
+			} else {
+				end(reply)
+			}
+		})
+		renewal.AnswerBy = answerBy
+		h.Begin(renewal)
+	}
+	renew()
+}
+
+func (h *Holder) giveBack(lease *Lease, heir string, onDone Handler) {
+	now := h.Timers.Now
+	call := &Call{
+		Route: "release", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: now + h.timeout,
+		HasEffect: true, isCleanUp: true, decisive: []string{"not-held"},
+	}
+	call.Body.Heir, call.Body.IsLost = []byte(heir), lease.IsGone && lease.isConfirmed
+	answer := func(reply *wire.Reply) {
+		h.Timers.Stop(&lease.timer)
+		if once := onDone; once != nil {
+			onDone = nil
+			once(reply)
+		}
+	}
+	if onDone != nil {
+		h.Timers.Set(&lease.timer, call.AnswerBy, func() {
+			answer(wire.Unknown(h.Calls.Explain(call).Text + "; the release is retried in the background"))
+		})
+	}
+	// A lock that cannot move must not keep the client from other agents for long.
+	if lease.IsPortable {
+		call.AnswerBy = Max(call.AnswerBy, Max(lease.leaseEnd, now+lease.Terms.TTL))
+	}
+	call.OnDone = func(reply *wire.Reply) {
+		h.unpin(lease)
+		// An earlier copy, or the revocation, has released it.
+		if reply.Outcome == "not-held" && (call.isInDoubt || lease.Loss == Revoked) {
+			if reply = wire.OK(); heir != "" {
+				reply = wire.Unknown("the lock is released; its successor is unknown")
+			}
+		}
+		answer(reply)
+	}
+	h.Calls.begin(call)
+}
+
+// pin keeps the client from agents that could neither renew nor release the lease.
+func (h *Holder) pin(lease *Lease, link *Link) {
+	needs := &h.Chooser.needs
+	if !lease.IsPortable {
+		needs.anchor, needs.anchored[lease.Name.Token] = link.hello.ID, true
+	}
+	if lease.Who.Secret != "" {
+		needs.secret[lease.Name.Token] = true
+	}
+}
+
+func (h *Holder) unpin(lease *Lease) {
+	delete(h.Chooser.needs.anchored, lease.Name.Token)
+	delete(h.Chooser.needs.secret, lease.Name.Token)
+}
+
+func (h *Holder) onLinkChanged() {
+	if link := h.Chooser.active; link != nil && h.who.FirstCaller == "" {
+		h.who.FirstCaller = link.hello.Caller
+	}
+	h.Leases.onLinkChanged()
+	h.Calls.onLinkChanged()
+}

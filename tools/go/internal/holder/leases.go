@@ -1,0 +1,319 @@
+package holder
+
+import (
+	"sort"
+	"time"
+
+	"example.com/cachalot/internal/wire"
+)
+
+const (
+	ttlMin   = 100 * time.Millisecond
+	askPause = 50 * time.Millisecond
+	// For a lock of which no notice tells.
+	pollInterval = time.Second
+	// Renewals that are due within this time of each other share a request.
+	batchInterval    = 250 * time.Millisecond
+	batchLocksMax    = 256
+	batchKeyBytesMax = 16384
+	// The application is told to stop a tenth of the validity early, but at most this.
+	marginMax = time.Second
+)
+
+// Loss says why the application must stop using a lock.
+type Loss int
+
+// The zero Loss is none.
+const (
+	Released Loss = iota + 1
+	Expired
+	Revoked
+	Disowned // an agent has answered that it is not held
+)
+
+// Terms say how a lock is kept.
+type Terms struct {
+	TTL         time.Duration
+	Renews      bool
+	HoldAtLeast time.Duration
+}
+
+// Lease is one grant.
+type Lease struct {
+	Claim      wire.Claim
+	Name       wire.Name
+	Who        wire.Who // under which it was acquired
+	Terms      Terms
+	IsPortable bool
+	Values     []string
+
+	// ValidUntil is never extended after a Loss.
+	ValidUntil time.Duration
+	Loss       Loss
+	LossText   string
+	// IsGone says that it has expired, or that an agent has denied that it is held.
+	IsGone bool
+
+	onChange     func() // called when it is confirmed, and when it gets a Loss
+	ordersWrites bool
+	isConfirmed  bool // it has been valid, so the application may have it
+	margin       time.Duration
+	leaseEnd     time.Duration // that its holder has asked for
+	heldUntil    time.Duration // the end of its minimum hold
+	isHere       bool          // the present agent has it
+	isAsking     bool
+	askAt        time.Duration
+	renewAt      time.Duration
+	timer        Timer
+}
+
+// StopAt returns when the application is told to stop, unless the lease is extended.
+func (l *Lease) StopAt() time.Duration { return l.ValidUntil - l.margin }
+
+// bindsTo reports whether the death of this process is to free it.
+func (l *Lease) bindsTo(link *Link) bool { return link.peer.IsLocal && l.Terms.HoldAtLeast == 0 }
+
+// Leases keeps locks valid, and knows until when they are (contract.md, section 1).
+type Leases struct {
+	timers   *Timers
+	chooser  *Chooser
+	who      *wire.Who
+	slack    time.Duration
+	onExpiry func(*Lease)
+	byToken  map[int64]*Lease
+	due      []*Lease
+	listenAt time.Duration
+}
+
+// Count returns the number of locks that are kept.
+func (s *Leases) Count() int { return len(s.byToken) }
+
+func (s *Leases) has(lease *Lease) bool { return s.byToken[lease.Name.Token] == lease }
+
+func (s *Leases) inOrder() []*Lease {
+	leases := make([]*Lease, 0, len(s.byToken))
+	for _, lease := range s.byToken {
+		leases = append(leases, lease)
+	}
+	sort.Slice(leases, func(i, j int) bool { return leases[i].Name.Token < leases[j].Name.Token })
+	return leases
+}
+
+func (s *Leases) add(lease *Lease, sentAt time.Duration, grant *wire.Item) {
+	s.byToken[lease.Name.Token] = lease
+	terms := lease.Terms
+	lease.leaseEnd = sentAt + terms.TTL
+	// After a wait the promise, counted from the request, is used up.
+	isFresh := s.timers.Now-sentAt < time.Duration(grant.ValidMs)*time.Millisecond/4
+	// The first lease is short, and these two rely on all of theirs.
+	isShort := terms.HoldAtLeast > 0 || terms.TTL > validityMax && !terms.Renews
+	if grant.MustRelease != nil || isFresh && !isShort {
+		s.onResult(lease, sentAt, grant, true)
+	} else {
+		s.review(lease)
+	}
+}
+
+// Remove stops keeping a lease. It returns false if that was done before.
+func (s *Leases) Remove(lease *Lease) bool {
+	if !s.has(lease) {
+		return false
+	}
+	delete(s.byToken, lease.Name.Token)
+	s.timers.Stop(&lease.timer)
+	if len(s.byToken) == 0 {
+		s.chooser.needs.span, s.chooser.needs.stalledSince = Never, Never
+	}
+	return true
+}
+
+// Stop tells the application. The release waits for it, or for the end of validity.
+func (s *Leases) Stop(lease *Lease, loss Loss, text string) {
+	if lease.Loss == 0 {
+		lease.Loss, lease.LossText = loss, text
+		lease.onChange()
+	}
+}
+
+// onResult takes in the answer to a renewal or a check, or a notice.
+func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item, isRenewal bool) {
+	if !s.has(lease) {
+		return
+	}
+	switch demand := result.MustRelease; {
+	case demand != nil:
+		s.Stop(lease, Revoked, wire.Join(demand.Text, demand.TextBase64))
+	case result.Outcome == "not-held":
+		lease.IsGone = true
+		s.Stop(lease, Disowned, result.Text)
+	case result.Outcome != "ok":
+		lease.isHere, lease.askAt = false, s.timers.Now+askPause
+	case lease.Loss == 0 && (s.timers.Now < lease.StopAt() || !lease.isConfirmed):
+		lease.isHere = lease.isHere || isRenewal
+		s.extend(lease, sentAt, time.Duration(result.ValidMs)*time.Millisecond, isRenewal)
+	}
+	if s.has(lease) {
+		s.review(lease)
+	}
+}
+
+func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal bool) {
+	now := s.timers.Now
+	// A promise counts from before its request was sent, less 0.1% for the rates of the clocks.
+	end := Min(sentAt+promise-promise/1000-s.slack, lease.leaseEnd)
+	lease.ValidUntil = Max(lease.ValidUntil, end)
+	quarter := Max((lease.ValidUntil-sentAt)/4, askPause/2)
+	if isRenewal {
+		if lease.renewAt = sentAt + quarter; quarter > 4*batchInterval {
+			lease.renewAt -= lease.renewAt % batchInterval
+		}
+	}
+	lease.askAt = Max(lease.renewAt, now+askPause/2)
+	if pollAt := now + Min(quarter, pollInterval); lease.Who.Secret == "" && (pollAt < lease.askAt || lease.renewAt <= now) {
+		lease.askAt = pollAt
+	}
+	if lease.isConfirmed {
+		return
+	}
+	lease.margin = Min(Min(promise, lease.Terms.TTL)/10, marginMax)
+	if lease.StopAt() > now {
+		s.chooser.needs.span = Min(s.chooser.needs.span, promise)
+		lease.isConfirmed = true
+		lease.onChange()
+	}
+}
+
+func (s *Leases) review(lease *Lease) {
+	now, due := s.timers.Now, Never
+	if lease.isConfirmed {
+		if due = lease.StopAt(); due <= now {
+			due, lease.IsGone = lease.ValidUntil, lease.IsGone || lease.ValidUntil <= now
+			s.Stop(lease, Expired, "")
+		}
+		if due <= now {
+			s.onExpiry(lease)
+			return
+		}
+	}
+	if lease.Loss == 0 && !lease.isAsking {
+		if lease.isAsking = lease.askAt <= now; lease.isAsking {
+			s.due = append(s.due, lease)
+		} else {
+			due = Min(due, lease.askAt)
+		}
+	}
+	s.timers.Set(&lease.timer, due, func() { s.review(lease) })
+}
+
+func (s *Leases) onLinkChanged() {
+	s.due, s.listenAt, s.chooser.needs.stalledSince = nil, 0, Never
+	for _, lease := range s.inOrder() {
+		lease.isHere, lease.isAsking, lease.askAt = false, false, 0
+		s.review(lease)
+	}
+}
+
+type batch struct {
+	body     wire.Body
+	leases   []*Lease
+	keyBytes int
+}
+
+func (s *Leases) flush() {
+	link := s.chooser.active
+	if link == nil || len(s.byToken) == 0 {
+		return
+	}
+	if s.listenAt <= s.timers.Now && !link.peer.IsOld {
+		s.listenAt = Never
+		link.ask("notices", &wire.Body{Who: *s.who, Wait: "60s"}, func(reply *wire.Reply) { s.onNotices(link, reply) })
+	}
+	var open [4]*batch // by secret and binding
+	due := s.due
+	s.due = nil
+	for _, lease := range due {
+		entry, isNeeded := s.entry(lease)
+		if !isNeeded {
+			continue
+		}
+		kind, size := 0, len(lease.Name.Key)+len(lease.Name.KeyBase64)
+		if lease.Who.Secret != "" {
+			kind = 2
+		}
+		if lease.bindsTo(link) {
+			kind++
+		}
+		if b := open[kind]; b == nil || len(b.leases) == batchLocksMax || b.keyBytes+size > batchKeyBytesMax {
+			open[kind] = s.beginBatch(link, lease)
+		}
+		b := open[kind]
+		b.body.Locks, b.leases, b.keyBytes = append(b.body.Locks, entry), append(b.leases, lease), b.keyBytes+size
+	}
+}
+
+// entry returns what to ask for the lease: a renewal, a check, or nothing.
+func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
+	now, terms, entry := s.timers.Now, lease.Terms, wire.Renewal{Name: lease.Name}
+	isDue := now >= lease.renewAt || !lease.isHere
+	isCutShort := lease.leaseEnd-lease.ValidUntil > ttlMin+terms.TTL/100
+	switch {
+	case lease.Loss != 0:
+		return entry, false
+	case !lease.isConfirmed:
+		lease.heldUntil = now + terms.HoldAtLeast
+		lease.leaseEnd = Max(now+terms.TTL, lease.heldUntil)
+	case isDue && terms.Renews:
+		lease.leaseEnd = Max(lease.leaseEnd, now+terms.TTL)
+	case !lease.isHere:
+	case lease.Who.Secret == "" && !(isDue && isCutShort):
+		return entry, true
+	case !isCutShort:
+		if lease.isAsking, lease.askAt = false, Never; terms.Renews {
+			lease.askAt = lease.renewAt
+		}
+		s.review(lease)
+		return entry, false
+	}
+	// A move does not prolong the lock.
+	entry.TTL = wire.Duration(Max(lease.leaseEnd-now, ttlMin))
+	return entry, true
+}
+
+// beginBatch puts a request into the outbox, to which the rest of the turn adds.
+func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
+	b := &batch{body: wire.Body{Who: first.Who, Binds: first.bindsTo(link)}}
+	sentAt, needs := s.timers.Now, &s.chooser.needs
+	needs.stalledSince = Min(needs.stalledSince, sentAt)
+	link.ask("renew-many", &b.body, func(reply *wire.Reply) {
+		if link != s.chooser.active {
+			return
+		}
+		results := reply.Locks
+		if len(results) != len(b.leases) {
+			// A refusal of the batch says nothing about its locks.
+			results = make([]wire.Item, len(b.leases))
+		}
+		for i, lease := range b.leases {
+			if outcome := results[i].Outcome; outcome == "ok" || outcome == "not-held" {
+				needs.stalledSince = Never
+			}
+			lease.isAsking = false
+			s.onResult(lease, sentAt, &results[i], b.body.Locks[i].TTL != "")
+		}
+	})
+	return b
+}
+
+func (s *Leases) onNotices(link *Link, reply *wire.Reply) {
+	if link != s.chooser.active {
+		return
+	}
+	if s.listenAt = s.timers.Now; !reply.IsOK() {
+		s.listenAt += pollInterval
+	}
+	for i := range reply.Notices {
+		if lease := s.byToken[reply.Notices[i].Token]; lease != nil {
+			s.onResult(lease, 0, &reply.Notices[i], false)
+		}
+	}
+}

@@ -1,0 +1,232 @@
+package cachalot
+
+import (
+	"context"
+	"time"
+
+	"example.com/cachalot/internal/holder"
+	"example.com/cachalot/internal/wire"
+)
+
+// A watch that its caller has left counts against the agent's limit for so long.
+const watchPoll = "10s"
+
+// LockInfo describes one holder of a lock.
+type LockInfo struct {
+	Key       string
+	Token     Token
+	Owner     string
+	Agent     string        // the member through which the lock is held
+	Remaining time.Duration // of the lease, when the agent answered
+	Mode      Mode          // empty for a semaphore
+	Takes     int           // of a semaphore's permits
+	Revoked   string        // the reason, if it was revoked and is not released yet
+}
+
+// Waiter describes one request in a queue.
+type Waiter struct {
+	Owner string
+	Agent string
+	Mode  Mode // empty for a semaphore
+	Takes int  // of a semaphore's permits
+}
+
+// LockState is one lock at one instant.
+type LockState struct {
+	Holders []LockInfo
+	Waiters []Waiter // the next one first
+	More    bool     // there are more than 1000 holders or waiters
+	Value   string
+	Cursor  string // a watch from here misses nothing
+}
+
+// MemberInfo describes one member of the cluster.
+type MemberInfo struct {
+	Name, Address, State, Role string
+}
+
+// Event is something that happened to a lock.
+type Event struct {
+	// Kind is "granted", "wanted", "gave-up", "value-set", "revoked", "released",
+	// "lost", "expired", "session-ended" or "delay-ended". "missed" stands for
+	// events that the cluster no longer has: read the locks again.
+	Kind   string
+	Key    string
+	Token  Token // zero for a waiter
+	Owner  string
+	Agent  string
+	Value  string // of "value-set"
+	Reason string // of "revoked"
+}
+
+func toLockInfo(item *wire.Item) LockInfo {
+	return LockInfo{
+		Key:       item.ExactKey(),
+		Token:     Token(item.Token),
+		Owner:     wire.Join(item.Owner, item.OwnerBase64),
+		Agent:     item.Agent(),
+		Remaining: time.Duration(item.RemainingMs) * time.Millisecond,
+		Mode:      Mode(item.Mode),
+		Takes:     item.Takes,
+		Revoked:   wire.Join(item.Revoked, item.RevokedBase64),
+	}
+}
+
+// toHolders leaves out keys that have only a value or waiters.
+func toHolders(items []wire.Item) (holders []LockInfo) {
+	for i := range items {
+		if items[i].Token != 0 {
+			holders = append(holders, toLockInfo(&items[i]))
+		}
+	}
+	return holders
+}
+
+// ask repeats a call for patience, which may be holder.Never.
+func (c *Coordinator) ask(ctx context.Context, call holder.Call, patience time.Duration) (*wire.Reply, *Error) {
+	if c.invalid != nil {
+		return nil, c.invalid
+	}
+	return c.driver.call(ctx, func(onDone holder.Handler) *holder.Call {
+		call.AnswerBy, call.OnDone = c.driver.holder.Timers.Now+patience, onDone
+		return &call
+	})
+}
+
+func (c *Coordinator) read(ctx context.Context, route string, body wire.Body) (*wire.Reply, *Error) {
+	return c.ask(ctx, holder.Call{Route: route, Body: body}, c.config.Timeout)
+}
+
+func (c *Coordinator) awaitReady(ctx context.Context) *Error {
+	isReady := func(link *holder.Link, _ *wire.Body) bool { return link.IsReady() }
+	_, err := c.ask(ctx, holder.Call{Route: "hello", Prepare: isReady}, c.config.Timeout)
+	return err
+}
+
+// Get returns the holders, waiters and value of key.
+func (c *Coordinator) Get(ctx context.Context, key string) (*LockState, error) {
+	state, err := c.get(ctx, key, c.config.Timeout)
+	return state, err.of("get", key)
+}
+
+func (c *Coordinator) get(ctx context.Context, key string, patience time.Duration) (*LockState, *Error) {
+	reply, err := c.ask(ctx, holder.Call{Route: "lock", Body: wire.BodyOf(wire.NameOf(key, 0), wire.Who{})}, patience)
+	if err != nil {
+		return nil, err
+	}
+	state := &LockState{Holders: toHolders(reply.Locks), More: reply.More, Value: wire.Join(reply.Value, reply.ValueBase64), Cursor: reply.Cursor}
+	for i := range reply.Waiters {
+		info := toLockInfo(&reply.Waiters[i])
+		state.Waiters = append(state.Waiters, Waiter{info.Owner, info.Agent, info.Mode, info.Takes})
+	}
+	return state, nil
+}
+
+// List returns the holders of all keys that begin with prefix, ordered by key.
+// A long list is read in pages, and is then not a snapshot.
+func (c *Coordinator) List(ctx context.Context, prefix string) ([]LockInfo, error) {
+	var locks []LockInfo
+	for body := (wire.Body{Prefix: wire.Bytes(prefix)}); ; {
+		page, err := c.read(ctx, "locks", body)
+		if err != nil {
+			return nil, err.of("list", prefix)
+		}
+		if locks = append(locks, toHolders(page.Locks)...); !page.More || len(page.Locks) == 0 {
+			return locks, nil
+		}
+		last := &page.Locks[len(page.Locks)-1]
+		body.After, body.AfterToken = []byte(last.ExactKey()), last.Token
+	}
+}
+
+// Members lists the members of the cluster by name.
+func (c *Coordinator) Members(ctx context.Context) ([]MemberInfo, error) {
+	reply, err := c.read(ctx, "members", wire.Body{})
+	if err != nil {
+		return nil, err.of("list the members", "")
+	}
+	members := make([]MemberInfo, len(reply.Members))
+	for i, each := range reply.Members {
+		members[i] = MemberInfo{each.MemberName, each.Address, each.State, each.Role}
+	}
+	return members, nil
+}
+
+// Verify asks the leader whether token holds key. It fails with ErrNotHeld if not.
+func (c *Coordinator) Verify(ctx context.Context, key string, token Token) error {
+	_, err := c.read(ctx, "verify", wire.BodyOf(wire.NameOf(key, int64(token)), wire.Who{}))
+	return err.of("verify", key)
+}
+
+// Revoke tells the holder of key with token, or all its holders if token is zero,
+// to release it. The lock passes on when they have, or within about a minute.
+func (c *Coordinator) Revoke(ctx context.Context, key string, token Token, reason string) error {
+	// A repetition could hit the next holder, so it first finds an agent that answers.
+	err := c.awaitReady(ctx)
+	if err == nil {
+		call := holder.Call{Route: "revoke", Body: wire.BodyOf(wire.NameOf(key, int64(token)), wire.Who{}), HasEffect: true, IsOnce: true}
+		call.Body.Reason = []byte(reason)
+		_, err = c.ask(ctx, call, c.config.Timeout)
+	}
+	return err.of("revoke", key)
+}
+
+// WatchOptions are the settings of one Watch. Every field is optional.
+type WatchOptions struct {
+	// Prefix watches all keys that begin with the given one.
+	Prefix bool
+	// Cursor, from Get, says where to begin. The default is now.
+	Cursor string
+}
+
+// Watcher reads events in order. It is not safe for concurrent use, and needs
+// no closing.
+type Watcher struct {
+	coordinator *Coordinator
+	key         string
+	body        wire.Body
+	events      []Event
+}
+
+// Watch returns a Watcher of key. options may be nil.
+func (c *Coordinator) Watch(ctx context.Context, key string, options *WatchOptions) (*Watcher, error) {
+	w := &Watcher{coordinator: c, key: key}
+	if options != nil && options.Prefix {
+		w.body.Prefix = wire.Bytes(key)
+	} else {
+		w.body.Name = wire.NameOf(key, 0)
+	}
+	if options != nil && options.Cursor != "" {
+		w.body.Cursor = options.Cursor
+		return w, nil
+	}
+	reply, err := c.read(ctx, "events", w.body)
+	if err != nil {
+		return nil, err.of("watch", key)
+	}
+	w.body.Cursor = reply.Cursor
+	return w, nil
+}
+
+// Next waits for the next event, through outages of any length, until ctx ends.
+func (w *Watcher) Next(ctx context.Context) (Event, error) {
+	w.body.Wait = watchPoll
+	for len(w.events) == 0 {
+		reply, err := w.coordinator.ask(ctx, holder.Call{Route: "events", Body: w.body, Waits: true}, holder.Never)
+		if err != nil {
+			return Event{}, err.of("watch", w.key)
+		}
+		if w.body.Cursor = reply.Cursor; reply.Missed {
+			return Event{Kind: "missed", Key: w.key}, nil
+		}
+		for i := range reply.Events {
+			item := &reply.Events[i]
+			info := toLockInfo(item)
+			value, reason := wire.Join(item.Value, item.ValueBase64), wire.Join(item.Reason, item.ReasonBase64)
+			w.events = append(w.events, Event{item.Event, info.Key, info.Token, info.Owner, info.Agent, value, reason})
+		}
+	}
+	event := w.events[0]
+	w.events = w.events[1:]
+	return event, nil
+}

@@ -1,0 +1,147 @@
+"""Repeats requests until each has one true answer (contract.md, section 2). No I/O."""
+
+from __future__ import annotations
+
+import collections
+from typing import Optional
+
+from cachalot._chooser import Chooser, Handler, Link
+from cachalot._timers import NEVER, Timer, Timers
+from cachalot._wire import Json, Reply
+
+# It doubles four times.
+_RETRY_PAUSE = 0.05
+_UNPREPARED_PAUSE = 0.02
+# Open requests on a link, beyond which calls that wait, and then all calls, are held back. The
+# agent refuses any request beyond 16,384, even a renewal.
+_OPEN_MAX = {True: 7000, False: 12000}
+
+
+class Call:
+    """One request with its retries."""
+
+    # Whether the agent may withhold its answer.
+    waits = False
+    has_effect = False
+    # Whether it may be sent again after it may have taken effect.
+    is_repeatable = True
+    # Whether it goes on although no agent trusts the client, or the client is closed.
+    is_clean_up = False
+    # Answers that hold whatever became of earlier copies.
+    decisive: tuple[str, ...] = ("ok",)
+
+    def __init__(self, route: str, body: Json, answer_by: float, on_done: Handler) -> None:
+        self.route = route
+        self.body = body
+        self.answer_by = answer_by
+        self.on_done = on_done
+        # Where a copy is open, and when the latest copy was sent.
+        self.link: Optional[Link] = None
+        self.sent_at = NEVER
+        # An earlier copy may have had an effect.
+        self.is_in_doubt = False
+        self.refusal: Optional[Reply] = None
+        self.retries = 0
+        self.deadline: Optional[Timer] = None
+        self.pause: Optional[Timer] = None
+
+    def prepare(self, link: Link) -> Optional[Json]:
+        """The body of the next copy. None: it cannot be sent yet."""
+        return self.body
+
+    def should_retry(self, reply: Reply) -> bool:
+        return reply.is_transient
+
+    def on_late_reply(self, link: Link, reply: Reply) -> None:
+        """Takes the reply to a copy that is no longer awaited."""
+
+
+class Calls:
+    def __init__(self, timers: Timers, chooser: Chooser) -> None:
+        # In the order of their beginnings.
+        self.open: dict[Call, None] = {}
+        self._timers = timers
+        self._chooser = chooser
+        self._queues: dict[bool, collections.deque[Call]] = {
+            waits: collections.deque() for waits in (False, True)
+        }
+
+    def begin(self, call: Call) -> None:
+        self.open[call] = None
+        call.deadline = self._timers.set(call.answer_by, lambda: self.give_up(call))
+        self._queues[call.waits].append(call)
+
+    def finish(self, call: Call, reply: Reply) -> None:
+        """Answers it, unless it has been answered."""
+        if call not in self.open:
+            return
+        del self.open[call]
+        self._timers.cancel(call.deadline)
+        self._timers.cancel(call.pause)
+        call.is_in_doubt |= call.has_effect and call.link is not None
+        call.link = None
+        if call.is_in_doubt and reply.outcome not in call.decisive:
+            reply = Reply(reply.status, reply.body | {"effect": "unknown"})
+        elif reply.is_unknown and not call.has_effect:
+            reply = Reply(reply.status, reply.body | {"effect": "refused"})
+        call.on_done(reply)
+
+    def explain(self, call: Call) -> Reply:
+        """Why it has no answer yet."""
+        problem = self._chooser.problem()
+        if problem or call.refusal is None:
+            return Reply.failure("unavailable", problem or "no answer from the agent in time")
+        return call.refusal
+
+    def give_up(self, call: Call) -> None:
+        self.finish(call, self.explain(call))
+
+    def refuse_all(self, reply: Reply) -> None:
+        for call in [each for each in self.open if not each.is_clean_up]:
+            self.finish(call, reply)
+
+    def on_link_changed(self) -> None:
+        for queue in self._queues.values():
+            queue.clear()
+        for call in list(self.open):
+            call.is_in_doubt |= call.has_effect and call.link is not None
+            call.link, call.retries = None, 0
+            self._timers.cancel(call.pause)
+            if call.is_in_doubt and not call.is_repeatable:
+                self.finish(call, Reply.failure("unavailable", "the connection broke"))
+            else:
+                self._queues[call.waits].append(call)
+
+    def flush(self) -> None:
+        link = self._chooser.active
+        for waits, queue in self._queues.items():
+            while queue and (link is None or len(link.pending) < _OPEN_MAX[waits]):
+                if link is None and queue[0] in self.open:
+                    break
+                call = queue.popleft()
+                if link is not None and call in self.open:
+                    self._send(call, link)
+
+    def _send(self, call: Call, link: Link) -> None:
+        body = call.prepare(link)
+        if body is not None:
+            call.link, call.sent_at = link, self._timers.now
+            link.ask(call.route, body, lambda reply: self._on_reply(call, link, reply))
+        elif call in self.open:
+            self._send_after(call, _UNPREPARED_PAUSE)
+
+    def _send_after(self, call: Call, pause: float) -> None:
+        queue = self._queues[call.waits]
+        call.pause = self._timers.set(self._timers.now + pause, lambda: queue.append(call))
+
+    def _on_reply(self, call: Call, link: Link, reply: Reply) -> None:
+        if call.link is not link:
+            return call.on_late_reply(link, reply)
+        call.link = None
+        if reply.status != 200:
+            call.is_in_doubt |= call.has_effect and reply.is_unknown
+            if call.should_retry(reply) and (call.is_repeatable or not call.is_in_doubt):
+                call.refusal = reply
+                call.retries += 1
+                return self._send_after(call, _RETRY_PAUSE * 2 ** min(call.retries - 1, 4))
+        self.finish(call, reply)

@@ -1,0 +1,286 @@
+"""Chooses the connection on which a client sends its requests (contract.md, section 3). No I/O."""
+
+from __future__ import annotations
+
+from typing import Callable, NamedTuple, Optional
+
+from cachalot._timers import NEVER, Timers
+from cachalot._wire import Json, Reply, read_printable
+
+Handler = Callable[[Reply], None]
+
+_LINKS_PER_AGENT_MAX = 3
+# The next attempt begins beside one that has taken so long (RFC 8305).
+_DIAL_STAGGER = 0.4
+# An attempt may make room for another after this time, which doubles twice.
+_DIAL_PATIENCE = 1.5
+# After all agents have failed. It doubles three times.
+_DIAL_PAUSE = 0.05
+_UNREADY_INTERVAL = 0.1
+# No lock is valid for longer without its cluster.
+VALIDITY_MAX = 60.0
+
+
+class Peer(NamedTuple):
+    """What the driver knows of the other end of a link."""
+
+    is_local: bool = False
+    # An agent of 0.9.1, which knows no secrets and sends no notices.
+    is_old: bool = False
+    # How many addresses its name has.
+    addresses: int = 1
+
+
+class Link:
+    """One connection. The driver opens it, and sends what `outbox` holds."""
+
+    def __init__(self, agent: int, now: float) -> None:
+        self.agent = agent
+        self.peer = Peer()
+        self.outbox: list[Json] = []
+        self.pending: dict[int, Handler] = {}
+        self.hello: Json = {}
+        self.opened_at = self.greeted_at = self.heard_at = now
+        self.awaits_hello = True
+        self.unready_since = NEVER
+        self._last_id = 0
+
+    def ask(self, route: str, body: Json, on_reply: Handler) -> None:
+        self._last_id += 1
+        self.pending[self._last_id] = on_reply
+        self.outbox.append({"id": self._last_id, "route": route, "body": body})
+
+
+class Needs:
+    """What the client's locks and calls ask of an agent."""
+
+    def __init__(self) -> None:
+        self.is_busy = False
+        # The shortest promise for a lock.
+        self.span = NEVER
+        # Since when no renewal was confirmed.
+        self.stalled_since = NEVER
+        # The tokens of locks that only the member `anchor` can renew or release.
+        self.anchored: set[str] = set()
+        self.anchor = ""
+        # The tokens of locks that have a secret.
+        self.secret: set[str] = set()
+
+
+class _ClusterPin:
+    """A recovery changes a cluster's id. So the client follows a member that it knows, or any
+    agent of the same cluster name once none of its locks can be valid."""
+
+    def __init__(self) -> None:
+        self.unreachable_since = NEVER
+        self.cluster = ""
+        self._name: Optional[str] = None
+        self._members: set[tuple[int, str]] = set()
+
+    def admit(self, now: float, agent: int, hello: Json) -> str:
+        """Returns why not."""
+        name, cluster = read_printable(hello, "cluster_name"), hello["cluster"]
+        if self._name not in (None, name):
+            return f'it belongs to cluster "{name}", but this client uses "{self._name}"'
+        self._name = name
+        member = agent, hello["name"]
+        may_succeed = member in self._members or self.unreachable_since + VALIDITY_MAX <= now
+        if self.cluster not in ("", cluster) and not may_succeed:
+            return "it belongs to another cluster" if cluster else "it has not joined the cluster"
+        if cluster:
+            self.cluster = cluster
+            self._members.add(member)
+        return ""
+
+
+class Chooser:
+    """Keeps its connection until it has found a better one."""
+
+    def __init__(self, names: list[str], timers: Timers, on_change: Callable[[], None]) -> None:
+        self.needs = Needs()
+        # The driver keeps exactly these open.
+        self.links: list[Link] = []
+        self.active: Optional[Link] = None
+        self.was_reached = False
+        self._names = names
+        self._timers = timers
+        self._on_change = on_change
+        self._pin = _ClusterPin()
+        # A local agent of 0.9.1 frees the locks of a connection that is closed.
+        self._retired: set[Link] = set()
+        self._problems = [""] * len(names)
+        self._untrusted: set[int] = set()
+        self._next_agent = self._failures = self._abandoned = 0
+        self._addresses = 1
+        self._dial_at = self._round_trip = 0.0
+
+    def problem(self) -> str:
+        """Why there is no agent that is ready, if there is none."""
+        link, problems = self.active, list(self._problems)
+        if link is not None and link.unready_since != NEVER:
+            problems[link.agent] = read_printable(link.hello, "text") or "it has no leader"
+        elif link is not None and self._silent_at(link) > self._timers.now:
+            return ""
+        elif link is not None or not any(problems):
+            problems = [problem or "no answer" for problem in problems]
+        pairs = zip(self._names, problems)
+        return "; ".join(f"the agent at {name}: {problem}" for name, problem in pairs if problem)
+
+    def take_distrust(self) -> str:
+        """The problems, once, if a certificate or permission stands between it and every agent."""
+        if len(self._untrusted) < len(self._names) or self.active is not None:
+            return ""
+        self._untrusted.clear()
+        return self.problem()
+
+    def on_connected(self, link: Link, peer: Peer) -> None:
+        link.peer = peer
+        self._addresses = max(self._addresses, peer.addresses)
+        self._greet(link)
+
+    def on_reply(self, link: Link, number: int, reply: Reply) -> None:
+        handler = link.pending.pop(number, None)
+        if handler is not None:
+            handler(reply)
+        link.heard_at = self._timers.now
+        if reply.status == 503 and reply.outcome == "leaving":
+            link.unready_since = -NEVER
+
+    def on_disconnected(self, link: Link, problem: str, *, is_untrusted: bool = False) -> None:
+        if link not in self.links:
+            return
+        self.links.remove(link)
+        if link in self._retired:
+            self._retired.remove(link)
+        elif link is self.active:
+            self._problems[link.agent] = problem
+            # An agent that drops each connection after its hello is not hurried.
+            self._dial_at = link.opened_at + _DIAL_PAUSE
+            self.active = None
+            self._on_change()
+        else:
+            self._note_failure(link.agent, problem, is_untrusted)
+
+    def flush(self) -> float:
+        """Greets and dials as necessary. Returns when it must be called again."""
+        now, link = self._timers.now, self.active
+        if not self.needs.is_busy:
+            self._retired.clear()
+            self._dismiss_others()
+            return NEVER
+        greet_at = NEVER
+        if link is not None and not link.awaits_hello:
+            is_ready = link.unready_since == NEVER
+            greet_at = link.greeted_at + (self._patience() if is_ready else _UNREADY_INTERVAL)
+            if greet_at <= now:
+                self._greet(link)
+                greet_at = NEVER
+        is_reachable = link is not None and link.unready_since > now < self._silent_at(link)
+        pin = self._pin
+        pin.unreachable_since = NEVER if is_reachable else min(pin.unreachable_since, now)
+        failing_at = self._failing_at()
+        if failing_at > now:
+            self._dismiss_others()
+            return min(greet_at, failing_at)
+        if self._dial_at <= now:
+            self._dial()
+        return min(greet_at, self._dial_at)
+
+    def _patience(self) -> float:
+        return min(max(self.needs.span / 8, 0.1), 1) + 2 * self._round_trip
+
+    def _silent_at(self, link: Link) -> float:
+        if not link.awaits_hello:
+            return NEVER
+        return max(link.greeted_at, link.heard_at) + self._patience()
+
+    def _failing_at(self) -> float:
+        link = self.active
+        if link is None:
+            return -NEVER
+        if self.needs.anchored or len(self._names) * self._addresses == 1:
+            return self._silent_at(link)
+        patience = self._patience()
+        stalled_at = self.needs.stalled_since + 2 * patience
+        return min(self._silent_at(link), link.unready_since + patience, stalled_at)
+
+    def _greet(self, link: Link) -> None:
+        link.awaits_hello, link.greeted_at = True, self._timers.now
+        link.ask("hello", {}, lambda reply: self._on_hello(link, reply))
+
+    def _objection(self, link: Link, hello: Json) -> str:
+        if link is not self.active:
+            if self.needs.anchored and hello["id"] != self.needs.anchor:
+                return "the locks of this client cannot move until all voters are upgraded"
+            if self.needs.secret and link.peer.is_old:
+                return "it cannot take over the locks of a later release; upgrade it"
+            # The agent in use has granted a lock before it named its cluster.
+            is_unknown = self.active is not None and not self._pin.cluster
+            if is_unknown and self.needs.span != NEVER:
+                return "the cluster of this client's locks is not known yet"
+        return self._pin.admit(self._timers.now, link.agent, hello)
+
+    def _on_hello(self, link: Link, reply: Reply) -> None:
+        now, present = self._timers.now, self.active
+        if link in self._retired:
+            return
+        is_wanted = self._failing_at() <= now
+        link.awaits_hello = False
+        if reply.is_transient and link is present:
+            link.unready_since = min(link.unready_since, now)
+            return
+        objection = self._objection(link, reply.body) if reply.status == 200 else reply.text
+        if objection:
+            return self.on_disconnected(link, objection)
+        is_ready = reply.body["ready"]
+        # An agent that was never ready gets no patience.
+        since = min(link.unready_since, now if link.hello else -NEVER)
+        link.unready_since = NEVER if is_ready else since
+        link.hello = reply.body
+        if link is present:
+            self._round_trip = min(now - link.greeted_at, 0.5)
+        elif (
+            present is None
+            or self._silent_at(present) <= now
+            or (is_wanted and is_ready and link.hello["id"] != present.hello["id"])
+        ):
+            self._activate(link)
+        else:
+            self.on_disconnected(link, "")
+
+    def _activate(self, link: Link) -> None:
+        former, self.active = self.active, link
+        if former is not None and former.peer.is_old and former.peer.is_local:
+            self._retired.add(former)
+        self._dismiss_others()
+        self.was_reached = True
+        self._next_agent = (link.agent + 1) % len(self._names)
+        self._failures = self._abandoned = 0
+        self._dial_at = self._timers.now
+        self._problems = [""] * len(self._names)
+        self._untrusted.clear()
+        self._on_change()
+
+    def _dismiss_others(self) -> None:
+        if len(self.links) > (self.active is not None):
+            self.links = [each for each in self.links if each in (self.active, *self._retired)]
+
+    def _note_failure(self, agent: int, problem: str, is_untrusted: bool) -> None:
+        self._problems[agent] = problem
+        (self._untrusted.add if is_untrusted else self._untrusted.discard)(agent)
+        self._failures += 1
+        rounds, rest = divmod(self._failures, len(self._names) * self._addresses)
+        self._dial_at = self._timers.now + (0 if rest else _DIAL_PAUSE * 2 ** min(rounds - 1, 3))
+
+    def _dial(self) -> None:
+        now, agent = self._timers.now, self._next_agent
+        self._next_agent = (agent + 1) % len(self._names)
+        self._dial_at = now + _DIAL_STAGGER
+        links = [each for each in self.links if each.agent == agent and each not in self._retired]
+        if len(links) >= _LINKS_PER_AGENT_MAX:
+            oldest = next(each for each in links if each is not self.active)
+            if now - oldest.opened_at < _DIAL_PATIENCE * 2**self._abandoned:
+                return
+            self._abandoned = min(self._abandoned + 1, 2)
+            self.links.remove(oldest)
+        self.links.append(Link(agent, now))

@@ -1,0 +1,141 @@
+"""A connection to an agent, and the upgrade of HTTP to a stream of JSON lines."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import re
+from typing import Any, Callable, Optional, Protocol
+
+from cachalot._unpatched import socket
+from cachalot._wire import Json, Reply
+
+Deliver = Callable[[int, Reply], None]
+
+_HEAD_BYTES_MAX = 65536
+_BODY_BYTES_MAX = 64 << 20
+_STATUS_LINE = re.compile(rb"http/1\.[01] (\d{3})")
+_CONTENT_LENGTH = re.compile(rb"\r\ncontent-length: *(\d+)")
+_UPGRADE = (
+    b"GET /v1/stream HTTP/1.1\r\nHost: localhost\r\n"
+    b"Connection: Upgrade\r\nUpgrade: cachalot-json\r\n\r\n"
+)
+# A host such as uWSGI may not ignore SIGPIPE.
+_NO_SIGNAL = getattr(socket, "MSG_NOSIGNAL", 0)
+
+encode = json.JSONEncoder(separators=(",", ":"), check_circular=False).encode
+
+
+class Untrusted(OSError):
+    """One side does not accept the other, and a retry will not change that."""
+
+
+class Connection:
+    """Its methods raise OSError. They block only until the socket is made non-blocking."""
+
+    def __init__(self, stream: Any) -> None:
+        self.socket = stream
+        self.input = bytearray()
+        self.output = bytearray()
+
+    def write(self, data: bytes) -> None:
+        self.output += data
+        self.flush()
+
+    def flush(self) -> None:
+        try:
+            while self.output:
+                del self.output[:self.socket.send(self.output, _NO_SIGNAL)]
+        except BlockingIOError:
+            pass
+        except OSError:
+            # The next read tells why.
+            self.output.clear()
+
+    def read(self) -> None:
+        """Adds what has arrived to `input`."""
+        self.input += self._receive()
+
+    def shut_down(self, how: int = socket.SHUT_RDWR) -> None:
+        """Unlike a close, this is safe while another thread waits for the socket."""
+        with contextlib.suppress(OSError):
+            self.socket.shutdown(how)
+
+    def take_response(self) -> Optional[Reply]:
+        """Removes an HTTP response from `input`, if it is complete."""
+        head_size = self.input.find(b"\r\n\r\n", 0, _HEAD_BYTES_MAX)
+        if head_size < 0 and len(self.input) < _HEAD_BYTES_MAX:
+            return None
+        head = bytes(self.input[:max(head_size, 0)]).lower()
+        status, length = _STATUS_LINE.match(head), _CONTENT_LENGTH.search(head)
+        size = int(length[1]) if length else 0
+        end = head_size + 4 + size
+        if status is not None and len(self.input) < end and size <= _BODY_BYTES_MAX:
+            return None
+        with contextlib.suppress(ValueError):
+            body = json.loads(self.input[head_size + 4:end] or b"{}")
+            if status is not None and isinstance(body, dict):
+                del self.input[:end]
+                return Reply(int(status[1]), body)
+        raise ConnectionError(f"the answer is not Cachalot's HTTP: {bytes(self.input[:40])!r}")
+
+    def upgrade(self, lifeline: Optional[int]) -> bool:
+        """Blocks. False: the agent serves only one request at a time on a connection."""
+        if lifeline is None:
+            self.write(_UPGRADE)
+        else:
+            import array
+
+            rights = socket.SOL_SOCKET, socket.SCM_RIGHTS, array.array("i", [lifeline])
+            self.write(_UPGRADE[self.socket.sendmsg([_UPGRADE], [rights], _NO_SIGNAL):])
+        while (reply := self.take_response()) is None:
+            self.read()
+        if reply.status != 101 and (reply.status not in (400, 404) or "effect" not in reply.body):
+            raise ConnectionError(f"it answers {reply.status}: {reply.text}")
+        return reply.status == 101
+
+    def _receive(self) -> bytes:
+        try:
+            data: bytes = self.socket.recv(65536)
+        except BlockingIOError:
+            return b""
+        if not data:
+            raise ConnectionResetError("the agent closed the connection")
+        return data
+
+
+class Wire(Protocol):
+    """What carries the requests of one link."""
+
+    @property
+    def connections(self) -> list[Connection]:
+        ...
+
+    def send(self, requests: list[Json]) -> None:
+        ...
+
+    def on_readable(self, connection: Connection) -> None:
+        """Raises OSError if the link is of no more use."""
+
+
+class Stream:
+    """The requests of a turn leave in one write."""
+
+    def __init__(self, connection: Connection, deliver: Deliver) -> None:
+        self.connections = [connection]
+        self._deliver = deliver
+
+    def send(self, requests: list[Json]) -> None:
+        self.connections[0].write("\n".join([*map(encode, requests), ""]).encode())
+
+    def on_readable(self, connection: Connection) -> None:
+        connection.read()
+        end = connection.input.rfind(b"\n")
+        if end < 0:
+            if len(connection.input) > _BODY_BYTES_MAX:
+                raise ConnectionError("the answer is too long")
+            return
+        lines = connection.input[:end].replace(b"\n", b",")
+        del connection.input[:end + 1]
+        for each in json.loads(b"[%b]" % lines):
+            self._deliver(each["id"], Reply(each["status"], each["body"]))

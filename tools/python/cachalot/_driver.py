@@ -1,0 +1,283 @@
+"""The thread that drives a client's Holder with sockets and a clock.
+
+Callers only post a function and wait for a future, so an interrupt can arrive in them at any
+moment. This is not asyncio because importing that takes longer than many scripts run.
+"""
+
+from __future__ import annotations
+
+import collections
+import contextlib
+import functools
+import os
+import threading
+import weakref
+from typing import Any, Callable, Optional, Union
+
+from cachalot import _process, _unpatched
+from cachalot._chooser import Link, Peer
+from cachalot._clock import Clock
+from cachalot._connection import Connection, Stream, Untrusted, Wire
+from cachalot._errors import Error
+from cachalot._future import Future
+from cachalot._holder import Holder
+from cachalot._old_agent import OldAgent
+from cachalot._transport import Agent, Dial
+from cachalot._wire import CLOSED, OK, Reply
+
+# The timeout of poll() does not count the time for which the machine is suspended.
+_SLEEP_MAX = 1.0
+# For how long close() waits for the releases.
+CLOSE_PATIENCE = 3.0
+_POLLIN, _POLLOUT = 1, 4
+
+
+def _wait(readers: list[int], writers: list[int], seconds: Optional[float]) -> list[int]:
+    """The descriptors that are ready for either."""
+    if _unpatched.poll is None:
+        readable, writable, _ = _unpatched.select(readers, writers, [], seconds)
+        return list({*readable, *writable})
+    poll = _unpatched.poll()
+    for each in readers:
+        poll.register(each, _POLLIN | _POLLOUT if each in writers else _POLLIN)
+    return [each for each, _ in poll.poll(None if seconds is None else seconds * 1000)]
+
+
+def _socket_pair() -> tuple[Any, Any]:
+    if hasattr(_unpatched.socket, "socketpair"):
+        first, second = _unpatched.socket.socketpair()
+    else:
+        import socket
+
+        first, second = (_unpatched.socket.socket(fileno=s.detach()) for s in socket.socketpair())
+    first.setblocking(False)
+    second.setblocking(False)
+    return first, second
+
+
+class Driver:
+    """One client in one process. It does not refer to the Client."""
+
+    def __init__(self, agents: list[Agent], timeout: float) -> None:
+        self.pid = os.getpid()
+        self.clock = Clock()
+        self.holder = Holder([each.name for each in agents], timeout, os.urandom(16).hex())
+        self.commands: collections.deque[Callable[[], object]] = collections.deque()
+        # The threads that are in the blocks of its locks, by the id() of the lock.
+        self.blocks: dict[int, int] = {}
+        # Set when the thread has ended: the answer to whatever is posted later.
+        self.end: Optional[Reply] = None
+        self._agents = agents
+        self._wires: dict[Link, Optional[Wire]] = {}
+        self._dials: dict[Dial, Link] = {}
+        self._on_idle: list[Future] = []
+        self._is_running = self._is_asleep = False
+        self._running = _unpatched.allocate_lock()
+        self._bell, self._button = _socket_pair()
+        # A local agent gets the read end, and frees the locks when the write end is closed.
+        self._lifeline = list(os.pipe()) if any(each.is_local for each in agents) else []
+        _drivers.add(self)
+        _process.end_at_exit(self)
+
+    def __del__(self) -> None:
+        if hasattr(self, "_lifeline"):
+            self.close_descriptors()
+
+    @property
+    def is_inherited(self) -> bool:
+        """Whether this is a child of fork(), in which the thread does not run."""
+        return self.pid != os.getpid()
+
+    def post(self, command: Callable[[], object]) -> None:
+        """Runs it on the thread. Safe in any thread, signal handler or finalizer."""
+        if self.end is not None or self.is_inherited:
+            return
+        self.commands.append(command)
+        if not self._is_running:
+            _unpatched.start_thread(self._run, ())
+        elif self._is_asleep:
+            try:
+                self._button.send(b"!")
+            except OSError:
+                pass  # The bell is ringing, or the thread has ended.
+
+    def take(self, future: Future) -> Optional[Reply]:
+        """The reply of a future, or why it will get none."""
+        end = self.end
+        if future.reply is None and self.is_inherited:
+            raise Error("this call was started by the parent process")
+        return future.reply or end
+
+    def close(self) -> Future:
+        """Releases all locks. The thread ends when that is done, and so does the future."""
+        future = Future()
+
+        def begin() -> None:
+            self.holder.close()
+            self._on_idle.append(future)
+
+        self.post(begin)
+        return future
+
+    def end_at_exit(self) -> None:
+        # A daemon thread works on until the process ends, so its lock must not pass on yet.
+        is_in_use = set(self.blocks.values()) - {threading.get_ident()}
+        if self._is_running and self.end is None and not is_in_use and not self.is_inherited:
+            self.close().wait(min(self.holder.timeout, CLOSE_PATIENCE))
+
+    def close_descriptors(self) -> None:
+        for wire in list(self._wires.values()):
+            for connection in wire.connections if wire else ():
+                connection.socket.close()
+        self._wires.clear()
+        self._bell.close()
+        self._button.close()
+        while self._lifeline:
+            os.close(self._lifeline.pop())
+
+    def _run(self) -> None:
+        if not self._running.acquire(False):
+            return
+        self._is_running = True
+        holder = self.holder
+        try:
+            while not (holder.is_closed and holder.is_idle and not self.commands):
+                self._turn()
+        except Exception as error:
+            # The descriptors stay open, since the locks may be in use until they expire.
+            self.end = Reply.failure("closed", f"the client failed: {error!r}", is_unknown=True)
+            raise
+        self.end = CLOSED
+        for dial in self._dials:
+            dial.cancel()
+        self.close_descriptors()
+        for future in self._on_idle:
+            future.set(OK)
+
+    def _turn(self) -> None:
+        holder = self.holder
+        holder.timers.now = self.clock.advance()
+        holder.timers.fire()
+        for _ in range(len(self.commands)):
+            self.commands.popleft()()
+        deadline = holder.flush()
+        self._follow_links()
+        if holder.is_idle:
+            if holder.is_closed:
+                return
+            # Nothing else wakes the thread, so a fork without Python's hooks finds it at rest.
+            self._sleep(None, {})
+            deadline = 0
+        connections = {
+            connection.socket.fileno(): (link, wire, connection)
+            for link, wire in self._wires.items()
+            if wire is not None
+            for connection in wire.connections
+        }
+        seconds = min(max(deadline - self.clock.read(), 0), _SLEEP_MAX)
+        ready = self._sleep(seconds, connections)
+        holder.timers.now = self.clock.advance()
+        for link, wire, connection in map(connections.__getitem__, ready):
+            if connection.socket.fileno() >= 0 and link in holder.chooser.links:
+                self._serve(link, wire, connection)
+
+    def _sleep(
+        self, seconds: Optional[float], connections: dict[int, tuple[Link, Wire, Connection]]
+    ) -> list[int]:
+        bell = self._bell.fileno()
+        writers = [each for each, (_, _, connection) in connections.items() if connection.output]
+        self._is_asleep = True
+        ready = _wait([bell, *connections], writers, 0 if self.commands else seconds)
+        self._is_asleep = False
+        if bell in ready:
+            ready.remove(bell)
+            self._bell.recv(4096)
+        return ready
+
+    def _serve(self, link: Link, wire: Wire, connection: Connection) -> None:
+        try:
+            connection.flush()
+            wire.on_readable(connection)
+        except OSError as error:
+            self._fail(link, error)
+        except (ValueError, LookupError, TypeError, AttributeError) as error:
+            self._fail(link, ConnectionError(f"its answer is malformed: {error!r}"))
+
+    def _fail(self, link: Link, error: OSError) -> None:
+        problem, is_untrusted = error.strerror or str(error), isinstance(error, Untrusted)
+        self.holder.chooser.on_disconnected(link, problem, is_untrusted=is_untrusted)
+
+    def _follow_links(self) -> None:
+        links = self.holder.chooser.links
+        for link in [each for each in self._wires if each not in links]:
+            wire = self._wires.pop(link)
+            for connection in wire.connections if wire else ():
+                connection.socket.close()
+            for dial in [each for each, purpose in self._dials.items() if purpose is link]:
+                dial.cancel()
+        for link in links:
+            if link not in self._wires:
+                self._wires[link] = None
+                self._open(link)
+            elif link.outbox and (wire := self._wires[link]) is not None:
+                requests, link.outbox = link.outbox, []
+                wire.send(requests)
+
+    def _open(self, link: Link) -> None:
+        agent = self._agents[link.agent]
+        lifeline = self._lifeline[0] if agent.is_local else None
+
+        def on_dialed(dial: Dial, result: Union[Connection, OSError]) -> None:
+            if isinstance(result, OSError):
+                return self._fail(link, result)
+            peer = Peer(agent.is_local, not dial.is_stream, dial.addresses)
+            deliver = functools.partial(self.holder.chooser.on_reply, link)
+            if dial.is_stream:
+                return self._attach(link, Stream(result, deliver), peer)
+
+            def dial_again(on_done: Callable[[Union[Connection, OSError]], None]) -> None:
+                self._dial(link, dial.same_address(), lambda _, other: on_done(other))
+
+            def deliver_later(number: int, reply: Reply) -> None:
+                self.commands.append(lambda: link in self._wires and deliver(number, reply))
+
+            self._attach(link, OldAgent(result, agent.is_local, dial_again, deliver_later), peer)
+
+        self._dial(link, Dial(agent, lifeline), on_dialed)
+
+    def _attach(self, link: Link, wire: Wire, peer: Peer) -> None:
+        self._wires[link] = wire
+        self.holder.chooser.on_connected(link, peer)
+
+    def _dial(
+        self, link: Link, dial: Dial, on_done: Callable[[Dial, Union[Connection, OSError]], None]
+    ) -> None:
+        """In a thread of its own, so that no renewal waits for a name server or a disk."""
+
+        def finish(result: Union[Connection, OSError]) -> None:
+            del self._dials[dial]
+            if link in self.holder.chooser.links:
+                on_done(dial, result)
+            elif isinstance(result, Connection):
+                result.socket.close()
+
+        self._dials[dial] = link
+        try:
+            _unpatched.start_thread(lambda: self.post(functools.partial(finish, dial.run())), ())
+        except RuntimeError as error:
+            self.commands.append(functools.partial(finish, OSError(str(error))))
+
+
+_drivers: weakref.WeakSet[Driver] = weakref.WeakSet()
+
+
+def forget_inherited() -> None:
+    """A child of fork() that kept a lifeline open would keep the locks of its dead parent."""
+    for driver in list(_drivers):
+        if driver.is_inherited:
+            with contextlib.suppress(OSError):
+                driver.close_descriptors()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=forget_inherited)

@@ -1,0 +1,327 @@
+"""A lock of a client, as the application's threads see it."""
+
+from __future__ import annotations
+
+import base64
+import json
+import threading
+import weakref
+from typing import Callable, Optional
+
+from cachalot import _arguments, _watch
+from cachalot._call import SIGNALS_EVERY_MS, Attempt, Grant, Request, check_cancel
+from cachalot._chooser import Handler
+from cachalot._driver import Driver
+from cachalot._errors import Error, LockLost
+from cachalot._future import Future
+from cachalot._holder import RELEASED, Acquisition
+from cachalot._leases import EXPIRED, Lease, Terms
+from cachalot._library import logger
+from cachalot._timers import NEVER
+from cachalot._wire import Json, Reply, read_text, text_field, to_duration
+
+_HEIR_BYTES_MAX = 64
+_TTL_MAX = 24 * 3600
+_TICKET_PREFIX = "cachalot1."
+_CLAIM_FIELDS = ("key", "key_base64", "mode", "also", "owner", "owner_base64", "delay")
+
+
+def _body_of(reply: Reply) -> Json:
+    if reply.status != 200:
+        raise reply.error()
+    return reply.body
+
+
+def result(driver: Driver, future: Future, cancel: Optional[threading.Event] = None) -> Json:
+    while (reply := future.wait(SIGNALS_EVERY_MS / 1000) or driver.take(future)) is None:
+        check_cancel(cancel)
+    return _body_of(reply)
+
+
+async def result_async(driver: Driver, future: Future) -> Json:
+    while (reply := await future.wait_async(1) or driver.take(future)) is None:
+        pass
+    return _body_of(reply)
+
+
+def _to_claim(request: Request) -> Json:
+    def demand(key: _arguments.Text, mode: Optional[bytes]) -> Json:
+        mode = (mode or b"exclusive").lower()
+        fields = text_field("key", _arguments.to_bytes(key))
+        return fields if mode == b"exclusive" else fields | {"mode": mode.decode("latin-1")}
+
+    optional = {
+        "permits": request.permits,
+        "takes": 0 if request.takes == 1 else request.takes,
+        "also": [demand(key, _arguments.to_bytes(mode)) for key, mode in request.also.items()],
+        "holding": [str(token) for token in request.holding],
+        "delay": request.delay_ms and to_duration(request.delay_ms / 1000),
+    }
+    fields = {name: value for name, value in optional.items() if value}
+    return demand(request.keys[0], request.mode) | text_field("owner", request.owner) | fields
+
+
+class Ticket:
+    """A detached lock, in the format of contract.md, section 7."""
+
+    def __init__(self, text: str) -> None:
+        try:
+            if not text.strip().startswith(_TICKET_PREFIX):
+                raise ValueError
+            encoded = text.strip()[len(_TICKET_PREFIX):]
+            fields = json.loads(base64.urlsafe_b64decode(encoded + "=" * (-len(encoded) % 4)))
+            self.claim = {name: fields[name] for name in _CLAIM_FIELDS if name in fields}
+            self.who = {name: fields[name] for name in ("secret", "first_caller") if name in fields}
+            self.token = str(_arguments.to_token(fields["token"]))
+            self.keys = [read_text(each, "key") for each in (fields, *fields.get("also", ()))]
+        except (ValueError, LookupError, TypeError, AttributeError):
+            raise ValueError("this is not a ticket; pass the result of detach()") from None
+
+    @staticmethod
+    def of(lease: Lease) -> str:
+        claim = {name: lease.claim[name] for name in _CLAIM_FIELDS if name in lease.claim}
+        fields = json.dumps(claim | lease.who | {"token": lease.token}, separators=(",", ":"))
+        return _TICKET_PREFIX + base64.urlsafe_b64encode(fields.encode()).decode().rstrip("=")
+
+
+class _Job:
+    """The part of a lock that the driver's thread keeps."""
+
+    def __init__(self, driver: Driver) -> None:
+        self.driver = driver
+        self.granted = Future()
+        self.acquisition: Optional[Acquisition] = None
+        self.backstop: Optional[_Backstop] = None
+
+    def end(self) -> None:
+        self.backstop = None
+        acquisition, self.acquisition = self.acquisition, None
+        if acquisition is not None:
+            acquisition.abandon()
+
+
+class _Owner:
+    """Only the caller's objects refer to it, so its end says that the lock was dropped."""
+
+    def __init__(self, job: _Job) -> None:
+        self.job = job
+        job.backstop = _Backstop(self, job.driver.commands.append)
+        job.backstop.job = job
+
+    def __del__(self) -> None:
+        job = getattr(self, "job", None)
+        if job is not None and job.backstop is not None:
+            job.driver.post(job.end)
+
+
+class _Backstop(weakref.ref):  # type: ignore[type-arg]
+    """Posts itself without running Python code, which an interrupt could end."""
+
+    job: _Job
+
+    def __call__(self) -> None:
+        self.job.end()
+
+
+class ClientAttempt(Attempt):
+    yields = True
+
+    def __init__(self, driver: Driver, request: Request, watch: Optional[_watch.Watch]) -> None:
+        self._request = request
+        self._terms = Terms(
+            request.ttl_ms / 1000, request.renew, request.must_progress, request.hold_ms / 1000
+        )
+        if not 100 <= request.ttl_ms <= _TTL_MAX * 1000:
+            raise Error(f"the ttl is {self._terms.ttl} s; it must be from 100ms to 24h")
+        if self._terms.hold_at_least > _TTL_MAX:
+            raise Error("hold_at_least must be at most 24h")
+        self._claim = _to_claim(request)
+        self._driver = driver
+        self._watch = watch
+        self._owner: Optional[_Owner] = None
+        self._warn_at = NEVER
+
+    def poll(self, timeout_ms: int) -> Optional[Grant]:
+        if self._owner is None:
+            self._start()
+        assert self._owner is not None
+        job = self._owner.job
+        reply = job.granted.wait(timeout_ms / 1000) or self._driver.take(job.granted)
+        if reply is None:
+            self._warn(job.acquisition)
+            return None
+        _body_of(reply)
+        assert job.acquisition is not None and job.acquisition.lease is not None
+        return self._grant(job.acquisition.lease, self._owner)
+
+    def abandon(self) -> None:
+        if self._owner is not None:
+            self._driver.post(self._owner.job.end)
+
+    async def pause(self) -> None:
+        assert self._owner is not None
+        seconds = 1 if self._request.cancel is None else SIGNALS_EVERY_MS / 1000
+        await self._owner.job.granted.wait_async(seconds)
+
+    def _grant(self, lease: Lease, owner: _Owner) -> ClientGrant:
+        return ClientGrant(lease, owner)
+
+    def _start(self) -> None:
+        holder, claim, terms, request = self._driver.holder, self._claim, self._terms, self._request
+        wait = None if request.wait_ms < 0 else request.wait_ms / 1000 or NEVER
+        on_loss = self._watch.on_loss if self._watch and not _watch.uses_gevent() else lambda: None
+        former = None
+        if (ticket := request.ticket) is not None:
+            former = Lease(ticket.claim, terms, ticket.who, {"token": ticket.token, "portable": 1})
+            claim = ticket.claim | {"holding": [ticket.token]}
+        job = _Job(self._driver)
+
+        def begin() -> None:
+            on_done = job.granted.set
+            job.acquisition = Acquisition(holder, claim, terms, wait, on_done, on_loss, former)
+
+        self._owner = _Owner(job)
+        self._warn_at = self._driver.clock.read() + holder.timeout
+        self._driver.post(begin)
+
+    def _warn(self, acquisition: Optional[Acquisition]) -> None:
+        """Once, so that a wait without a limit does not hide an outage."""
+        if self._driver.clock.read() < self._warn_at or acquisition is None:
+            return
+        call, chooser = acquisition.call, self._driver.holder.chooser
+        refusal = call.refusal if call is not None and call.link is None else None
+        problem = chooser.problem() or (refusal and refusal.text)
+        if problem and chooser.was_reached and acquisition.wait_end is not None:
+            self._warn_at = NEVER
+            logger.warning("still waiting for the lock %r: %s", self._request.keys[0], problem)
+
+
+class ClientGrant(Grant):
+    yields = True
+
+    def __init__(self, lease: Lease, owner: _Owner) -> None:
+        self.token = int(lease.token)
+        self._lease = lease
+        self._owner = owner
+        self._driver = owner.job.driver
+        self._holder = self._driver.holder
+        # Once `remaining` has been zero it stays zero, whatever the driver has seen meanwhile.
+        self._loss: Optional[str] = None
+
+    def remaining(self) -> float:
+        if self._loss is None:
+            lease = self._lease
+            left = lease.valid_until - self._driver.clock.read()
+            if self._driver.is_inherited:
+                self._loss = "closed"
+            elif lease.loss is not None:
+                self._loss = lease.loss
+            elif left <= 0:
+                self._loss = EXPIRED
+                leases = self._holder.leases
+                self._driver.post(lambda: leases.stop(lease, EXPIRED, is_gone=True))
+            else:
+                return left
+        return 0
+
+    def loss_reason(self) -> str:
+        return self._loss or "none"
+
+    def value(self, number: int) -> bytes:
+        values = self._lease.values
+        return values[number] if number < len(values) else b""
+
+    def made_progress(self) -> None:
+        self._lease.has_progressed = True
+
+    def end_use(self) -> None:
+        self._driver.post(self._owner.job.end)
+
+    def set_value(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
+        result(self._driver, self._set_value(key, value, stays))
+
+    def renew(self, ttl_ms: int) -> None:
+        result(self._driver, self._renew(ttl_ms))
+        self._require()
+
+    def release(self) -> None:
+        result(self._driver, self._release({}))
+
+    def hand_over(self, heir: Optional[bytes]) -> bool:
+        return "token" in result(self._driver, self._release(_to_heir(heir)))
+
+    def detach(self, ttl_ms: int) -> str:
+        result(self._driver, self._detach(ttl_ms))
+        return Ticket.of(self._lease)
+
+    async def set_value_async(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
+        await result_async(self._driver, self._set_value(key, value, stays))
+
+    async def renew_async(self, ttl_ms: int) -> None:
+        await result_async(self._driver, self._renew(ttl_ms))
+        self._require()
+
+    async def release_async(self) -> None:
+        await result_async(self._driver, self._release({}))
+
+    async def hand_over_async(self, heir: Optional[bytes]) -> bool:
+        return "token" in await result_async(self._driver, self._release(_to_heir(heir)))
+
+    async def detach_async(self, ttl_ms: int) -> str:
+        await result_async(self._driver, self._detach(ttl_ms))
+        return Ticket.of(self._lease)
+
+    def _require(self) -> None:
+        if self.remaining() == 0:
+            raise LockLost(self._loss)
+
+    def _post(self, command: Callable[[Handler], None]) -> Future:
+        future = Future()
+        self._driver.post(lambda: command(future.set))
+        return future
+
+    def _set_value(self, key: Optional[bytes], value: bytes, stays: bool) -> Future:
+        self._require()
+        holder, lease = self._holder, self._lease
+        name = lease.name if key is None else text_field("key", key)
+        fields = name | text_field("value", value) | {"stays": bool(stays)}
+        return self._post(lambda on_done: holder.write(lease, fields, on_done))
+
+    def _renew(self, ttl_ms: int) -> Future:
+        self._require()
+        holder, lease = self._holder, self._lease
+        return self._post(lambda on_done: holder.renew(lease, ttl_ms / 1000, on_done))
+
+    def _release(self, heir: Json) -> Future:
+        holder, lease = self._holder, self._lease
+        return self._end(lambda on_done: holder.release(lease, on_done, heir))
+
+    def _detach(self, ttl_ms: int) -> Future:
+        holder, lease = self._holder, self._lease
+        if "permits" in lease.claim:
+            raise Error("the permits of a semaphore cannot be detached")
+        if lease.terms.hold_at_least:
+            raise Error("a lock with hold_at_least cannot be detached")
+        if not 100 <= ttl_ms <= _TTL_MAX * 1000:
+            raise Error("the ttl must be from 100ms to 24h")
+        return self._end(lambda on_done: holder.detach(lease, ttl_ms / 1000, on_done))
+
+    def _end(self, command: Callable[[Handler], None]) -> Future:
+        if self.remaining() == 0:
+            self.end_use()
+            raise LockLost(self._loss)
+        self._loss = RELEASED
+        job = self._owner.job
+
+        def run(on_done: Handler) -> None:
+            job.backstop = job.acquisition = None
+            command(on_done)
+
+        return self._post(run)
+
+
+def _to_heir(heir: Optional[bytes]) -> Json:
+    # Checked here, because the lock is to stay held.
+    if not heir or len(heir) > _HEIR_BYTES_MAX:
+        raise Error(f"the successor's name must have 1 to {_HEIR_BYTES_MAX} bytes")
+    return text_field("heir", heir)

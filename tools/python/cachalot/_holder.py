@@ -1,0 +1,412 @@
+"""The client's side of tools/docs/contract.md. It does no I/O and reads no clock.
+
+After each batch of events the driver calls flush(). It then opens and closes connections to match
+`chooser.links`, and sends their outboxes.
+"""
+
+from __future__ import annotations
+
+import itertools
+from typing import Callable, Optional
+
+from cachalot._calls import Call, Calls
+from cachalot._chooser import VALIDITY_MAX, Chooser, Handler, Link
+from cachalot._leases import Lease, Leases, Terms
+from cachalot._timers import NEVER, Timer, Timers
+from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
+
+RELEASED = "released"
+# The longest wait that an agent accepts.
+_WAIT_MAX = 7 * 24 * 3600
+# An agent's answer comes after the end of the wait.
+_ANSWER_MARGIN = 2.0
+# The fields that name an acquire, besides its idempotency key.
+_IDENTITY = ("key", "key_base64", "mode", "permits", "takes", "also")
+
+
+def _ignore(reply: Reply) -> None:
+    pass
+
+
+class Holder:
+    def __init__(self, agents: list[str], timeout: float, secret: str) -> None:
+        self.timeout = timeout
+        self.is_closed = False
+        self.timers = Timers()
+        self.chooser = Chooser(agents, self.timers, self._on_link_changed)
+        self.calls = Calls(self.timers, self.chooser)
+        self.who: Json = {"secret": secret}
+        self.leases = Leases(self.timers, self.chooser, self.who, self.release)
+        # For idempotency keys, which need be unique only under one secret, and for writes.
+        self.numbers = itertools.count(1)
+        # Of the releases that wait for the end of a minimum hold.
+        self._postponed: dict[str, Optional[Timer]] = {}
+
+    @property
+    def is_idle(self) -> bool:
+        return not (self.calls.open or self.leases.by_token or self._postponed)
+
+    def flush(self) -> float:
+        """Returns when it must be called again."""
+        self.timers.fire()
+        if distrust := self.chooser.take_distrust():
+            self.calls.refuse_all(Reply.failure("untrusted", distrust))
+        self.leases.flush()
+        self.calls.flush()
+        self.chooser.needs.is_busy = not self.is_idle
+        return min(self.chooser.flush(), self.timers.next())
+
+    def begin(self, call: Call) -> None:
+        if self.is_closed:
+            call.on_done(CLOSED)
+        else:
+            self.calls.begin(call)
+
+    def close(self) -> None:
+        """The application has stopped using all locks."""
+        self.is_closed = True
+        self.calls.refuse_all(CLOSED)
+        for lease in list(self.leases.by_token.values()):
+            self.leases.stop(lease, "closed")
+            self.release(lease)
+        for timer in self._postponed.values():
+            self.timers.cancel(timer)
+        self._postponed.clear()
+
+    def renew(self, lease: Lease, ttl: float, on_done: Handler) -> None:
+        self.begin(_Renewal(self, lease, ttl, on_done))
+
+    def write(self, lease: Lease, fields: Json, on_done: Handler) -> None:
+        self.begin(_Write(self, lease, fields, on_done))
+
+    def release(self, lease: Lease, on_done: Handler = _ignore, heir: Json = {}) -> None:
+        """The application has stopped using it. The release outlasts `on_done` if necessary."""
+        if not self.leases.remove(lease):
+            return on_done(Reply(409, {"outcome": "not-held", "text": lease.loss}))
+        is_regular = lease.loss in (None, "closed") and lease.is_confirmed and not heir
+        lease.loss = lease.loss or RELEASED
+        if not is_regular or lease.held_until <= self.timers.now:
+            return self.give_back(lease, on_done, heir)
+        self.unpin(lease)
+        if lease.lease_end > lease.held_until:
+
+            def end_hold() -> None:
+                del self._postponed[lease.token]
+                self.give_back(lease)
+
+            self._postponed[lease.token] = self.timers.set(lease.held_until, end_hold)
+        on_done(OK)
+
+    def detach(self, lease: Lease, ttl: float, on_done: Handler) -> None:
+        """The application has stopped using it. It stays held for `ttl`, or else is released."""
+        if lease.loss is not None or not self.leases.remove(lease):
+            self.release(lease)
+            return on_done(Reply(409, {"outcome": "not-held", "text": lease.loss}))
+        lease.loss = RELEASED
+        answer_by = self.timers.now + self.timeout
+
+        def end(reply: Reply) -> None:
+            if reply.status == 200:
+                self.unpin(lease)
+            else:
+                self.give_back(lease)
+            on_done(reply)
+
+        def on_renewed(reply: Reply) -> None:
+            link = self.chooser.active
+            if reply.status != 200 or link is None or not lease.binds_to(link):
+                return end(reply)
+            self.begin(Call("detach", lease.name | lease.who, answer_by, on_unbound))
+
+        def on_unbound(reply: Reply) -> None:
+            # It is bound to another connection than this one.
+            renew() if reply.outcome == "not-held" else end(reply)
+
+        def renew() -> None:
+            renewal = _Renewal(self, lease, ttl, on_renewed)
+            renewal.answer_by = answer_by
+            self.begin(renewal)
+
+        renew()
+
+    def give_back(self, lease: Lease, on_done: Handler = _ignore, heir: Json = {}) -> None:
+        self.calls.begin(_Release(self, lease, heir, on_done))
+
+    def pin(self, lease: Lease, link: Link) -> None:
+        """Keeps the client from agents that could neither renew nor release the lease."""
+        needs = self.chooser.needs
+        if not lease.is_portable:
+            needs.anchor = link.hello["id"]
+            needs.anchored.add(lease.token)
+        if lease.who:
+            needs.secret.add(lease.token)
+
+    def unpin(self, lease: Lease) -> None:
+        self.chooser.needs.anchored.discard(lease.token)
+        self.chooser.needs.secret.discard(lease.token)
+
+    def _on_link_changed(self) -> None:
+        link = self.chooser.active
+        if link is not None and "caller" in link.hello:
+            self.who.setdefault("first_caller", link.hello["caller"])
+        self.leases.on_link_changed()
+        self.calls.on_link_changed()
+
+
+class _Renewal(Call):
+    has_effect = True
+    decisive = ("ok", "not-held")
+
+    def __init__(self, holder: Holder, lease: Lease, ttl: float, on_done: Handler) -> None:
+        def finish(reply: Reply) -> None:
+            if reply.status == 200:
+                lease.lease_end = max(lease.lease_end, self.sent_at + ttl)
+            if reply.outcome in self.decisive:
+                leases = holder.leases
+                leases.on_result(lease, self.sent_at, reply.outcome, reply.body, is_renewal=True)
+            on_done(reply)
+
+        body = lease.name | lease.who | {"ttl": to_duration(ttl)}
+        super().__init__("renew", body, holder.timers.now + holder.timeout, finish)
+        self._lease = lease
+
+    def prepare(self, link: Link) -> Json:
+        return self.body | {"release_on_disconnect": self._lease.binds_to(link)}
+
+
+class _Write(Call):
+    has_effect = True
+
+    def __init__(self, holder: Holder, lease: Lease, fields: Json, on_done: Handler) -> None:
+        body = fields | lease.who | {"token": lease.token}
+        # Only its number keeps a repeated write from overtaking a later one.
+        self.is_repeatable = lease.orders_writes and bool(lease.who)
+        if self.is_repeatable:
+            body["number"] = next(holder.numbers)
+        super().__init__("value", body, holder.timers.now + holder.timeout, on_done)
+        self._holder = holder
+        self._lease = lease
+
+    def prepare(self, link: Link) -> Optional[Json]:
+        if self._lease.loss is not None:
+            lost = Reply(409, {"outcome": "not-held", "text": self._lease.loss})
+            self._holder.calls.finish(self, lost)
+            return None
+        return self.body if self._lease.is_here else None
+
+    def should_retry(self, reply: Reply) -> bool:
+        if reply.status == 503:
+            self._holder.leases.on_result(self._lease, 0, reply.outcome, {}, is_renewal=False)
+        return reply.is_transient
+
+
+class _Release(Call):
+    has_effect = is_clean_up = True
+    decisive = ("ok", "not-held")
+
+    def __init__(self, holder: Holder, lease: Lease, heir: Json, on_done: Handler) -> None:
+        timers = holder.timers
+        body = lease.name | lease.who | heir
+        if lease.is_gone and lease.is_confirmed:
+            body["lost"] = True
+        answers = [on_done]
+
+        def answer(reply: Reply) -> None:
+            timers.cancel(timeout)
+            if answers:
+                answers.pop()(reply)
+
+        def finish(reply: Reply) -> None:
+            holder.unpin(lease)
+            # An earlier copy has released it.
+            if reply.outcome == "not-held" and self.is_in_doubt:
+                text = "the lock is released; its successor is unknown"
+                reply = Reply.failure("unknown", text, is_unknown=True) if heir else OK
+            answer(reply)
+
+        def time_out() -> None:
+            text = f"{holder.calls.explain(self).text}; the release is retried in the background"
+            answer(Reply.failure("unavailable", text, is_unknown=True))
+
+        answer_by = timers.now + holder.timeout
+        timeout = None if on_done is _ignore else timers.set(answer_by, time_out)
+        # A lock that cannot move must not keep the client from other agents for long.
+        lease_end = max(lease.lease_end, timers.now + lease.terms.ttl) if lease.is_portable else 0
+        super().__init__("release", body, max(answer_by, lease_end), finish)
+
+
+class _Cancellation(Call):
+    is_clean_up = True
+
+    def prepare(self, link: Link) -> Optional[Json]:
+        return None if link.peer.is_old and "secret" in self.body else self.body
+
+
+class Acquisition:
+    """An acquire, until the application has its lease. `on_done` then gets OK.
+
+    wait: seconds, or None for a single try.
+    predecessor: a lease that another process has detached. It is replaced by a new grant, so a
+    ticket works only once, and the new token fences that process off.
+    """
+
+    def __init__(
+        self,
+        holder: Holder,
+        claim: Json,
+        terms: Terms,
+        wait: Optional[float],
+        on_done: Handler,
+        on_loss: Callable[[], None],
+        predecessor: Optional[Lease] = None,
+    ) -> None:
+        self.holder = holder
+        self.claim = claim
+        self.terms = terms
+        self.lease: Optional[Lease] = None
+        self.call: Optional[Call] = None
+        now = holder.timers.now
+        self.wait_end = None if wait is None else now + wait
+        self.answer_by = now + (holder.timeout if wait is None else wait + _ANSWER_MARGIN)
+        self._on_done: Optional[Handler] = on_done
+        self._on_loss = on_loss
+        self._predecessor = predecessor
+        self._timer: Optional[Timer] = None
+        self._ask()
+
+    def abandon(self) -> None:
+        """Withdraws the request, or releases its lock."""
+        self._finish(CLOSED)
+        if self.lease is not None:
+            self.holder.release(self.lease)
+
+    def _ask(self) -> None:
+        holder, former = self.holder, self._predecessor
+        if former is None:
+            self._acquire(OK)
+        else:
+            # The new grant must be asked for at the agent that has the old one.
+            body = former.name | former.who
+            self.call = Call("renew", body, self.answer_by, self._acquire)
+            holder.begin(self.call)
+        if not holder.chooser.was_reached and self._on_done is not None:
+            self._set_timer(holder.timers.now + holder.timeout, self._fail_unless_reached)
+
+    def _acquire(self, moved: Reply) -> None:
+        if moved.status != 200:
+            return self._finish(moved)
+        self.call = _Acquire(self, self._on_answer)
+        self.holder.begin(self.call)
+
+    def _set_timer(self, at: float, function: Callable[[], None]) -> None:
+        self.holder.timers.cancel(self._timer)
+        self._timer = self.holder.timers.set(at, function)
+
+    def _fail_unless_reached(self) -> None:
+        if not self.holder.chooser.was_reached and self.call is not None:
+            self.holder.calls.give_up(self.call)
+
+    def _on_answer(self, reply: Reply) -> None:
+        holder, call, link = self.holder, self.call, self.holder.chooser.active
+        assert isinstance(call, _Acquire)
+        if reply.status == 200 and link is not None:
+            lease = self.lease = Lease(self.claim, self.terms, call.who or {}, reply.body)
+            lease.on_change = self._on_lease_changed
+            holder.pin(lease, link)
+            holder.leases.add(lease, call.sent_at, reply.body)
+            if self._on_done is not None and self.lease is lease:
+                confirm_by = max(self.answer_by, holder.timers.now + holder.timeout)
+                self._set_timer(confirm_by, self._fail_unconfirmed)
+            return
+        # An agent undoes what it has refused, but may fail before it can.
+        if call.is_in_doubt or call.refusal is not None or reply.outcome == "timed-out":
+            call.cancel()
+        if reply.outcome == "not-held" and self._predecessor is not None:
+            self._ask()
+        elif reply.outcome == "timed-out" and (self.wait_end or 0) - call.sent_at > _WAIT_MAX:
+            self._ask()
+        else:
+            self._finish(reply)
+
+    def _fail_unconfirmed(self) -> None:
+        problem = self.holder.chooser.problem() or "the agent has not confirmed the grant"
+        self._finish(Reply.failure("unavailable", problem, is_unknown=True))
+        self.abandon()
+
+    def _on_lease_changed(self) -> None:
+        lease = self.lease
+        assert lease is not None
+        if lease.loss is None:
+            self._finish(OK)
+            if self._predecessor is not None:
+                self.holder.give_back(self._predecessor)
+        elif lease.is_confirmed:
+            self._on_loss()
+        elif self._on_done is not None:
+            # It has ended before the application could have it.
+            self.lease = None
+            self.holder.timers.cancel(self._timer)
+            self.holder.release(lease)
+            self._ask()
+
+    def _finish(self, reply: Reply) -> None:
+        on_done, self._on_done = self._on_done, None
+        if on_done is None:
+            return
+        self.holder.timers.cancel(self._timer)
+        call, self.call = self.call, None if reply.status == 200 else self.call
+        if call is not None:
+            self.holder.calls.finish(call, reply)
+        on_done(reply)
+
+
+class _Acquire(Call):
+    waits = has_effect = True
+    decisive = ("ok", "held", "timed-out", "deadlock")
+
+    def __init__(self, acquisition: Acquisition, on_done: Handler) -> None:
+        super().__init__("acquire", acquisition.claim, acquisition.answer_by, on_done)
+        # Chosen with the first copy, since retries must come from the same holder.
+        self.who: Optional[Json] = None
+        self._holder = acquisition.holder
+        self._terms = acquisition.terms
+        self._wait_end = acquisition.wait_end
+        self._idempotency_key = ""
+
+    def prepare(self, link: Link) -> Optional[Json]:
+        holder = self._holder
+        held = map(holder.leases.by_token.get, self.body.get("holding", ()))
+        if any(lease is not None and not lease.is_here and lease.loss is None for lease in held):
+            return None
+        if self.who is None or (self.who and link.peer.is_old):
+            self.cancel()
+            self.who = {} if link.peer.is_old else holder.who
+            # Without a secret it must differ from the keys of other clients.
+            self._idempotency_key = f"{holder.who['secret'][:16]}-{next(holder.numbers)}"
+        # If a late copy is granted and its agent fails, the lock lasts for this long.
+        ttl = min(self._terms.ttl, VALIDITY_MAX)
+        body = self.body | self.who
+        body["ttl"], body["idempotency_key"] = to_duration(ttl), self._idempotency_key
+        if self._wait_end is not None:
+            wait = min(max(self._wait_end - holder.timers.now, 0.001), _WAIT_MAX)
+            body["wait"] = to_duration(wait)
+        if link.peer.is_local and not self._terms.hold_at_least:
+            body["release_on_disconnect"] = True
+        return body
+
+    def cancel(self) -> None:
+        if self.sent_at == NEVER or self.who is None:
+            return
+        identity = {field: self.body[field] for field in _IDENTITY if field in self.body}
+        body = identity | self.who | {"idempotency_key": self._idempotency_key}
+        answer_by = self._holder.timers.now + VALIDITY_MAX
+        self._holder.calls.begin(_Cancellation("cancel", body, answer_by, _ignore))
+
+    def on_late_reply(self, link: Link, reply: Reply) -> None:
+        """An agent of 0.9.1 cannot cancel a grant."""
+        if reply.status != 200 or reply.body["token"] in self._holder.leases.by_token:
+            return
+        lease = Lease(self.body, self._terms, {}, reply.body)
+        # The copy that is awaited gets a portable grant too.
+        if link.peer.is_old and not (lease.is_portable and self in self._holder.calls.open):
+            link.ask("release", lease.name, _ignore)

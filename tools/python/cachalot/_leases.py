@@ -1,0 +1,251 @@
+"""Keeps locks valid, and knows until when they are (contract.md, section 1). No I/O."""
+
+from __future__ import annotations
+
+import collections
+import functools
+from typing import Callable, NamedTuple, Optional
+
+from cachalot._chooser import VALIDITY_MAX, Chooser, Link
+from cachalot._timers import NEVER, Timer, Timers
+from cachalot._wire import Json, Reply, read_printable, read_values, to_duration
+
+EXPIRED = "expired"
+TTL_MIN = 0.1
+# This machine's clock may run 0.1% slower than the agent's.
+_CLOCK_RATE_MIN = 0.999
+_ASK_PAUSE = 0.05
+# For a lock of which no notice tells.
+_POLL_INTERVAL = 1.0
+# Renewals that are due within this time of each other share a request.
+_BATCH_INTERVAL = 0.25
+_BATCH_LOCKS_MAX = 256
+_BATCH_KEY_CHARACTERS_MAX = 16384
+
+
+class Terms(NamedTuple):
+    ttl: float
+    renews: bool = True
+    must_progress: bool = False
+    hold_at_least: float = 0
+
+
+class Lease:
+    """One grant. Other threads may read `valid_until` and `loss`, and set `has_progressed`."""
+
+    def __init__(self, claim: Json, terms: Terms, who: Json, grant: Json) -> None:
+        self.claim = claim
+        self.terms = terms
+        # The secret under which it was acquired; empty at an agent of 0.9.1.
+        self.who = who
+        self.token: str = grant["token"]
+        self.name = {field: claim[field] for field in ("key", "key_base64") if field in claim}
+        self.key_size = len(str(self.name))
+        self.name["token"] = self.token
+        self.is_portable = bool(grant.get("portable"))
+        self.orders_writes = bool(grant.get("orders_writes"))
+        self.values = read_values(grant)
+
+        self.valid_until = 0.0
+        # Why the application must stop using it. It is never extended afterwards.
+        self.loss: Optional[str] = None
+        # It has expired, or an agent has denied that it is held.
+        self.is_gone = False
+        # It has been valid, so the application may have it.
+        self.is_confirmed = False
+        self.has_progressed = False
+        # Called when it is confirmed, and when it gets a `loss`.
+        self.on_change: Callable[[], None] = lambda: None
+
+        # The end that its holder has asked for, and the end of its minimum hold.
+        self.lease_end = self.held_until = 0.0
+        # The present agent has it.
+        self.is_here = True
+        self.is_asking = False
+        self.ask_at = self.renew_at = 0.0
+        self.timer: Optional[Timer] = None
+
+    def binds_to(self, link: Link) -> bool:
+        """Whether the death of this process is to free it."""
+        return link.peer.is_local and not self.terms.hold_at_least
+
+
+class Leases:
+    def __init__(
+        self, timers: Timers, chooser: Chooser, who: Json, on_expiry: Callable[[Lease], None]
+    ) -> None:
+        self.by_token: dict[str, Lease] = {}
+        self._timers = timers
+        self._chooser = chooser
+        self._needs = chooser.needs
+        self._who = who
+        self._on_expiry = on_expiry
+        self._due: list[Lease] = []
+        self._listen_at = 0.0
+
+    def add(self, lease: Lease, sent_at: float, grant: Json) -> None:
+        self.by_token[lease.token] = lease
+        terms = lease.terms
+        lease.lease_end = sent_at + terms.ttl
+        # After a wait the promise, counted from the request, is used up.
+        is_fresh = self._timers.now - sent_at < grant["valid_ms"] / 4000
+        # The first lease is short, and these two rely on all of theirs.
+        is_short = terms.hold_at_least or (terms.ttl > VALIDITY_MAX and not terms.renews)
+        if "must_release" in grant or (is_fresh and not is_short):
+            self.on_result(lease, sent_at, "ok", grant, is_renewal=True)
+        else:
+            self._review(lease)
+
+    def remove(self, lease: Lease) -> bool:
+        """False if it was removed before."""
+        if self.by_token.get(lease.token) is not lease:
+            return False
+        del self.by_token[lease.token]
+        self._timers.cancel(lease.timer)
+        if not self.by_token:
+            self._needs.span = self._needs.stalled_since = NEVER
+        return True
+
+    def stop(self, lease: Lease, loss: str, *, is_gone: bool = False) -> None:
+        """Tells the application. The release waits for it, or for the end of validity."""
+        lease.is_gone |= is_gone
+        if lease.loss is None:
+            lease.loss = loss
+            lease.on_change()
+
+    def on_result(
+        self, lease: Lease, sent_at: float, outcome: str, result: Json, *, is_renewal: bool
+    ) -> None:
+        """Takes in the answer to a renewal or a check, or a notice."""
+        if self.by_token.get(lease.token) is not lease:
+            return
+        now, demand = self._timers.now, result.get("must_release")
+        if demand is not None:
+            words = read_printable(demand, "reason"), read_printable(demand, "text")
+            self.stop(lease, ": ".join(filter(None, words)))
+        elif outcome == "not-held":
+            self.stop(lease, read_printable(result, "text") or "not held", is_gone=True)
+        elif outcome != "ok":
+            lease.is_here = False
+            lease.ask_at = now + _ASK_PAUSE
+        elif lease.loss is None and (now < lease.valid_until or not lease.is_confirmed):
+            lease.is_here |= is_renewal
+            self._extend(lease, sent_at, result["valid_ms"] / 1000, is_renewal)
+        if lease.token in self.by_token:
+            self._review(lease)
+
+    def on_link_changed(self) -> None:
+        self._due.clear()
+        self._listen_at = 0
+        self._needs.stalled_since = NEVER
+        for lease in list(self.by_token.values()):
+            lease.is_here = lease.is_asking = False
+            lease.ask_at = 0
+            self._review(lease)
+
+    def flush(self) -> None:
+        link = self._chooser.active
+        if link is None or not self.by_token:
+            return
+        if self._listen_at <= self._timers.now and not link.peer.is_old:
+            self._listen_at = NEVER
+            on_reply = functools.partial(self._on_notices, link)
+            link.ask("notices", self._who | {"wait": "60s"}, on_reply)
+        groups = collections.defaultdict(list)
+        due, self._due = self._due, []
+        for lease in due:
+            if lease.loss is None and (entry := self._entry(lease)) is not None:
+                groups[bool(lease.who), lease.binds_to(link)].append((lease, entry))
+        for group in groups.values():
+            first = size = 0
+            for last, (lease, _) in enumerate(group):
+                size += lease.key_size
+                if last - first == _BATCH_LOCKS_MAX or size > _BATCH_KEY_CHARACTERS_MAX:
+                    self._ask(link, group[first:last])
+                    first, size = last, lease.key_size
+            self._ask(link, group[first:])
+
+    def _extend(self, lease: Lease, sent_at: float, promise: float, is_renewal: bool) -> None:
+        now = self._timers.now
+        # A promise counts from before its request was sent.
+        end = min(sent_at + promise * _CLOCK_RATE_MIN, lease.lease_end)
+        lease.valid_until = max(lease.valid_until, end)
+        quarter = max((lease.valid_until - sent_at) / 4, _ASK_PAUSE / 2)
+        if is_renewal:
+            lease.renew_at = sent_at + quarter
+            if quarter > 4 * _BATCH_INTERVAL:
+                lease.renew_at -= lease.renew_at % _BATCH_INTERVAL
+        lease.ask_at = max(lease.renew_at, now + _ASK_PAUSE / 2)
+        if not lease.who:
+            poll_at = now + min(quarter, _POLL_INTERVAL)
+            lease.ask_at = min(lease.ask_at, poll_at) if lease.renew_at > now else poll_at
+        if not lease.is_confirmed and lease.valid_until > now:
+            self._needs.span = min(self._needs.span, promise)
+            lease.is_confirmed = True
+            lease.on_change()
+
+    def _review(self, lease: Lease) -> None:
+        now = self._timers.now
+        self._timers.cancel(lease.timer)
+        due = lease.valid_until if lease.is_confirmed else NEVER
+        if due <= now:
+            self.stop(lease, EXPIRED, is_gone=True)
+            return self._on_expiry(lease)
+        if lease.loss is None and not lease.is_asking:
+            if lease.ask_at <= now:
+                lease.is_asking = True
+                self._due.append(lease)
+            else:
+                due = min(due, lease.ask_at)
+        lease.timer = self._timers.set(due, functools.partial(self._review, lease))
+
+    def _entry(self, lease: Lease) -> Optional[Json]:
+        """What to ask for the lease: a renewal, a check, or nothing."""
+        now, terms = self._timers.now, lease.terms
+        is_due = now >= lease.renew_at or not lease.is_here
+        if not lease.is_confirmed:
+            lease.held_until = now + terms.hold_at_least
+            lease.lease_end = max(now + terms.ttl, lease.held_until)
+        elif is_due and terms.renews and (lease.has_progressed or not terms.must_progress):
+            lease.has_progressed = False
+            lease.lease_end = max(lease.lease_end, now + terms.ttl)
+        elif lease.is_here:
+            is_cut_short = lease.lease_end - lease.valid_until > TTL_MIN + terms.ttl / 100
+            if not lease.who and not (is_due and is_cut_short):
+                return lease.name
+            if not is_cut_short:
+                lease.is_asking = False
+                lease.ask_at = now + terms.ttl / 16 if terms.renews else NEVER
+                self._review(lease)
+                return None
+        # A move does not prolong the lock.
+        return lease.name | {"ttl": to_duration(max(lease.lease_end - now, TTL_MIN))}
+
+    def _ask(self, link: Link, batch: list[tuple[Lease, Json]]) -> None:
+        sent_at, first = self._timers.now, batch[0][0]
+        self._needs.stalled_since = min(self._needs.stalled_since, sent_at)
+
+        def on_reply(reply: Reply) -> None:
+            if link is not self._chooser.active:
+                return
+            # A refusal of the batch says nothing about its locks.
+            results = reply.body["locks"] if reply.status == 200 else [{}] * len(batch)
+            for (lease, entry), result in zip(batch, results, strict=True):
+                outcome = result.get("outcome", "unavailable")
+                if outcome in ("ok", "not-held"):
+                    self._needs.stalled_since = NEVER
+                lease.is_asking = False
+                self.on_result(lease, sent_at, outcome, result, is_renewal="ttl" in entry)
+
+        locks = [entry for _, entry in batch]
+        body = first.who | {"locks": locks, "release_on_disconnect": first.binds_to(link)}
+        link.ask("renew-many", body, on_reply)
+
+    def _on_notices(self, link: Link, reply: Reply) -> None:
+        if link is not self._chooser.active:
+            return
+        self._listen_at = self._timers.now + (0 if reply.status == 200 else _POLL_INTERVAL)
+        for notice in reply.body.get("notices", ()):
+            lease = self.by_token.get(notice.get("token"))
+            if lease is not None:
+                self.on_result(lease, 0, notice["outcome"], notice, is_renewal=False)
