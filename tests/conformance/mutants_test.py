@@ -14,7 +14,7 @@ from tests.conformance import suite
 # The rule, whether it has virtual time, the file, and the text with its replacement.
 PYTHON = [
     ("1.1", True, "_leases.py", "min(sent_at + promise", "min(now + promise"),
-    ("1.2", True, "_leases.py", "if due <= now:", "if False:"),
+    ("1.2", True, "_leases.py", "self.stop(lease, EXPIRED, is_gone=True)", "pass"),
     ("2.1", True, "_holder.py", "if self.who is None or (self.who", "if True or (self.who"),
     ("2.4", True, "_holder.py", "max(answer_by, lease_end), finish", "answer_by, finish"),
     ("3.2", True, "_chooser.py", "link.unready_since + patience, stalled_at", "NEVER"),
@@ -28,7 +28,7 @@ GO = [
     ("1.1", True, "internal/holder/leases.go", "Min(sentAt+promise", "Min(now+promise"),
     ("2.2", True, "internal/holder/acquisition.go", "if !a.call.wasSent {", "if true {"),
     ("3.4", True, "internal/holder/chooser.go", "&& !maySucceed", "&& !maySucceed && false"),
-    ("6.1", False, "remote.go", "if !hasUsage(presented[0], usage) {", "if usage < 0 {"),
+    ("6.1", False, "remote.go", "if c.revoked[", "if false && c.revoked["),
 ]
 # Patches of tests/mutants, to the holder of the library and of the commands.
 CPP = [("1.3", "holder_releases_when_told"), ("3.4", "holder_changes_its_cluster")]

@@ -10,9 +10,11 @@ SECOND, MINUTE, HOUR = 1000, 60_000, 3_600_000
 def validity_counts_from_before_each_request(world):
     for agent in world.agents:
         agent.reply_ms = 400
-    world.hold("k", 30 * SECOND)
+    world.hold("short", 30 * SECOND)
+    # Its promises end before its lease.
+    world.hold("long", HOUR)
     world.run(MINUTE)
-    expect(world.is_usable("k"), "slow replies have cost the lock")
+    expect(world.is_usable("short") and world.is_usable("long"), "slow replies have cost a lock")
 
 
 @rule("1.1", kind="core")
@@ -159,6 +161,18 @@ def another_cluster_of_the_same_name_gets_no_request(world):
     world.take_down(0)
     world.acquire("other", 30 * SECOND)
     world.run(30 * SECOND)
+    routes = {each.route for each in world.requests if each.agent == 1}
+    expect(routes <= {"hello"}, f"it was sent {routes}")
+
+
+@rule("3.4", kind="core")
+def a_cluster_of_another_name_never_gets_a_request(world):
+    world.agents[1].hello |= {"cluster": "2" * 32, "cluster_name": "another"}
+    world.agents[0].grant_ms = None
+    world.acquire("k", 30 * SECOND)
+    world.run(SECOND)
+    world.take_down(0)
+    world.run(2 * MINUTE)
     routes = {each.route for each in world.requests if each.agent == 1}
     expect(routes <= {"hello"}, f"it was sent {routes}")
 

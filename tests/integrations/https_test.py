@@ -43,7 +43,7 @@ class Https(ServiceTest):
         await_listener(address)
         self.assert_served(address)
         adapter = ["env", f"CACHALOT_AGENT={address}", "tests/tools/go/go_adapter"]
-        self.assertEqual(run(adapter, ["any"], self.site, "revoke"), [])
+        self.assertEqual(run(adapter, ["any"], self.site, "hand-over"), [])
 
     def test_directly(self):
         self.assert_served(self.agent.clients)

@@ -22,7 +22,7 @@ MYPY = ["env", "MYPYPATH=tools/python", "/usr/bin/python3", "-m", "mypy", "--str
 MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/dev/null"]
 SHELLCHECK = ["shellcheck"]
 GO_MODULES = ("tools/go/", "tests/tools/go/")
-NODE_PACKAGES = ("tools/node/src/",)
+NODE_PACKAGES = ("tools/node/src/", "tests/e2e/clients/node/")
 
 
 def language_of(path):

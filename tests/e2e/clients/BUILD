@@ -54,3 +54,9 @@ sh_library(
     data = COUNTERS + glob(["node/*"]) + ["//tools/http:openapi.yaml"],
     visibility = ["//tools:__pkg__"],
 )
+
+# For ESLint.
+exports_files(
+    ["node/counter.ts"],
+    visibility = ["//tests/tools/node:__pkg__"],
+)

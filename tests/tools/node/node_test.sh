@@ -55,6 +55,7 @@ agent=$!
 echo "== build and lint"
 cp -rL tools/node "$work/package"
 cp -rL tests/tools/node "$work/package/tests"
+cp -L tests/e2e/clients/node/*.ts "$work/package/tests"
 cp -rL tests/tools/node "$work/project"
 cd "$work/package"
 npm ci --ignore-scripts

@@ -103,7 +103,8 @@ check("a busy client keeps the process alive, and an idle one does not", async (
 });
 
 check("an old agent, an unsafe socket and a missing one are reported", async () => {
-  const directory = mkdtempSync("mock");
+  // Beside the agent's socket, because the path must be short.
+  const directory = mkdtempSync(`${process.env.CACHALOT_AGENT}-mock`);
   const agents = `${directory}/agent.sock`;
   const attempt = (timeoutMs) => connect({ agents, timeoutMs }).withLock("mock", {}, never);
   await assert.rejects(attempt(100), { code: "unavailable", effect: "refused" });

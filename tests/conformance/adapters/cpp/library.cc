@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "io/api/coordinator.h"
 #include "io/recipes/election.h"
 #include "tests/conformance/adapters/cpp/adapter.h"
@@ -138,7 +139,7 @@ class LibraryAdapter {
                                         : client().TryLock(key, ttl, options);
     if (!lock.ok()) return lock.status();
     response["token"] = lock->token().ToString();
-    response["value"] = std::string(lock->value());
+    response["value"] = absl::StrCat(lock->value());
     record.lock = *std::move(lock);
     return absl::OkStatus();
   }
