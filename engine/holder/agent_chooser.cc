@@ -102,11 +102,9 @@ std::string AgentChooser::FindObjection(const Link& link,
   if (needs.member != NodeId() && needs.member != link.member()) {
     return "the locks of this client cannot move until all voters are upgraded";
   }
-  // The agent in use has granted a lock before it named its cluster.
-  const Link* const present = active();
-  if (needs.has_grants && present != nullptr && present->greeting.has_value() &&
-      present->greeting->cluster.IsNone() &&
-      present->member() != link.member()) {
+  // An agent has granted a lock before it named its cluster.
+  if (needs.has_grants && !pin_.is_known() && last_member_ != NodeId() &&
+      last_member_ != link.member()) {
     return "the cluster of this client's locks is not known yet";
   }
   if (needs.has_grants && link.version() == 0 && !FirstCaller(link).empty()) {
@@ -128,6 +126,7 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
   std::string objection = reply.answer.text;
   if (reply.greeting != nullptr) {
     link.greeting = *reply.greeting;
+    if (id == active_) last_member_ = link.member();
     objection = id == active_ ? "" : FindObjection(link, needs);
     if (objection.empty())
       objection = pin_.Admit(now, link.agent, *reply.greeting);
@@ -159,6 +158,7 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
 
 void AgentChooser::Activate(Link& link, HolderOutput& out) {
   active_ = link.id;
+  last_member_ = link.member();
   link.must_stay_open = link.facts.is_local && link.version() == 0;
   if (!first_caller_.has_value()) {
     const std::string known_as =

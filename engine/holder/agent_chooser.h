@@ -121,6 +121,7 @@ class AgentChooser {
   std::map<LinkId, Link> links_;
   LinkId last_link_;
   LinkId active_;
+  NodeId last_member_;  // of `active_`, also after its end
   ClusterPin pin_;
   // LinkFacts::caller and Greeting::caller of the first agent that was used.
   std::optional<std::pair<std::string, std::string>> first_caller_;

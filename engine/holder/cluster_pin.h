@@ -22,6 +22,8 @@ class ClusterPin {
   // No agent of the cluster answers, or one does again.
   void NoteReachable(FastInstant now, bool is_reachable);
 
+  bool is_known() const { return !cluster_.IsNone(); }
+
  private:
   std::optional<std::string> name_;
   ClusterId cluster_;

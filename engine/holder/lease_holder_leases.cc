@@ -136,7 +136,10 @@ FastInstant LeaseHolder::NextAsk(FastInstant now, const Lease& lease,
       pending_.count(Purpose::kListener) < kListenersMax) {
     return now + kListenAfter;
   }
-  const absl::Duration quarter = std::max(Quarter(lease.span), kAskPause / 2);
+  // Another agent may promise less than the last one.
+  const absl::Duration quarter =
+      std::max(Quarter(std::min(lease.span, lease.valid_until - sent.at)),
+               kAskPause / 2);
   if (options_.role == HolderRole::kJob) {
     return sent.at + std::min(quarter, kJobRenewalInterval);
   }

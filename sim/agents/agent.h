@@ -35,6 +35,10 @@ class Agent {
                   bool hands_over);
 
   bool is_leaving() const { return is_leaving_; }
+  // Until then a client may count on a lock that ends with this member.
+  SlowInstant promised_until() const {
+    return custodian_.grants().session_promised_until();
+  }
   RealInstant due() const { return due_; }
   void RunTurn(World& world);
   // To be moved from, and cleared.

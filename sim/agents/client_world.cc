@@ -83,6 +83,12 @@ bool ClientWorld::IsLeaving(HostId host) const {
   return agent != agents_.end() && agent->second.is_leaving();
 }
 
+bool ClientWorld::HasPromises(const World& world) const {
+  return absl::c_any_of(agents_, [&world](const auto& agent) {
+    return agent.second.promised_until() > world.Read(agent.first).slow;
+  });
+}
+
 void ClientWorld::SendReplies(const World& world, HostId host, Agent& agent) {
   for (auto& [connection, reply] : std::exchange(agent.replies(), {})) {
     Send(world, connection, Side::kClient,

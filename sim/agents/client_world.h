@@ -44,6 +44,8 @@ class ClientWorld : public Watcher {
 
   // Its node may not have heard of it yet.
   bool IsLeaving(HostId host) const;
+  // An agent would wait before it leaves, if only for a dead application.
+  bool HasPromises(const World& world) const;
 
   RealInstant NextDue() const;
   void RunNext(World& world);

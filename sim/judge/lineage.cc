@@ -52,11 +52,16 @@ void Lineage::Stepped(const World& world, HostId host, const Event& event,
   const ClusterId id = node.identity().cluster;
   if (id.IsNone()) return;
   Cluster& cluster = clusters_[id];
+  const bool is_newcomer = members_.insert(host).second;
   if (std::exchange(has_bootstrapped_, false)) {
     cluster.needs_quarantine =
         !node.options().bootstrap ||
         node.identity().quarantine > absl::ZeroDuration();
     for (const auto& [other, known] : clusters_) {
+      // Founders that know nothing of it bootstrap beside it, not after it
+      // (tools/docs/fencing.md, "When tokens increase").
+      if (is_newcomer && world.now() < known.last_grant + absl::Seconds(2))
+        continue;
       // A cluster that has merged was never alone, and so promised nothing.
       if (!known.grants.empty() &&
           !judge_.table(other).succession().end.has_value() &&
@@ -100,6 +105,7 @@ void Lineage::NoteAnswer(const World& world, HostId host,
   std::map<FencingToken, Grant>& grants = clusters_[id].grants;
   if (const std::optional<Client::Held> held = client.Find(answer.request)) {
     grants.try_emplace(held->token, Grant{held->key, held->is_portable});
+    clusters_[id].last_grant = world.now();
   }
   // Of a grant or a renewal.
   const FastInstant lease_end = answer.answer.lease_end;

@@ -39,6 +39,7 @@ class Lineage : public Watcher {
     std::vector<ClusterId> predecessors;  // until it has opened
     bool needs_quarantine = true;         // unless an administrator vouches
     std::map<FencingToken, Grant> grants;
+    RealInstant last_grant;
   };
 
   void NoteAnswer(const World& world, HostId host, const AnswerRequest& answer);
@@ -49,6 +50,7 @@ class Lineage : public Watcher {
   bool clocks_in_bound_;
   bool has_bootstrapped_ = false;  // in the current step
   std::set<HostId> recovering_;    // by order, until they have a cluster
+  std::set<HostId> members_;       // of any cluster, at any time
   std::map<ClusterId, Cluster> clusters_;
   std::map<RequestId, FencingToken> floors_;  // of open RaiseTokensRequests
 };

@@ -529,6 +529,10 @@ bool Runner::CanLose(HostId host) const {
 // Machines leave a healed cluster, one or several at a time, and the others
 // must make progress each time. Finally the last ones leave together.
 void Runner::LeaveInTheEnd() {
+  // The members then leave without asking their agents.
+  while (clients_.HasPromises(world_) && judge_.violations().empty()) {
+    Wait(absl::Milliseconds(200));
+  }
   Chance chance(choices_, "departure");
   std::vector<HostId> members;
   for (const HostId host : world_.hosts()) {

@@ -122,6 +122,14 @@ def a_lease_of_an_hour_is_kept_through_short_promises(world):
     expect(world.is_usable("k"), "it was lost")
 
 
+@rule("3.1", kind="core")
+def renewals_follow_promises_that_shrink(world):
+    world.hold("k", 30 * SECOND)
+    world.promise_max_ms = 4 * SECOND
+    world.run(MINUTE)
+    expect(world.is_usable("k"), "it was lost")
+
+
 def expect_move(world, within_ms):
     def has_moved():
         return any(each.agent == 1 for each in world.renewals())
@@ -175,6 +183,18 @@ def a_cluster_of_another_name_never_gets_a_request(world):
     world.run(2 * MINUTE)
     routes = {each.route for each in world.requests if each.agent == 1}
     expect(routes <= {"hello"}, f"it was sent {routes}")
+
+
+@rule("3.4", kind="core")
+def a_lock_does_not_move_before_its_cluster_is_known(world):
+    world.agents[0].hello |= {"cluster": "", "ready": False}
+    world.agents[1].is_down = True
+    world.acquire("k", 30 * SECOND)
+    world.run(SECOND, until=lambda: "k" in world.locks)
+    was_granted, world.agents[1].is_down = "k" in world.locks, False
+    world.take_down(0)
+    world.run(10 * SECOND)
+    expect(not (was_granted and world.renewals()), "it has moved to a cluster that may be another")
 
 
 @rule("5.2", kind="core")

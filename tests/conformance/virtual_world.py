@@ -10,7 +10,6 @@ import threading
 
 from tests.conformance.rules import PATIENCE_S, Broken, expect
 
-PROMISE_MAX_MS = 59_000
 _UNITS_MS = {"ns": 1e-6, "us": 1e-3, "ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
 
 Request = collections.namedtuple("Request", "at agent link id route body")
@@ -48,6 +47,7 @@ class VirtualWorld:
         self.links = {}
         self.silent = set()
         self.revoked = set()
+        self.promise_max_ms = 59_000
         self._promised = collections.defaultdict(int)
         self._tokens = {}
         self._listeners = []
@@ -157,7 +157,7 @@ class VirtualWorld:
     def _report(self, key, ttl):
         token = self._tokens.setdefault(key, str(1_790_000_000_000_000_001 + len(self._tokens)))
         report = {"outcome": "ok", "key": key, "token": token, "portable": True}
-        report["valid_ms"] = int(min(to_ms(ttl), PROMISE_MAX_MS))
+        report["valid_ms"] = int(min(to_ms(ttl), self.promise_max_ms))
         if key in self.revoked:
             report |= {"valid_ms": 0, "must_release": {"reason": "revoked", "text": "conformance"}}
         return report

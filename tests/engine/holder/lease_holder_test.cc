@@ -221,6 +221,9 @@ TEST_F(LeaseHolderTest, ALockDoesNotMoveBeforeItsClusterIsKnown) {
   down_.clear();
   Pass(absl::Seconds(1));
   EXPECT_EQ(agent(), 0);
+  down_ = {0};
+  Disconnect();
+  EXPECT_EQ(holder_.chooser().active(), nullptr);
 }
 
 TEST_F(LeaseHolderTest, AnAgentOfTheFirstReleaseIsTrustedForSecondsOnly) {

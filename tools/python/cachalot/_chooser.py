@@ -106,6 +106,7 @@ class Chooser:
         self._timers = timers
         self._on_change = on_change
         self._pin = _ClusterPin()
+        self._last_member = ""
         # A local agent of 0.9.1 frees the locks of a connection that is closed.
         self._retired: set[Link] = set()
         self._problems = [""] * len(names)
@@ -214,8 +215,8 @@ class Chooser:
                 return "the locks of this client cannot move until all voters are upgraded"
             if self.needs.secret and link.peer.is_old:
                 return "it cannot take over the locks of a later release; upgrade it"
-            # The agent in use has granted a lock before it named its cluster.
-            is_unknown = self.active is not None and not self._pin.cluster
+            # An agent has granted a lock before it named its cluster.
+            is_unknown = not self._pin.cluster and hello["id"] != self._last_member
             if is_unknown and self.needs.span != NEVER:
                 return "the cluster of this client's locks is not known yet"
         return self._pin.admit(self._timers.now, link.agent, hello)
@@ -250,6 +251,7 @@ class Chooser:
 
     def _activate(self, link: Link) -> None:
         former, self.active = self.active, link
+        self._last_member = link.hello["id"]
         if former is not None and former.peer.is_old and former.peer.is_local:
             self._retired.add(former)
         self._dismiss_others()

@@ -105,6 +105,7 @@ type Chooser struct {
 	Links []*Link
 
 	active    *Link
+	member    string // of active, also after its end
 	needs     needs
 	names     []string
 	timers    *Timers
@@ -282,8 +283,8 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 		return "the locks of this client cannot move until all voters are upgraded"
 	case len(c.needs.secret) > 0 && link.peer.IsOld:
 		return "it cannot take over the locks of a later release; upgrade it"
-	case c.active != nil && c.pin.cluster == "" && c.needs.span != Never:
-		// The agent in use has granted a lock before it named its cluster.
+	case c.pin.cluster == "" && hello.ID != c.member && c.needs.span != Never:
+		// An agent has granted a lock before it named its cluster.
 		return "the cluster of this client's locks is not known yet"
 	}
 	return c.pin.admit(c.timers.Now, link.Agent, hello)
@@ -327,7 +328,7 @@ func (c *Chooser) activate(link *Link) {
 	if former := c.active; former != nil {
 		former.isRetired = former.peer.IsOld && former.peer.IsLocal
 	}
-	c.active = link
+	c.active, c.member = link, link.hello.ID
 	c.dismiss(c.isCandidate)
 	c.nextAgent = (link.Agent + 1) % len(c.names)
 	c.failures, c.abandoned, c.dialAt = 0, 0, c.timers.Now
