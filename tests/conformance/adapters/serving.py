@@ -1,6 +1,7 @@
 """The loop of the adapters that are written in Python."""
 
 import json
+import os
 import sys
 import threading
 
@@ -11,7 +12,8 @@ def serve(features, client):
 
     def say(line):
         with printing:
-            print(json.dumps(line), flush=True)
+            # A daemon thread must not hold the lock of sys.stdout at exit.
+            os.write(1, json.dumps(line).encode() + b"\n")
 
     def run(request):
         say({"id": request["id"], "outcome": "ok"} | client.run(request))
