@@ -44,6 +44,7 @@ NOT_RUN = [
     ("installation", "//tools:install", "tools/bazel"),
     ("installation", "docker compose up", "docker"),
     ("kubernetes", "kubectl apply", "kubectl"),
+    ("kubernetes", "cert client", "kubectl"),
     ("performance", "//tools:bench -- --peer", "tools/bazel"),
     ("ARCHITECTURE", "//tools:explore", "tools/bazel"),
 ]
@@ -188,6 +189,9 @@ def a_first_lock():
                for command in rest if not command.startswith("#")]
     assert [output["outcome"] for output in outputs[:-1]] == ["ok", "ok"], outputs
     assert outputs[-1]["locks"] == [], outputs
+    machine.write("holder.py", block("http", "def run_locked").text)
+    assert int(machine.run("python3 holder.py").split()[-1]) > int(token)
+    assert holders(machine) == {}
 
     # pip needs no network for this, because Debian's setuptools builds the package.
     bundle = "/etc/ssl/certs/ca-certificates.crt"  # which pip 25 loads in any case
