@@ -2,10 +2,13 @@
 
 import asyncio
 import concurrent.futures
+import contextlib
 import inspect
 import itertools
 import json
 import os
+import pathlib
+import shutil
 import signal
 import socket
 import subprocess
@@ -15,8 +18,8 @@ import unittest
 import unittest.mock
 
 import cachalot
-from tests.released.survey import PATIENCE_S, await_true
-from tests.tools.python.agents import AgentTest, await_waiters, in_background
+from tests.released.survey import PATIENCE_S, await_true, free_address
+from tests.tools.python.agents import PROGRAM, AgentTest, await_waiters, in_background, make_folder
 
 HOUR = 3600
 
@@ -279,6 +282,132 @@ class Connecting(ClientTest):
             with server.accept()[0] as connection:
                 connection.sendall(b"hello\r\n\r\n")
                 self.assertRaisesRegex(cachalot.Unavailable, "hello", answer.result, PATIENCE_S)
+
+
+class DefaultUser(ClientTest):
+    """The agent seems to belong to user 4321, and so does `home`, which stands for its folder."""
+
+    def setUp(self):
+        super().setUp()
+        self.run_folder = pathlib.Path(self.enterContext(make_folder()))
+        self.home = self.run_folder / "cachalot"
+        try:
+            os.chown(self.run_folder, 4321, -1)
+            os.chown(self.run_folder, 0, -1)
+        except OSError:
+            self.skipTest("only root can give a folder away")
+        self.enterContext(unittest.mock.patch("cachalot._transport._RUN", str(self.run_folder)))
+        self.enterContext(unittest.mock.patch("cachalot._transport._user_of", lambda *_: 4321))
+
+    def make_home(self):
+        self.home.mkdir(0o755)
+        os.chown(self.home, 4321, -1)
+        (self.home / "agent.sock").symlink_to(self.agent.socket)
+
+    def assert_refused(self, text="agent_user=4321", agent=None, **options):
+        with cachalot.connect(agent or self.agent.socket, **options) as cluster:
+            self.assertRaisesRegex(cachalot.Error, text, cluster.lock, self.key)
+
+    def test_the_owner_is_trusted_once_the_folder_exists(self):
+        self.assertRaisesRegex(cachalot.Error, "agent_user=4321", self.cluster.lock, self.key)
+        self.make_home()
+        self.cluster.lock(self.key).release()
+        with cachalot.connect(self.home / "agent.sock") as cluster:
+            cluster.lock(self.key).release()
+        self.home.chmod(0o777)
+        self.assert_refused("others may write", self.home / "agent.sock")
+
+    def test_a_named_user_replaces_the_owner(self):
+        self.make_home()
+        for user in (0, "root", 1234):
+            self.assert_refused(agent_user=user)
+
+    def test_only_root_may_have_made_the_folder(self):
+        self.make_home()
+        for mode in (0o775, 0o757, 0o1777):
+            self.run_folder.chmod(mode)
+            self.assert_refused()
+        self.run_folder.chmod(0o755)
+        os.chown(self.run_folder, 4321, -1)
+        self.assert_refused()
+
+    def test_a_link_does_not_count(self):
+        self.make_home()
+        self.home.symlink_to(self.home.rename(self.run_folder / "other"))
+        os.lchown(self.home, 4321, -1)
+        self.assert_refused()
+
+    def test_a_folder_that_appears_during_an_attempt_does_not_count_for_it(self):
+        def appear(_):
+            self.make_home()
+            return 4321
+
+        with unittest.mock.patch("cachalot._transport._user_of", appear):
+            self.assert_refused()
+
+
+class OverTls(AgentTest):
+    @classmethod
+    def agent_flags(cls):
+        cls.pki, cls.clients = cls.folder / "pki", free_address()
+        for words in (["ca"], ["node", "hub"], ["client", "client"]):
+            cls.cert(cls.pki, *words)
+        flags = ["--cert", cls.pki / "hub.pem", "--key", cls.pki / "hub.key"]
+        flags += ["--ca", cls.pki / "ca.pem", "--clients", cls.clients]
+        return super().agent_flags() + flags
+
+    @staticmethod
+    def cert(folder, *words):
+        subprocess.run([PROGRAM, "cert", *words, "--dir", folder], check=True, capture_output=True)
+
+    def setUp(self):
+        super().setUp()
+        self.copy = shutil.copytree(self.pki, self.folder / self.key)
+
+    def lock(self, agent=None, **options):
+        with cachalot.connect(agent or self.clients, **options) as cluster:
+            cluster.lock(self.key).release()
+
+    def assert_refused(self, text, agent=None, **options):
+        self.assertRaisesRegex(cachalot.Error, text, self.lock, agent, **options)
+
+    def test_a_folder_is_enough(self):
+        (self.copy / "crl.pem").unlink()
+        with contextlib.chdir(self.folder):
+            for folder in (self.copy, f"{self.copy}/", bytes(self.copy), self.key):
+                self.lock(cert_file=folder)
+        with unittest.mock.patch.dict(os.environ, CACHALOT_CLIENT_CERT=str(self.copy)):
+            self.lock()
+
+    def test_the_list_of_a_folder_counts_once_it_exists(self):
+        self.cert(self.copy, "revoke", "hub")
+        aside = (self.copy / "crl.pem").rename(self.copy / "aside.pem")
+        with cachalot.connect(self.clients, cert_file=self.copy) as cluster:
+            aside.rename(self.copy / "crl.pem")
+            self.assertRaisesRegex(cachalot.Error, "revoked", cluster.lock, self.key)
+
+    def test_settings_take_precedence_over_a_folder(self):
+        for name in ("client.key", "ca.pem", "crl.pem"):
+            (self.copy / name).write_text("")
+        files = {"private_key_file": self.pki / "client.key", "crl_file": self.pki / "crl.pem"}
+        with unittest.mock.patch.dict(os.environ, CACHALOT_CLIENT_CA=str(self.pki / "ca.pem")):
+            self.lock(cert_file=self.copy, **files)
+
+    def test_a_missing_file_is_named(self):
+        self.assert_refused("absent is not a folder", cert_file=self.copy / "absent")
+        (self.copy / "crl.pem").unlink()
+        (self.copy / "crl.pem").symlink_to("absent")
+        for name in ("crl.pem", "ca.pem", "client.key", "client.pem"):
+            if name != "crl.pem":
+                (self.copy / name).unlink()
+            self.assert_refused(f"No such file.*{name}", cert_file=self.copy)
+
+    def test_only_an_https_url_names_an_agent(self):
+        for url in ("https://{}", "HTTPS://{}/"):
+            self.lock(url.format(self.clients), cert_file=self.pki)
+        for url in ("http://{}", "tcp://{}", "https://{}/v1", "https://me@{}", "https://localhost"):
+            with self.assertRaisesRegex(cachalot.Error, "give HOST:PORT or the path of a socket"):
+                cachalot.connect(url.format(self.clients), cert_file=self.pki)
 
 
 class Asyncio(ClientTest):

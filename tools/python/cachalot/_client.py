@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import threading
 from typing import Any, AsyncIterator, Iterable, Iterator, NamedTuple, Optional, TypeVar, Union
 
@@ -20,6 +21,9 @@ from cachalot._results import Event, Holder, LockState, MemberInfo
 
 T = TypeVar("T")
 AgentNames = Union[None, Address, Path, Iterable[Union[Address, Path]]]
+
+_SCHEME = r"(?ai)[a-z][a-z0-9+.-]*://"
+_HTTPS_URL = r"(?ai)https://((?:\[[^]/\\]+\]|[^][:/\\@?#]*):[0-9]+)/?"
 
 
 class Settings(NamedTuple):
@@ -60,12 +64,15 @@ def connect(
 
     agent: a socket path, the "HOST:PORT" of an agent's --clients, or several of them, as a list
         or with commas. All must belong to one cluster. The default is $CACHALOT_AGENT, or else
-        the default socket of this machine's agent.
+        the default socket of this machine's agent. "https://HOST:PORT" means "HOST:PORT".
     port: selects the default socket of the agent that binds this port.
     agent_user: whose local agent is trusted, besides root's and your own
         ($CACHALOT_AGENT_USER, for the agent of the environment or the default one).
-    cert_file, private_key_file, ca_file, crl_file: for "HOST:PORT"
-        ($CACHALOT_CLIENT_CERT, _KEY, _CA and _CRL).
+        The default is the owner of /run/cachalot, if only root can have made that directory.
+    cert_file: for "HOST:PORT", a folder with client.pem, client.key, ca.pem and optionally
+        crl.pem, or else the certificate's file ($CACHALOT_CLIENT_CERT).
+    private_key_file, ca_file, crl_file: the other files, which take precedence over those of
+        a folder ($CACHALOT_CLIENT_KEY, _CA and _CRL).
     timeout: for how long a call tries the agents before it raises Unavailable. Waits for a lock
         and watches go on for longer, once an agent has been reached.
     """
@@ -86,10 +93,11 @@ def connect(
     ] or [_transport.default_sockets(os.geteuid(), port or _transport.DEFAULT_PORT)]
     given = {"CERT": cert_file, "KEY": private_key_file, "CA": ca_file, "CRL": crl_file}
     files = tuple(_to_file(file, variable) for variable, file in given.items())
-    if remote and not all(files[:3]):
+    if remote and not all(files[:3]) and not os.path.isdir(files[0]):
         raise Error(
-            f"the agent {remote[0]} needs cert_file, private_key_file and ca_file, or "
-            "CACHALOT_CLIENT_CERT, _KEY and _CA; `cachalot cert client` makes the files"
+            f"the agent {remote[0]} needs a folder as cert_file or CACHALOT_CLIENT_CERT, or else "
+            "cert_file, private_key_file and ca_file (CACHALOT_CLIENT_CERT, _KEY and _CA); "
+            + (f"{files[0]} is not a folder" if files[0] else "`cachalot cert client` makes them")
         )
     settings = Settings(agents, user, files, _arguments.to_ms(timeout) / 1000)
     settings.make_agents()  # Checks their names.
@@ -98,13 +106,21 @@ def connect(
 
 def _to_names(agent: Any) -> list[str]:
     if isinstance(agent, str):
-        names = _arguments.to_list(agent)
-        return [name[8:].rstrip("/") if name.startswith("https://") else name for name in names]
+        return [_without_scheme(name) for name in _arguments.to_list(agent)]
     if isinstance(agent, (bytes, os.PathLike)):
         return [os.path.abspath(os.fsdecode(agent))]
     if isinstance(agent, tuple) and len(agent) == 2 and isinstance(agent[1], int):
         return [_arguments.to_address((agent[0], agent[1]))]
     return [name for each in agent for name in _to_names(each)]
+
+
+def _without_scheme(name: str) -> str:
+    if not re.match(_SCHEME, name):
+        return name
+    url = re.fullmatch(_HTTPS_URL, name)
+    if url is None:
+        raise Error(f"the URL {name} names no agent: give HOST:PORT or the path of a socket")
+    return url[1]
 
 
 def _to_file(file: Optional[Path], variable: str) -> str:

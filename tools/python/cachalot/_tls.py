@@ -25,6 +25,16 @@ class Files(NamedTuple):
     ca: str
     crl: str
 
+    def resolve(self) -> Files:
+        """If `cert` is a folder, its files stand in for it and for those that are not set."""
+        if not os.path.isdir(self.cert):
+            return self
+        names = "client.pem", "client.key", "ca.pem", "crl.pem"
+        cert, key, ca, crl = (os.path.join(self.cert, name) for name in names)
+        # A broken link is an error, and not the absence of a list.
+        crl = crl if os.path.lexists(crl) else ""
+        return Files(cert, self.key or key, self.ca or ca, self.crl or crl)
+
 
 class _Trust(NamedTuple):
     context: ssl.SSLContext
@@ -116,11 +126,12 @@ class Credentials:
         self._loaded: Optional[tuple[object, _Trust]] = None
 
     def load(self) -> _Trust:
-        paths = [path for path in self._files if path]
+        files = self._files.resolve()
+        paths = [path for path in files if path]
         try:
             version = [(s.st_ino, s.st_ctime_ns, s.st_mtime_ns) for s in map(os.stat, paths)]
             if self._loaded is None or self._loaded[0] != version:
-                self._loaded = version, _read_trust(self._files)
+                self._loaded = version, _read_trust(files)
         except (OSError, ValueError, IndexError) as error:
             # Files that are being replaced may not match for a moment.
             if self._loaded is None:

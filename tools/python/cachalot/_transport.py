@@ -14,6 +14,7 @@ from cachalot._errors import Error
 from cachalot._unpatched import socket
 
 DEFAULT_PORT = 7946
+_RUN = "/run"
 _PATH_BYTES_MAX = 107
 # The chooser gives an attempt up sooner if it needs the room.
 _STEP_SECONDS_MAX = 30
@@ -86,7 +87,8 @@ class LocalAgent(Agent):
                 raise Error(f"the socket path {path} has more than {_PATH_BYTES_MAX} bytes")
         self.name = " or ".join(paths)
         self._paths = paths
-        self._trusted = {0, os.geteuid(), trusted_user}
+        self._own_user = os.geteuid()
+        self._agent_user = trusted_user
 
     def connect(self, dial: Dial) -> Connection:
         *preferred, last = self._paths
@@ -98,13 +100,16 @@ class LocalAgent(Agent):
         return self._connect(dial, last)
 
     def _connect(self, dial: Dial, path: str) -> Connection:
-        self._check_folder(os.path.dirname(path) or ".")
+        # Decided once and first, so that a directory that appears later can only cause a refusal.
+        agent_user = default_agent_user(_RUN) if self._agent_user is None else self._agent_user
+        trusted = {0, self._own_user, agent_user}
+        self._check_folder(os.path.dirname(path) or ".", trusted)
         try:
             stream = dial.open_socket(socket.AF_UNIX, path)
         except PermissionError:
             raise Untrusted("permission denied; see --socket-group of the agent") from None
         user = _user_of(stream)
-        if user not in self._trusted:
+        if user not in trusted:
             raise Untrusted(
                 f"user {user} listens there, who is neither root nor you; "
                 f"if that is your agent, pass agent_user={user}"
@@ -113,14 +118,14 @@ class LocalAgent(Agent):
         self._paths = [path]
         return Connection(stream)
 
-    def _check_folder(self, folder: str) -> None:
+    def _check_folder(self, folder: str, trusted: set[int]) -> None:
         """Refuses a folder in which another user could replace the agent's socket."""
         try:
             status = os.stat(folder)
         except OSError:
             return
         unsafe = f"the directory {folder} is not safe for a socket"
-        if status.st_uid not in self._trusted:
+        if status.st_uid not in trusted:
             raise Untrusted(
                 f"{unsafe}: it belongs to user {status.st_uid}; "
                 f"if that user runs your agent, pass agent_user={status.st_uid}"
@@ -153,6 +158,16 @@ def default_sockets(user: int, port: int) -> list[str]:
         if home.startswith("/"):
             folders.append(f"{home}/.cachalot")
     return [f"{folder}/{port}.sock" for folder in [*folders, "/run/cachalot"]]
+
+
+def default_agent_user(run: str) -> int:
+    """The owner of the directory `run`/cachalot if only root can have made it, or else root."""
+    try:
+        parent, folder = os.stat(run), os.lstat(os.path.join(run, "cachalot"))
+    except OSError:
+        return 0
+    is_roots = parent.st_uid == 0 and not parent.st_mode & (stat.S_IWGRP | stat.S_IWOTH)
+    return folder.st_uid if is_roots and stat.S_ISDIR(folder.st_mode) else 0
 
 
 def find_user(user: Union[None, int, str]) -> Optional[int]:
