@@ -5,6 +5,7 @@ import (
 	"net"
 	"os"
 	"reflect"
+	"regexp"
 	"sort"
 	"strings"
 	"sync"
@@ -18,7 +19,7 @@ const stepTimeout = 30 * time.Second
 // agent is one entry of a coordinator's list.
 type agent struct {
 	name        string
-	trustedUser uint32
+	trustedUser func() uint32
 	lifeline    *lifeline
 	host, port  string // empty if it is local
 	credentials *credentialFiles
@@ -54,12 +55,21 @@ func (a *agent) openLifeline() *os.File {
 	return l.read
 }
 
-// parseAgents reads a comma-separated list of socket paths and HOST:PORT.
+var (
+	anyURL   = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]*://`)
+	httpsURL = regexp.MustCompile(`^(?i:https)://((?:\[[^\]/\\]+\]|[^\[\]:/\\@?#]*):[0-9]+)/?$`)
+)
+
+// parseAgents reads a comma-separated list of socket paths and [https://]HOST:PORT.
 func parseAgents(list string) ([]*agent, *Error) {
 	var agents []*agent
 	for _, name := range strings.Split(list, ",") {
-		if name = strings.TrimSpace(name); strings.HasPrefix(name, "https://") {
-			name = strings.TrimSuffix(name[len("https://"):], "/")
+		if name = strings.TrimSpace(name); anyURL.MatchString(name) {
+			url := httpsURL.FindStringSubmatch(name)
+			if url == nil {
+				return nil, failure(ErrInvalid, "the URL %q names no agent: give HOST:PORT or the path of a socket", name)
+			}
+			name = url[1]
 		}
 		switch {
 		case name == "":
@@ -93,7 +103,8 @@ func (a *agent) connect(ctx context.Context, address string) (*connection, error
 		a.mutex.Lock()
 		paths := a.sockets
 		a.mutex.Unlock()
-		socket, path, err := dialLocal(dialing, paths, a.trustedUser)
+		// Decided once and first, so that a directory that appears later can only cause a refusal.
+		socket, path, err := dialLocal(dialing, paths, a.trustedUser())
 		if err != nil {
 			return nil, err
 		}

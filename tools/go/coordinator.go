@@ -28,10 +28,14 @@ type Config struct {
 	// lock. The default is 10 seconds.
 	Timeout time.Duration
 	// AgentUser is a user, besides root and this process's, whose local agent
-	// is trusted. The default is $CACHALOT_AGENT_USER.
+	// is trusted. The default is $CACHALOT_AGENT_USER, or else the owner of
+	// /run/cachalot if only root can have made that directory.
 	AgentUser string
 	// PEM files for agents at HOST:PORT. The defaults are $CACHALOT_CLIENT_CERT,
 	// _KEY, _CA and _CRL. They are read again for each connection.
+	//
+	// CertFile may be a folder. Its client.pem is then the certificate, and its
+	// client.key, ca.pem and, if it exists, crl.pem serve for those not set.
 	CertFile, KeyFile, CAFile, CRLFile string
 }
 
@@ -48,9 +52,9 @@ type Coordinator struct {
 }
 
 // NewCoordinator returns a client of agent that fails over to others, in order.
-// Each is a socket path, a HOST:PORT for TLS, or a comma-separated list of
-// them. If none is given, it uses $CACHALOT_AGENT, or else the agent of this
-// machine. config may be nil. Connect reports mistakes in the arguments.
+// Each is a socket path, a [https://]HOST:PORT for TLS, or a comma-separated
+// list of them. If none is given, it uses $CACHALOT_AGENT, or else the agent of
+// this machine. config may be nil. Connect reports mistakes in the arguments.
 func NewCoordinator(agent string, others []string, config *Config) *Coordinator {
 	c := newCoordinator(config)
 	list := agent + strings.Join(append([]string{""}, others...), ",")

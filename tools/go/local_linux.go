@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"example.com/cachalot/internal/rundir"
 )
 
 // The rules for local sockets are those of io/local/path.h.
@@ -27,19 +29,21 @@ func defaultSockets() []string {
 	return append(paths, "/run/cachalot/7946.sock")
 }
 
-// findUser returns the id of a user given by name or number; root's for "".
-func findUser(name string) (uint32, *Error) {
+// findUser returns a function for the id of a user given by name or number. For
+// "" each call looks for the default, whose directory may appear at any time.
+func findUser(name string) (func() uint32, *Error) {
 	if name == "" {
-		return 0, nil
+		run := rundir.Path
+		return func() uint32 { return rundir.AgentUser(run) }, nil
 	}
 	if found, err := user.Lookup(name); err == nil {
 		name = found.Uid
 	}
 	id, err := strconv.ParseUint(name, 10, 32)
 	if err != nil {
-		return 0, failure(ErrInvalid, "unknown user %q", name)
+		return nil, failure(ErrInvalid, "unknown user %q", name)
 	}
-	return uint32(id), nil
+	return func() uint32 { return uint32(id) }, nil
 }
 
 func isTrusted(id, agentUser uint32) bool {

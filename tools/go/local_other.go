@@ -12,7 +12,7 @@ import (
 
 func defaultSockets() []string { return []string{"this machine"} }
 
-func findUser(string) (uint32, *Error) { return 0, nil }
+func findUser(string) (func() uint32, *Error) { return func() uint32 { return 0 }, nil }
 
 func dialLocal(context.Context, []string, uint32) (net.Conn, string, error) {
 	return nil, "", failure(ErrInvalid, "agents run only on Linux, so this system has no local one; pass HOST:PORT")

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"path/filepath"
 	"sync"
 )
 
@@ -26,7 +27,7 @@ type credentialFiles struct {
 }
 
 func (f *credentialFiles) load() (*credentials, error) {
-	loaded, err := loadCredentials(&f.config)
+	loaded, err := loadCredentials(resolveFolder(f.config))
 	f.mutex.Lock()
 	defer f.mutex.Unlock()
 	if err == nil {
@@ -35,6 +36,30 @@ func (f *credentialFiles) load() (*credentials, error) {
 		return nil, failure(ErrInvalid, "%v", err)
 	}
 	return f.last, nil
+}
+
+// resolveFolder takes the certificate, and the files that are not set, from
+// CertFile if that is a folder.
+func resolveFolder(config Config) *Config {
+	folder := config.CertFile
+	if status, err := os.Stat(folder); err != nil || !status.IsDir() {
+		return &config
+	}
+	config.CertFile = filepath.Join(folder, "client.pem")
+	if config.KeyFile == "" {
+		config.KeyFile = filepath.Join(folder, "client.key")
+	}
+	if config.CAFile == "" {
+		config.CAFile = filepath.Join(folder, "ca.pem")
+	}
+	if config.CRLFile == "" {
+		// A broken link is an error, and not the absence of a list.
+		list := filepath.Join(folder, "crl.pem")
+		if _, err := os.Lstat(list); !errors.Is(err, os.ErrNotExist) {
+			config.CRLFile = list
+		}
+	}
+	return &config
 }
 
 type serial struct{ issuer, number string }
@@ -76,8 +101,12 @@ func readPEM[T any](path, blockType string, parse func([]byte) (T, error)) ([]T,
 
 func loadCredentials(config *Config) (*credentials, error) {
 	if config.CertFile == "" || config.KeyFile == "" || config.CAFile == "" {
-		return nil, errors.New("an agent at HOST:PORT needs CertFile, KeyFile and CAFile, " +
-			"or CACHALOT_CLIENT_CERT, CACHALOT_CLIENT_KEY and CACHALOT_CLIENT_CA")
+		text := "an agent at HOST:PORT needs a folder as CertFile or CACHALOT_CLIENT_CERT, " +
+			"or else CertFile, KeyFile and CAFile (CACHALOT_CLIENT_CERT, _KEY and _CA)"
+		if config.CertFile != "" {
+			text += "; " + config.CertFile + " is not a folder"
+		}
+		return nil, errors.New(text)
 	}
 	c := &credentials{revoked: map[serial]bool{}}
 	chain, err := readPEM(config.CertFile, "CERTIFICATE", x509.ParseCertificate)
