@@ -79,6 +79,9 @@ CACHALOT_AGENT=$sockets/agent.sock timeout 30 node example.js | grep '^run 1 has
 echo "== withLock"
 CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
 
+echo "== connect"
+CACHALOT_PROGRAM=$program timeout 120 node connect_test.mjs
+
 echo "== conformance"
 suite --cachalot "$program" -- node "$PWD/adapter.mjs"
 suite --core -- node "$PWD/core_adapter.mjs"

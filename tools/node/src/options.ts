@@ -5,14 +5,21 @@ const MODES = [
 export type Mode = (typeof MODES)[number];
 
 export interface ConnectOptions {
-  /** Socket paths and HOST:PORT, as an array or with commas. Default: $CACHALOT_AGENT. */
+  /** Socket paths and [https://]HOST:PORT, as an array or with commas. Default: $CACHALOT_AGENT. */
   agents?: string | readonly string[];
-  /** Paths of PEM files. Defaults: $CACHALOT_CLIENT_CERT, _KEY, _CA and _CRL. */
+  /**
+   * A folder with client.pem, client.key, ca.pem and optionally crl.pem, or else the certificate's
+   * PEM file. Default: $CACHALOT_CLIENT_CERT.
+   */
   cert?: string;
+  /** PEM files, which override those of a folder. Defaults: $CACHALOT_CLIENT_KEY, _CA and _CRL. */
   key?: string;
   ca?: string;
   crl?: string;
-  /** A user whose socket is trusted, besides root and the user of this process. */
+  /**
+   * A user whose socket is trusted, besides root and the user of this process. Default:
+   * $CACHALOT_AGENT_USER, or else the owner of /run/cachalot if only root can have made it.
+   */
   agentUid?: number;
   /** The timeout of a call, not counting the wait for a lock. Default: 10,000. */
   timeoutMs?: number;

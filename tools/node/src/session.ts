@@ -31,7 +31,7 @@ export class Session {
     const agents = options.agents ?? env.CACHALOT_AGENT ?? "";
     const dialers = (typeof agents === "string" ? agents.split(",") : agents)
       .map((name) => name.trim()).filter(Boolean)
-      .map((name) => new Dialer(name, credentials, options.agentUid));
+      .map((name) => new Dialer(name, credentials, options.agentUid ?? env.CACHALOT_AGENT_USER));
     if (dialers.length === 0) {
       throw new CachalotError("configuration", "no agent: pass agents or set CACHALOT_AGENT");
     }

@@ -1,5 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import { lstatSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
 import * as tls from "node:tls";
 import { CachalotError } from "../errors.js";
 import { RevocationList } from "./revocations.js";
@@ -19,7 +20,7 @@ export class Credentials {
 
   load(): tls.ConnectionOptions {
     try {
-      this.lastGood = readAll(this.files);
+      this.lastGood = readAll(resolveFolder(this.files));
     } catch (error) {
       if (!this.lastGood) throw new CachalotError("configuration", (error as Error).message);
     }
@@ -27,8 +28,25 @@ export class Credentials {
   }
 }
 
+/** If `cert` is a folder, its files stand in for it and for those that are not set. */
+function resolveFolder(files: Files): Files {
+  const { cert: folder, key, ca, crl } = files;
+  if (!folder || !statSync(folder, { throwIfNoEntry: false })?.isDirectory()) return files;
+  const list = join(folder, "crl.pem");
+  return {
+    cert: join(folder, "client.pem"),
+    key: key || join(folder, "client.key"),
+    ca: ca || join(folder, "ca.pem"),
+    // A broken link is an error, and not the absence of a list.
+    crl: crl || (lstatSync(list, { throwIfNoEntry: false }) && list),
+  };
+}
+
 function readAll({ cert, key, ca, crl }: Files): tls.ConnectionOptions {
-  if (!cert || !key || !ca) throw new Error("an agent at HOST:PORT needs cert, key and ca");
+  if (!cert || !key || !ca) {
+    throw new Error("an agent at HOST:PORT needs a folder as cert, or else cert, key and ca"
+      + (cert ? `; ${cert} is not a folder` : ""));
+  }
   const chain = read(cert, "CERTIFICATE", (pem) => new X509Certificate(pem));
   const [privateKey] = read(key, "[A-Z ]*PRIVATE KEY", (pem) => createPrivateKey(pem));
   if (!chain[0].checkPrivateKey(privateKey)) throw new Error(`${key} is not the key of ${cert}`);

@@ -1,0 +1,156 @@
+// Needs the cachalot binary in $CACHALOT_PROGRAM.
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import { createServer } from "node:net";
+import { relative } from "node:path";
+import process from "node:process";
+import { test } from "node:test";
+import { connect } from "cachalot";
+// The package does not export it.
+import { Dialer } from "./node_modules/cachalot/dist/transport/dialer.js";
+
+const STRANGER = 4321;
+const program = process.env.CACHALOT_PROGRAM;
+const cert = (folder, ...words) => execFileSync(program, ["cert", ...words, "--dir", folder]);
+const refused = (promise, message) => assert.rejects(promise, { code: "configuration", message });
+
+function check(name, body) {
+  test(name, { timeout: 60_000 }, async (t) => {
+    // The path of a socket must be short.
+    const folder = fs.mkdtempSync("/tmp/node-connect.");
+    const env = { ...process.env };
+    try {
+      await body(folder, t);
+    } finally {
+      for (const name of Object.keys(process.env)) if (!(name in env)) delete process.env[name];
+      fs.rmSync(folder, { recursive: true });
+    }
+  });
+}
+
+async function lock(options) {
+  const client = connect(options);
+  await client.withLock("key", {}, () => {}).finally(() => client.close());
+}
+
+function giveAway(t, path) {
+  try {
+    fs.chownSync(path, STRANGER, -1);
+    return true;
+  } catch {
+    t.skip("only root can give a file away");
+    return false;
+  }
+}
+
+/** Runs the body beside an agent with certificates. */
+async function withAgent(folder, body) {
+  const pki = `${folder}/pki`;
+  const socket = `${folder}/agent.sock`;
+  for (const words of [["ca"], ["node", "hub"], ["client", "client"]]) cert(pki, ...words);
+  const probe = createServer();
+  await once(probe.listen(0, "127.0.0.1"), "listening");
+  const agents = `127.0.0.1:${probe.address().port}`;
+  await once(probe.close(), "close");
+  const agent = spawn(program, [
+    "agent", "--bind", "127.0.0.1:0", "--bootstrap", "--state-dir", "", "--socket", socket,
+    "--birth-delay", "100ms", "--clients", agents,
+    "--cert", `${pki}/hub.pem`, "--key", `${pki}/hub.key`, "--ca", `${pki}/ca.pem`,
+  ], { stdio: "ignore" });
+  const exited = once(agent, "exit");
+  try {
+    await lock({ agents: socket, timeoutMs: 30_000 });
+    await body({ agents, pki, socket });
+  } finally {
+    agent.kill("SIGKILL");
+    await exited;
+  }
+}
+
+check("the owner of the run folder is trusted if only root can have made it", async (run, t) => {
+  const [home, socket] = [`${run}/cachalot`, `${run}/sockets/agent.sock`];
+  fs.mkdirSync(`${run}/sockets`, 0o755);
+  fs.writeFileSync(socket, "");
+  if (!giveAway(t, socket) || !giveAway(t, `${run}/sockets`)) return;
+  const dialer = new Dialer(socket, undefined, undefined, run);
+  const untrusted = (each = dialer) => refused(each.prepare(), /belongs to user 4321/);
+  await untrusted();
+  fs.mkdirSync(home);
+  giveAway(t, home);
+  await dialer.prepare();
+
+  for (const user of [0, "root", "1234"]) await untrusted(new Dialer(socket, undefined, user, run));
+  for (const mode of [0o775, 0o757, 0o1777]) {
+    fs.chmodSync(run, mode);
+    await untrusted();
+  }
+  fs.chmodSync(run, 0o755);
+  giveAway(t, run);
+  await untrusted();
+  fs.chownSync(run, 0, -1);
+
+  fs.chmodSync(`${run}/sockets`, 0o777);
+  await refused(dialer.prepare(), /other users can write/);
+  fs.chmodSync(`${run}/sockets`, 0o755);
+
+  fs.renameSync(home, `${home}.real`);
+  fs.symlinkSync(`${home}.real`, home);
+  fs.lchownSync(home, STRANGER, -1);
+  await untrusted();
+});
+
+check("CACHALOT_AGENT_USER names the agent's user", (folder, t) =>
+  withAgent(folder, async ({ agents, pki, socket }) => {
+    process.env.CACHALOT_AGENT_USER = "no such user";
+    await refused(lock({ agents: socket }), /unknown user "no such user"/);
+    await lock({ agents, cert: pki });
+    if (!giveAway(t, socket)) return;
+    process.env.CACHALOT_AGENT_USER = String(STRANGER);
+    await lock({ agents: socket });
+    await refused(lock({ agents: socket, agentUid: 0 }), /belongs to user 4321/);
+    fs.chownSync(socket, Number(execFileSync("id", ["-u", "nobody"])), -1);
+    process.env.CACHALOT_AGENT_USER = "nobody";
+    await lock({ agents: socket });
+  }));
+
+check("a folder has the certificate files", (folder) =>
+  withAgent(folder, async ({ agents, pki }) => {
+    const copy = `${folder}/copy`;
+    fs.cpSync(pki, copy, { recursive: true });
+    // Only the client gets the list that revokes the agent, and only later.
+    cert(copy, "revoke", "hub");
+    fs.renameSync(`${copy}/crl.pem`, `${copy}/aside.pem`);
+    for (const cert of [copy, `${copy}/`, relative(".", copy)]) await lock({ agents, cert });
+    await refused(lock({ agents, cert: `${copy}/absent` }), /absent is not a folder/);
+    process.env.CACHALOT_CLIENT_CERT = copy;
+    const early = connect({ agents });
+    fs.symlinkSync("aside.pem", `${copy}/crl.pem`);
+    await refused(early.get("key").finally(() => early.close()), /is revoked/);
+
+    fs.rmSync(`${copy}/aside.pem`);
+    await refused(lock({ agents }), /copy\/crl\.pem/);
+    for (const name of ["ca.pem", "client.key"]) {
+      fs.rmSync(`${copy}/${name}`);
+      await refused(lock({ agents }), new RegExp(`copy/${name}`));
+    }
+    process.env.CACHALOT_CLIENT_CA = `${pki}/ca.pem`;
+    await lock({ agents, key: `${pki}/client.key`, crl: `${pki}/crl.pem` });
+    fs.rmSync(`${copy}/client.pem`);
+    await refused(lock({ agents }), /copy\/client\.pem/);
+  }));
+
+check("only an https URL names an agent", (folder) =>
+  withAgent(folder, async ({ agents, pki, socket }) => {
+    for (const url of [`https://${agents}`, `HTTPS://${agents}/`]) {
+      await lock({ agents: url, cert: pki });
+    }
+    for (const url of [
+      `http://${agents}`, `unix://${socket}`, `https://${agents}/v1`, `https://me@${agents}`,
+      "https://localhost",
+    ]) {
+      assert.throws(() => connect({ agents: url }),
+        { name: "TypeError", message: /give HOST:PORT or the path of a socket/ });
+    }
+  }));
