@@ -23,9 +23,11 @@ struct AgentLimits {
   size_t acquires = 7168;
   size_t locks = limits::kLocksPerSessionMax;
   size_t watches = limits::kWatchesPerNodeMax;
-  // Unanswered requests of holders, and other unanswered requests.
-  size_t upkeep = 65536;
-  size_t reads = 65536;
+  // Unanswered requests of holders. Each lock may have a renewal among them:
+  // clients repeat a refused one at once, which would turn a backlog into a
+  // collapse.
+  size_t upkeep = limits::kLocksPerSessionMax + 65536;
+  size_t reads = 65536;  // other unanswered requests
   // How many of these are open at the node.
   size_t upkeep_open = 2048;
   size_t reads_open = 1024;
