@@ -13,10 +13,13 @@
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "io/discovery/resolver.h"
 #include "io/local/path.h"
+#include "io/os/escape.h"
 #include "io/os/quiet_thread.h"
 #include "io/secure/certificates.h"
 
@@ -39,6 +42,35 @@ std::string FromEnvironment(const char* name) {
 
 bool IsHostPort(absl::string_view name) {
   return !absl::StrContains(name, '/') && absl::StrContains(name, ':');
+}
+
+bool IsUrl(absl::string_view name) {
+  const size_t slash = name.find('/');
+  return slash > 1 && slash != name.npos && name.substr(slash - 1, 3) == "://";
+}
+
+// HOST:PORT for https://HOST:PORT.
+std::string WithoutScheme(absl::string_view name) {
+  constexpr absl::string_view kScheme = "https://";
+  if (!absl::StartsWithIgnoreCase(name, kScheme)) return std::string(name);
+  const absl::string_view rest =
+      absl::StripSuffix(name.substr(kScheme.size()), "/");
+  const bool is_address = IsHostPort(rest) && !absl::StrContains(rest, '@');
+  return std::string(is_address ? rest : name);
+}
+
+// A directory in place of the certificate supplies the files that are not set.
+void ExpandDirectory(CertificateFiles& files) {
+  std::error_code error;
+  const std::filesystem::path directory = files.cert;
+  if (!std::filesystem::is_directory(directory, error)) return;
+  files.cert = directory / "client.pem";
+  if (files.key.empty()) files.key = directory / "client.key";
+  if (files.ca.empty()) files.ca = directory / "ca.pem";
+  if (files.crl.empty() &&
+      exists(symlink_status(directory / "crl.pem", error))) {
+    files.crl = directory / "crl.pem";
+  }
 }
 
 std::vector<std::string> SplitAgents(const std::string& list) {
@@ -102,11 +134,13 @@ Agents::Agents(Options options)
     if (user_.empty()) user_ = FromEnvironment("CACHALOT_AGENT_USER");
   }
   names_ = SplitAgents(options.list);
+  for (std::string& name : names_) name = WithoutScheme(name);
   if (!user_.empty()) trusted_user_ = FindUser(user_);
   for (const auto& [variable, file] : kFileVariables) {
     if ((certificates_.*file).empty())
       certificates_.*file = FromEnvironment(variable);
   }
+  ExpandDirectory(certificates_);
 }
 
 bool Agents::IsRemote(size_t place) const { return IsHostPort(names_[place]); }
@@ -133,10 +167,17 @@ absl::StatusOr<std::shared_ptr<const StreamSecurity>> Agents::LoadSecurity(
 absl::StatusOr<std::unique_ptr<LocalClient>> Agents::ConnectTo(
     size_t place, LocalClient::ConnectOptions how, size_t skip) const {
   const std::string& name = names_[place];
+  if (IsUrl(name)) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the agent ", Escape(name),
+                     " is a URL: give HOST:PORT or the path of a socket"));
+  }
   if (IsHostPort(name)) return ConnectOverTls(name, certificates_, how, skip);
   if (!user_.empty()) {
     if (!trusted_user_.ok()) return trusted_user_.status();
     how.trusted_user = *trusted_user_;
+  } else {
+    how.trusted_user = LocalSocketPlaces().FindAgentUser();
   }
   if (!name.empty()) return LocalClient::Connect(name, how);
   return LocalClient::ConnectToAny(

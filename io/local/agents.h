@@ -25,8 +25,12 @@ class Agents {
     // Of an agent that listens where it does by default. Unset: see
     // $CACHALOT_AGENT, else kDefaultPort.
     std::optional<uint16_t> port;
-    std::string user;  // whose agent is trusted, besides root's and ours
-    CertificateFiles certificates;  // for HOST:PORT; empty: see the environment
+    // Whose agent is trusted, besides root's and ours. Empty: see
+    // LocalSocketPlaces::FindAgentUser().
+    std::string user;
+    // For HOST:PORT; empty: see the environment. `cert` may be a directory with
+    // client.pem, client.key, ca.pem and perhaps crl.pem.
+    CertificateFiles certificates;
   };
 
   // Reads the environment.

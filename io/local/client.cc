@@ -50,7 +50,8 @@ absl::Status ConnectError(const std::string& path, int error_number) {
 absl::Status NoAgent(const std::vector<std::string>& paths) {
   return absl::UnavailableError(absl::StrCat(
       "no agent is listening at ", absl::StrJoin(paths, " or "),
-      ": start one with \"cachalot agent\", or pass its socket with --agent"));
+      ": start one, for a trial with \"cachalot agent --dev\", or pass its "
+      "socket with --agent"));
 }
 
 absl::Status NoRemoteAgent(const std::string& address, int error_number) {

@@ -142,6 +142,17 @@ absl::StatusOr<std::string> LocalSocketPlaces::Prepare(uint16_t port) const {
   return absl::StrCat(*folder, "/", port, ".sock");
 }
 
+std::optional<uid_t> LocalSocketPlaces::FindAgentUser() const {
+  struct stat parent;
+  struct stat folder;
+  const bool is_from_root =
+      stat(run.c_str(), &parent) == 0 && parent.st_uid == 0 &&
+      (parent.st_mode & (S_IWGRP | S_IWOTH)) == 0 &&
+      lstat(absl::StrCat(run, "/cachalot").c_str(), &folder) == 0 &&
+      S_ISDIR(folder.st_mode);
+  return is_from_root ? std::optional(folder.st_uid) : std::nullopt;
+}
+
 absl::Status CheckSocketFolder(const std::string& path,
                                std::optional<uid_t> trusted_user,
                                const StatFunction& look) {

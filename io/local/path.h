@@ -41,6 +41,9 @@ struct LocalSocketPlaces {
   // Errors: PermissionDenied, NotFound (no place; names those it looked at),
   // Internal.
   absl::StatusOr<std::string> Prepare(uint16_t port) const;
+  // The owner of /run/cachalot, if only root can have made that directory.
+  // Clients trust this user unless they name another.
+  std::optional<uid_t> FindAgentUser() const;
 };
 
 // stat(2), or what a test has in its place.
