@@ -106,6 +106,24 @@ void Judge::Observed(const World& world, HostId host,
       !processes_.at(host).is_outdated) {
     Complain(world, host, "takes its disk for an old copy, and it is none");
   }
+  if (dissolved != nullptr &&
+      dissolved->reason == ClusterDissolved::Reason::kAgreed) {
+    // The node may be the first to commit the cluster's end, and its log is
+    // gone when the step has ended.
+    Process& process = processes_.at(host);
+    const Event event = TimeAdvanced{};
+    const Step step = {.world = world,
+                       .host = host,
+                       .node = *world.node(host),
+                       .event = event,
+                       .process = process,
+                       .cluster = process.cluster};
+    const LogIndex end = std::min(step.node.consensus().commit(), process.last);
+    while (process.commit < end) {
+      process.commit = process.commit.Next();
+      NoteCommit(step, ClusterOf(step.node), process.commit);
+    }
+  }
   const auto* const member = std::get_if<MemberChanged>(&observation);
   if (member != nullptr && processes_.contains(host)) {
     processes_.at(host).news.ObserveChange(
