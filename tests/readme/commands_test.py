@@ -33,7 +33,8 @@ STAND_INS = {
     "systemctl": "There is no systemd. The stand-in runs and stops the unit's ExecStart.",
     "tools/bazel": "Bazel cannot run in a test. The stand-in checks that the target exists.",
     "tests/slow.sh": "It runs Bazel.",
-    "docker": "There is no engine. The stand-in runs what follows `exec`, beside a real agent.",
+    "tools/release/build_arm64.sh": "It runs Bazel.",
+    "docker": "There is no engine. The stand-in runs the container's command on the machine.",
     "kubectl": "There is no cluster. The stand-in runs what follows `exec`, beside a real agent.",
 }
 
@@ -42,7 +43,10 @@ NOT_RUN = [
     ("top", "//tools:demo", "tools/bazel"),
     ("quick-start", "//tools:time_lock", "tools/bazel"),
     ("installation", "//tools:install", "tools/bazel"),
+    ("installation", "//tools:release", "tools/bazel"),
+    ("installation", "build_arm64.sh", "tools/release/build_arm64.sh"),
     ("installation", "docker compose up", "docker"),
+    ("kubernetes", "docker push", "docker"),
     ("kubernetes", "kubectl apply", "kubectl"),
     ("kubernetes", "cert client", "kubectl"),
     ("performance", "//tools:bench -- --peer", "tools/bazel"),
@@ -81,7 +85,8 @@ def checkouts(*names):
     """Machines whose home directory looks like a checkout."""
     machines = network(*names)
     for machine in machines:
-        machine.run(f"mkdir -p tools/install tests; ln -s {PREFIX}/bin/bazel tools; "
+        machine.run(f"mkdir -p tools/{{install,release}} tests; ln -s {PREFIX}/bin/bazel tools; "
+                    f"ln -s {PREFIX}/bin/build_arm64.sh tools/release; "
                     f"ln -s {PREFIX}/bin/slow.sh tests")
     return machines
 
@@ -98,6 +103,10 @@ def as_on(machine, text):
 
 def holders(machine):
     return {lock["key"]: lock for lock in machine.ask("locks").get("locks", [])}
+
+
+def sockets_in(machine):
+    return list(machine.path("/run/cachalot").glob("*.sock"))
 
 
 def end(process, how=signal.SIGTERM):
@@ -129,6 +138,7 @@ def jobs_survive_a_rolling_restart():
     first = machines[0]
     first.run(script("deployment", "* root ").split(maxsplit=6)[6])
     assert first.path("backed-up").read_text() == "backup\n"
+    assert first.run(script("deployment", "docker run")) == "holding the lock\n"
 
     for machine in machines:
         machine.start(re.search("ExecStart=(.*)", block("deployment", "cachalot cron").text)[1])
@@ -180,7 +190,9 @@ def await_successor(machine, before):
 
 def a_first_lock():
     machine, = checkouts("laptop")
-    assert machine.run(script("top", "cachalot run")).count("holding the lock\n") == 1
+    machine.run(script("top", "agent --dev"))
+    machine.await_ready()
+    assert machine.run(script("top", "cachalot run")) == "holding the lock\n"
 
     machine.write(".curlrc", "silent\n")
     socket, acquire, *rest = block("http", "--unix-socket").commands()
@@ -206,6 +218,8 @@ def a_first_lock():
     machine.write("report.py", "def write_report(token): print(token)\n"
                   + block("python", '"nightly-report", ttl=30').text)
     assert int(machine.run("python3 report.py")) > int(token)
+    machine.write("first.py", block("top", "import cachalot").text)
+    assert int(machine.run("python3 first.py").split()[-1]) > int(token)
 
     machine.start("cachalot agent --name second --bind localhost:7950 --join localhost:7946")
     machine.await_true("an agent at the default socket of its port",
@@ -218,14 +232,59 @@ def a_first_lock():
 
 def the_quick_start():
     machine, = checkouts("laptop")
-    first = machine.start(script("quick-start", "//tools:cachalot"))
+    development = machine.start(script("quick-start", "agent --dev"))
     machine.await_ready()
-    for command in block("quick-start", "localhost:7948").commands():
-        machine.start(command)
+    end(development)
+    machine.await_true("the end of the agent", lambda: not sockets_in(machine))
+
+    first, *_ = [machine.start(command)
+                 for command in block("quick-start", "localhost:7948").commands()]
     for port in [7946, 7947, 7948]:
         machine.await_ready(failures=1, options=f"--port {port}")
     end(first, signal.SIGKILL)
     machine.run("cachalot run hello --port 7947 -- true")
+
+
+def a_release_is_used():
+    machine, = network("laptop")
+    # An archive with the name and the program of the real one.
+    name = f"cachalot-{machine.run('cachalot --version').split()[1]}-linux-amd64"
+    machine.run(f"mkdir {name}; ln -s {PREFIX}/bin/cachalot {name}; "
+                f"tar -czf {name}.tar.gz --remove-files {name}; sha256sum {name}.* > SHA256SUMS")
+    machine.run(script("installation", "tar -xzf") + f"\ntest -x {name}/cachalot")
+
+    machine.run(script("installation", "docker load"))
+    machine.await_true("the container's agent",
+                       lambda: "CACHALOT_CLIENT_CERT" in machine.run("docker logs cachalot", None))
+    assert machine.run(script("installation", "docker cp")) == "holding the lock\n"
+
+
+def a_scheduled_job_is_managed():
+    machine, = network("laptop")
+    machine.start("cachalot agent --dev")
+    machine.await_ready()
+
+    def await_job(what, holds):
+        machine.await_true(what, lambda: any(map(holds, machine.ask("jobs --all")["jobs"])))
+
+    runner = machine.start(script("jobs", "cachalot cron backup"))
+    await_job("a runner", lambda job: job["state"] == "waiting")
+    machine.run(script("jobs", "jobs trigger"))
+    await_job("a successful run", lambda job: job["last_success"])
+    assert machine.path("backed-up").read_text() == "cron/backup\n"
+    listing = block("jobs", "$ cachalot jobs\n")
+    columns = listing.text.splitlines()[1].split()
+    assert machine.run(listing.script()).splitlines()[0].split() == columns
+
+    machine.run(script("jobs", "jobs retire"))
+    assert machine.ask("jobs")["jobs"] == []
+    machine.run(script("jobs", "jobs resume"))
+    await_job("the end of the retirement", lambda job: job["state"] == "waiting")
+
+    end(runner)
+    await_job("the end of the runner", lambda job: job["state"] == "no-runner")
+    machine.run(script("jobs", "#status"))
+    assert machine.ask("jobs --all")["jobs"] == []
 
 
 def programs_link():
@@ -287,6 +346,8 @@ STORIES = [
     the_quick_start,
     programs_link,
     a_first_lock,
+    a_release_is_used,
+    a_scheduled_job_is_managed,
     a_shared_key,
 ]
 

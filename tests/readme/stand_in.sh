@@ -22,15 +22,27 @@ start_unit() {
   echo $! > "${pid_file}"
 }
 
+# Runs the image's entry point with what follows the image's name, or its default
+# command in the background. The container's /certs is /var/certs.
+run_container() {
+  while [[ "$1" != localhost/cachalot:* ]]; do
+    [[ "$1" != -e ]] || export "${2?}"
+    shift
+  done
+  shift
+  (($# == 0)) || exec cachalot "$@"
+  CACHALOT_DEV_CERTS=/var/certs setsid cachalot agent --dev > /var/container.log 2>&1 &
+}
+
 case "${0##*/} $*" in
-  "apt install ./cachalot.deb") cp "${source}/cachalot.toml" /etc/cachalot/ ;;
+  "apt install ./cachalot_"*.deb) cp "${source}/cachalot.toml" /etc/cachalot/ ;;
   "systemctl enable --now cachalot" | "systemctl start cachalot") start_unit ;;
   "systemctl stop cachalot") stop_unit ;;
   "systemctl restart cachalot")
     stop_unit
     start_unit
     ;;
-  "bazel test //..." | "slow.sh ") ;;
+  "bazel test //..." | "slow.sh " | "build_arm64.sh "*) ;;
   "bazel "*" //tools:"*)
     [[ "$*" =~ //tools:([a-z_]+) ]]
     grep -q "^    name = \"${BASH_REMATCH[1]}\",$" "${source}/BUILD"
@@ -44,7 +56,11 @@ case "${0##*/} $*" in
       [[ "${word}" != --from-file=* ]] || test -f "${word#*=}"
     done
     ;;
-  "kubectl apply "* | "docker build "* | "docker compose up "* | "docker compose cp "*) ;;
+  "docker run "*) run_container "$@" ;;
+  "docker logs cachalot") cat /var/container.log ;;
+  "docker cp cachalot:/certs/. "*) cp -r /var/certs/. "$3" ;;
+  "docker load -i "*.oci.tar | "docker tag "* | "docker push "*) ;;
+  "kubectl apply "* | "docker compose up "* | "docker compose cp "*) ;;
   *)
     echo "there is no stand-in for: ${0##*/} $*" >&2
     exit 1
