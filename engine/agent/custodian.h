@@ -135,6 +135,9 @@ class Custodian {
   const Custody* FindGrant(FencingToken token) const {
     return grants_.Find(token);
   }
+  const ClientConnection* FindClient(ConnectionId id) const {
+    return clients_.Find(id);
+  }
   const CustodyTable& grants() const { return grants_; }
   // Whether closing the connection would cost its client only a reconnection.
   bool IsIdle(ConnectionId id) const;

@@ -17,6 +17,7 @@
 #include "io/service/administration.h"
 #include "io/service/blocking.h"
 #include "io/service/lock_service.h"
+#include "io/service/service_log.h"
 
 namespace cachalot {
 namespace {
@@ -413,8 +414,10 @@ void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
                             .token = token,
                             .reason = std::string(reason)}](
           LockInfoCallback done) mutable {
-        service->Ask(std::move(body), [done = std::move(done)](
-                                          const Answer& answer) mutable {
+        service->Ask(Request(body), [service, body, done = std::move(done)](
+                                        const Answer& answer) mutable {
+          LogRevoked(service->driver().log(), body.key, "this process",
+                     body.reason, answer);
           if (answer.outcome == Outcome::kOk && answer.holder.has_value()) {
             done(*answer.holder);
           } else {

@@ -68,6 +68,13 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
   if (const auto* acquire = std::get_if<AcquireRequest>(&submitted.body)) {
     return LogWaiting(log, *acquire);
   }
+  if (const auto* revoke = std::get_if<RevokeRequest>(&submitted.body)) {
+    const ClientConnection* const caller = custodian_.FindClient(
+        custodian_.FindCall(submitted.request)->connection);
+    revoking_[submitted.request] = {
+        *revoke, std::string(caller == nullptr ? "this agent"
+                                               : caller->description.view())};
+  }
   if (!std::holds_alternative<ReleaseRequest>(submitted.body)) return;
   const Custodian::Call& call = *custodian_.FindCall(submitted.request);
   if (call.key.empty()) return;  // it has expired, or another agent has it
@@ -84,6 +91,11 @@ void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
       LogAcquired(log, call.key, call.owner, answer);
     } else if (call.kind == Kind::kRenew || call.kind == Kind::kKeepRenewed) {
       LogRenewed(log, call.key, call.token, call.terms.ttl, answer);
+    } else if (const auto found = revoking_.find(request);
+               found != revoking_.end()) {
+      const auto& [order, by] = found->second;
+      LogRevoked(log, order.key, by, order.reason, answer);
+      revoking_.erase(found);
     }
   }
   custodian_.OnAnswer(now_, request, std::move(answer));

@@ -2,7 +2,10 @@
 #define IO_LOCAL_CUSTODIAN_DRIVER_H_
 
 #include <cstddef>
+#include <map>
 #include <optional>
+#include <string>
+#include <utility>
 
 #include "engine/agent/custodian.h"
 #include "io/service/lock_service.h"
@@ -55,6 +58,8 @@ class CustodianDriver : private LockService::Guest {
   LockService* const service_;
   Clients* const clients_;
   Custodian custodian_;
+  // Unanswered revocations, with who has ordered each.
+  std::map<RequestId, std::pair<RevokeRequest, std::string>> revoking_;
   Now now_;
   bool is_now_fresh_ = false;  // it was read for an answer of this turn
 };

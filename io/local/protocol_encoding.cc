@@ -222,6 +222,8 @@ Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
   Measures(status.measures).VisitNumbers([&](int64_t n) {
     numbers.push_back(n);
   });
+  // As a field with its default value, so that earlier frames encode the same.
+  if (status.measures.revocations == 0) numbers.pop_back();
   const auto measures = writer.builder().CreateVector(numbers);
   const auto zone = writer.Text(status.zone);
   local::wire::StatusBuilder out(writer.builder());

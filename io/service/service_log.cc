@@ -149,6 +149,21 @@ void LogRenewed(Logger* log, absl::string_view key, FencingToken token,
   });
 }
 
+void LogRevoked(Logger* log, absl::string_view key, absl::string_view by,
+                absl::string_view reason, const Answer& answer) {
+  if (answer.outcome != Outcome::kOk) return;
+  LogTo(log, LogEvent::kLockRevoked, [&] {
+    const LockInfo lock = answer.holder.value_or(LockInfo());
+    LogText made = DescribeGrant("revoked ", key, lock.owner, lock.token);
+    absl::StrAppend(&made.message, ", held at ", Escape(lock.holder_name),
+                    ", by order of ", Escape(by), ": ", Escape(reason));
+    made.fields.push_back({"holder", lock.holder_name});
+    made.fields.push_back({"by", std::string(by)});
+    made.fields.push_back({"reason", std::string(reason)});
+    return made;
+  });
+}
+
 void LogBelief(Logger* log, absl::string_view key, absl::string_view owner,
                FencingToken token, Belief belief, LossReason reason,
                absl::string_view words) {

@@ -30,6 +30,9 @@ void LogAcquired(Logger* log, absl::string_view key, absl::string_view owner,
                  const Answer& answer);
 void LogRenewed(Logger* log, absl::string_view key, FencingToken token,
                 absl::Duration ttl, const Answer& answer);
+// If `answer` says that the revocation that `by` has ordered took effect.
+void LogRevoked(Logger* log, absl::string_view key, absl::string_view by,
+                absl::string_view reason, const Answer& answer);
 // `reason` is kNone unless `belief` is kLost; `words` are those of whoever took
 // the lock, or empty.
 void LogBelief(Logger* log, absl::string_view key, absl::string_view owner,

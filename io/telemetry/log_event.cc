@@ -111,6 +111,8 @@ constexpr LogEventInfo kEvents[] = {
     {kSegmentsReduced, kWarning, "segments_reduced",
      "address, repeats, others"},
     {kServiceDegraded, kWarning, "service_degraded", "reason"},
+    {kLockRevoked, kWarning, "lock_revoked",
+     "key, owner, token, holder, by, reason"},
 };
 
 }  // namespace

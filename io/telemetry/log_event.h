@@ -100,6 +100,7 @@ enum class LogEvent : uint8_t {
   kLeaderYields,
   kSegmentsReduced,
   kServiceDegraded,
+  kLockRevoked,
 };
 
 struct LogEventInfo {

@@ -37,6 +37,7 @@ struct Measures {
   // How much faster its clock runs than the leader's, in parts per million.
   int64_t clock_drift_ppm = 0;
   int64_t certificate_end = 0;  // in seconds since 1970; 0: it has none
+  int64_t revocations = 0;      // that its callers have ordered
 
   // Calls `visit` with each number. The local protocol has them in this order,
   // so new ones go to the end.
@@ -48,9 +49,9 @@ struct Measures {
     }
     for (int64_t& count : elections) visit(count);
     for (int64_t& count : leaderships_lost) visit(count);
-    for (int64_t* number :
-         {&suspicions, &stalls, &locks_lost, &denied, &clients_refused,
-          &waiting, &clients, &clock_drift_ppm, &certificate_end}) {
+    for (int64_t* number : {&suspicions, &stalls, &locks_lost, &denied,
+                            &clients_refused, &waiting, &clients,
+                            &clock_drift_ppm, &certificate_end, &revocations}) {
       visit(*number);
     }
   }

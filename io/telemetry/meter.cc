@@ -58,6 +58,9 @@ void Meter::Stepped(const Node& node, const Event& event,
   if (asked != nullptr && std::holds_alternative<AcquireRequest>(asked->body)) {
     asked_.Put(asked->request, node.now().fast);
   }
+  if (asked != nullptr && std::holds_alternative<RevokeRequest>(asked->body)) {
+    revoking_.insert(asked->request);
+  }
   for (const Action& action : actions) NoteAction(node.now().fast, action);
   measures_.waiting = static_cast<int64_t>(asked_.size());
   NoteLog(node.now(), node.consensus());
@@ -69,17 +72,31 @@ void Meter::NoteAction(FastInstant now, const Action& action) {
     if (asked.has_value() && answer->answer.outcome == Outcome::kOk) {
       Count(now - *asked, measures_.grants);
     }
+    if (revoking_.erase(answer->request) > 0 &&
+        answer->answer.outcome == Outcome::kOk) {
+      ++measures_.revocations;
+    }
   } else if (const auto* session = std::get_if<AnnounceSession>(&action)) {
     if (session->session == session_.session) {
       Count(session_.belief_end - now, measures_.slack);
     }
     session_ = *session;
   } else if (const auto* notice = std::get_if<NotifyHolder>(&action)) {
-    if (notice->belief == Belief::kLost &&
-        notice->reason != LossReason::kReleased &&
-        notice->reason != LossReason::kWithdrawn) {
+    NoteNotice(*notice);
+  }
+}
+
+// A revoked lock counts once, whether its holder releases it in time or not.
+void Meter::NoteNotice(const NotifyHolder& notice) {
+  if (notice.belief != Belief::kLost) {
+    if (notice.reason == LossReason::kRevoked &&
+        revoked_.insert(notice.request).second) {
       ++measures_.locks_lost;
     }
+  } else if (revoked_.erase(notice.request) == 0 &&
+             notice.reason != LossReason::kReleased &&
+             notice.reason != LossReason::kWithdrawn) {
+    ++measures_.locks_lost;
   }
 }
 

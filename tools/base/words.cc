@@ -26,9 +26,10 @@ std::string Words(absl::Duration duration) {
 }
 
 std::string TimesLeftInWords(const LockInfo& lock) {
-  return absl::StrCat("its lease has ", Words(lock.lease_remaining),
-                      " left, its agent's session ",
-                      Words(lock.session_remaining), "; both may be renewed");
+  return absl::StrCat(
+      "its lease has ", Words(lock.lease_remaining),
+      " left, its agent's session ", Words(lock.session_remaining),
+      lock.revoke_reason.empty() ? "; both may be renewed" : "");
 }
 
 std::string ClientInWords(absl::string_view client, absl::Duration age) {
