@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/types/backup.h"
+#include "io/recipes/job_runner.h"
 
 namespace cachalot {
 namespace {
@@ -19,6 +20,34 @@ void Sleep(absl::Duration duration, const std::stop_token& stop) {
   std::condition_variable_any().wait_for(
       lock, stop, absl::ToChronoNanoseconds(duration), [] { return false; });
 }
+
+class MemberJobStore : public JobStore {
+ public:
+  MemberJobStore(Coordinator* coordinator, absl::string_view job_key)
+      : coordinator_(*coordinator),
+        key_(absl::StrCat(job_key, kJobStatusSuffix)) {}
+
+  // The coordinator bounds all but the wait for the lock by its own timeout.
+  absl::StatusOr<JobStatus> Read(absl::Duration /*patience*/) override {
+    const absl::StatusOr<LockState> state = coordinator_.Get(key_);
+    if (!state.ok()) return state.status();
+    return JobStatus::Parse(state->value);
+  }
+
+  absl::Status Update(absl::Duration patience,
+                      absl::FunctionRef<void(JobStatus&)> change) override {
+    absl::StatusOr<HeldLock> lock =
+        coordinator_.Lock(key_, kJobStatusTtl, {.wait = patience});
+    if (!lock.ok()) return lock.status();
+    JobStatus status = JobStatus::Parse(lock->value());
+    change(status);
+    return lock->SetValue(status.ToString(), {.stays = true});
+  }
+
+ private:
+  Coordinator& coordinator_;
+  const std::string key_;
+};
 
 }  // namespace
 
@@ -55,11 +84,20 @@ absl::Status RunCron(
       } while (absl::IsUnknown(written) && !stop.stop_requested());
       return written;
     };
-    const auto run = [&](absl::Time tick) {
+    const auto run = [&](absl::Time tick, absl::FunctionRef<void(int)> ended) {
       if (lock->state() != Belief::kLost) job(tick, *lock);
+      ended(lock->state() == Belief::kLost ? JobRun::kInterrupted : 0);
     };
-    const absl::Status ended = RunTicks(schedule, options.missed, lock->value(),
-                                        {absl::Now, pause, record, run});
+    MemberJobStore store(&coordinator, lock->key());
+    const absl::Status ended = RunJob(schedule, options.missed, lock->value(),
+                                      {.token = lock->token(),
+                                       .host = NameOfThisHost(),
+                                       .store = &store,
+                                       .now = absl::Now,
+                                       .pause = pause,
+                                       .record = record,
+                                       .run = run,
+                                       .warn = [](absl::string_view) {}});
     if (absl::IsResourceExhausted(ended)) return ended;
   }
   return absl::OkStatus();

@@ -26,7 +26,8 @@ struct CronOptions {
 // begun. So no tick runs twice while clocks differ by less than three hours;
 // and one whose process dies, or loses the lock, just when it begins is not
 // repeated. `job` runs in this thread, and should end when its lock's
-// stop_token() trips.
+// stop_token() trips. `cachalot jobs` shows the job, with the exit code 0 for
+// each call that returns with the lock, and can trigger and retire it.
 //
 // Returns OK when `options.stop` has tripped, and goes on through times without
 // a leader. Errors: InvalidArgument, ResourceExhausted, FailedPrecondition

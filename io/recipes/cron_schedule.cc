@@ -96,6 +96,7 @@ absl::StatusOr<CronSchedule> CronSchedule::Parse(absl::string_view text,
   };
   CronSchedule schedule;
   schedule.zone_ = zone;
+  schedule.text_ = std::string(absl::StripAsciiWhitespace(text));
   const std::string lower =
       absl::AsciiStrToLower(absl::StripAsciiWhitespace(text));
   absl::string_view rest = lower;

@@ -36,12 +36,16 @@ class CronSchedule {
   // and in every release.
   uint64_t Fingerprint() const;
 
+  const std::string& text() const { return text_; }
+  const absl::TimeZone& zone() const { return zone_; }
+
  private:
   using Field = std::bitset<60>;
 
   CronSchedule() = default;
   std::vector<absl::Time> TicksOf(absl::CivilDay day) const;  // rising
 
+  std::string text_;
   absl::Duration every_;  // zero: the fields count
   absl::TimeZone zone_;
   Field minutes_, hours_, days_, months_, weekdays_;

@@ -18,6 +18,7 @@
 #include "io/recipes/barrier.h"
 #include "io/recipes/cron.h"
 #include "io/recipes/election.h"
+#include "io/recipes/job_status.h"
 #include "io/recipes/work_queue.h"
 #include "tests/io/testing/members.h"
 #include "tests/io/testing/three_members.h"
@@ -104,6 +105,10 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
   for (size_t i = 1; i < all.size(); ++i) EXPECT_LT(all[i - 1], all[i]);
   // One may have been recorded at the moment of the cut.
   EXPECT_LE(all.back() - all.front(), all.size() * absl::Milliseconds(100));
+  const JobStatus status =
+      JobStatus::Parse(bob_->Get("cron/job#status").value().value);
+  EXPECT_EQ(status.schedule, "@every 100ms");
+  EXPECT_EQ(status.last.value_or(JobRun()).tick, all.back());
 }
 
 TEST_F(RecipesTest, ABarrierStaysClosedForWhoReachesNobody) {
