@@ -54,6 +54,7 @@ struct Options {
   std::string mode = "memory";
   std::string via = "all";
   std::string peer;
+  bool in_go = false;
   std::vector<int> clients = {1, 64, 256};
   std::vector<int> locks = {10'000, 50'000, 100'000};
   double seconds = 3;
@@ -465,8 +466,11 @@ absl::Status RunRenewals(const Options& options) {
       absl::StatusOr<AgentCluster> cluster =
           StartCluster(options, options.agents);
       if (!cluster.ok()) return cluster.status();
-      const auto figures = MeasureRenewals(*cluster, clients, locks,
-                                           absl::Seconds(options.seconds));
+      const auto figures =
+          MeasureRenewals(*cluster, {.clients = clients,
+                                     .locks = locks,
+                                     .duration = absl::Seconds(options.seconds),
+                                     .in_go = options.in_go});
       if (!figures.ok()) return figures.status();
       const nlohmann::ordered_json line = {
           {"workload", options.workload},
@@ -602,7 +606,7 @@ ExitCode Main(int argc, char** argv) {
                  "the local protocol, the thin "
                  "C++ client and HTTP; crowd: what --clients connections with "
                  "a lock each cost one agent; idle: the packets and CPU time "
-                 "of --agents without clients; renewals: --clients Go clients "
+                 "of --agents without clients; renewals: --clients clients "
                  "of --agents hold --locks for --seconds")
       ->check(CLI::IsMember({"uncontended", "contended", "shared", "mixed",
                              "cached", "held", "renewed", "reconnect", "costs",
@@ -621,6 +625,8 @@ ExitCode Main(int argc, char** argv) {
                  "held, renewed, renewals: how many, each in turn")
       ->delimiter(',')
       ->check(CLI::Range(1, 1'000'000));
+  app.add_flag("--go", options.in_go,
+               "renewals: Go clients instead of C++ ones");
   app.add_option("--agents", options.agents, "idle, renewals: how many")
       ->check(CLI::Range(3, 500));
   app.add_option("--table", options.table,

@@ -1,45 +1,161 @@
 #include "tools/benchmark/renewal_workload.h"
 
+#include <memory>
+#include <optional>
 #include <string>
+#include <thread>
+#include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "io/api/coordinator.h"
 #include "tools/benchmark/load_program.h"
 #include "tools/benchmark/pair_workload.h"
 
 namespace cachalot::tools {
+namespace {
+
+// Clients that take their locks, and keep them renewed.
+class LockHolders {
+ public:
+  virtual ~LockHolders() = default;
+  // Returns when all locks are held.
+  virtual absl::Status Take(const std::vector<std::string>& agents) = 0;
+  // Returns how many were lost, once the duration has passed.
+  virtual absl::StatusOr<int64_t> Hold() = 0;
+};
+
+class GoHolders : public LockHolders {
+ public:
+  GoHolders(LoadProgram load, const RenewalOptions& options)
+      : load_(std::move(load)), options_(options) {}
+
+  absl::Status Take(const std::vector<std::string>& agents) override {
+    program_ = load_.Start(
+        {"hold", absl::StrJoin(agents, ","), absl::StrCat(options_.clients),
+         absl::StrCat(absl::ToDoubleSeconds(options_.duration)),
+         absl::StrCat(options_.locks)});
+    if (!program_.ok()) return program_.status();
+    return LoadProgram::ReadFigures(*program_, absl::Minutes(10)).status();
+  }
+
+  absl::StatusOr<int64_t> Hold() override {
+    const auto held = LoadProgram::ReadFigures(
+        *program_, options_.duration + absl::Minutes(1));
+    if (!held.ok()) return held.status();
+    return held->value("lost", int64_t{options_.locks});
+  }
+
+ private:
+  const LoadProgram load_;
+  const RenewalOptions options_;
+  absl::StatusOr<ChildProcess> program_;
+};
+
+class CppHolders : public LockHolders {
+ public:
+  explicit CppHolders(const RenewalOptions& options)
+      : options_(options), clients_(static_cast<size_t>(options.clients)) {}
+
+  absl::Status Take(const std::vector<std::string>& agents) override {
+    std::vector<std::thread> threads;
+    threads.reserve(clients_.size());
+    for (size_t i = 0; i < clients_.size(); ++i) {
+      threads.emplace_back([this, &agents, i] {
+        clients_[i].status = TakeShare(i, agents[i % agents.size()]);
+      });
+    }
+    absl::Status status;
+    for (size_t i = 0; i < clients_.size(); ++i) {
+      threads[i].join();
+      status.Update(clients_[i].status);
+    }
+    return status;
+  }
+
+  absl::StatusOr<int64_t> Hold() override {
+    absl::SleepFor(options_.duration);
+    int64_t lost = 0;
+    for (const Holder& client : clients_) {
+      lost += absl::c_count_if(client.locks, [](const HeldLock& lock) {
+        return lock.state() == Belief::kLost;
+      });
+    }
+    return lost;
+  }
+
+ private:
+  struct Holder {
+    // Before the coordinator, whose end releases them all at once.
+    std::vector<HeldLock> locks;
+    std::unique_ptr<Coordinator> coordinator;
+    absl::Status status;
+  };
+
+  absl::Status TakeShare(size_t number, const std::string& agent) {
+    Holder& client = clients_[number];
+    auto coordinator = Coordinator::Create({.agent = agent});
+    if (!coordinator.ok()) return coordinator.status();
+    client.coordinator = *std::move(coordinator);
+    for (size_t i = number; i < static_cast<size_t>(options_.locks);
+         i += clients_.size()) {
+      absl::StatusOr<HeldLock> lock =
+          client.coordinator->Lock(absl::StrCat("held/", i), absl::Seconds(30),
+                                   {.wait = absl::Minutes(1), .renew = true});
+      if (!lock.ok()) return lock.status();
+      client.locks.push_back(*std::move(lock));
+    }
+    return absl::OkStatus();
+  }
+
+  const RenewalOptions options_;
+  std::vector<Holder> clients_;
+};
+
+absl::StatusOr<std::unique_ptr<LockHolders>> MakeHolders(
+    AgentCluster& cluster, const RenewalOptions& options) {
+  if (!options.in_go) return std::make_unique<CppHolders>(options);
+  absl::StatusOr<LoadProgram> load =
+      LoadProgram::InGo(cluster, /*with_etcd=*/false);
+  if (!load.ok()) return load.status();
+  return std::make_unique<GoHolders>(*std::move(load), options);
+}
+
+}  // namespace
 
 absl::StatusOr<RenewalFigures> MeasureRenewals(AgentCluster& cluster,
-                                               int clients, int locks,
-                                               absl::Duration duration) {
-  const auto load = LoadProgram::InGo(cluster, /*with_etcd=*/false);
-  if (!load.ok()) return load.status();
+                                               const RenewalOptions& options) {
+  const auto holders = MakeHolders(cluster, options);
+  if (!holders.ok()) return holders.status();
   const absl::StatusOr<std::vector<int>> agents = ChooseAgents(cluster, "all");
   if (!agents.ok()) return agents.status();
   std::vector<std::string> addresses;
-  for (const int agent : *agents) addresses.push_back(cluster.EntryOf(agent));
+  for (const int agent : *agents) {
+    addresses.push_back(options.in_go ? cluster.EntryOf(agent)
+                                      : cluster.SocketOf(agent));
+  }
   const int64_t first_term = FindHighest(cluster, "term");
-  absl::StatusOr<ChildProcess> program = load->Start(
-      {"hold", absl::StrJoin(addresses, ","), absl::StrCat(clients),
-       absl::StrCat(absl::ToDoubleSeconds(duration)), absl::StrCat(locks)});
-  if (!program.ok()) return program.status();
-  const auto taken = LoadProgram::ReadFigures(*program, absl::Minutes(10));
-  if (!taken.ok()) return taken.status();
+  const absl::Time began = absl::Now();
+  const absl::Status taken = (*holders)->Take(addresses);
+  if (!taken.ok()) return taken;
+  const absl::Duration taking = absl::Now() - began;
 
   const pid_t leader = cluster.ProcessOf(agents->front()).pid();
   const absl::Duration leader_before = CpuTimeOf(leader);
   const absl::Duration all_before = CpuTimeOfAll(cluster);
-  const auto held =
-      LoadProgram::ReadFigures(*program, duration + absl::Minutes(1));
-  if (!held.ok()) return held.status();
-  return RenewalFigures{.taking = absl::Seconds(taken->value("taking_s", 0.0)),
-                        .lost = held->value("lost", int64_t{locks}),
-                        .leader_cores = absl::FDivDuration(
-                            CpuTimeOf(leader) - leader_before, duration),
-                        .agents_cores = absl::FDivDuration(
-                            CpuTimeOfAll(cluster) - all_before, duration),
-                        .elections = FindHighest(cluster, "term") - first_term};
+  const absl::StatusOr<int64_t> lost = (*holders)->Hold();
+  if (!lost.ok()) return lost.status();
+  return RenewalFigures{
+      .taking = taking,
+      .lost = *lost,
+      .leader_cores = absl::FDivDuration(CpuTimeOf(leader) - leader_before,
+                                         options.duration),
+      .agents_cores = absl::FDivDuration(CpuTimeOfAll(cluster) - all_before,
+                                         options.duration),
+      .elections = FindHighest(cluster, "term") - first_term};
 }
 
 }  // namespace cachalot::tools

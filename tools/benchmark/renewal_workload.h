@@ -18,12 +18,19 @@ struct RenewalFigures {
   int64_t elections = 0;
 };
 
-// Lets Go clients, spread over all agents, hold so many locks with leases of
-// 30 s for `duration`. They use TLS if the agents have certificates.
-// Errors: those of LoadProgram.
+struct RenewalOptions {
+  int clients = 1;
+  int locks = 1;
+  absl::Duration duration;
+  // Go clients use TLS if the agents have certificates. C++ clients use the
+  // local sockets.
+  bool in_go = false;
+};
+
+// Lets clients, spread over all agents, hold locks with leases of 30 s.
+// Errors: those of LoadProgram and of Coordinator::Lock().
 absl::StatusOr<RenewalFigures> MeasureRenewals(AgentCluster& cluster,
-                                               int clients, int locks,
-                                               absl::Duration duration);
+                                               const RenewalOptions& options);
 
 }  // namespace cachalot::tools
 

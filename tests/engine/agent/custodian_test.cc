@@ -276,5 +276,13 @@ TEST_F(CustodianTest, ARenewalDoesNotWaitForTheCleanUpOfAnotherClient) {
   EXPECT_TRUE(std::holds_alternative<RenewRequest>(submitted().back().body));
 }
 
+TEST_F(CustodianTest, EveryLockThatAClientCanHoldMayHaveARenewalPending) {
+  Hold();
+  replies_.clear();
+  // The node answers none of them.
+  for (size_t i = 0; i < AgentLimits().locks; ++i) Name(kOwn, kRenew, 7);
+  EXPECT_EQ(replies_.size(), 0);
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -76,9 +76,13 @@ TEST(PeersTest, TheLoadProgramsTakeAndKeepLocks) {
   const auto pairs = LoadProgram::ReadFigures(python, absl::Minutes(1));
   ASSERT_TRUE(pairs.ok()) << pairs.status();
   EXPECT_GT(pairs->value("pairs_per_s", 0.0), 0);
-  const auto renewals = MeasureRenewals(cluster, 3, 100, kBriefly);
-  ASSERT_TRUE(renewals.ok()) << renewals.status();
-  EXPECT_EQ(renewals->lost, 0);
+  for (const bool in_go : {false, true}) {
+    const auto renewals = MeasureRenewals(
+        cluster,
+        {.clients = 3, .locks = 100, .duration = kBriefly, .in_go = in_go});
+    ASSERT_TRUE(renewals.ok()) << renewals.status();
+    EXPECT_EQ(renewals->lost, 0);
+  }
 }
 
 }  // namespace
