@@ -177,3 +177,16 @@ sh_test(
         "//tools:cachalot",
     ],
 )
+
+[sh_test(
+    name = name,
+    srcs = [name + ".py"],
+    data = [
+        "//tests/released:survey.py",
+        "//tests/runner:needs",
+        "//tools:cachalot",
+    ],
+) for name in [
+    "dev_agent_test",
+    "scheduled_jobs_test",
+]]

@@ -287,7 +287,7 @@ class ServiceTest(unittest.TestCase):
         dashboard = json.loads(pathlib.Path("tools/monitor/dashboard.json").read_text())
         used = set(re.findall(r"(?:cachalot|process)_\w+", str([rules, dashboard])))
         self.assertGreater(len(used), 20)
-        self.assertEqual(used - set(re.findall(r"^\w+", PODS[1].get("/metrics"), re.M)), set())
+        self.assertEqual(used - set(re.findall(r"^(?:# TYPE )?(\w+)", PODS[1].get("/metrics"), re.M)), set())
 
     def test_top_shows_members_locks_and_events(self):
         cachalot("try", "top/\x1b[2J", "--owner", "me", PODS[1].local)
@@ -361,6 +361,10 @@ class BrowserTest(unittest.TestCase):
             cachalot("release", key, "--force", "--reason", "it hangs", PODS[0].local)
         self.await_text("history", "it hangs")
         self.await_text("events", "it hangs")
+        with start("cron", "<b>report", "@every 1s", PODS[1].local, "--", "sh", "-c", "exit 37") as runner:
+            self.await_text("jobs", "37")
+            runner.terminate()
+        self.assertIn("<b>report", self.text("jobs"))
         self.photograph("desk")
         self.press(Keys.ESCAPE)
         eventually(lambda: not self.text("story"))

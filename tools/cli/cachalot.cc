@@ -279,7 +279,8 @@ void AddCron(CLI::App& app, CommandLine& line) {
       app, line, "cron",
       "Run a command on a schedule, on one machine at a time\n\nOf all "
       "processes with the same NAME, one runs each tick, and the command finds "
-      "its time in CACHALOT_TICK. It continues until a signal ends it.",
+      "its time in CACHALOT_TICK. It continues until a signal ends it. "
+      "`cachalot jobs` shows its runs.",
       "cachalot cron backup '30 2 * * *' --zone Europe/Berlin -- ./backup");
   AddOperand(command, "schedule", line.cron.schedule,
              "five fields as in crontab(5), a nickname such as @daily, or "
@@ -551,7 +552,7 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 }
 
 constexpr std::pair<const char*, const char*> kCommandGroups[] = {
-    {"Run a program under a lock", "run cron elect"},
+    {"Run a program under a lock", "run cron jobs elect"},
     {"Acquire and release locks", "try lock renew release value verify"},
     {"Inspect", "locks members status why watch top monitor replay journal"},
     {"Operate a cluster",
@@ -575,12 +576,12 @@ int Main(int argc, char** argv) {
   app.formatter_fn([](const CLI::App* command, const std::string&,
                       CLI::AppFormatMode) { return FormatHelp(*command); });
   app.set_help_flag("-h,--help", "print this help");
-  app.footer(absl::StrCat(
-      "Example:\n"
-      "  cachalot agent --bind localhost:7946 --join localhost:7946 &\n"
-      "  cachalot run nightly-backup -- ./backup\n"
-      "  cachalot locks\n\n",
-      ExitCodesHelp()));
+  app.footer(
+      absl::StrCat("Example:\n"
+                   "  cachalot agent --dev &\n"
+                   "  cachalot run nightly-backup -- ./backup\n"
+                   "  cachalot locks\n\n",
+                   ExitCodesHelp()));
   app.set_version_flag("--version", VersionLine("cachalot"),
                        "print the version");
   app.require_subcommand(1);

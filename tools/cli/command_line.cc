@@ -12,6 +12,7 @@
 #include "tools/base/flags.h"
 #include "tools/base/output.h"
 #include "tools/cli/agent/agent_flags.h"
+#include "tools/cli/agent/dev_agent.h"
 #include "tools/cli/arguments.h"
 #include "tools/cli/client/overview.h"
 
@@ -46,6 +47,33 @@ void AddJournal(CLI::App& app, CommandLine& line) {
   command.add_flag("--json", journal.json,
                    "print one line of JSON for each file and record");
   command.callback([&line] { line.exit_code = ShowJournal(line.journal); });
+}
+
+void AddJobs(CLI::App& app, CommandLine& line) {
+  JobsArguments& jobs = line.jobs;
+  CLI::App& command = AddCommand(
+      app, "jobs",
+      "List scheduled jobs with their last runs, or trigger or retire one\n\n"
+      "`trigger` runs a job once, now. `retire` stops its runs and its alerts "
+      "until `resume`.",
+      "cachalot jobs\n"
+      "  cachalot jobs trigger backup");
+  AddWhat(command, jobs.what, {"list", "trigger", "retire", "resume"});
+  AddOperand(command, "name", jobs.name, "the NAME given to `cachalot cron`");
+  AddAgentOptions(command, line.client);
+  command.add_flag("--json", line.client.json,
+                   "print the result as one line of JSON");
+  command.add_flag("--all", jobs.all, "list retired jobs too");
+  command.add_flag("--local", jobs.local,
+                   "list from this agent's state, which may be stale, without "
+                   "asking the leader");
+  command.callback([&line] {
+    if (line.jobs.what != "list" && line.jobs.name.empty()) {
+      throw CLI::ValidationError(
+          absl::StrCat(line.jobs.what, " requires the name of a job"));
+    }
+    line.exit_code = ManageJobs(line.client, line.jobs);
+  });
 }
 
 void AddMonitor(CLI::App& app, CommandLine& line) {
@@ -208,20 +236,30 @@ void AddAgent(CLI::App& app, CommandLine& line,
   AgentOptions& options = line.agent;
   CLI::App& command = AddCommand(
       app, "agent", "Run a member of the cluster that serves local clients",
-      "cachalot agent --bind localhost:7947 --join localhost:7946");
+      "cachalot agent --dev\n"
+      "  cachalot agent --bind localhost:7947 --join localhost:7946");
   line.config.AddTo(command);
   AddMemberFlags(command, options);
+  AddDevFlags(command, options);
   AddTrustFlags(command, options);
   AddSightFlags(command, options);
   AddLogFlags(command, options);
   AddProtocolFlags(command, options);
   command.callback([&line, &command, run = std::move(run)] {
+    if (!line.agent.dev && command.count("--bind") == 0) {
+      throw CLI::ValidationError(
+          "--bind is required; for a trial on this machine, pass --dev");
+    }
     line.config.RequireApart(command, "key-file", "cert");
     line.config.RequireApart(command, "state-dir", "data-dir");
     line.agent.join = SplitList(line.agent.join, " \t\n");
     line.agent.founders = SplitList(line.agent.founders, "\n");
     line.agent.given = line.config.Given(command);
     line.agent.origins = line.config.Origins();
+    const absl::Status completed = ApplyDevDefaults(line.agent);
+    if (!completed.ok()) {
+      throw CLI::ValidationError(std::string(completed.message()));
+    }
     run(command);
   });
 }
@@ -267,7 +305,8 @@ void AddAgentOptions(CLI::App& command, ClientOptions& options) {
       ->excludes(agent)
       ->group(group);
   AddOption(command, "--agent-user", "USER", options.agent_user,
-            "trust an agent of this user, besides root's and your own")
+            "trust an agent of this user, besides root's and your own "
+            "[the owner of /run/cachalot]")
       ->group(group);
   AddDuration(command, "--timeout", options.timeout,
               "how long to wait for an answer")
@@ -275,6 +314,8 @@ void AddAgentOptions(CLI::App& command, ClientOptions& options) {
   AddCertificateFlags(command, options.certificates,
                       "Client certificate, for --agent HOST:PORT "
                       "[$CACHALOT_CLIENT_CERT, _KEY, _CA, _CRL]");
+  command.get_option("--cert")->description(
+      "the certificate, or a directory with client.pem, client.key and ca.pem");
 }
 
 CLI::Option* AddMoment(CLI::App& command, const std::string& flag,
@@ -310,8 +351,8 @@ void AddAgent(CLI::App& app, CommandLine& line) {
 }
 
 void AddOperatorCommands(CLI::App& app, CommandLine& line) {
-  for (const auto add : {AddTop, AddMonitor, AddReplay, AddJournal, AddSnapshot,
-                         AddKeyCommand, AddCert, AddAccess}) {
+  for (const auto add : {AddJobs, AddTop, AddMonitor, AddReplay, AddJournal,
+                         AddSnapshot, AddKeyCommand, AddCert, AddAccess}) {
     add(app, line);
   }
 }

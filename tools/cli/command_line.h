@@ -16,6 +16,7 @@
 #include "tools/cli/commands/admin_commands.h"
 #include "tools/cli/commands/client_commands.h"
 #include "tools/cli/commands/inspect_commands.h"
+#include "tools/cli/commands/jobs_command.h"
 #include "tools/cli/commands/journal_command.h"
 #include "tools/cli/commands/lock_commands.h"
 #include "tools/cli/commands/monitor_command.h"
@@ -41,6 +42,7 @@ struct CommandLine {
                                 /*default_wait=*/limits::WaitMax()},
                        .leftovers = Leftovers::kEnd};  // of `elect` and `cron`
   CronArguments cron;
+  JobsArguments jobs;
   InspectArguments inspect;
   std::string value;  // of `value` and `elect`
   bool stays = false;

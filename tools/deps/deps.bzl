@@ -107,7 +107,6 @@ def cachalot_development_deps():
         "http_parser",
         "libevent",
         "nlohmann_json",
-        "prometheus_cpp",
         "rapidcheck",
         "tomlplusplus",
     ])

@@ -13,8 +13,8 @@ room(
         "//io/api:version",
         "//io/discovery",
         "//io/os",
+        "//io/recipes",
         "//io/telemetry",
         "@libevent//:http",
-        "@prometheus_cpp//:core",
     ],
 )

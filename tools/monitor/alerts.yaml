@@ -67,8 +67,32 @@ groups:
         for: 0m
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.instance }} had locks that ended without a release"
-          action: "Its log has them as lock_lost. Run `cachalot why KEY`."
+          summary: "{{ $labels.instance }} had locks that expired or were revoked"
+          action: "The logs have them as lock_lost and lock_revoked. Run `cachalot why KEY`."
+      - alert: CachalotJobFailed
+        # Every agent reports every job.
+        expr: >-
+          min by (job, cron_job) (cachalot_cron_last_exit_code != bool 0) == 1
+          or max by (job, cron_job) (increase(cachalot_cron_failures_total[10m])) > 0
+          and on (job, cron_job) cachalot_cron_info
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled job {{ $labels.cron_job }} has failed"
+          action: "`cachalot jobs` names the host and the exit code. Correct the cause, then run `cachalot jobs trigger NAME`."
+      - alert: CachalotJobMissed
+        expr: min by (job, cron_job) (cachalot_cron_overdue_seconds) > 60
+        labels: {severity: warning}
+        annotations:
+          summary: "The scheduled job {{ $labels.cron_job }} has missed a tick"
+          action: "`cachalot jobs` shows whether it has no runner or is still running. If it is obsolete, run `cachalot jobs retire NAME`."
+      - alert: CachalotJobsUnreadable
+        expr: max by (job) (cachalot_cron_up) == 0
+        for: 10m
+        labels: {severity: info}
+        annotations:
+          summary: "No agent can read the scheduled jobs, so their alerts cannot fire"
+          action: "Give the agents' user the right to read cron/* in the access file."
       - alert: CachalotLittleSlack
         expr: increase(cachalot_session_slack_seconds_bucket{le=~"1(.0)?"}[10m]) > 0
         for: 0m

@@ -1,78 +1,36 @@
 #include "tools/monitor/metrics.h"
 
 #include <array>
-#include <limits>
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/types/member.h"
 #include "io/api/version.h"
-#include "io/os/escape.h"
-#include "prometheus/client_metric.h"
-#include "prometheus/metric_family.h"
-#include "prometheus/text_serializer.h"
 #include "tools/monitor/dropped.h"
+#include "tools/monitor/metrics_text.h"
 
 namespace cachalot::tools {
 namespace {
 
-using prometheus::ClientMetric;
-using prometheus::MetricType;
-
-// Prometheus has only doubles, and counts time in seconds.
-double ToSample(absl::Duration time) { return absl::ToDoubleSeconds(time); }
-double ToSample(auto number) { return static_cast<double>(number); }
-
-class Metrics {
- public:
-  void Gauge(absl::string_view name, absl::string_view help, auto value) {
-    Begin(name, help, MetricType::Gauge);
-    Add().gauge.value = ToSample(value);
-  }
-  void Counter(absl::string_view name, absl::string_view help, auto value) {
-    Begin(name, help, MetricType::Counter);
-    Add().counter.value = ToSample(value);
-  }
-
-  // A metric, and then its values, each with its labels.
-  void Begin(absl::string_view name, absl::string_view help, MetricType type) {
-    families_.push_back({std::string(name), std::string(help), type});
-  }
-  ClientMetric& Add(std::vector<ClientMetric::Label> labels = {}) {
-    // Names are any bytes; a label must be UTF-8.
-    for (ClientMetric::Label& label : labels) label.value = Escape(label.value);
-    return families_.back().metric.emplace_back(
-        ClientMetric{.label = std::move(labels)});
-  }
-
-  std::string ToText() const {
-    return prometheus::TextSerializer().Serialize(families_);
-  }
-
- private:
-  std::vector<prometheus::MetricFamily> families_;
-};
-
-void AddDropped(const AgentStatus& status, Metrics& metrics) {
+void AddDropped(const AgentStatus& status, MetricsText& metrics) {
   metrics.Begin("cachalot_dropped_total",
                 "Messages, member updates and streams that were dropped.",
-                MetricType::Counter);
+                "counter");
   for (const Dropped& dropped : kDropped) {
-    metrics.Add({{"reason", dropped.name}}).counter.value =
-        static_cast<double>(status.*dropped.counter);
+    metrics.Add({{"reason", dropped.name}}, status.*dropped.counter);
   }
 }
 
-void AddLimits(const AgentStatus& status, Metrics& metrics) {
+void AddLimits(const AgentStatus& status, MetricsText& metrics) {
   const auto add = [&](absl::string_view name, absl::string_view help,
                        uint64_t LimitUse::*field) {
-    metrics.Begin(name, help, MetricType::Gauge);
+    metrics.Begin(name, help, "gauge");
     for (const LimitUse& limit : status.limits) {
-      metrics.Add({{"limit", limit.name}}).gauge.value =
-          static_cast<double>(limit.*field);
+      metrics.Add({{"limit", limit.name}}, limit.*field);
     }
   };
   add("cachalot_limit_used", "Current usage of a limit.", &LimitUse::used);
@@ -80,14 +38,13 @@ void AddLimits(const AgentStatus& status, Metrics& metrics) {
       &LimitUse::max);
 }
 
-void AddZones(const Survival& survival, Metrics& metrics) {
+void AddZones(const Survival& survival, MetricsText& metrics) {
   if (survival.zones.empty()) return;
   const auto add = [&](absl::string_view name, absl::string_view help,
                        auto Survival::Zone::*field) {
-    metrics.Begin(name, help, MetricType::Gauge);
+    metrics.Begin(name, help, "gauge");
     for (const Survival::Zone& zone : survival.zones) {
-      metrics.Add({{"failure_zone", zone.name}}).gauge.value =
-          ToSample(zone.*field);
+      metrics.Add({{"failure_zone", zone.name}}, zone.*field);
     }
   };
   add("cachalot_zone_voters", "Voters in a zone.", &Survival::Zone::voters);
@@ -97,32 +54,34 @@ void AddZones(const Survival& survival, Metrics& metrics) {
 }
 
 void AddHistogram(absl::string_view name, absl::string_view help,
-                  const DurationCounts& durations, Metrics& metrics) {
-  metrics.Begin(name, help, MetricType::Histogram);
-  ClientMetric::Histogram& histogram = metrics.Add().histogram;
+                  const DurationCounts& durations, MetricsText& metrics) {
+  metrics.Begin(name, help, "histogram");
+  const int64_t count = absl::c_accumulate(durations.counts, int64_t{0});
+  metrics.Add({}, count, "_count");
+  metrics.Add({}, static_cast<double>(durations.sum_microseconds) / 1e6,
+              "_sum");
   const auto& ends = DurationCounts::kMicroseconds;
-  for (size_t i = 0; i <= ends.size(); ++i) {
-    histogram.sample_count += static_cast<uint64_t>(durations.counts[i]);
-    histogram.bucket.push_back(
-        {histogram.sample_count, i == ends.size()
-                                     ? std::numeric_limits<double>::infinity()
-                                     : static_cast<double>(ends[i]) / 1e6});
+  int64_t below = 0;
+  for (size_t i = 0; i < ends.size(); ++i) {
+    below += durations.counts[i];
+    metrics.Add(
+        {{"le", MetricsText::Format(static_cast<double>(ends[i]) / 1e6)}},
+        below, "_bucket");
   }
-  histogram.sample_sum = static_cast<double>(durations.sum_microseconds) / 1e6;
+  metrics.Add({{"le", "+Inf"}}, count, "_bucket");
 }
 
 template <size_t kCount>
 void AddByReason(absl::string_view name, absl::string_view help,
                  const std::array<int64_t, kCount>& counts,
-                 const char* const (&reasons)[kCount], Metrics& metrics) {
-  metrics.Begin(name, help, MetricType::Counter);
+                 const char* const (&reasons)[kCount], MetricsText& metrics) {
+  metrics.Begin(name, help, "counter");
   for (size_t i = 0; i < kCount; ++i) {
-    metrics.Add({{"reason", reasons[i]}}).counter.value =
-        static_cast<double>(counts[i]);
+    metrics.Add({{"reason", reasons[i]}}, counts[i]);
   }
 }
 
-void AddMeasures(const Measures& measures, Metrics& metrics) {
+void AddMeasures(const Measures& measures, MetricsText& metrics) {
   AddHistogram("cachalot_grant_duration_seconds",
                "Time from a lock request to its grant.", measures.grants,
                metrics);
@@ -150,8 +109,11 @@ void AddMeasures(const Measures& measures, Metrics& metrics) {
                   measures.stalls);
   metrics.Counter(
       "cachalot_locks_lost_total",
-      "Locks of this member's clients that ended without a release.",
+      "Locks of this member's clients that expired or were revoked.",
       measures.locks_lost);
+  metrics.Counter("cachalot_revocations_total",
+                  "Revocations that this member's clients have ordered.",
+                  measures.revocations);
   metrics.Counter("cachalot_denied_total",
                   "Requests denied by the access rules.", measures.denied);
   metrics.Counter("cachalot_clients_refused_total",
@@ -174,7 +136,7 @@ void AddMeasures(const Measures& measures, Metrics& metrics) {
                 measures.certificate_end);
 }
 
-void AddProcess(const ProcessUse& process, Metrics& metrics) {
+void AddProcess(const ProcessUse& process, MetricsText& metrics) {
   if (process.cpu_seconds.has_value()) {
     metrics.Counter("process_cpu_seconds_total",
                     "CPU time used by the member's process.",
@@ -197,17 +159,16 @@ void AddProcess(const ProcessUse& process, Metrics& metrics) {
 
 std::string FormatMetrics(const AgentStatus& status,
                           const ProcessUse& process) {
-  Metrics metrics;
+  MetricsText metrics;
   metrics.Begin("cachalot_info", "The identity of this member, in labels.",
-                MetricType::Gauge);
-  metrics
-      .Add({{"name", status.name},
-            {"cluster", status.cluster_name},
-            {"cluster_id",
-             status.cluster.IsNone() ? "" : status.cluster.ToString()},
-            {"version", std::string(LibraryVersion())},
-            {"wire_version", absl::StrCat(WireVersion())}})
-      .gauge.value = 1;
+                "gauge");
+  metrics.Add(
+      {{"name", status.name},
+       {"cluster", status.cluster_name},
+       {"cluster_id", status.cluster.IsNone() ? "" : status.cluster.ToString()},
+       {"version", std::string(LibraryVersion())},
+       {"wire_version", absl::StrCat(WireVersion())}},
+      1);
   const Standing& standing = status.standing;
   metrics.Gauge("cachalot_ready",
                 "1 if locks can be acquired through this member.",
@@ -287,7 +248,7 @@ std::string FormatMetrics(const AgentStatus& status,
   AddLimits(status, metrics);
   AddDropped(status, metrics);
   AddProcess(process, metrics);
-  return metrics.ToText();
+  return metrics.text();
 }
 
 }  // namespace cachalot::tools

@@ -18,8 +18,13 @@ COMMANDS = [["run"], ["elect", "--value", "v"], ["cron"]]
 
 
 class RestartTest(ClusterTest):
+    def locks(self, agent):
+        """Without those that `cron` holds for a moment, to write the status of its job."""
+        locks = agent.ask("locks").get("locks", [])
+        return [lock for lock in locks if not lock["key"].endswith("#status")]
+
     def holders(self, agent):
-        return {lock["key"]: lock.get("token") for lock in agent.ask("locks").get("locks", [])}
+        return {lock["key"]: lock.get("token") for lock in self.locks(agent)}
 
     def start_job(self, name, agents, *flags, command=("run",), script="exec sleep 3600"):
         schedule = ["@every 1s"] if command[0] == "cron" else []
@@ -43,7 +48,7 @@ class RestartTest(ClusterTest):
             jobs.append(waiter)
 
         def all_wait():
-            return all(lock["waiters"] for lock in agents[0].ask("locks")["locks"])
+            return all(lock["waiters"] for lock in self.locks(agents[0]))
 
         await_true("the waiters", all_wait)
         for _ in range(ROUNDS):
@@ -52,12 +57,12 @@ class RestartTest(ClusterTest):
                     agent.restart(how)
 
         def all_are_renewed():
-            locks = agents[0].ask("locks")["locks"]
+            locks = self.locks(agents[0])
             for lock in locks:
                 if lock["lease_remaining_ms"] > left.get(lock["key"], float("inf")):
                     renewed.add(lock["key"])
                 left[lock["key"]] = lock["lease_remaining_ms"]
-            return len(renewed) == len(locks)
+            return len(renewed) == JOBS
 
         left, renewed = {}, set()
         await_true("a renewal of each lock", all_are_renewed)

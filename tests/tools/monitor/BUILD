@@ -1,3 +1,4 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
@@ -10,4 +11,14 @@ room_tests(
         "//tests/io/testing",
         "//tools/monitor",
     ],
+)
+
+sh_test(
+    name = "alerts_test",
+    srcs = ["alerts_test.sh"],
+    data = [
+        "alerts_test.yaml",
+        "//tools/monitor:alerts.yaml",
+    ],
+    tags = SECOND_STAGE,
 )

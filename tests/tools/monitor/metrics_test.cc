@@ -19,6 +19,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "io/telemetry/agent_status.h"
+#include "tools/monitor/job_metrics.h"
 #include "tools/monitor/process_use.h"
 
 namespace cachalot::tools {
@@ -122,9 +123,14 @@ TEST(MetricsTest, ThePageHasEachOfThem) {
   std::ifstream file("tools/docs/monitoring.md");
   std::stringstream page;
   page << file.rdbuf();
+  const JobView job = {.status = {.next_tick = absl::UnixEpoch(),
+                                  .last = JobRun{.duration = absl::Seconds(1)},
+                                  .last_success = absl::UnixEpoch()}};
+  const std::vector<JobView> jobs = {job};
   std::set<std::string> names = {"cachalot_up"};
   for (const auto& [series, value] :
-       Parse(FormatMetrics(LeaderStatus(), ReadProcessUse(getpid())))) {
+       Parse(FormatMetrics(LeaderStatus(), ReadProcessUse(getpid())) +
+             FormatJobMetrics(&jobs))) {
     names.insert(MetricOf(series));
   }
   for (const std::string& name : names) {

@@ -38,7 +38,9 @@
 #include "io/telemetry/log.h"
 #include "io/telemetry/log_event.h"
 #include "tools/base/interrupt.h"
+#include "tools/base/output.h"
 #include "tools/base/service_manager.h"
+#include "tools/cli/agent/dev_agent.h"
 #include "tools/cli/agent/flag_names.h"
 #include "tools/cli/agent/monitor_child.h"
 #include "tools/cli/agent/state_place.h"
@@ -159,7 +161,8 @@ absl::Status CheckRanges(const AgentOptions& options) {
 }
 
 absl::Status CheckClients(const AgentOptions& options) {
-  if (options.clients.empty() || !options.certificates.empty()) {
+  if (options.clients.empty() || !options.certificates.empty() ||
+      (options.dev && !options.dev_certs.empty())) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(
@@ -275,6 +278,7 @@ struct Chores {
   const AgentOptions& options;
   const RereadOptions& reread;
   Logger& log;
+  const DevFiles& dev_files;
   std::optional<MonitorChild> monitor;
 };
 
@@ -359,6 +363,12 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
   const absl::StatusOr<std::unique_ptr<Coordinator>> coordinator =
       Coordinator::Create(std::move(options));
   if (!coordinator.ok()) return AboutFile(coordinator.status());
+  if (chores.options.dev) {
+    absl::Status ready = chores.dev_files.Export(chores.options);
+    if (ready.ok()) ready = (*coordinator)->Connect(absl::Seconds(10));
+    if (!ready.ok()) return ready;
+    WriteOutput(DescribeDevAgent(chores.options)).IgnoreError();
+  }
   const bool is_over = AwaitEnd(**coordinator, end, manager, chores);
   manager.Tell("STOPPING=1");
   LetNextInterruptEndTheProcess();
@@ -394,7 +404,12 @@ absl::Status CheckAddresses(const AgentOptions& options) {
   return Explain(status, options);
 }
 
-ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
+ExitCode RunAgent(AgentOptions options, const RereadOptions& reread) {
+  DevFiles dev_files;
+  if (options.dev) {
+    const absl::Status created = dev_files.Create(options);
+    if (!created.ok()) return Fail(kCommand, created);
+  }
   for (const absl::Status& status :
        {Explain(RequireSeeds(options), options),
         Explain(RequireKeys(options), options), CheckValues(options)}) {
@@ -426,7 +441,7 @@ ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread) {
           "cluster and take any lock"};
     });
   }
-  Chores chores = {options, reread, **log};
+  Chores chores = {options, reread, **log, dev_files};
   absl::Status status;
   if (!options.monitor.http.empty()) {
     status = chores.monitor.emplace(options.monitor, *socket).Start();

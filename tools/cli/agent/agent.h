@@ -22,6 +22,8 @@ namespace cachalot::tools {
 // `cachalot agent`: a member of a cluster as a process of its own, for programs
 // that do not link the library.
 struct AgentOptions {
+  bool dev = false;
+  std::string dev_certs;  // with `dev`; empty: no remote clients
   std::string bind;
   std::vector<std::string> join;
   std::string advertise;  // empty: see CoordinatorOptions
@@ -81,7 +83,7 @@ using RereadOptions = std::function<absl::StatusOr<AgentOptions>()>;
 // Writes a line to standard output for whatever an operator asks about
 // (tools/docs/log-events.md); whoever reads it, or does not, cannot stop the
 // agent.
-ExitCode RunAgent(const AgentOptions& options, const RereadOptions& reread);
+ExitCode RunAgent(AgentOptions options, const RereadOptions& reread);
 
 }  // namespace cachalot::tools
 

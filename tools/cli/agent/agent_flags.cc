@@ -11,9 +11,8 @@ namespace cachalot::tools {
 
 void AddMemberFlags(CLI::App& command, AgentOptions& options) {
   AddOption(command, "--bind", "HOST:PORT", options.bind,
-            "the address to listen on, TCP and UDP (required); port 0 "
-            "picks a free one")
-      ->required();
+            "the address to listen on, TCP and UDP (required without "
+            "--dev); port 0 picks a free one");
   AddOption(command, "--join", "HOST:PORT,...", options.join,
             "addresses of members; the agent's own address alone "
             "bootstraps a cluster");
@@ -100,6 +99,19 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
         }
         throw CLI::ValidationError("must be 0600 or 0660");
       });
+}
+
+void AddDevFlags(CLI::App& command, AgentOptions& options) {
+  const std::string group = "Development";
+  command
+      .add_flag("--dev", options.dev,
+                "run a cluster of one on loopback that stores nothing, serve "
+                "the web page, and print how clients connect")
+      ->group(group);
+  AddOption(command, "--dev-certs", "DIR", options.dev_certs,
+            "with --dev: also serve clients over TLS on port 7947 of all "
+            "addresses, and write a client certificate to DIR")
+      ->group(group);
 }
 
 void AddCertificateFlags(CLI::App& command, CertificateFiles& files,

@@ -11,6 +11,7 @@ namespace cachalot::tools {
 // Adds the flags of `cachalot agent` that say which member it is, how the
 // protocol runs, and what the log tells. The library checks their ranges.
 void AddMemberFlags(CLI::App& command, AgentOptions& options);
+void AddDevFlags(CLI::App& command, AgentOptions& options);
 void AddProtocolFlags(CLI::App& command, AgentOptions& options);
 void AddLogFlags(CLI::App& command, AgentOptions& options);
 // Certificates, clients from other machines, and who may do what.

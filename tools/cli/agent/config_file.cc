@@ -41,8 +41,8 @@ namespace {
 constexpr char kVersionName[] = "config-version";
 
 // What belongs to one start, or to one call.
-constexpr const char* kNotInFiles[] = {"config", "print-config", "help",
-                                       "bootstrap", "force-bootstrap"};
+constexpr const char* kNotInFiles[] = {"config",    "print-config",    "help",
+                                       "bootstrap", "force-bootstrap", "dev"};
 
 std::string NameOf(const CLI::Option& option) {
   return option.get_lnames().empty() ? "" : option.get_lnames().front();

@@ -13,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "io/os/escape.h"
 #include "tools/base/interrupt.h"
@@ -60,8 +61,21 @@ void HideValues(std::vector<LockEvent>& events) {
   }
 }
 
-// Members and events have up to a quarter of `rows` each.
-std::string Draw(Overview view, size_t rows) {
+// Escapes `key`, and replaces its middle by "..." if it is wider than `width`.
+std::string Shorten(absl::string_view key, size_t width) {
+  std::string text = Escape(key);
+  for (size_t half = std::min(key.size(), width) / 2;
+       DisplayWidth(text) > width && half > 0; --half) {
+    text = absl::StrCat(Escape(key.substr(0, half)), "...",
+                        Escape(key.substr(key.size() - half)));
+  }
+  return text;
+}
+
+// Members and events have up to a quarter of `rows` each, and keys up to two
+// fifths of `columns`.
+std::string Draw(Overview view, size_t rows, size_t columns) {
+  const size_t key_width = columns / 5 * 2;
   std::string text;
   if (const std::optional<AgentStatus>& status = view.status) {
     absl::StrAppend(
@@ -94,15 +108,16 @@ std::string Draw(Overview view, size_t rows) {
   std::set<std::string> counted;  // a shared lock has a row for each holder
   for (const LockInfo& lock : view.locks) {
     locks.Add(
-        {Escape(lock.key),
+        {Shorten(lock.key, key_width),
          counted.insert(lock.key).second ? absl::StrCat(lock.waiters) : "",
          Words(lock.lease_remaining), Escape(lock.holder_name),
          Escape(lock.owner), ClientInWords(lock.client, lock.held_for)});
   }
   Table events({"AGO", "EVENT", "KEY", "MEMBER", "REASON"});
   for (const LockEvent& event : view.events) {
-    events.Add({Words(event.age), LockEventName(event.kind), Escape(event.key),
-                Escape(event.member), Escape(event.text)});
+    events.Add({Words(event.age), LockEventName(event.kind),
+                Shorten(event.key, key_width), Escape(event.member),
+                Escape(event.text)});
   }
   return absl::StrCat(
       text, "\n", members.ToString(), "\n", locks.ToString(),
@@ -110,6 +125,16 @@ std::string Draw(Overview view, size_t rows) {
           ? "more locks are not shown; filter them with --prefix\n\n"
           : "\n",
       events.ToString());
+}
+
+std::string CutLines(absl::string_view text, size_t columns) {
+  std::vector<std::string> lines = absl::StrSplit(text, '\n');
+  for (std::string& line : lines) {
+    // No character has more than four bytes.
+    line.resize(std::min(line.size(), 4 * columns));
+    while (!IsUtf8(line) || DisplayWidth(line) > columns) line.pop_back();
+  }
+  return absl::StrJoin(lines, "\n");
 }
 
 }  // namespace
@@ -217,7 +242,7 @@ ExitCode ShowTop(const ClientOptions& options, const std::string& prefix) {
                 absl::UnavailableError(absl::StrJoin(view.problems, "; ")));
   }
   if (isatty(STDOUT_FILENO) == 0) {
-    return Finish(WriteOutput(Draw(view, SIZE_MAX)));
+    return Finish(WriteOutput(Draw(view, SIZE_MAX, SIZE_MAX)));
   }
   CatchInterrupts();
   const Keyboard keyboard;
@@ -227,9 +252,10 @@ ExitCode ShowTop(const ClientOptions& options, const std::string& prefix) {
     ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
     const auto rows =
         static_cast<size_t>(std::max(size.ws_row - kRowsOfFrame, 12));
-    // From the top, on a cleared screen; long lines are cut off, not wrapped.
-    const absl::Status written = WriteOutput(
-        absl::StrCat("\033[H\033[J\033[?7l", Draw(view, rows), "\033[?7h"));
+    const size_t columns = size.ws_col == 0 ? 80 : size.ws_col;
+    // From the top, on a cleared screen.
+    const absl::Status written = WriteOutput(absl::StrCat(
+        "\033[H\033[J", CutLines(Draw(view, rows, columns), columns)));
     if (!written.ok() || !keyboard.Pause(absl::Seconds(1)))
       return Finish(written);
     view = reader.Read(prefix, "", WaitDeadline::After(absl::Seconds(1)));

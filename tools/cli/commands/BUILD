@@ -10,6 +10,7 @@ room(
         "//io/disk",
         "//io/local",
         "//io/os",
+        "//io/recipes",
         "//io/secure",
         "//io/service",
         "//io/telemetry",

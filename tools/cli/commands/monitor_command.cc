@@ -24,10 +24,12 @@
 #include "io/telemetry/agent_status.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
+#include "tools/cli/client/job_list.h"
 #include "tools/cli/client/lock_json.h"
 #include "tools/cli/client/overview.h"
 #include "tools/cli/client/status_json.h"
 #include "tools/monitor/http_server.h"
+#include "tools/monitor/job_metrics.h"
 #include "tools/monitor/metrics.h"
 #include "tools/monitor/page/assets.h"
 #include "tools/monitor/process_use.h"
@@ -81,17 +83,53 @@ class AgentWatch {
   WaitDeadline fresh_ = WaitDeadline::After(absl::ZeroDuration());
 };
 
+// Reads the scheduled jobs at a bounded rate, and only while they are wanted.
+class JobWatch {
+ public:
+  JobWatch(const ClientOptions& options, AgentWatch* agent)
+      : options_(options), agent_(*agent) {}
+
+  const absl::StatusOr<JobList>& Look() {
+    if (fresh_.has_passed()) {
+      jobs_ = Read();
+      fresh_ = WaitDeadline::After(absl::Seconds(1));
+    }
+    return jobs_;
+  }
+
+ private:
+  absl::StatusOr<JobList> Read() {
+    const absl::StatusOr<Findings>& found = agent_.Look();
+    if (!found.ok()) return found.status();
+    const bool has_table = found->status.role != MemberRole::kMember;
+    if (!has_table && !IsReady(found->status))
+      return absl::UnavailableError("the agent is not ready");
+    const WaitDeadline deadline = WaitDeadline::After(AgentPatience() / 2);
+    const auto client = ConnectToAgent(options_, deadline);
+    if (!client.ok()) return client.status();
+    return ReadJobs(**client, {.is_local = has_table}, deadline);
+  }
+
+  const ClientOptions& options_;
+  AgentWatch& agent_;
+  absl::StatusOr<JobList> jobs_;
+  WaitDeadline fresh_ = WaitDeadline::After(absl::ZeroDuration());
+};
+
 HttpAnswer Refuse(absl::string_view why) {
   return {.code = 503, .body = absl::StrCat(why, "\n")};
 }
 
-HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found) {
+HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found, JobWatch& jobs) {
   HttpAnswer answer = {.type = "text/plain; version=0.0.4; charset=utf-8"};
   answer.body = absl::StrCat(
       "# HELP cachalot_up 1 if the agent answers.\n# TYPE cachalot_up gauge\n"
       "cachalot_up ",
       found.ok() ? 1 : 0, "\n",
       found.ok() ? FormatMetrics(found->status, found->process) : "");
+  if (!found.ok()) return answer;
+  const absl::StatusOr<JobList>& list = jobs.Look();
+  answer.body += FormatJobMetrics(list.ok() ? &list->jobs : nullptr);
   return answer;
 }
 
@@ -124,7 +162,8 @@ Json ToJson(const Overview& view, const std::string& key) {
 // times, and probes do not wait long.
 class Page {
  public:
-  explicit Page(const ClientOptions& options) : reader_(options) {}
+  Page(const ClientOptions& options, JobWatch* jobs)
+      : reader_(options), jobs_(*jobs) {}
 
   // Nothing if `path` is no part of it.
   std::optional<HttpAnswer> Show(absl::string_view path) {
@@ -155,17 +194,23 @@ class Page {
     }
     if (spent_ > kPatience / 2) return "";
     const WaitDeadline deadline = WaitDeadline::After(kPatience);
-    std::string line = ToLine(ToJson(reader_.Read(prefix, key, deadline), key));
+    Json body = ToJson(reader_.Read(prefix, key, deadline), key);
+    body["jobs"] = Json::array();
+    if (body.contains("standing")) {
+      const absl::StatusOr<JobList>& list = jobs_.Look();
+      if (list.ok()) body["jobs"] = ListToJson(list->jobs, JobToJson);
+    }
     spent_ += kPatience - deadline.left();
-    return line;
+    return ToLine(body);
   }
 
   OverviewReader reader_;
+  JobWatch& jobs_;
   WaitDeadline second_ = WaitDeadline::After(absl::ZeroDuration());
   absl::Duration spent_;
 };
 
-HttpAnswer Show(AgentWatch& agent, absl::string_view path) {
+HttpAnswer Show(AgentWatch& agent, JobWatch& jobs, absl::string_view path) {
   if (path == "/") return {.body = absl::StrCat(kPages, "\n")};
   if (path != "/metrics" && path != "/healthz" && path != "/readyz") {
     return {.code = 404,
@@ -173,7 +218,7 @@ HttpAnswer Show(AgentWatch& agent, absl::string_view path) {
                                  "\n")};
   }
   const absl::StatusOr<Findings>& found = agent.Look();
-  if (path == "/metrics") return ShowMetrics(found);
+  if (path == "/metrics") return ShowMetrics(found, jobs);
   if (!found.ok()) return Refuse(found.status().message());
   if (path == "/healthz") return {.body = "the agent answers\n"};
   const absl::string_view words = StandingInWords(found->status);
@@ -188,11 +233,12 @@ ExitCode Monitor(const ClientOptions& options,
   signal(SIGPIPE, SIG_IGN);  // of those who ask and do not wait
   CatchInterrupts(HangUp::kInterruptsAtTerminal);
   AgentWatch agent(options);
-  Page page(options);
+  JobWatch jobs(options, &agent);
+  Page page(options, &jobs);
   const absl::StatusOr<std::unique_ptr<HttpServer>> server =
       HttpServer::Create(arguments.http, [&](absl::string_view path) {
         auto part = arguments.no_page ? std::nullopt : page.Show(path);
-        return part.has_value() ? *std::move(part) : Show(agent, path);
+        return part.has_value() ? *std::move(part) : Show(agent, jobs, path);
       });
   if (!server.ok()) return Fail(kProgram, server.status());
   const absl::Status said = WriteOutput(

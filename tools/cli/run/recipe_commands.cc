@@ -8,13 +8,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <filesystem>
 #include <optional>
-#include <system_error>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/base/check.h"
@@ -25,10 +22,13 @@
 #include "io/os/process_id.h"
 #include "io/os/socket.h"
 #include "io/recipes/election.h"
+#include "io/recipes/job_runner.h"
 #include "tools/base/child_process.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
+#include "tools/cli/client/agent_job_store.h"
 #include "tools/cli/commands/inspect_commands.h"
+#include "tools/cli/run/zone_rules.h"
 
 namespace cachalot::tools {
 namespace {
@@ -70,7 +70,8 @@ int AwaitTick(ForkedChild& tick, const sigset_t& signals) {
 // A signal for the group ends the command first, in its own time, and then this
 // process. A command that cannot be run ends it, too: another machine is to
 // have the job.
-void RunTick(const std::vector<std::string>& command, absl::Time tick) {
+void RunTick(const std::vector<std::string>& command, absl::Time tick,
+             absl::FunctionRef<void(int)> ended) {
   const std::string when = absl::FormatTime(tick, absl::UTCTimeZone());
   sigset_t ending;
   sigset_t before;
@@ -94,30 +95,13 @@ void RunTick(const std::vector<std::string>& command, absl::Time tick) {
   });
   if (!child.ok()) _exit(static_cast<int>(Fail(kProgram, child.status())));
   const int code = ExitStatus::FromWaitStatus(AwaitTick(*child, ending)).value;
+  ended(code);
   if (char byte; read(read_end.get(), &byte, 1) == 1) _exit(code);
   if (code != 0) {
     Complain(
         absl::StrCat("tick ", when, ": the command exited with code ", code));
   }
   CHECK(sigprocmask(SIG_SETMASK, &before, nullptr) == 0);
-}
-
-// In any letter case.
-std::optional<absl::TimeZone> FindTimeZone(const std::string& name) {
-  absl::TimeZone zone;
-  if (absl::LoadTimeZone(name, &zone)) return zone;
-  if (absl::EqualsIgnoreCase(name, "UTC")) return absl::UTCTimeZone();
-  const std::filesystem::path root = "/usr/share/zoneinfo";
-  std::error_code error;
-  for (std::filesystem::recursive_directory_iterator file(root, error), end;
-       !error && file != end; file.increment(error)) {
-    const std::string known = file->path().lexically_relative(root);
-    if (absl::EqualsIgnoreCase(name, known) &&
-        absl::LoadTimeZone(known, &zone)) {
-      return zone;
-    }
-  }
-  return std::nullopt;
 }
 
 absl::Status Print(const ClientOptions& options, const Leadership& leader) {
@@ -173,23 +157,29 @@ ExitCode ObserveElection(const ClientOptions& options,
 
 int Cron(const ClientOptions& options, RunArguments run,
          const CronArguments& cron) {
-  const std::optional<absl::TimeZone> zone = FindTimeZone(cron.zone);
+  const absl::StatusOr<ZoneRules> rules = ZoneRules::Load(cron.zone);
+  if (!rules.ok()) return static_cast<int>(Fail(kProgram, rules.status()));
   const absl::StatusOr<CronSchedule> schedule =
-      zone.has_value() ? CronSchedule::Parse(cron.schedule, *zone)
-                       : absl::InvalidArgumentError(absl::StrCat(
-                             "unknown time zone ", Escape(cron.zone),
-                             ": use UTC, or a name such as Europe/Berlin"));
+      CronSchedule::Parse(cron.schedule, rules->zone());
   if (!schedule.ok()) {
     return static_cast<int>(Fail(kProgram, schedule.status()));
+  }
+  if (run.lock.key.ends_with(kJobStatusSuffix)) {
+    Complain(
+        absl::StrCat("warning: a name that ends in ", kJobStatusSuffix,
+                     " is the key of another job's status; rename the job"));
   }
   run.lock.key.insert(0, "cron/");
   run.body = [&](const Answer& grant) {
     // They are for the command, which starts without these handlers.
     for (const int number : {SIGUSR1, SIGUSR2}) signal(number, [](int) {});
     signal(SIGCHLD, SIG_DFL);
-    const auto pause = [](absl::Duration duration) {
+    // Otherwise the watchdog of `run` ends this process.
+    const auto pause = [&rules](absl::Duration duration) {
       absl::SleepFor(duration);
-      return true;  // the watchdog of `run` ends this process
+      if (!rules->HaveChanged()) return true;
+      Complain("the rules of the time zone have changed; starting again");
+      return false;
     };
     // Does not give up while the lock is held.
     const auto record = [&](const std::string& value) {
@@ -211,11 +201,21 @@ int Cron(const ClientOptions& options, RunArguments run,
         absl::SleepFor(RetryPause());
       }
     };
-    const auto tick = [&](absl::Time time) { RunTick(run.command, time); };
-    // Write() has said why it ends.
-    RunTicks(*schedule, cron.missed,
-             grant.values.empty() ? "" : grant.values.front(),
-             {absl::Now, pause, record, tick})
+    const auto tick = [&](absl::Time time, absl::FunctionRef<void(int)> ended) {
+      RunTick(run.command, time, ended);
+    };
+    AgentJobStore store(options, run.lock.key);
+    // The reason for its end has been printed.
+    RunJob(*schedule, cron.missed,
+           grant.values.empty() ? "" : grant.values.front(),
+           {.token = grant.token,
+            .host = NameOfThisHost(),
+            .store = &store,
+            .now = absl::Now,
+            .pause = pause,
+            .record = record,
+            .run = tick,
+            .warn = Complain})
         .IgnoreError();
     return static_cast<int>(ExitCode::kLost);
   };

@@ -3,6 +3,7 @@
 "use strict";
 
 const SILENCE_MAX_MS = 5000;
+const LATE_MS = 60000;
 const element = (id) => document.getElementById(id);
 
 // --- Words -------------------------------------------------------------------
@@ -124,6 +125,23 @@ function showZones(zones) {
   setText(element("zones"), names(false) ? `not tolerated: ${names(false)}` : `tolerated: ${names(true)}`);
 }
 
+function showJobs(all) {
+  const jobs = all.filter((job) => job.state !== "retired");
+  const when = (time) => time && new Date(time).toLocaleString(undefined, {timeZoneName: "short"});
+  const isLate = (job) => job.overdue_ms >= LATE_MS;
+  element("jobs-section").hidden = jobs.length === 0;
+  fill("jobs", jobs, {
+    "Job": (job) => job.name,
+    "State": (job) => job.state,
+    "Schedule": (job) => job.schedule && `${job.schedule} (${job.time_zone})`,
+    "Next tick": (job) => (isLate(job) ? `${lasting(job.overdue_ms)} overdue` : when(job.next_tick)),
+    "Last start": (job) => when(job.last_run?.start) ?? "never",
+    "Host": (job) => job.last_run?.host,
+    "Duration": (job) => (job.last_run?.duration_ms ?? null) === null ? "" : lasting(job.last_run.duration_ms),
+    "Exit code": (job) => (job.last_run?.interrupted ? "interrupted" : job.last_run?.exit_code),
+  }, (job) => isLate(job) || (job.last_run && job.last_run.exit_code !== 0));
+}
+
 function show(view) {
   setText(element("problems"), view.problems.join("\n"));
   if (!view.standing) return showStanding("the agent does not answer", {isStale: true});
@@ -140,6 +158,7 @@ function show(view) {
   fill("locks", view.locks, {"Key": link, ...HOLDER, "Waiters": waiters, "Note": remark},
        (lock) => lock.revoked);
   element("more").hidden = !view.more;
+  showJobs(view.jobs);
   fill("members", view.members, {
     "Name": (member) => member.name,
     "Role": (member) => member.role,

@@ -1,0 +1,48 @@
+# For `promtool test rules`. Two agents report each job.
+rule_files: [../../../tools/monitor/alerts.yaml]
+tests:
+  - name: a nightly job fails, and alerts until it succeeds
+    interval: 1m
+    input_series:
+      - series: cachalot_cron_last_exit_code{job="cachalot", instance="a", cron_job="backup"}
+        values: 0x4 3x59 0x30
+      - series: cachalot_cron_last_exit_code{job="cachalot", instance="b", cron_job="backup"}
+        values: 0x4 3x59 0x30
+    alert_rule_test:
+      - {alertname: CachalotJobFailed, eval_time: 4m, exp_alerts: []}
+      - alertname: CachalotJobFailed
+        eval_time: 60m
+        exp_alerts: &failed
+          - exp_labels: {severity: warning, job: cachalot, cron_job: backup}
+            exp_annotations:
+              summary: The scheduled job backup has failed
+              action: "`cachalot jobs` names the host and the exit code. Correct the cause, then run `cachalot jobs trigger NAME`."
+      - {alertname: CachalotJobFailed, eval_time: 70m, exp_alerts: []}
+
+  - name: a frequent job fails between two scrapes, and is then retired
+    interval: 1m
+    input_series:
+      - series: cachalot_cron_failures_total{job="cachalot", instance="a", cron_job="backup"}
+        values: 0x4 1x3 stale
+      - series: cachalot_cron_info{job="cachalot", instance="a", cron_job="backup"}
+        values: 1x8 stale
+    alert_rule_test:
+      - {alertname: CachalotJobFailed, eval_time: 7m, exp_alerts: *failed}
+      - {alertname: CachalotJobFailed, eval_time: 10m, exp_alerts: []}
+
+  - name: a tick is missed only if no agent has seen it start
+    interval: 1m
+    input_series:
+      - series: cachalot_cron_overdue_seconds{job="cachalot", instance="cut-off", cron_job="backup"}
+        values: 0+60x20
+      - series: cachalot_cron_overdue_seconds{job="cachalot", instance="b", cron_job="backup"}
+        values: 0x9 0+60x10
+    alert_rule_test:
+      - {alertname: CachalotJobMissed, eval_time: 9m, exp_alerts: []}
+      - alertname: CachalotJobMissed
+        eval_time: 13m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: cachalot, cron_job: backup}
+            exp_annotations:
+              summary: The scheduled job backup has missed a tick
+              action: "`cachalot jobs` shows whether it has no runner or is still running. If it is obsolete, run `cachalot jobs retire NAME`."

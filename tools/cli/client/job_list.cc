@@ -1,0 +1,164 @@
+#include "tools/cli/client/job_list.h"
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "absl/time/clock.h"
+#include "engine/types/backup.h"
+#include "io/service/status_codes.h"
+
+namespace cachalot::tools {
+namespace {
+
+constexpr size_t kStatusReadsAtOnce = 128;
+
+// What the list of locks shows of one job.
+struct ListedJob {
+  LockInfo lock;
+  bool has_status = false;
+  JobStatus status;
+};
+using ListedJobs = std::map<std::string, ListedJob>;
+
+absl::Status StatusOf(const absl::StatusOr<LocalReply>& reply) {
+  if (!reply.ok()) return reply.status();
+  // The caller adds the name of the outcome.
+  return {ToStatus(reply->answer).code(), reply->answer.text};
+}
+
+// A job has a recorded tick or a status. Returns whether there are more.
+absl::StatusOr<bool> ListJobs(LocalClient& client, const JobQuery& query,
+                              const WaitDeadline& deadline, ListedJobs& jobs) {
+  LocalRequest request = {.operation = LocalOperation::kListLocks,
+                          .list = {.prefix = kCronPrefix},
+                          .is_local = query.is_local};
+  while (true) {
+    const absl::StatusOr<LocalReply> page =
+        client.Call(request, deadline.left());
+    if (absl::Status status = StatusOf(page); !status.ok()) return status;
+    for (const LockInfo& lock : page->answer.locks) {
+      request.list.after = lock.key;
+      absl::string_view name = absl::StripPrefix(lock.key, kCronPrefix);
+      const bool is_status = absl::ConsumeSuffix(&name, kJobStatusSuffix);
+
+      if (jobs.size() > JobList::kJobsMax) return true;
+      ListedJob& job = jobs[std::string(name)];
+      if (is_status) {
+        job.has_status = lock.has_value;
+      } else {
+        job.lock = lock;
+      }
+    }
+    if (!page->answer.more) return false;
+  }
+}
+
+// Needs only the right to the job's own keys. Returns false: there are no more.
+absl::StatusOr<bool> FindJob(LocalClient& client, const JobQuery& query,
+                             const WaitDeadline& deadline, ListedJobs& jobs) {
+  const absl::StatusOr<LocalReply> reply =
+      client.Call({.operation = LocalOperation::kGet,
+                   .lock = {.key = kCronPrefix + query.name},
+                   .is_local = query.is_local},
+                  deadline.left());
+  if (absl::Status status = StatusOf(reply); !status.ok()) return status;
+  ListedJob& job = jobs[query.name];
+  if (!reply->answer.locks.empty()) job.lock = reply->answer.locks.front();
+  job.has_status = true;  // perhaps
+  return false;
+}
+
+absl::Status ReadStatuses(LocalClient& client, bool is_local,
+                          const WaitDeadline& deadline, ListedJobs& jobs) {
+  std::map<uint64_t, ListedJob*> open;
+  auto next = jobs.begin();
+  while (true) {
+    for (; next != jobs.end() && open.size() < kStatusReadsAtOnce; ++next) {
+      if (!next->second.has_status) continue;
+      const uint64_t id =
+          client.Send({.operation = LocalOperation::kGet,
+                       .lock = {.key = absl::StrCat(kCronPrefix, next->first,
+                                                    kJobStatusSuffix)},
+                       .is_local = is_local});
+      open[id] = &next->second;
+    }
+    if (open.empty()) return absl::OkStatus();
+    absl::Status status = client.Flush(deadline.left());
+    if (!status.ok()) return status;
+    const absl::StatusOr<LocalReply> reply = client.Receive(deadline.left());
+    if (status = StatusOf(reply); !status.ok()) return status;
+    const auto job = open.extract(reply->id);
+    if (job.empty() || reply->answer.values.empty()) continue;
+    job.mapped()->status = JobStatus::Parse(reply->answer.values.front());
+  }
+}
+
+Json TimeToJson(const std::optional<absl::Time>& time) {
+  if (!time.has_value()) return nullptr;
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", *time, absl::UTCTimeZone());
+}
+
+Json RunToJson(const std::optional<JobRun>& run, bool has_ended) {
+  if (!run.has_value()) return nullptr;
+  Json body = Json::object();
+  AddText(body, "host", run->host);
+  body["tick"] = TimeToJson(run->tick);
+  body["start"] = TimeToJson(run->start);
+  body["triggered"] = run->is_triggered;
+  if (!has_ended) return body;
+  const bool is_interrupted = run->exit_code == JobRun::kInterrupted;
+  body["duration_ms"] = run->duration.has_value()
+                            ? Json(absl::ToInt64Milliseconds(*run->duration))
+                            : Json();
+  body["exit_code"] = is_interrupted ? Json() : Json(run->exit_code);
+  body["interrupted"] = is_interrupted;
+  return body;
+}
+
+}  // namespace
+
+absl::StatusOr<JobList> ReadJobs(LocalClient& client, const JobQuery& query,
+                                 const WaitDeadline& deadline) {
+  ListedJobs listed;
+  const absl::StatusOr<bool> more = (query.name.empty() ? ListJobs : FindJob)(
+      client, query, deadline, listed);
+  if (!more.ok()) return more.status();
+  const absl::Status read =
+      ReadStatuses(client, query.is_local, deadline, listed);
+  if (!read.ok()) return read;
+  JobList list = {.more = *more};
+  const absl::Time now = absl::Now();
+  for (auto& [name, job] : listed) {
+    if (job.status == JobStatus() && !job.lock.has_value) continue;
+    if (list.jobs.size() == JobList::kJobsMax) break;
+    list.jobs.push_back(
+        JobView::Of(name, job.lock, std::move(job.status), now));
+  }
+  return list;
+}
+
+Json JobToJson(const JobView& job) {
+  const JobStatus& status = job.status;
+  Json body = Json::object();
+  AddText(body, "name", job.name);
+  body["state"] = job.StateName();
+  AddText(body, "schedule", status.schedule);
+  AddText(body, "time_zone", status.zone);
+  AddText(body, "runner_host", status.host);
+  body["next_tick"] = TimeToJson(status.next_tick);
+  body["overdue_ms"] = absl::ToInt64Milliseconds(job.overdue);
+  body["current_run"] = RunToJson(status.current, /*has_ended=*/false);
+  body["last_run"] = RunToJson(status.last, /*has_ended=*/true);
+  body["last_success"] = TimeToJson(status.last_success);
+  body["runs"] = status.runs;
+  body["failures"] = status.failures;
+  body["triggered_at"] = TimeToJson(status.triggered_at);
+  body["retired_at"] = TimeToJson(status.retired_at);
+  return body;
+}
+
+}  // namespace cachalot::tools

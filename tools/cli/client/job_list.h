@@ -1,0 +1,37 @@
+#ifndef TOOLS_CLI_CLIENT_JOB_LIST_H_
+#define TOOLS_CLI_CLIENT_JOB_LIST_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "io/local/client.h"
+#include "io/os/wait_deadline.h"
+#include "tools/base/json_text.h"
+#include "tools/monitor/job_view.h"
+
+namespace cachalot::tools {
+
+struct JobList {
+  static constexpr size_t kJobsMax = 10000;
+
+  std::vector<JobView> jobs;  // by name
+  bool more = false;          // than kJobsMax
+};
+
+struct JobQuery {
+  std::string name;       // empty: all
+  bool is_local = false;  // from the agent's own copy of the table
+};
+
+// Errors: those of LocalClient::Call() and ToStatus(). The connection may then
+// have replies outstanding.
+absl::StatusOr<JobList> ReadJobs(LocalClient& client, const JobQuery& query,
+                                 const WaitDeadline& deadline);
+
+Json JobToJson(const JobView& job);
+
+}  // namespace cachalot::tools
+
+#endif  // TOOLS_CLI_CLIENT_JOB_LIST_H_

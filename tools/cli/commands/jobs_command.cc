@@ -1,0 +1,162 @@
+#include "tools/cli/commands/jobs_command.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "engine/types/backup.h"
+#include "io/os/escape.h"
+#include "tools/base/output.h"
+#include "tools/base/table.h"
+#include "tools/base/words.h"
+#include "tools/cli/client/agent_job_store.h"
+#include "tools/cli/client/job_list.h"
+#include "tools/cli/client/lock_json.h"
+
+namespace cachalot::tools {
+namespace {
+
+std::string OrDash(const std::string& text) {
+  return text.empty() ? "-" : Escape(text);
+}
+
+std::string TimeInWords(const std::optional<absl::Time>& time) {
+  if (!time.has_value()) return "-";
+  return absl::FormatTime("%Y-%m-%d %H:%M:%S %Z", *time, absl::LocalTimeZone());
+}
+
+std::vector<std::string> RowOf(const JobView& job) {
+  const JobStatus& status = job.status;
+  std::vector<std::string> row = {Escape(job.name), job.StateName(),
+                                  OrDash(status.schedule), OrDash(status.zone),
+                                  TimeInWords(status.next_tick)};
+  if (job.overdue >= absl::Seconds(1)) {
+    absl::StrAppend(&row.back(), " (", Words(job.overdue), " ago)");
+  }
+  const std::optional<JobRun>& last = status.last;
+  if (!last.has_value()) {
+    row.insert(row.end(), {"never", "-", "-", "-"});
+    return row;
+  }
+  row.insert(row.end(),
+             {TimeInWords(last->start), OrDash(last->host),
+              last->duration.has_value() ? Words(*last->duration) : "-",
+              last->exit_code == JobRun::kInterrupted
+                  ? "interrupted"
+                  : absl::StrCat(last->exit_code)});
+  return row;
+}
+
+ExitCode PrintJobs(const ClientOptions& options, const JobList& list) {
+  if (options.json) {
+    return Finish(WriteJson({{"outcome", "ok"},
+                             {"jobs", ListToJson(list.jobs, JobToJson)},
+                             {"more", list.more}}));
+  }
+  Table table({"JOB", "STATE", "SCHEDULE", "ZONE", "NEXT TICK", "LAST START",
+               "HOST", "DURATION", "EXIT"});
+  for (const JobView& job : list.jobs) table.Add(RowOf(job));
+  if (list.more) Complain("more jobs are not shown; list one by its name");
+  return Finish(WriteOutput(table.ToString()));
+}
+
+// Why the order cannot be carried out; empty if it can.
+std::string FindObstacle(const std::string& what, JobView::State state) {
+  using enum JobView::State;
+  if (state == kUnreported && what != "resume") {
+    return "its runner takes no orders, because it is of an older release or "
+           "lacks the right to the job's status; upgrade or stop it";
+  }
+  if (what != "trigger") return "";
+  if (state == kRetired) return "it is retired; resume it first";
+  return state == kNoRunner ? "it has no runner; start `cachalot cron`" : "";
+}
+
+// A runner that has just acquired the job's lock has not reported yet.
+absl::StatusOr<JobList> ReadJobToOrder(LocalClient& client,
+                                       const std::string& name,
+                                       const WaitDeadline& deadline) {
+  const WaitDeadline patience =
+      WaitDeadline::After(std::min(absl::Seconds(2), deadline.left() / 2));
+  while (true) {
+    absl::StatusOr<JobList> list = ReadJobs(client, {.name = name}, deadline);
+    if (!list.ok() || list->jobs.empty() ||
+        list->jobs.front().state != JobView::State::kUnreported ||
+        patience.has_passed()) {
+      return list;
+    }
+    absl::SleepFor(absl::Milliseconds(100));
+  }
+}
+
+absl::Status WriteOrder(const ClientOptions& options,
+                        const JobsArguments& arguments) {
+  AgentJobStore store(options, kCronPrefix + arguments.name);
+  return store.Update(options.timeout, [&](JobStatus& status) {
+    if (arguments.what == "trigger") {
+      status.triggered_at = absl::Now();
+    } else if (arguments.what == "retire") {
+      status.retired_at = status.retired_at.value_or(absl::Now());
+      status.triggered_at.reset();
+    } else {
+      status.retired_at.reset();
+    }
+  });
+}
+
+absl::string_view DescribeEffect(const std::string& what) {
+  if (what == "trigger") {
+    return " is triggered: it starts within a second, or after its current "
+           "run\n";
+  }
+  return what == "retire" ? " is retired: no further run starts\n"
+                          : " is resumed\n";
+}
+
+}  // namespace
+
+ExitCode ManageJobs(const ClientOptions& options,
+                    const JobsArguments& arguments) {
+  const auto& [what, name, all, local] = arguments;
+  const std::string doing =
+      name.empty() ? "cannot list the jobs"
+                   : absl::StrCat("cannot ", what, " the job ", Escape(name));
+  const auto refuse = [&](std::string why) {
+    return Refuse(options, doing,
+                  {.outcome = Outcome::kRefused, .text = std::move(why)});
+  };
+  const WaitDeadline deadline = WaitDeadline::After(options.timeout);
+  const auto client = ConnectToAgent(options, deadline);
+  if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
+  absl::StatusOr<JobList> list =
+      what == "list"
+          ? ReadJobs(**client, {.name = name, .is_local = local}, deadline)
+          : ReadJobToOrder(**client, name, deadline);
+  if (!list.ok()) return Refuse(options, doing, NoAnswer(list.status()));
+  if (!name.empty() && list->jobs.empty()) {
+    return refuse("there is no such job; see `cachalot jobs --all`");
+  }
+  if (what == "list") {
+    std::erase_if(list->jobs, [&arguments](const JobView& job) {
+      return job.state == JobView::State::kRetired && !arguments.all &&
+             arguments.name.empty();
+    });
+    return PrintJobs(options, *list);
+  }
+  std::string obstacle = FindObstacle(what, list->jobs.front().state);
+  if (!obstacle.empty()) return refuse(std::move(obstacle));
+  const absl::Status written = WriteOrder(options, arguments);
+  if (!written.ok()) return Refuse(options, doing, NoAnswer(written));
+  if (!options.json) {
+    return Finish(
+        WriteOutput(absl::StrCat(Escape(name), DescribeEffect(what))));
+  }
+  Json body = {{"outcome", "ok"}};
+  AddText(body, "name", name);
+  return Finish(WriteJson(body));
+}
+
+}  // namespace cachalot::tools
