@@ -18,6 +18,12 @@ alias(
 # The agent, and the command line that talks to it.
 cc_binary(
     name = "cachalot",
+    # Each Debian release has another shared library of utf8proc, and one package
+    # is to install on all.
+    linkopts = [
+        "-l:libutf8proc.a",
+        "-Wl,--as-needed",
+    ],
     visibility = [
         "//tests:__subpackages__",
         "//tools:__subpackages__",
@@ -94,4 +100,14 @@ cc_binary(
 alias(
     name = "deb",
     actual = "//tools/install/debian:deb",
+    visibility = [
+        "//tests:__subpackages__",
+        "//tools/release:__pkg__",
+    ],
+)
+
+# All that is published, in a folder.
+alias(
+    name = "release",
+    actual = "//tools/release",
 )

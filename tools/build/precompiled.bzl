@@ -41,7 +41,9 @@ def _precompiled_header_impl(ctx):
         files = [header, _precompile(ctx, toolchain, header)]
         flags = "-include " + header.path
         lto = "-flto -ffat-lto-objects"
-        if toolchain.cpu == "k8":
+
+        # A cross compiler has the `cpu` of this machine.
+        if toolchain.cpu == "k8" and "aarch64" not in toolchain.compiler_executable:
             copying = "-mstringop-strategy=libcall"
     return [
         CcInfo(compilation_context = cc_common.create_compilation_context(headers = depset(files))),

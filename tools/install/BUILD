@@ -80,6 +80,22 @@ room(
     deps = ["@cli11//:cli11"],
 )
 
+genrule(
+    name = "notices",
+    srcs = [
+        "built_using.txt",
+        "notices.txt",
+    ],
+    outs = ["NOTICES"],
+    cmd = """
+        cat $(location notices.txt) > $@
+        $(location notices.sh) $$(cat $(location built_using.txt)) libssl-dev libxxhash-dev \\
+          libzstd-dev "libstdc++-$$(g++ -dumpversion)-dev" >> $@
+    """,
+    tools = ["notices.sh"],
+    visibility = ["//tools/release:__pkg__"],
+)
+
 # The version, in the files that tell others.
 [
     genrule(
@@ -162,6 +178,7 @@ PROGRAMS = {
             $< --man-page > $(location {program}.1)
             $< --bash-completion > $(location {program}.bash)
         """.format(program = program),
+        visibility = ["//tools/release:__pkg__"],
     )
     for program in PROGRAMS
 ]
@@ -169,24 +186,32 @@ PROGRAMS = {
 filegroup(
     name = "files",
     srcs = [
+        "built_using.txt",
         "install.sh",
+        ":NOTICES",
         ":archive",
         ":cachalot-shared.pc",
         ":cachalot.pc",
         ":cachalotConfig.cmake",
         ":cachalotConfigVersion.cmake",
+        ":cachalot_files",
         ":libcachalot.so",
         "//io/include:headers",
         "//tools/http:openapi.yaml",
+        "//tools/monitor:alerts.yaml",
+        "//tools/monitor:dashboard.json",
         "//tools/python",
-    ] + [program + "_files" for program in PROGRAMS],
+    ],
     visibility = ["//tools/install/debian:__pkg__"],
 )
 
 sh_binary(
     name = "install",
     srcs = ["install.sh"],
-    data = [":files"],
+    data = [
+        ":files",
+        ":simulate_files",
+    ],
     visibility = [
         "//tests/released:__pkg__",
         "//tests/tools/install:__pkg__",
@@ -195,11 +220,13 @@ sh_binary(
 )
 
 exports_files(
-    [
-        "Containerfile",
-        "compose.yaml",
-    ],
+    ["compose.yaml"],
     visibility = ["//tests/tools/install:__pkg__"],
+)
+
+exports_files(
+    ["notices.sh"],
+    visibility = ["//tools/release:__pkg__"],
 )
 
 exports_files(

@@ -3,7 +3,7 @@ name: cachalot
 
 x-container: &container
   image: localhost/cachalot
-  pull_policy: never  # build it from Containerfile
+  pull_policy: never  # load it from a release, and tag it
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

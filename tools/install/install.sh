@@ -66,8 +66,11 @@ ln -sf libcachalot.so.0 "${to}/lib/libcachalot.so"
 put 644 lib/python3/dist-packages/cachalot tools/python/cachalot/*
 put 644 lib/pkgconfig "${here}"/cachalot{,-shared}.pc
 put 644 lib/cmake/cachalot "${here}"/cachalotConfig*.cmake
-put 644 share/doc/cachalot tools/http/openapi.yaml
-for program in cachalot simulate; do
+put 644 share/doc/cachalot tools/http/openapi.yaml "${here}/NOTICES"
+put 644 share/cachalot tools/monitor/{alerts.yaml,dashboard.json}
+# The Debian package has no simulator, whose name is too general for /usr/bin.
+for program in "${here}"/bin/*; do
+  program="${program##*/}"
   put 755 bin "${here}/bin/${program}"
   put 644 share/man/man1 "${here}/${program}.1"
   put 644 share/bash-completion/completions "${here}/${program}.bash"

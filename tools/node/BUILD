@@ -7,5 +7,8 @@ filegroup(
         "package-lock.json",
         "tsconfig.json",
     ],
-    visibility = ["//tests:__subpackages__"],
+    visibility = [
+        "//tests:__subpackages__",
+        "//tools/release:__pkg__",
+    ],
 )

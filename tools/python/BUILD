@@ -6,10 +6,14 @@ filegroup(
         "//tests:__subpackages__",
         "//tools/benchmark:__pkg__",
         "//tools/install:__pkg__",
+        "//tools/release:__pkg__",
     ],
 )
 
 exports_files(
     ["pyproject.toml"],
-    visibility = ["//tests:__subpackages__"],
+    visibility = [
+        "//tests:__subpackages__",
+        "//tools/release:__pkg__",
+    ],
 )

@@ -71,8 +71,9 @@ sh_test(
     data = [
         "//tests/released:survey.py",
         "//tools:cachalot",
-        "//tools/install:Containerfile",
         "//tools/install:compose.yaml",
+        "//tools/release:image.sh",
+        "//tools/release:image_config.json",
     ],
 )
 

@@ -24,9 +24,10 @@ PROGRAM = pathlib.Path(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot")).abs
 COMPOSE = yaml.safe_load(pathlib.Path("tools/install/compose.yaml").read_text())
 SERVICES = COMPOSE["services"]
 AGENTS = ["lock1", "lock2", "lock3"]
-IMAGE = pathlib.Path("tools/install/Containerfile").read_text()
-ENTRYPOINT = json.loads(re.search(r"^ENTRYPOINT (.*)", IMAGE, re.M)[1])
-IMAGE_VARIABLES = dict(re.findall(r"^ENV (\w+)=(.*)", IMAGE, re.M))
+IMAGE = json.loads(pathlib.Path("tools/release/image_config.json").read_text())
+ENTRYPOINT = IMAGE["Entrypoint"]
+# The agents use neither the search path nor the folder of --dev.
+IMAGE_VARIABLES = dict(each.split("=") for each in IMAGE["Env"] if "AGENT" in each)
 
 
 class ComposeTest(unittest.TestCase):
@@ -104,10 +105,10 @@ class ComposeTest(unittest.TestCase):
             self.assertEqual(self.from_the_host(agent, "value", "job"), "kept")
 
     def test_the_image_gives_each_mount_point_to_its_user(self):
-        folders = re.search(r"install -d -o cachalot (.*)", IMAGE)[1].split()
+        folders = re.search(r"own=\((.*)\)", pathlib.Path("tools/release/image.sh").read_text())[1]
         for service in SERVICES.values():
             for mount in service["volumes"]:
-                self.assertIn(mount.split(":")[1], folders)
+                self.assertIn(mount.split(":")[1][1:], folders.split())
 
 
 if __name__ == "__main__":

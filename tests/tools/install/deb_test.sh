@@ -14,11 +14,17 @@ live() {
   start() {
     setpriv --reuid cachalot --regid cachalot --clear-groups --no-new-privs \
       $(sed -n 's/^ExecStart=//p' /lib/systemd/system/cachalot.service) &
-    timeout 30 sh -c 'until cachalot members --agent-user cachalot; do sleep 0.1; done'
+    timeout 30 sh -c 'until cachalot members; do sleep 0.1; done'
   }
   start
-  cachalot run job --agent-user cachalot --wait 20s -- cachalot value job --set kept --stay
-  /usr/bin/python3 -c 'import cachalot'
+  cachalot run job --wait 20s -- cachalot value job --set kept --stay
+  /usr/bin/python3 -c 'import cachalot; cachalot.connect().lock("job").release()'
+  setpriv --reuid nobody --regid cachalot --clear-groups cachalot run job -- true
+  # Any user could have made the directory now.
+  chmod 1777 /run
+  cachalot status && exit 1
+  cachalot status --agent-user cachalot
+  chmod 755 /run
 
   echo 'name = "edited"' >>/etc/cachalot/cachalot.toml
   dpkg-deb --raw-extract /tmp/old.deb /tmp/new
@@ -28,8 +34,8 @@ live() {
   kill $!
   wait $!
   start
-  [[ "$(cachalot status --agent-user cachalot)" == *edited* ]]
-  [[ "$(cachalot value job --agent-user cachalot)" == kept ]]
+  [[ "$(cachalot status)" == *edited* ]]
+  [[ "$(cachalot value job)" == kept ]]
   kill $!
   wait $!
 
@@ -58,10 +64,16 @@ package="$(realpath tools/install/debian/cachalot.deb)"
 contents="$(dpkg-deb --contents "${package}")"
 for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot.service \
     usr/{bin/cachalot,include/cachalot/coordinator.h,lib/libcachalot.so.0} \
-    usr/share/{man/man1/cachalot.1.gz,bash-completion/completions/cachalot}; do
+    usr/share/{man/man1/cachalot.1.gz,bash-completion/completions/cachalot} \
+    usr/share/{cachalot/alerts.yaml,doc/cachalot/copyright}; do
   grep -q " root/root .* \./\(usr/\)\?${file}" <<<"${contents}"
 done
 [[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]
+# Each Debian release has other versions of these.
+[[ ! "$(dpkg-deb --field "${package}" Depends)" =~ libabsl|libutf8proc ]]
+[[ "$(dpkg-deb --field "${package}" Built-Using)" == *http-parser* ]]
+dpkg-deb --fsys-tarfile "${package}" | tar -xO --wildcards '*/cachalot.service' |
+  grep '^RuntimeDirectoryPreserve=yes'
 
 tests/runner/needs.sh "installing the package" overlay-of-root || exit $(($? != 77))
 export package

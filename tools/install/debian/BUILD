@@ -11,8 +11,6 @@ genrule(
         "prerm",
         "rules",
         "//tools/install:files",
-        "//tools/monitor:alerts.yaml",
-        "//tools/monitor:dashboard.json",
     ],
     outs = ["cachalot.deb"],
     cmd = "$(location build.sh) $@ $(SRCS)",
@@ -28,5 +26,8 @@ exports_files(
         "cachalot.service",
         "cachalot.toml",
     ],
-    visibility = ["//tests/readme:__pkg__"],
+    visibility = [
+        "//tests/readme:__pkg__",
+        "//tools/release:__pkg__",
+    ],
 )

@@ -1,0 +1,69 @@
+#!/bin/bash
+#
+# Builds a release, and takes a lock with each of its parts: the image's entry
+# point runs as its user, and the other parts are its remote clients.
+
+set -euxo pipefail
+export PATH="${PATH}:/usr/sbin:/sbin" HOME="${TEST_TMPDIR}"
+readonly release="${TEST_TMPDIR}/release"
+
+# Within namespaces of its own, in the folder that has the unpacked parts.
+use_release() {
+  local -a variables entry
+  ip link set lo up
+  mount -t proc none bundle/rootfs/proc
+  mount --rbind /dev bundle/rootfs/dev
+  mapfile -t variables < <(jq -r '.process.env[]' bundle/config.json)
+  mapfile -t entry < <(jq -r '.process.args[]' bundle/config.json)
+  local -a inside=(env -i "${variables[@]}" "$(command -v unshare)" --root bundle/rootfs
+    --setuid "$(jq .process.user.uid bundle/config.json)"
+    --setgid "$(jq .process.user.gid bundle/config.json)")
+  "${inside[@]}" "${entry[@]}" > agent.log &
+  timeout 60 sh -c 'until grep CACHALOT_CLIENT_CERT agent.log; do sleep 0.05; done'
+  [[ "$("${inside[@]}" cachalot run inside -- sh -c 'id -un')" == cachalot ]]
+  "${inside[@]}" timeout 60 cachalot cron job '@every 10ms' --zone Asia/Tokyo -- missing || (($? == 127))
+  [[ "$(ss -Hltun | awk '$5 !~ /^127\./ { print $5 }')" == *:7947 ]]
+  [[ "$(ss -Hltun | grep -vc 127.0.0.1)" == 1 ]]
+
+  export CACHALOT_AGENT=localhost:7947 CACHALOT_CLIENT_CERT="${PWD}/bundle/rootfs/certs"
+  archive/cachalot run shell -- true
+  PYTHONPATH=python /usr/bin/python3 -c 'import cachalot; cachalot.connect().lock("k").release()'
+  node --input-type=module -e 'import { connect } from "cachalot";
+    const client = connect();
+    await client.withLock("k", {}, async () => {});
+    await client.close();'
+  kill $!
+  wait $!
+}
+
+tools/release/release.sh "${release}" && exit 1
+tools/release/release.sh --optimized "${release}"
+tools/release/release.sh --optimized "${release}" && exit 1
+needs="${PWD}/tests/runner/needs.sh"
+cd "${release}"
+sha256sum --check SHA256SUMS
+[[ "$(wc -l < SHA256SUMS)" == 6 ]]
+grep -q Joyent NOTICES
+grep -q '^openssl ' NOTICES
+grep 'lacks /usr/share/doc' NOTICES && exit 1
+
+cd "${TEST_TMPDIR}"
+mkdir archive image
+tar -xf "${release}"/*.tar.gz --strip-components=1 -C archive
+objdump -p archive/cachalot > needs.txt
+grep NEEDED needs.txt | grep -vE 'lib[cm]\.so|ld-linux' && exit 1
+# Later releases of Debian compile calls to later versions of the C library.
+if grep -q '^12' /etc/debian_version; then
+  [[ "$(grep -oP 'GLIBC_\K[0-9.]+' needs.txt | sort -V | tail -n 1)" == 2.34 ]]
+fi
+# This error is an exception, which needs the unwinder of old_glibc.cc.
+archive/cachalot --no-such-flag || (($? == 2))
+/usr/bin/python3 -m pip install --no-index --target python "${release}"/*.whl
+echo '{}' > package.json
+npm install --offline --no-audit "${release}"/*.tgz
+
+"${needs}" "running the image" overlay-of-root || exit $(($? != 77))
+tar -xf "${release}"/*.oci.tar -C image
+umoci unpack --image "image:$(umoci list --layout image)" bundle
+export -f use_release
+timeout 300 unshare --mount --net --pid --kill-child --mount-proc bash -euxo pipefail -c use_release

@@ -1,0 +1,30 @@
+#!/bin/bash
+#
+# notices.sh PACKAGE...: prints the copyright file of each Debian package, and the
+# licences that those files refer to.
+
+set -euo pipefail
+
+heading() {
+  printf '\n%s\n%s\n\n' "$1" "${1//?/=}"
+}
+
+files=()
+for package in "$@"; do
+  file="/usr/share/doc/${package}/copyright"
+  if [[ -r "${file}" ]]; then
+    files+=("${file}")
+    # shellcheck disable=SC2016 # dpkg-query expands the fields
+    heading "$(dpkg-query --show --showformat='${source:Package} ${source:Version}' "${package}")"
+    cat "${file}"
+  else
+    heading "${package}"
+    echo "The machine of this build lacks ${file}. Add the notice of this library before you distribute the build."
+  fi
+done
+{ grep -ohE '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' /dev/null "${files[@]}" || true; } |
+  sort -u | while read -r licence; do
+    [[ -r "${licence}" ]] || continue
+    heading "${licence}"
+    cat "${licence}"
+  done

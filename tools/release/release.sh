@@ -1,0 +1,71 @@
+#!/bin/bash
+#
+# Assembles a release from what Bazel has built. Bazel starts this script in the
+# folder of its runfiles, and passes --optimized with -c opt.
+
+set -euo pipefail
+umask 022
+
+fail() {
+  echo "release: $*" >&2
+  exit 2
+}
+
+readonly usage="tools/bazel run -c opt //tools:release -- DIR"
+[[ "${1:-}" == --optimized ]] || fail "a release must be optimized; run ${usage}"
+[[ $# == 2 && -n "$2" && "$2" != -* ]] || fail "name one directory: ${usage}"
+output="$(cd "${BUILD_WORKING_DIRECTORY:-.}" && realpath -m "$2")"
+[[ -z "$(ls -A "${output}" 2> /dev/null)" ]] || fail "${output} is not empty; choose a new directory"
+mkdir -p "${output}" || fail "cannot create ${output}"
+
+work="$(mktemp -d)"
+trap 'rm -rf "${work}"' EXIT
+readonly package=tools/install/debian/cachalot.deb notices=tools/install/NOTICES
+version="$(dpkg-deb --field "${package}" Version)"
+architecture="$(dpkg-deb --field "${package}" Architecture)"
+readonly name="cachalot-${version}-linux-${architecture}"
+readonly tree="${work}/${name}" built="${work}/built"
+mkdir "${tree}" "${built}"
+
+# quietly COMMAND...: shows the output only after a failure.
+quietly() {
+  "$@" > "${work}/log" 2>&1 || fail "$(cat "${work}/log")"$'\n'"\"$*\" has failed"
+}
+
+build_archive() {
+  strip -o "${tree}/cachalot" tools/release/cachalot
+  chmod 755 "${tree}/cachalot"
+  install -m 644 -t "${tree}" "${notices}" tools/install/cachalot.{1,bash} \
+    tools/install/debian/cachalot.{service,toml} tools/http/openapi.yaml \
+    tools/monitor/{alerts.yaml,dashboard.json}
+  tar --sort=name --mtime=@1700000000 --numeric-owner --owner=0 --group=0 -C "${work}" -c "${name}" |
+    gzip -n > "${built}/${name}.tar.gz"
+}
+
+build_wheel() {
+  cp -rL --no-preserve=mode tools/python "${work}/python"
+  SOURCE_DATE_EPOCH=1700000000 quietly /usr/bin/python3 -m pip wheel --no-deps --no-index \
+    --no-build-isolation --no-cache-dir --wheel-dir "${built}" "${work}/python"
+}
+
+# TypeScript comes from the npm registry.
+build_npm_package() (
+  cp -rL --no-preserve=mode tools/node "${work}/node"
+  cd "${work}/node"
+  export NODE_EXTRA_CA_CERTS="${NODE_EXTRA_CA_CERTS:-/etc/ssl/certs/ca-certificates.crt}"
+  quietly npm ci --ignore-scripts --no-audit --no-fund
+  quietly npm pack --pack-destination "${built}"
+)
+
+build_archive
+build_wheel
+build_npm_package
+tools/release/image.sh "${tree}/cachalot" "${notices}" "${version}" "${built}/${name}.oci.tar"
+install -m 644 "${package}" "${built}/cachalot_${version}_${architecture}.deb"
+install -m 644 "${notices}" "${built}"
+(cd "${built}" && sha256sum -- * > "${work}/SHA256SUMS")
+mv "${built}"/* "${work}/SHA256SUMS" "${output}"
+
+glibc="$(objdump -p "${tree}/cachalot" | grep -oP 'GLIBC_\K[0-9.]+' | sort -V | tail -n 1)"
+echo "cachalot ${version} is in ${output}; its program needs glibc ${glibc} or later:"
+ls -1 "${output}"
