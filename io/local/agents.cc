@@ -52,11 +52,11 @@ bool IsUrl(absl::string_view name) {
 // HOST:PORT for https://HOST:PORT.
 std::string WithoutScheme(absl::string_view name) {
   constexpr absl::string_view kScheme = "https://";
-  if (!absl::StartsWithIgnoreCase(name, kScheme)) return std::string(name);
+  if (!absl::StartsWithIgnoreCase(name, kScheme)) return std::string{name};
   const absl::string_view rest =
       absl::StripSuffix(name.substr(kScheme.size()), "/");
   const bool is_address = IsHostPort(rest) && !absl::StrContains(rest, '@');
-  return std::string(is_address ? rest : name);
+  return std::string{is_address ? rest : name};
 }
 
 // A directory in place of the certificate supplies the files that are not set.

@@ -38,7 +38,7 @@ std::string ToField(const std::optional<Value>& value) {
 
 // False if `text` is malformed.
 bool FromField(absl::string_view text, std::string& value) {
-  value = Unescape(text).value_or(std::string(text));
+  value = Unescape(text).value_or(std::string{text});
   return true;
 }
 bool FromField(absl::string_view text, bool& value) {

@@ -12,7 +12,7 @@ namespace cachalot::tools {
 
 void MetricsText::Begin(absl::string_view name, absl::string_view help,
                         absl::string_view type) {
-  name_ = std::string(name);
+  name_ = std::string{name};
   absl::StrAppend(&text_, "# HELP ", name, " ", help, "\n# TYPE ", name, " ",
                   type, "\n");
 }

@@ -42,6 +42,8 @@ fill_root() {
   printf '%s\n' root:x:0:0::/:/bin/sh \
     "cachalot:x:${user}:${user}::/var/lib/cachalot:/bin/sh" > "${root}/etc/passwd"
   printf '%s\n' root:x:0: "cachalot:x:${user}:" > "${root}/etc/group"
+  echo 'hosts: files dns' > "${root}/etc/nsswitch.conf"
+  echo '127.0.0.1 localhost' > "${root}/etc/hosts"
   install -m 755 "${program}" "${root}/usr/bin/cachalot"
   install -D -m 644 "${notices}" "${root}/usr/share/doc/cachalot/NOTICES"
   tools/install/notices.sh "${packages[@]}" > "${root}/usr/share/doc/cachalot/NOTICES.image"

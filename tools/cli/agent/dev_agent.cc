@@ -90,7 +90,7 @@ absl::Status ExportClientFiles(const CertificateFiles& files,
 // As one word for a shell.
 std::string ShellWord(const std::string& path) {
   std::error_code error;
-  const std::string whole = std::filesystem::absolute(path, error);
+  std::string whole = std::filesystem::absolute(path, error);
   const bool is_plain = absl::c_all_of(whole, [](char byte) {
     return absl::ascii_isalnum(static_cast<unsigned char>(byte)) ||
            absl::StrContains("/._-", byte);
@@ -198,7 +198,7 @@ absl::Status DevFiles::MakeCertificates(AgentOptions& options) {
 
 absl::Status DevFiles::Export(const AgentOptions& options) const {
   if (options.dev_certs.empty()) return absl::OkStatus();
-  const absl::Status status = ExportClientFiles(
+  absl::Status status = ExportClientFiles(
       Authority(directory_ + "/pki").FilesOf("client"), options.dev_certs);
   if (status.ok()) return status;
   return absl::InvalidArgumentError(

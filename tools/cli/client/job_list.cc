@@ -46,7 +46,7 @@ absl::StatusOr<bool> ListJobs(LocalClient& client, const JobQuery& query,
       const bool is_status = absl::ConsumeSuffix(&name, kJobStatusSuffix);
 
       if (jobs.size() > JobList::kJobsMax) return true;
-      ListedJob& job = jobs[std::string(name)];
+      ListedJob& job = jobs[std::string{name}];
       if (is_status) {
         job.has_status = lock.has_value;
       } else {
