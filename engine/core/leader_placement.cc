@@ -27,6 +27,23 @@ constexpr int kYieldDoublingsMax = 7;
 // Handovers are forgotten after this time without one.
 constexpr absl::Duration YieldMemory() { return absl::Minutes(10); }
 
+// About 10,000 commands. A leader that orders so much in a second answers late
+// because of that work, and so would its successor.
+constexpr uint64_t kBusyBytes = uint64_t{1} << 20;
+
+bool IsBusyLeader(const NodeCore& core) {
+  const Log& log = core.consensus.log();
+  const ClusterTime now = core.consensus.TimeAt(core.now.slow);
+  uint64_t bytes = 0;
+  for (LogIndex index = log.last_index();
+       index > log.base_index() && bytes < kBusyBytes &&
+       now - log.TimeAt(index) <= absl::Seconds(1);
+       index = index.Previous()) {
+    bytes += log.Find(index)->payload.size();
+  }
+  return bytes >= kBusyBytes;
+}
+
 }  // namespace
 
 void LeaderPlacement::OnPing(NodeCore& core, NodeId from, const Ping& ping) {
@@ -114,7 +131,8 @@ std::optional<LeaderYields> LeaderPlacement::FindRival(
     const bool is_faster =
         is_in_zone == core.profile.is_in_leader_zone &&
         leniency * own_trip >=
-            std::max(kRivalFactor * trip, trip + RivalMargin());
+            std::max(kRivalFactor * trip, trip + RivalMargin()) &&
+        !IsBusyLeader(core);
     if (!is_for_zone && !is_faster) continue;
     if (!best.has_value() ||
         std::pair(!is_for_zone, trip) <

@@ -45,6 +45,7 @@ class LeaderPlacementTest : public testing::Test {
         reports.emplace_back(from, *envelope);
         return false;
       };
+      each_second_();
       cluster_.Run(absl::Seconds(1));
       cluster_.filter = nullptr;
       const int leader = cluster_.Leader();
@@ -59,6 +60,7 @@ class LeaderPlacementTest : public testing::Test {
   }
 
   TestCluster cluster_;
+  std::function<void()> each_second_ = [] {};
 };
 
 TEST_F(LeaderPlacementTest, NeitherASmallDifferenceNorAShortOneMovesTheLeader) {
@@ -102,6 +104,19 @@ TEST_F(LeaderPlacementTest, TheLeaderIsMeasuredWithoutTheDelaysOfItsStream) {
 TEST_F(LeaderPlacementTest, SlownessThatFollowsTheLeadershipMovesItOnce) {
   Start();
   EXPECT_EQ(Run(200, [](int) { return 150; }), 1U);
+}
+
+TEST_F(LeaderPlacementTest, ALeaderThatIsSlowUnderAHeavyLoadStays) {
+  Start();
+  const FencingToken token = cluster_.Ask(1, Try("key", absl::Hours(1))).token;
+  each_second_ = [&] {
+    for (int i = 0; i < 400; ++i) {
+      cluster_.Submit(1, SetValueRequest{"key", token, std::string(4096, 'v')});
+    }
+  };
+  EXPECT_EQ(Run(15, [](int) { return 60; }), 0U);
+  each_second_ = [] {};
+  EXPECT_EQ(Run(15, [](int) { return 60; }), 1U);
 }
 
 TEST_F(LeaderPlacementTest, TheLeaderZoneLeadsAlthoughItIsFar) {
