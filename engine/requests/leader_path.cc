@@ -59,8 +59,8 @@ void LeaderPath::Fire(NodeCore& core) {
   const SlowInstant now = core.now.slow;
   if (NextDeadline() > now) return;
   if (!core.FindProfile(leader_).relays) {
-    next_test_ = give_up_at_ = SlowInstant::Never();
-    return;
+    // Its profile may have been unknown when the relay was chosen.
+    return NoteAnswer(core, leader_, /*is_relayed=*/false);
   }
   if (next_test_ <= now) {
     core.out.Send({.to = leader_, .message = Forward()});
