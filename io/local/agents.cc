@@ -157,6 +157,11 @@ size_t Agents::CountAddresses() const {
 
 absl::StatusOr<std::shared_ptr<const StreamSecurity>> Agents::LoadSecurity(
     const CertificateFiles& files) {
+  if (files.empty()) {
+    return absl::InvalidArgumentError(
+        "an agent at HOST:PORT requires a client certificate: name its "
+        "directory with --cert or CACHALOT_CLIENT_CERT");
+  }
   auto loaded = Certificates::Load(files, CertificateRole::kClient);
   if (!loaded.ok())
     return absl::InvalidArgumentError(loaded.status().message());

@@ -178,7 +178,7 @@ class TrustTest(unittest.TestCase):
     def test_mistakes_are_explained(self):
         self.assertIn("port of --clients", cachalot("status", *remote("web", "cachalot:7946"), code=2))
         self.assertIn("Connection refused", cachalot("status", *remote("web", "cachalot:1"), code=4))
-        self.assertIn("--cert, --key and --ca", cachalot("status", "--agent", "cachalot:7947", code=2))
+        self.assertIn("requires a client certificate", cachalot("status", "--agent", "cachalot:7947", code=2))
         agent = ["agent", "--bind=127.0.0.1:1", "--bootstrap", "--state-dir=", "--socket", FOLDER / "s"]
         self.assertIn("but --name is x", cachalot(*agent, "--name=x", *remote(NAMES[0])[2:], code=2))
         self.assertIn("--clients needs", cachalot(*agent, "--clients=:2", code=2))

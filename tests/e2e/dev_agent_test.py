@@ -75,7 +75,7 @@ class DevAgentTest(unittest.TestCase):
             remote = ["--agent", agent, "--cert", f"{self.certs}/"]
             result = run(PROGRAM, "run", "k", *remote, "--", PROGRAM, "locks")
             self.assertIn("client", result.stdout, result.stderr)
-            self.assertEqual(run(PROGRAM, "status", "--agent", agent).returncode, 2)
+            self.assertIn("CACHALOT_CLIENT_CERT", run(PROGRAM, "status", "--agent", agent).stderr)
             self.stop()
             self.assertEqual(list(self.private.iterdir()), [])
         self.assertEqual((self.certs / "client.key").stat().st_mode & 0o77, 0)

@@ -38,7 +38,9 @@ std::vector<std::string> RowOf(const JobView& job) {
   }
   const std::optional<JobRun>& last = status.last;
   if (!last.has_value()) {
-    row.insert(row.end(), {"never", "-", "-", "-"});
+    const bool is_known =
+        !status.token.IsNone() && job.state != JobView::State::kUnreported;
+    row.insert(row.end(), {is_known ? "never" : "-", "-", "-", "-"});
     return row;
   }
   row.insert(row.end(),
@@ -72,7 +74,9 @@ std::string FindObstacle(const std::string& what, JobView::State state) {
   }
   if (what != "trigger") return "";
   if (state == kRetired) return "it is retired; resume it first";
-  return state == kNoRunner ? "it has no runner; start `cachalot cron`" : "";
+  if (state != kNoRunner) return "";
+  return "no process has its lock; start `cachalot cron`, or if one waits, see "
+         "`cachalot status`";
 }
 
 // A runner that has just acquired the job's lock has not reported yet.
