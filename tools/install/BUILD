@@ -90,7 +90,7 @@ genrule(
     cmd = """
         cat $(location notices.txt) > $@
         $(location notices.sh) $$(cat $(location built_using.txt)) libssl-dev libxxhash-dev \\
-          libzstd-dev "libstdc++-$$(g++ -dumpversion)-dev" >> $@
+          libzstd-dev zlib1g-dev "libstdc++-$$(g++ -dumpversion)-dev" >> $@
     """,
     tools = ["notices.sh"],
     visibility = ["//tools/release:__pkg__"],

@@ -21,6 +21,7 @@ cc_binary(
         "crypto",
         "utf8proc",
         "xxhash",
+        "z",  # for the OpenSSL of Debian 13
         "zstd",
     ]] + [
         "-Wl,--whole-archive,-l:libstdc++.a,--no-whole-archive",
