@@ -703,7 +703,6 @@ mutants(
         },
         "//tests/io/local:access_test": {
             "//engine/agent:custodian.cc": ["give_back_told_as_release"],
-            "//engine/agent:custody.cc": ["promise_outlasts_leaving"],
             "//engine/agent:ownership.cc": ["token_is_proof_for_anybody"],
             "//io/local:access_rules.cc": ["only_the_first_key_needs_a_rule"],
         },
@@ -869,7 +868,10 @@ mutants(
                 "retry_takes_another_permit",
                 "stranger_adopts_an_orphan",
             ],
-            "//engine/agent:custody.cc": ["promise_ignores_its_confirmation"],
+            "//engine/agent:custody.cc": [
+                "promise_ignores_its_confirmation",
+                "promise_outlasts_leaving",
+            ],
         },
         "//tests/engine/holder:lease_holder_test": {
             "//engine/holder:cluster_pin.cc": ["holder_changes_its_cluster"],

@@ -204,6 +204,13 @@ TEST_F(CustodianTest, AFastClockThatJumpsEndsNoPromise) {
   EXPECT_TRUE(HasReleased());
 }
 
+TEST_F(CustodianTest, ALockThatCannotMoveIsPromisedWithinTheLeaveTimeout) {
+  Start({}, /*features=*/0);
+  const absl::Duration promise = Hold();
+  EXPECT_GT(promise, absl::ZeroDuration());
+  EXPECT_LT(promise, LeaseOptions().leave_timeout);
+}
+
 TEST_F(CustodianTest, ItLeavesWhenTheHolderHasReleased) {
   Hold();
   custodian_.BeginLeave(now_, LossReason::kLeft, /*hands_over=*/false);
