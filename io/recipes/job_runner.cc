@@ -18,6 +18,9 @@ constexpr absl::Duration kPollInterval = absl::Seconds(1);
 // How long the status may delay a tick, once and while it keeps failing.
 constexpr absl::Duration kFirstDelayMax = absl::Seconds(1);
 constexpr absl::Duration kFurtherDelayMax = absl::Milliseconds(50);
+// After this time a write gets the longer delay again, which a slow cluster
+// needs.
+constexpr absl::Duration kFailureMemory = absl::Seconds(10);
 // For one access, if no tick is near.
 constexpr absl::Duration kStatusPatienceMax = absl::Seconds(5);
 
@@ -50,8 +53,11 @@ class JobReporter {
   JobStatus Merge(JobStatus stored) const;
   void NoteOrders(const JobStatus& stored);
   bool Check(const absl::Status& status);
+  bool IsFailing() const {
+    return absl::AbsDuration(runner_.now() - failing_since_) < kFailureMemory;
+  }
   absl::Duration DelayMax() const {
-    return is_failing_ ? kFurtherDelayMax : kFirstDelayMax;
+    return IsFailing() ? kFurtherDelayMax : kFirstDelayMax;
   }
   absl::Duration Patience() const {
     return std::clamp(*own_.next_tick - runner_.now(), DelayMax(),
@@ -65,7 +71,7 @@ class JobReporter {
   std::optional<JobStatus> inherited_;
   bool is_retired_ = false;
   bool is_denied_ = false;
-  bool is_failing_ = false;  // the last write has failed
+  absl::Time failing_since_ = absl::InfinitePast();
   absl::Time polled_at_ = absl::InfinitePast();
 };
 
@@ -130,25 +136,32 @@ void JobReporter::Execute() {
 bool JobReporter::Write(absl::Duration patience,
                         const std::optional<JobRun>& starting) {
   if (is_denied_) return false;
-  is_failing_ = !Check(runner_.store->Update(patience, [&](JobStatus& stored) {
-    NoteOrders(stored);
-    if (!inherited_.has_value()) {
-      inherited_ = stored;
-      if (inherited_->current.has_value()) {
-        inherited_->EndRun(JobRun::kInterrupted, std::nullopt);
-      }
-    } else if (stored.token > own_.token) {
-      return;  // a successor has the job
-    }
-    // A tick that starts after a trigger satisfies it.
-    if (starting.has_value() && !is_retired_ &&
-        (std::exchange(stored.triggered_at, std::nullopt).has_value() ||
-         !starting->is_triggered)) {
-      own_.current = starting;
-    }
-    stored = Merge(std::move(stored));
-  }));
-  return !is_failing_;
+  const bool was_failing = IsFailing();
+  const bool is_written =
+      Check(runner_.store->Update(patience, [&](JobStatus& stored) {
+        NoteOrders(stored);
+        if (!inherited_.has_value()) {
+          inherited_ = stored;
+          if (inherited_->current.has_value()) {
+            inherited_->EndRun(JobRun::kInterrupted, std::nullopt);
+          }
+        } else if (stored.token > own_.token) {
+          return;  // a successor has the job
+        }
+        // A tick that starts after a trigger satisfies it.
+        if (starting.has_value() && !is_retired_ &&
+            (std::exchange(stored.triggered_at, std::nullopt).has_value() ||
+             !starting->is_triggered)) {
+          own_.current = starting;
+        }
+        stored = Merge(std::move(stored));
+      }));
+  if (is_written) {
+    failing_since_ = absl::InfinitePast();
+  } else if (!was_failing) {
+    failing_since_ = runner_.now();
+  }
+  return is_written;
 }
 
 JobStatus JobReporter::Merge(JobStatus stored) const {

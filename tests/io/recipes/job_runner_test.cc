@@ -62,6 +62,7 @@ class JobRunnerTest : public testing::Test, private JobStore {
   absl::Status write_error_;
   bool failed_writes_take_effect_ = false;
   int writes_ = 0;
+  absl::Duration write_time_;
   int exit_code_ = 0;
   std::function<void()> during_run_ = [] {};
   std::vector<int64_t> ticks_;
@@ -74,6 +75,7 @@ class JobRunnerTest : public testing::Test, private JobStore {
   absl::Status Update(absl::Duration patience,
                       absl::FunctionRef<void(JobStatus&)> change) override {
     ++writes_;
+    if (patience < write_time_) return absl::DeadlineExceededError("slow");
     if (absl::IsDeadlineExceeded(write_error_)) now_ += patience;
     JobStatus changed = status();
     if (write_error_.ok() || failed_writes_take_effect_) change(changed);
@@ -131,6 +133,18 @@ TEST_F(JobRunnerTest, AStatusWhoseLockIsStuckCostsNoTick) {
   write_error_ = absl::DeadlineExceededError("a dead runner holds it");
   RunUntil(16, "@every 3s");
   EXPECT_THAT(ticks_, ElementsAre(3, 6, 9, 12, 15));
+}
+
+TEST_F(JobRunnerTest, AJobThatIsAlwaysLateIsRetiredOnASlowClusterToo) {
+  write_time_ = absl::Milliseconds(300);
+  write_error_ = absl::UnavailableError("no leader");
+  during_run_ = [&] {
+    if (ticks_.size() != 2) return;
+    write_error_ = absl::OkStatus();
+    stored_ = JobStatus{.retired_at = now_}.ToString();
+  };
+  RunUntil(100, "@every 1s");
+  EXPECT_LT(ticks_.back(), 20);
 }
 
 TEST_F(JobRunnerTest, ADeniedStatusIsReportedOnceAndStopsNoTick) {
