@@ -129,13 +129,14 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
     if (id == active_) last_member_ = link.member();
     objection = id == active_ ? "" : FindObjection(link, needs);
     if (objection.empty())
-      objection = pin_.Admit(now, link.agent, *reply.greeting);
+      objection = pin_.FindObjection(now, link.agent, *reply.greeting);
   }
   if (reply.greeting == nullptr || !objection.empty()) {
     if (id == active_) active_ = LinkId();
     NoteFailure(now, link.agent, std::move(objection));
     return Dismiss(id, out);
   }
+  pin_.Note(link.agent, *reply.greeting, link.member() == last_member_);
   const bool is_ready = reply.greeting->is_ready();
   if (is_ready) {
     link.unready_since = FastInstant::Never();
@@ -150,6 +151,7 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
   const Link* const present = active();
   if (present == nullptr || SilentAt(*present, needs) <= now ||
       (is_wanted && is_ready && link.member() != present->member())) {
+    pin_.Note(link.agent, *reply.greeting, /*is_used=*/true);
     return Activate(link, out);
   }
   NoteFailure(now, link.agent, "");

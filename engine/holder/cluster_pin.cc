@@ -7,15 +7,14 @@
 
 namespace cachalot {
 
-std::string ClusterPin::Admit(FastInstant now, size_t agent,
-                              const Greeting& greeting) {
+std::string ClusterPin::FindObjection(FastInstant now, size_t agent,
+                                      const Greeting& greeting) const {
   if (greeting.cluster_name != name_.value_or(greeting.cluster_name)) {
     return absl::StrCat("agent ", greeting.member_name,
                         " belongs to cluster \"", greeting.cluster_name,
                         "\", but this client uses \"", *name_,
                         "\"; list only the agents of one cluster");
   }
-  name_ = greeting.cluster_name;
   // A recovery gives a cluster a new id. The client follows a member of its
   // cluster there, or any agent once no lock of its cluster can be valid.
   const bool may_be_successor =
@@ -29,12 +28,16 @@ std::string ClusterPin::Admit(FastInstant now, size_t agent,
             : " belongs to another cluster of the same name than the one that "
               "this client uses; list only the agents of one cluster");
   }
-  if (greeting.cluster.IsNone()) return "";
-  cluster_ = greeting.cluster;
-  if (members_.size() < limits::kMembersMax) {
+  return "";
+}
+
+void ClusterPin::Note(size_t agent, const Greeting& greeting, bool is_used) {
+  name_ = greeting.cluster_name;
+  if (greeting.cluster.IsNone()) return;
+  if (is_used) cluster_ = greeting.cluster;
+  if (greeting.cluster == cluster_ && members_.size() < limits::kMembersMax) {
     members_.emplace(agent, greeting.member_name);
   }
-  return "";
 }
 
 void ClusterPin::NoteReachable(FastInstant now, bool is_reachable) {

@@ -12,13 +12,17 @@
 
 namespace cachalot {
 
-// Keeps a client with the cluster that it has reached first, because the locks
+// Keeps a client with the cluster that it has used first, because the locks
 // of two clusters do not exclude each other (README.md, H6).
 class ClusterPin {
  public:
   // Why the client must not use the agent at this place of its list, for
-  // people. Empty: it may, and the agent's cluster is the client's from now on.
-  std::string Admit(FastInstant now, size_t agent, const Greeting& greeting);
+  // people. Empty: it may.
+  std::string FindObjection(FastInstant now, size_t agent,
+                            const Greeting& greeting) const;
+  // Takes a greeting without objection. Only the member in use decides the
+  // cluster, because only it grants locks.
+  void Note(size_t agent, const Greeting& greeting, bool is_used);
   // No agent of the cluster answers, or one does again.
   void NoteReachable(FastInstant now, bool is_reachable);
 

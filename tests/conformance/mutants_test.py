@@ -19,6 +19,7 @@ PYTHON = [
     ("2.4", True, "_holder.py", "max(answer_by, lease_end), finish", "answer_by, finish"),
     ("3.2", True, "_chooser.py", "link.unready_since + patience, stalled_at", "NEVER"),
     ("3.4", True, "_chooser.py", "and not may_succeed", "and False"),
+    ("3.4", True, "_chooser.py", "if is_used and hello", "if hello"),
     ("5.2", True, "_leases.py", "_BATCH_LOCKS_MAX = 256", "_BATCH_LOCKS_MAX = 1"),
     ("1.7", False, "_holder.py", "{} if link.peer.is_old else holder.who", "{}"),
     ("2.3", False, "_holder.py", 'body["number"] = next(holder.numbers)', "pass"),
@@ -28,6 +29,7 @@ GO = [
     ("1.1", True, "internal/holder/leases.go", "Min(sentAt+promise", "Min(now+promise"),
     ("2.2", True, "internal/holder/acquisition.go", "if !a.call.wasSent {", "if true {"),
     ("3.4", True, "internal/holder/chooser.go", "&& !maySucceed", "&& !maySucceed && false"),
+    ("3.4", True, "internal/holder/chooser.go", "if isUsed && hello", "if hello"),
     ("6.1", False, "remote.go", "if c.revoked[", "if false && c.revoked["),
 ]
 # Patches of tests/mutants, to the holder of the library and of the commands.

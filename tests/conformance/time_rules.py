@@ -197,6 +197,20 @@ def a_lock_does_not_move_before_its_cluster_is_known(world):
     expect(not (was_granted and world.renewals()), "it has moved to a cluster that may be another")
 
 
+@rule("3.4", kind="core")
+def an_agent_that_is_not_used_does_not_choose_the_cluster(world):
+    world.agents[0].hello |= {"cluster": "", "ready": False}
+    world.agents[1].hello |= {"cluster": "2" * 32, "ready": False}
+    world.agents[0].grant_ms = 50
+    world.acquire("k", 30 * SECOND)
+    world.run(SECOND)
+    was_granted = "k" in world.locks and world.sent("acquire")[-1].agent == 0
+    world.agents[1].hello["ready"] = True
+    world.run(10 * SECOND)
+    routes = {each.route for each in world.requests if each.agent == 1}
+    expect(not was_granted or routes <= {"hello"}, f"the other cluster was sent {routes}")
+
+
 @rule("5.2", kind="core")
 def idle_locks_share_their_requests(world):
     keys = [f"k{number}" for number in range(100)]

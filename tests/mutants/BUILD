@@ -874,7 +874,10 @@ mutants(
             ],
         },
         "//tests/engine/holder:lease_holder_test": {
-            "//engine/holder:cluster_pin.cc": ["holder_changes_its_cluster"],
+            "//engine/holder:cluster_pin.cc": [
+                "holder_changes_its_cluster",
+                "unused_agent_chooses_the_cluster",
+            ],
             "//engine/holder:lease_holder.cc": [
                 "refused_copy_not_cancelled",
                 "release_given_up_with_its_answer",

@@ -226,6 +226,19 @@ TEST_F(LeaseHolderTest, ALockDoesNotMoveBeforeItsClusterIsKnown) {
   EXPECT_EQ(holder_.chooser().active(), nullptr);
 }
 
+TEST_F(LeaseHolderTest, AnAgentThatIsNotUsedDoesNotChooseTheCluster) {
+  greetings_[0].cluster = ClusterId();
+  greetings_[1].cluster = ClusterId{0, 2};
+  greetings_[0].has_leader = greetings_[1].has_leader = false;
+  Ask(absl::Seconds(5));
+  ASSERT_GE(agents_.size(), 2) << "both have been greeted";
+  greetings_[0].cluster = ClusterId{0, 1};
+  greetings_[0].has_leader = greetings_[1].has_leader = true;
+  Grant(Last(kAcquire));
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(agent(), 0);
+}
+
 TEST_F(LeaseHolderTest, AnAgentOfTheFirstReleaseIsTrustedForSecondsOnly) {
   greetings_[0].version = 0;
   const FastInstant asked = now_;

@@ -78,20 +78,23 @@ class _ClusterPin:
         self._name: Optional[str] = None
         self._members: set[tuple[int, str]] = set()
 
-    def admit(self, now: float, agent: int, hello: Json) -> str:
-        """Returns why not."""
+    def objection(self, now: float, agent: int, hello: Json) -> str:
         name, cluster = read_printable(hello, "cluster_name"), hello["cluster"]
         if self._name not in (None, name):
             return f'it belongs to cluster "{name}", but this client uses "{self._name}"'
-        self._name = name
         member = agent, hello["name"]
         may_succeed = member in self._members or self.unreachable_since + VALIDITY_MAX <= now
         if self.cluster not in ("", cluster) and not may_succeed:
             return "it belongs to another cluster" if cluster else "it has not joined the cluster"
-        if cluster:
-            self.cluster = cluster
-            self._members.add(member)
         return ""
+
+    def note(self, agent: int, hello: Json, is_used: bool) -> None:
+        """Only the member in use decides the cluster, because only it grants locks."""
+        self._name = read_printable(hello, "cluster_name")
+        if is_used and hello["cluster"]:
+            self.cluster = hello["cluster"]
+        if self.cluster and hello["cluster"] == self.cluster:
+            self._members.add((agent, hello["name"]))
 
 
 class Chooser:
@@ -228,7 +231,7 @@ class Chooser:
             is_unknown = not self._pin.cluster and hello["id"] != self._last_member
             if is_unknown and self.needs.span != NEVER:
                 return "the cluster of this client's locks is not known yet"
-        return self._pin.admit(self._timers.now, link.agent, hello)
+        return self._pin.objection(self._timers.now, link.agent, hello)
 
     def _on_hello(self, link: Link, reply: Reply) -> None:
         now, present = self._timers.now, self.active
@@ -247,6 +250,7 @@ class Chooser:
         since = min(link.unready_since, now if link.hello else -NEVER)
         link.unready_since = NEVER if is_ready else since
         link.hello = reply.body
+        self._pin.note(link.agent, link.hello, link.hello["id"] == self._last_member)
         if link is present:
             self._round_trip = min(now - link.greeted_at, 0.5)
         elif (
@@ -259,6 +263,7 @@ class Chooser:
             self.on_disconnected(link, "")
 
     def _activate(self, link: Link) -> None:
+        self._pin.note(link.agent, link.hello, is_used=True)
         former, self.active = self.active, link
         self._last_member = link.hello["id"]
         if former is not None and former.peer.is_old and former.peer.is_local:

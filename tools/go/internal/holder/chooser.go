@@ -78,25 +78,33 @@ type clusterPin struct {
 	members          map[string]bool
 }
 
-// admit returns why not.
-func (p *clusterPin) admit(now time.Duration, agent int, hello *wire.Reply) string {
+func (p *clusterPin) objection(now time.Duration, agent int, hello *wire.Reply) string {
 	if p.name != nil && *p.name != hello.ClusterName {
 		return fmt.Sprintf("it belongs to cluster %q, but this client uses %q", hello.ClusterName, *p.name)
 	}
-	p.name = &hello.ClusterName
-	member := fmt.Sprint(agent, " ", hello.MemberName)
-	maySucceed := p.members[member] || p.unreachableSince+validityMax <= now
+	maySucceed := p.members[memberAt(agent, hello)] || p.unreachableSince+validityMax <= now
 	if p.cluster != "" && p.cluster != hello.Cluster && !maySucceed {
 		if hello.Cluster == "" {
 			return "it has not joined the cluster"
 		}
 		return "it belongs to another cluster"
 	}
-	if hello.Cluster != "" {
-		p.cluster, p.members[member] = hello.Cluster, true
-	}
 	return ""
 }
+
+// note takes a hello without objection. Only the member in use decides the
+// cluster, because only it grants locks.
+func (p *clusterPin) note(agent int, hello *wire.Reply, isUsed bool) {
+	p.name = &hello.ClusterName
+	if isUsed && hello.Cluster != "" {
+		p.cluster = hello.Cluster
+	}
+	if p.cluster != "" && hello.Cluster == p.cluster {
+		p.members[memberAt(agent, hello)] = true
+	}
+}
+
+func memberAt(agent int, hello *wire.Reply) string { return fmt.Sprint(agent, " ", hello.MemberName) }
 
 // Chooser chooses the connection on which a client sends its requests, and keeps
 // it until it has found a better one (contract.md, section 3).
@@ -287,7 +295,7 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 		// An agent has granted a lock before it named its cluster.
 		return "the cluster of this client's locks is not known yet"
 	}
-	return c.pin.admit(c.timers.Now, link.Agent, hello)
+	return c.pin.objection(c.timers.Now, link.Agent, hello)
 }
 
 func (c *Chooser) onHello(link *Link, hello *wire.Reply) {
@@ -314,6 +322,7 @@ func (c *Chooser) onHello(link *Link, hello *wire.Reply) {
 		link.unreadySince = Min(link.unreadySince, now)
 	}
 	link.hello = hello
+	c.pin.note(link.Agent, hello, hello.ID == c.member)
 	switch {
 	case link == present:
 		c.roundTrip = Min(now-link.greetedAt, time.Second/2)
@@ -325,6 +334,7 @@ func (c *Chooser) onHello(link *Link, hello *wire.Reply) {
 }
 
 func (c *Chooser) activate(link *Link) {
+	c.pin.note(link.Agent, link.hello, true)
 	if former := c.active; former != nil {
 		former.isRetired = former.peer.IsOld && former.peer.IsLocal
 	}
