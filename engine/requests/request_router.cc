@@ -162,6 +162,21 @@ constexpr bool kGivesBack =
     std::is_same_v<Command, CloseSession> || std::is_same_v<Command, Release> ||
     std::is_same_v<Command, Withdraw>;
 
+// A member may list a failed one of which the leader has never heard. The
+// leader must know it in order to kick it.
+void IntroduceKicked(NodeCore& core, NodeId leader, const Read& read) {
+  const auto* const kick = std::get_if<KickRequest>(&read.what);
+  if (kick == nullptr) return;
+  const auto member = core.membership.others().find(kick->member);
+  if (member == core.membership.others().end() ||
+      member->second.state != MemberState::kFailed) {
+    return;
+  }
+  core.out.Send(
+      {.to = leader,
+       .message = Gossip{.facts = {member->second}, .are_absent = true}});
+}
+
 // Nothing follows a leader's first entry before that is committed: not in a
 // birth (B4), nor later, when what a leader appends and cannot commit would be
 // sent again by each one after it, over links that may be slow. And one that
@@ -396,6 +411,7 @@ void RequestRouter::FlushForward(NodeCore& core) {
     Shorten(forward_.reads, kAskedOfAGuess);
   }
   NoteAsked(core, leader);
+  for (const Read& read : forward_.reads) IntroduceKicked(core, leader, read);
   ForEachPart(
       absl::MakeSpan(forward_.commands),
       [](const LockCommand& command) { return EncodedSizeMax(command); },

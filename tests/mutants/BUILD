@@ -396,6 +396,7 @@ mutants(
                 "late_intent_ends_the_cluster",
             ],
             "//engine/node:node.cc": ["metadata_keeps_a_forgotten_member"],
+            "//engine/requests:request_router.cc": ["failed_stranger_cannot_be_kicked"],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },
         "//tests/engine/node:successor_test": {
@@ -909,6 +910,7 @@ mutants(
         },
         "//tests/engine/node:detour_test": {
             "//engine/core:detours.cc": ["parcel_admitted_twice"],
+            "//engine/requests:leader_path.cc": ["relay_outlasts_an_older_leader"],
         },
     },
 )

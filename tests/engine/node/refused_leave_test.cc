@@ -84,6 +84,24 @@ TEST_F(RefusedLeaveTest, TheLastMemberLeavesOnceTheMissingOneIsKicked) {
   EXPECT_TRUE(Leaves(1));
 }
 
+TEST_F(RefusedLeaveTest, AMemberThatTheLeaderHasNeverKnownCanBeKicked) {
+  StartMembers(3);
+  StartEmpty(4);
+  cluster_.Run(absl::Seconds(10));
+  const NodeId missing = cluster_.node(4).id();
+  cluster_.Kill(4);
+  cluster_.Run(absl::Minutes(2));
+  // A restart forgets the members without a vote.
+  Restart(1);
+  cluster_.Run(absl::Seconds(10));
+  ASSERT_EQ(cluster_.Ask(2, TransferLeaderRequest{.to = cluster_.node(1).id()})
+                .outcome,
+            Outcome::kOk);
+  ASSERT_EQ(cluster_.node(1).Members().size(), 3);
+  ASSERT_EQ(cluster_.node(2).Members().size(), 4);
+  EXPECT_EQ(cluster_.Ask(2, KickRequest{missing}).outcome, Outcome::kOk);
+}
+
 TEST_F(RefusedLeaveTest, TheLastMemberLeavesOnceTheMissingOneIsForgotten) {
   edits_[1] = [](NodeOptions& options) {
     options.membership.reap_after = absl::Minutes(1);
