@@ -140,7 +140,12 @@ Agents::Agents(Options options)
     if ((certificates_.*file).empty())
       certificates_.*file = FromEnvironment(variable);
   }
-  ExpandDirectory(certificates_);
+}
+
+CertificateFiles Agents::certificates() const {
+  CertificateFiles files = certificates_;
+  ExpandDirectory(files);
+  return files;
 }
 
 bool Agents::IsRemote(size_t place) const { return IsHostPort(names_[place]); }
@@ -177,7 +182,7 @@ absl::StatusOr<std::unique_ptr<LocalClient>> Agents::ConnectTo(
         absl::StrCat("the agent ", Escape(name),
                      " is a URL: give HOST:PORT or the path of a socket"));
   }
-  if (IsHostPort(name)) return ConnectOverTls(name, certificates_, how, skip);
+  if (IsHostPort(name)) return ConnectOverTls(name, certificates(), how, skip);
   if (!user_.empty()) {
     if (!trusted_user_.ok()) return trusted_user_.status();
     how.trusted_user = *trusted_user_;
@@ -236,8 +241,9 @@ void Agents::Export(const LocalClient* client) const {
   setenv("CACHALOT_AGENT", absl::StrJoin(names, ",").c_str(), 1);
   if (!user_.empty()) setenv("CACHALOT_AGENT_USER", user_.c_str(), 1);
   if (!has_remote) return;
+  const CertificateFiles files = certificates();
   for (const auto& [variable, file] : kFileVariables) {
-    setenv(variable, Absolute(certificates_.*file).c_str(), 1);
+    setenv(variable, Absolute(files.*file).c_str(), 1);
   }
 }
 

@@ -41,7 +41,8 @@ class Agents {
   bool IsRemote(size_t place) const;
   // The most addresses that one of its names has now.
   size_t CountAddresses() const;
-  const CertificateFiles& certificates() const { return certificates_; }
+  // A directory is replaced by the files that it has now.
+  CertificateFiles certificates() const;
   // Errors: InvalidArgument.
   static absl::StatusOr<std::shared_ptr<const StreamSecurity>> LoadSecurity(
       const CertificateFiles& files);

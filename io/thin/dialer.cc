@@ -43,8 +43,8 @@ std::optional<absl::StatusOr<Dialer::Dialed>> Dialer::Dial(size_t agent) {
   const std::optional<absl::StatusOr<Address>> address = addresses->Next();
   if (!address.has_value()) return std::nullopt;
   if (std::exchange(has_dialed_, true)) {
-    reloading_.Start([files = agents_.certificates()] {
-      return Agents::LoadSecurity(files);
+    reloading_.Start([agents = agents_] {
+      return Agents::LoadSecurity(agents.certificates());
     });
     TakeSecurity(absl::Milliseconds(20));
   }
