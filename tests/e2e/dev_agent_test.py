@@ -89,7 +89,9 @@ class DevAgentTest(unittest.TestCase):
 
     def test_it_refuses_what_would_store_state_or_be_open_to_others(self):
         for flags in [
-            ["--http", ":0"],
+            ["--http", ":1"],
+            ["--http", "127.0.0.1:0"],
+            ["--clients", "127.0.0.1:0", "--dev-certs", self.certs],
             ["--bind", "0.0.0.0:0"],
             ["--insecure"],
             ["--clients", "127.0.0.1:1"],

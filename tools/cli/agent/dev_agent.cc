@@ -56,6 +56,14 @@ uint16_t PortIn(const std::string& address) {
   return ParseHostPort(address).value_or(HostPort()).port;
 }
 
+absl::Status RequirePort(absl::string_view flag, const std::string& address) {
+  const absl::StatusOr<HostPort> parsed = ParseHostPort(address);
+  if (!parsed.ok() || parsed->port != 0) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat("--dev prints where clients connect, so ", flag,
+                   " needs a port other than 0"));
+}
+
 absl::Status ExportClientFiles(const CertificateFiles& files,
                                const std::filesystem::path& directory) {
   const std::array copies = {
@@ -136,6 +144,8 @@ absl::Status ApplyDevDefaults(AgentOptions& options) {
   options.bootstrap = true;
   absl::Status status = RequireLoopback("--bind", options.bind);
   status.Update(RequireLoopback("--http", options.monitor.http));
+  status.Update(RequirePort("--http", options.monitor.http));
+  status.Update(RequirePort("--clients", options.clients));
   return status;
 }
 
