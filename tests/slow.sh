@@ -20,7 +20,7 @@ done
 
 run_stage() {
   if [[ "$1" == mutants ]]; then
-    tools/bazel run //tools:mutants -- --without-shrinking
+    tools/bazel run --config=ci //tools:mutants -- --without-shrinking
   elif [[ "$1" == tsan ]]; then
     # The other tests start no thread, and take hours under TSan.
     tools/bazel test --config=ci --config=tsan --keep_going \
