@@ -34,11 +34,13 @@ inline constexpr bool kIs = false;
 template <template <typename...> class Template, typename... Parts>
 inline constexpr bool kIs<Template<Parts...>, Template> = true;
 
-// Numbers, and classes that only wrap them: ids, instants, Random.
+// Numbers, and classes that only wrap them: ids, instants, Random. The absence
+// of padding is not enough: absl::Duration has none in some versions.
 template <typename Type>
 concept Plain = std::is_same_v<Type, std::array<uint8_t, 16>> ||
     (std::has_unique_object_representations_v<Type> &&
      !std::is_aggregate_v<Type> && !std::is_pointer_v<Type> &&
+     kPrivateFields<Type> == 0 && !kIs<Type, std::pair> &&
      !kIs<Type, std::optional> && !kIs<Type, std::variant> &&
      !std::is_same_v<Type, absl::string_view>);
 

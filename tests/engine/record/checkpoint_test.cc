@@ -7,10 +7,12 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/random.h"
 #include "engine/record/fingerprint.h"
 #include "engine/record/steps.h"
+#include "engine/record/values.h"
 #include "gtest/gtest.h"
 #include "sim/run/runner.h"
 #include "sim/world/trace.h"
@@ -91,6 +93,19 @@ TEST(CheckpointTest, DamageIsFound) {
     EXPECT_FALSE(DecodeCheckpoint(flipped, nullptr).ok()) << i;
     EXPECT_FALSE(DecodeCheckpoint(whole.substr(0, i), nullptr).ok()) << i;
   }
+}
+
+// Whether a pair counts as trivially copyable depends on the compiler.
+TEST(ValuesTest, AnEntryWithoutPaddingIsWrittenFieldByField) {
+  using Map = std::map<uint64_t, absl::string_view>;
+  const Map written = {{1, "one"}};
+  std::string bytes;
+  StringSink sink{bytes};
+  ValueWriter write(sink);
+  write(written);
+  ByteReader reader(bytes);
+  EXPECT_EQ(ValueReader(reader).Take<Map>(), written);
+  EXPECT_TRUE(reader.IsDone());
 }
 
 TEST(StepsTest, DurationsAreExact) {
