@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "io/discovery/resolver.h"
 #include "io/local/access_rules.h"
 #include "io/secure/certificates.h"
 

@@ -142,9 +142,6 @@ LeaseOptions DrawLease(Chance chance) {
   return options;
 }
 
-// The largest rate error of clocks that break their bound.
-constexpr int64_t kOutOfBoundPpm = 400000;
-
 int64_t DrawErrorLimit(Chance& chance, int64_t bound) {
   if (chance.Happens(Rate::Percent(70))) return bound;
   return chance.Pick(std::vector<int64_t>{bound, 20000, 100000});

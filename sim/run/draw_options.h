@@ -15,6 +15,9 @@ namespace cachalot::sim {
 // The options of single components. plan.h draws those that depend on each
 // other.
 
+// The largest rate error of clocks that break their bound.
+inline constexpr int64_t kOutOfBoundPpm = 400000;
+
 // Never with a probability of 40 %, otherwise uniform in [0, max].
 Rate DrawRate(Chance& chance, Rate max);
 NetworkOptions DrawNetwork(Chance chance);
