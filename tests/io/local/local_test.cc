@@ -23,6 +23,7 @@
 #include "engine/types/member.h"
 #include "engine/types/options.h"
 #include "engine/types/request.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "io/api/coordinator.h"
 #include "io/local/client.h"
