@@ -468,10 +468,7 @@ mutants(
                 "leader_pauses_without_an_heir",
             ],
             "//engine/node:node.cc": ["pause_gives_up_the_vote"],
-            "//engine/core:node_core.cc": [
-                "cluster_over_while_others_vote",
-                "last_vote_left_to_a_silent_voter",
-            ],
+            "//engine/core:node_core.cc": ["last_vote_left_to_a_silent_voter"],
             "//engine/node:node_events.cc": [
                 "answering_voter_not_proven",
                 "cut_off_member_taken_for_dead",
@@ -911,6 +908,9 @@ mutants(
         "//tests/engine/node:detour_test": {
             "//engine/core:detours.cc": ["parcel_admitted_twice"],
             "//engine/requests:leader_path.cc": ["relay_outlasts_an_older_leader"],
+        },
+        "//tests/engine/node:departure_test": {
+            "//engine/core:node_core.cc": ["cluster_over_while_others_vote"],
         },
     },
 )

@@ -26,6 +26,23 @@ TEST_F(DepartureTest, APauseCanBecomeADeparture) {
   EXPECT_FALSE(departure_.comes_back());
 }
 
+// It leads until that change is committed, but may no longer end the cluster.
+TEST_F(DepartureTest, ALeaderThatGivesTheOnlyVoteAwayNoLongerHasIt) {
+  Lead();
+  EXPECT_TRUE(core_.HasOnlyVote());
+  Consensus& consensus = core_.consensus;
+  consensus.ChangeVoters(core_.now.slow, {{kOther, At(2)}});
+  Save();
+  const AppendReply reply = {.term = consensus.term(),
+                             .accepted = true,
+                             .index = consensus.last_index()};
+  consensus.Receive(core_.now.slow, kOther, reply, core_.out);
+  Commit();
+  ASSERT_TRUE(consensus.leads());
+  ASSERT_FALSE(consensus.configuration().IsJoint());
+  EXPECT_FALSE(core_.HasOnlyVote());
+}
+
 TEST_F(DepartureTest, CompletesAfterTheLastSave) {
   Lead();
   departure_.Part(core_, actions_, /*is_to_be_saved=*/true);
