@@ -468,7 +468,6 @@ mutants(
                 "leader_pauses_without_an_heir",
             ],
             "//engine/node:node.cc": ["pause_gives_up_the_vote"],
-            "//engine/core:node_core.cc": ["last_vote_left_to_a_silent_voter"],
             "//engine/node:node_events.cc": [
                 "answering_voter_not_proven",
                 "cut_off_member_taken_for_dead",
@@ -569,10 +568,7 @@ mutants(
                 "cursor_of_another_cluster_taken",
                 "rest_of_the_events_skipped",
             ],
-            "//engine/requests:request_router.cc": [
-                "quiet_watch_doubts_the_leader",
-                "values_overflow_the_frame",
-            ],
+            "//engine/requests:request_router.cc": ["values_overflow_the_frame"],
             "//engine/requests:watches.cc": [
                 "prefix_misses_its_own_key",
                 "waiting_watch_overrun_unseen",
@@ -911,6 +907,12 @@ mutants(
         },
         "//tests/engine/node:departure_test": {
             "//engine/core:node_core.cc": ["cluster_over_while_others_vote"],
+        },
+        "//tests/engine/node:voter_health_test": {
+            "//engine/core:node_core.cc": ["last_vote_left_to_a_silent_voter"],
+        },
+        "//tests/engine/node:request_router_test": {
+            "//engine/requests:request_router.cc": ["quiet_watch_doubts_the_leader"],
         },
     },
 )

@@ -40,5 +40,23 @@ TEST_F(RequestRouterTest, IgnoresANodeThatWasNotAsked) {
   EXPECT_TRUE(core_.leader().IsNone());
 }
 
+// A leader answers a watch only when something happens.
+TEST_F(RequestRouterTest, ExpectsAnAnswerToAReadButNotToAWatch) {
+  Join();
+  core_.consensus.Receive(core_.now.slow, kOther, Append{.term = Term(1)},
+                          core_.out);
+  router_.UpdateLeader(core_);
+  ASSERT_EQ(router_.FindTarget(core_), kOther);
+
+  router_.ForwardRead({.number = 1, .what = WatchRequest{.key = "k"}});
+  router_.FlushRequests(core_);
+  EXPECT_EQ(TakeSent<Forward>().size(), 1);
+  EXPECT_EQ(router_.NextDeadline(core_), SlowInstant::Never());
+
+  router_.ForwardRead({.number = 2, .what = GetRequest{"k"}});
+  router_.FlushRequests(core_);
+  EXPECT_NE(router_.NextDeadline(core_), SlowInstant::Never());
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -23,5 +23,22 @@ TEST_F(VoterHealthTest, AKickedVoterCountsAsLeaving) {
             VoterHealth::State::kLeaving);
 }
 
+// Its time of last answer starts at the present, but it may have failed.
+TEST_F(VoterHealthTest, AVoterIsSilentUntilItsFirstAnswer) {
+  Lead();
+  Consensus& consensus = core_.consensus;
+  consensus.ChangeVoters(core_.now.slow, {{kSelf, At(1)}, {kOther, At(2)}});
+  Save();
+  ASSERT_TRUE(core_.AnsweredLately(kOther));
+  EXPECT_EQ(JudgeVoters(core_, NodeId()).at(1).state,
+            VoterHealth::State::kSilent);
+  const AppendReply reply = {.term = consensus.term(),
+                             .accepted = true,
+                             .index = consensus.last_index()};
+  consensus.Receive(core_.now.slow, kOther, reply, core_.out);
+  EXPECT_EQ(JudgeVoters(core_, NodeId()).at(1).state,
+            VoterHealth::State::kPresent);
+}
+
 }  // namespace
 }  // namespace cachalot
