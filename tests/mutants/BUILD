@@ -126,7 +126,6 @@ mutants(
             "//engine/locks:lock.cc": [
                 "bytes_of_waiters_not_given_back",
                 "last_come_first_served",
-                "lock_encoded_after_it_has_changed",
                 "one_ready_key_is_enough",
                 "renewal_shortens_the_lease",
                 "retry_is_a_new_attempt",
@@ -913,6 +912,9 @@ mutants(
         },
         "//tests/engine/node:request_router_test": {
             "//engine/requests:request_router.cc": ["quiet_watch_doubts_the_leader"],
+        },
+        "//tests/engine/locks:lock_table_property_test": {
+            "//engine/locks:lock.cc": ["lock_encoded_after_it_has_changed"],
         },
     },
 )

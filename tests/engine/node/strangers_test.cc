@@ -220,19 +220,31 @@ TEST_F(StrangersTest, FewStreamsAreOpenedToUnknownSendersOfDatagrams) {
 // ------------------------------------------------------
 
 TEST_F(StrangersTest, TheTokensOfAStrangerAreNotAdopted) {
-  cluster_.Start(1, {1});
-  for (const uint64_t base : {uint64_t{1} << 40, limits::kTokenFloorMax,
-                              limits::kTokenFloorMax + 1, FencingToken::kMax}) {
-    for (const ClusterId cluster : {ClusterId(), kOtherCluster}) {
+  constexpr uint64_t kHigh = uint64_t{1} << 40;
+  const auto name_tokens = [&](int node, ClusterId cluster) {
+    for (const uint64_t base :
+         {kHigh, limits::kTokenFloorMax, limits::kTokenFloorMax + 1,
+          FencingToken::kMax}) {
       Envelope envelope = Introduction();
       envelope.cluster = cluster;
       std::get<PushPull>(envelope.message).token_base = FencingToken(base);
-      SayByDatagram(1, envelope);
-      SayOnStream(1, envelope);
+      SayByDatagram(node, envelope);
+      SayOnStream(node, envelope);
     }
-  }
+  };
+  // A founder would take another cluster for its predecessor, and quarantine.
+  cluster_.Start(1, {1});
+  name_tokens(1, ClusterId());
   ASSERT_TRUE(cluster_.RunUntil([&] { return cluster_.Leader() == 1; }));
-  EXPECT_LT(Try(1, "a").token, FencingToken(uint64_t{1} << 40));
+  // A joiner passes its token floor to the cluster.
+  cluster_.Start(2, {1});
+  name_tokens(2, ClusterId());
+  name_tokens(2, kOtherCluster);
+  ASSERT_TRUE(cluster_.RunUntil(
+      [&] { return cluster_.node(2).client().has_session(); }));
+  const Answer answer = Try(2, "a");
+  ASSERT_EQ(answer.outcome, Outcome::kOk);
+  EXPECT_LT(answer.token, FencingToken(kHigh));
 }
 
 TEST_F(StrangersTest, TokensOfTheFarFutureAreNotJoined) {

@@ -441,6 +441,7 @@ TEST_F(TransportTest, AStuckStreamIsOpenedAnewWhenThePeerSpeaks) {
     EXPECT_EQ(sendto(datagrams.get(), "x", 1, 0, to.get(), to.length), 1);
     return a->links.size() == 2;
   });
+  ASSERT_EQ(a->links.size(), 2u);
   EXPECT_EQ(a->links[1], (std::pair<Address, bool>{peer, false}));
   EXPECT_EQ(a->transport->stats().links.stuck, 1u);
   a->SendFrame(peer, "arrives");

@@ -147,6 +147,11 @@ class TransportTest : public testing::Test {
     const SocketAddress any = ToSocketAddress(Loopback(), AF_INET);
     EXPECT_EQ(bind(listener.get(), any.get(), any.length), 0);
     EXPECT_EQ(listen(listener.get(), 16), 0);
+    // Bounds accept(), and recv() on the sockets that it returns.
+    const timeval limit = absl::ToTimeval(LongWait());
+    EXPECT_EQ(setsockopt(listener.get(), SOL_SOCKET, SO_RCVTIMEO, &limit,
+                         sizeof(limit)),
+              0);
     return listener;
   }
 
