@@ -47,7 +47,9 @@ Network::LinkChances& Network::LinkChancesOf(const Link& link) {
 
 void Network::SetRoundTrip(const Address& a, const Address& b,
                            absl::Duration round_trip) {
-  if (a != b) round_trips_[{a, b}] = round_trips_[{b, a}] = round_trip;
+  if (a == b) return;
+  round_trips_[{a, b}] = round_trip;
+  round_trips_[{b, a}] = round_trip;
 }
 
 absl::Duration Network::RoundTripOf(const Link& link) const {

@@ -1,6 +1,7 @@
 #include "sim/world/network.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <variant>
@@ -88,6 +89,28 @@ TEST_F(NetworkTest, DeliversEveryDatagramWithoutFaults) {
   for (int i = 0; i < 100; ++i) network_->SendDatagram(now_, kA, kB, "x");
   RunUntil(absl::Seconds(1));
   EXPECT_EQ(datagrams_.size(), 100u);
+}
+
+TEST_F(NetworkTest, ARoundTripDelaysBothDirectionsOfEveryPair) {
+  Build(NoFaults());
+  std::vector<Address> hosts = {kA, kB, kC};
+  for (uint8_t host = 4; host <= 12; ++host) {
+    network_->Open(hosts.emplace_back(Address::V4(10, 0, 0, host, 7946)));
+  }
+  for (const Address& a : hosts) {
+    for (const Address& b : hosts) {
+      if (a < b) network_->SetRoundTrip(a, b, absl::Seconds(2));
+    }
+  }
+  for (const Address& a : hosts) {
+    for (const Address& b : hosts) {
+      if (a != b) network_->SendDatagram(now_, a, b, "x");
+    }
+  }
+  RunUntil(absl::Seconds(1));
+  EXPECT_EQ(datagrams_.size(), 0u);
+  RunUntil(absl::Milliseconds(1100));
+  EXPECT_EQ(datagrams_.size(), 12u * 11u);
 }
 
 TEST_F(NetworkTest, DatagramsOvertakeEachOther) {
