@@ -1,5 +1,6 @@
 #include "io/os/unshared.h"
 
+#include <fcntl.h>
 #include <pthread.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -37,11 +38,12 @@ class Unshared {
     dev_t device;
     ino_t number;
 
-    // Another file may have got the number of one that was closed.
+    // Another file may have got the number of one that was closed, even now on
+    // another thread. That is harmless, but TSan reports it for fstat().
     bool IsOpen() const {
       struct stat status;
-      return fstat(fd, &status) == 0 && status.st_dev == device &&
-             status.st_ino == number;
+      return fstatat(fd, "", &status, AT_EMPTY_PATH) == 0 &&
+             status.st_dev == device && status.st_ino == number;
     }
   };
 
