@@ -93,6 +93,10 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
                         {MissedTicks::kRunAll, ShortTtl(), stop})
                     .ok());
   };
+  const auto read_status = [&] {
+    const absl::StatusOr<LockState> state = bob_->Get("cron/job#status");
+    return JobStatus::Parse(state.ok() ? state->value : "");
+  };
   {
     const std::jthread first(run, ann_.get());
     ASSERT_TRUE(Eventually([&] { return ticks.all().size() > 2; }));
@@ -100,13 +104,16 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
     const Silenced silenced(*ann_);
     ASSERT_TRUE(Eventually(
         [&] { return runner == bob_.get() && ticks.all().size() > 20; }));
+    // Ann may have been cut off while holding the lock of the status.
+    const absl::Time latest = ticks.all().back();
+    ASSERT_TRUE(Eventually(
+        [&] { return read_status().last.value_or(JobRun()).tick >= latest; }));
   }
   const std::vector<absl::Time> all = ticks.all();
   for (size_t i = 1; i < all.size(); ++i) EXPECT_LT(all[i - 1], all[i]);
   // One may have been recorded at the moment of the cut.
   EXPECT_LE(all.back() - all.front(), all.size() * absl::Milliseconds(100));
-  const JobStatus status =
-      JobStatus::Parse(bob_->Get("cron/job#status").value().value);
+  const JobStatus status = read_status();
   EXPECT_EQ(status.schedule, "@every 100ms");
   EXPECT_EQ(status.last.value_or(JobRun()).tick, all.back());
 }
