@@ -155,9 +155,11 @@ class MatrixTest(JobTest):
         self.check(harm_agent=signal.SIGSTOP)
 
     def test_the_agent_of_a_hundred_jobs_hangs(self):
+        # Under ASan the processes of a hundred jobs need over 20 GB.
+        count = 20 if "CACHALOT_SANITIZED" in os.environ else 100
         self.check(
             harm_agent=signal.SIGSTOP,
-            start_jobs=lambda: [Job(self, "run", "timeout", number=n) for n in range(100)],
+            start_jobs=lambda: [Job(self, "run", "timeout", number=n) for n in range(count)],
         )
 
     def test_the_agent_and_run_are_killed(self):
