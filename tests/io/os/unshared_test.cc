@@ -2,13 +2,13 @@
 
 #include <fcntl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <atomic>
 #include <thread>
 
 #include "gtest/gtest.h"
+#include "io/os/forked_child.h"
 #include "io/os/socket.h"
 
 namespace cachalot {
@@ -17,11 +17,8 @@ namespace {
 int OpenSocket() { return socket(AF_UNIX, SOCK_STREAM, 0); }
 
 bool IsOpenInAChild(int fd) {
-  const pid_t child = fork();
-  if (child == 0) _exit(fcntl(fd, F_GETFD) == -1 ? 1 : 0);
-  int status = -1;
-  EXPECT_EQ(waitpid(child, &status, 0), child);
-  return status == 0;
+  const auto look = [fd] { return fcntl(fd, F_GETFD) == -1 ? 1 : 0; };
+  return ForkedChild::Start(look).value().Wait() == 0;
 }
 
 TEST(UnsharedTest, AChildKeepsANumberThatAnotherThreadHasReused) {
