@@ -26,7 +26,7 @@ room_tests(
     ],
     tags = tags,
 ) for name, test_class, data, tags in [
-    ("interface_test", "Interface", ["//tools/go", "//tools/install"], []),
+    ("interface_test", "Interface", ["//tools/go", "//tools/install", "//tools/node"], []),
     ("sources_test", "Sources", ["//:WORKSPACE"], ["external"]),
     ("stored_data_test", "StoredData", ["//tools:cachalot"], []),
 ]]

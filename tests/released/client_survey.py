@@ -1,4 +1,4 @@
-"""The facts of the HTTP API and of the Python and Go packages. See survey.py."""
+"""The facts of the HTTP API and of the Python, Go and Node.js packages. See survey.py."""
 
 import http.client
 import importlib
@@ -61,6 +61,56 @@ def go_facts(package):
             yield from (f"go field {name}.{field} {kind}" for field in fields.split(", "))
 
 
+def typescript_facts(name, source):
+    """The members, parameters, fields and string values of one exported declaration.
+
+    This relies on the package's layout: two spaces for each level of indentation.
+    """
+    source = re.sub(r"/\*.*?\*/|(?<!\S)//[^\n]*", "", source, flags=re.S)
+    kind, text = re.search(
+        rf"^export (?:async )?(\w+)\*? {name}\b(.*?)(?=^\w|\Z)", source, re.M | re.S
+    ).groups()
+    if kind == "function":
+        text = text.partition("{\n")[0]
+    if constant := re.search(r"typeof (\w+)", text if kind == "type" else ""):
+        text = re.search(rf"const {constant[1]}\b(.*?);", source, re.S)[1]
+
+    def contents(path, signature):
+        signature = re.sub(r'(?<=\w) = "[^"]*"', " =", signature)  # Default values.
+        for word in re.findall(r'(\w+)\??:|\((\w+) =|("[^"]*")', signature):
+            yield f"node {path} {''.join(word)}"
+
+    if kind not in ("class", "interface"):
+        yield from contents(name, text)
+        return
+    heading, _, body = text.partition("{")
+    for picked in re.findall(r'"(\w+)"', heading):
+        yield f"node {name}.{picked}"
+    for base in re.findall(r"extends (?!Pick<)(\w+)", heading):
+        yield f"node {name} extends {base}"
+    if kind == "class":
+        body = re.sub(r" \{\n.*?^  \}", "", body, flags=re.M | re.S)  # The code of methods.
+        for field in re.findall(r"[(,]\s*readonly (\w+):", body):  # Parameter properties.
+            yield f"node {name}.{field}"
+    for member in re.split(r"\n  (?=[\w#])" if body.startswith("\n") else ";", body):
+        modifiers = r"\s*(?:(?:readonly|override|async|static|get) )*"
+        if public := re.match(modifiers + r"(\w+)(?: =|([?:(<].*))", member, re.S):
+            yield f"node {name}.{public[1]}"
+            yield from contents(f"{name}.{public[1]}", public[2] or "")
+
+
+def node_facts(sources):
+    """What index.ts exports, as a type or also at run time."""
+    export = r'^export (type )?\{(.*?)\} from "(.*?)\.js"'
+    index = (sources / "index.ts").read_text()
+    for only_types, names, module in re.findall(export, index, re.M | re.S):
+        for only_type, name in re.findall(r"(type )?(\w+)", names):
+            yield f"node {name}"
+            if not (only_types or only_type):
+                yield f"node {name} at run time"
+            yield from typescript_facts(name, (sources / f"{module}.ts").read_text())
+
+
 def api_facts(program, folder):
     """The status and the JSON fields of each route, from a real agent."""
     found = set()
@@ -109,5 +159,6 @@ def facts(prefix, tree, folder):
     return {
         *python_facts(prefix),
         *go_facts(tree / "tools/go"),
+        *node_facts(tree / "tools/node/src"),
         *api_facts(prefix / "bin/cachalot", folder),
     }

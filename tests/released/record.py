@@ -17,6 +17,10 @@ import threading
 
 from tests.released import client_survey, survey
 
+# Ahead of the clock until 2065. An agent adds the stored lead to its clock, so a much higher token
+# would reach the limit of tokens sooner than that.
+RAISED_TOKEN = 3 * 10**18
+
 
 def write_lines(path, lines):
     path.write_text("".join(line + "\n" for line in sorted(lines)))
@@ -86,7 +90,7 @@ def record_local_frames(program, folder, target):
     write_lines(target / "local_frames.txt", frames.values())
 
 
-def record_stored_data(program, folder, target):
+def record_stored_data(program, folder, archive_path, raise_tokens=False):
     """A data directory and a state directory of agents that were killed, and a backup."""
     stored = folder / "stored"
     stored.mkdir()
@@ -95,10 +99,17 @@ def record_stored_data(program, folder, target):
         flags = [f"--{kind}-dir", stored / kind, "--session-ttl", "1s"]
         with survey.Agent(program, folder, kind, *flags) as agent:
             agent.await_grants()
+            if raise_tokens:
+                agent.run("raise-tokens", str(RAISED_TOKEN)).check_returncode()
             token = agent.ask("try", "kept", "--ttl", "1h", "--owner", "job")["token"]
             agent.ask("value", "kept", "--token", token, "--set", "stored text", "--stay")
             agent.ask("try", "shared", "--ttl", "1h", "--mode", "shared", "--also", "other")
             last = agent.ask("try", "permits", "--ttl", "1h", "--permits", "3")["token"]
+            if raise_tokens:
+                survey.await_true(
+                    "a state file with the tokens' lead",
+                    lambda: survey.file_format(stored / kind / "memory") >= 5,
+                )
             expected[kind] = {"cluster": agent.ask("status")["cluster"], "last_token": last}
             if kind == "data":
                 agent.run("snapshot", "save", stored / "backup").check_returncode()
@@ -107,20 +118,21 @@ def record_stored_data(program, folder, target):
     said = survey.output_of(program, "snapshot", "restore", stored / "backup", folder / "new")
     expected["restored_above"] = said.split()[-1]
     (stored / "expected.json").write_text(json.dumps(expected, indent=1))
-    with tarfile.open(target / "stored.tar.xz", "w:xz") as archive:
+    with tarfile.open(archive_path, "w:xz") as archive:
         archive.add(stored, ".")
 
 
 def main(prefix, tree, target):
     program = prefix / "bin/cachalot"
     target.mkdir(exist_ok=True)
-    folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(3)]
+    folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(4)]
     facts = survey.facts(prefix, folders[0]) | client_survey.facts(prefix, tree, folders[0])
     write_lines(target / "interface.txt", facts)
     record_names(tree, facts, target)
     record_schemas(tree, target)
     record_local_frames(program, folders[1], target)
-    record_stored_data(program, folders[2], target)
+    record_stored_data(program, folders[2], target / "stored.tar.xz")
+    record_stored_data(program, folders[3], target / "stored_raised.tar.xz", raise_tokens=True)
     for folder in folders:
         shutil.rmtree(folder)
 

@@ -10,6 +10,8 @@ from tests.released import client_survey, survey
 
 RELEASES = sorted(pathlib.Path("tests/released").glob("[0-9]*"))
 PROGRAM = pathlib.Path("tools/cachalot").absolute()
+# What `snapshot restore` of these releases added to the backup's token.
+HEAD_STARTS = {"0.9.0": 2**44, "0.9.1": 2**44}
 
 
 class ReleasedTest(unittest.TestCase):
@@ -56,14 +58,17 @@ class Sources(ReleasedTest):
 
 
 class StoredData(ReleasedTest):
-    def unpacked(self):
-        for release in RELEASES:
+    def unpacked(self, pattern="*/stored*.tar.xz"):
+        paths = sorted(pathlib.Path("tests/released").glob(pattern))
+        self.assertTrue(paths)
+        for path in paths:
             folder = self.new_folder()
-            with tarfile.open(release / "stored.tar.xz") as archive:
+            with tarfile.open(path) as archive:
                 for member in archive.getmembers():
                     archive.extract(member, folder, set_attrs=False)
                     (folder / member.name).chmod(member.mode)
-            yield folder, json.loads((folder / "expected.json").read_text())
+            expected = json.loads((folder / "expected.json").read_text())
+            yield folder, {**expected, "release": path.parent.name}
 
     def start(self, folder, name, *flags):
         agent = survey.Agent(PROGRAM, folder, name, *flags, "--session-ttl", "1s")
@@ -72,6 +77,11 @@ class StoredData(ReleasedTest):
 
     def assert_grants_above(self, agent, token):
         self.assertGreater(int(agent.ask("try", "new")["token"]), int(token))
+
+    def test_the_fixtures_include_format_5(self):
+        for folder, _ in self.unpacked("0.10.0/stored_raised.tar.xz"):
+            for file in ["data/memory", "state/memory", "backup"]:
+                self.assertEqual(survey.file_format(folder / file), 5, file)
 
     def test_every_record_of_the_journal_is_read(self):
         for folder, expected in self.unpacked():
@@ -102,8 +112,7 @@ class StoredData(ReleasedTest):
     def test_a_backup_is_restored(self):
         for folder, expected in self.unpacked():
             restore = ["snapshot", "restore", folder / "backup", folder / "new"]
-            # The release printed the backup's token plus a head start.
-            saved = str(int(expected["restored_above"]) - 2**44)
+            saved = str(int(expected["restored_above"]) - HEAD_STARTS.get(expected["release"], 0))
             self.assertIn(saved, survey.output_of(PROGRAM, *restore))
             agent = self.enterContext(
                 survey.Agent(PROGRAM, folder, "new", "--data-dir", folder / "new")
@@ -113,6 +122,8 @@ class StoredData(ReleasedTest):
                 lambda agent=agent: agent.run("end-quarantine", "--yes").returncode == 0,
             )
             self.assert_grants_above(agent, saved)
+            if expected["release"] != "0.9.0":  # Its backups have no values.
+                self.assertEqual(agent.ask("value", "kept")["value"], "stored text")
 
 
 if __name__ == "__main__":

@@ -38,6 +38,11 @@ def await_true(what, condition):
         time.sleep(0.02)
 
 
+def file_format(path):
+    """The format number of a state file, a backup or a journal."""
+    return int.from_bytes(path.read_bytes()[16:20], "little")
+
+
 def free_address():
     """An address on loopback whose port is free for both TCP and UDP."""
     for _ in range(100):
