@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import tarfile
 import tempfile
 import unittest
@@ -44,6 +45,25 @@ class Sources(ReleasedTest):
 
     def test_names_of_rare_states_are_still_there(self):
         self.assert_still_there("rare_names.txt", survey.source_names(self.tree))
+
+    def test_all_packages_have_one_version(self):
+        def versions(file, prefix):
+            return set(re.findall(prefix + r"(\d+\.\d+\.\d+)", (self.tree / file).read_text()))
+
+        # The other packages take their version from this header when they are built.
+        (version,) = versions("engine/base/version.h", r'kVersion\[\] = "')
+        npm = r'"name": "cachalot",\s+"version": "'
+        artifact = r"cachalot(?:_locks)?[-_:]"
+        for file, prefix in {
+            "tools/python/cachalot/__init__.py": '__version__ = "',
+            "tools/node/package.json": npm,
+            "tools/node/package-lock.json": npm,
+            "tools/docs/deployment.md": artifact,
+            "tools/docs/installation.md": artifact,
+            "tools/docs/kubernetes.md": artifact,
+            "tools/docs/node.md": artifact,
+        }.items():
+            self.assertEqual(versions(file, prefix), {version}, file)
 
     def test_schemas_only_grow(self):
         for release in RELEASES:
