@@ -162,7 +162,8 @@ void Consensus::FireTimers(SlowInstant now, Outbox& out) {
       }
       const bool is_opening =
           now < leader->opening_until && !HasCommittedInTerm();
-      if (!is_opening && !leader->replicator.HeardFromQuorum(AsSource(), now)) {
+      if (!is_opening && !leader->replicator.HeardFromQuorum(
+                             AsSource(), now, loss_.FollowerSilenceMax(now))) {
         Note([&] {
           return absl::StrCat("no quorum for ",
                               absl::FormatDuration(election_timeout_),
@@ -193,7 +194,21 @@ void Consensus::FireTimers(SlowInstant now, Outbox& out) {
   Campaign(now, /*is_pre_vote=*/true, /*is_transfer=*/false, out);
 }
 
+void Consensus::NoteSilence(NodeId follower, SlowInstant since,
+                            SlowInstant now) {
+  const absl::Duration interval = options_.heartbeat_interval;
+  // Learners get fewer heartbeats.
+  if (now - since > interval + interval && IsVoter(follower))
+    loss_.NoteStall(since, now);
+}
+
+absl::Duration Consensus::LeaderTimeout(SlowInstant now) const {
+  if (leader_.IsNone()) return election_timeout_;
+  return std::max(election_timeout_, loss_.LeaderSilenceMax(now));
+}
+
 void Consensus::SetRoundTrip(absl::Duration trip) {
+  loss_.set_round_trip(trip);
   election_timeout_ = std::max(options_.election_timeout,
                                std::min(2 * trip, limits::AdaptedTimeoutMax()));
 }
@@ -254,7 +269,7 @@ void Consensus::ResetElectionTimer(SlowInstant now) {
   }
   // In (T, 2T]: within T of hearing a leader this node refuses its vote to
   // others, so it does not stand itself before T has passed.
-  election_deadline_ = now + election_timeout_ +
+  election_deadline_ = now + LeaderTimeout(now) +
                        random_.Between(absl::Nanoseconds(1), election_timeout_);
 }
 

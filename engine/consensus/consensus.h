@@ -13,6 +13,7 @@
 #include "absl/strings/cord.h"
 #include "engine/base/random.h"
 #include "engine/consensus/log.h"
+#include "engine/consensus/loss_detector.h"
 #include "engine/consensus/progress.h"
 #include "engine/consensus/read_index.h"
 #include "engine/consensus/replicator.h"
@@ -386,6 +387,10 @@ class Consensus {
   bool MayStand() const;
   bool IsUpToDate(LogIndex last_index, Term last_term) const;
   bool HearsLeader(SlowInstant now) const;
+  // After this silence of its leader, a follower votes for another.
+  absl::Duration LeaderTimeout(SlowInstant now) const;
+  // A message between the leader and `follower` ends a silence.
+  void NoteSilence(NodeId follower, SlowInstant since, SlowInstant now);
 
   // Replication, leader's side.
   void AppendOwn(SlowInstant now, EntryKind kind, SharedBytes payload,
@@ -482,6 +487,7 @@ class Consensus {
   SlowInstant election_deadline_ = SlowInstant::Never();
   // At least ConsensusOptions::election_timeout. SetRoundTrip() only.
   absl::Duration election_timeout_;
+  LossDetector loss_;
   // The last term whose pre-candidate this node has let go first (rule 36).
   Term deferred_in_;
   Term last_handover_;

@@ -251,6 +251,7 @@ void Consensus::Handle(SlowInstant now, NodeId from, const AppendReply& m,
     ++counters_.malformed;
     return;
   }
+  NoteSilence(from, LastAnswer(from), now);
   const bool has_saved = replicator().Take(AsSource(), now, from, m);
   ConfirmReads();
   if (!has_saved) return;

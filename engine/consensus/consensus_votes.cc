@@ -67,7 +67,7 @@ void Consensus::HearLeader(SlowInstant now, Term term, NodeId leader) {
     });
     BecomeFollower(now, term, leader);
   }
-  last_heard_leader_ = now;
+  NoteSilence(self_, std::exchange(last_heard_leader_, now), now);
   ResetElectionTimer(now);
 }
 
@@ -85,7 +85,7 @@ void Consensus::NoteEnded(SlowInstant now, NodeId peer) {
 // 4.2.3).
 bool Consensus::HearsLeader(SlowInstant now) const {
   if (leads()) return true;
-  return !leader_.IsNone() && now - last_heard_leader_ < election_timeout_;
+  return !leader_.IsNone() && now - last_heard_leader_ < LeaderTimeout(now);
 }
 
 // Raft, 5.4.1: of two logs the one with the later last term is more up to date;

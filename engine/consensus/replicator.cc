@@ -516,12 +516,14 @@ void Replicator::NoteLinkDown(NodeId peer) {
 // --- Views ------------------------------------------------------------------
 
 // CheckQuorum (rule 8; dissertation, 6.2).
-bool Replicator::HeardFromQuorum(const Source& source, SlowInstant now) const {
+bool Replicator::HeardFromQuorum(const Source& source, SlowInstant now,
+                                 absl::Duration patience_min) const {
+  const absl::Duration timeout = std::max(source.timeout, patience_min);
   return HasQuorum(source.log.configuration(), [&](NodeId id) {
     if (id == source.self) return true;
     const Progress* found = Find(id);
     return found != nullptr &&
-           now - found->last_answer < found->Patience(source.timeout);
+           now - found->last_answer < found->Patience(timeout);
   });
 }
 

@@ -97,7 +97,8 @@ class Replicator {
   const std::vector<Voter>& learners() const { return learners_; }
   uint64_t last_round() const { return rounds_.last(); }
   uint64_t snapshots_sent() const { return snapshots_sent_; }
-  bool HeardFromQuorum(const Source& source, SlowInstant now) const;
+  bool HeardFromQuorum(const Source& source, SlowInstant now,
+                       absl::Duration patience_min) const;
   // A voter that has saved nothing for longer is slower than a quorum.
   absl::Duration SavePatience(const Source& source) const;
   // Whether another voter keeps saving, although the leader's own disk has

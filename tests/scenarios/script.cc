@@ -20,6 +20,7 @@
 #include "engine/types/cluster_time.h"
 #include "engine/types/instant.h"
 #include "engine/types/options.h"
+#include "sim/run/runner.h"
 #include "sim/world/choices.h"
 #include "sim/world/clock.h"
 #include "sim/world/describe.h"
@@ -113,6 +114,7 @@ absl::Status Script::RunDirective(const Words& words) {
   if (words[0] == "cluster") return BuildCluster(words);
   if (words[0] == "choose") return Choose(words);
   if (words[0] == "replay") return RunReplay(words);
+  if (words[0] == "lossy" && words.size() > 1) return RunLossyTrial(words);
   if (world_ == nullptr) return Failed("begin with a cluster");
   if (words[0] == "expect") {
     return Expect(Words(words.begin() + 1, words.end()));
@@ -226,6 +228,19 @@ absl::Status Script::RunReplay(const Words& words) {
       Replay(std::exchange(chosen_, ChoiceLog()), options);
   if (!told.ok()) return told.status();
   trace_ << *told;
+  return absl::OkStatus();
+}
+
+absl::Status Script::RunLossyTrial(const Words& words) {
+  ChoiceSource choices(Number(Option(words, "seed", "1")));
+  const RunResult result = RunPlan(
+      Plan::ForTrial({.kind = WideAreaTrial::Kind::kLossyLinks,
+                      .delay = Span(words[1]),
+                      .machines = Number(Option(words, "machines", "3")),
+                      .learners = Number(Option(words, "learners", "16"))}),
+      &choices);
+  if (result.failed()) return Failed(result.violation->sentence);
+  trace_ << "passed\n";
   return absl::OkStatus();
 }
 

@@ -71,6 +71,10 @@ namespace cachalot::sim {
 //   fails
 //                              if a property is broken
 //
+// Or the trial with lossy links of sim/run/wide_area.h, at this round trip:
+//
+//   lossy 80ms seed=7 [machines=3] [learners=16]
+//
 // Conditions that must hold whatever the trace says:
 //
 //   expect holder KEY n1 | nobody     in the agreed lock table
@@ -129,6 +133,7 @@ class Script : public Watcher {
   absl::Status EndRepetition();
   absl::Status Choose(const Words& words);
   absl::Status RunReplay(const Words& words);
+  absl::Status RunLossyTrial(const Words& words);
   absl::Status DoToWorld(const Words& words);
   absl::Status DoToHost(const Words& words);
   absl::Status BuildCluster(const Words& words);
