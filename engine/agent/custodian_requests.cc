@@ -92,6 +92,8 @@ void Custodian::Serve(const Asking& asking, LocalRequest&& request) {
       return Ask(asking, Kind::kOther, RaiseTokensRequest{request.token});
     case kEndQuarantine:
       return Ask(asking, Kind::kOther, EndQuarantineRequest{});
+    case kFinalizeUpgrade:
+      return Ask(asking, Kind::kOther, FinalizeUpgradeRequest{});
     default:
       CHECK(Serves(request));
       return ServeHolder(asking, std::move(request));

@@ -61,6 +61,7 @@ enum class LocalOperation : uint8_t {
   // AgentReply::leases. The locks are those that were acquired or renewed with
   // this `secret`, or without one on this connection.
   kAwaitNotices,
+  kFinalizeUpgrade,  // needs an agent whose status names its release
 };
 
 // Greeting::version of this release. Earlier releases send no greeting.

@@ -87,6 +87,13 @@ void Client::Receive(FastInstant now, const ReadResult& result) {
     return Watch(now, pending.request, std::move(*watch), pending.watch_end);
   }
   watches_.erase(pending.request);
+  // A leader before 0.11.0 reads this request as a ListMembersRequest.
+  if (std::holds_alternative<FinalizeUpgradeRequest>(pending.read.what) &&
+      !result.members.empty()) {
+    return Answer(
+        pending.request, Outcome::kRefused,
+        "the leader runs an older release; upgrade all members first");
+  }
   Answer(pending.request, result.outcome, result.text);
   cachalot::Answer& answer = output_.answers.back().answer;
   answer.locks = result.locks;

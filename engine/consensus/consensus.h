@@ -134,8 +134,12 @@ class Consensus {
   // stands behind the entry that says so. REQUIRES: CanChangeVoters(); it is
   // lower now.
   void AllowSessions(SlowInstant now, absl::Duration ttl_max);
-  // Adds to Configuration::features. REQUIRES: CanChangeVoters().
+  // Adds to Configuration::features, and clears `is_new` and `finalize_at`.
+  // REQUIRES: CanChangeVoters().
   void EnableFeatures(SlowInstant now, uint32_t features);
+  // Sets Configuration::finalize_at and `scheduled_in`.
+  // REQUIRES: CanChangeVoters().
+  void ScheduleFinalization(SlowInstant now, ClusterTime at);
   // Sets Configuration::validity_max. REQUIRES: CanChangeVoters().
   void LimitValidity(SlowInstant now, absl::Duration validity_max);
   // Voters listen elsewhere from now on. REQUIRES: CanChangeVoters(); they are
@@ -274,6 +278,9 @@ class Consensus {
   bool WasKicked(NodeId id) const {
     return log_.ConfigurationAt(commit_).HasKicked(id);
   }
+  // The term of the last entry that another leader has appended.
+  // REQUIRES: leads().
+  Term previous_term() const { return std::get<Leader>(role_).previous_term; }
   uint32_t committed_features() const {
     return log_.ConfigurationAt(commit_).features;
   }
@@ -327,6 +334,7 @@ class Consensus {
     // committed, reads and changes of voters may begin (rules 2 and 3). Set
     // once; at most log_.last_index().
     LogIndex opened_at;
+    Term previous_term;  // of the entry before that one
     // Of the entries after commit_, without their headers.
     uint64_t uncommitted_bytes = 0;
     // When this leader next checks that a majority answered within an election

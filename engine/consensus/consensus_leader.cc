@@ -41,6 +41,7 @@ void Consensus::BecomeLeader(SlowInstant now, Outbox& out) {
   for (LogIndex i = log_.last_index(); i > commit_; i = i.Previous()) {
     leader.uncommitted_bytes += BytesOf(i);
   }
+  leader.previous_term = log_.last_term();
   role_ = std::move(leader);
   leader_ = self_;
   election_deadline_ = SlowInstant::Never();
@@ -198,8 +199,19 @@ void Consensus::EnableFeatures(SlowInstant now, uint32_t features) {
   CHECK(CanChangeVoters());
   Configuration next = configuration();
   next.features |= features;
+  next.is_new = false;
+  next.finalize_at = ClusterTime();
   Note(
       [&] { return absl::StrCat("features ", next.features, " are enabled"); });
+  AppendConfiguration(now, next);
+}
+
+// As above.
+void Consensus::ScheduleFinalization(SlowInstant now, ClusterTime at) {
+  CHECK(CanChangeVoters());
+  Configuration next = configuration();
+  next.finalize_at = at;
+  next.scheduled_in = term_;
   AppendConfiguration(now, next);
 }
 

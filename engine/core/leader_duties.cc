@@ -11,6 +11,7 @@
 #include "engine/base/check.h"
 #include "engine/consensus/quorum.h"
 #include "engine/consensus/voters.h"
+#include "engine/core/upgrade.h"
 #include "engine/core/voter_health.h"
 #include "engine/types/survival.h"
 #include "engine/wire/codec.h"
@@ -123,7 +124,7 @@ void LeaderDuties::ReviewVoters(NodeCore& core) {
   core.roster.Report(core.id(), failing);
   const std::vector<Voter> learners = ChooseLearners(core);
   core.consensus.SetLearners(core.now.slow, learners);
-  EnableFeatures(core, learners);
+  ReviewFeatures(core, learners);
   LiftValidityLimit(core);
   if (!core.consensus.CanChangeVoters()) return;
   const std::optional<std::vector<Voter>> voters = ChooseVoters(
@@ -135,25 +136,6 @@ void LeaderDuties::ReviewVoters(NodeCore& core) {
     return core.AnswersSince(id, last_departure_);
   });
   if (can_commit) core.consensus.ChangeVoters(core.now.slow, *voters);
-}
-
-// Enables the features that every member with a copy of the log has announced
-// (engine/membership/README.md, R13).
-void LeaderDuties::EnableFeatures(NodeCore& core,
-                                  const std::vector<Voter>& learners) {
-  const Configuration& configuration = core.consensus.configuration();
-  uint32_t features = core.options.features & ~configuration.features;
-  if (features == 0 || !core.consensus.CanChangeVoters()) return;
-  for (const auto* members : {&configuration.voters, &learners}) {
-    for (const Voter& member : *members) {
-      // The place of a missing founder has no address (B14).
-      if (member.id == core.id() || member.address.IsNone()) continue;
-      features &= core.roster.FeaturesOf(member.id);
-    }
-    // A successor needs kFeatureRecovery now, so it waits for no learner.
-    if (core.IsClosed()) break;
-  }
-  if (features != 0) core.consensus.EnableFeatures(core.now.slow, features);
 }
 
 // Voters that keep their logs may come back elsewhere. The configuration is

@@ -35,7 +35,6 @@ class LeaderDuties {
   friend struct FieldAccess;  // engine/record/README.md
 
   SlowInstant FindExpiry(const NodeCore& core) const;
-  void EnableFeatures(NodeCore& core, const std::vector<Voter>& learners);
   void NoteMovedVoters(NodeCore& core);
 
   // The last entry that proposed expiries, and its term: the next one waits

@@ -42,6 +42,7 @@ std::vector<MemberInfo> NodeCore::Members() const {
     member.address = fact.address;
     member.state = fact.state;
     member.zone = FindProfile(fact.id).zone;
+    member.release = FindRelease(fact.id);
     if (fact.id == consensus.leader()) {
       member.role = MemberRole::kLeader;
     } else if (consensus.IsVoter(fact.id)) {
@@ -84,6 +85,11 @@ Profile NodeCore::FindProfile(NodeId id) const {
           .is_agent = profile.is_agent || profile.is_founder,
           .features = profile.features,
           .relays = profile.relays};
+}
+
+std::string NodeCore::FindRelease(NodeId id) const {
+  const Profile* const known = id == identity.node ? &profile : roster.Find(id);
+  return known == nullptr ? "" : ReleaseOf(*known);
 }
 
 bool NodeCore::AnsweredLately(NodeId id) const {

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -92,6 +93,8 @@ struct NodeCore {
   std::optional<Address> AddressOf(NodeId id) const;
   // A member that has not been heard yet is assumed to be of this node's kind.
   Profile FindProfile(NodeId id) const;
+  // Empty if that member has not been heard.
+  std::string FindRelease(NodeId id) const;
   bool AnsweredLately(NodeId id) const;
   // LastAnswer() of a leader that was just elected is its election, so only
   // real answers count.

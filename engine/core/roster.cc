@@ -24,7 +24,8 @@ Profile ProfileOf(const NodeOptions& options) {
           .relays = true,
           .is_in_leader_zone =
               !options.zone.empty() && options.zone == options.leader_zone,
-          .zone = options.zone};
+          .zone = options.zone,
+          .release = OwnRelease()};
 }
 
 void Roster::Hear(const Envelope& envelope, bool on_stream,
@@ -42,6 +43,8 @@ void Roster::Hear(const Envelope& envelope, bool on_stream,
   }
   Profile& known = profiles_[envelope.from];
   if (!on_stream) profile.zone = std::move(known.zone);
+  if (profile.release == 0 && profile.features == known.features)
+    profile.release = known.release;
   known = std::move(profile);
 }
 

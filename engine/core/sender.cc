@@ -73,6 +73,7 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
                     .from_address = core.options.address,
                     .profile = core.profile,
                     .message = std::move(outgoing.message)};
+  if (IsRoutine(envelope.message)) envelope.profile.release = 0;
   // No member is sent a log that it cannot apply (engine/membership/README.md,
   // R13).
   if (std::holds_alternative<Append>(envelope.message) ||

@@ -76,6 +76,7 @@ LocalRequest ToLocalRequest(Request&& request) {
           },
           [&](RollCallRequest&) { CHECK(false) << "a client has no vote"; },
           [&](EndQuarantineRequest&) { out.operation = kEndQuarantine; },
+          [&](FinalizeUpgradeRequest&) { out.operation = kFinalizeUpgrade; },
           [&](KickRequest& body) {
             out.operation = kKick;
             out.member = body.member.ToString();

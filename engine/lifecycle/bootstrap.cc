@@ -436,7 +436,8 @@ void Bootstrap::FoundCluster(NodeCore& core, Metadata& metadata,
   core.consensus.Found(core.now.slow,
                        {.voters = std::move(founding.voters),
                         .session_ttl_max = founding.session_ttl_max,
-                        .validity_max = ValidityLimit(core.options)},
+                        .validity_max = ValidityLimit(core.options),
+                        .is_new = core.options.features != 0},
                        core.out);
   metadata.JoinSession(core);
 }

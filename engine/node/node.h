@@ -23,6 +23,7 @@
 #include "engine/core/quorum_monitor.h"
 #include "engine/core/sender.h"
 #include "engine/core/steady_state.h"
+#include "engine/core/upgrade.h"
 #include "engine/core/voter_health.h"
 #include "engine/core/voter_survey.h"
 #include "engine/lifecycle/bootstrap.h"
@@ -141,6 +142,9 @@ class Node {
   std::vector<LimitUse> ListLimits() const;
   // How many deaths the cluster survives. Local: it may lag behind the cluster.
   Survival FindSurvival() const { return cachalot::FindSurvival(core_); }
+  UpgradeStatus FindUpgrade() const {
+    return FindUpgradeStatus(core_, has_table_copy());
+  }
   // What may keep the cluster from answering this node.
   Diagnosis Diagnose() const;
   // Why this node knows no leader.

@@ -38,12 +38,13 @@ std::string DissolutionInWords(ClusterDissolved::Reason reason,
   return "";
 }
 
-// Whether the message can leave a node in its SteadyState.
-bool IsRoutine(const Message& message) {
-  return std::holds_alternative<Append>(message) ||
-         std::holds_alternative<AppendReply>(message) ||
-         std::holds_alternative<Forward>(message) ||
-         std::holds_alternative<Replies>(message);
+// A leader before 0.11.0 lists the members without their releases.
+void AddReleases(const NodeCore& core, Replies& replies) {
+  for (ReadResult& read : replies.reads) {
+    for (MemberInfo& member : read.members) {
+      if (member.release.empty()) member.release = core.FindRelease(member.id);
+    }
+  }
 }
 
 }  // namespace
@@ -341,6 +342,7 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
             }
           },
           [&](Replies&& m) {
+            AddReleases(core_, m);
             router_.OnReplies(core_, from, m, origin.is_relayed);
           },
           [&](Redirect&& m) {

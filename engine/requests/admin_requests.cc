@@ -6,9 +6,11 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "engine/consensus/quorum.h"
 #include "engine/consensus/voters.h"
+#include "engine/core/upgrade.h"
 #include "engine/core/voter_health.h"
 #include "engine/types/limits.h"
 
@@ -43,6 +45,32 @@ std::vector<MemberInfo> InfoOf(const NodeCore& core, NodeId id) {
   std::vector<MemberInfo> members = core.Members();
   std::erase_if(members, [id](const MemberInfo& m) { return m.id != id; });
   return members;
+}
+
+std::optional<ReadResult> FinalizeUpgrade(NodeCore& core,
+                                          const FinalizeUpgradeRequest& request,
+                                          SlowInstant came) {
+  const uint32_t features = core.options.features;
+  if (((features | request.features) & ~core.consensus.committed_features()) ==
+      0)
+    return ReadResult();
+  if (!core.consensus.CanChangeVoters()) return std::nullopt;
+  UpgradeObstacles obstacles = FindUpgradeObstacles(core, came);
+  if ((request.features & ~features) != 0)
+    obstacles.older.push_back(core.options.name);
+  if (!obstacles.older.empty()) {
+    return Refusal(Outcome::kRefused,
+                   "some members run an older release; upgrade them first: " +
+                       absl::StrJoin(obstacles.older, ", "));
+  }
+  if (obstacles.silent.empty()) {
+    core.consensus.EnableFeatures(core.now.slow, features);
+  } else if (core.now.slow - came >= core.options.lease.request_timeout / 2) {
+    return Refusal(Outcome::kRefused,
+                   "some voters do not answer; start or kick them first: " +
+                       absl::StrJoin(obstacles.silent, ", "));
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -84,6 +112,10 @@ std::optional<ReadResult> AdminRequests::CarryOut(NodeCore& core,
                                                   Order& order) {
   if (const auto* kick = std::get_if<KickRequest>(&order.read.what)) {
     return Kick(core, kick->member, order);
+  }
+  if (const auto* finalize =
+          std::get_if<FinalizeUpgradeRequest>(&order.read.what)) {
+    return FinalizeUpgrade(core, *finalize, order.came);
   }
   return TransferLeader(core, std::get<TransferLeaderRequest>(order.read.what),
                         order);

@@ -8,9 +8,10 @@
 
 namespace cachalot {
 
-// What administrators order: that another voter leads, or that a member is
-// kicked. The leader carries it out, and answers when it is done. To carry out
-// an order again changes nothing, so who gets no answer asks again.
+// What administrators order: that another voter leads, that a member is
+// kicked, or that an upgrade is finalized. The leader carries it out, and
+// answers when it is done. To carry out an order again changes nothing, so who
+// gets no answer asks again.
 class AdminRequests {
  public:
   // `from` may be this node. REQUIRES: it leads; `read` is an order.

@@ -19,9 +19,15 @@ inline constexpr uint32_t kFeatureRecovery = 4;
 // with this feature bounds its promises as Revoke::ends_within requires.
 inline constexpr uint32_t kFeatureCustody = 8;
 
-inline constexpr uint32_t kAllFeatures = kFeatureFairClaims |
-                                         kFeaturePortableGrants |
-                                         kFeatureRecovery | kFeatureCustody;
+inline constexpr uint32_t kFeaturesOfRelease091 =
+    kFeatureFairClaims | kFeaturePortableGrants;
+inline constexpr uint32_t kFeaturesOfRelease0100 =
+    kFeaturesOfRelease091 | kFeatureRecovery | kFeatureCustody;
+inline constexpr uint32_t kAllFeatures = kFeaturesOfRelease0100;
+
+// While this key has a value, no upgrade is finalized automatically. The hold
+// is a value because older releases store values, too.
+inline constexpr char kUpgradeHoldKey[] = "cachalot upgrade hold";
 
 }  // namespace cachalot
 

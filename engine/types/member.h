@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <ostream>
 #include <string>
+#include <vector>
 
+#include "absl/time/time.h"
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
 
@@ -28,9 +30,32 @@ struct MemberInfo {
   Address address;
   MemberState state = MemberState::kAlive;
   MemberRole role = MemberRole::kMember;
-  std::string zone;  // empty if it names none, or has not been heard
+  std::string zone;     // empty if it names none, or has not been heard
+  std::string release;  // "0.11.0"; empty if it has not been heard
 
   friend bool operator==(const MemberInfo&, const MemberInfo&) = default;
+};
+
+// How far a cluster has been upgraded to the release of one of its members, as
+// that member sees it (tools/docs/upgrades.md).
+struct UpgradeStatus {
+  enum class State : uint8_t {
+    kUnknown,  // the member has no copy of the log
+    kFinal,    // all features of its release are enabled
+    kMixed,    // some members run an older release
+    kPending,  // all are upgraded, and can still be rolled back
+    kHeld,     // as kPending, until an operator finalizes the upgrade
+  };
+  static constexpr size_t kMembersMax = 32;
+
+  State state = State::kUnknown;
+  bool is_held = false;              // in any state
+  std::vector<std::string> pending;  // names of features
+  absl::Duration finalizes_in;       // with kPending
+  // The names of members that run an older release; at most kMembersMax.
+  std::vector<std::string> older;
+  // Voters and live members, the voters first; at most kMembersMax.
+  std::vector<MemberInfo> members;
 };
 
 }  // namespace cachalot

@@ -274,6 +274,10 @@ struct NodeOptions {
   // If it equals `zone`, this node leads in preference to those of which that
   // is not true. Needs `zone`. At most limits::kZoneBytesMax bytes.
   std::string leader_zone;
+
+  // How long all members run a newer release before its features are enabled.
+  // Less only in simulations; zero behaves as the releases before 0.11.0.
+  absl::Duration finalize_after = absl::Hours(7 * 24);
 };
 
 // Stands for the name of a cluster in each message. 0 for kDefaultCluster, so

@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/types/demand.h"
+#include "engine/types/features.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
 #include "engine/types/lock_event.h"
@@ -199,6 +200,16 @@ struct KickRequest {
   friend bool operator==(const KickRequest&, const KickRequest&) = default;
 };
 
+// Asks the leader to enable the features of the members' release, after which
+// no member can be rolled back. Answered when that is committed. kRefused while
+// a member runs an older release, or a voter does not answer.
+struct FinalizeUpgradeRequest {
+  uint32_t features = kAllFeatures;  // that the sender expects; not zero
+
+  friend bool operator==(const FinalizeUpgradeRequest&,
+                         const FinalizeUpgradeRequest&) = default;
+};
+
 // An order: all tokens that are granted after the answer are above `floor`.
 struct RaiseTokensRequest {
   FencingToken floor;  // at most limits::kRaisedTokenMax
@@ -219,7 +230,7 @@ using Request =
                  ListMembersRequest, RevokeRequest, ListWaitersRequest,
                  TransferLeaderRequest, KickRequest, SetValueRequest,
                  GetRequest, WatchRequest, RaiseTokensRequest,
-                 EndQuarantineRequest, RollCallRequest>;
+                 EndQuarantineRequest, RollCallRequest, FinalizeUpgradeRequest>;
 
 enum class Outcome : uint8_t {
   kOk,

@@ -65,6 +65,13 @@ struct Configuration {
   // Unless zero, it replaces limits::ValidityMax() in this cluster, because its
   // founders would give a successor a shorter quarantine (B5).
   absl::Duration validity_max;
+  // The cluster has not chosen its first features yet.
+  bool is_new = false;
+  // When the pending upgrade is finalized, or zero, and the last term whose
+  // leader has confirmed that. Older releases drop these three fields, which
+  // only postpones features (R13 of engine/membership/README.md).
+  ClusterTime finalize_at;
+  Term scheduled_in;
 
   bool IsJoint() const { return !outgoing.empty(); }
   bool Contains(NodeId id) const;

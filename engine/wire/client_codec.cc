@@ -70,8 +70,11 @@ Offset<wire::Read> ToTable(Writer& writer, const Read& read) {
                             wire::ReadKind::Kick, 0,
                             UnlessNone(order->member, ToWire(order->member)));
   }
+  const auto* const finalize = std::get_if<FinalizeUpgradeRequest>(&read.what);
   return wire::CreateRead(writer.builder(), read.number, 0, 0, 0,
-                          wire::ReadKind::Members);
+                          wire::ReadKind::Members, 0, nullptr, nullptr, 0,
+                          false, false, nullptr, 0,
+                          finalize == nullptr ? 0 : finalize->features);
 }
 
 Read FromTable(Reader& reader, const wire::Read& read) {
@@ -86,6 +89,8 @@ Read FromTable(Reader& reader, const wire::Read& read) {
       return result;
     case wire::ReadKind::Members:
       result.what = ListMembersRequest();
+      if (read.finalizes() != 0)
+        result.what = FinalizeUpgradeRequest{read.finalizes()};
       return result;
     case wire::ReadKind::Waiters:
       result.what = ListWaitersRequest{.key = reader.Key(read.prefix()),
@@ -226,11 +231,12 @@ SharedBytes FromTable(Reader& reader, const wire::Value& value) {
 Offset<wire::MemberInfo> ToTable(Writer& writer, const MemberInfo& member) {
   const auto name = writer.Text(member.name);
   const auto zone = writer.Text(member.zone);
+  const auto release = writer.Text(member.release);
   return wire::CreateMemberInfo(
       writer.builder(), UnlessNone(member.id, ToWire(member.id)), name,
       UnlessNone(member.address, ToWire(member.address)),
       static_cast<wire::MemberState>(member.state),
-      static_cast<wire::MemberRole>(member.role), zone);
+      static_cast<wire::MemberRole>(member.role), zone, release);
 }
 
 MemberInfo FromTable(Reader& reader, const wire::MemberInfo& member) {
@@ -241,7 +247,9 @@ MemberInfo FromTable(Reader& reader, const wire::MemberInfo& member) {
                                             wire::MemberState::MAX, "state"),
           .role = reader.Enum<MemberRole>(member.role(), wire::MemberRole::MAX,
                                           "role"),
-          .zone = reader.Text(member.zone(), limits::kZoneBytesMax, "zone")};
+          .zone = reader.Text(member.zone(), limits::kZoneBytesMax, "zone"),
+          .release =
+              reader.Text(member.release(), limits::kNameBytesMax, "release")};
 }
 
 Offset<wire::ReadResult> ToTable(Writer& writer, const ReadResult& result) {

@@ -205,6 +205,7 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
       .failing = reader.Structs(
           envelope.failing(), 2 * limits::kVotersMax, "failing",
           [](const wire::WideId& id) { return codec::ToId<NodeId>(&id); })};
+  result.profile.release = envelope.release();
   if (envelope.zone() != nullptr) {
     result.profile.zone =
         reader.Text(envelope.zone(), limits::kZoneBytesMax, "zone");
@@ -259,7 +260,7 @@ std::string Encode(const Envelope& envelope) {
                         ToStruct(envelope.from_promised)),
       codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)),
       FlagsOf(envelope.profile), envelope.profile.features, envelope.needs,
-      failing, zone);
+      failing, zone, envelope.profile.release);
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 

@@ -43,7 +43,9 @@ Offset<wire::Configuration> ToTable(Writer& writer,
       writer.builder(), voters, outgoing, kicked,
       absl::ToInt64Nanoseconds(configuration.session_ttl_max),
       configuration.features,
-      absl::ToInt64Nanoseconds(configuration.validity_max));
+      absl::ToInt64Nanoseconds(configuration.validity_max),
+      configuration.is_new, configuration.finalize_at.nanoseconds(),
+      configuration.scheduled_in.value());
 }
 
 Configuration FromTable(Reader& reader,
@@ -57,7 +59,10 @@ Configuration FromTable(Reader& reader,
               configuration.session_ttl_max_ns(), "session_ttl_max"),
           .features = configuration.features(),
           .validity_max = reader.UpToTtlMax(configuration.validity_max_ns(),
-                                            "validity_max")};
+                                            "validity_max"),
+          .is_new = configuration.is_new(),
+          .finalize_at = reader.Time(configuration.finalize_at_ns()),
+          .scheduled_in = reader.Ordinal<Term>(configuration.scheduled_in())};
 }
 
 [[gnu::flatten]] Offset<wire::Entry> ToTable(Writer& writer,

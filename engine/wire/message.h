@@ -312,12 +312,14 @@ struct LeaveReply {
 struct Read {
   uint64_t number = 0;  // given by the node that asks; its answer returns it
   std::variant<ListLocksRequest, ListMembersRequest, ListWaitersRequest,
-               TransferLeaderRequest, KickRequest, GetRequest, WatchRequest>
+               TransferLeaderRequest, KickRequest, GetRequest, WatchRequest,
+               FinalizeUpgradeRequest>
       what;
 
   bool IsOrder() const {
     return std::holds_alternative<TransferLeaderRequest>(what) ||
-           std::holds_alternative<KickRequest>(what);
+           std::holds_alternative<KickRequest>(what) ||
+           std::holds_alternative<FinalizeUpgradeRequest>(what);
   }
   bool IsWatch() const { return std::holds_alternative<WatchRequest>(what); }
   friend bool operator==(const Read&, const Read&) = default;
@@ -389,6 +391,14 @@ using Message =
                  TimeoutNow, LeaveIntent, LeaveReply, Forward, Replies,
                  Redirect, BirthInvitation, BirthAcceptance, ClusterMet,
                  MergeQuestion, MergeAnswer, ClusterEnded>;
+
+// Whether the message is on the path of every request.
+inline bool IsRoutine(const Message& message) {
+  return std::holds_alternative<Append>(message) ||
+         std::holds_alternative<AppendReply>(message) ||
+         std::holds_alternative<Forward>(message) ||
+         std::holds_alternative<Replies>(message);
+}
 
 // What surrounds every message.
 struct Envelope {

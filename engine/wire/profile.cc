@@ -3,6 +3,13 @@
 #include <cstddef>
 #include <iterator>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "engine/base/check.h"
+#include "engine/base/version.h"
+#include "engine/types/features.h"
+
 namespace cachalot {
 namespace {
 
@@ -28,6 +35,33 @@ Profile ToProfile(uint8_t flags, uint32_t features) {
     profile.*kProfileFlags[bit] = (flags & (1U << bit)) != 0;
   }
   return profile;
+}
+
+uint32_t OwnRelease() {
+  uint32_t release = 0;
+  for (const absl::string_view part : absl::StrSplit(kVersion, '.')) {
+    uint32_t number = 0;
+    CHECK(absl::SimpleAtoi(part, &number) && number < 256) << kVersion;
+    release = release << 8 | number;
+  }
+  return release;
+}
+
+std::string ReleaseOf(const Profile& profile) {
+  if (const uint32_t release = profile.release; release != 0) {
+    return absl::StrCat(release >> 16, ".", release >> 8 & 255, ".",
+                        release & 255);
+  }
+  switch (profile.features) {
+    case 0:
+      return "0.9.0";
+    case kFeaturesOfRelease091:
+      return "0.9.1";
+    case kFeaturesOfRelease0100:
+      return "0.10.0";
+    default:
+      return "";
+  }
 }
 
 }  // namespace cachalot

@@ -23,6 +23,9 @@ struct Profile {
   bool relays = false;
   bool is_in_leader_zone = false;  // NodeOptions::leader_zone
   std::string zone;                // only on streams: datagrams have no room
+  // The three numbers of the release, a byte each. Zero before 0.11.0, and in a
+  // message that IsRoutine().
+  uint32_t release = 0;
 
   friend bool operator==(const Profile&, const Profile&) = default;
 };
@@ -30,6 +33,11 @@ struct Profile {
 // The flags of a profile as one byte, and back. Unknown bits are ignored.
 uint8_t FlagsOf(const Profile& profile);
 Profile ToProfile(uint8_t flags, uint32_t features);
+
+// Profile::release of this program.
+uint32_t OwnRelease();
+// "0.11.0"; empty if the profile does not tell.
+std::string ReleaseOf(const Profile& profile);
 
 }  // namespace cachalot
 

@@ -110,6 +110,10 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
       for (const KeyDemand& other : request.lock.also) {
         needs.push_back({Right::kAcquire, {other.key}});
       }
+      for (Need& need : needs) {
+        if (need.keys.text == kUpgradeHoldKey)
+          need = {Right::kAdminister, {"", true}};
+      }
       return needs;
     }
     case kGet:
@@ -144,6 +148,7 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
     case kRecover:
     case kRaiseTokens:
     case kEndQuarantine:
+    case kFinalizeUpgrade:
       break;
   }
   return {{Right::kAdminister, {"", true}}};

@@ -55,6 +55,9 @@ Complaint ConfigurationChain::ObserveCommit(
   if (!before.IsJoint()) {
     same_voters.session_ttl_max = configuration.session_ttl_max;
     same_voters.features |= configuration.features;
+    same_voters.is_new &= configuration.is_new;
+    same_voters.finalize_at = configuration.finalize_at;
+    same_voters.scheduled_in = configuration.scheduled_in;
     if (IdsOf(configuration.voters) == IdsOf(before.voters)) {
       same_voters.voters = configuration.voters;
     }

@@ -259,6 +259,10 @@ std::string DescribeRequest(const RaiseTokensRequest& r) {
   return absl::StrCat("raise the tokens above ", r.floor.ToString());
 }
 
+std::string DescribeRequest(const FinalizeUpgradeRequest&) {
+  return "finalize the upgrade";
+}
+
 std::string DescribeRequest(const EndQuarantineRequest&) {
   return "end the quarantine";
 }

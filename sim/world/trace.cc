@@ -118,6 +118,8 @@ void Add(TraceHash&, const EndQuarantineRequest&) {}
 
 void Add(TraceHash&, const RollCallRequest&) {}
 
+void Add(TraceHash&, const FinalizeUpgradeRequest&) {}
+
 void Add(TraceHash& hash, const KickRequest& request) {
   Add(hash, request.member);
 }

@@ -155,7 +155,10 @@ NodeOptions World::OptionsOfNextProcess(HostId id) {
   // A person bootstraps a cluster once.
   if (!std::exchange(host.bootstraps, false) && host.process > 1)
     options.bootstrap = false;
-  if (host.options.is_old) options.features = host.options.old_features;
+  if (host.options.is_old) {
+    options.features = host.options.old_features;
+    options.finalize_after = absl::ZeroDuration();
+  }
   if (host.options.keeps_memory) {
     options.memory = host.disk.contents().memory.value_or(Memory{.starts = 0});
     ++options.memory->starts;

@@ -118,6 +118,7 @@ TEST_F(PortableNodeTest, AMemberWithTheLogUsesTheFeatureOnceItIsCommitted) {
   for (const int node : {2, 3}) Start(node, {1});
   ASSERT_TRUE(cluster_.RunUntil([&] { return AllVote(cluster_, {1, 2, 3}); }));
   Leave(1);
+  cluster_.Submit(2, FinalizeUpgradeRequest());
   ASSERT_TRUE(cluster_.RunUntil(
       [&] { return cluster_.node(2).consensus().committed_features() != 0; }));
   EXPECT_TRUE(Take(2).is_portable);

@@ -26,7 +26,11 @@ void Durable(NodeOptions& options) {
   options.is_agent = options.keeps_log = true;
 }
 void Declining(NodeOptions& options) { options.vote = VotePolicy::kNever; }
-void WithFeature(NodeOptions& options) { options.features = kAllFeatures; }
+// UpgradeTest covers the waiting period.
+void WithFeature(NodeOptions& options) {
+  options.features = kAllFeatures;
+  options.finalize_after = absl::Milliseconds(1);
+}
 void WithoutFeature(NodeOptions& options) { options.features = 0; }
 
 class RankingTest : public testing::Test {

@@ -92,6 +92,7 @@ bool Fits(const Read& read) {
                    watch.wait <= limits::WatchRoundMax();
           },
           [](const TransferLeaderRequest&) { return true; },
+          [](const FinalizeUpgradeRequest& r) { return r.features != 0; },
           [](const KickRequest&) { return true; }},
       read.what);
 }
