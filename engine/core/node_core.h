@@ -136,6 +136,7 @@ struct NodeCore {
   Now now;
   // The wall clock minus the fast clock, in nanoseconds.
   int64_t wall_offset;
+  uint64_t token_lead = 0;  // Memory::token_lead, as of the last step
   // For ids, guesses and pauses. Each machine has a generator of its own.
   Random random;
   // The node's id, and the cluster to which it is bound with its token base;

@@ -1,5 +1,6 @@
 #include "engine/core/sender.h"
 
+#include <algorithm>
 #include <iterator>
 #include <string>
 #include <utility>
@@ -73,7 +74,15 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
                     .from_address = core.options.address,
                     .profile = core.profile,
                     .message = std::move(outgoing.message)};
-  if (IsRoutine(envelope.message)) envelope.profile.release = 0;
+  // With these fields, a PingRequest would exceed kEnvelopeBytesMax.
+  if (IsRoutine(envelope.message) ||
+      std::holds_alternative<PingRequest>(envelope.message)) {
+    envelope.profile.release = 0;
+  } else if (core.token_lead != 0) {
+    envelope.token_clock =
+        FencingToken(std::min(core.WallClock(core.now.fast) + core.token_lead,
+                              limits::kTokenFloorMax));
+  }
   // No member is sent a log that it cannot apply (engine/membership/README.md,
   // R13).
   if (std::holds_alternative<Append>(envelope.message) ||

@@ -70,6 +70,7 @@ void Metadata::NoteMemory(NodeCore& core, uint64_t founders) {
   if (NoteVotes(core, founders)) has_news = true;
   if (NoteLongestBelief(core)) has_news = true;
   if (NoteTokenLead(core)) has_news = true;
+  core.token_lead = memory_.token_lead;
   if (!core.options.memory.has_value()) return;
   if (core.client.has_session() &&
       memory_.tokens_told_to != core.identity.cluster) {
@@ -271,6 +272,16 @@ bool Metadata::NoteTokenLead(const NodeCore& core) {
   const uint64_t lead = Clock(core).LeadAfterHearing(
       heard, core.now.fast < core.client.session_belief_end());
   return std::exchange(memory_.token_lead, lead) != lead;
+}
+
+void Metadata::HearTokenClock(NodeCore& core, FencingToken clock) {
+  if (core.identity.cluster.IsNone()) return;
+  const uint64_t before = memory_.token_lead;
+  memory_.token_lead =
+      Clock(core).LeadAfterHearing(clock, /*is_current=*/false);
+  // The sender may not know yet that the wall clock has passed the tokens.
+  NoteTokenLead(core);
+  if (memory_.token_lead != before) Save(core);
 }
 
 FencingToken Metadata::FindTokenBound(const NodeCore& core) const {

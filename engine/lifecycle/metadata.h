@@ -59,6 +59,9 @@ class Metadata {
   }
   // No token that was granted until now is above it (B7).
   FencingToken FindTokenBound(const NodeCore& core) const;
+  // Adopts the lead of another member, if that is larger. Otherwise a member
+  // that hears of a raise later would start a successor at lower tokens (B7).
+  void HearTokenClock(NodeCore& core, FencingToken clock);
   void RaiseQuarantine(absl::Duration quarantine) {
     memory_.session_ttl_max = std::max(memory_.session_ttl_max, quarantine);
   }

@@ -210,6 +210,8 @@ void Node::Receive(absl::string_view bytes, const Speaker& speaker,
   }
   ++core_.stats.admitted;
   HearProfile(*envelope, origin);
+  if (!envelope->token_clock.IsNone())
+    metadata_.HearTokenClock(core_, envelope->token_clock);
   core_.detours.NoteDirect(*envelope);
   if (!roll_call_.Admit(core_, *envelope)) return;
   monitor_.NoteHeard(core_, envelope->from);

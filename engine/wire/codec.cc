@@ -206,6 +206,7 @@ Envelope FromTable(Reader& reader, const wire::Envelope& envelope) {
           envelope.failing(), 2 * limits::kVotersMax, "failing",
           [](const wire::WideId& id) { return codec::ToId<NodeId>(&id); })};
   result.profile.release = envelope.release();
+  result.token_clock = reader.TokenFloor(envelope.token_clock());
   if (envelope.zone() != nullptr) {
     result.profile.zone =
         reader.Text(envelope.zone(), limits::kZoneBytesMax, "zone");
@@ -260,7 +261,7 @@ std::string Encode(const Envelope& envelope) {
                         ToStruct(envelope.from_promised)),
       codec::UnlessNone(envelope.to_promised, ToStruct(envelope.to_promised)),
       FlagsOf(envelope.profile), envelope.profile.features, envelope.needs,
-      failing, zone, envelope.profile.release);
+      failing, zone, envelope.profile.release, envelope.token_clock.number());
   return WithChecksum(writer.Finish(root, wire::EnvelopeIdentifier()));
 }
 

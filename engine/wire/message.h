@@ -424,6 +424,9 @@ struct Envelope {
   // With an Append: the voters that do not answer the leader or save nothing.
   // At most twice limits::kVotersMax.
   std::vector<NodeId> failing;
+  // The sender's wall clock plus its Memory::token_lead. None if it has no
+  // lead, and in a message that IsRoutine().
+  FencingToken token_clock;
   Message message;
 
   friend bool operator==(const Envelope&, const Envelope&) = default;

@@ -136,6 +136,35 @@ TEST_F(SuccessorTest, RaisedTokensRiseThroughRecoveryAndRestores) {
   EXPECT_LE(cluster_.node(1).memory().token_lead, 5 * kHourOfTokens);
 }
 
+TEST_F(SuccessorTest, ABackupOfAMemberThatJoinedAfterARaiseCoversARecovery) {
+  StartMembers(1);
+  last_ = FencingToken(Take(1, "k").token.number() + 5 * kHourOfTokens);
+  ASSERT_EQ(cluster_.Ask(1, RaiseTokensRequest{last_}).outcome, Outcome::kOk);
+  cluster_.Run(absl::Minutes(5));
+  for (const int node : {2, 3}) StartEmpty(node);
+  ASSERT_TRUE(cluster_.RunUntil([&] { return AllVote(cluster_, {1, 2, 3}); }));
+  const Backup backup = SaveBackup(2);
+  for (const int node : {2, 3}) cluster_.Kill(node);
+  Recover(1);
+  ExpectHigherToken(1);
+  Restore(backup);
+  ExpectHigherToken(1);
+}
+
+TEST_F(SuccessorTest, MembersDoNotKeepEachOthersLeadAlive) {
+  StartMembers(3);
+  const FencingToken floor(Take(1, "k").token.number() + kHourOfTokens / 60);
+  ASSERT_EQ(cluster_.Ask(1, RaiseTokensRequest{floor}).outcome, Outcome::kOk);
+  cluster_.Run(absl::Seconds(5));
+  ASSERT_GT(cluster_.node(3).memory().token_lead, 0u);
+  cluster_.Kill(3);
+  cluster_.Run(absl::Minutes(2));
+  Restart(3);
+  EXPECT_FALSE(cluster_.RunUntil(
+      [&] { return cluster_.node(1).memory().token_lead > 0; }));
+  EXPECT_EQ(cluster_.node(3).memory().token_lead, 0u);
+}
+
 TEST_F(SuccessorTest, TokensCanBeRaisedUnderTheRulesOfAnOldRelease) {
   edits_[1] = [](NodeOptions& options) { options.features = 0; };
   StartMembers(2);

@@ -129,6 +129,10 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
       if (auto* const ping = std::get_if<Ping>(&envelope.message)) {
         ping->leader_trip = ping->quorum_trip = absl::ZeroDuration();
       }
+      if (std::holds_alternative<PingRequest>(envelope.message)) {
+        envelope.profile.release = 0;
+        envelope.token_clock = FencingToken();
+      }
       size_t size_max = kEnvelopeBytesMax;
       std::visit(
           [&](const auto& body) {
@@ -147,7 +151,7 @@ TEST(CodecTest, FactsTakeNoMoreThanTheySay) {
                 size_max += name.size() + 12;
               }
               const VotingRecord& votes = body.votes;
-              size_max += 108 + 16 * (votes.ids.size() + votes.voters.size() +
+              size_max += 124 + 16 * (votes.ids.size() + votes.voters.size() +
                                       votes.outgoing.size());
             }
           },
