@@ -1,6 +1,7 @@
 #include "engine/birth/merge.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "engine/types/limits.h"
 
@@ -12,10 +13,17 @@ constexpr uint64_t kGrantsAhead = uint64_t{1} << 19;
 
 }  // namespace
 
-bool Merge::GivesWay(ClusterId cluster, size_t voters, ClusterId other,
-                     size_t other_voters) {
-  if (voters != other_voters) return voters < other_voters;
-  return cluster > other;
+bool Merge::GivesWay(Rank first, Rank second) {
+  if (first.use.age == 0 || second.use.age == 0) first.use = second.use = {};
+  // Whatever its size, a newcomer has nothing to lose.
+  const auto is_newcomer = [](const ClusterUse& own, const ClusterUse& other) {
+    return !own.is_used && other.is_used && own.age < other.age;
+  };
+  if (is_newcomer(first.use, second.use)) return true;
+  if (is_newcomer(second.use, first.use)) return false;
+  return std::tie(first.voters, first.use.is_used, first.use.age,
+                  second.cluster) < std::tie(second.voters, second.use.is_used,
+                                             second.use.age, first.cluster);
 }
 
 // --- For each member ---------------------------------------------------------
@@ -77,14 +85,16 @@ std::optional<MergeQuestion> Merge::Ask(SlowInstant now, const Standing& ours,
                        .number = number,
                        .voters = static_cast<uint32_t>(ours.voters),
                        .welcome = ours.welcome,
-                       .token_floor = FencingToken(floor)};
+                       .token_floor = FencingToken(floor),
+                       .use = ours.use};
 }
 
 // Committed each time, although an earlier welcome may be high enough: so the
 // guest ends only for a cluster that has a majority now.
 std::optional<WelcomeCluster> Merge::Receive(const Standing& ours,
                                              const MergeQuestion& question) {
-  if (!GivesWay(question.guest, question.voters, ours.cluster, ours.voters)) {
+  if (!GivesWay({question.guest, question.voters, question.use},
+                {ours.cluster, ours.voters, ours.use})) {
     return std::nullopt;
   }
   const bool has_room =
@@ -106,11 +116,13 @@ std::vector<MergeAnswer> Merge::TakeAnswers(const Standing& ours) {
   std::vector<MergeAnswer> answers;
   for (const auto& [cluster, guest] : guests_) {
     if (guest.welcome > ours.welcome) continue;
-    answers.push_back({.guest = cluster,
-                       .host = ours.cluster,
-                       .number = guest.question.number,
-                       .voters = static_cast<uint32_t>(ours.voters),
-                       .welcome = guest.welcome});
+    answers.push_back(
+        {.guest = cluster,
+         .host = ours.cluster,
+         .number = guest.question.number,
+         .voters = static_cast<uint32_t>(ours.voters),
+         .welcome = guest.welcome,
+         .use = guest.question.use.age == 0 ? ClusterUse() : ours.use});
   }
   for (const MergeAnswer& answer : answers) guests_.erase(answer.guest);
   return answers;
@@ -127,9 +139,9 @@ std::optional<EndCluster> Merge::Receive(const Standing& ours,
                                          const MergeAnswer& answer) {
   const Contact* const contact = Find(answer.host);
   // Sizes may have changed since the question.
-  const bool ends =
-      contact != nullptr && answer.welcome > ours.welcome &&
-      GivesWay(ours.cluster, ours.voters, answer.host, answer.voters);
+  const bool ends = contact != nullptr && answer.welcome > ours.welcome &&
+                    GivesWay({ours.cluster, ours.voters, ours.use},
+                             {answer.host, answer.voters, answer.use});
   if (!ends) return std::nullopt;
   return EndCluster{.successor = answer.host,
                     .number = answer.welcome,

@@ -33,10 +33,19 @@ class Merge {
   // How this node's cluster stands, as of the last applied entry of its leader.
   struct Standing {
     ClusterId cluster;
+    // A sole voter counts as two if it has another member, and as none if it is
+    // alone and unused. Every release compares this number.
     size_t voters = 0;
     uint64_t welcome = 0;  // Succession::welcome
     FencingToken last_token;
     uint64_t token_step = TokenCounter::kStep;
+    ClusterUse use;
+  };
+  // The part of a Standing that decides which cluster ends.
+  struct Rank {
+    ClusterId cluster;
+    size_t voters = 0;
+    ClusterUse use;
   };
 
   // The way to another cluster.
@@ -67,10 +76,9 @@ class Merge {
   // A welcome so far above ours is an invention: numbers rise by one.
   static constexpr uint64_t kWelcomeJumpMax = uint64_t{1} << 20;
 
-  // Whether, of two clusters, the first ends for the second: it has fewer
-  // voters or, if both have as many, the higher id. Never true both ways.
-  static bool GivesWay(ClusterId cluster, size_t voters, ClusterId other,
-                       size_t other_voters);
+  // Whether, of two clusters, the first ends for the second (B10). True in
+  // exactly one direction.
+  static bool GivesWay(Rank first, Rank second);
 
   // --- For each member ------------------------------------------------------
 

@@ -115,6 +115,13 @@ bool NodeCore::HasOnlyVote() const {
          configuration.voters[0].id == identity.node;
 }
 
+bool NodeCore::MayBeNewcomer() const {
+  const bool is_successor = identity.quarantine > absl::ZeroDuration() ||
+                            IsClosed() || table().restore().source != 0;
+  return consensus.configuration().voters.size() <= 1 && !is_successor &&
+         table().succession().welcome == 0;
+}
+
 uint64_t NodeCore::WallClock(FastInstant at) const {
   return std::min(static_cast<uint64_t>(wall_offset) +
                       static_cast<uint64_t>(at.nanoseconds()),

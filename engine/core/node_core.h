@@ -106,6 +106,10 @@ struct NodeCore {
   // Whether a follower has nearly all of the log, so that it could take over.
   bool KeepsUp(NodeId voter) const;
   bool HasOnlyVote() const;
+  // Whether this node's cluster may be a machine that was started alone: as far
+  // as the node knows, it has one voter, and neither follows a lost cluster nor
+  // has taken in another.
+  bool MayBeNewcomer() const;
   // No session may open yet, by this node's copy of the table.
   bool IsClosed() const {
     return consensus.TimeAt(now.slow) < table().opens_at();

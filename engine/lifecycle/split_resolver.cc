@@ -1,6 +1,7 @@
 #include "engine/lifecycle/split_resolver.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstddef>
 #include <optional>
 #include <variant>
@@ -51,12 +52,41 @@ bool MayMerge(const NodeCore& core) {
          !core.table().succession().end.has_value();
 }
 
+// A stored log outlasts any outage, so its cluster may yet resume.
+bool HasStoredLog(const NodeCore& core) {
+  return core.options.keeps_log && (core.consensus.commit() > LogIndex() ||
+                                    core.consensus.log().HasMoreThanOpenings());
+}
+
+// Members without a disk follow any leader, so they say nothing about a cluster
+// that has disks. A member with a disk counts while it is down, too.
+bool HasSecondMember(const NodeCore& core) {
+  const auto& members = core.membership.others();
+  const bool keeps_log = core.options.keeps_log;
+  if (keeps_log && members.empty() && core.options.memory.has_value()) {
+    const Memory& stored = *core.options.memory;
+    return stored.cluster == core.identity.cluster && stored.peers.size() > 1;
+  }
+  return absl::c_any_of(members, [&](const auto& member) {
+    const auto& [id, fact] = member;
+    if (!keeps_log) return fact.state <= MemberState::kSuspect;
+    return fact.state != MemberState::kLeft && core.FindProfile(id).keeps_log;
+  });
+}
+
 Merge::Standing FindStanding(const NodeCore& core) {
+  const bool is_used = core.table().lock_count() > 0;
+  size_t voters = core.consensus.configuration().voters.size();
+  if (voters == 1) voters = HasSecondMember(core) ? 2 : is_used ? 1 : 0;
+  // Coarse, so that it rarely changes between a question and its answer.
+  const uint64_t seconds =
+      core.consensus.TimeAt(core.now.slow).nanoseconds() / 1'000'000'000;
   return {.cluster = core.identity.cluster,
-          .voters = core.consensus.configuration().voters.size(),
+          .voters = voters,
           .welcome = core.table().succession().welcome,
           .last_token = core.table().last_token(),
-          .token_step = core.table().token_step()};
+          .token_step = core.table().token_step(),
+          .use = {is_used, static_cast<uint8_t>(1 + std::bit_width(seconds))}};
 }
 
 }  // namespace
@@ -80,7 +110,9 @@ bool SplitResolver::MeetOtherCluster(
   const bool is_better =
       is_led && !monitor.MayBeLed(core) && MayGiveUp(core, monitor);
   if (is_better && names_us) {
-    return true;
+    if (!message.is_newcomer || !HasStoredLog(core)) return true;
+    newcomer_ = {envelope.cluster, ListenerOf(origin), core.now.slow};
+    return false;
   }
   if (is_led && names_us) MeetLedCluster(core, envelope, origin);
   const bool is_worth_asking = is_led && !names_us;
@@ -93,6 +125,13 @@ bool SplitResolver::MeetOtherCluster(
   answer.members.push_back(core.membership.self());
   SendBack(core, envelope.from, origin, std::move(answer));
   return false;
+}
+
+SplitResolver::Newcomer SplitResolver::FindNewcomer(
+    const NodeCore& core) const {
+  const bool is_current =
+      core.leader().IsNone() && core.now.slow - newcomer_.met < Merge::Memory();
+  return is_current ? newcomer_ : Newcomer();
 }
 
 // A member of another cluster with a leader has answered to this node's id.
@@ -232,9 +271,9 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
   const std::optional<WelcomeCluster> welcome = merge_.Receive(ours, question);
   if (!welcome.has_value()) return;
   core.Note([&] {
-    return absl::StrCat("cluster ", question.guest.ToShortString(), " has ",
-                        question.voters, " voters, ours ", ours.voters,
-                        " -> it may end for ours");
+    return absl::StrCat("cluster ", question.guest.ToShortString(),
+                        " counts as ", question.voters, " voters, ours as ",
+                        ours.voters, " -> it may end for ours");
   });
   router.Propose(*welcome);
 }
@@ -250,8 +289,8 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
   const std::optional<EndCluster> end = merge_.Receive(ours, answer);
   if (!end.has_value()) return;
   core.Note([&] {
-    return absl::StrCat("cluster ", answer.host.ToShortString(), " has ",
-                        answer.voters, " voters, ours ", ours.voters,
+    return absl::StrCat("cluster ", answer.host.ToShortString(), " counts as ",
+                        answer.voters, " voters, ours as ", ours.voters,
                         " -> ours ends for it");
   });
   router.Propose(*end);

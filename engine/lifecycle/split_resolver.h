@@ -19,6 +19,13 @@ namespace cachalot {
 // the leaders say to each other; Merge decides; the logs make it final.
 class SplitResolver {
  public:
+  // A cluster with a leader that this node, which has none, refuses to join.
+  struct Newcomer {
+    ClusterId cluster;  // none if there is no such cluster
+    Address address;
+    SlowInstant met;
+  };
+
   explicit SplitResolver(std::vector<ClusterId> ends_seen = {})
       : ends_seen_(std::move(ends_seen)) {}
 
@@ -43,6 +50,7 @@ class SplitResolver {
   bool HasSeenEnd(ClusterId cluster) const;
   const std::vector<ClusterId>& ends_seen() const { return ends_seen_; }
   const Merge& merge() const { return merge_; }
+  Newcomer FindNewcomer(const NodeCore& core) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
@@ -85,6 +93,7 @@ class SplitResolver {
   // kEndsSeenMax. It joins none of them: there may be members that do not know
   // yet.
   std::vector<ClusterId> ends_seen_;
+  Newcomer newcomer_;  // the last one
 };
 
 }  // namespace cachalot

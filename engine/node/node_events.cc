@@ -141,7 +141,9 @@ void Node::Handle(const RecoveryOrdered&) {
   if (FindRecovery() == Recovery::kPossible &&
       bootstrap_.FoundByOrder(core_, metadata_)) {
     restore_.KeepOwnValues(core_, metadata_);
-    StartOver(ClusterDissolved::Reason::kOrdered, ClusterId(), Address());
+    const SplitResolver::Newcomer newcomer = resolver_.FindNewcomer(core_);
+    StartOver(ClusterDissolved::Reason::kOrdered, newcomer.cluster,
+              newcomer.address);
   }
 }
 

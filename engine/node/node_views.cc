@@ -70,7 +70,8 @@ Diagnosis Node::Diagnose() const {
       .recent_elections = monitor_.CountRecentElections(now),
       .leader = path.leader().IsNone() ? "" : name_of(path.leader()),
       .reaches_leader = !path.is_cut(),
-      .relay = path.is_relayed() ? name_of(core_.detours.own_relay()) : ""};
+      .relay = path.is_relayed() ? name_of(core_.detours.own_relay()) : "",
+      .newcomer = resolver_.FindNewcomer(core_).address};
   // Longer than a failover, and than twice what is usual.
   const absl::Duration patience =
       std::max(std::clamp(2 * core_.client.answer_time(), absl::Seconds(2),

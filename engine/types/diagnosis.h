@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/types/address.h"
 
 namespace cachalot {
 
@@ -33,6 +34,9 @@ struct Diagnosis {
   std::vector<std::string> relayed;
   // At the leader: voters that answer, but do not save what they are sent.
   std::vector<std::string> slow_voters;
+  // Where a new cluster listens that this member refuses to join, although its
+  // own has no leader.
+  Address newcomer;
 };
 
 }  // namespace cachalot

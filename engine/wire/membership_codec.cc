@@ -120,7 +120,8 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
       push_pull.is_first, UnlessNone(push_pull.ended, ended), push_pull.is_lost,
       UnlessNone(push_pull.sought, sought), votes,
       absl::ToInt64Nanoseconds(push_pull.session_ttl_max),
-      push_pull.founds_by_order, push_pull.knows_predecessor);
+      push_pull.founds_by_order, push_pull.knows_predecessor,
+      push_pull.is_newcomer);
 }
 
 PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
@@ -141,6 +142,7 @@ PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
                                                "session_ttl_max"),
           .founds_by_order = push_pull.founds_by_order(),
           .knows_predecessor = push_pull.knows_predecessor(),
+          .is_newcomer = push_pull.is_newcomer(),
           .members = ReadFacts(reader, push_pull.members()),
           .cluster_name = reader.Text(push_pull.cluster_name(),
                                       limits::kNameBytesMax, "cluster_name")};

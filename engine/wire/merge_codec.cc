@@ -24,14 +24,15 @@ Offset<wire::MergeQuestion> ToTable(Writer& writer,
   return wire::CreateMergeQuestion(
       writer.builder(), UnlessNone(question.guest, ToWire(question.guest)),
       UnlessNone(question.host, ToWire(question.host)), question.number,
-      question.voters, question.welcome, question.token_floor.number());
+      question.voters, question.welcome, question.token_floor.number(),
+      question.use.is_used, question.use.age);
 }
 
 Offset<wire::MergeAnswer> ToTable(Writer& writer, const MergeAnswer& answer) {
-  return wire::CreateMergeAnswer(writer.builder(),
-                                 UnlessNone(answer.guest, ToWire(answer.guest)),
-                                 UnlessNone(answer.host, ToWire(answer.host)),
-                                 answer.number, answer.voters, answer.welcome);
+  return wire::CreateMergeAnswer(
+      writer.builder(), UnlessNone(answer.guest, ToWire(answer.guest)),
+      UnlessNone(answer.host, ToWire(answer.host)), answer.number,
+      answer.voters, answer.welcome, answer.use.is_used, answer.use.age);
 }
 
 Offset<wire::ClusterEnded> ToTable(Writer& writer, const ClusterEnded& ended) {
@@ -52,7 +53,8 @@ MergeQuestion FromTable(Reader& reader, const wire::MergeQuestion& question) {
           .number = question.number(),
           .voters = ReadVoters(reader, question.voters()),
           .welcome = reader.UpTo(limits::kWelcomeMax, question.welcome()),
-          .token_floor = reader.TokenFloor(question.token_floor())};
+          .token_floor = reader.TokenFloor(question.token_floor()),
+          .use = {question.is_used(), question.age()}};
 }
 
 MergeAnswer FromTable(Reader& reader, const wire::MergeAnswer& answer) {
@@ -60,7 +62,8 @@ MergeAnswer FromTable(Reader& reader, const wire::MergeAnswer& answer) {
           .host = ToId<ClusterId>(answer.host()),
           .number = answer.number(),
           .voters = ReadVoters(reader, answer.voters()),
-          .welcome = reader.UpTo(limits::kWelcomeMax, answer.welcome())};
+          .welcome = reader.UpTo(limits::kWelcomeMax, answer.welcome()),
+          .use = {answer.is_used(), answer.age()}};
 }
 
 ClusterEnded FromTable(Reader& reader, const wire::ClusterEnded& ended) {

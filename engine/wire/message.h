@@ -118,6 +118,8 @@ struct PushPull {
   bool founds_by_order = false;
   // The sender has been in no cluster, but has heard a member of one.
   bool knows_predecessor = false;
+  // With `is_led`: NodeCore::MayBeNewcomer().
+  bool is_newcomer = false;
   std::vector<MemberFact> members;
   std::string cluster_name;  // the sender's NodeOptions::cluster
 
@@ -166,17 +168,28 @@ struct ClusterMet {
   friend bool operator==(const ClusterMet&, const ClusterMet&) = default;
 };
 
+// What tells a working cluster from a newcomer (engine/birth/README.md, B10).
+struct ClusterUse {
+  bool is_used = false;  // it has a lock or a value
+  // Rises by one when its cluster time doubles. Zero if a release before 0.11.0
+  // has sent or carried the message.
+  uint8_t age = 0;
+
+  friend bool operator==(const ClusterUse&, const ClusterUse&) = default;
+};
+
 // From the leader of one cluster to that of another: may the guest end for the
 // host? Members that have met carry it, and the answer.
 struct MergeQuestion {
   ClusterId guest;
   ClusterId host;
   uint64_t number = 0;  // drawn at random; the answer returns it
-  uint32_t voters = 0;  // the guest's
+  uint32_t voters = 0;  // the guest's Merge::Standing::voters
   // The highest number with which the guest has welcomed others.
   uint64_t welcome = 0;
   // The guest's tokens stay below it for as long as this takes.
   FencingToken token_floor;
+  ClusterUse use;  // the guest's
 
   friend bool operator==(const MergeQuestion&, const MergeQuestion&) = default;
 };
@@ -188,6 +201,7 @@ struct MergeAnswer {
   uint64_t number = 0;   // the question's
   uint32_t voters = 0;   // the host's
   uint64_t welcome = 0;  // WelcomeCluster::number
+  ClusterUse use;        // the host's, if the question had the guest's
 
   friend bool operator==(const MergeAnswer&, const MergeAnswer&) = default;
 };

@@ -260,6 +260,11 @@ Answer NodeDriver::Recover(bool is_confirmed) {
       "voters with their logs: they would resume the old cluster, and this "
       "member could then join that one.\n",
       DescribeKeptValues(node, saved_at()));
+  if (const Address newcomer = node.Diagnose().newcomer; !newcomer.IsNone()) {
+    absl::StrAppend(&answer.text, "\nIf the cluster at ", newcomer.ToString(),
+                    " still answers, this member joins it instead, and writes "
+                    "the values to the keys that are not in use there.");
+  }
   if (is_confirmed) Learn(RecoveryOrdered{});
   return answer;
 }

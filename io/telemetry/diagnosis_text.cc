@@ -50,6 +50,14 @@ std::string GuessCauseOfStall(const Diagnosis& diagnosis,
 std::vector<std::string> DescribeDiagnosis(const Diagnosis& diagnosis,
                                            const Outage& outage) {
   std::vector<std::string> problems;
+  if (!diagnosis.newcomer.IsNone()) {
+    problems.push_back(absl::StrCat(
+        "this member does not join the unrelated cluster at ",
+        diagnosis.newcomer.ToString(),
+        ", because its data directory belongs to another: start that one's "
+        "voters. If they are gone, `cachalot recover` joins with this member's "
+        "values; an empty directory joins without them"));
+  }
   if (outage.kind == Outage::Kind::kMajorityLost) return problems;
   const bool is_stalled = diagnosis.stalled > absl::ZeroDuration();
   if (!diagnosis.relay.empty()) {

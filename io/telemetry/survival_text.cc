@@ -163,7 +163,7 @@ std::string DescribeSplit(const SplitFound& split) {
                    split.other.ToShortString(), " at ", other);
   if (split.merges) {
     return absl::StrCat(both,
-                        "; the one with fewer voters dissolves automatically, "
+                        "; the smaller or unused one dissolves automatically, "
                         "and its members join the other");
   }
   return absl::StrCat(both,

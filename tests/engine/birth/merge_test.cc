@@ -60,10 +60,33 @@ struct Leader {
 };
 
 TEST(MergeTest, TheSmallerGivesWayAndOfTwoEqualsTheHigherId) {
-  EXPECT_TRUE(Merge::GivesWay(kA, 1, kB, 3));
-  EXPECT_FALSE(Merge::GivesWay(kB, 3, kA, 1));
-  EXPECT_FALSE(Merge::GivesWay(kA, 3, kB, 3));
-  EXPECT_TRUE(Merge::GivesWay(kB, 3, kA, 3));
+  EXPECT_TRUE(Merge::GivesWay({kA, 1}, {kB, 3}));
+  EXPECT_FALSE(Merge::GivesWay({kB, 3}, {kA, 1}));
+  EXPECT_FALSE(Merge::GivesWay({kA, 3}, {kB, 3}));
+  EXPECT_TRUE(Merge::GivesWay({kB, 3}, {kA, 3}));
+}
+
+TEST(MergeTest, ExactlyOneOfAnyTwoClustersGivesWay) {
+  const auto rank = [](ClusterId cluster, size_t number) -> Merge::Rank {
+    return {cluster,
+            number % 4,
+            {number / 4 % 2 == 1, static_cast<uint8_t>(number / 8)}};
+  };
+  for (size_t a = 0; a < 24; ++a) {
+    for (size_t b = 0; b < 24; ++b) {
+      EXPECT_NE(Merge::GivesWay(rank(kA, a), rank(kB, b)),
+                Merge::GivesWay(rank(kB, b), rank(kA, a)))
+          << a << " " << b;
+    }
+  }
+}
+
+TEST(MergeTest, OnlyAnUnusedYoungerClusterGivesWayToASmallerOne) {
+  const Merge::Rank single = {kB, 1, {.is_used = true, .age = 9}};
+  EXPECT_TRUE(Merge::GivesWay({kA, 3, {.is_used = false, .age = 8}}, single));
+  EXPECT_FALSE(Merge::GivesWay({kA, 3, {.is_used = true, .age = 8}}, single));
+  EXPECT_FALSE(Merge::GivesWay({kA, 3, {.is_used = false, .age = 9}}, single));
+  EXPECT_FALSE(Merge::GivesWay({kA, 3}, single)) << "of an older release";
 }
 
 TEST(MergeTest, TheGuestEndsOnceTheHostHasCommittedItsWelcome) {

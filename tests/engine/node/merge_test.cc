@@ -157,6 +157,8 @@ TEST_F(MergeTest, TheSmallerGoesOverAsAWholeAndItsHoldersAreToldOnce) {
   Found({4, 5, 6, 7, 8});
   const ClusterId three = ClusterOf(1);
   const ClusterId five = ClusterOf(4);
+  // Otherwise it would be a newcomer, which yields whatever its size.
+  ASSERT_EQ(cluster_.Ask(4, Try("used", absl::Hours(1))).outcome, Outcome::kOk);
   std::vector<FencingToken> tokens;
   for (const int i : {1, 2, 3}) {
     tokens.push_back(
@@ -237,12 +239,12 @@ TEST_F(MergeTest, OfTwoOfOneSizeExactlyOneEnds) {
     Clusters world(seed);
     world.Found({1, 2, 3});
     world.Found({4, 5, 6});
-    const ClusterId lower = std::min(world.ClusterOf(1), world.ClusterOf(4));
+    const ClusterId older = world.ClusterOf(1);
     world.Introduce(1, 4);
     world.Introduce(5, 2);
     ASSERT_TRUE(world.cluster_.RunUntil([&] { return world.AreOne(); }))
         << seed;
-    EXPECT_EQ(world.ClusterOf(1), lower) << seed;
+    EXPECT_EQ(world.ClusterOf(1), older) << seed;
     EXPECT_EQ(world.Ended().size(), 1u) << seed;
   }
 }
