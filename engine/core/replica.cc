@@ -17,6 +17,16 @@ constexpr absl::Duration PauseBetweenSlices() { return absl::Milliseconds(1); }
 
 }  // namespace
 
+void ApplyQuietly(LogIndex index, const Entry& entry, LockTable& table) {
+  if (entry.kind != EntryKind::kCommands) {
+    table.ApplyFeatures(
+        DecodeConfiguration(entry.payload.view()).value().features);
+  } else if (const auto commands = DecodeCommands(entry.payload.view());
+             commands.ok()) {
+    table.ApplyWithoutReplies(index, entry.time, *commands);
+  }
+}
+
 Replica::Replica(const NodeOptions& options, LockTable table)
     : portions_(options.consensus.portions),
       observer_(options.observer),
@@ -90,13 +100,7 @@ LockTable Replica::TableAtEndOf(const Consensus& consensus) const {
   LockTable table = table_;
   for (LogIndex index = consensus.applied().Next();
        index <= consensus.last_index(); index = index.Next()) {
-    const Entry& entry = *consensus.Find(index);
-    if (entry.kind != EntryKind::kCommands) {
-      table.ApplyFeatures(consensus.log().ConfigurationAt(index).features);
-    } else if (const auto commands = DecodeCommands(entry.payload.view());
-               commands.ok()) {
-      table.ApplyWithoutReplies(index, entry.time, *commands);
-    }
+    ApplyQuietly(index, *consensus.Find(index), table);
   }
   return table;
 }

@@ -15,6 +15,9 @@
 
 namespace cachalot {
 
+// Applies an entry of a log to a table that serves no client.
+void ApplyQuietly(LogIndex index, const Entry& entry, LockTable& table);
+
 // A node's copy of the lock table: what is applied to it, its snapshots, and
 // those that take its place. With a million locks each of them would take a
 // second at once, so all of it is done in parts.

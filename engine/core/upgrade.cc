@@ -13,7 +13,7 @@ namespace {
 
 // From the lowest bit.
 constexpr std::array kFeatureNames = {"fair-claims", "portable-locks",
-                                      "recovery", "custody"};
+                                      "recovery", "custody", "salvage"};
 static_assert(kAllFeatures == (1U << kFeatureNames.size()) - 1);
 
 bool IsUpgradeHeld(const NodeCore& core) {

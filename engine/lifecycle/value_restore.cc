@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -11,12 +10,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/checksum.h"
+#include "engine/types/fingerprint.h"
 
 namespace cachalot {
 namespace {
 
 // What an entry needs for a value besides its key and bytes.
 constexpr size_t kBytesPerValue = 32;
+// An operator's source sends its first part within this time of the bootstrap.
+constexpr absl::Duration kOrderedHeadStart = absl::Seconds(3);
+// A member that has a session becomes a learner within this time, if at all.
+constexpr absl::Duration kLearnerPatience = absl::Seconds(10);
 
 // The value of kRestoreKey.
 std::string NameOf(const Backup& backup) {
@@ -24,7 +28,15 @@ std::string NameOf(const Backup& backup) {
                       backup.memory.tokens_seen.ToString());
 }
 
-uint64_t SourceOf(const Backup& backup) { return Checksum(NameOf(backup)) | 1; }
+// Members that have salvaged the same values can continue each other's restore,
+// as can founders of any release with the same backup.
+uint64_t SourceOf(const Backup& backup) {
+  if (backup.use == Backup::Use::kOrdered) return Checksum(NameOf(backup)) | 1;
+  Fingerprint hash;
+  for (const auto& [key, value] : backup.values)
+    hash.Add(Checksum(key)).Add(Checksum(value));
+  return hash.value() | 1;
+}
 
 // kRestoreKey follows the values, if there are any.
 uint32_t TotalOf(const Backup& backup) {
@@ -32,17 +44,30 @@ uint32_t TotalOf(const Backup& backup) {
                                (backup.values.empty() ? 0 : 1));
 }
 
-// Whether the table of `cluster` takes no more values of `backup`. Release
-// 0.9.1 restores with ordinary requests, and leaves only kRestoreKey.
-bool IsSettled(const Backup& backup, ClusterId cluster,
-               const LockTable& table) {
-  if (backup.memory.cluster == cluster) return true;
+// The value of kRestoreKey, which is the last that a restore writes.
+std::string FindMarker(const LockTable& table) {
+  const Answer answer = table.Get({.key = kRestoreKey}, table.time());
+  return answer.values.empty() ? "" : answer.values[0];
+}
+
+// Release 0.9.1 restores with ordinary requests, and leaves only kRestoreKey.
+bool IsRestoreOver(const LockTable& table, const Backup& backup,
+                   uint64_t source) {
   const RestoreProgress& progress = table.restore();
-  if (progress.source == 0) {
-    return !table.Get({.key = kRestoreKey}, table.time()).values.empty();
-  }
-  return progress.source != SourceOf(backup) ||
-         progress.taken >= TotalOf(backup);
+  if (progress.source == 0) return !FindMarker(table).empty();
+  return progress.source == source ? progress.taken >= TotalOf(backup)
+                                   : progress.closed_until == ClusterTime();
+}
+
+bool MaySendPart(const NodeCore& core, Backup::Use use) {
+  if (core.consensus.leader().IsNone()) return false;
+  const uint32_t features = core.consensus.committed_features();
+  if (use == Backup::Use::kOrdered) return (features & kFeatureRecovery) != 0;
+  const absl::Duration age =
+      core.consensus.TimeAt(core.now.slow) - ClusterTime();
+  const absl::Duration quarantine = core.table().opens_at() - ClusterTime();
+  return (features & kFeatureSalvage) != 0 && core.IsClosed() &&
+         age >= std::min(kOrderedHeadStart, quarantine / 2);
 }
 
 // The lost cluster may have started every tick until `now`, so the record of a
@@ -60,13 +85,15 @@ void SkipPastTicks(absl::Time now, KeptValue& kept) {
 }
 
 RestoreValues PartOf(const NodeCore& core, const Backup& backup,
-                     uint32_t first) {
+                     uint64_t source, uint32_t first) {
   const absl::Time now =
       absl::FromUnixNanos(static_cast<int64_t>(core.WallClock(core.now.fast)));
-  RestoreValues part = {.session = core.client.session(),
-                        .source = SourceOf(backup),
-                        .first = first,
-                        .total = TotalOf(backup)};
+  RestoreValues part = {
+      .session = core.client.session(),
+      .source = source,
+      .first = first,
+      .total = TotalOf(backup),
+      .needs_quarantine = backup.use != Backup::Use::kOrdered};
   size_t bytes = 0;
   for (size_t i = first;
        i < part.total && bytes < core.options.consensus.portions.entry_bytes;
@@ -83,42 +110,70 @@ RestoreValues PartOf(const NodeCore& core, const Backup& backup,
 }  // namespace
 
 KeptValues ValueRestore::Collect(const NodeCore& core) const {
-  const LockTable table = core.replica.TableAtEndOf(core.consensus);
-  KeptValues values = table.ListValues();
-  if (has_values() && !IsSettled(*pending_, core.identity.cluster, table)) {
-    const KeptValues& rest = pending_->values;
-    std::copy_if(
-        rest.begin() + table.restore().taken, rest.end(),
-        std::back_inserter(values), [&table](const KeptValue& kept) {
-          return table.Get({.key = kept.first}, table.time()).values.empty();
-        });
-  }
-  std::erase_if(
-      values, [](const KeptValue& kept) { return kept.first == kRestoreKey; });
-  return values;
+  Salvage salvage = {.pending = salvage_.pending};
+  salvage.TakeLog(core.replica.TableAtEndOf(core.consensus),
+                  {.cluster = core.identity.cluster}, Backup::Use::kOrdered);
+  return std::move(salvage.pending->values);
 }
 
-void ValueRestore::KeepOwnValues(NodeCore& core, Metadata& metadata) {
-  if (core.consensus.last_index() == LogIndex()) return;
-  Backup backup = {.memory = metadata.ForBackup(core), .values = Collect(core)};
-  pending_.Make() = std::move(backup);
-  is_saved_ = false;
-  metadata.Save(core);
+void ValueRestore::KeepOwnValues(NodeCore& core, Metadata& metadata,
+                                 Backup::Use use) {
+  if (use != Backup::Use::kOrdered && !core.options.keeps_log) return;
+  const bool had_values = has_values();
+  if (!had_values && core.consensus.last_index() == LogIndex()) return;
+  salvage_.TakeLog(core.replica.TableAtEndOf(core.consensus),
+                   metadata.ForBackup(core), use);
+  if (!had_values && !has_values()) return;
+  // An old copy that has been in service may have writes that its cluster
+  // lacks.
+  const bool may_have_diverged =
+      core.HasOnlyVote() || !core.client.tokens_seen().IsNone();
+  if (use == Backup::Use::kOutdated && may_have_diverged && has_values())
+    salvage_.Settle(LockTable());
+  Save(core, metadata);
+}
+
+bool ValueRestore::Offers(const NodeCore& core) const {
+  if (!has_values()) return false;
+  const Backup& pending = *salvage_.pending;
+  const uint64_t source = core.table().restore().source;
+  return pending.use != Backup::Use::kOutdated &&
+         pending.memory.cluster != core.identity.cluster &&
+         (source == 0 || source == source_);
+}
+
+// Whether the cluster has opened, and this node's table has all that was
+// committed before the node joined, or never will.
+bool ValueRestore::HasCaughtUp(const NodeCore& core) {
+  const bool is_served = core.is_served() && core.client.has_session();
+  served_since_ =
+      is_served ? std::min(served_since_, core.now.slow) : SlowInstant::Never();
+  return core.table().SessionEndOf(core.id()).has_value() ||
+         served_since_ + kLearnerPatience <= core.now.slow;
 }
 
 void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
                         RequestRouter& router) {
   if (!has_values()) return;
   const SlowInstant retry_at = std::exchange(next_send_, SlowInstant::Never());
-  if (core.phase != Phase::kMember || core.consensus.leader().IsNone()) return;
-  const RestoreProgress& progress = core.table().restore();
-  if (IsSettled(*pending_, core.identity.cluster, core.table())) {
-    return Finish(core, metadata,
-                  progress.source == SourceOf(*pending_)
-                      ? progress.taken - progress.skipped
-                      : 0);
+  const bool has_caught_up = HasCaughtUp(core);
+  if (core.phase != Phase::kMember) return;
+  const Backup& pending = *salvage_.pending;
+  if (pending.memory.cluster == core.identity.cluster) {
+    // A cluster that commits has these values, or later ones.
+    if (!has_caught_up) return;
+    salvage_.pending.reset();
+    return Save(core, metadata);
   }
-  if ((core.consensus.committed_features() & kFeatureRecovery) == 0) return;
+  if (source_ == 0) source_ = SourceOf(pending);
+  const bool enters_open_table =
+      pending.use == Backup::Use::kOrdered && Offers(core);
+  if (IsRestoreOver(core.table(), pending, source_) ||
+      (has_caught_up && !enters_open_table)) {
+    return Finish(core, metadata);
+  }
+  if (!Offers(core) || !MaySendPart(core, pending.use)) return;
+  const RestoreProgress& progress = core.table().restore();
   if (sent_from_ == progress.taken && core.now.slow < retry_at &&
       retry_at != SlowInstant::Never()) {
     next_send_ = retry_at;
@@ -126,36 +181,50 @@ void ValueRestore::Fire(NodeCore& core, Metadata& metadata,
   }
   sent_from_ = progress.taken;
   next_send_ = core.now.slow + 2 * core.consensus.election_timeout();
-  std::vector<LockCommand> part = {PartOf(core, *pending_, sent_from_)};
+  std::vector<LockCommand> part = {PartOf(core, pending, source_, sent_from_)};
   router.Submit(core, part);
 }
 
-// `written` counts kRestoreKey, too.
-void ValueRestore::Finish(NodeCore& core, Metadata& metadata,
-                          uint64_t written) {
-  const uint64_t values = pending_->values.size();
-  const bool has_marker = !core.table()
-                               .Get({.key = kRestoreKey}, core.table().time())
-                               .values.empty();
-  if (has_marker && written > 0) --written;
-  core.Observe([&] {
-    return ValuesRestored{.written = written,
-                          .skipped = values - std::min(values, written)};
-  });
-  pending_.reset();
+void ValueRestore::Finish(NodeCore& core, Metadata& metadata) {
+  const Backup& pending = *salvage_.pending;
+  const RestoreProgress& progress = core.table().restore();
+  const uint64_t values = pending.values.size();
+  uint64_t written =
+      progress.source == source_ ? progress.taken - progress.skipped : 0;
+  if (written > 0 && !FindMarker(core.table()).empty()) --written;
+  if (written > 0 || pending.use == Backup::Use::kOrdered) {
+    core.Observe([&] {
+      return ValuesRestored{.written = written,
+                            .skipped = values - std::min(values, written)};
+    });
+  }
+  // Clients may have changed the values since they were written.
+  if (written == values) {
+    salvage_.pending.reset();
+  } else {
+    salvage_.Settle(core.table());
+  }
+  Save(core, metadata);
+}
+
+void ValueRestore::Save(NodeCore& core, Metadata& metadata) {
+  if (!core.options.memory.has_value()) salvage_.orphans.clear();
+  source_ = 0;
+  next_send_ = served_since_ = SlowInstant::Never();
   is_saved_ = false;
   metadata.Save(core);
 }
 
 void ValueRestore::AddTo(StateChange& change) {
   if (!change.memory.has_value() || std::exchange(is_saved_, true)) return;
-  change.restore = pending_;
+  change.orphans = std::exchange(salvage_.orphans, {});
+  change.restore = salvage_.pending;
   change.restore.Make();
 }
 
 bool ValueRestore::DelaysReads(const NodeCore& core) const {
   const bool is_restoring =
-      has_values() || core.table().restore().closed_until != ClusterTime();
+      Offers(core) || core.table().restore().closed_until != ClusterTime();
   return is_restoring &&
          (core.IsClosed() || core.table().last_token().IsNone());
 }

@@ -7,6 +7,7 @@ namespace cachalot {
 bool RestoreProgress::Take(const RestoreValues& command, ClusterTime time,
                            bool is_closed) {
   constexpr absl::Duration kSourcePatience = absl::Minutes(1);
+  if (command.needs_quarantine && !is_closed) return false;
   const uint64_t end = uint64_t{command.first} + command.values.size();
   if (command.source == 0 || (source != 0 && command.source != source))
     return false;

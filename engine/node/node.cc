@@ -11,7 +11,7 @@
 #include "absl/types/span.h"
 #include "engine/base/check.h"
 #include "engine/core/replica.h"
-#include "engine/wire/codec.h"
+#include "engine/lifecycle/stored_log.h"
 
 // The step, and what the parts tell each other in it.
 
@@ -27,33 +27,6 @@ constexpr absl::Duration StallMin() { return absl::Milliseconds(100); }
 // default options this is longer than consensus and membership put off their
 // timers after a stall.
 constexpr absl::Duration StallMemory() { return absl::Seconds(2); }
-
-// Every part of a saved state that comes from a disk is checked before use.
-absl::Status Validate(const SavedState& saved) {
-  if (saved.identity.node.IsNone()) {
-    return absl::InvalidArgumentError("the saved state names no node");
-  }
-  if (saved.snapshot.has_value() &&
-      saved.first != saved.snapshot->index.Next()) {
-    return absl::InvalidArgumentError(
-        "the saved log does not go on from the saved snapshot");
-  }
-  Term term = saved.snapshot.has_value() ? saved.snapshot->term : Term();
-  ClusterTime time =
-      saved.snapshot.has_value() ? saved.snapshot->time : ClusterTime();
-  for (const Entry& entry : saved.entries) {
-    if (entry.term < term || entry.time < time) {
-      return absl::InvalidArgumentError("terms or times fall in the saved log");
-    }
-    term = entry.term;
-    time = entry.time;
-    if (entry.kind == EntryKind::kConfiguration) {
-      const auto configuration = DecodeConfiguration(entry.payload.view());
-      if (!configuration.ok()) return configuration.status();
-    }
-  }
-  return absl::OkStatus();
-}
 
 // Whether the event can leave a node in its SteadyState. Of a frame, the
 // message decides.
@@ -146,40 +119,23 @@ absl::StatusOr<Node> Node::Create(NodeOptions options, const Now& now,
     node.deadline_ = node.FindDeadline();
     return node;
   }
-  if (absl::Status status = Validate(*saved); !status.ok()) return status;
+  absl::StatusOr<LockTable> table = OpenStoredLog(*saved, options.features);
+  if (!table.ok()) return table.status();
   if (options.id_mark != 0 && saved->identity.node.low != options.id_mark) {
     return absl::InvalidArgumentError(
         "the saved log is of a member that had no certificate, or one with "
         "another name: start it as before, let it leave its cluster, and start "
         "it again");
   }
-  LockTable table;
-  if (saved->snapshot.has_value() && saved->snapshot->index != LogIndex()) {
-    absl::StatusOr<LockTable> decoded =
-        LockTable::Decode(saved->snapshot->table);
-    if (!decoded.ok()) return decoded.status();
-    const absl::Status end =
-        decoded->CheckEnd(saved->snapshot->index, saved->snapshot->time);
-    if (!end.ok()) return end;
-    table = *std::move(decoded);
-  }
   Node node(std::move(options), now, saved->identity);
   node.restore_ = ValueRestore(std::move(restore));
-  if (absl::Status status = node.Restore(*saved, std::move(table));
-      !status.ok())
-    return status;
+  node.Restore(*saved, *std::move(table));
   return node;
 }
 
-absl::Status Node::Restore(const SavedState& saved, LockTable table) {
+void Node::Restore(const SavedState& saved, LockTable table) {
   core_.replica = Replica(core_.options, std::move(table));
   core_.consensus.Restore(core_.now.slow, saved);
-  if ((core_.consensus.configuration().features & ~core_.options.features) !=
-      0) {
-    return absl::InvalidArgumentError(
-        "the saved log uses a feature that this release lacks: start the newer "
-        "release again");
-  }
   RestoreWitness(saved);
   bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
   metadata_.NoteIdentitySaved();
@@ -199,7 +155,6 @@ absl::Status Node::Restore(const SavedState& saved, LockTable table) {
                               : core_.options.token_base >> 10);
   metadata_.JoinSession(core_);
   deadline_ = FindDeadline();
-  return absl::OkStatus();
 }
 
 // Without a memory nobody counts the starts.
@@ -401,7 +356,6 @@ void Node::Settle() {
     duties_.ReviewNow(core_.now.slow);
   }
   if (recovery_.RecoverWithoutOrder(core_, metadata_, monitor_, bootstrap_)) {
-    restore_.KeepOwnValues(core_, metadata_);
     StartOver(ClusterDissolved::Reason::kRecovers, ClusterId(), Address());
   }
   if (bootstrap_.GiveUpDeadBirth(core_, metadata_)) {
@@ -433,7 +387,7 @@ void Node::Settle() {
   duties_.ProposeExpiry(core_);
   router_.UpdateLeader(core_);
   restore_.Fire(core_, metadata_, router_);
-  orders_.Fire(core_, restore_.has_values(), actions_);
+  orders_.Fire(core_, restore_.Offers(core_), actions_);
   roll_call_.Fire(core_, actions_);
   AnnounceSessionEnd();
   DrainClient();

@@ -63,7 +63,7 @@ class Node {
   // `saved` is what a driver with a disk kept of this node's SaveState orders;
   // without it the node draws a new identity. `restore` is the last
   // StateChange::restore that was saved, or the backup that an administrator
-  // has restored.
+  // has restored. A driver with a disk calls PrepareStart() first.
   //
   // Errors: InvalidArgument (an option or a part of `saved` breaks a rule).
   static absl::StatusOr<Node> Create(
@@ -171,7 +171,11 @@ class Node {
   // When this process last heard a leader of its cluster, if it ever did.
   std::optional<SlowInstant> last_led() const { return monitor_.last_led(); }
   // It has values of an earlier cluster that its cluster has not committed.
-  bool is_restoring() const { return restore_.has_values(); }
+  bool has_pending_values() const { return restore_.has_values(); }
+  // And it offers them to that cluster.
+  bool is_restoring() const { return restore_.Offers(core_); }
+  // Its cluster may still receive values that CollectValues() lacks.
+  bool AwaitsValues() const;
   // Why LeaveRequested would be refused, if that is evident now; else empty.
   std::string FindLeaveObstacle() const {
     return departure_.FindObstacle(core_, memory());
@@ -192,7 +196,7 @@ class Node {
 
   // In node.cc.
   static NodeId DrawId(const NodeOptions& options, Random& random);
-  absl::Status Restore(const SavedState& saved, LockTable table);
+  void Restore(const SavedState& saved, LockTable table);
   void RestoreWitness(const SavedState& saved);
   Actions StepAfterLeaving(const Now& now, const Event& event);
   void FireTimers(const Now& now);

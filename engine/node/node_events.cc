@@ -38,6 +38,12 @@ std::string DissolutionInWords(ClusterDissolved::Reason reason,
   return "";
 }
 
+Backup::Use UseOfValues(ClusterDissolved::Reason reason) {
+  using enum ClusterDissolved::Reason;
+  if (reason == kOrdered || reason == kRecovers) return Backup::Use::kOrdered;
+  return reason == kOldState ? Backup::Use::kOutdated : Backup::Use::kSalvaged;
+}
+
 // A leader before 0.11.0 lists the members without their releases.
 void AddReleases(const NodeCore& core, Replies& replies) {
   for (ReadResult& read : replies.reads) {
@@ -122,7 +128,7 @@ void Node::Handle(const RequestSubmitted& event) {
     return roll_call_.Fire(core_, actions_);
   }
   if (orders_.Submit(core_, event, actions_)) {
-    return orders_.Fire(core_, restore_.has_values(), actions_);
+    return orders_.Fire(core_, restore_.Offers(core_), actions_);
   }
   core_.client.Submit(core_.now.fast, event.request, event.body);
 }
@@ -138,13 +144,14 @@ void Node::Handle(const LeaveRequested& event) {
 }
 
 void Node::Handle(const RecoveryOrdered&) {
-  if (FindRecovery() == Recovery::kPossible &&
-      bootstrap_.FoundByOrder(core_, metadata_)) {
-    restore_.KeepOwnValues(core_, metadata_);
-    const SplitResolver::Newcomer newcomer = resolver_.FindNewcomer(core_);
-    StartOver(ClusterDissolved::Reason::kOrdered, newcomer.cluster,
-              newcomer.address);
+  if (FindRecovery() != Recovery::kPossible) return;
+  if (!bootstrap_.FoundByOrder(core_, metadata_)) {
+    // It has given up its log already.
+    return restore_.KeepOwnValues(core_, metadata_, Backup::Use::kOrdered);
   }
+  const SplitResolver::Newcomer newcomer = resolver_.FindNewcomer(core_);
+  StartOver(ClusterDissolved::Reason::kOrdered, newcomer.cluster,
+            newcomer.address);
 }
 
 void Node::Handle(const WallClockRead& event) {
@@ -443,6 +450,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
     return absl::StrCat(DissolutionInWords(reason, other),
                         " -> start over under another name");
   });
+  restore_.KeepOwnValues(core_, metadata_, UseOfValues(reason));
   // What it has said in this step it said under its old id. What promises
   // something that is not saved yet is never said.
   sender_.Emit(core_, witness_, actions_);

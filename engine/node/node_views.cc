@@ -23,6 +23,14 @@ bool Node::has_table_copy() const {
          !core_.consensus.leader().IsNone();
 }
 
+bool Node::AwaitsValues() const {
+  if (is_restoring()) return false;
+  const LockTable table = core_.replica.TableAtEndOf(core_.consensus);
+  const RestoreProgress& progress = table.restore();
+  return table.time() < table.opens_at() &&
+         (progress.source == 0 || progress.closed_until != ClusterTime());
+}
+
 Answer Node::RefuseLocalRead() const {
   return {
       .outcome = Outcome::kUnavailable,

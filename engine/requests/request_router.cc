@@ -140,6 +140,11 @@ void AdaptToFeatures(const NodeCore& core, LockCommand& command) {
                         [&](Withdraw& withdraw) {
                           if (!has_custody) withdraw.former_session = 0;
                         },
+                        [&](RestoreValues& restore) {
+                          if (restore.needs_quarantine &&
+                              (configuration.features & kFeatureSalvage) == 0)
+                            restore = {};
+                        },
                         [&](Revoke& revoke) {
                           revoke.ends_within =
                               has_custody && !HasUnboundedPromises(core)

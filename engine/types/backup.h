@@ -1,6 +1,8 @@
 #ifndef ENGINE_TYPES_BACKUP_H_
 #define ENGINE_TYPES_BACKUP_H_
 
+#include <cstdint>
+
 #include "engine/types/kept_values.h"
 #include "engine/types/memory.h"
 
@@ -8,8 +10,16 @@ namespace cachalot {
 
 // What a successor cluster takes over from a lost one.
 struct Backup {
+  // Which cluster may take the values (engine/birth/README.md, B16).
+  enum class Use : uint8_t {
+    kOrdered,   // the next one: an operator has asked for that
+    kSalvaged,  // the next one, if it is still in quarantine
+    kOutdated,  // none: their cluster has continued without this copy
+  };
+
   Memory memory;
-  KeptValues values;  // those that stay
+  KeptValues values;        // those that stay
+  Use use = Use::kOrdered;  // stored in the name of the file, not in its bytes
 
   friend bool operator==(const Backup&, const Backup&) = default;
 };

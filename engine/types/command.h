@@ -259,6 +259,9 @@ struct RestoreValues {
   uint32_t first = 0;
   uint32_t total = 0;  // of the source
   KeptValues values;
+  // No effect once the table has opened, because a client may have erased one
+  // of the values by then.
+  bool needs_quarantine = false;
 
   friend bool operator==(const RestoreValues&, const RestoreValues&) = default;
 };

@@ -18,12 +18,15 @@ inline constexpr uint32_t kFeatureRecovery = 4;
 // SetValue::number, Withdraw::former_session and Revoke::ends_within. A member
 // with this feature bounds its promises as Revoke::ends_within requires.
 inline constexpr uint32_t kFeatureCustody = 8;
+// The log may have RestoreValues::needs_quarantine.
+inline constexpr uint32_t kFeatureSalvage = 16;
 
 inline constexpr uint32_t kFeaturesOfRelease091 =
     kFeatureFairClaims | kFeaturePortableGrants;
 inline constexpr uint32_t kFeaturesOfRelease0100 =
     kFeaturesOfRelease091 | kFeatureRecovery | kFeatureCustody;
-inline constexpr uint32_t kAllFeatures = kFeaturesOfRelease0100;
+inline constexpr uint32_t kAllFeatures =
+    kFeaturesOfRelease0100 | kFeatureSalvage;
 
 // While this key has a value, no upgrade is finalized automatically. The hold
 // is a value because older releases store values, too.

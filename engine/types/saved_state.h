@@ -154,13 +154,17 @@ struct StateChange {
   std::optional<Term> term;
   NodeId vote;  // with `term`: for whom in it; none if zero
   // Replaces what was remembered, of whatever identity. A driver that keeps
-  // only a memory saves this part and `restore`.
+  // only a memory saves this part, `restore` and `orphans`.
   std::optional<Memory> memory;
   // If not empty, it replaces what was saved of the other voters.
   std::vector<Witnessed> witnessed;
-  // Only with `memory`, and saved before it: replaces the values that wait for
-  // a successor cluster (see Node::Create). Without a cluster: none wait.
+  // Only with `memory`: replaces the values that wait for a successor cluster
+  // (see Node::Create), before the parts above are saved. Without a cluster:
+  // none wait, which is saved after those parts.
   Boxed<Backup> restore;
+  // Only with `restore`, and saved before it: values that no cluster has taken.
+  // Each becomes a file that only an operator removes.
+  std::vector<Backup> orphans;
 };
 
 // All that is on stable storage when a process starts.

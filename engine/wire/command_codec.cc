@@ -305,7 +305,8 @@ Offset<wire::RestoreValues> ToTable(Writer& writer,
   const auto values = writer.Tables(restore.values);
   return wire::CreateRestoreValues(
       writer.builder(), UnlessNone(restore.session, ToWire(restore.session)),
-      restore.source, restore.first, restore.total, values);
+      restore.source, restore.first, restore.total, values,
+      restore.needs_quarantine);
 }
 
 RestoreValues FromTable(Reader& reader, const wire::RestoreValues& restore) {
@@ -314,7 +315,8 @@ RestoreValues FromTable(Reader& reader, const wire::RestoreValues& restore) {
       .source = restore.source(),
       .first = restore.first(),
       .total = restore.total(),
-      .values = reader.Tables(restore.values(), limits::kValuesMax, "values")};
+      .values = reader.Tables(restore.values(), limits::kValuesMax, "values"),
+      .needs_quarantine = restore.needs_quarantine()};
 }
 
 // REQUIRES: `table` is of that kind, as the verifier has checked.

@@ -104,6 +104,7 @@ DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
   driver.saved = std::move(kept.saved);
   driver.saved_at = kept.saved_at;
   driver.restore = std::move(kept.restore);
+  driver.value_files = std::move(kept.value_files);
   driver.save_writer = std::move(kept.writer);
   driver.keeps_log = kept.keeps_log;
   return driver;

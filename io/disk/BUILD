@@ -4,6 +4,7 @@ room(
     name = "disk",
     deps = [
         "//engine/base",
+        "//engine/lifecycle",
         "//engine/locks",
         "//engine/storage",
         "//engine/types",

@@ -14,10 +14,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "engine/lifecycle/stored_log.h"
 #include "engine/storage/memory_file.h"
 #include "engine/types/saved_state.h"
 #include "io/disk/journal_dir.h"
-#include "io/disk/snapshot_file.h"
 #include "io/disk/state_dir.h"
 #include "io/os/escape.h"
 #include "io/telemetry/log_event.h"
@@ -130,9 +130,10 @@ absl::Status GiveUpLog(const absl::Status& damage, StateDir& state,
 }
 
 // Opens the journal beside the memory of `state`, and saves that this process
-// has started.
+// has started. If the log is given up, `pending` gets its values.
 absl::StatusOr<std::shared_ptr<JournalDir>> OpenJournal(
-    StateDir& state, const MemoryChoice& choice, Logger* log) {
+    StateDir& state, ValueFiles& values, Boxed<Backup>& pending,
+    const MemoryChoice& choice, Logger* log) {
   const auto open = [&] {
     return JournalDir::Open(state.path(), choice.cluster,
                             {.salt = choice.salt, .syncs = choice.fsync});
@@ -156,19 +157,24 @@ absl::StatusOr<std::shared_ptr<JournalDir>> OpenJournal(
   // So the file is not asked for the number of starts: each process saves its
   // own in the journal before it speaks, and one that goes on from an old copy
   // of the journal must have a number that the peers have heard.
-  StateChange start;
-  start.memory = state.memory();
+  Memory memory = state.memory();
   if (const std::optional<Memory>& saved = journal->state().memory) {
-    start.memory = *saved;
-    start.memory->starts = std::min(kStartsMax, saved->starts + 1);
+    memory = *saved;
+    memory.starts = std::min(kStartsMax, saved->starts + 1);
   }
-  if (start.memory->has_no_votes() || choice.force_bootstrap) {
-    start.identity = Identity();
-  }
-  const absl::Status begun = journal->Save({start});
+  const absl::StatusOr<StateChange> start =
+      PrepareStart(journal->state(), memory, pending, choice.force_bootstrap);
+  if (!start.ok()) return start.status();
+  absl::Status begun = values.SaveAdditions({&*start, 1});
+  if (begun.ok()) begun = journal->Save({&*start, 1});
   // A sync has failed: nothing is damaged, and it may work the next time.
   if (absl::IsDataLoss(begun)) return absl::UnavailableError(begun.message());
   if (!begun.ok()) return begun;
+  values.SaveRemovals();
+  if (start->restore != nullptr) {
+    pending = start->restore;
+    if (pending->memory.cluster.IsNone()) pending.reset();
+  }
   return journal;
 }
 
@@ -242,23 +248,25 @@ std::optional<absl::Time> FindLastWrite(const std::string& directory) {
 // Saves StateChange::restore before `write` gets the changes, because they give
 // up the log from which the values come.
 std::function<absl::Status(absl::Span<const StateChange>)> SaveValuesFirst(
-    std::string directory, std::string cluster_name,
+    std::shared_ptr<ValueFiles> values,
     std::function<absl::Status(absl::Span<const StateChange>)> write) {
-  return [directory = std::move(directory),
-          cluster_name = std::move(cluster_name), write = std::move(write),
+  return [values = std::move(values), write = std::move(write),
           held = std::vector<StateChange>()](
              absl::Span<const StateChange> changes) mutable {
     const auto has_values = [](const StateChange& change) {
       return change.restore != nullptr;
     };
+    absl::Status saved;
     if (held.empty() &&
-        std::none_of(changes.begin(), changes.end(), has_values))
-      return write(changes);
-    held.insert(held.end(), changes.begin(), changes.end());
-    const Backup& last =
-        *std::find_if(held.rbegin(), held.rend(), has_values)->restore;
-    const absl::Status saved = SavePendingValues(directory, cluster_name, last);
-    return saved.ok() ? write(std::exchange(held, {})) : saved;
+        std::none_of(changes.begin(), changes.end(), has_values)) {
+      saved = write(changes);
+    } else {
+      held.insert(held.end(), changes.begin(), changes.end());
+      saved = values->SaveAdditions(held);
+      if (saved.ok()) saved = write(std::exchange(held, {}));
+    }
+    if (saved.ok()) values->SaveRemovals();
+    return saved;
   };
 }
 
@@ -288,15 +296,17 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
   if (!opened.ok()) return opened.status();
   const std::shared_ptr<StateDir> state = *std::move(opened);
   kept.memory = state->memory();
-  absl::StatusOr<Boxed<Backup>> restore =
-      ReadPendingValues(*state, choice.cluster);
+  const auto values =
+      std::make_shared<ValueFiles>(state->path(), choice.cluster, log);
+  kept.value_files = values;
+  absl::StatusOr<Boxed<Backup>> restore = values->Open(state->memory());
   if (!restore.ok()) return restore.status();
   kept.restore = *std::move(restore);
   std::shared_ptr<JournalDir> journal;
   if (kept.keeps_log) {
     kept.saved_at = FindLastWrite(state->path());
     absl::StatusOr<std::shared_ptr<JournalDir>> found =
-        OpenJournal(*state, choice, log.get());
+        OpenJournal(*state, *values, kept.restore, choice, log.get());
     if (!found.ok()) return found.status();
     journal = *std::move(found);
     kept.memory = journal->state().memory;
@@ -322,14 +332,13 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
     kept.saved = journal->state();
     TellLog(log.get(), *kept.saved, state->path());
   }
-  absl::StatusOr<std::unique_ptr<SaveWriter>> writer =
-      SaveWriter::Create({.write = SaveValuesFirst(
-                              state->path(), std::string(choice.cluster),
-                              journal != nullptr ? SaveAll(state, journal, log)
-                                                 : SaveMemories(state, log)),
-                          .log = log,
-                          .on_failed_sync = choice.on_failed_sync,
-                          .idle_write = absl::Seconds(2)});
+  absl::StatusOr<std::unique_ptr<SaveWriter>> writer = SaveWriter::Create(
+      {.write = SaveValuesFirst(values, journal != nullptr
+                                            ? SaveAll(state, journal, log)
+                                            : SaveMemories(state, log)),
+       .log = log,
+       .on_failed_sync = choice.on_failed_sync,
+       .idle_write = absl::Seconds(2)});
   if (!writer.ok()) return writer.status();
   kept.writer = *std::move(writer);
   return kept;

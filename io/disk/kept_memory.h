@@ -13,6 +13,7 @@
 #include "engine/types/memory.h"
 #include "engine/types/saved_state.h"
 #include "io/disk/save_writer.h"
+#include "io/disk/value_files.h"
 #include "io/telemetry/log.h"
 
 namespace cachalot {
@@ -37,6 +38,7 @@ struct KeptMemory {
   bool keeps_log = false;              // the writer is for all that is saved,
   std::unique_ptr<SaveWriter> writer;  // or for memories. Null: nothing is kept
   Boxed<Backup> restore;  // values that wait for a successor cluster
+  std::shared_ptr<const ValueFiles> value_files;  // null: nothing is kept
   std::optional<absl::Time> saved_at;  // when `saved` was last written
 
   bool remembers_cluster() const {

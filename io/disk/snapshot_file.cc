@@ -15,20 +15,16 @@
 #include "absl/strings/strip.h"
 #include "engine/types/memory.h"
 #include "io/disk/state_dir.h"
+#include "io/disk/value_files.h"
 #include "io/os/disk_error.h"
 #include "io/os/escape.h"
 #include "io/os/file_bytes.h"
 #include "io/os/socket.h"
 
 namespace cachalot {
-namespace {
 
-std::string PendingValuesIn(const std::string& directory) {
-  return absl::StrCat(directory, "/values");
-}
-
-absl::StatusOr<Backup> Read(const std::string& path,
-                            absl::string_view cluster_name) {
+absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,
+                                        absl::string_view cluster_name) {
   const std::string name = Escape(path);
   const FileDescriptor file(
       open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
@@ -43,6 +39,8 @@ absl::StatusOr<Backup> Read(const std::string& path,
   return absl::Status(backup.status().code(),
                       absl::StrCat(name, " ", backup.status().message()));
 }
+
+namespace {
 
 absl::Status NotEmpty(const std::string& directory) {
   return absl::AlreadyExistsError(
@@ -106,11 +104,12 @@ bool MayRestoreInto(const std::string& directory) {
 absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                                  absl::string_view cluster_name,
                                                  const std::string& directory) {
-  absl::StatusOr<Backup> backup = Read(path, cluster_name);
+  absl::StatusOr<Backup> backup = ReadSnapshotFile(path, cluster_name);
   if (!backup.ok()) return backup.status();
   if (!MayRestoreInto(directory)) return NotEmpty(directory);
   // A memory file is a backup without values.
-  if (absl::StatusOr<Backup> found = Read(directory + "/memory", cluster_name);
+  if (absl::StatusOr<Backup> found =
+          ReadSnapshotFile(directory + "/memory", cluster_name);
       found.ok()) {
     Memory& memory = found->memory;
     memory.starts = backup->memory.starts;
@@ -120,46 +119,16 @@ absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
   const absl::StatusOr<std::unique_ptr<StateDir>> state =
       StateDir::Open(directory, cluster_name);
   if (!state.ok()) return state.status();
-  const absl::Status written =
-      SavePendingValues(directory, cluster_name, *backup);
+  StateChange change;
+  change.restore.Make() = *backup;
+  const absl::Status written = ValueFiles(directory, std::string(cluster_name))
+                                   .SaveAdditions({&change, 1});
   if (!written.ok()) return written;
   Memory& memory = backup->memory;
   memory.starts = (*state)->memory().starts;
   const absl::Status saved = (*state)->Save(memory);
   if (!saved.ok()) return saved;
   return memory.tokens_seen;
-}
-
-absl::StatusOr<Boxed<Backup>> ReadPendingValues(
-    const StateDir& state, absl::string_view cluster_name) {
-  const std::string path = PendingValuesIn(state.path());
-  Boxed<Backup> pending;
-  if (access(path.c_str(), F_OK) == 0) {
-    absl::StatusOr<Backup> backup = Read(path, cluster_name);
-    if (!backup.ok()) return backup.status();
-    pending.Make() = *std::move(backup);
-  } else if (state.memory().cluster.IsNone() &&
-             access((path + ".new").c_str(), F_OK) == 0) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "a restore into ", Escape(state.path()),
-        " was interrupted: run `cachalot snapshot restore` again"));
-  }
-  return pending;
-}
-
-absl::Status SavePendingValues(const std::string& directory,
-                               absl::string_view cluster_name,
-                               const Backup& backup) {
-  const std::string path = PendingValuesIn(directory);
-  if (backup.memory.cluster.IsNone()) {
-    // If the file stays, the next process finds that the cluster has its
-    // values.
-    if (unlink(path.c_str()) == 0) SyncParent(path);
-    return absl::OkStatus();
-  }
-  const absl::Status made = StateDir::MakeDirectory(directory);
-  return made.ok() ? ReplaceFile(path, EncodeBackup(cluster_name, backup))
-                   : made;
 }
 
 }  // namespace cachalot

@@ -6,7 +6,6 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "engine/base/boxed.h"
 #include "engine/storage/backup_file.h"
 #include "engine/types/ids.h"
 #include "io/disk/state_dir.h"
@@ -25,6 +24,10 @@ absl::Status SaveSnapshotFile(const std::string& path,
                               absl::string_view cluster_name,
                               const Backup& backup);
 
+// Errors: those of DiskError() and DecodeBackup(), with the file's name.
+absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,
+                                        absl::string_view cluster_name);
+
 // Whether `directory` is missing, or has only files that a restore writes.
 bool MayRestoreInto(const std::string& directory);
 
@@ -39,16 +42,6 @@ bool MayRestoreInto(const std::string& directory);
 absl::StatusOr<FencingToken> RestoreSnapshotFile(const std::string& path,
                                                  absl::string_view cluster_name,
                                                  const std::string& directory);
-
-// The backup whose values wait in the directory; null if none does.
-// Errors: FailedPrecondition (a restore was interrupted), and those of
-// DiskError() and DecodeBackup().
-absl::StatusOr<Boxed<Backup>> ReadPendingValues(const StateDir& state,
-                                                absl::string_view cluster_name);
-// Saves a StateChange::restore. Errors: those of DiskError().
-absl::Status SavePendingValues(const std::string& directory,
-                               absl::string_view cluster_name,
-                               const Backup& backup);
 
 }  // namespace cachalot
 

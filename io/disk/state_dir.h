@@ -18,7 +18,7 @@ namespace cachalot {
 //
 //   memory      engine/storage/README.md has its format
 //   memory.new  what a save that did not finish left; of no meaning
-//   values      of a backup, until the cluster has them (snapshot_file.h)
+//   *values*    values that are in no log (value_files.h)
 //   lock        keeps a second process out; has the number of the first
 //
 // For one thread at a time.

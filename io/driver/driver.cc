@@ -71,6 +71,7 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
   driver->peer_watch_->set_node(&*driver->node_);
   driver->keeps_log_ = options.keeps_log;
   driver->saved_at_ = options.saved_at;
+  driver->value_files_ = std::move(options.value_files);
   driver->save_writer_ = std::move(options.save_writer);
   if (driver->save_writer_ != nullptr) {
     driver->save_writer_->set_on_saved([driver = driver.get()](SaveId save) {
@@ -287,7 +288,8 @@ void Driver::Save(SaveState&& order) {
   if (!waits) return;
   if (!keeps_log_)
     change = StateChange{.memory = std::move(change.memory),
-                         .restore = std::move(change.restore)};
+                         .restore = std::move(change.restore),
+                         .orphans = std::move(change.orphans)};
   save_writer_->Save(order.save, std::move(change));
 }
 
@@ -313,11 +315,18 @@ void Driver::WatchDisk() {
   });
 }
 
+std::vector<std::string> Driver::UnclaimedValues() const {
+  if (value_files_ == nullptr) return {};
+  return value_files_->unclaimed();
+}
+
 std::vector<std::string> Driver::Problems() const {
   std::vector<std::string> problems = peer_watch_->Problems();
   for (const Address& peer : transport_->FindNarrowPaths()) {
     problems.push_back(DescribeNarrowPath(peer));
   }
+  for (const std::string& path : UnclaimedValues())
+    problems.push_back(ValueFiles::Describe(path));
   const absl::Status disk = DiskProblem();
   if (!disk.ok()) problems.emplace_back(disk.message());
   if (!files_problem_.ok()) problems.emplace_back(files_problem_.message());

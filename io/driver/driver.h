@@ -19,6 +19,7 @@
 #include "engine/types/saved_state.h"
 #include "io/disk/save_queue.h"
 #include "io/disk/save_writer.h"
+#include "io/disk/value_files.h"
 #include "io/driver/node_driver.h"
 #include "io/driver/task_queue.h"
 #include "io/net/peer_watch.h"
@@ -44,8 +45,9 @@ struct DriverOptions {
   std::shared_ptr<Logger> log;
   // What an earlier process of this node has saved. Unset: it is a new one.
   std::optional<SavedState> saved;
-  std::optional<absl::Time> saved_at;  // when it last wrote that
-  Boxed<Backup> restore;               // see Node::Create()
+  std::optional<absl::Time> saved_at;             // when it last wrote that
+  Boxed<Backup> restore;                          // see Node::Create()
+  std::shared_ptr<const ValueFiles> value_files;  // may be null
   // Writes what the node orders to save. Null: nothing is kept, and counts as
   // saved at once.
   std::unique_ptr<SaveWriter> save_writer;
@@ -109,6 +111,7 @@ class Driver : public NodeDriver, private Transport::Receiver {
   }
   std::vector<std::string> Problems() const override;
   absl::Status DiskProblem() const override;
+  std::vector<std::string> UnclaimedValues() const override;
   SaveTimes save_times() const override;
   std::optional<absl::Time> saved_at() const override { return saved_at_; }
   Measures measures() const override;
@@ -169,9 +172,10 @@ class Driver : public NodeDriver, private Transport::Receiver {
   bool has_stepped_ = false;                 // in this turn
   bool is_processing_ = false;               // within Process()
 
-  bool keeps_log_ = false;                   // constant after Create()
-  std::optional<absl::Time> saved_at_;       // the same
-  std::unique_ptr<SaveWriter> save_writer_;  // may be null; calls Post()
+  bool keeps_log_ = false;                         // constant after Create()
+  std::optional<absl::Time> saved_at_;             // the same
+  std::shared_ptr<const ValueFiles> value_files_;  // the same; may be null
+  std::unique_ptr<SaveWriter> save_writer_;        // may be null; calls Post()
 };
 
 }  // namespace cachalot

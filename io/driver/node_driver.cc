@@ -53,14 +53,15 @@ std::string DescribeLoss(const Node& node) {
 }
 
 bool HasValues(const Node& node) {
-  return node.consensus().last_index() > LogIndex() || node.is_restoring();
+  return node.consensus().last_index() > LogIndex() ||
+         node.has_pending_values();
 }
 
 // What the values in this member's own state may lack.
 std::string DescribeAge(const Node& node, std::optional<absl::Time> saved_at) {
   const Consensus& consensus = node.consensus();
   if (consensus.last_index() == LogIndex()) {
-    return "they are from an earlier backup or recovery, and lack all later "
+    return "they are from a backup or an earlier log, and lack all later "
            "writes";
   }
   const absl::Time now = absl::Now();
@@ -281,6 +282,12 @@ Answer NodeDriver::MakeBackup(bool with_values, Backup& backup) {
             .text =
                 "this member has neither a leader nor a copy of the log; ask a "
                 "voter"};
+  }
+  if (node().AwaitsValues()) {
+    return {.outcome = Outcome::kUnavailable,
+            .text =
+                "the cluster is new, and may not have all values of its "
+                "predecessor yet; try again after its quarantine"};
   }
   backup.values = node().CollectValues();
   return {.outcome = Outcome::kOk, .text = DescribeAge(node(), saved_at())};

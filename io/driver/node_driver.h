@@ -38,6 +38,8 @@ class NodeDriver : public EngineDriver {
   // Why the node cannot save what it would promise. OK: it can, or saves
   // nothing.
   virtual absl::Status DiskProblem() const { return absl::OkStatus(); }
+  // ValueFiles::unclaimed().
+  virtual std::vector<std::string> UnclaimedValues() const { return {}; }
   virtual SaveTimes save_times() const { return {}; }
   virtual Measures measures() const { return {}; }
   // When an earlier process last wrote the log that the node started with.

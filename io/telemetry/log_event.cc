@@ -113,6 +113,7 @@ constexpr LogEventInfo kEvents[] = {
     {kServiceDegraded, kWarning, "service_degraded", "reason"},
     {kLockRevoked, kWarning, "lock_revoked",
      "key, owner, token, holder, by, reason"},
+    {kValuesOrphaned, kError, "values_orphaned", "path, cluster, values"},
 };
 
 }  // namespace

@@ -101,6 +101,7 @@ enum class LogEvent : uint8_t {
   kSegmentsReduced,
   kServiceDegraded,
   kLockRevoked,
+  kValuesOrphaned,
 };
 
 struct LogEventInfo {

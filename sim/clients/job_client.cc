@@ -126,7 +126,7 @@ void JobClient::Stepped(const World& world, HostId host, const Event& event,
   const auto expected = expected_.find(host);
   if (expected == expected_.end()) return;
   const ClusterId cluster = expected->second.cluster;
-  if (cluster.IsNone() || world.node(host)->is_restoring()) return;
+  if (cluster.IsNone() || world.node(host)->has_pending_values()) return;
   for (const auto& [item, exists] : expected->second.items) {
     const std::vector<std::string> values =
         judge_.table(cluster).Get({ItemKey(item)}, ClusterTime()).values;

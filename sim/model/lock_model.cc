@@ -355,7 +355,7 @@ void LockModel::Do(const RestoreValues& command) {
   const bool is_next = command.source != 0 &&
                        (source_ == 0 || source_ == command.source) &&
                        command.first == restored_ && end <= command.total;
-  if (!is_next) return;
+  if (!is_next || (command.needs_quarantine && OpensAt() <= time_)) return;
   const bool stays_closed = time_ < OpensAt() && end != command.total;
   awaits_values_until_ =
       stays_closed ? time_ + absl::Minutes(1) : ClusterTime();

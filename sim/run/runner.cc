@@ -704,7 +704,7 @@ bool Runner::HasConverged() {
     const bool can_restore =
         (judge_.configuration(cluster).features & kFeatureRecovery) != 0 &&
         node->has_table_copy();
-    if (node->is_restoring() && can_restore) return false;
+    if (node->has_pending_values() && can_restore) return false;
     if (!judge_.configuration(cluster).Contains(node->id())) continue;
     if (node->consensus().applied() < committed) return false;
   }

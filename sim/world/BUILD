@@ -12,6 +12,7 @@ room(
         ":describe",
         "//engine/base",
         "//engine/base:random",
+        "//engine/lifecycle",
         "//engine/locks",
         "//engine/node",
         "//engine/storage",

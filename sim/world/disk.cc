@@ -11,6 +11,7 @@
 #include "absl/time/time.h"
 #include "engine/base/check.h"
 #include "engine/base/random.h"
+#include "engine/lifecycle/stored_log.h"
 #include "engine/storage/backup_file.h"
 #include "engine/storage/memory_file.h"
 #include "engine/types/memory.h"
@@ -26,6 +27,13 @@ constexpr char kClusterName[] = "simulated";
 void CheckReadable(const Memory& memory) {
   const std::string bytes = EncodeMemory(kClusterName, memory);
   CHECK(DecodeMemory(kClusterName, bytes).value() == memory);
+}
+
+Backup ThroughFile(const Backup& backup) {
+  Backup read =
+      DecodeBackup(kClusterName, EncodeBackup(kClusterName, backup)).value();
+  read.use = backup.use;
+  return read;
 }
 
 // A snapshot is written beside the saves, or has come in parts.
@@ -58,13 +66,23 @@ void Disk::RestoreBackup(const Backup& backup, bool is_complete) {
   if (is_complete) contents_.memory = backup.memory;
 }
 
+void Disk::Remember(const Memory& memory, bool force_bootstrap) {
+  Write(PrepareStart(contents_, memory, pending_values_, force_bootstrap)
+            .value());
+}
+
 void Disk::WriteValues(const StateChange& change) {
-  if (change.restore == nullptr) return;
-  pending_values_.reset();
-  if (change.restore->memory.cluster.IsNone()) return;
-  pending_values_.Make() =
-      DecodeBackup(kClusterName, EncodeBackup(kClusterName, *change.restore))
-          .value();
+  if (change.identity.has_value() || change.restore != nullptr) ++discards_;
+  for (const Backup& orphan : change.orphans)
+    orphans_.push_back(ThroughFile(orphan));
+  if (change.restore != nullptr && !change.restore->memory.cluster.IsNone()) {
+    pending_values_.Make() = ThroughFile(*change.restore);
+  }
+}
+
+void Disk::RemoveValues(const StateChange& change) {
+  if (change.restore != nullptr && change.restore->memory.cluster.IsNone())
+    pending_values_.reset();
 }
 
 void Disk::Write(const StateChange& change) {
@@ -77,6 +95,7 @@ void Disk::Write(const StateChange& change) {
     WriteSuccessor();
   }
   contents_.Apply(change);
+  RemoveValues(change);
 }
 
 // It takes as long as a few saves.
@@ -133,7 +152,7 @@ size_t Disk::Crash() {
   const uint64_t reached = given - chance_.Below(given + 1);
   uint64_t done = 0;
   while (done < reached && !open_.front().fails) {
-    contents_.Apply(open_.front().save.change);
+    Write(open_.front().save.change);
     open_.pop_front();
     ++done;
   }
@@ -263,7 +282,8 @@ void Disk::GiveUpLog() {
     memory->ForgetVotes();
     memory->has_given_up = true;
   }
-  Wipe();
+  ++losses_;
+  ForgetLog();
   contents_.memory = std::move(memory);
 }
 
@@ -286,6 +306,8 @@ void Disk::Wipe() {
   ForgetLog();
   contents_ = SavedState();
   pending_values_.reset();
+  orphans_.clear();
+  ++losses_;
 }
 
 void Disk::SwapContents(Disk& other) {
@@ -294,6 +316,7 @@ void Disk::SwapContents(Disk& other) {
   std::swap(files_, other.files_);
   std::swap(contents_, other.contents_);
   std::swap(pending_values_, other.pending_values_);
+  std::swap(orphans_, other.orphans_);
   std::swap(restored_, other.restored_);
   std::swap(witnesses_, other.witnesses_);
 }

@@ -60,13 +60,18 @@ class Disk {
   bool IsOldCopyOf(NodeId id) const { return !id.IsNone() && id == restored_; }
   const std::vector<NodeId>& witnesses() const { return witnesses_; }
   // Written and saved before anything else happens, as a driver does when it
-  // starts.
-  void Remember(const Memory& memory) { Write({.memory = memory}); }
+  // starts: PrepareStart().
+  void Remember(const Memory& memory, bool force_bootstrap = false);
   // What `cachalot snapshot restore` writes. It may be killed between its
   // files.
   void RestoreBackup(const Backup& backup, bool is_complete);
   // The values that wait for a successor cluster; null if none do.
   const Boxed<Backup>& pending_values() const { return pending_values_; }
+  const std::vector<Backup>& orphans() const { return orphans_; }
+  // How often a process has replaced the log or the pending values, and how
+  // often a fault has destroyed data.
+  uint64_t discards() const { return discards_; }
+  uint64_t losses() const { return losses_; }
 
   // What a process that starts now would find; nothing if no identity was
   // saved.
@@ -100,7 +105,9 @@ class Disk {
   };
 
   void Write(const StateChange& change);
+  // The parts of a change that come before and after the journal's.
   void WriteValues(const StateChange& change);
+  void RemoveValues(const StateChange& change);
   void WriteSuccessor();
   void NameSuccessor(bool removes_others);
   Journal& OpenJournal();
@@ -126,6 +133,9 @@ class Disk {
   std::deque<Order> open_;
   SavedState contents_;
   Boxed<Backup> pending_values_;
+  std::vector<Backup> orphans_;
+  uint64_t discards_ = 0;
+  uint64_t losses_ = 0;
   // Of the last Restore().
   NodeId restored_;
   std::vector<NodeId> witnesses_;

@@ -118,8 +118,10 @@ void World::Start(HostId id) {
     NoteIntervention(id, "is upgraded");
   }
   NoteIntervention(id, saved.has_value() ? "starts with its disk" : "starts");
+  NodeOptions options = OptionsOfNextProcess(id);
+  if (host.disk.contents().identity.node.IsNone()) saved.reset();
   absl::StatusOr<Node> node =
-      Node::Create(OptionsOfNextProcess(id), Read(id), std::move(saved),
+      Node::Create(std::move(options), Read(id), std::move(saved),
                    host.disk.pending_values());
   CHECK(node.ok()) << node.status().ToString();
   host.node = *std::move(node);
@@ -162,7 +164,7 @@ NodeOptions World::OptionsOfNextProcess(HostId id) {
   if (host.options.keeps_memory) {
     options.memory = host.disk.contents().memory.value_or(Memory{.starts = 0});
     ++options.memory->starts;
-    host.disk.Remember(*options.memory);
+    host.disk.Remember(*options.memory, options.force_bootstrap);
   }
   // Differs between processes even if both draw the same seed.
   const uint64_t number = id.value() * 1000 + host.process;

@@ -69,7 +69,8 @@ LockCommand CommandGenerator::Fresh() {
     return RestoreValues{.source = random_.Below(3),
                          .first = static_cast<uint32_t>(random_.Below(3)),
                          .total = 2,
-                         .values = {{"restored", "value"}}};
+                         .values = {{"restored", "value"}},
+                         .needs_quarantine = random_.Chance(1, 3)};
   }
   switch (random_.Below(35)) {
     case 0:

@@ -6,6 +6,7 @@ room(
     name = "testing",
     deps = [
         "//engine/base",
+        "//engine/lifecycle",
         "//engine/node",
         "//engine/storage",
         "//engine/types",

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/overloaded.h"
+#include "engine/lifecycle/stored_log.h"
 #include "engine/storage/memory_file.h"
 #include "engine/wire/parcel.h"
 #include "gtest/gtest.h"
@@ -56,8 +57,21 @@ void TestCluster::StartWithDisk(int node, SavedState disk,
   options.memory = disk.memory;
   if (edit) edit(options);
   disks_[node] = disk;
-  Run(node, Node::Create(std::move(options), NowAt(), std::move(disk),
+  if (options.keeps_log && options.memory.has_value()) {
+    Write(node, PrepareStart(disk, *options.memory, pending_values_[node],
+                             options.force_bootstrap)
+                    .value());
+  }
+  Run(node, Node::Create(std::move(options), NowAt(), disks_[node],
                          pending_values_[node]));
+}
+
+void TestCluster::Write(int node, const StateChange& change) {
+  disks_[node].Apply(change);
+  for (const Backup& orphan : change.orphans) orphans_[node].push_back(orphan);
+  if (change.restore == nullptr) return;
+  pending_values_[node] = change.restore;
+  if (change.restore->memory.cluster.IsNone()) pending_values_[node].reset();
 }
 
 void TestCluster::FreeDisk(int node) {
@@ -112,12 +126,7 @@ void TestCluster::Perform(int node, Actions actions) {
                     DecodeMemory("c", EncodeMemory("c", *a.change.memory))
                         .value();
               }
-              disks_[node].Apply(a.change);
-              if (a.change.restore != nullptr) {
-                if (a.change.restore->memory.cluster.IsNone())
-                  a.change.restore.reset();
-                pending_values_[node] = a.change.restore;
-              }
+              Write(node, a.change);
               if (const auto hung = hung_disks_.find(node);
                   hung != hung_disks_.end()) {
                 hung->second = a.save;

@@ -81,6 +81,7 @@ class TestCluster {
   const std::string& RefusalOf(int node) { return refusals_[node]; }
   // The values that StartWithDisk() finds beside the disk.
   Boxed<Backup>& PendingValuesOf(int node) { return pending_values_[node]; }
+  const std::vector<Backup>& OrphansOf(int node) { return orphans_[node]; }
   // What the processes of `node` had saved last, if they keep a memory.
   const Memory* FindMemory(int node) const;
 
@@ -105,6 +106,7 @@ class TestCluster {
   NodeOptions OptionsOf(int node);
   void Run(int node, absl::StatusOr<Node> made);
   void Perform(int node, Actions actions);
+  void Write(int node, const StateChange& change);
 
   uint64_t seed_;
   sim::RealInstant now_;
@@ -117,6 +119,7 @@ class TestCluster {
   std::map<int, SaveId> hung_disks_;  // with the last order
   std::map<int, SavedState> disks_;
   std::map<int, Boxed<Backup>> pending_values_;
+  std::map<int, std::vector<Backup>> orphans_;
   std::map<int, std::string> refusals_;
   sim::Agenda<Due> agenda_;
   std::map<RequestId, Answer> answers_;

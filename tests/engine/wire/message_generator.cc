@@ -22,6 +22,7 @@ Envelope MessageGenerator::DrawEnvelope(size_t kind) {
           .profile = DrawProfile(),
           .needs = DrawBool() ? static_cast<uint32_t>(random_.Next()) : 0,
           .failing = std::vector<NodeId>(random_.Below(3), DrawId<NodeId>()),
+          .token_clock = DrawTokenUpTo(limits::kTokenFloorMax),
           .message = DrawMessage(kind)};
 }
 
@@ -29,6 +30,7 @@ Profile MessageGenerator::DrawProfile() {
   const auto flags = static_cast<uint8_t>(random_.Next());
   Profile profile = ToProfile(flags, static_cast<uint32_t>(random_.Next()));
   profile.zone = DrawBytes(0, limits::kZoneBytesMax);
+  profile.release = static_cast<uint32_t>(random_.Next());
   return profile;
 }
 
@@ -140,7 +142,8 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                            random_.Next(),
                            static_cast<uint32_t>(random_.Next()),
                            static_cast<uint32_t>(random_.Next()),
-                           {{DrawKey(), std::string(DrawValue().view())}}};
+                           {{DrawKey(), std::string(DrawValue().view())}},
+                           DrawBool()};
     default:
       return BeginTerm{
           .grace = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
@@ -165,7 +168,9 @@ Configuration MessageGenerator::DrawConfiguration() {
       .outgoing = DrawVoters(),
       .kicked = DrawList(4, [this] { return DrawId<NodeId>(); }),
       .session_ttl_max = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
-      .features = static_cast<uint32_t>(random_.Next())};
+      .features = static_cast<uint32_t>(random_.Next()),
+      .is_new = DrawBool(),
+      .finalize_at = ClusterTime(DrawOrdinal())};
 }
 
 MemberFact MessageGenerator::DrawFact() {
@@ -217,6 +222,7 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                           DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
                       .founds_by_order = DrawBool(),
                       .knows_predecessor = DrawBool(),
+                      .is_newcomer = DrawBool(),
                       .members = DrawFacts(),
                       .cluster_name = DrawBytes(0, limits::kNameBytesMax)};
     case 6:
@@ -291,14 +297,16 @@ Message MessageGenerator::DrawMessage(size_t kind) {
           .number = DrawNumber(),
           .voters = static_cast<uint32_t>(random_.Below(limits::kVotersMax)),
           .welcome = DrawOrdinal(),
-          .token_floor = DrawTokenUpTo(limits::kTokenFloorMax)};
+          .token_floor = DrawTokenUpTo(limits::kTokenFloorMax),
+          .use = {DrawBool(), static_cast<uint8_t>(random_.Next())}};
     case 22:
       return MergeAnswer{
           .guest = DrawId<ClusterId>(),
           .host = DrawId<ClusterId>(),
           .number = DrawNumber(),
           .voters = static_cast<uint32_t>(random_.Below(limits::kVotersMax)),
-          .welcome = DrawOrdinal()};
+          .welcome = DrawOrdinal(),
+          .use = {DrawBool(), static_cast<uint8_t>(random_.Next())}};
     case 23:
       return ClusterEnded{.successor = DrawId<ClusterId>(),
                           .address = DrawAddress(),
@@ -461,6 +469,7 @@ Read MessageGenerator::DrawRead() {
       break;
     case 1:
       what = ListMembersRequest();
+      if (DrawBool()) what = FinalizeUpgradeRequest();
       break;
     case 2:
       what = TransferLeaderRequest{.to = DrawId<NodeId>(),
@@ -556,7 +565,8 @@ MemberInfo MessageGenerator::DrawMemberInfo() {
           .address = DrawAddress(),
           .state = DrawEnum(MemberState::kLeft),
           .role = DrawEnum(MemberRole::kLeader),
-          .zone = DrawBytes(0, limits::kZoneBytesMax)};
+          .zone = DrawBytes(0, limits::kZoneBytesMax),
+          .release = DrawBytes(0, limits::kNameBytesMax)};
 }
 
 ReadResult MessageGenerator::DrawReadResult() {

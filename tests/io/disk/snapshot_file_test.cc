@@ -16,6 +16,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "io/disk/state_dir.h"
+#include "io/disk/value_files.h"
 
 namespace cachalot {
 namespace {
@@ -107,8 +108,8 @@ TEST_F(SnapshotFileTest, NothingIsOverwrittenAndNothingDamagedBelieved) {
 
 TEST_F(SnapshotFileTest, AnInterruptedRestoreIsNoticedAndCanBeRepeated) {
   const auto pending = [this] {
-    return ReadPendingValues(*StateDir::Open(Directory(), "orders").value(),
-                             "orders");
+    return ValueFiles(Directory(), "orders")
+        .Open(StateDir::Open(Directory(), "orders").value()->memory());
   };
   ASSERT_EQ(pending().value(), nullptr);
   std::ofstream(Directory() + "/values.new") << "half";

@@ -36,7 +36,7 @@ TEST(LogEventTest, TheListIsInTheOrderOfTheEnumAndNamesAreUnique) {
     EXPECT_THAT(names, Not(testing::Contains(info.name)));
     names.push_back(info.name);
   }
-  EXPECT_EQ(LogEvents().back().event, LogEvent::kLockRevoked);
+  EXPECT_EQ(LogEvents().back().event, LogEvent::kValuesOrphaned);
 }
 
 TEST(LogTest, NoTextIsMadeIfNobodyListens) {
