@@ -241,6 +241,7 @@ Survival FindSurvival(const NodeCore& core) {
     }
     Survival::Voter& added = survival.voters.emplace_back();
     added.id = voter.id;
+    added.is_outgoing = !absl::c_linear_search(configuration.voters, voter);
     added.zone = core.FindProfile(voter.id).zone;
     added.address = core.AddressOf(voter.id).value_or(voter.address);
     if (voter.id == core.id()) {

@@ -26,6 +26,8 @@ struct Survival {
     // keeps it on disk.
     bool lacks_log = false;
     std::string zone;  // empty if it names none, or has not been heard
+    // A change that is under way removes it. Not sent to an agent's clients.
+    bool is_outgoing = false;
 
     friend bool operator==(const Voter&, const Voter&) = default;
   };

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "engine/base/version.h"
 #include "io/os/escape.h"
 #include "io/telemetry/diagnosis_text.h"
 #include "io/telemetry/survival_text.h"
@@ -167,6 +168,9 @@ AgentStatus NodeDriver::Status() {
       .stalled = diagnosis.stalled,
       .election_timeout = diagnosis.election_timeout,
       .round_trip = diagnosis.round_trip,
+      .release = kVersion,
+      .upgrade = node.FindUpgrade(),
+      .orphaned_values = UnclaimedValues(),
   };
   // Over as soon as there is a session.
   if (!node.client().has_session()) {
@@ -188,6 +192,13 @@ AgentStatus NodeDriver::Status() {
     status.problems.emplace_back(
         "this member is restoring the values of an earlier cluster, which "
         "needs a quorum, and release 0.10.0 or later on all voters");
+  }
+  if (status.upgrade.state == UpgradeStatus::State::kFinal &&
+      !status.upgrade.older.empty() && status.survival.deaths == 0) {
+    status.problems.push_back(
+        absl::StrCat("these members cannot vote, because the cluster has "
+                     "features that their release lacks; upgrade them: ",
+                     absl::StrJoin(status.upgrade.older, ", ")));
   }
   if (status.survival.lacking_log_count() > 0) {
     status.problems.push_back(DescribeDurability(status.survival));
@@ -261,6 +272,11 @@ Answer NodeDriver::Recover(bool is_confirmed) {
       "voters with their logs: they would resume the old cluster, and this "
       "member could then join that one.\n",
       DescribeKeptValues(node, saved_at()));
+  if (!node.FindUpgrade().pending.empty()) {
+    absl::StrAppend(&answer.text,
+                    "\nA new cluster has all features of release ", kVersion,
+                    ", so the upgrade cannot be rolled back afterwards.");
+  }
   if (const Address newcomer = node.Diagnose().newcomer; !newcomer.IsNone()) {
     absl::StrAppend(&answer.text, "\nIf the cluster at ", newcomer.ToString(),
                     " still answers, this member joins it instead, and writes "

@@ -231,7 +231,7 @@ void LocalServer::Connection::Administer(LocalRequest&& request) {
   reply.id = request.id;
   switch (request.operation) {
     case LocalOperation::kLeave:
-      return service()->Leave(PassOn(request.id), request.is_forced);
+      return LeaveCluster(*service(), request.is_forced, PassOn(request.id));
     case LocalOperation::kTransferLeader:
       return TransferLeader(*service(), std::move(request.member),
                             PassOn(request.id));

@@ -166,7 +166,7 @@ LocalOperation ToOperation(Reader& reader, local::wire::Operation operation) {
   if (operation == Wire::AcquireWithTerms) return LocalOperation::kAcquire;
   if (operation == Wire::HandOver) return LocalOperation::kRelease;
   return ToEnum(reader, static_cast<uint8_t>(operation),
-                LocalOperation::kAwaitNotices, "operation");
+                LocalOperation::kFinalizeUpgrade, "operation");
 }
 
 LeaseRequest ToLeaseRequest(Reader& reader,
@@ -208,7 +208,22 @@ MemberInfo ToMember(Reader& reader, const local::wire::Member& member) {
           .address = ToAddress(member.address()),
           .state = ToEnum(reader, member.state(), MemberState::kLeft, "state"),
           .role = ToEnum(reader, member.role(), MemberRole::kLeader, "role"),
-          .zone = reader.Text(member.zone(), kTextBytesMax, "zone")};
+          .zone = reader.Text(member.zone(), kTextBytesMax, "zone"),
+          .release = reader.Text(member.release(), kTextBytesMax, "release")};
+}
+
+UpgradeStatus ToUpgrade(Reader& reader, const local::wire::Upgrade* upgrade) {
+  if (upgrade == nullptr) return {};
+  return {.state = ToEnum(reader, upgrade->state(), UpgradeStatus::State::kHeld,
+                          "upgrade"),
+          .is_held = upgrade->is_held(),
+          .pending = reader.Texts(upgrade->pending(), kProblemsMax,
+                                  kTextBytesMax, "pending"),
+          .finalizes_in = absl::Nanoseconds(upgrade->finalizes_in_ns()),
+          .older = reader.Texts(upgrade->older(), limits::kMembersMax,
+                                kTextBytesMax, "older"),
+          .members = reader.Tables(upgrade->members(), limits::kMembersMax,
+                                   "members", ToMember)};
 }
 
 Survival ToSurvival(Reader& reader, const local::wire::Survival* survival) {
@@ -276,70 +291,75 @@ Measures ToMeasures(const flatbuffers::Vector<int64_t>* numbers) {
 }
 
 AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
-  return {.id = ToId<NodeId>(status.id()),
-          .name = reader.Text(status.name(), kTextBytesMax, "name"),
-          .address = ToAddress(status.address()),
-          .cluster = ToId<ClusterId>(status.cluster()),
-          .cluster_name =
-              reader.Text(status.cluster_name(), kTextBytesMax, "cluster_name"),
-          .token_base = ToToken(reader, status.token_base()),
-          .standing = {.joined = status.joined(),
-                       .has_leader = status.has_leader(),
-                       .has_session = status.has_session(),
-                       .was_kicked = status.was_kicked()},
-          .is_leaving = status.is_leaving(),
-          .role = ToEnum(reader, status.role(), MemberRole::kLeader, "role"),
-          .term = Term(status.term()),
-          .leader = ToId<NodeId>(status.leader()),
-          .commit = LogIndex(status.commit()),
-          .applied = LogIndex(status.applied()),
-          .members_alive = status.members_alive(),
-          .memory = ToMemory(reader, status),
-          .seeds = reader.Structs(status.seeds(), limits::kSeedsMax, "seeds",
-                                  [](const local::wire::Address& address) {
-                                    return ToAddress(&address);
-                                  }),
-          .quarantine = absl::Nanoseconds(status.quarantine_ns()),
-          .session_ttl_max = absl::Nanoseconds(status.session_ttl_max_ns()),
-          .survival = ToSurvival(reader, status.survival()),
-          .outage = ToOutage(reader, status.outage()),
-          .locks = status.locks(),
-          .elections_won = status.elections_won(),
-          .snapshots_sent = status.snapshots_sent(),
-          .snapshots_installed = status.snapshots_installed(),
-          .undecodable = status.undecodable(),
-          .other_version = status.other_version(),
-          .other_cluster = status.other_cluster(),
-          .other_name = status.other_name(),
-          .misaddressed = status.misaddressed(),
-          .impersonations = status.impersonations(),
-          .unasked = status.unasked(),
-          .streams_malformed = status.streams_malformed(),
-          .without_key = status.without_key(),
-          .strangers_refused = status.strangers_refused(),
-          .members_refused = status.members_refused(),
-          .streams_closed = status.streams_closed(),
-          .streams_refused = status.streams_refused(),
-          .links_stuck = status.links_stuck(),
-          .frames_received = status.frames_received(),
-          .datagrams_received = status.datagrams_received(),
-          .longest_turn = absl::Nanoseconds(status.longest_turn_ns()),
-          .busiest_turn = absl::Nanoseconds(status.busiest_turn_ns()),
-          .saves = {.saves = status.saves(),
-                    .total = absl::Nanoseconds(status.saving_ns()),
-                    .longest = absl::Nanoseconds(status.longest_save_ns())},
-          .local_malformed = status.local_malformed(),
-          .problems = reader.Tables(
-              status.problems(), kProblemsMax, "problems",
-              [](Reader& reader, const flatbuffers::String& problem) {
-                return reader.Text(&problem, kTextBytesMax, "problem");
-              }),
-          .token_bound = ToToken(reader, status.token_bound()),
-          .token_lead = absl::Nanoseconds(status.token_lead_ns()),
-          .zone = reader.Text(status.zone(), kTextBytesMax, "zone"),
-          .stalled = absl::Nanoseconds(status.stalled_ns()),
-          .election_timeout = absl::Nanoseconds(status.election_timeout_ns()),
-          .round_trip = absl::Nanoseconds(status.round_trip_ns())};
+  return {
+      .id = ToId<NodeId>(status.id()),
+      .name = reader.Text(status.name(), kTextBytesMax, "name"),
+      .address = ToAddress(status.address()),
+      .cluster = ToId<ClusterId>(status.cluster()),
+      .cluster_name =
+          reader.Text(status.cluster_name(), kTextBytesMax, "cluster_name"),
+      .token_base = ToToken(reader, status.token_base()),
+      .standing = {.joined = status.joined(),
+                   .has_leader = status.has_leader(),
+                   .has_session = status.has_session(),
+                   .was_kicked = status.was_kicked()},
+      .is_leaving = status.is_leaving(),
+      .role = ToEnum(reader, status.role(), MemberRole::kLeader, "role"),
+      .term = Term(status.term()),
+      .leader = ToId<NodeId>(status.leader()),
+      .commit = LogIndex(status.commit()),
+      .applied = LogIndex(status.applied()),
+      .members_alive = status.members_alive(),
+      .memory = ToMemory(reader, status),
+      .seeds = reader.Structs(status.seeds(), limits::kSeedsMax, "seeds",
+                              [](const local::wire::Address& address) {
+                                return ToAddress(&address);
+                              }),
+      .quarantine = absl::Nanoseconds(status.quarantine_ns()),
+      .session_ttl_max = absl::Nanoseconds(status.session_ttl_max_ns()),
+      .survival = ToSurvival(reader, status.survival()),
+      .outage = ToOutage(reader, status.outage()),
+      .locks = status.locks(),
+      .elections_won = status.elections_won(),
+      .snapshots_sent = status.snapshots_sent(),
+      .snapshots_installed = status.snapshots_installed(),
+      .undecodable = status.undecodable(),
+      .other_version = status.other_version(),
+      .other_cluster = status.other_cluster(),
+      .other_name = status.other_name(),
+      .misaddressed = status.misaddressed(),
+      .impersonations = status.impersonations(),
+      .unasked = status.unasked(),
+      .streams_malformed = status.streams_malformed(),
+      .without_key = status.without_key(),
+      .strangers_refused = status.strangers_refused(),
+      .members_refused = status.members_refused(),
+      .streams_closed = status.streams_closed(),
+      .streams_refused = status.streams_refused(),
+      .links_stuck = status.links_stuck(),
+      .frames_received = status.frames_received(),
+      .datagrams_received = status.datagrams_received(),
+      .longest_turn = absl::Nanoseconds(status.longest_turn_ns()),
+      .busiest_turn = absl::Nanoseconds(status.busiest_turn_ns()),
+      .saves = {.saves = status.saves(),
+                .total = absl::Nanoseconds(status.saving_ns()),
+                .longest = absl::Nanoseconds(status.longest_save_ns())},
+      .local_malformed = status.local_malformed(),
+      .problems = reader.Tables(
+          status.problems(), kProblemsMax, "problems",
+          [](Reader& reader, const flatbuffers::String& problem) {
+            return reader.Text(&problem, kTextBytesMax, "problem");
+          }),
+      .token_bound = ToToken(reader, status.token_bound()),
+      .token_lead = absl::Nanoseconds(status.token_lead_ns()),
+      .zone = reader.Text(status.zone(), kTextBytesMax, "zone"),
+      .stalled = absl::Nanoseconds(status.stalled_ns()),
+      .election_timeout = absl::Nanoseconds(status.election_timeout_ns()),
+      .round_trip = absl::Nanoseconds(status.round_trip_ns()),
+      .release = reader.Text(status.release(), kTextBytesMax, "release"),
+      .upgrade = ToUpgrade(reader, status.upgrade()),
+      .orphaned_values = reader.Texts(status.orphaned_values(), kProblemsMax,
+                                      kTextBytesMax, "orphaned_values")};
 }
 
 // Null if `bytes` are no message of ours.

@@ -70,11 +70,12 @@ Offset<local::wire::Waiter> ToWire(Writer& writer, const WaiterInfo& waiter) {
 Offset<local::wire::Member> ToWire(Writer& writer, const MemberInfo& member) {
   const auto name = writer.Text(member.name);
   const auto zone = writer.Text(member.zone);
+  const auto release = writer.Text(member.release);
   const local::wire::WideId id = ToWire(member.id);
   const local::wire::Address address = ToWire(member.address);
-  return local::wire::CreateMember(writer.builder(), &id, name, &address,
-                                   static_cast<uint8_t>(member.state),
-                                   static_cast<uint8_t>(member.role), zone);
+  return local::wire::CreateMember(
+      writer.builder(), &id, name, &address, static_cast<uint8_t>(member.state),
+      static_cast<uint8_t>(member.role), zone, release);
 }
 
 local::wire::Cursor ToWire(const EventCursor& cursor) {
@@ -146,6 +147,16 @@ template <typename Item>
   std::vector<Table> tables;
   for (const Item& item : items) tables.push_back(ToWire(writer, item));
   return writer.builder().CreateVector(tables);
+}
+
+Offset<local::wire::Upgrade> ToWire(Writer& writer,
+                                    const UpgradeStatus& upgrade) {
+  const auto pending = writer.Texts(upgrade.pending);
+  const auto older = writer.Texts(upgrade.older);
+  const auto members = ListToWire(writer, upgrade.members);
+  return local::wire::CreateUpgrade(
+      writer.builder(), static_cast<uint8_t>(upgrade.state), upgrade.is_held,
+      pending, absl::ToInt64Nanoseconds(upgrade.finalizes_in), older, members);
 }
 
 local::wire::Operation OperationOf(const LocalRequest& request) {
@@ -226,7 +237,14 @@ Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
   if (status.measures.revocations == 0) numbers.pop_back();
   const auto measures = writer.builder().CreateVector(numbers);
   const auto zone = writer.Text(status.zone);
+  const auto release = writer.Text(status.release);
+  const auto upgrade =
+      status.release.empty() ? 0 : ToWire(writer, status.upgrade);
+  const auto orphaned_values = writer.Texts(status.orphaned_values);
   local::wire::StatusBuilder out(writer.builder());
+  out.add_release(release);
+  out.add_upgrade(upgrade);
+  out.add_orphaned_values(orphaned_values);
   out.add_zone(zone);
   out.add_stalled_ns(absl::ToInt64Nanoseconds(status.stalled));
   out.add_election_timeout_ns(

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "engine/types/request.h"
+#include "io/telemetry/survival_text.h"
 
 namespace cachalot {
 namespace {
@@ -123,6 +124,26 @@ void KickMember(LockService& service, std::string who,
         }
         service.Ask(KickRequest{.member = member->id}, std::move(done));
       });
+}
+
+void LeaveCluster(LockService& service, bool is_forced,
+                  LockService::AnswerCallback done) {
+  service.Leave(
+      [&service, done = std::move(done)](Answer answer) mutable {
+        if (answer.outcome != Outcome::kOk) return done(std::move(answer));
+        const AgentStatus status = service.Status();
+        for (const Survival::Voter& voter : status.survival.voters) {
+          if (voter.is_outgoing || voter.id == status.id) continue;
+          answer.members.push_back({.id = voter.id,
+                                    .name = voter.name,
+                                    .address = voter.address,
+                                    .role = MemberRole::kVoter});
+        }
+        if (!status.survival.voters.empty())
+          answer.text = DescribeRemainingVoters(answer.members.size());
+        done(std::move(answer));
+      },
+      is_forced);
 }
 
 }  // namespace cachalot

@@ -34,6 +34,11 @@ void TransferLeader(LockService& service, std::string who,
 void KickMember(LockService& service, std::string who,
                 LockService::AnswerCallback done);
 
+// LockService::Leave(). If the member has left and knows the remaining voters,
+// Answer::members lists them, and Answer::text describes them.
+void LeaveCluster(LockService& service, bool is_forced,
+                  LockService::AnswerCallback done);
+
 }  // namespace cachalot
 
 #endif  // IO_SERVICE_ADMINISTRATION_H_

@@ -111,6 +111,10 @@ struct AgentStatus {
   absl::Duration stalled;
   absl::Duration election_timeout;  // in force
   absl::Duration round_trip;  // from this voter to a quorum; zero: unknown
+  std::string release;        // empty before 0.11.0
+  UpgradeStatus upgrade;
+  // The files with values that no running cluster is known to have.
+  std::vector<std::string> orphaned_values;
 };
 
 // Whether locks can be taken through that node.

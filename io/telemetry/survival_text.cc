@@ -173,4 +173,12 @@ std::string DescribeSplit(const SplitFound& split) {
                       other, "; to keep this one, do the same there");
 }
 
+std::string DescribeRemainingVoters(size_t voters) {
+  if (voters == 0) return "0 voters remain, so the cluster has ended";
+  return absl::StrCat(
+      voters, voters == 1 ? " voter remains" : " voters remain",
+      voters < 3 ? ", so the cluster tolerates no failure; three members would"
+                 : "");
+}
+
 }  // namespace cachalot

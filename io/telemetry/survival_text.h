@@ -41,6 +41,9 @@ absl::string_view OutageKindName(Outage::Kind kind);
 // about it. A sentence for people.
 std::string DescribeSplit(const SplitFound& split);
 
+// After a member has left or was kicked: "3 voters remain".
+std::string DescribeRemainingVoters(size_t voters);
+
 }  // namespace cachalot
 
 #endif  // IO_TELEMETRY_SURVIVAL_TEXT_H_

@@ -557,7 +557,7 @@ constexpr std::pair<const char*, const char*> kCommandGroups[] = {
     {"Inspect", "locks members status why watch top monitor replay journal"},
     {"Operate a cluster",
      "agent leave transfer-leader kick stop recover snapshot end-quarantine "
-     "raise-tokens"},
+     "raise-tokens upgrade"},
     {"Security", "key cert access"}};
 
 int Main(int argc, char** argv) {

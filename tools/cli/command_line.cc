@@ -120,6 +120,25 @@ void AddSnapshot(CLI::App& app, CommandLine& line) {
   });
 }
 
+void AddUpgrade(CLI::App& app, CommandLine& line) {
+  CLI::App& command =
+      AddCommand(app, "upgrade",
+                 "Show, hold or finalize an upgrade of the cluster\n\n"
+                 "Members can be rolled back until the upgrade is finalized. "
+                 "That happens seven days after the last member is upgraded. "
+                 "`hold` prevents it until `resume` or `finalize`.",
+                 "cachalot upgrade hold\n"
+                 "  cachalot upgrade finalize --yes");
+  AddWhat(command, line.admin.what, {"status", "hold", "resume", "finalize"});
+  command.add_flag("--yes", line.admin.yes,
+                   "for finalize: confirm that no member will be rolled back");
+  AddAgentOptions(command, line.client);
+  command.add_flag("--json", line.client.json,
+                   "print the result as one line of JSON");
+  command.callback(
+      [&line] { line.exit_code = ManageUpgrade(line.client, line.admin); });
+}
+
 void AddKeyCommand(CLI::App& app, CommandLine& line) {
   CLI::App& command = AddCommand(
       app, "key",
@@ -351,8 +370,9 @@ void AddAgent(CLI::App& app, CommandLine& line) {
 }
 
 void AddOperatorCommands(CLI::App& app, CommandLine& line) {
-  for (const auto add : {AddJobs, AddTop, AddMonitor, AddReplay, AddJournal,
-                         AddSnapshot, AddKeyCommand, AddCert, AddAccess}) {
+  for (const auto add :
+       {AddJobs, AddTop, AddMonitor, AddReplay, AddJournal, AddSnapshot,
+        AddUpgrade, AddKeyCommand, AddCert, AddAccess}) {
     add(app, line);
   }
 }

@@ -22,6 +22,7 @@
 #include "tools/cli/commands/monitor_command.h"
 #include "tools/cli/commands/security_commands.h"
 #include "tools/cli/commands/snapshot_command.h"
+#include "tools/cli/commands/upgrade_command.h"
 #include "tools/cli/run/recipe_commands.h"
 #include "tools/cli/run/run_command.h"
 #include "tools/replay/replay_command.h"

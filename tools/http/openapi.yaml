@@ -1040,6 +1040,7 @@ components:
         role: {$ref: "#/components/schemas/Role"}
         zone: {type: string, description: Empty if the member names no zone.}
         zone_base64: {$ref: "#/components/schemas/Base64"}
+        release: {type: string, description: Empty if it is not known.}
     Role:
       type: string
       enum: [member, learner, voter, leader]

@@ -48,6 +48,13 @@ groups:
         annotations:
           summary: "Two clusters grant the same locks"
           action: "Mend the network between them; `cachalot status` then names both. Check what the locks protect."
+      - alert: CachalotValuesOrphaned
+        expr: cachalot_orphaned_value_files > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has stored values that its cluster lacks"
+          action: "`cachalot status` there names the file. Restore what is needed, and then remove it."
       - alert: CachalotProblem
         expr: cachalot_problems > 0
         for: 5m

@@ -210,6 +210,13 @@ std::string FormatMetrics(const AgentStatus& status,
   metrics.Gauge("cachalot_quarantine_seconds",
                 "Time until a new cluster starts to grant locks.",
                 status.quarantine);
+  metrics.Gauge(
+      "cachalot_orphaned_value_files",
+      "Files with stored values that no running cluster is known to have.",
+      status.orphaned_values.size());
+  metrics.Gauge("cachalot_upgrade_pending_features",
+                "Features that wait until an upgrade is finalized.",
+                status.upgrade.pending.size());
   metrics.Gauge("cachalot_problems",
                 "Number of problems that `cachalot status` reports.",
                 status.problems.size());

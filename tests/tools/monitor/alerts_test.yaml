@@ -1,6 +1,22 @@
 # For `promtool test rules`. Two agents report each job.
 rule_files: [../../../tools/monitor/alerts.yaml]
 tests:
+  - name: orphaned values alert until their file is removed, and a rejoining member does not
+    interval: 1m
+    input_series:
+      - series: cachalot_orphaned_value_files{job="cachalot", instance="a"}
+        values: 0 1 0 0 1x600 0x5
+    alert_rule_test:
+      - {alertname: CachalotValuesOrphaned, eval_time: 1m, exp_alerts: []}
+      - alertname: CachalotValuesOrphaned
+        eval_time: 10h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: cachalot, instance: a}
+            exp_annotations:
+              summary: a has stored values that its cluster lacks
+              action: "`cachalot status` there names the file. Restore what is needed, and then remove it."
+      - {alertname: CachalotValuesOrphaned, eval_time: 10h6m, exp_alerts: []}
+
   - name: a nightly job fails, and alerts until it succeeds
     interval: 1m
     input_series:

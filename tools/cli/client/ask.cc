@@ -297,4 +297,15 @@ absl::StatusOr<FencingToken> ParseToken(absl::string_view typed) {
                    "- 1, as printed by lock and try"));
 }
 
+std::optional<LocalReply> AskQuietly(const ClientOptions& options,
+                                     LocalRequest request) {
+  const auto client =
+      ConnectToAgent(options, WaitDeadline::After(options.timeout));
+  if (!client.ok()) return std::nullopt;
+  absl::StatusOr<LocalReply> reply =
+      (*client)->Call(std::move(request), options.timeout);
+  if (!reply.ok() || reply->answer.outcome != Outcome::kOk) return std::nullopt;
+  return *std::move(reply);
+}
+
 }  // namespace cachalot::tools

@@ -95,6 +95,10 @@ Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
 // False if it still runs after `patience`, or an interrupt came.
 bool HasEnded(const Asked& asked, absl::Duration patience);
 
+// For an addition to a command's output. Nothing unless the answer is kOk.
+std::optional<LocalReply> AskQuietly(const ClientOptions& options,
+                                     LocalRequest request);
+
 // Prints that the request was not granted, for people or for machines.
 ExitCode Refuse(const ClientOptions& options, absl::string_view doing,
                 const Answer& answer);

@@ -111,6 +111,7 @@ Json MemberToJson(const MemberInfo& member) {
   body["state"] = MemberStateName(member.state);
   body["role"] = MemberRoleName(member.role);
   AddText(body, "zone", member.zone);
+  body["release"] = member.release;
   return body;
 }
 

@@ -9,6 +9,7 @@
 #include "engine/types/survival.h"
 #include "io/telemetry/survival_text.h"
 #include "tools/cli/client/memory_text.h"
+#include "tools/cli/client/upgrade_text.h"
 #include "tools/monitor/dropped.h"
 
 namespace cachalot::tools {
@@ -101,6 +102,9 @@ Json StatusToJson(const AgentStatus& status) {
   body["survival"] = SurvivalToJson(status.survival);
   body["outage"] = OutageToJson(status.outage);
   body["problems"] = status.problems;
+  body["release"] = status.release;
+  body["upgrade"] = UpgradeToJson(status.upgrade);
+  body["orphaned_values"] = status.orphaned_values;
   AddText(body, "state_dir", status.memory.state_dir);
   body["remembered"] =
       status.memory.cluster.IsNone() ? "" : status.memory.cluster.ToString();

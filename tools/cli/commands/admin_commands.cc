@@ -1,5 +1,9 @@
 #include "tools/cli/commands/admin_commands.h"
 
+#include <cstddef>
+#include <optional>
+
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -9,6 +13,7 @@
 #include "engine/types/request.h"
 #include "io/local/protocol.h"
 #include "io/os/escape.h"
+#include "io/telemetry/survival_text.h"
 #include "tools/base/json_text.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
@@ -36,6 +41,16 @@ Json OutcomeWith(const MemberInfo& member) {
 std::string InWords(const MemberInfo& member) {
   return absl::StrCat(Escape(member.name), " (", member.id.ToShortString(),
                       " at ", member.address.ToString(), ")");
+}
+
+// As the leader has them; nothing if it does not answer.
+std::optional<size_t> CountVoters(const ClientOptions& options) {
+  const std::optional<LocalReply> reply =
+      AskQuietly(options, {.operation = LocalOperation::kListMembers});
+  if (!reply.has_value()) return std::nullopt;
+  return absl::c_count_if(reply->answer.members, [](const MemberInfo& member) {
+    return member.role >= MemberRole::kVoter;
+  });
 }
 
 // The status of an agent that knows the orders of release 0.10.0. An older one
@@ -81,8 +96,10 @@ ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
   if (!asked.reply.has_value()) return asked.exit_code;
   const Answer& answer = asked.reply->answer;
   const MemberInfo member = MemberOf(answer);
+  const std::optional<size_t> voters = CountVoters(options);
   if (options.json) {
     Json body = OutcomeWith(member);
+    if (voters.has_value()) body["voters"] = *voters;
     body["remaining_ms"] = absl::ToInt64Milliseconds(answer.remaining);
     return Finish(WriteJson(body));
   }
@@ -94,6 +111,8 @@ ExitCode Kick(const ClientOptions& options, const AdminArguments& arguments) {
   } else {
     absl::StrAppend(&words, "; it holds no locks\n");
   }
+  if (voters.has_value())
+    absl::StrAppend(&words, DescribeRemainingVoters(*voters), "\n");
   return Finish(WriteOutput(words));
 }
 

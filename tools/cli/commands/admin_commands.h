@@ -14,8 +14,9 @@ namespace cachalot::tools {
 struct AdminArguments {
   std::string member;  // a name or an id
   bool force = false;  // stop, leave: even if the quorum is lost
-  bool yes = false;    // recover, end-quarantine: does it
+  bool yes = false;    // recover, end-quarantine, upgrade finalize: does it
   std::string token;   // raise-tokens, as typed
+  std::string what = "status";  // upgrade
 };
 
 // Has `member` lead, or the best of the other voters if it is empty.

@@ -28,6 +28,7 @@
 #include "tools/cli/client/lock_json.h"
 #include "tools/cli/client/memory_text.h"
 #include "tools/cli/client/status_json.h"
+#include "tools/cli/client/upgrade_text.h"
 #include "tools/monitor/dropped.h"
 
 namespace cachalot::tools {
@@ -175,15 +176,25 @@ ExitCode ListMembers(const ClientOptions& options,
       members, [](const auto& member) { return !member.zone.empty(); });
   std::vector<std::string> row = {"NAME", "ADDRESS", "STATE", "ROLE", "ID"};
   if (has_zones) row.emplace_back("ZONE");
+  row.emplace_back("RELEASE");
   Table table(row);
   for (const MemberInfo& member : members) {
     row = {Escape(member.name), member.address.ToString(),
            MemberStateName(member.state), MemberRoleName(member.role),
            member.id.ToShortString()};
     if (has_zones) row.push_back(Escape(member.zone));
+    row.push_back(member.release.empty() ? "-" : Escape(member.release));
     table.Add(row);
   }
-  return Finish(WriteOutput(table.ToString()));
+  const absl::Status written = WriteOutput(table.ToString());
+  // Not on stdout, where scripts count the lines.
+  const std::optional<LocalReply> reply =
+      AskQuietly(options, {.operation = LocalOperation::kStatus});
+  if (reply.has_value() && reply->status.has_value() &&
+      !reply->status->upgrade.pending.empty()) {
+    Complain("upgrade: " + UpgradeInWords(reply->status->upgrade));
+  }
+  return Finish(written);
 }
 
 ExitCode ShowStatus(const ClientOptions& options) {
@@ -217,6 +228,10 @@ ExitCode ShowStatus(const ClientOptions& options) {
                absl::StrCat(
                    "up to ", Words(status.token_lead),
                    " ahead of the clock; older backups may not cover them")});
+  }
+  if (!status.release.empty()) {
+    table.Add({"releases", ReleasesInWords(status.upgrade)});
+    table.Add({"upgrade", UpgradeInWords(status.upgrade)});
   }
   table.Add({"members alive", absl::StrCat(status.members_alive)});
   table.Add({"cluster's voters", DescribeSurvival(status.survival)});
@@ -265,10 +280,14 @@ ExitCode Leave(const ClientOptions& options, bool is_forced) {
   if (!asked.reply.has_value()) return asked.exit_code;
   // An embedding program may have other things to do.
   static_cast<void>(HasEnded(asked, EndPatience()));
+  const Answer& answer = asked.reply->answer;
   if (options.json) {
-    return Finish(WriteJson({{"outcome", OutcomeName(Outcome::kOk)}}));
+    Json body = {{"outcome", OutcomeName(Outcome::kOk)}};
+    if (!answer.text.empty()) body["voters"] = answer.members.size();
+    return Finish(WriteJson(body));
   }
-  return Finish(WriteOutput("left\n"));
+  return Finish(WriteOutput(absl::StrCat("left\n", Escape(answer.text),
+                                         answer.text.empty() ? "" : "\n")));
 }
 
 }  // namespace cachalot::tools

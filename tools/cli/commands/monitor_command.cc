@@ -28,6 +28,7 @@
 #include "tools/cli/client/lock_json.h"
 #include "tools/cli/client/overview.h"
 #include "tools/cli/client/status_json.h"
+#include "tools/cli/client/upgrade_text.h"
 #include "tools/monitor/http_server.h"
 #include "tools/monitor/job_metrics.h"
 #include "tools/monitor/metrics.h"
@@ -150,6 +151,8 @@ Json ToJson(const Overview& view, const std::string& key) {
   body["voters_alive"] = status.survival.alive_count();
   body["deaths"] = status.survival.deaths;
   body["zones"] = ZonesToJson(status.survival);
+  body["upgrade"] =
+      status.upgrade.pending.empty() ? "" : UpgradeInWords(status.upgrade);
   body["members"] = ListToJson(view.members, MemberToJson);
   body["locks"] = ListToJson(view.locks, LockToJson);
   body["more"] = view.has_more_locks;

@@ -164,7 +164,10 @@ function show(view) {
     "Role": (member) => member.role,
     "State": (member) => member.state,
     "Address": (member) => member.address,
+    "Release": (member) => member.release,
   }, (member) => ["suspect", "failed"].includes(member.state));
+  element("upgrade").hidden = !view.upgrade;
+  setText(element("upgrade"), `Upgrade: ${view.upgrade}.`);
   fill("events", view.events, {"Key": link, ...EVENT}, reason);
   showStory(view.story);
 }
