@@ -88,8 +88,12 @@ std::string FindMisplacedVote(const World& world,
   const size_t voters = configuration.voters.size();
   const size_t alive = SumOf(census.voters);
   if (SumOf(census.best) >= 3 && census.worker_votes) return "a worker votes";
+  // No run lasts for the default time until an upgrade is finalized.
+  const bool is_scheduled =
+      configuration.finalize_at != ClusterTime() &&
+      options.finalize_after == NodeOptions().finalize_after;
   // A voter that is down may come back as the old release.
-  if (!census.has_old && alive == voters &&
+  if (!census.has_old && alive == voters && !is_scheduled &&
       configuration.features != options.features) {
     return "a feature is not enabled";
   }

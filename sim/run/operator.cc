@@ -34,6 +34,18 @@ bool Operator::MayBeTold(HostId host) const {
   return true;
 }
 
+void Operator::JoinNewcomers() {
+  for (const HostId host : world_.hosts()) {
+    const Node* const node = world_.node(host);
+    if (node != nullptr && !world_.IsRecovering(host) &&
+        !node->Diagnose().newcomer.IsNone() &&
+        node->FindRecovery() == Recovery::kPossible &&
+        !judge_.MayGoOn(world_, node->identity().cluster)) {
+      world_.Recover(host);
+    }
+  }
+}
+
 bool Operator::CanRecover() const {
   // An uncommitted change of voters can block a cluster that seems able to go
   // on.

@@ -40,6 +40,9 @@ class Operator {
   // machine is told, and no other until that one has a cluster, though it may
   // have crashed meanwhile. The machines in `gone` never start again.
   void OrderRecovery(const std::set<HostId>& gone);
+  // Runs `cachalot recover` at each member that refuses to join a newcomer
+  // although its own cluster is lost, as the member's message advises.
+  void JoinNewcomers();
   // Whether OrderRecovery() has a survivor to tell, now or soon.
   bool CanRecover() const;
   // If the only process that was to bootstrap has ended before its first

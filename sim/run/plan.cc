@@ -325,9 +325,7 @@ void DrawWorkers(Plan& plan, ChoiceSource* choices) {
 
 // The features of release 0.9.0 or 0.9.1.
 uint32_t DrawOldFeatures(Chance& chance) {
-  return chance.Happens(Rate::Percent(50))
-             ? 0
-             : kFeatureFairClaims | kFeaturePortableGrants;
+  return chance.Happens(Rate::Percent(50)) ? 0 : kFeaturesOfRelease091;
 }
 
 // A few clusters follow the rules of an older release.
@@ -353,6 +351,19 @@ void DrawUpgrade(Plan& plan, ChoiceSource* choices) {
     host.node.features = kAllFeatures;
     host.is_old = chance.Happens(Rate::Percent(50));
     host.old_features = DrawOldFeatures(chance);
+  }
+  const bool rolls_back =
+      plan.hosts[0].keeps_disk && chance.Happens(Rate::Percent(50));
+  const absl::Duration soak =
+      chance.Between(absl::Milliseconds(1), absl::Seconds(3));
+  for (HostOptions& host : plan.hosts) {
+    if (!rolls_back) {
+      host.node.finalize_after = soak;
+      continue;
+    }
+    host.is_old = true;
+    host.old_features = kFeaturesOfRelease0100;
+    host.upgrades = HostOptions::Upgrades::kBackAndForth;
   }
   // Once the feature is enabled, an old member cannot take the last vote.
   plan.ends_by_leaving = false;
@@ -515,6 +526,9 @@ void DrawSuccessors(Plan& plan, ChoiceSource* choices) {
       plan.recovers && is_current && plan.judge.one_birth &&
       plan.judge.clocks_in_bound &&
       first.node.consensus.portions.lock_bytes == Portions().lock_bytes;
+  plan.stores_values =
+      first.keeps_disk &&
+      first.node.consensus.portions.lock_bytes == Portions().lock_bytes;
   if (plan.rebuilds) plan.harm += absl::Seconds(15);
   // A short quarantine lets several clusters grant locks in one run, and
   // options exceed it.
@@ -598,9 +612,26 @@ Plan Plan::ForTrial(const WideAreaTrial::Options& trial) {
   return plan;
 }
 
+Plan Plan::ForMistakes(const MistakeTrial::Options& mistakes) {
+  Plan plan;
+  plan.mistakes = mistakes;
+  plan.hosts = MistakeTrial::MakeHosts(mistakes);
+  plan.world.network.datagrams_pass_cuts = false;
+  plan.workload.clients_per_host = 1;
+  plan.workload.think = absl::Seconds(2);
+  plan.workload.has_features = true;
+  plan.judge.clusters_apart = true;
+  return plan;
+}
+
 Plan Plan::Draw(ChoiceSource* choices) {
   if (Chance wide(choices, "plan-wide-area"); wide.Happens(Rate::Percent(3))) {
     Plan plan = ForTrial(WideAreaTrial::Draw(wide));
+    plan.seed = choices->seed();
+    return plan;
+  }
+  if (Chance slips(choices, "plan-mistakes"); slips.Happens(Rate::Percent(4))) {
+    Plan plan = ForMistakes(MistakeTrial::Draw(slips));
     plan.seed = choices->seed();
     return plan;
   }
@@ -679,6 +710,7 @@ std::string Plan::Describe() const {
       node.id_mark != 0 ? ", with certificates" : "",
       node.zone.empty() ? "" : ", in zones",
       trial.has_value() ? ", " + trial->Describe() : "",
+      mistakes.has_value() ? ", whose operator makes mistakes" : "",
       latecomers.empty() ? "" : ", some of which join later",
       hosts.back().is_worker ? ", some of which are workers" : "",
       absl::c_any_of(hosts, [](const auto& host) { return host.is_old; })

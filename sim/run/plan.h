@@ -11,6 +11,7 @@
 #include "sim/agents/random_users.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
+#include "sim/run/mistakes.h"
 #include "sim/run/nemesis.h"
 #include "sim/run/wide_area.h"
 #include "sim/world/choices.h"
@@ -50,7 +51,8 @@ struct Plan {
   // That administrator also saves and restores backups, starts with empty
   // directories, raises the tokens and ends quarantines.
   bool rebuilds = false;
-  bool has_jobs = false;  // there is a JobClient
+  bool has_jobs = false;       // there is a JobClient
+  bool stores_values = false;  // the ValueLedger does, during the faults
   // The healed world must keep locks for longer than a session lasts.
   bool stays_calm = false;
   // Most founders do so without an order (B14). Voters that were cut off may go
@@ -68,9 +70,11 @@ struct Plan {
   absl::Duration zone_round_trip;
   // It takes the place of the faults. All options are then the default ones.
   std::optional<WideAreaTrial::Options> trial;
+  std::optional<MistakeTrial::Options> mistakes;  // in place of the faults, too
 
   static Plan Draw(ChoiceSource* choices);
   static Plan ForTrial(const WideAreaTrial::Options& trial);
+  static Plan ForMistakes(const MistakeTrial::Options& mistakes);
   // The plan in one line, for a person.
   std::string Describe() const;
 };

@@ -22,6 +22,7 @@
 #include "sim/checkers/checkers.h"
 #include "sim/clients/job_client.h"
 #include "sim/clients/relay.h"
+#include "sim/clients/value_ledger.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/lineage.h"
 #include "sim/judge/placement.h"
@@ -70,12 +71,14 @@ class Runner {
         lineage_(&judge_, plan.judge.clocks_in_bound),
         causes_(&judge_),
         jobs_(choices, &judge_),
+        ledger_(&judge_),
         operator_(plan, choices, &world_, &judge_, &jobs_,
                   [this](absl::Duration time) { Wait(time); }) {
     world_.AddWatcher(&judge_);
     world_.AddWatcher(&lineage_);
     world_.AddWatcher(&causes_);
     world_.AddWatcher(&jobs_);
+    world_.AddWatcher(&ledger_);
     world_.AddWatcher(&workload_);
     world_.AddWatcher(&clients_);
     for (Watcher* watcher : options.watchers) {
@@ -137,6 +140,7 @@ class Runner {
   Lineage lineage_;
   RefusalCauses causes_;
   JobClient jobs_;
+  ValueLedger ledger_;
   Operator operator_;
   std::optional<WideAreaTrial> trial_;
   std::optional<Relay> relay_;  // in the healed world
@@ -152,6 +156,14 @@ class Runner {
 RunResult Runner::Run() {
   StartHosts();
   if (trial_.has_value()) trial_->Run();
+  if (plan_.mistakes.has_value()) {
+    MistakeTrial(*plan_.mistakes, choices_,
+                 {world_, judge_, ledger_, operator_,
+                  [this](absl::Duration time) { Wait(time); },
+                  [this] { DemandProgress(); }})
+        .Run();
+  }
+  Chance writers(choices_, "ledger");
   const RealInstant healed = RealInstant() + plan_.quiet + plan_.harm;
   while (judge_.violations().empty() && world_.now() < healed) {
     RunUntil(std::min(healed, world_.now() + RecoveryInterval()),
@@ -159,6 +171,10 @@ RunResult Runner::Run() {
     operator_.OrderRecovery(gone_);
     operator_.ActAtRandom();
     if (plan_.has_jobs) jobs_.Begin(world_);
+    if (plan_.stores_values && writers.Happens(Rate::Percent(40))) {
+      const HostId host(1 + writers.Below(world_.host_count()));
+      if (world_.node(host) != nullptr) ledger_.Store(world_, host);
+    }
   }
   RunResult result;
   if (judge_.violations().empty()) result.excuse = DemandRecovery();
@@ -298,6 +314,7 @@ void Runner::JudgeClients(const Complaint& complaint) {
 
 void Runner::Hear(const Notice& notice) {
   jobs_.Hear(world_, notice);
+  ledger_.Hear(world_, notice);
   if (trial_.has_value()) trial_->Hear(notice);
   if (relay_.has_value()) relay_->Hear(world_, notice);
   if (std::holds_alternative<LeaveCompleted>(notice.what)) {
@@ -366,6 +383,7 @@ bool Runner::AwaitProgress() {
   const RealInstant deadline = world_.now() + plan_.recovery;
   while (judge_.violations().empty() && world_.now() < deadline) {
     if (LockEverywhere() && HasConverged()) return true;
+    operator_.JoinNewcomers();
     operator_.OrderRecovery(gone_);
     Wait(absl::Milliseconds(200));
     StartAll();  // including those that left before the world was healed
@@ -456,7 +474,7 @@ void Runner::RunDrill() {
   for (const HostId host : world_.hosts()) {
     if (!TakesPortableGrants(host)) return;
     const ClusterId cluster = world_.node(host)->identity().cluster;
-    if (judge_.configuration(cluster).features != kAllFeatures) return;
+    if ((judge_.configuration(cluster).features & kFeatureCustody) == 0) return;
     hosts.push_back(host);
   }
   if (SendsLittle() || !plan_.judge.clocks_in_bound) return;

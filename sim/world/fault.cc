@@ -54,7 +54,9 @@ const char* FaultName(Fault fault) {
       "raised tokens",
       "ended quarantine",
       "refused leave",
-      "ended cluster"};
+      "ended cluster",
+      "mistake",
+      "downgrade"};
   return kNames[static_cast<size_t>(fault)];
 }
 

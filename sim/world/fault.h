@@ -64,9 +64,11 @@ enum class Fault : uint8_t {
   kRefusedLeave,
   kEndedCluster,  // all members were told to leave, or a needed voter was
                   // forced to
+  kMistake,       // of the operator: MistakeTrial
+  kDowngrade,     // a machine returns to release 0.10.0
 };
 inline constexpr size_t kNemesisFaultCount = 21;
-inline constexpr size_t kFaultCount = 51;
+inline constexpr size_t kFaultCount = 53;
 
 const char* FaultName(Fault fault);
 

@@ -6,6 +6,7 @@
 
 #include "engine/base/check.h"
 #include "engine/base/checksum.h"
+#include "engine/base/overloaded.h"
 #include "engine/wire/codec.h"
 #include "engine/wire/parcel.h"
 #include "engine/wire/wire_generated.h"
@@ -25,6 +26,26 @@ std::string AsOtherVersion(std::string bytes) {
       Checksum(absl::string_view(bytes.data(), size)));
   std::memcpy(bytes.data() + size, &sum, sizeof(sum));
   return bytes;
+}
+
+std::string AsRelease0100(const std::string& bytes) {
+  if (DecodeParcel(bytes).has_value()) return bytes;
+  Envelope envelope = Decode(bytes).value();
+  envelope.profile.release = 0;
+  envelope.token_clock = FencingToken();
+  std::visit(Overloaded{[](PushPull& list) { list.is_newcomer = false; },
+                        [](MergeQuestion& question) { question.use = {}; },
+                        [](MergeAnswer& answer) { answer.use = {}; },
+                        [](Forward& forward) {
+                          for (Read& read : forward.reads) {
+                            if (std::holds_alternative<FinalizeUpgradeRequest>(
+                                    read.what))
+                              read.what = ListMembersRequest();
+                          }
+                        },
+                        [](auto&) {}},
+             envelope.message);
+  return Encode(envelope);
 }
 
 std::string AsOldRelease(const std::string& bytes, bool has_profiles) {

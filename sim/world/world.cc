@@ -10,6 +10,7 @@
 #include "engine/base/check.h"
 #include "engine/base/overloaded.h"
 #include "engine/base/random.h"
+#include "engine/lifecycle/stored_log.h"
 #include "engine/locks/token_counter.h"
 #include "engine/types/saved_state.h"
 #include "engine/wire/parcel.h"
@@ -108,15 +109,7 @@ void World::Start(HostId id) {
   } else {
     host.disk.Wipe();
   }
-  // A log may come from an upgraded machine, so an old release never opens one.
-  if (host.options.is_old && host.process > 1 &&
-      (saved.has_value() ||
-       Chance(choices_, "upgrade", id.value() * 1000 + host.process)
-           .Happens(Rate::Percent(70)))) {
-    host.options.is_old = false;
-    fault_counts_.AddAll(Fault::kUpgrade);
-    NoteIntervention(id, "is upgraded");
-  }
+  if (host.process > 1) ChooseRelease(id, saved);
   NoteIntervention(id, saved.has_value() ? "starts with its disk" : "starts");
   NodeOptions options = OptionsOfNextProcess(id);
   if (host.disk.contents().identity.node.IsNone()) saved.reset();
@@ -129,6 +122,27 @@ void World::Start(HostId id) {
   for (Watcher* watcher : watchers_) watcher->Started(*this, id);
   // The first turn arms the timers.
   Enqueue(id, TimeAdvanced{});
+}
+
+void World::ChooseRelease(HostId id, const std::optional<SavedState>& saved) {
+  const HostOptions& options = At(id).options;
+  if (options.upgrades == HostOptions::Upgrades::kByOperator) return;
+  // Its cluster has chosen its features, and the older release has them all.
+  const bool may_roll_back =
+      options.upgrades == HostOptions::Upgrades::kBackAndForth &&
+      saved.has_value() && !OpenStoredLog(*saved, 0).ok() &&
+      OpenStoredLog(*saved, options.old_features).ok();
+  const bool may_be_old =
+      may_roll_back || (options.is_old && !saved.has_value());
+  Install(id, may_be_old && !Chance(choices_, "upgrade",
+                                    id.value() * 1000 + At(id).process)
+                                 .Happens(Rate::Percent(70)));
+}
+
+void World::Install(HostId id, bool is_old) {
+  if (std::exchange(At(id).options.is_old, is_old) == is_old) return;
+  fault_counts_.AddAll(is_old ? Fault::kDowngrade : Fault::kUpgrade);
+  NoteIntervention(id, is_old ? "is rolled back" : "is upgraded");
 }
 
 void World::SetWallClock(HostId id) {
@@ -687,10 +701,13 @@ std::string World::InVersionOf(const Host& host, const Address& to,
   const HostOptions& other =
       receiver.has_value() ? At(*receiver).options : from;
   if (!from.is_old && !other.is_old) return bytes;
-  const auto has_profiles = [](const HostOptions& end) {
-    return !end.is_old || end.old_features != 0;
+  const auto features_of = [](const HostOptions& end) {
+    return end.is_old ? end.old_features : kAllFeatures;
   };
-  return AsOldRelease(bytes, has_profiles(from) && has_profiles(other));
+  const uint32_t common = features_of(from) & features_of(other);
+  const std::string known = AsRelease0100(bytes);
+  return common == kFeaturesOfRelease0100 ? known
+                                          : AsOldRelease(known, common != 0);
 }
 
 void World::Save(HostId id, const SaveState& order) {

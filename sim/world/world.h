@@ -53,6 +53,12 @@ struct HostOptions {
   // profiles.
   bool is_old = false;
   uint32_t old_features = 0;
+  enum class Upgrades : uint8_t {
+    kAtRandom,
+    kBackAndForth,  // a restart may also roll it back, if its log allows that
+    kByOperator,    // World::Install()
+  };
+  Upgrades upgrades = Upgrades::kAtRandom;
   // By how much its wall clock is ahead. Nothing: it shows anything at each
   // start.
   std::optional<absl::Duration> wall_error = absl::ZeroDuration();
@@ -153,6 +159,8 @@ class World {
   }
   // Its next process gets NodeOptions::bootstrap if its first one did.
   void BootstrapAgain(HostId host) { At(host).bootstraps = true; }
+  // Chooses the release of its next process. REQUIRES: none runs there.
+  void Install(HostId host, bool is_old);
   // What was saved at one address goes on at the other. REQUIRES: no process
   // runs at either.
   void SwapDisks(HostId a, HostId b);
@@ -338,6 +346,7 @@ class World {
   void Exit(HostId host);
   int64_t WallClockOf(HostId host) const;
   void SetWallClock(HostId host);
+  void ChooseRelease(HostId host, const std::optional<SavedState>& saved);
   NodeOptions OptionsOfNextProcess(HostId host);
   void TraceLine(HostId host, absl::string_view mark, absl::string_view what);
   void NoteIntervention(HostId host, absl::string_view what);

@@ -1,0 +1,367 @@
+#include "sim/run/mistakes.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/node/node.h"
+#include "sim/run/operator.h"
+
+namespace cachalot::sim {
+namespace {
+
+constexpr HostId kFounder = HostId(1);
+// Longer than any lock is valid, and than a member waits for its leader.
+constexpr absl::Duration kLongOutage = absl::Seconds(13);
+constexpr absl::Duration kSoak = absl::Seconds(20);
+
+}  // namespace
+
+MistakeTrial::Options MistakeTrial::Draw(Chance& chance) {
+  Options options = {
+      .machines = chance.Pick(std::vector<uint64_t>{3, 3, 3, 2, 4}),
+      .all_found = chance.Happens(Rate::Percent(40))};
+  if (chance.Happens(Rate::Percent(20)))
+    options.mistakes.push_back(Mistake::kRollback);
+  for (uint64_t count = 1 + chance.Below(3); count > 0; --count) {
+    options.mistakes.push_back(static_cast<Mistake>(
+        chance.Below(static_cast<uint64_t>(Mistake::kLateBackup))));
+  }
+  if (chance.Happens(Rate::Percent(15)))
+    options.mistakes.push_back(Mistake::kLateBackup);
+  return options;
+}
+
+std::vector<HostOptions> MistakeTrial::MakeHosts(const Options& options) {
+  std::vector<HostOptions> hosts;
+  for (const HostId id : HostRange(options.machines)) {
+    HostOptions& host = hosts.emplace_back();
+    host.keeps_disk = host.keeps_memory = true;
+    host.save_delay = {absl::Milliseconds(1), absl::Milliseconds(20)};
+    host.is_old = options.mistakes.front() == Mistake::kRollback;
+    host.old_features = kFeaturesOfRelease0100;
+    host.upgrades = HostOptions::Upgrades::kByOperator;
+    NodeOptions& node = host.node;
+    node.keeps_log = node.is_agent = true;
+    node.lease.promise_max = absl::ZeroDuration();
+    node.validity_max = absl::Seconds(10);
+    node.finalize_after = kSoak;
+    for (const HostId other : HostRange(options.machines)) {
+      if (other == kFounder || options.all_found)
+        node.founders.push_back(HostName(other));
+      if (other != id) node.seeds.push_back(HostAddress(other));
+    }
+  }
+  return hosts;
+}
+
+MistakeTrial::MistakeTrial(Options options, ChoiceSource* choices,
+                           Context context)
+    : options_(std::move(options)),
+      chance_(choices, "mistakes"),
+      run_(std::move(context)),
+      world_(run_.world) {}
+
+void MistakeTrial::Run() {
+  run_.converge();
+  for (const Mistake mistake : options_.mistakes) {
+    if (has_failed()) return;
+    live_.push_back(Store(ShuffledHosts().front()));
+    // Each member gets the value, and stores the addresses of the others.
+    run_.wait(absl::Seconds(6));
+    if (has_failed()) return;
+    world_.fault_counts().AddAll(Fault::kMistake);
+    Make(mistake);
+    run_.converge();
+    for (const std::string& key : live_) {
+      if (!has_failed())
+        Demand(run_.ledger.IsLiveIn(FindCluster(), key),
+               "the cluster lacks " + key);
+    }
+  }
+}
+
+void MistakeTrial::Make(Mistake mistake) {
+  switch (mistake) {
+    case Mistake::kNewcomer:
+    case Mistake::kWrongOrder:
+      return AddNewcomer(mistake == Mistake::kWrongOrder);
+    case Mistake::kStaleDirectory:
+      return StartFromOldCopy();
+    case Mistake::kEmptyMajority:
+    case Mistake::kLateSurvivor:
+      return EmptyTheMajority(mistake == Mistake::kLateSurvivor);
+    case Mistake::kForcedBootstrap:
+      return ForceBootstrap();
+    case Mistake::kAllLeave:
+      return LetAllLeave();
+    case Mistake::kLateBackup:
+      return RestoreLateBackup();
+    case Mistake::kRollback:
+      return UpgradeAndRollBack();
+  }
+}
+
+// --- The mistakes -----------------------------------------------------------
+
+void MistakeTrial::AddNewcomer(bool starts_first) {
+  const ClusterId cluster = FindCluster();
+  const HostId newcomer = PickDispensable();
+  std::vector<HostId> others = ShuffledHosts();
+  std::erase(others, newcomer);
+  const NodeId replaced = world_.node(newcomer)->id();
+  // Two founders both vote, so the operator has to recover their cluster.
+  const bool loses_quorum =
+      run_.judge.configuration(cluster).voters.size() == 2;
+  world_.Crash(newcomer);
+  run_.wait(absl::Seconds(2));
+  if (others.size() > 1 && chance_.Happens(Rate::Percent(70)))
+    world_.Submit(others[0], KickRequest{replaced});
+  const std::string foreign = RunAlone(newcomer);
+  if (starts_first) {
+    for (const HostId host : others) world_.Crash(host);
+    world_.Start(newcomer);
+    for (const HostId host : others) {
+      run_.wait(chance_.Between(absl::ZeroDuration(), 2 * kLongOutage));
+      world_.Start(host);
+    }
+  }
+  run_.converge();
+  if (has_failed() || loses_quorum) return;
+  Demand(FindCluster() == cluster, "a newcomer has ended the cluster");
+  Demand(foreign.empty() || !run_.ledger.IsLiveIn(cluster, foreign),
+         "a newcomer's value has entered a working cluster");
+}
+
+void MistakeTrial::StartFromOldCopy() {
+  const HostId host = PickDispensable();
+  const SavedState copy = world_.disk(host).contents();
+  live_.push_back(Store(host));
+  run_.wait(absl::Seconds(1));
+  // See "Assumptions" in sim/world/README.md.
+  if (world_.FindWitnesses(copy).empty()) return;
+  // The copy has no vote, and two voters need both.
+  const bool loses_quorum =
+      run_.judge.configuration(FindCluster()).voters.size() == 2;
+  world_.Crash(host);
+  world_.RestoreDisk(host, copy);
+  if (!loses_quorum) return;
+  world_.Start(host);
+  Recover(host == kFounder ? HostId(2) : kFounder);
+}
+
+void MistakeTrial::EmptyTheMajority(bool is_survivor_down) {
+  const HostId survivor(2 + chance_.Below(options_.machines - 1));
+  // It would continue alone.
+  if (options_.machines == 2 && world_.node(survivor)->consensus().leads())
+    return;
+  WipeAllBut(survivor);
+  if (is_survivor_down) world_.Crash(survivor);
+  run_.wait(kLongOutage);
+  for (const HostId host : ShuffledHosts()) {
+    if (host != survivor) world_.Start(host);
+  }
+  // The survivor starts after the new cluster, or restarts at any moment.
+  run_.wait(chance_.Between(absl::Seconds(is_survivor_down ? 5 : 1),
+                            absl::Seconds(8)));
+  if (!is_survivor_down && chance_.Happens(Rate::Percent(40)))
+    world_.Crash(survivor);
+  const bool restarts = world_.node(survivor) == nullptr;
+  const bool has_old_log = world_.disk(survivor).pending_values() == nullptr;
+  if (restarts) world_.Start(survivor);
+  if (options_.all_found) {
+    Recover(survivor);  // the others cannot bootstrap without it
+  } else if (restarts && has_old_log) {
+    live_.clear();  // it waits for its leader until the new cluster has opened
+  }
+}
+
+void MistakeTrial::ForceBootstrap() {
+  WipeAllBut(kFounder);
+  world_.Crash(kFounder);
+  run_.wait(absl::Seconds(2));
+  world_.node_options(kFounder).force_bootstrap = true;
+  world_.Start(kFounder);
+  world_.node_options(kFounder).force_bootstrap = false;
+}
+
+void MistakeTrial::LetAllLeave() {
+  for (const HostId host : ShuffledHosts()) {
+    world_.Leave(host, {.is_forced = true});
+    if (!Await("a departure", [&] { return world_.node(host) == nullptr; }))
+      return;
+  }
+  run_.wait(kLongOutage);
+  live_.clear();
+}
+
+// Lineage judges the tokens.
+void MistakeTrial::RestoreLateBackup() {
+  if (options_.machines < 3) return;
+  const HostId late(options_.machines);
+  run_.runbooks.RaiseTokens(kFounder, absl::Hours(1));
+  run_.wait(absl::Seconds(40));
+  world_.Crash(late);
+  world_.WipeDisk(late);
+  run_.converge();
+  if (has_failed()) return;
+  run_.runbooks.SaveBackup(late);
+  WipeAllBut(kFounder);
+  Recover(kFounder);
+  run_.converge();
+  if (!has_failed()) run_.runbooks.Rebuild(/*restores=*/true);
+}
+
+void MistakeTrial::UpgradeAndRollBack() {
+  const ClusterId cluster = FindCluster();
+  const auto is_final = [&] {
+    return run_.judge.configuration(cluster).features == kAllFeatures;
+  };
+  const FencingToken job = TakeLock(kFounder, "upgrade job");
+  const bool is_held = chance_.Happens(Rate::Percent(50));
+  if (is_held) SetHold(true);
+  for (const bool is_old : {false, true, false}) {
+    InstallEverywhere(is_old);
+    run_.wait(is_held ? kSoak + absl::Seconds(2) : kSoak / 2);
+    Demand(!is_final(), "an upgrade was finalized before its time");
+    if (has_failed()) return;
+    live_.push_back(Store(kFounder));
+  }
+  if (chance_.Happens(Rate::Percent(50))) {
+    world_.Submit(ShuffledHosts().front(), FinalizeUpgradeRequest());
+    run_.wait(absl::Seconds(2));
+  } else {
+    if (is_held) SetHold(false);
+    run_.wait(kSoak + absl::Seconds(2));
+  }
+  Demand(is_final(), "an upgrade was not finalized");
+  Demand(!run_.judge.table(cluster)
+              .Get({"upgrade job", job}, ClusterTime())
+              .locks.empty(),
+         "an upgrade or a rollback has lost a lock");
+  world_.Submit(kFounder, ReleaseRequest{
+                              .key = "upgrade job", .token = job, .holder = 1});
+}
+
+// --- What the operator does -------------------------------------------------
+
+std::string MistakeTrial::RunAlone(HostId host) {
+  world_.NoteIntervention(
+      absl::StrCat(HostName(host), " is replaced, and started alone"));
+  world_.WipeDisk(host);
+  NodeOptions& options = world_.node_options(host);
+  const NodeOptions configured = options;
+  options.seeds.clear();
+  options.founders.clear();
+  options.is_own_seed = true;
+  world_.network().Partition(world_.now(), {HostAddress(host)});
+  world_.Start(host);
+  run_.wait(chance_.Between(absl::Seconds(3), kLongOutage));
+  std::string key = chance_.Happens(Rate::Percent(50)) ? Store(host) : "";
+  world_.Crash(host);
+  options = configured;
+  world_.network().Partition(world_.now(), {});
+  return key;
+}
+
+void MistakeTrial::InstallEverywhere(bool is_old) {
+  for (const HostId host : ShuffledHosts()) {
+    if (has_failed()) return;
+    const NodeId id = world_.node(host)->id();
+    world_.Leave(host, {.comes_back = true});
+    if (!Await("a stop", [&] { return world_.node(host) == nullptr; })) return;
+    world_.Install(host, is_old);
+    world_.Start(host);
+    Await("a session",
+          [&] { return world_.node(host)->client().has_session(); });
+    Demand(world_.node(host)->id() == id,
+           "a member has lost its id with its release");
+    run_.wait(absl::Seconds(1));
+  }
+}
+
+void MistakeTrial::SetHold(bool is_held) {
+  const FencingToken token = TakeLock(kFounder, kUpgradeHoldKey);
+  world_.Submit(kFounder,
+                SetValueRequest{kUpgradeHoldKey, token, is_held ? "held" : "",
+                                /*stays=*/true});
+  run_.wait(absl::Seconds(1));
+  world_.Submit(
+      kFounder,
+      ReleaseRequest{.key = kUpgradeHoldKey, .token = token, .holder = 1});
+}
+
+void MistakeTrial::WipeAllBut(HostId survivor) {
+  world_.NoteIntervention(
+      absl::StrCat("only ", HostName(survivor), " keeps its disk"));
+  for (const HostId host : world_.hosts()) {
+    if (host == survivor) continue;
+    world_.Crash(host);
+    world_.WipeDisk(host);
+  }
+}
+
+void MistakeTrial::Recover(HostId survivor) {
+  if (!Await("the loss of the quorum", [&] {
+        return world_.node(survivor)->FindRecovery() == Recovery::kPossible;
+      }))
+    return;
+  world_.Recover(survivor);
+  Await("a recovery", [&] { return !world_.IsRecovering(survivor); });
+}
+
+std::string MistakeTrial::Store(HostId host) {
+  std::string key = run_.ledger.Store(world_, host);
+  Await("the write of " + key, [&] { return run_.ledger.Follows(key); });
+  return key;
+}
+
+FencingToken MistakeTrial::TakeLock(HostId host, const std::string& key) {
+  const RequestId request = world_.Submit(
+      host,
+      AcquireRequest{.key = key,
+                     .ttl = absl::Hours(1),
+                     .portable = {.holder = 1, .attempt = world_.steps()}});
+  FencingToken token;
+  Await("the lock " + key, [&] {
+    if (const auto held = world_.node(host)->client().Find(request))
+      token = held->token;
+    return !token.IsNone();
+  });
+  return token;
+}
+
+// --- Waiting and judging ----------------------------------------------------
+
+bool MistakeTrial::Await(const std::string& what,
+                         absl::FunctionRef<bool()> is_so) {
+  const RealInstant end = world_.now() + absl::Seconds(30);
+  while (!has_failed() && !is_so()) {
+    Demand(world_.now() < end, "the operator has waited 30s for " + what);
+    run_.wait(absl::Milliseconds(50));
+  }
+  return !has_failed();
+}
+
+void MistakeTrial::Demand(bool is_so, const std::string& complaint) {
+  if (!is_so && !has_failed()) run_.judge.Complain(world_, kFounder, complaint);
+}
+
+ClusterId MistakeTrial::FindCluster() const {
+  return world_.node(kFounder)->identity().cluster;
+}
+
+std::vector<HostId> MistakeTrial::ShuffledHosts() {
+  std::vector<HostId> hosts;
+  for (const HostId host : world_.hosts()) hosts.push_back(host);
+  chance_.Shuffle(hosts);
+  return hosts;
+}
+
+HostId MistakeTrial::PickDispensable() {
+  const std::vector<HostId> hosts = ShuffledHosts();
+  return hosts.size() == 2 && world_.node(hosts[0])->consensus().leads()
+             ? hosts[1]
+             : hosts[0];
+}
+
+}  // namespace cachalot::sim
