@@ -50,6 +50,20 @@ absl::Status CannotOpen(const std::string& path, int error) {
       absl::StrCat("cannot open the state directory ", Escape(path)), error);
 }
 
+// Kubernetes opens a volume to the pod's fsGroup at each mount, and sets the
+// set-group-ID bit. Such a directory is made private again.
+bool IsOfVolume(mode_t mode) {
+  return (mode & (S_ISGID | S_IWGRP | S_IWOTH)) == (S_ISGID | S_IWGRP);
+}
+
+absl::Status CheckMode(const std::string& path, mode_t mode) {
+  if ((mode & (S_IWGRP | S_IWOTH)) == 0) return absl::OkStatus();
+  return Unsafe(
+      path, absl::StrFormat(
+                "others may write to it (its mode is %04o); \"chmod go-w\" it",
+                mode & 07777));
+}
+
 absl::Status CheckOwner(const std::string& path, int directory) {
   struct stat status;
   if (fstat(directory, &status) != 0) {
@@ -60,21 +74,11 @@ absl::Status CheckOwner(const std::string& path, int directory) {
                                      ", but this process runs as user ",
                                      geteuid(), "; \"chown\" it"));
   }
-  // Kubernetes opens a volume to the pod's fsGroup at each mount, and sets the
-  // set-group-ID bit. The directory is made private again.
-  const bool is_of_volume =
-      (status.st_mode & (S_ISGID | S_IWGRP | S_IWOTH)) == (S_ISGID | S_IWGRP);
-  if (is_of_volume && status.st_uid == geteuid() &&
+  if (IsOfVolume(status.st_mode) && status.st_uid == geteuid() &&
       fchmod(directory, S_ISGID | S_IRWXU) == 0) {
     return absl::OkStatus();
   }
-  if ((status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-    return Unsafe(path,
-                  absl::StrFormat("others may write to it (its mode is %04o); "
-                                  "\"chmod go-w\" it",
-                                  status.st_mode & 07777));
-  }
-  return absl::OkStatus();
+  return CheckMode(path, status.st_mode);
 }
 
 absl::StatusOr<FileDescriptor> OpenOrMake(const std::string& path) {
@@ -113,6 +117,27 @@ absl::Status UnusableFile(const absl::Status& status, absl::string_view file) {
   }
   return absl::Status(status.code(),
                       absl::StrCat(file, " ", status.message(), advice));
+}
+
+absl::StatusOr<std::optional<Memory>> ReadMemory(
+    int directory, const std::string& path, absl::string_view cluster_name) {
+  const std::string name = absl::StrCat(Escape(path), "/", kFile);
+  const FileDescriptor file(
+      openat(directory, kFile, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  if (!file.is_open()) {
+    if (errno == ENOENT) return std::nullopt;
+    return DiskError(absl::StrCat("cannot open ", name), errno);
+  }
+  const absl::StatusOr<std::string> bytes =
+      ReadRegularFile(file.get(), kMemoryFileBytesMax + 1, name);
+  if (absl::IsDataLoss(bytes.status())) {
+    return absl::DataLossError(
+        absl::StrCat(bytes.status().message(), kDamaged));
+  }
+  if (!bytes.ok()) return bytes.status();
+  absl::StatusOr<Memory> memory = DecodeMemory(cluster_name, *bytes);
+  if (!memory.ok()) return UnusableFile(memory.status(), name);
+  return *std::move(memory);
 }
 
 }  // namespace
@@ -170,25 +195,27 @@ absl::Status StateDir::MakeDirectory(const std::string& path) {
   }
 }
 
+absl::StatusOr<std::optional<Memory>> StateDir::Inspect(
+    absl::string_view path, absl::string_view cluster_name) {
+  while (path.size() > 1 && path.back() == '/') path.remove_suffix(1);
+  const std::string name(path);
+  const FileDescriptor directory = OpenDirectory(name);
+  struct stat status;
+  if (!directory.is_open() || fstat(directory.get(), &status) != 0)
+    return CannotOpen(name, errno);
+  if (absl::Status safe = CheckMode(name, status.st_mode);
+      !safe.ok() && !IsOfVolume(status.st_mode))
+    return safe;
+  return ReadMemory(directory.get(), name, cluster_name);
+}
+
 absl::Status StateDir::Load() {
-  const std::string name = absl::StrCat(Escape(path_), "/", kFile);
-  const FileDescriptor file(openat(
-      directory_.get(), kFile, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (!file.is_open()) {
-    if (errno == ENOENT) return Save(Memory());
-    return DiskError(absl::StrCat("cannot open ", name), errno);
-  }
-  const absl::StatusOr<std::string> bytes =
-      ReadRegularFile(file.get(), kMemoryFileBytesMax + 1, name);
-  if (absl::IsDataLoss(bytes.status())) {
-    return absl::DataLossError(
-        absl::StrCat(bytes.status().message(), kDamaged));
-  }
-  if (!bytes.ok()) return bytes.status();
-  absl::StatusOr<Memory> memory = DecodeMemory(cluster_name_, *bytes);
-  if (!memory.ok()) return UnusableFile(memory.status(), name);
-  if (memory->starts < kStartsMax) ++memory->starts;
-  return Save(*memory);
+  const absl::StatusOr<std::optional<Memory>> found =
+      ReadMemory(directory_.get(), path_, cluster_name_);
+  if (!found.ok()) return found.status();
+  Memory memory = found->value_or(Memory{.starts = 0});
+  if (memory.starts < kStartsMax) ++memory.starts;
+  return Save(memory);
 }
 
 absl::Status StateDir::Save(const Memory& memory) {

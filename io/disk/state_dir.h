@@ -2,6 +2,7 @@
 #define IO_DISK_STATE_DIR_H_
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
@@ -39,6 +40,12 @@ class StateDir {
   // Unimplemented (of a later format), FailedPrecondition (of a cluster of
   // another name), Internal.
   static absl::StatusOr<std::unique_ptr<StateDir>> Open(
+      absl::string_view path, absl::string_view cluster_name);
+
+  // The memory that Open() would read if the directory's owner called it;
+  // nothing if there is none. Changes nothing, and works while the directory is
+  // in use. Errors: as Open().
+  static absl::StatusOr<std::optional<Memory>> Inspect(
       absl::string_view path, absl::string_view cluster_name);
 
   // Makes a directory as Open() does, and none if `path` is there.

@@ -32,12 +32,12 @@ CLI::Option* AddWhat(CLI::App& command, std::string& what,
 
 void AddJournal(CLI::App& app, CommandLine& line) {
   JournalArguments& journal = line.journal;
-  CLI::App& command =
-      AddCommand(app, "journal",
-                 "Verify or dump the journal in an agent's data "
-                 "directory\n\n`verify` summarizes each file and fails if one "
-                 "is damaged. `dump` also lists the records.",
-                 "cachalot journal verify /var/lib/cachalot/locks");
+  CLI::App& command = AddCommand(
+      app, "journal",
+      "Verify or dump the journal in an agent's data "
+      "directory\n\n`verify` summarizes each file, and fails if an agent "
+      "cannot resume from the directory. `dump` lists the records.",
+      "cachalot journal verify /var/lib/cachalot/locks");
   AddWhat(command, journal.what, {"verify", "dump"})->required();
   AddOperand(command, "directory", journal.directory,
              "the --data-dir of the agent")

@@ -12,6 +12,7 @@
 #include "engine/storage/journal.h"
 #include "engine/types/saved_state.h"
 #include "io/disk/journal_dir.h"
+#include "io/disk/offline.h"
 #include "io/os/escape.h"
 #include "tools/base/json_text.h"
 #include "tools/base/output.h"
@@ -164,7 +165,7 @@ absl::StatusOr<std::vector<Shown>> ShowAll(const JournalArguments& arguments) {
   const absl::StatusOr<std::vector<File>> files =
       JournalDir::ReadFiles(arguments.directory);
   if (!files.ok()) return files.status();
-  if (files->empty()) {
+  if (files->empty() && arguments.what == "dump") {
     return absl::InvalidArgumentError(
         absl::StrCat(Escape(arguments.directory),
                      " contains no journal: pass the --data-dir of an agent"));
@@ -178,6 +179,27 @@ bool IsSound(const absl::StatusOr<std::vector<Shown>>& all) {
   return all.ok() && absl::c_all_of(*all, [](const Shown& shown) {
            return shown.status.ok();
          });
+}
+
+ExitCode VerifyDirectory(const JournalArguments& arguments,
+                         const std::vector<Shown>& journals) {
+  // The error of the newest file has been printed. Older ones are not needed.
+  if (!journals.empty() && !journals.front().status.ok())
+    return ExitCode::kRefused;
+  absl::Status status = CheckDirectory(arguments.directory, arguments.cluster);
+  if (!status.ok())
+    status = CheckDirectory(arguments.directory,
+                            arguments.cluster);  // an agent may be writing
+  if (!status.ok()) {
+    Complain(status.message());
+    return absl::IsNotFound(status) ? ExitCode::kInvalid : ExitCode::kRefused;
+  }
+  if (journals.empty()) {
+    Complain(absl::StrCat(Escape(arguments.directory),
+                          " is intact, but contains no journal: an agent "
+                          "starts from it as a new member"));
+  }
+  return ExitCode::kOk;
 }
 
 }  // namespace
@@ -197,6 +219,7 @@ ExitCode ShowJournal(const JournalArguments& arguments) {
     if (!written.ok()) return Finish(written);
     if (!shown.status.ok()) Complain(shown.status.message());
   }
+  if (arguments.what == "verify") return VerifyDirectory(arguments, *all);
   return IsSound(all) ? ExitCode::kOk : ExitCode::kRefused;
 }
 

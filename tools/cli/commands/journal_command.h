@@ -15,8 +15,8 @@ struct JournalArguments {
   bool json = false;
 };
 
-// Prints what the files of a journal say. Changes nothing. kRefused if one of
-// them is damaged, or of another cluster.
+// Prints what the files of a journal say. Changes nothing. kRefused if an agent
+// cannot resume from the directory or, for "dump", if any file is damaged.
 ExitCode ShowJournal(const JournalArguments& arguments);
 
 }  // namespace cachalot::tools
