@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -60,14 +61,29 @@ absl::Status RequireFile(const std::string& path) {
       " is not a regular file and will not be replaced: use another path"));
 }
 
+// Two processes that write to one path would mix their bytes. The other one may
+// also have renamed the file since it was opened.
+bool IsOnlyWriter(int file, const std::string& path) {
+  struct stat opened;
+  struct stat named;
+  return (flock(file, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) &&
+         fstat(file, &opened) == 0 && lstat(path.c_str(), &named) == 0 &&
+         opened.st_ino == named.st_ino;
+}
+
 absl::Status ReplaceFile(const std::string& path, absl::string_view bytes) {
   const std::string begun = absl::StrCat(path, ".new");
   const std::string doing = absl::StrCat("cannot write ", Escape(path));
   const FileDescriptor file(
-      open(begun.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC,
-           0600));
+      open(begun.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
   if (!file.is_open()) return DiskError(doing, errno);
-  absl::Status written = WriteBytes(file.get(), 0, bytes, doing);
+  if (!IsOnlyWriter(file.get(), begun)) {
+    return absl::UnavailableError(
+        absl::StrCat(doing, ": another process is writing it; try again"));
+  }
+  absl::Status written = ftruncate(file.get(), 0) == 0
+                             ? WriteBytes(file.get(), 0, bytes, doing)
+                             : DiskError(doing, errno);
   if (written.ok() &&
       (fsync(file.get()) != 0 || rename(begun.c_str(), path.c_str()) != 0)) {
     written = DiskError(doing, errno);

@@ -92,31 +92,48 @@ void AddMonitor(CLI::App& app, CommandLine& line) {
 
 void AddSnapshot(CLI::App& app, CommandLine& line) {
   SnapshotArguments& snapshot = line.snapshot;
-  CLI::App& command =
-      AddCommand(app, "snapshot",
-                 "Back up values and the highest token, or restore them\n\n"
-                 "`restore` creates a directory from which an agent bootstraps "
-                 "a new cluster with higher tokens. A backup contains the "
-                 "values that were set with --stay, and no locks.",
-                 "cachalot snapshot save /backup/locks\n"
-                 "  cachalot snapshot restore /backup/locks /var/lib/locks");
-  AddWhat(command, snapshot.what, {"save", "restore"})->required();
+  CLI::App& command = AddCommand(
+      app, "snapshot",
+      "Back up values and the highest token, or restore them\n\n"
+      "`restore` creates a directory from which an agent bootstraps "
+      "a new cluster with higher tokens. A backup contains the "
+      "values that were set with --stay, and no locks. `show` prints them.",
+      "cachalot snapshot save /backup/locks\n"
+      "  cachalot snapshot restore /backup/locks /var/lib/locks");
+  AddWhat(command, snapshot.what, {"save", "restore", "show"})->required();
   AddOperand(command, "file", snapshot.file, "the backup file")->required();
   AddOperand(command, "directory", snapshot.directory,
              "for restore: the --state-dir or --data-dir, which must be "
              "missing or empty; if it exists, its owner gets the files");
   AddOption(command, "--cluster", "NAME", snapshot.cluster,
-            "for restore: the name of the cluster [cachalot]");
+            "the name of the cluster, unless an agent is asked [cachalot]");
+  CLI::Option* const from = AddOption(
+      command, "--from", "PATH", snapshot.from,
+      "for save: read this data directory or journal file, and ask no agent");
+  command
+      .add_flag("--tokens-only", snapshot.is_tokens_only,
+                "for save: leave out the values")
+      ->excludes(from);
+  command.add_flag("--json", line.client.json,
+                   "for show: print one line of JSON");
   AddAgentOptions(command, line.client);
   command.callback([&line] {
     const bool restores = line.snapshot.what == "restore";
     if (restores == line.snapshot.directory.empty()) {
       throw CLI::ValidationError(
           restores ? "restore requires a directory after the file"
-                   : "save does not take a directory");
+                   : line.snapshot.what + " does not take a directory");
     }
+    const bool saves = line.snapshot.what == "save";
+    if (!saves &&
+        (line.snapshot.is_tokens_only || !line.snapshot.from.empty())) {
+      throw CLI::ValidationError("--from and --tokens-only are for save");
+    }
+    if ((saves || restores) && line.client.json)
+      throw CLI::ValidationError("--json is for show");
     line.exit_code = restores ? RestoreSnapshot(line.snapshot)
-                              : SaveSnapshot(line.client, line.snapshot);
+                     : saves  ? SaveSnapshot(line.client, line.snapshot)
+                              : ShowSnapshot(line.snapshot, line.client.json);
   });
 }
 

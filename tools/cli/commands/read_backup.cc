@@ -95,7 +95,10 @@ absl::StatusOr<Backup> Download(LocalClient& client,
     file += part->backup;
     more = part->answer.more;
   }
-  return DecodeBackup(agent.cluster_name, file);
+  absl::StatusOr<Backup> backup = DecodeBackup(agent.cluster_name, file);
+  if (backup.ok()) return backup;
+  return absl::UnavailableError(
+      absl::StrCat("the agent's backup ", backup.status().message()));
 }
 
 // An agent of a release before 0.10.0 shows its last token only in a grant. The
@@ -123,7 +126,7 @@ absl::StatusOr<Backup> AskOldAgent(LocalClient& client,
 }  // namespace
 
 absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
-                                  const AgentStatus& agent) {
+                                  const AgentStatus& agent, bool with_values) {
   const auto connect = [&options] {
     return ConnectToAgent(options, WaitDeadline::After(options.timeout));
   };
@@ -133,8 +136,11 @@ absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
   // Before the token, so that it is above those that have written the values.
   absl::StatusOr<KeptValues> values =
       absl::UnavailableError("the quorum is lost");
-  if (is_old || agent.outage.kind != Outage::Kind::kMajorityLost)
+  if (!with_values) {
+    values = KeptValues();
+  } else if (is_old || agent.outage.kind != Outage::Kind::kMajorityLost) {
     values = ReadStayingValues(**client, options);
+  }
   if (!is_old && absl::IsUnavailable(values.status())) {
     client = connect();  // replies may still arrive on the first connection
     if (!client.ok()) return absl::UnavailableError(client.status().message());
@@ -144,9 +150,10 @@ absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
     values = own.status();
   }
   if (absl::IsInvalidArgument(values.status())) {
-    Complain(
-        absl::StrCat("the backup has no values: ", values.status().message()));
-    values = KeptValues();
+    return absl::InvalidArgumentError(
+        absl::StrCat(values.status().message(),
+                     "; a backup needs the right to read all keys, unless it "
+                     "is saved with --tokens-only"));
   }
   if (!values.ok()) return values.status();
   absl::StatusOr<Backup> backup =

@@ -10,9 +10,9 @@ namespace cachalot::tools {
 
 // Reads a backup through the agent whose status is `agent`: the values of the
 // leader or, without a quorum, the agent's own. Warns on stderr if they may be
-// old, or if the caller may not read them.
+// old. InvalidArgument if the caller may not read them all.
 absl::StatusOr<Backup> ReadBackup(const ClientOptions& options,
-                                  const AgentStatus& agent);
+                                  const AgentStatus& agent, bool with_values);
 
 }  // namespace cachalot::tools
 

@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/storage/backup_file.h"
 #include "engine/types/ids.h"
+#include "io/disk/offline.h"
 #include "io/disk/snapshot_file.h"
 #include "io/local/protocol.h"
 #include "io/os/disk_error.h"
@@ -94,36 +95,90 @@ bool BelongsToRoot(const std::string& path) {
   return stat(path.c_str(), &status) == 0 && status.st_uid == 0;
 }
 
-}  // namespace
+// After a start with empty directories, a scheduled backup would replace the
+// only copy of the values.
+bool ReplacesLostValues(const std::string& path,
+                        const std::string& cluster_name, const Backup& backup) {
+  std::error_code error;
+  if (!backup.values.empty() || !std::filesystem::is_regular_file(path, error))
+    return false;
+  const absl::StatusOr<Backup> former = ReadSnapshotFile(path, cluster_name);
+  return former.ok() && !former->values.empty() &&
+         former->memory.cluster != backup.memory.cluster;
+}
 
-ExitCode SaveSnapshot(const ClientOptions& options,
-                      const SnapshotArguments& arguments) {
-  const Asked status = AskOrRefuse(
-      options, {.operation = LocalOperation::kStatus}, "cannot get the status");
-  if (!status.reply.has_value()) return status.exit_code;
-  const AgentStatus agent = status.reply->status.value_or(AgentStatus());
-  const absl::StatusOr<Backup> backup = ReadBackup(options, agent);
-  if (!backup.ok())
-    return Refuse(options, "cannot save the snapshot",
-                  NoAnswer(backup.status()));
-  const size_t count = backup->values.size();
-  const absl::Status saved =
-      SaveSnapshotFile(arguments.file, agent.cluster_name, *backup);
+ExitCode WriteSnapshot(const std::string& path, const std::string& cluster_name,
+                       const Backup& backup) {
+  if (ReplacesLostValues(path, cluster_name, backup)) {
+    Complain(absl::StrCat("cannot save the snapshot: ", Escape(path),
+                          " has the values of another cluster, and this backup "
+                          "has none; restore that file, or move it away"));
+    return ExitCode::kRefused;
+  }
+  const absl::Status saved = SaveSnapshotFile(path, cluster_name, backup);
   if (!saved.ok()) {
     const ExitCode code = Fail(kProgram, saved);
     return code == ExitCode::kInvalid ? code : ExitCode::kOutput;
   }
+  const size_t count = backup.values.size();
   return Finish(WriteOutput(absl::StrCat(
       count == 0 ? "" : absl::StrCat("values saved: ", count, "\n"),
-      Escape(arguments.file), " covers the tokens of cluster ",
-      backup->memory.cluster.ToShortString(), " up to ",
-      backup->memory.tokens_seen.ToString(), "\n")));
+      Escape(path), " covers the tokens of cluster ",
+      backup.memory.cluster.ToShortString(), " up to ",
+      backup.memory.tokens_seen.ToString(), "\n")));
+}
+
+}  // namespace
+
+ExitCode SaveSnapshot(const ClientOptions& options,
+                      const SnapshotArguments& arguments) {
+  if (!arguments.from.empty()) {
+    const absl::StatusOr<Backup> backup =
+        BackUpJournal(arguments.from, arguments.cluster);
+    if (!backup.ok()) return Fail(kProgram, AboutFile(backup.status()));
+    return WriteSnapshot(arguments.file, arguments.cluster, *backup);
+  }
+  const Asked status = AskOrRefuse(
+      options, {.operation = LocalOperation::kStatus}, "cannot get the status");
+  if (!status.reply.has_value()) return status.exit_code;
+  const AgentStatus agent = status.reply->status.value_or(AgentStatus());
+  const absl::StatusOr<Backup> backup =
+      ReadBackup(options, agent, !arguments.is_tokens_only);
+  if (!backup.ok())
+    return Refuse(options, "cannot save the snapshot",
+                  NoAnswer(backup.status()));
+  return WriteSnapshot(arguments.file, agent.cluster_name, *backup);
+}
+
+ExitCode ShowSnapshot(const SnapshotArguments& arguments, bool as_json) {
+  const absl::StatusOr<Backup> backup =
+      ReadSnapshotFile(arguments.file, arguments.cluster);
+  if (!backup.ok()) return Fail(kProgram, AboutFile(backup.status()));
+  const std::string cluster = backup->memory.cluster.ToString();
+  if (as_json) {
+    Json body = {{"cluster", cluster}, {"values", Json::array()}};
+    for (const auto& [key, value] : backup->values) {
+      Json& each = body["values"].emplace_back(Json::object());
+      AddText(each, "key", key);
+      AddText(each, "value", value);
+    }
+    return Finish(WriteJson(body));
+  }
+  std::string text = absl::StrCat("values of cluster ", cluster, ": ",
+                                  backup->values.size(), "\n");
+  for (const auto& [key, value] : backup->values)
+    absl::StrAppend(&text, Escape(key), "\t", Escape(value), "\n");
+  return Finish(WriteOutput(text));
 }
 
 ExitCode RestoreSnapshot(const SnapshotArguments& arguments) {
   const std::string created = FindFirstMissing(arguments.directory);
   const absl::StatusOr<FencingToken> last = RestoreForOwner(arguments);
   if (!last.ok()) return Fail(kProgram, AboutFile(last.status()));
+  if (const auto backup = ReadSnapshotFile(arguments.file, arguments.cluster);
+      backup.ok() && backup->values.empty()) {
+    Complain("the backup has no values, only the highest token");
+  }
   if (BelongsToRoot(arguments.directory)) {
     Complain(absl::StrCat(
         "the restored files belong to root; if the agent runs as another "

@@ -10,11 +10,13 @@
 namespace cachalot::tools {
 
 struct SnapshotArguments {
-  std::string what;  // "save" or "restore"
+  std::string what;  // "save", "restore" or "show"
   std::string file;
-  // These are for restore.
-  std::string directory;
-  std::string cluster = kDefaultCluster;
+  std::string directory;  // for restore
+  std::string
+      from;  // for save: a data directory or journal, in place of an agent
+  bool is_tokens_only = false;            // for save
+  std::string cluster = kDefaultCluster;  // unless an agent is asked
 };
 
 // Keeps in a file what the next cluster needs (io/disk/snapshot_file.h), as the
@@ -23,6 +25,8 @@ ExitCode SaveSnapshot(const ClientOptions& options,
                       const SnapshotArguments& arguments);
 // Makes a directory for an agent from that file.
 ExitCode RestoreSnapshot(const SnapshotArguments& arguments);
+// Prints the keys and values of that file.
+ExitCode ShowSnapshot(const SnapshotArguments& arguments, bool as_json);
 
 }  // namespace cachalot::tools
 
