@@ -169,14 +169,18 @@ sh_test(
     ],
 )
 
-sh_test(
-    name = "recovery_test",
-    srcs = ["recovery_test.py"],
+[sh_test(
+    name = name,
+    srcs = [name + ".py"],
     data = [
+        "runbook.py",
         "//tests/released:survey.py",
         "//tools:cachalot",
     ],
-)
+) for name in [
+    "recovery_test",
+    "stored_values_test",
+]]
 
 [sh_test(
     name = name,

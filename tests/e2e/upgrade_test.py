@@ -230,16 +230,15 @@ class UpgradeTest(unittest.TestCase):
 
         release = release_of(NEW)
         self.assertEqual(host.ask("status")["release"], release)
-        # A member of 0.10.0 does not announce its release.
-        expected = {each.name: release if each.program == NEW else "" for each in self.hosts}
+        expected = {each.name: release_of(each.program) for each in self.hosts}
         await_true(f"the releases {expected}", lambda: releases() == expected)
 
-    def upgrade(self, *mixed_states):
+    def upgrade(self):
         for host in self.hosts:
             self.install(host, NEW)
             self.check_releases(host)
             if host is not self.hosts[-1]:
-                self.await_state(*mixed_states)
+                self.await_state("mixed")
                 result = host.run("upgrade", "finalize", "--yes")
                 self.assertEqual(result.returncode, 1, result)
 
@@ -279,7 +278,6 @@ class UpgradeTest(unittest.TestCase):
         print("ok: the former release restores a new backup", flush=True)
 
     def finalize(self):
-        self.await_state("pending", "held")
         self.hosts[0].must("upgrade", "finalize", "--yes")
         self.await_state("final")
         self.check(self.hosts[0], "the upgrade is final")
@@ -289,7 +287,7 @@ class UpgradeTest(unittest.TestCase):
         # An agent that accepts the directory runs until the timeout. A crash gives a negative code.
         result = run(FORMER, *host.arguments)
         self.assertGreater(result.returncode, 0, result)
-        self.assertIn(str(host.data), result.stdout + result.stderr)
+        self.assertIn("start the newer release", result.stdout + result.stderr)
         output_of(NEW, "journal", "verify", host.data)
         host.start(NEW)
         self.check(host, "the former release refuses the directory, and the new one resumes")
@@ -306,13 +304,14 @@ class UpgradeTest(unittest.TestCase):
         self.start_cluster()
         self.start_jobs()
         self.check(self.hosts[0], f"jobs run on {release_of(FORMER)}")
-        self.upgrade("mixed")
+        self.upgrade()
         self.compact()
         self.hold()
         self.restore_with_former()
         for host in self.hosts:
             self.install(host, FORMER)
-        self.upgrade("mixed", "held")  # The rollback may or may not have forgotten the hold.
+        self.upgrade()
+        self.await_state("held")
         self.finalize()
         self.check_rollback_is_refused(self.hosts[1])
         self.finish_jobs()
