@@ -120,8 +120,10 @@ mutants(
             ],
             "//engine/lifecycle:token_clock.cc": ["recovery_below_unheard_tokens"],
             "//engine/lifecycle:value_restore.cc": [
+                "only_recovery_keeps_values",
                 "recovery_drops_the_values",
                 "restore_repeats_ticks",
+                "untaken_values_are_dropped",
             ],
             "//engine/locks:lock.cc": [
                 "bytes_of_waiters_not_given_back",
@@ -200,6 +202,9 @@ mutants(
             "//engine/wire:client_codec.cc": ["token_cut_on_the_wire"],
             "//engine/wire:codec.cc": ["checksum_not_compared"],
             "//engine/wire:consensus_codec.cc": ["time_cut_on_the_wire"],
+            "//engine/lifecycle:stored_log.cc": ["start_discards_a_given_up_log"],
+            "//engine/birth:merge.cc": ["sole_voters_ranked_by_id"],
+            "//engine/lifecycle:split_resolver.cc": ["stored_log_left_for_a_newcomer"],
         },
         "//tests/engine/birth:birth_test": {
             "//engine/birth:birth.cc": [
@@ -398,6 +403,9 @@ mutants(
             "//engine/requests:request_router.cc": ["failed_stranger_cannot_be_kicked"],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },
+        "//tests/engine/node:salvage_test": {
+            "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
+        },
         "//tests/engine/node:successor_test": {
             "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],
             "//engine/lifecycle:bootstrap.cc": ["proof_without_its_quarantine"],
@@ -544,10 +552,10 @@ mutants(
             "//engine/lifecycle:metadata.cc": ["last_voter_forgets_its_promises"],
         },
         "//tests/engine/node:ranking_test": {
-            "//engine/core:leader_duties.cc": ["feature_enabled_by_the_leader_alone"],
             "//engine/requests:request_router.cc": ["feature_used_before_it_is_enabled"],
             "//engine/core:sender.cc": ["entries_sent_without_their_features"],
             "//engine/core:voter_health.cc": ["vote_won_back_at_once"],
+            "//engine/core:upgrade.cc": ["feature_enabled_by_the_leader_alone"],
         },
         "//tests/engine/node:start_over_test": {
             "//engine/node:node_events.cc": ["promise_under_the_next_id"],
@@ -561,6 +569,12 @@ mutants(
             "//engine/node:node_events.cc": ["tokens_from_a_stranger"],
             "//engine/lifecycle:split_resolver.cc": ["cluster_given_up_for_a_stranger"],
             "//engine/core:voter_health.cc": ["learners_by_id"],
+        },
+        "//tests/engine/node:upgrade_test": {
+            "//engine/core:upgrade.cc": [
+                "rollback_counts_as_waiting",
+                "upgrade_hold_ignored",
+            ],
         },
         "//tests/engine/node:watch_test": {
             "//engine/locks:lock_history.cc": [
@@ -634,10 +648,10 @@ mutants(
         "//tests/io/disk:kept_memory_test": {
             "//io/disk:kept_memory.cc": [
                 "damaged_log_proves_its_votes_ended",
-                "leaver_comes_back_with_its_log",
                 "old_log_looks_new",
                 "start_counted_by_the_memory_alone",
             ],
+            "//engine/lifecycle:stored_log.cc": ["leaver_comes_back_with_its_log"],
         },
         "//tests/io/disk:save_queue_test": {
             "//io/disk:save_queue.cc": ["later_saves_overtake_a_memory"],
@@ -779,6 +793,7 @@ mutants(
             "//engine/core:leader_duties.cc": ["expiries_wait_as_long_as_the_pause"],
             "//engine/node:node_events.cc": ["dead_leader_awaited"],
             "//engine/core:voter_health.cc": ["free_vote_waits"],
+            "//engine/consensus:loss_detector.cc": ["packet_loss_is_not_detected"],
         },
         "//tests/sim/clients:linearizability_test": {
             "//sim/clients:linearizability.cc": ["judge_lets_leases_end_at_once"],
@@ -820,6 +835,10 @@ mutants(
         },
         "//tests/sim/judge:promises_test": {
             "//sim/checkers:promises.cc": ["judge_keeps_the_last_promise_only"],
+        },
+        "//tests/sim/run:mistakes_test": {
+            "//engine/lifecycle:metadata.cc": ["token_lead_is_not_shared"],
+            "//engine/core:upgrade.cc": ["upgrade_finalized_at_once"],
         },
         "//tests/sim/run:runner_test": {
             "//sim/run:nemesis.cc": ["partition_with_one_side"],
