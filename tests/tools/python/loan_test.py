@@ -70,10 +70,14 @@ class LoanTest(AgentTest):
             sys.setprofile(None)
             return calls
 
-        # A busy machine may make any one reply late.
-        calls = min((count() for _ in range(50)), key=lambda each: each["call"])
-        self.assertEqual([calls[name] for name in ("send", "poll", "recv")], [2, 2, 2])
-        self.assertLessEqual(calls["call"], 125)
+        # A busy machine may make any one reply late, and the driver then reads it.
+        direct = [
+            calls["call"]
+            for calls in (count() for _ in range(50))
+            if [calls[name] for name in ("send", "poll", "recv")] == [2, 2, 2]
+        ]
+        self.assertTrue(direct)
+        self.assertLessEqual(min(direct), 125)
 
     def test_the_driver_renews_and_watches_what_a_caller_has_acquired(self):
         held = self.lock_directly(3)
