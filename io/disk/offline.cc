@@ -92,7 +92,7 @@ absl::StatusOr<SavedState> ReadWholeDirectory(const std::string& path,
   const auto journal = JournalDir::Open(path, cluster_name, {});
   if (!journal.ok()) return journal.status();
   const SavedState& saved = (*journal)->state();
-  const auto pending = ValueFiles(path, std::string(cluster_name))
+  const auto pending = ValueFiles(path, static_cast<std::string>(cluster_name))
                            .ReadPending(saved.memory.value_or(Memory()));
   if (!pending.ok()) return pending.status();
   if (pending->empty()) return saved;
@@ -109,7 +109,7 @@ absl::Status CheckDirectory(const std::string& path,
       StateDir::Inspect(path, cluster_name);
   if (!memory.ok()) return memory.status();
   if (absl::Status access = CheckAccess(path); !access.ok()) return access;
-  const auto pending = ValueFiles(path, std::string(cluster_name))
+  const auto pending = ValueFiles(path, static_cast<std::string>(cluster_name))
                            .ReadPending(memory->value_or(Memory()));
   if (!pending.ok()) return pending.status();
   const auto journal = JournalDir::Open(path, cluster_name, {});
