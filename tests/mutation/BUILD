@@ -1,0 +1,96 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
+load("//tools/build:room.bzl", "room")
+
+# Generated mutants of the engine. See README.md.
+
+_FOLDERS = [
+    "agent",
+    "birth",
+    "client",
+    "consensus",
+    "core",
+    "holder",
+    "lifecycle",
+    "locks",
+    "membership",
+    "node",
+    "requests",
+    "storage",
+]
+
+_PROGRAMS = {
+    "budget_tests": "//tests/engine/budget:tests_body",
+    "cluster_tests": "//tests:engine_clusters_body",
+    "engine_tests": "//tests:engine_parts_body",
+    "io_judge_tests": "//tests/io/judge:tests_body",
+    "io_tests": "//tests:io_parts_body",
+    "node_tests": "//tests/engine/node:tests_body",
+    "property_tests": "//tests/properties:tests_body",
+    "sim_tests": "//tests:sim_parts_body",
+    "simulate": "//tools/simulator:simulate_main",
+}
+
+room(name = "switches")
+
+[genrule(
+    name = folder + "_generate",
+    srcs = ["//engine/{0}:{0}_srcs".format(folder)],
+    outs = [
+        folder + "_mutants.cc",
+        folder + "_mutants.json",
+    ],
+    cmd = "$(location python.sh) tests.mutation.generate %d $(OUTS) $(SRCS)" % index,
+    tags = ["manual"],
+    tools = [
+        "generate.py",
+        "python.sh",
+        "sites.py",
+    ],
+) for index, folder in enumerate(_FOLDERS)]
+
+[cc_library(
+    name = folder,
+    testonly = True,
+    srcs = [folder + "_mutants.cc"],
+    copts = [
+        "-O1",
+        "-fno-semantic-interposition",
+        "-w",
+        "$(PRECOMPILED)",
+    ],
+    # The original's includes are checked.
+    features = ["-layering_check"],
+    linkstatic = True,
+    tags = ["manual"],
+    toolchains = ["//tools/build:common_headers"],
+    deps = [
+        ":switches",
+        "//engine/" + folder,
+    ],
+    alwayslink = True,
+) for folder in _FOLDERS]
+
+# The copies define every symbol first, so the linker leaves the originals out.
+[cc_binary(
+    name = name,
+    testonly = True,
+    tags = ["manual"],
+    deps = _FOLDERS + [body],
+) for name, body in _PROGRAMS.items()]
+
+filegroup(
+    name = "scripts",
+    srcs = glob(["*.py"]),
+    visibility = ["//tests/mutants:__pkg__"],
+)
+
+_FILES = [":scripts"] + _PROGRAMS.keys() + [folder + "_mutants.json" for folder in _FOLDERS]
+
+sh_binary(
+    name = "mutation",
+    testonly = True,
+    srcs = ["python.sh"],
+    args = ["tests.mutation.mutate"],
+    data = _FILES,
+    tags = ["manual"],
+)
