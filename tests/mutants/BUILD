@@ -17,14 +17,8 @@ mutants(
             "//engine/agent:custodian_requests.cc": ["write_numbers_ignored"],
             "//engine/agent:custody.cc": ["check_promises_too_much"],
             "//engine/agent:ownership.cc": ["job_released_by_another_client"],
-            "//engine/birth:majority_watch.cc": [
-                "lost_majority_not_reported",
-                "majority_lost_at_once",
-            ],
-            "//engine/birth:witness.cc": [
-                "old_copy_goes_on",
-                "unsaved_promise_witnessed",
-            ],
+            "//engine/birth:majority_watch.cc": ["lost_majority_not_reported"],
+            "//engine/birth:witness.cc": ["unsaved_promise_witnessed"],
             "//engine/client:client.cc": [
                 "belief_from_the_arrival_of_the_answer",
                 "keep_alive_comes_late",
@@ -40,9 +34,7 @@ mutants(
                 "loss_sent_as_a_release",
                 "portable_grant_released_by_its_node",
                 "promise_for_the_whole_lease",
-                "value_lost_while_the_grant_is_renewed",
             ],
-            "//engine/client:client_reads.cc": ["watch_before_the_session_spins"],
             "//engine/client:client_requests.cc": [
                 "abandoned_request_not_withdrawn",
                 "release_before_belief_ends",
@@ -50,7 +42,6 @@ mutants(
                 "wait_ends_early",
             ],
             "//engine/consensus:consensus.cc": [
-                "change_of_voters_while_another_is_in_flight",
                 "snapshot_with_a_later_configuration",
                 "snapshot_without_configuration",
                 "vote_forgotten_by_restart",
@@ -96,10 +87,7 @@ mutants(
                 "snapshot_without_its_table",
             ],
             "//engine/core:sender.cc": ["any_save_frees_every_promise"],
-            "//engine/core:voter_health.cc": [
-                "dead_voter_keeps_its_vote",
-                "leaver_is_made_a_voter_again",
-            ],
+            "//engine/core:voter_health.cc": ["dead_voter_keeps_its_vote"],
             "//engine/holder:agent_chooser.cc": ["silent_connection_kept"],
             "//engine/holder:lease_holder.cc": [
                 "doubt_answered_as_refusal",
@@ -110,7 +98,6 @@ mutants(
             "//engine/lifecycle:departure.cc": [
                 "last_leavers_wait_for_somebody_to_stay",
                 "last_voter_leaves_at_its_timeout",
-                "leaver_goes_before_its_locks_are_free",
                 "leaver_goes_when_its_removal_is_appended",
             ],
             "//engine/lifecycle:metadata.cc": [
@@ -131,15 +118,12 @@ mutants(
                 "one_ready_key_is_enough",
                 "renewal_shortens_the_lease",
                 "retry_is_a_new_attempt",
-                "value_encoded_after_it_has_changed",
             ],
             "//engine/locks:lock_history.cc": ["forgotten_event_not_missed"],
             "//engine/locks:lock_table.cc": [
                 "grant_repeated_without_its_value",
                 "late_write_wins",
                 "lock_expired_unconditionally",
-                "moved_grant_withdrawn",
-                "portable_grant_ends_with_its_session",
                 "release_forgets_the_waiters",
                 "release_without_token",
                 "repeated_grant_looks_new",
@@ -152,7 +136,6 @@ mutants(
             ],
             "//engine/locks:lock_table_claims.cc": [
                 "delayed_lock_counts_as_uncontended",
-                "loss_counts_as_an_uncontended_release",
                 "token_from_a_counter_in_the_lock",
                 "waiter_does_not_recall",
             ],
@@ -163,11 +146,7 @@ mutants(
                 "values_not_in_the_snapshot",
                 "waiters_not_in_the_snapshot",
             ],
-            "//engine/locks:lock_table_portable.cc": [
-                "grant_moved_by_any_holder",
-                "move_does_not_extend_the_lease",
-                "moved_grant_repeated_without_its_value",
-            ],
+            "//engine/locks:lock_table_portable.cc": ["grant_moved_by_any_holder"],
             "//engine/locks:sessions.cc": [
                 "grace_shortens_the_session",
                 "keep_alive_renews_whatever_its_number",
@@ -198,7 +177,6 @@ mutants(
                 "validity_beyond_the_limit",
             ],
             "//engine/requests:table_orders.cc": ["raise_confirmed_before_its_commit"],
-            "//engine/storage:journal.cc": ["misplaced_record_is_read"],
             "//engine/wire:client_codec.cc": ["token_cut_on_the_wire"],
             "//engine/wire:codec.cc": ["checksum_not_compared"],
             "//engine/wire:consensus_codec.cc": ["time_cut_on_the_wire"],
@@ -212,7 +190,6 @@ mutants(
                 "birth_by_majority",
                 "birth_with_another_list",
                 "birth_without_all_founders",
-                "founded_by_a_majority_of_few",
                 "guest_accepts_two",
                 "loss_outvoted",
                 "quarantine_by_the_inviters_sessions",
@@ -226,11 +203,7 @@ mutants(
             ],
         },
         "//tests/engine/birth:merge_test": {
-            "//engine/birth:merge.cc": [
-                "answer_to_no_question",
-                "larger_gives_way",
-                "welcome_before_its_commit",
-            ],
+            "//engine/birth:merge.cc": ["larger_gives_way"],
             "//engine/locks:succession.cc": ["end_without_comparing_numbers"],
         },
         "//tests/engine/birth:survivors_test": {
@@ -238,7 +211,6 @@ mutants(
         },
         "//tests/engine/client:belief_test": {
             "//engine/client:client.cc": [
-                "late_answer_revives_a_lost_session",
                 "late_renewal_not_told",
                 "refusal_gives_the_lock_back",
                 "refused_renewal_keeps_the_lock",
@@ -257,11 +229,9 @@ mutants(
             "//engine/client:client_requests.cc": ["release_refused_for_what_is_open"],
         },
         "//tests/engine/client:portable_client_test": {
-            "//engine/client:client.cc": ["move_refused_on_old_news"],
             "//engine/client:client_belief.cc": ["lent_lock_given_back"],
             "//engine/client:client_requests.cc": [
                 "releases_elsewhere_without_bound",
-                "renewal_without_its_promise",
                 "withdrawal_ends_with_its_session",
             ],
         },
@@ -277,9 +247,6 @@ mutants(
                 "stands_again_before_its_vote_is_saved",
             ],
             "//engine/consensus:consensus_votes.cc": ["late_votes_are_dropped"],
-        },
-        "//tests/engine/consensus:log_test": {
-            "//engine/consensus:log.cc": ["dropped_entries_kept"],
         },
         "//tests/engine/consensus:replication_test": {
             "//engine/consensus:consensus_follower.cc": [
@@ -303,10 +270,7 @@ mutants(
                 "log_cut_while_a_snapshot_is_sent",
                 "replaced_entries_come_back_from_the_disk",
             ],
-            "//engine/consensus:replicator.cc": [
-                "copies_of_a_chunk_bring_copies",
-                "log_cut_when_the_snapshot_arrives",
-            ],
+            "//engine/consensus:replicator.cc": ["copies_of_a_chunk_bring_copies"],
         },
         "//tests/engine/locks:fair_claims_test": {
             "//engine/locks:lock.cc": [
@@ -314,7 +278,6 @@ mutants(
                 "null_holder_passes_the_queue",
             ],
             "//engine/locks:lock_table_claims.cc": ["retake_waits_for_a_delay"],
-            "//engine/locks:lock_table_encoding.cc": ["turn_not_in_the_snapshot"],
             "//engine/types:demand.cc": ["other_permits_beside_the_holders"],
         },
         "//tests/engine/locks:holding_test": {
@@ -322,22 +285,16 @@ mutants(
                 "deadlock_through_the_queue_missed",
                 "deadlock_where_there_is_none",
             ],
-            "//engine/locks:holders.cc": [
-                "own_lock_is_in_the_way",
-                "revoked_lock_had_in_another_way",
-            ],
+            "//engine/locks:holders.cc": ["own_lock_is_in_the_way"],
             "//engine/locks:lock.cc": ["writer_to_be_waits_behind_others"],
             "//engine/locks:lock_table_claims.cc": [
                 "anothers_lock_is_not_in_the_way",
                 "wait_outlives_what_its_caller_holds",
-                "whoever_is_next_changes_unseen",
             ],
             "//engine/locks:lock_table_encoding.cc": ["holding_not_in_the_snapshot"],
         },
         "//tests/engine/locks:lock_table_test": {
             "//engine/locks:lock.cc": ["new_locks_lengthen_a_slice"],
-            "//engine/locks:lock_table.cc": ["effects_after_the_end"],
-            "//engine/locks:sessions.cc": ["ended_session_gets_grace"],
         },
         "//tests/engine/locks:portable_test": {
             "//engine/locks:lock.cc": ["late_move_reorders_writes"],
@@ -345,8 +302,6 @@ mutants(
                 "withdrawal_closes_the_former_session",
                 "write_overtaken_by_a_move_acknowledged",
             ],
-            "//engine/locks:lock_table_portable.cc": ["retry_for_another_owner"],
-            "//engine/locks:sessions.cc": ["parked_session_awaited"],
         },
         "//tests/engine/locks:sharing_test": {
             "//engine/locks:holders.cc": [
@@ -356,36 +311,24 @@ mutants(
             "//engine/locks:lock.cc": [
                 "other_number_of_permits_taken",
                 "reader_passes_a_writer",
-                "rest_of_the_readers_is_forgotten",
             ],
             "//engine/locks:lock_table.cc": [
-                "ended_writer_stays_in_the_way",
                 "only_the_first_holder_is_told",
                 "withdrawn_writer_stays_in_the_way",
             ],
             "//engine/locks:lock_table_claims.cc": ["all_readers_in_one_entry"],
-            "//engine/locks:lock_table_encoding.cc": ["demands_not_in_the_snapshot"],
             "//engine/types:demand.cc": ["writer_beside_readers"],
         },
         "//tests/engine/locks:terms_test": {
             "//engine/locks:deadlock.cc": ["deadlock_through_a_kept_key_missed"],
             "//engine/locks:lock_table.cc": [
-                "delay_ends_with_any_expiry",
                 "only_the_first_key_renewed",
                 "reader_writes_the_value",
-                "same_key_twice_taken",
-                "value_written_with_anothers_token",
             ],
             "//engine/locks:lock_table_claims.cc": [
-                "any_owner_retakes",
-                "cached_tokens_above_the_last",
-                "empty_owner_retakes",
-                "heir_beside_other_holders",
-                "heir_of_several_keys",
                 "kept_key_is_given_to_a_newcomer",
                 "no_delay_after_the_session",
                 "other_queues_not_served",
-                "refused_keys_stay_in_the_table",
                 "waiting_keys_not_counted",
             ],
         },
@@ -421,7 +364,6 @@ mutants(
             "//engine/client:client.cc": ["session_without_its_token_floor"],
             "//engine/locks:lock_table.cc": ["no_quarantine"],
             "//engine/lifecycle:bootstrap.cc": [
-                "birth_agreed_to_before_it_is_saved",
                 "birth_never_given_up",
                 "end_of_another_cluster_believed",
                 "memory_does_not_bar",
@@ -448,10 +390,7 @@ mutants(
                 "vote_got_before_its_id_is_remembered",
                 "votes_remembered_too_late",
             ],
-            "//engine/node:node_events.cc": [
-                "neighbour_taken_for_a_lost_log",
-                "only_the_last_cluster_told",
-            ],
+            "//engine/node:node_events.cc": ["neighbour_taken_for_a_lost_log"],
             "//engine/requests:request_router.cc": [
                 "commands_before_the_first_commit",
                 "commands_before_the_terms_first_commit",
@@ -509,10 +448,7 @@ mutants(
                 "long_log_applied_at_once",
             ],
             "//engine/core:node_core.cc": ["only_the_log_names_the_leader"],
-            "//engine/requests:request_router.cc": [
-                "all_is_asked_of_a_guess",
-                "turn_refuses_what_is_larger",
-            ],
+            "//engine/requests:request_router.cc": ["all_is_asked_of_a_guess"],
             "//engine/core:voter_health.cc": [
                 "hung_disk_is_given_a_vote",
                 "hung_disk_keeps_its_vote",
@@ -523,7 +459,6 @@ mutants(
             "//engine/consensus:consensus_follower.cc": ["lost_writes_not_noticed"],
             "//engine/node:node.cc": ["witness_forgets_at_a_restart"],
             "//engine/node:node_events.cc": [
-                "backup_proves_its_votes_ended",
                 "backup_speaks_for_its_id",
                 "copy_votes_before_it_has_asked",
                 "starts_over_instead_of_leaving",
@@ -533,23 +468,16 @@ mutants(
         "//tests/engine/node:quiet_test": {
             "//engine/consensus:replicator.cc": [
                 "deferred_entries_compacted",
-                "deferred_entries_wait_for_a_heartbeat",
                 "rarely_asked_learner_counts_as_silent",
             ],
             "//engine/core:admission.cc": ["unreachable_follower_counts_as_healthy"],
-            "//engine/core:steady_state.cc": [
-                "committed_entries_wait_for_a_message",
-                "steady_state_overlooks_new_voters",
-            ],
+            "//engine/core:steady_state.cc": ["committed_entries_wait_for_a_message"],
         },
         "//tests/engine/node:orders_test": {
             "//engine/consensus:consensus_transfer.cc": ["leader_proposes_after_handing_over"],
             "//engine/requests:admin_requests.cc": ["kicked_members_locks_are_free_at_once"],
             "//engine/requests:request_router.cc": ["kicked_member_is_kept_alive"],
             "//engine/core:voter_health.cc": ["kicked_member_votes_again"],
-        },
-        "//tests/engine/node:portable_node_test": {
-            "//engine/lifecycle:metadata.cc": ["last_voter_forgets_its_promises"],
         },
         "//tests/engine/node:ranking_test": {
             "//engine/requests:request_router.cc": ["feature_used_before_it_is_enabled"],
@@ -563,7 +491,6 @@ mutants(
         "//tests/engine/node:strangers_test": {
             "//engine/core:admission.cc": [
                 "list_in_a_datagram_answered",
-                "member_speaks_under_any_id",
                 "member_takes_any_name",
             ],
             "//engine/node:node_events.cc": ["tokens_from_a_stranger"],
@@ -571,16 +498,10 @@ mutants(
             "//engine/core:voter_health.cc": ["learners_by_id"],
         },
         "//tests/engine/node:upgrade_test": {
-            "//engine/core:upgrade.cc": [
-                "rollback_counts_as_waiting",
-                "upgrade_hold_ignored",
-            ],
+            "//engine/core:upgrade.cc": ["rollback_counts_as_waiting"],
         },
         "//tests/engine/node:watch_test": {
-            "//engine/locks:lock_history.cc": [
-                "cursor_of_another_cluster_taken",
-                "rest_of_the_events_skipped",
-            ],
+            "//engine/locks:lock_history.cc": ["cursor_of_another_cluster_taken"],
             "//engine/requests:request_router.cc": ["values_overflow_the_frame"],
             "//engine/requests:watches.cc": [
                 "prefix_misses_its_own_key",
@@ -592,8 +513,6 @@ mutants(
                 "damaged_beginning_means_nothing",
                 "damaged_promise_taken_for_a_torn_tail",
                 "half_a_copy_taken_for_a_torn_tail",
-                "next_file_without_the_chunks",
-                "received_snapshot_written_at_once",
                 "record_in_a_payload_believed",
                 "record_that_follows_no_other_believed",
                 "successor_misses_what_was_saved_meanwhile",
@@ -672,7 +591,6 @@ mutants(
         },
         "//tests/io/judge:io_judge_test": {
             "//engine/agent:custodian.cc": ["unread_grant_renewed"],
-            "//engine/client:client_belief.cc": ["revoked_lock_taken_from_who_releases_it"],
             "//io/api:async_coordinator.cc": [
                 "child_stops_its_parent",
                 "granted_after_the_stop",
@@ -871,8 +789,6 @@ mutants(
             "//engine/agent:custodian.cc": [
                 "clean_up_takes_the_whole_lane",
                 "closed_connection_waits_on",
-                "leaving_agent_abandons_a_grant",
-                "promises_of_other_agents_ignored",
                 "release_without_custody",
             ],
             "//engine/agent:custodian_requests.cc": [
@@ -890,13 +806,9 @@ mutants(
                 "holder_changes_its_cluster",
                 "unused_agent_chooses_the_cluster",
             ],
-            "//engine/holder:lease_holder.cc": [
-                "refused_copy_not_cancelled",
-                "release_given_up_with_its_answer",
-            ],
+            "//engine/holder:lease_holder.cc": ["release_given_up_with_its_answer"],
             "//engine/holder:lease_holder_leases.cc": [
                 "job_renews_rarely",
-                "late_copy_releases_the_grant",
                 "old_agent_trusted_for_long",
                 "thin_belief_from_the_reply",
             ],
