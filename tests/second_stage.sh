@@ -1,12 +1,14 @@
 #!/bin/bash
 #
-# second_stage.sh [OPTION...]: runs the tests with the tag second_stage, and
-# builds the targets that no test needs. The options go to `bazel test`.
+# second_stage.sh [OPTION...]: runs the tests with the tag second_stage and some
+# written mutants, and builds the targets that no test needs. The options go
+# to `bazel test`.
 
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 found="$(tools/bazel query \
   'attr(tags, second_stage, //...) + (//... - tests(//...) - attr(tags, manual, //...))')"
+found+=$'\n'"$(tests/mutation/python.sh tests.mutants.choose)"
 mapfile -t targets <<< "${found}"
 exec tools/bazel test --config=second_stage "$@" -- "${targets[@]}"

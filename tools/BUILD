@@ -64,21 +64,14 @@ cc_binary(
     deps = ["//tools/simulator:simulate_main"],
 )
 
-# The planted bugs, each tried in turn: see //tests/mutants.
-cc_binary(
+# Runs every written mutant: see //tests/mutants.
+sh_binary(
     name = "mutants",
     testonly = True,
+    srcs = ["//tests/mutation:python.sh"],
+    args = ["tests.mutants.run"],
     data = ["//tests/mutants"],
     tags = ["manual"],  # builds all of them
-    deps = ["//tools/simulator:mutants_main"],
-)
-
-# The same for those that a test brings along.
-cc_binary(
-    name = "some_mutants",
-    testonly = True,
-    visibility = ["//tests/mutants:__pkg__"],
-    deps = ["//tools/simulator:mutants_main"],
 )
 
 # Everything that can happen in a small world: see //sim/explore.

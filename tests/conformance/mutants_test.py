@@ -32,7 +32,7 @@ GO = [
     ("3.4", True, "internal/holder/chooser.go", "if isUsed && hello", "if hello"),
     ("6.1", False, "remote.go", "if c.revoked[", "if false && c.revoked["),
 ]
-# Patches of tests/mutants, to the holder of the library and of the commands.
+# Mutants of tests/mutants, in the holder of the library and of the commands.
 CPP = [("1.3", "holder_releases_when_told"), ("3.4", "holder_changes_its_cluster")]
 
 

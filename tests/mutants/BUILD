@@ -1,6 +1,6 @@
 load(":mutant.bzl", "SIMULATOR", "mutants")
 
-# Each mutant, under the test that must catch it and the file that it patches.
+# Each mutant, under the test that must catch it and the file that it changes.
 # See README.md.
 mutants(
     name = "mutants",

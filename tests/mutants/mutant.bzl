@@ -1,4 +1,4 @@
-"""Mutants: programs in which one source file is replaced by a patched copy.
+"""Mutants: programs in which one source file is replaced by a mutated copy.
 
 The copy is linked in front of the libraries. A library still contains the
 original, because a room is compiled as one unit, and the linker keeps the first
@@ -7,15 +7,10 @@ inline a function of position-independent code that may be replaced. -c opt
 lifts that rule (//tools/build:room.bzl), so mutants are never built with it.
 """
 
-load("//tests:stages.bzl", "SECOND_STAGE")
-
-# The second stage builds and runs one share of the mutants, and .ci/run picks
-# another share for each commit.
-SHARES = 48
-
 SIMULATOR = "//tools:simulate"
 
 _HEADERS = "//tools/build:common_headers"
+_PYTHON = "//tests/mutation:python.sh"
 
 def _without_opt_impl(settings, _attr):
     mode = settings["//command_line_option:compilation_mode"]
@@ -50,10 +45,10 @@ def _mutant(name, source, test):
     is_simulator = test == SIMULATOR
     native.genrule(
         name = name + "_copy",
-        srcs = [name + ".patch", source],
+        srcs = [name + ".mutant", source],
         outs = [name + ".cc"],
-        cmd = "$(location apply.sh) $(location %s.patch) $(location %s) $@" % (name, source),
-        tools = ["apply.sh"],
+        cmd = "$(location %s) tests.mutants.apply $(SRCS) $@" % _PYTHON,
+        tools = ["apply.py", _PYTHON],
         visibility = ["//tests/conformance:__subpackages__"],
         **common
     )
@@ -71,7 +66,7 @@ def _mutant(name, source, test):
     native.cc_binary(
         name = name,
         srcs = [name + "_copy"],
-        data = [name + ".original", name + ".patch", test],
+        data = [name + ".original", test, "run.py", "//tests/mutation:catches.py"],
         # The original's includes are checked.
         features = ["-layering_check"],
         linkopts = ["-Wl,--allow-multiple-definition", "-s"],
@@ -84,28 +79,29 @@ def _mutant(name, source, test):
     native.sh_test(
         name = name + "_test",
         size = "large",
-        srcs = ["mutants_test.sh"],
-        data = [name + "_files", "//tools:some_mutants"],
+        srcs = [_PYTHON],
+        args = ["tests.mutants.run", "--without-shrinking"],
+        data = [name + "_files"],
         **common
     )
 
 def mutants(name, caught_by):
-    """Every mutant; `name`, the files of all of them; and NAME_test, for one share.
+    """Every mutant with its test, and `name`, the files of all of them.
 
     Args:
       name: of the target with all mutants.
-      caught_by: {test or SIMULATOR: {source file: [patch name without ".patch"]}}.
+      caught_by: {test or SIMULATOR: {source file: [name without ".mutant"]}}.
     """
     names = []
-    for test, patches in caught_by.items():
-        for source, patch_names in patches.items():
-            for patch in patch_names:
-                _mutant(patch, source, test)
-                names.append(patch)
+    for test, by_source in caught_by.items():
+        for source, listed in by_source.items():
+            for mutant in listed:
+                _mutant(mutant, source, test)
+                names.append(mutant)
     names = sorted(names)
-    for patch in native.glob(["*.patch"]):
-        if patch[:-len(".patch")] not in names:
-            fail("%s is not listed in tests/mutants/BUILD" % patch)
+    for mutant in native.glob(["*.mutant"]):
+        if mutant[:-len(".mutant")] not in names:
+            fail("%s is not listed in tests/mutants/BUILD" % mutant)
     _mutant_files(
         name = name,
         testonly = True,
@@ -113,27 +109,11 @@ def mutants(name, caught_by):
         tags = ["manual"],
         visibility = ["//tools:__pkg__"],
     )
-
-    # .ci/run passes --define=planted_bugs=SHARE.
-    shares = {"//conditions:default": names[::SHARES]}
-    for share in range(SHARES):
-        native.config_setting(
-            name = "share_%d" % share,
-            define_values = {"planted_bugs": str(share)},
-        )
-        shares[":share_%d" % share] = names[share::SHARES]
-    _mutant_files(name = "share", testonly = True, srcs = select(shares), tags = ["manual"])
     native.sh_test(
-        name = name + "_test",
-        size = "large",
-        srcs = ["mutants_test.sh"],
-        data = [":share", "//tools:some_mutants"],
-        tags = SECOND_STAGE,
-    )
-    native.sh_test(
-        name = "patches_test",
+        name = "edits_test",
         size = "small",
-        srcs = ["patches_test.sh"],
-        data = ["apply.sh"] + native.glob(["*.patch"]) +
-               {source: None for patches in caught_by.values() for source in patches}.keys(),
+        srcs = [_PYTHON],
+        args = ["tests.mutants.edits_test"],
+        data = native.glob(["*.mutant", "*.py"]) +
+               {source: None for by_source in caught_by.values() for source in by_source}.keys(),
     )

@@ -30,6 +30,11 @@ _PROGRAMS = {
     "simulate": "//tools/simulator:simulate_main",
 }
 
+exports_files([
+    "catches.py",
+    "python.sh",
+])
+
 room(name = "switches")
 
 [genrule(
@@ -78,13 +83,7 @@ room(name = "switches")
     deps = _FOLDERS + [body],
 ) for name, body in _PROGRAMS.items()]
 
-filegroup(
-    name = "scripts",
-    srcs = glob(["*.py"]),
-    visibility = ["//tests/mutants:__pkg__"],
-)
-
-_FILES = [":scripts"] + _PROGRAMS.keys() + [folder + "_mutants.json" for folder in _FOLDERS]
+_FILES = glob(["*.py"]) + _PROGRAMS.keys() + [folder + "_mutants.json" for folder in _FOLDERS]
 
 sh_binary(
     name = "mutation",

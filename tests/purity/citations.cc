@@ -180,7 +180,7 @@ std::string TextOf(const std::string& path, const std::string& content) {
   if (IsCpp(path)) return CommentsOfCpp(content);
   if (absl::EndsWith(path, ".md")) return content;
   if (absl::EndsWith(path, ".fbs")) return CommentsBehind("//", content);
-  if (absl::EndsWith(path, ".patch")) {
+  if (absl::EndsWith(path, ".mutant")) {
     return content.substr(0, content.find("\n---"));
   }
   for (const char* ending : {"BUILD", ".bzl", ".sh", ".py", ".txt"}) {
@@ -216,7 +216,7 @@ bool IsPath(absl::string_view quote) {
       absl::StartsWith(quote, "//") || absl::StartsWith(quote, "<")) {
     return false;
   }
-  for (const char* ending : {".h", ".cc", ".md", ".txt", ".fbs", ".patch"}) {
+  for (const char* ending : {".h", ".cc", ".md", ".txt", ".fbs", ".mutant"}) {
     if (absl::EndsWith(quote, ending)) return !absl::StrContains(quote, '*');
   }
   return false;
@@ -353,8 +353,8 @@ std::vector<std::string> UnnamedBugs(const Files& files) {
   for (const auto& [path, content] : files) {
     absl::string_view name = path;
     const bool is_of_engine = absl::ConsumePrefix(&name, "tests/mutants/") &&
-                              absl::ConsumeSuffix(&name, ".patch") &&
-                              absl::StrContains(content, "+++ b/engine/");
+                              absl::ConsumeSuffix(&name, ".mutant") &&
+                              absl::StrContains(content, "--- engine/");
     if (is_of_engine && !named.contains(std::string(name))) {
       unnamed.emplace_back(name);
     }
@@ -391,7 +391,7 @@ std::vector<std::string> LostReferences(const Files& files,
       }
       if ((absl::StartsWith(item, "- Planted bugs: ") ||
            absl::StartsWith(item, "- Mutants: ")) &&
-          !files.contains(absl::StrCat("tests/mutants/", quote, ".patch"))) {
+          !files.contains(absl::StrCat("tests/mutants/", quote, ".mutant"))) {
         complain(absl::StrCat("there is no planted bug ", quote));
       }
     }

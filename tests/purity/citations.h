@@ -33,7 +33,7 @@ std::vector<std::string> LostCitations(const Files& files);
 //   - Code: `A::B`, `C` in `path`    B and C are words of that file
 //   - Tests: `Suite.Name`            there is such a test
 //   - Judges: `Name`                 a word of a header in sim/
-//   - Planted bugs: `name`           tests/mutants/name.patch is there
+//   - Planted bugs: `name`           tests/mutants/name.mutant is there
 //
 // and each `path/to/file.cc` in backquotes is a file. One complaint for each
 // that is not.

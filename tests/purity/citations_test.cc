@@ -95,9 +95,7 @@ TEST(CitationsTest, OtherTextThanCommentsMaySayAnything) {
 TEST(CitationsTest, EveryPlantedBugOfTheEngineBreaksARuleThatIsWrittenDown) {
   EXPECT_THAT(UnnamedBugs(TheTree()), IsEmpty());
   Files files = SmallTree();
-  files["tests/mutants/fast.patch"] =
-      "Is fast.\n--- a/engine/x.cc\n"
-      "+++ b/engine/x.cc\n";
+  files["tests/mutants/fast.mutant"] = "Is fast.\n--- engine/x.cc\n";
   EXPECT_THAT(UnnamedBugs(files), ElementsAre("fast"));
   files["engine/client/README.md"] += "- Planted bugs: `fast`.\n";
   EXPECT_THAT(UnnamedBugs(files), IsEmpty());
@@ -107,7 +105,7 @@ TEST(CitationsTest, AReadmeThatNamesWhatIsNotThereIsFound) {
   Files files = SmallTree();
   files["engine/a.cc"] = "void Node::Settle() {}\n";
   files["tests/engine/a_test.cc"] = "TEST(NodeTest, Settles) {\n";
-  files["tests/mutants/unsettled.patch"] = "Never settles.\n";
+  files["tests/mutants/unsettled.mutant"] = "Never settles.\n";
   files["sim/checkers/checkers.h"] = "class OneBirth {};\n";
   files["engine/README.md"] =
       "- Code: `Node::Settle` in `engine/a.cc`\n"

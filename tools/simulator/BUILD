@@ -1,12 +1,11 @@
 load("//tools/build:room.bzl", "QUICK_TO_COMPILE", "room")
 
-# The programs of the simulator: //tools:simulate, :explore and :mutants.
+# The programs of the simulator: //tools:simulate and :explore.
 
 room(
     name = "simulator",
     exclude = [
         "explore.cc",
-        "mutants.cc",
         "simulate.cc",
     ],
     copts = QUICK_TO_COMPILE,
@@ -52,20 +51,6 @@ room(
         "//sim/checkers",
         "//sim/judge",
         "//sim/model",
-        "//tools/base",
-        "//tools/base:flags",
-        "@cli11//:cli11",
-        "@nlohmann_json//:json",
-    ],
-)
-
-room(
-    name = "mutants_main",
-    srcs = ["mutants.cc"],
-    hdrs = [],
-    alwayslink = True,
-    testonly = True,
-    deps = [
         "//tools/base",
         "//tools/base:flags",
         "@cli11//:cli11",
