@@ -41,10 +41,11 @@ bool ReplacesVoter(const NodeCore& core, const MemberFact& fact) {
       });
 }
 
-// RankOf(), except that a preferred member is no better than an agent: a zone
-// needs its spare copies whoever is preferred elsewhere.
+// Members of one kind are eligible for a vote under the same conditions. A zone
+// needs its copies of the log, whoever of that kind ranks higher elsewhere.
 int KindOf(Profile profile) {
-  profile.is_agent |= std::exchange(profile.is_preferred, false);
+  profile.is_agent |= profile.is_preferred || profile.keeps_log;
+  profile.is_preferred = false;
   return RankOf(profile);
 }
 

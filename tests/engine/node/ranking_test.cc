@@ -98,6 +98,23 @@ TEST_F(RankingTest, OneAgentOutlivesItsApplications) {
   }
 }
 
+TEST_F(RankingTest, ADurableApplicationAloneInItsZoneGetsTheLogAndAVote) {
+  const auto in_zone = [](const char* zone, bool is_agent) {
+    return [=](NodeOptions& options) {
+      options.keeps_log = true;
+      options.is_agent = is_agent;
+      options.zone = zone;
+      options.consensus.voters_max = 3;
+      options.consensus.portions.learners = 2;
+    };
+  };
+  Start({1, 2, 3}, in_zone("a", true));
+  Start({4, 5}, in_zone("b", true));
+  ASSERT_EQ(SettledVoters().size(), 3);
+  Start({6}, in_zone("c", false));
+  EXPECT_TRUE(SettledVoters().contains(6));
+}
+
 TEST_F(RankingTest, ARestartedAgentFindsItsVoteFree) {
   Start({1, 2, 3}, Agent);
   Start({4, 5, 6, 7}, Application);
