@@ -35,12 +35,12 @@ Replica::Replica(const NodeOptions& options, LockTable table)
 
 bool Replica::TakeSnapshot(SlowInstant now, Consensus& consensus, Outbox& out) {
   const Snapshot* const snapshot = consensus.arrived_snapshot();
-  if (snapshot == nullptr) {
-    DropDecoder(now);
-    return false;
-  }
+  // Another snapshot may have taken its place since the last slice.
+  if (snapshot == nullptr || snapshot->index != decoded_at_) DropDecoder(now);
+  if (snapshot == nullptr) return false;
   if (!decoder_.has_value()) {
     decoder_.emplace(snapshot->table);
+    decoded_at_ = snapshot->index;
   } else if (now < next_slice_) {
     return false;
   }

@@ -73,6 +73,7 @@ class Replica {
   LogIndex encoded_at_;
   // The table of a snapshot that has arrived, while it is being decoded.
   std::optional<LockTableDecoder> decoder_;
+  LogIndex decoded_at_;  // the last entry that its snapshot covers
   // Of any of these: when the next slice is due.
   SlowInstant next_slice_;
 };

@@ -54,6 +54,7 @@ class ConfigurationChain {
                           const Configuration& configuration) const;
 
   const Configuration& last() const { return last_; }
+  bool HasEntry(LogIndex index) const { return changes_.contains(index); }
 
  private:
   Configuration last_;  // no voters: none so far

@@ -443,6 +443,7 @@ void Judge::NoteSnapshots(const Step& step, const Cluster& cluster) {
 void Judge::CompareTables(const Step& step, Cluster& cluster) {
   const Consensus& consensus = step.node.consensus();
   const uint64_t snapshots = consensus.counters().snapshots_installed;
+  const bool has_installed = snapshots != step.process.snapshots;
   counters_.snapshots += snapshots - step.process.snapshots;
   step.process.snapshots = snapshots;
   const LogIndex applied = consensus.applied();
@@ -451,6 +452,12 @@ void Judge::CompareTables(const Step& step, Cluster& cluster) {
     Complain(step.world, step.host, "the applied index fell");
   }
   step.process.applied = applied;
+  for (LogIndex index = step.node.table().applied().Next();
+       has_installed && index <= applied; index = index.Next()) {
+    if (cluster.configurations.HasEntry(index)) continue;
+    return Fail(step, Say("its table lacks entry ", index,
+                          ", which its snapshot covers"));
+  }
   if (applied.value() % options_.tables_every != 0) return;
   Check(step,
         cluster.tables.ObserveTable(applied, step.node.table().Fingerprint()));

@@ -346,6 +346,9 @@ mutants(
             "//engine/requests:request_router.cc": ["failed_stranger_cannot_be_kicked"],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
         },
+        "//tests/engine/node:replica_test": {
+            "//engine/core:replica.cc": ["stale_table_installed"],
+        },
         "//tests/engine/node:salvage_test": {
             "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
         },

@@ -30,5 +30,53 @@ TEST_F(ReplicaTest, ContinuesWithAnEmptyTableWhenCleared) {
   EXPECT_EQ(core_.table().applied(), LogIndex());
 }
 
+// One chunk, with a table of two pages: `key`, and another lock.
+SnapshotChunk SnapshotWith(const std::string& key, LogIndex index) {
+  const SessionId session = {{2, 2}, 1};
+  LockTable table;
+  table.Apply(index, ClusterTime(),
+              {BeginTerm{.token_base = FencingToken(1)},
+               OpenSession{.session = session, .ttl = absl::Seconds(10)},
+               Acquire{.session = session,
+                       .sequence = Sequence(1),
+                       .key = key,
+                       .ttl = absl::Seconds(10)},
+               Acquire{.session = session,
+                       .sequence = Sequence(2),
+                       .key = "z",
+                       .ttl = absl::Seconds(10)}});
+  table.StartEncoding();
+  std::optional<absl::Cord> bytes;
+  while (!bytes.has_value()) bytes = table.EncodeMore(1);
+  return {.term = Term(1),
+          .index = index,
+          .index_term = Term(1),
+          .configuration = {.voters = {{session.node}}},
+          .total = bytes->size(),
+          .bytes = static_cast<std::string>(*bytes)};
+}
+
+TEST_F(ReplicaTest, AHalfDecodedSnapshotIsNotInstalledAsTheNextOne) {
+  core_.options.consensus.portions.locks_per_slice = 1;
+  Replica replica(core_.options);
+  const auto receive = [&](const ConsensusMessage& message) {
+    core_.consensus.Receive(core_.now.slow, kOther, message, core_.out);
+  };
+  const auto decode_slice = [&] {
+    Pass(absl::Milliseconds(1));
+    return replica.TakeSnapshot(core_.now.slow, core_.consensus, core_.out);
+  };
+  receive(SnapshotWith("old", LogIndex(1)));
+  ASSERT_FALSE(decode_slice());
+  // The log overtakes that snapshot, and another arrives before the next slice.
+  receive(Append{
+      .term = Term(1), .commit = LogIndex(1), .entries = {{.term = Term(1)}}});
+  receive(SnapshotWith("new", LogIndex(9)));
+  ASSERT_TRUE(decode_slice() || decode_slice());
+  EXPECT_EQ(core_.consensus.applied(), LogIndex(9));
+  EXPECT_TRUE(replica.table().Find("new", ClusterTime()).has_value());
+  EXPECT_FALSE(replica.table().Find("old", ClusterTime()).has_value());
+}
+
 }  // namespace
 }  // namespace cachalot
