@@ -44,9 +44,7 @@ class Custodian {
  public:
   // Its requests to the node have this bit; the node's other callers' do not.
   static constexpr uint64_t kRequestBit = uint64_t{1} << 62;
-  static bool Owns(RequestId request) {
-    return (request.value() & kRequestBit) != 0;
-  }
+
   // How long a wait with an idempotency key keeps its place without a client.
   static constexpr absl::Duration kReconnectGrace = absl::Seconds(2);
 
@@ -142,7 +140,6 @@ class Custodian {
   // Whether closing the connection would cost its client only a reconnection.
   bool IsIdle(ConnectionId id) const;
   size_t grant_count() const { return grants_.size(); }
-  size_t call_count() const { return calls_.size(); }
   std::vector<LimitUse> ListLimits() const { return shares_.List(); }
 
   // Requests that exceeded a share.

@@ -188,7 +188,6 @@ class SmallWorld {
   TakeResult Ask(uint64_t client, TurnCache& turns);
   TakeResult Submit(uint64_t client, Request request, TurnCache& turns);
   void Break(size_t position);
-  void LoseStream(const Packet& packet, uint8_t process);
   void LoseClient(HostId host);
 
   void Send(HostId from, const std::vector<PacketPointer>& packets);

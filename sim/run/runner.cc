@@ -777,9 +777,4 @@ RunResult RunSeed(uint64_t seed, const RunOptions& options) {
   return RunChoices(&choices, options);
 }
 
-RunResult RunLog(const ChoiceLog& log, const RunOptions& options) {
-  ChoiceSource choices(log);
-  return RunChoices(&choices, options);
-}
-
 }  // namespace cachalot::sim

@@ -65,8 +65,6 @@ RunResult RunPlan(const Plan& plan, ChoiceSource* choices,
 RunResult RunChoices(ChoiceSource* choices,
                      const RunOptions& options = RunOptions());
 RunResult RunSeed(uint64_t seed, const RunOptions& options = RunOptions());
-RunResult RunLog(const ChoiceLog& log,
-                 const RunOptions& options = RunOptions());
 
 }  // namespace cachalot::sim
 
