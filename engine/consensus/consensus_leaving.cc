@@ -87,6 +87,7 @@ void Consensus::HandOver(SlowInstant now, Outbox& out) {
   // again with its own first entry.
   // From here on this node takes no proposals (rule 9).
   Send(heir, TimeoutNow{.term = term_}, SaveId(), out);
+  last_handover_ = term_.Next();
   ObserveStepDown(LeadershipLost::Reason::kNoVoter, heir);
   BecomeFollower(now, term_, NodeId());
   let_go_in_ = term_;

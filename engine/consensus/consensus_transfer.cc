@@ -66,6 +66,8 @@ void Consensus::AskHeir(SlowInstant now, Outbox& out) {
   const bool has_all = heir != nullptr && heir->match == log_.last_index();
   if (transfer.is_asked || !has_all) return;
   transfer.is_asked = true;
+  // A reply may bring the new term before the successor's VoteRequest does.
+  last_handover_ = term_.Next();
   transfer.give_up_at = now + AnswerPatience(transfer.heir);
   Send(transfer.heir, TimeoutNow{.term = term_}, SaveId(), out);
 }
@@ -80,6 +82,7 @@ void Consensus::FireTransfer(SlowInstant now) {
                         " has not taken over -> go on");
   });
   leader.transfer.reset();
+  last_handover_ = Term();
 }
 
 }  // namespace cachalot

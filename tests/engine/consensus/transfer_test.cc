@@ -86,5 +86,18 @@ TEST(TransferTest, TheHeirIsTheVoterWithTheMostOfTheLog) {
   EXPECT_TRUE(alone.machine().FindHeir().IsNone());
 }
 
+TEST(HandoverTest, IsRecognizedIfAReplyBringsItsTermUnlessItWasGivenUp) {
+  for (const bool is_late : {false, true}) {
+    LoneConsensus lone = LeaderOfThree();
+    lone.TransferTo(2);
+    while (is_late && lone.machine().is_handing_over()) {
+      lone.PassToDeadline();
+      lone.AcknowledgeAll({3});
+    }
+    lone.Receive(2, AppendReply{.term = Term(2)});
+    EXPECT_EQ(lone.machine().last_handover() == Term(2), !is_late);
+  }
+}
+
 }  // namespace
 }  // namespace cachalot
