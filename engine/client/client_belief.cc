@@ -431,6 +431,12 @@ void Client::CheckInvariants() const {
     CHECK(*by_grant_.Find(grant.request) == sequence);
     CHECK(checks_.contains({grant.next_check, sequence}));
   }
+  for (const auto& [request, is_lent] : self_releasing_)
+    CHECK(by_request_.contains(request) || by_grant_.contains(request));
+  for (const RequestId request : recalling_)
+    CHECK(by_request_.contains(request));
+  for (const auto& [request, number] : watches_)
+    CHECK(reads_.at(number).request == request);
   for (const auto& [request, sequence] : by_request_) {
     CHECK(operations_.at(sequence).request == request);
   }

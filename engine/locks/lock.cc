@@ -512,61 +512,61 @@ bool Locks::DestroyMore(size_t limit) {
          !has_delays && !has_parts && !has_changed;
 }
 
-absl::Status Locks::Audit() const {
-  std::vector<FencingToken> tokens;
-  uint64_t bytes = 0;
-  size_t unserved = 0;
-  size_t keepers = 0;
-  if (by_key().size() != slots_.size()) {
-    return absl::InternalError("the two indexes of the keys differ");
-  }
-  for (const auto& [key, slot] : by_key_) {
+void Locks::CheckInvariants() const {
+  struct {
+    size_t bytes, values, value_bytes, delays, unserved, keepers, parts,
+        waiting_parts, attempts, portable_grants;
+  } found = {};
+  const auto count = [&found](const Claim& claim) {
+    if (claim.parts > 1) ++found.parts;
+    if (claim.attempt != 0 && claim.part == 0) ++found.attempts;
+  };
+  absl::btree_set<FencingToken> tokens;
+  for (const auto& [key, slot] : by_key()) {
     const Lock& lock = locks_[slot];
-    if (lock.key != key || Find(key) != slot)
-      return absl::InternalError("a lock under another key");
-    const Holders& holders = lock.holders;
-    for (const Holder* holder = holders.After(FencingToken());
-         holder != nullptr; holder = holders.After(holder->token)) {
-      bytes += BytesOf(holder->claim) + holder->revoke_reason.size();
+    CHECK(lock.key == key);
+    CHECK(Find(key) == slot);
+    CHECK(CanServe(slot) == unserved_.contains(lock.key));
+    for (const Holder* holder = lock.holders.After(FencingToken());
+         holder != nullptr; holder = lock.holders.After(holder->token)) {
+      count(holder->claim);
+      found.bytes += BytesOf(holder->claim) + holder->revoke_reason.size();
+      if (holder->claim.is_portable()) ++found.portable_grants;
       if (holder->claim.part > 0) continue;
-      const LockSlot* const due = deadlines_.Find(DeadlineOf(*holder));
-      if (due == nullptr || *due != slot) {
-        return absl::InternalError("a grant without its deadline");
-      }
-      tokens.push_back(holder->token);
+      CHECK(deadlines_.contains(DeadlineOf(*holder)));
+      CHECK(*deadlines_.Find(DeadlineOf(*holder)) == slot);
+      CHECK(tokens.insert(holder->token).second);
     }
-    bytes += BytesOf(lock) + BytesOfOthers(holders);
     for (const auto& [ticket, waiter] : lock.queue) {
-      bytes += BytesOf(waiter);
+      count(waiter.claim);
+      found.bytes += BytesOf(waiter);
+      if (waiter.claim.parts > 1) ++found.waiting_parts;
       if (waiter.claim.part > 0) continue;
-      keepers += waiter.holding.size();
-      for (const FencingToken& token : waiter.holding) {
-        const auto keeper = keepers_.find({token, waiter.claim.acquire});
-        if (keeper == keepers_.end() || keeper->second != Place{slot, ticket}) {
-          return absl::InternalError("a waiter whose locks do not know him");
-        }
-      }
+      found.keepers += waiter.holding.size();
+      const Place place = {slot, ticket};
+      for (const FencingToken& token : waiter.holding)
+        CHECK(keepers_.at({token, waiter.claim.acquire}) == place);
     }
-    if (CanServe(slot)) ++unserved;
-    if (CanServe(slot) != unserved_.contains(lock.key)) {
-      return absl::InternalError("a waiter that nobody serves");
-    }
+    found.bytes += BytesOf(lock) + BytesOfOthers(lock.holders);
+    found.value_bytes += lock.value().bytes.size();
+    if (!lock.value().bytes.empty()) ++found.values;
+    if (lock.delay() != nullptr) ++found.delays;
+    if (CanServe(slot)) ++found.unserved;
   }
-  if (bytes != bytes_) return absl::InternalError("another number of bytes");
-  if (keepers != keepers_.size()) {
-    return absl::InternalError("a lock whose holder does not wait");
-  }
-  if (unserved != unserved_.size()) {
-    return absl::InternalError("a lock to be served that is not there");
-  }
-  if (deadlines_.size() != tokens.size()) {
-    return absl::InternalError("not as many deadlines as grants");
-  }
-  std::sort(tokens.begin(), tokens.end());
-  if (std::adjacent_find(tokens.begin(), tokens.end()) != tokens.end()) {
-    return absl::InternalError("a token twice");
-  }
-  return absl::OkStatus();
+  CHECK(slots_.size() == by_key_.size());
+  CHECK(locks_.used() == by_key_.size());
+  CHECK(deadlines_.size() == tokens.size());
+  CHECK(bytes_ == found.bytes);
+  CHECK(values_ == found.values);
+  CHECK(value_bytes_ == found.value_bytes);
+  CHECK(delays_.size() == found.delays);
+  CHECK(unserved_.size() == found.unserved);
+  CHECK(keepers_.size() == found.keepers);
+  CHECK(parts_.size() == found.parts);
+  CHECK(waiting_parts_.size() == found.waiting_parts);
+  // A damaged snapshot may name one attempt twice.
+  CHECK(attempts_.size() <= found.attempts);
+  CHECK(portable_grants_ == found.portable_grants);
 }
 
 Locks& Locks::operator=(const Locks& other) { return *this = Locks(other); }

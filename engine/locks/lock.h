@@ -261,8 +261,8 @@ class Locks {
   // See LockTable::DestroyMore().
   bool DestroyMore(size_t limit);
 
-  // Whether the indexes agree with the locks; if not, says where.
-  absl::Status Audit() const;
+  // CHECKs that the indexes and counts have exactly what the locks have.
+  void CheckInvariants() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

@@ -404,9 +404,8 @@ class LockTable {
   std::optional<Place> FindObstacle(const Place& place,
                                     std::optional<LockSlot> except = {}) const;
 
-  // Whether the parts agree with each other; if not, says where.
-  absl::Status Audit() const;
-  absl::Status AuditSession(SessionSlot slot) const;
+  void CheckSession(SessionSlot slot) const;
+  // What a snapshot can get wrong about a lock; says where.
   absl::Status AuditLock(LockSlot slot) const;
   // Whether those parts of a claim that are there say the same.
   absl::Status AuditParts(const Claim& claim, const Place& place) const;

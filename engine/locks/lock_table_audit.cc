@@ -13,65 +13,50 @@
 namespace cachalot {
 
 void LockTable::CheckInvariants() const {
-  const absl::Status audit = Audit();
-  CHECK(audit.ok()) << audit;
-}
-
-absl::Status LockTable::Audit() const {
-  absl::Status status = locks_.Audit();
-  status.Update(sessions_.Audit());
-  for (const auto& [id, slot] : sessions_.by_id()) {
-    status.Update(AuditSession(slot));
-  }
+  locks_.CheckInvariants();
+  sessions_.CheckInvariants();
+  for (const auto& [id, slot] : sessions_.by_id()) CheckSession(slot);
   for (const auto& [key, slot] : locks_.by_key()) {
-    status.Update(AuditLock(slot));
+    const absl::Status audit = AuditLock(slot);
+    CHECK(audit.ok()) << audit;
   }
   for (const auto& [keeper, place] : locks_.keepers()) {
-    const Waiter& waiter = locks_[place.lock].queue.at(place.ticket);
-    if (!sessions_[waiter.claim.session].held.contains(keeper.first)) {
-      status.Update(absl::InternalError("a waiter with a lock that is over"));
-    }
+    const SessionSlot session = locks_.WaiterAt(place).claim.session;
+    CHECK(sessions_[session].held.contains(keeper.first));
   }
-  return status;
 }
 
-absl::Status LockTable::AuditSession(SessionSlot slot) const {
+void LockTable::CheckSession(SessionSlot slot) const {
   const Session& session = sessions_[slot];
-  if (session.deadline > time_ + session.ttl) {
-    return absl::InternalError("a session that outlives its ttl");
-  }
+  CHECK(session.deadline <= time_ + session.ttl);
+  size_t keys = 0;
+  size_t revoked = 0;
   for (const auto& [token, lock] : session.held) {
-    const Holder* holder = locks_[lock].holders.Find(token);
-    if (holder == nullptr || holder->claim.session != slot) {
-      return absl::InternalError("a session lists a lock of another");
-    }
+    const Holder* const holder = locks_[lock].holders.Find(token);
+    CHECK(holder != nullptr);
+    CHECK(holder->claim.session == slot);
+    CHECK(session.revoked.contains(token) != holder->revoke_reason.empty());
+    keys += holder->claim.parts;
+    revoked += session.revoked.count(token);
   }
-  for (const FencingToken& token : session.revoked) {
-    const LockSlot* const held = session.held.Find(token);
-    if (held == nullptr ||
-        locks_[*held].holders.Find(token)->revoke_reason.empty()) {
-      return absl::InternalError("a session lists a lock that is not revoked");
-    }
-  }
-  const auto has_its_place = [&](Sequence acquire, const Memo& memo) {
-    const auto* waiting = std::get_if<Waiting>(&memo);
-    if (waiting == nullptr) return true;
-    const auto& queue = locks_[waiting->lock].queue;
-    const auto place = queue.find(waiting->ticket);
-    return place != queue.end() && place->second.claim.session == slot &&
-           place->second.claim.acquire == acquire;
+  CHECK(session.held.size() + session.more_keys == keys);
+  CHECK(session.revoked.size() == revoked);
+
+  size_t waits = 0;
+  const auto check = [&](Sequence acquire, const Memo& memo) {
+    const auto* const waiting = std::get_if<Waiting>(&memo);
+    if (waiting == nullptr) return;
+    const Claim& claim = locks_[waiting->lock].queue.at(waiting->ticket).claim;
+    CHECK(claim.session == slot);
+    CHECK(claim.acquire == acquire);
+    waits += claim.parts;
   };
-  bool all_have = true;
   const Memos& memos = session.memos;
-  for (const auto& [acquire, memo] : memos.waiting_below()) {
-    all_have = all_have && has_its_place(acquire, memo);
-  }
-  for (Sequence next = memos.first(); next < memos.end(); next = next.Next()) {
-    all_have = all_have && has_its_place(next, memos.Find(next));
-  }
-  return all_have
-             ? absl::OkStatus()
-             : absl::InternalError("a waiter without its place in the queue");
+  for (const auto& [acquire, memo] : memos.waiting_below())
+    check(acquire, memo);
+  for (Sequence next = memos.first(); next < memos.end(); next = next.Next())
+    check(next, memos.Find(next));
+  CHECK(memos.waiting() + session.more_waits == waits);
 }
 
 absl::Status LockTable::AuditLock(LockSlot slot) const {
@@ -141,9 +126,7 @@ absl::Status LockTable::AuditHolder(LockSlot slot, const Holder& holder) const {
   if (session.is_parked && !holder.claim.is_portable()) {
     return absl::InternalError("a grant that outlives its session");
   }
-  if (session.revoked.contains(holder.token) == holder.revoke_reason.empty()) {
-    return absl::InternalError("a revoked lock that its session does not list");
-  }
+
   const Sequence acquire = holder.claim.acquire;
   if (session.memos.IsForgotten(acquire)) return absl::OkStatus();
   const auto* decided = std::get_if<Decided>(&session.memos.Find(acquire));

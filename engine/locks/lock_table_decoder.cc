@@ -410,8 +410,10 @@ absl::Status LockTableDecoder::LoadSession(const saved::Session& saved) {
   if (session.is_over && session.memos.first() != session.memos.end()) {
     return Bad("requests of a session that is over");
   }
+  if (session.deadline > table_.time_ + session.ttl)
+    return Bad("a session that outlives its ttl");
   places_.push_back(table_.sessions_.Add(std::move(session)));
-  return Audited(table_.AuditSession(places_.back()));
+  return absl::OkStatus();
 }
 
 absl::Status LockTableDecoder::LoadClosed(const saved::LockTable& saved) {

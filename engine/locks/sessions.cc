@@ -123,27 +123,21 @@ bool Sessions::DestroyMore(size_t limit) {
   return by_id_.empty();
 }
 
-absl::Status Sessions::Audit() const {
+void Sessions::CheckInvariants() const {
   size_t over = 0;
   size_t parked = 0;
   for (const auto& [id, slot] : by_id_) {
     const Session& session = sessions_[slot];
     if (session.is_over) ++over;
     if (session.is_parked) ++parked;
-    if (session.id != id || Find(id) != slot) {
-      return absl::InternalError("a session under another id");
-    }
-    if (deadlines_.contains({session.deadline, id}) == session.is_parked) {
-      return absl::InternalError("a session without its deadline");
-    }
+    CHECK(session.id == id);
+    CHECK(Find(id) == slot);
+    CHECK(deadlines_.contains({session.deadline, id}) != session.is_parked);
   }
-  if (deadlines_.size() + parked != by_id_.size()) {
-    return absl::InternalError("not as many deadlines as sessions");
-  }
-  if (over != over_count_) {
-    return absl::InternalError("another number of sessions is over");
-  }
-  return absl::OkStatus();
+  CHECK(deadlines_.size() + parked == by_id_.size());
+  CHECK(slots_.size() == by_id_.size());
+  CHECK(sessions_.used() == by_id_.size());
+  CHECK(over == over_count_);
 }
 
 void Sessions::Move(SessionSlot slot, ClusterTime deadline) {

@@ -108,8 +108,8 @@ class Sessions {
   // See LockTable::DestroyMore(). `limit` is for them and what they hold.
   bool DestroyMore(size_t limit);
 
-  // Whether the indexes agree with the sessions; if not, says where.
-  absl::Status Audit() const;
+  // CHECKs that the indexes have exactly these sessions.
+  void CheckInvariants() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

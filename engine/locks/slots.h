@@ -54,6 +54,8 @@ class SlotPool {
     return size_ == 0;
   }
 
+  size_t used() const { return size_ - free_.size(); }
+
   Value& operator[](Slot slot) { return At(static_cast<size_t>(slot)); }
   const Value& operator[](Slot slot) const {
     return At(static_cast<size_t>(slot));

@@ -13,6 +13,7 @@ void Node::CheckInvariants() const {
   core_.table().CheckInvariants();
   core_.client.CheckInvariants();
   sender_.CheckInvariants(core_);
+  read_queue_.CheckInvariants();
 }
 
 bool Node::has_table_copy() const {

@@ -124,4 +124,9 @@ std::pair<NodeId, Read> ReadQueue::TakeOpenRead(uint64_t number) {
 
 void ReadQueue::DropWatches() { watches_ = Watches(); }
 
+void ReadQueue::CheckInvariants() const {
+  CHECK(open_reads_.size() == reads_.size());
+  watches_.CheckInvariants();
+}
+
 }  // namespace cachalot

@@ -27,6 +27,7 @@ class ReadQueue {
 
   size_t size() const { return reads_.size(); }
   const Watches& watches() const { return watches_; }
+  void CheckInvariants() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md

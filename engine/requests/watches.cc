@@ -1,5 +1,6 @@
 #include "engine/requests/watches.h"
 
+#include "engine/base/check.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -50,6 +51,20 @@ Watches::Watch Watches::TakeDue() {
   Watch watch = std::move(due_.front());
   due_.pop_front();
   return watch;
+}
+
+void Watches::CheckInvariants() const {
+  Watches rebuilt;
+  for (const auto& [id, waiting] : waiting_) {
+    const WatchRequest& request = waiting.request;
+    rebuilt.Add(waiting.until,
+                {id.first, id.second, {request.key, request.is_prefix}});
+  }
+  CHECK(by_key_ == rebuilt.by_key_);
+  CHECK(by_prefix_ == rebuilt.by_prefix_);
+  CHECK(prefix_lengths_ == rebuilt.prefix_lengths_);
+  CHECK(counts_ == rebuilt.counts_);
+  CHECK(deadlines_ == rebuilt.deadlines_);
 }
 
 void Watches::WakeAll(const ByKey& by_key, absl::string_view key,

@@ -47,6 +47,9 @@ class Watches {
                               : deadlines_.begin()->first;
   }
 
+  // CHECKs that the indexes have exactly the watches that wait.
+  void CheckInvariants() const;
+
  private:
   friend struct FieldAccess;  // engine/record/README.md
 

@@ -213,6 +213,9 @@ Complaint LockModel::Compare(const LockTable& table) const {
     return Say("the table has ", table.session_count(), " sessions after ",
                index_, ", the model ", open);
   }
+  if (table.ListLimits(SessionId()).front().used != sessions_.size())
+    return Say("the table and the model keep other ended sessions after ",
+               index_);
   if (table.lock_count() != locks_.size()) {
     return Say("the table has ", table.lock_count(), " locks after ", index_,
                ", the model ", locks_.size());

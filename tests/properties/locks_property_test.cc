@@ -113,7 +113,7 @@ struct SessionModel {
 void AssertSame(const Sessions& sessions,
                 const std::map<SessionId, SessionModel>& model,
                 ClusterTime time) {
-  RC_ASSERT(sessions.Audit().ok());
+  sessions.CheckInvariants();
   RC_ASSERT(sessions.size() == model.size());
   size_t open = 0;
   std::vector<std::pair<ClusterTime, SessionId>> due;
