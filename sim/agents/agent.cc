@@ -78,6 +78,7 @@ void Agent::RunTurn(World& world) {
   }
   custodian_.OnTime(now);
   Submit(world);
+  if (const Complaint leak = FindLeak()) judge_->Complain(world, host_, *leak);
   if (!leaves_.empty() && custodian_.MayLeave(now)) {
     for (const LeaveRequested& how : std::exchange(leaves_, {})) {
       world.LeaveNow(host_, how);
@@ -94,6 +95,7 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
     return;
   }
   if (std::holds_alternative<Closed>(incoming.what)) {
+    closed_.insert(id);
     return custodian_.OnDisconnected(now, id);
   }
   if (std::holds_alternative<Died>(incoming.what)) {
@@ -131,7 +133,37 @@ void Agent::Submit(World& world) {
     const auto number = world_numbers_.find(own);
     if (number != world_numbers_.end()) world.Withdraw(host_, number->second);
   }
-  custodian_.forgotten().clear();
+  for (const ConnectionId id : std::exchange(custodian_.forgotten(), {}))
+    closed_.erase(id);
+}
+
+Complaint Agent::FindLeak() const {
+  if (!world_numbers_.empty()) return std::nullopt;
+  uint64_t keys = 0;
+  std::set<ConnectionId> bound;
+  for (const FencingToken token : custodian_.grants().ListTokens()) {
+    const Custody& custody = *custodian_.FindGrant(token);
+    keys += custody.terms.keys;
+    if (custody.bound_to != ConnectionId()) bound.insert(custody.bound_to);
+  }
+  for (const ConnectionId id : closed_) {
+    if (!bound.contains(id))
+      return Say("the agent keeps the closed connection ", id);
+  }
+  uint64_t descriptors = 0;
+  for (const LimitUse& use : custodian_.ListLimits()) {
+    if (use.name.ends_with("_connections")) {
+      descriptors += use.used;
+    } else if (use.used != (use.name == "client_locks" ? keys : 0)) {
+      return Say("an idle agent with ", keys, " keys counts ", use.used, " ",
+                 use.name);
+    }
+  }
+  // A lifeline takes a second one.
+  if (bound.size() <= descriptors && descriptors <= 2 * bound.size())
+    return std::nullopt;
+  return Say("an idle agent counts ", descriptors, " descriptors for ",
+             bound.size(), " connections with locks");
 }
 
 }  // namespace cachalot::sim

@@ -3,11 +3,13 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "engine/agent/custodian.h"
 #include "sim/agents/connections.h"
+#include "sim/checkers/complaint.h"
 #include "sim/judge/judge.h"
 #include "sim/world/world.h"
 
@@ -49,6 +51,8 @@ class Agent {
   Greeting Greet(const World& world) const;
   void Submit(World& world);
   void TellPromises(const World& world);
+  // What the agent counts although no request or grant explains it.
+  Complaint FindLeak() const;
 
   HostId host_;
   Judge* judge_;
@@ -62,6 +66,7 @@ class Agent {
   // the end of its grant; and the reverse, until its answer.
   std::map<RequestId, RequestId> own_numbers_;
   std::map<RequestId, RequestId> world_numbers_;
+  std::set<ConnectionId> closed_;  // and not yet forgotten by the custodian
 };
 
 }  // namespace cachalot::sim
