@@ -250,7 +250,7 @@ void Workload::Acquire(World& world, const ClientKey& key, Client& client) {
   request.holding = client.Tokens();
   if (options_.has_features) request.client = SharedBytes(client.name);
   DrawExtras(client, request);
-  request.releases_itself = UsesRarity(client);
+  request.releases_itself = !UsesRarity(client);
   client.also = request.also;
   Operation asked = {.kind = wait > absl::ZeroDuration() ? OperationKind::kLock
                                                          : OperationKind::kTry,
@@ -484,8 +484,7 @@ void Workload::HearAnswer(const World& world, const AnswerRequest& answer) {
   // A revoked lock cannot be renewed, but stays with a holder that releases it
   // itself.
   if (operation.kind == OperationKind::kRenew &&
-      operation.outcome == Outcome::kNotHeld &&
-      options_.rarities != Rate::Never()) {
+      operation.outcome == Outcome::kNotHeld) {
     for (const auto& held : world.node(key.first)->client().held()) {
       if (held.token == operation.token && held.belief == Belief::kSuspect)
         operation.outcome = Outcome::kRefused;

@@ -55,7 +55,7 @@ struct WorkloadOptions {
   // A holder that writes a value writes so many more, milliseconds apart, so
   // that one write can overtake another.
   uint64_t more_writes = 0;
-  // How often clients use each of these: a lock that its holder releases when
+  // How often clients use each of these: a lock that its node releases when
   // it is revoked, a successor named by owner, the other lists, and a watch
   // that is withdrawn.
   Rate rarities = Rate::Never();
