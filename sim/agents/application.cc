@@ -105,6 +105,11 @@ void Application::Quit(const World& world) {
   for (const RequestId request : ListAcquires()) Withdraw(world, request);
 }
 
+void Application::Close(const World& world) {
+  holder_.Close(Read(world), LossReason::kClosed);
+  due_ = world.now();
+}
+
 void Application::SendRaw(const World& world, LocalRequest request) {
   const AgentChooser::Link* const link = holder_.chooser().active();
   if (link == nullptr) return;
@@ -200,9 +205,11 @@ void Application::Hear(const World& world) {
   HolderOutput& out = holder_.output();
   for (const AnswerRequest& answered : std::exchange(out.answers, {})) {
     OnAnswer(world, answered);
+    if (listener_) listener_({host_, answered});
   }
   for (const LeaseNotice& notice : std::exchange(out.notices, {})) {
     OnNotice(world, notice.change);
+    if (listener_) listener_({host_, notice.change});
   }
 }
 

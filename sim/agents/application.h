@@ -2,6 +2,7 @@
 #define SIM_AGENTS_APPLICATION_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -68,6 +69,11 @@ class Application {
   void Quit(const World& world);
   // Sends `request` past its holder, with its own secret.
   void SendRaw(const World& world, LocalRequest request);
+  // Any request. Its result goes to the listener, which is to keep its locks.
+  RequestId Submit(const World& world, Request&& body);
+  void Close(const World& world);
+  using Listener = std::function<void(const Notice&)>;
+  void set_listener(Listener listener) { listener_ = std::move(listener); }
 
   // --- Its driver ------------------------------------------------------------
 
@@ -91,6 +97,7 @@ class Application {
   std::vector<RequestId> ListAcquires() const;
   bool is_acquiring() const { return !acquires_.empty(); }
   bool has_unanswered() const { return unanswered_ > 0; }
+  bool is_idle() const { return holder_.is_idle(); }
   // It was told to stop using a lock.
   bool is_stopping() const {
     return absl::c_any_of(held_, [](const auto& held) {
@@ -117,7 +124,6 @@ class Application {
   FastInstant Read(const World& world) const;
   RealInstant When(FastInstant instant) const;
   std::string Label(RequestId request) const;
-  RequestId Submit(const World& world, Request&& body);
   void Handle(const World& world, Incoming&& incoming);
   void Hear(const World& world);
   void OnAnswer(const World& world, const AnswerRequest& answered);
@@ -131,6 +137,7 @@ class Application {
   ApplicationId id_;
   ApplicationOptions options_;
   Witnesses witnesses_;
+  Listener listener_;
   LeaseHolder holder_;
   std::vector<Incoming> inbox_;
   RealInstant due_;

@@ -31,6 +31,7 @@ TIDY_GROUPS = {
     ],
     "sim": [
         "//sim/agents:agents",
+        "//sim/calm:calm",
         "//sim/checkers:checkers",
         "//sim/clients:clients",
         "//sim/judge:judge",

@@ -124,6 +124,7 @@ joined_program(
     units = [
         [
             "//sim/agents:agents",
+            "//sim/calm:calm",
             "//sim/checkers:checkers",
             "//sim/clients:clients",
             "//sim/judge:judge",

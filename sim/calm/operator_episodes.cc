@@ -1,0 +1,214 @@
+#include <cstdint>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "engine/node/node.h"
+#include "sim/calm/episodes.h"
+#include "sim/calm/views.h"
+#include "sim/checkers/complaint.h"
+
+namespace cachalot::sim {
+namespace {
+
+constexpr absl::Duration kOneHeartbeat = ConsensusOptions().heartbeat_interval;
+// Less than any election timeout.
+constexpr absl::Duration kHandoverMax = absl::Milliseconds(200);
+// Three elections.
+constexpr absl::Duration kElectionsMax = absl::Seconds(2);
+// Two rounds of probes, and a suspicion that no other member confirms.
+constexpr absl::Duration kDetectionMax = absl::Seconds(15);
+
+const Node& LeaderOf(Stage& stage) {
+  return *stage.world().node(FindSoleLeader(stage.world()));
+}
+
+// Acquires a lock at each member, and releases it.
+void DemandService(Stage& stage, absl::Duration within) {
+  for (const HostId host : stage.ListHosts()) {
+    const Stage::Call call =
+        stage.Submit({host}, AcquireRequest{stage.Key(), absl::Seconds(10)});
+    const FencingToken token = stage.Expect(call, Outcome::kOk, within).token;
+    stage.Expect(stage.Submit({host}, ReleaseRequest{stage.Key(), token}),
+                 Outcome::kOk, within);
+  }
+}
+
+void DemandElections(Stage& stage, Term before, uint64_t count) {
+  for (const HostId host : stage.ListHosts()) {
+    stage.Demand(stage.world().node(host)->consensus().term().value() <=
+                     before.value() + count,
+                 Say("it takes at most ", count, " elections"));
+  }
+}
+
+void Rejoin(Stage& stage, HostId host) {
+  if (stage.has_failed()) return;
+  stage.world().Start(host);
+  stage.Await("a started member is ready", absl::Seconds(1),
+              [&] { return stage.world().node(host)->client().has_session(); });
+}
+
+void StayIdle(Stage& stage) {
+  constexpr uint64_t kSeconds = 4;
+  const World& world = stage.world();
+  const NetworkCounters before = world.network().counters();
+  const uint64_t entries = stage.judge().counters().entries;
+  stage.Wait(absl::Seconds(kSeconds));
+  const NetworkCounters after = world.network().counters();
+  const uint64_t members = world.host_count();
+  const auto bound = [&](const char* what, uint64_t count, uint64_t max) {
+    stage.Demand(count <= max, Say(count, " ", what, " of ", members,
+                                   " idle members are at most ", max));
+  };
+  // Three keep-alives in a session, and the expiry of two crashed ones.
+  bound("entries", stage.judge().counters().entries - entries, 2 * members + 2);
+  // In each second: two probes, one or two pings of the leader, and answers.
+  bound("datagrams", after.datagrams_sent - before.datagrams_sent,
+        8 * members * kSeconds);
+  // 20 heartbeats and their answers, and a ping and an entry for each member.
+  bound("frames", after.frames_sent - before.frames_sent,
+        (45 + 4 * members) * (members - 1) * kSeconds);
+}
+
+void CountAPlainLock(Stage& stage) {
+  constexpr uint64_t kPairs = 20;
+  const World& world = stage.world();
+  const Caller caller = stage.AddCaller();
+  const uint64_t entries = stage.judge().counters().entries;
+  const uint64_t frames = world.network().counters().frames_sent;
+  for (uint64_t i = 0; i < kPairs; ++i) {
+    const Answer grant =
+        stage.Ask(caller, AcquireRequest{stage.Key(), absl::Seconds(10)});
+    stage.Ask(caller, ReleaseRequest{stage.Key(), grant.token});
+  }
+  // Each member may send a keep-alive, and the leader entries of its own.
+  const uint64_t requests = 2 * kPairs + 2 * world.host_count();
+  stage.Demand(stage.judge().counters().entries - entries <= requests,
+               "a request takes one entry");
+  stage.Demand(world.network().counters().frames_sent - frames <=
+                   requests * 2 * world.host_count(),
+               "a request takes one round trip for each member");
+}
+
+void AskTheLeader(Stage& stage) {
+  const Caller admin = stage.AddCaller();
+  const std::vector<MemberInfo> members =
+      stage.Ask(admin, ListMembersRequest()).members;
+  if (stage.has_failed()) return;
+  const auto lacks_role = [](const MemberInfo& it) {
+    return it.state == MemberState::kAlive && it.role == MemberRole::kMember;
+  };
+  stage.Demand(ShowsMembers(stage.world(), members) &&
+                   absl::c_none_of(members, lacks_role),
+               "the leader lists its voters and learners");
+  // Neither has anything to do.
+  stage.Ask(admin, FinalizeUpgradeRequest());
+  stage.Ask(admin, EndQuarantineRequest());
+  constexpr NodeId kUnknown = {1, 1};
+  for (const Request& request : {Request(KickRequest{kUnknown}),
+                                 Request(TransferLeaderRequest{kUnknown})}) {
+    stage.DemandText(stage.Ask({admin.host}, request, Outcome::kRefused),
+                     "no member");
+  }
+}
+
+void TransferLeadership(Stage& stage) {
+  const Node& leader = LeaderOf(stage);
+  const Term term = leader.consensus().term();
+  const Node& successor = *stage.world().node(stage.ListHosts().front());
+  const uint64_t elections = leader.Diagnose().recent_elections;
+  const Stage::Call call = stage.Submit({stage.ListHosts().front()},
+                                        TransferLeaderRequest{successor.id()});
+  if (!leader.consensus().IsVoter(successor.id())) {
+    const Answer refusal = stage.Expect(call, Outcome::kRefused);
+    stage.DemandText(refusal, successor.options().name);
+    return stage.DemandText(refusal, "not a voter");
+  }
+  const Answer answer = stage.Expect(call, Outcome::kOk, kHandoverMax);
+  stage.Demand(successor.consensus().leads() &&
+                   answer.term == successor.consensus().term() &&
+                   answer.members.size() == 1 &&
+                   answer.members[0].id == successor.id(),
+               "the answer names the new leader");
+  DemandService(stage, kOneHeartbeat + Stage::kPrompt);
+  DemandElections(stage, term, &successor == &leader ? 0 : 1);
+  stage.Demand(leader.Diagnose().recent_elections <= elections,
+               "a handover is not shown as an election");
+}
+
+void LeaveAndReturn(Stage& stage) {
+  World& world = stage.world();
+  const HostId host = stage.ListHosts().front();
+  const Node& node = *world.node(host);
+  const Term term = node.consensus().term();
+  const bool leads = node.consensus().leads();
+  stage.Demand(node.FindLeaveObstacle().empty(),
+               "nothing is in the way of leaving");
+  const Stage::Call held =
+      stage.Submit({host}, AcquireRequest{stage.Key(), absl::Seconds(10)});
+  stage.Expect(held, Outcome::kOk);
+  const bool restarts =
+      stage.chance().Happens(Rate::Percent(50)) && node.options().keeps_log;
+  world.LeaveNow(host, {.comes_back = restarts});
+  stage.Await("the member has left", kHandoverMax,
+              [&] { return world.node(host) == nullptr; });
+  stage.Demand(stage.LastNotice(held).reason == LossReason::kLeft,
+               "its holder is told");
+  DemandService(stage, kHandoverMax);
+  DemandElections(stage, term, leads ? 1 : 0);
+  // A member that keeps its place for a restart announces nothing.
+  stage.AwaitNone("all show that it is gone",
+                  restarts ? kDetectionMax : absl::Seconds(3), FindFalseView);
+  Rejoin(stage, host);
+}
+
+void FailOver(Stage& stage) {
+  World& world = stage.world();
+  const bool leads = stage.chance().Happens(Rate::Percent(50));
+  std::vector<HostId> others = stage.ListHosts();
+  std::erase(others, FindSoleLeader(world));
+  const HostId host = leads ? FindSoleLeader(world) : others.back();
+  const NodeId id = world.node(host)->id();
+  const Term term = LeaderOf(stage).consensus().term();
+  const Caller survivor = {others.front()};
+  const Stage::Call held = stage.Submit(
+      survivor, AcquireRequest{stage.Key("kept"), absl::Minutes(5)});
+  const FencingToken token = stage.Expect(held, Outcome::kOk).token;
+  world.Crash(host);
+  DemandService(stage, leads ? kElectionsMax : kOneHeartbeat + Stage::kPrompt);
+  DemandElections(stage, term, leads ? 3 : 0);
+  stage.AwaitNone("all show the failure", kDetectionMax, FindFalseView);
+  if (stage.chance().Happens(Rate::Percent(50))) {
+    const Answer kicked = stage.Expect(stage.Submit(survivor, KickRequest{id}),
+                                       Outcome::kOk, absl::Milliseconds(500));
+    if (stage.has_failed()) return;
+    stage.Demand(kicked.members.size() == 1 && kicked.members[0].id == id &&
+                     !LeaderOf(stage).consensus().IsVoter(id),
+                 "a kicked member has no vote");
+    world.WipeDisk(host);
+  }
+  Rejoin(stage, host);
+  stage.Demand(stage.LastNotice(held).key.empty(),
+               "another member's holder notices nothing");
+  stage.Expect(stage.Submit(survivor, ReleaseRequest{stage.Key("kept"), token}),
+               Outcome::kOk, kHandoverMax);
+}
+
+void CallTheRoll(Stage& stage) {
+  const HostId host = stage.ListHosts().front();
+  stage.Ask({host}, RollCallRequest());
+  stage.world().Crash(host);
+  DemandService(stage, kElectionsMax);
+  Rejoin(stage, host);
+}
+
+}  // namespace
+
+std::vector<Episode> ListOperatorEpisodes() {
+  return {{"idle", StayIdle},          {"cost", CountAPlainLock},
+          {"questions", AskTheLeader}, {"transfer", TransferLeadership},
+          {"leave", LeaveAndReturn},   {"failover", FailOver},
+          {"roll call", CallTheRoll}};
+}
+
+}  // namespace cachalot::sim

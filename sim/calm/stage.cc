@@ -1,0 +1,145 @@
+#include "sim/calm/stage.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "sim/checkers/complaint.h"
+
+namespace cachalot::sim {
+
+std::vector<HostId> Stage::ListHosts() {
+  std::vector<HostId> hosts;
+  for (const HostId host : world_.hosts()) {
+    if (world_.node(host) != nullptr) hosts.push_back(host);
+  }
+  chance_.Shuffle(hosts);
+  return hosts;
+}
+
+void Stage::Hear(const Notice& notice, ApplicationId application) {
+  if (const auto* answer = std::get_if<AnswerRequest>(&notice.what))
+    answers_[{application, answer->request}] = answer->answer;
+  if (const auto* change = std::get_if<NotifyHolder>(&notice.what))
+    notices_[{application, change->request}] = *change;
+}
+
+void Stage::BeginEpisode(absl::string_view name) {
+  episode_ = absl::StrCat(name, " ", ++episodes_);
+  world_.NoteIntervention("episode: " + episode_);
+}
+
+void Stage::EndEpisode() {
+  for (const ApplicationId id : std::exchange(applications_, {})) {
+    Await("a client has finished", kPrompt,
+          [&] { return clients_.Find(id)->is_idle(); });
+    clients_.Kill(world_, id);
+  }
+}
+
+std::string Stage::Key(absl::string_view suffix) const {
+  return absl::StrCat(episode_, "/", suffix);
+}
+
+Caller Stage::AddCaller() {
+  return chance_.Happens(Rate::Percent(50)) ? AddClient(HolderRole::kLibrary)
+                                            : Caller{ListHosts().front()};
+}
+
+Caller Stage::AddClient(HolderRole role) {
+  const HostId host = ListHosts().front();
+  const ApplicationId id = clients_.Launch(
+      {.role = role,
+       .agents = {host},
+       .home = chance_.Happens(Rate::Percent(50)) ? HostId() : host});
+  clients_.Find(id)->set_listener(
+      [this, id](const Notice& notice) { Hear(notice, id); });
+  applications_.push_back(id);
+  return {host, id};
+}
+
+Stage::Call Stage::Submit(const Caller& caller, Request request) {
+  if (has_failed()) return {caller};
+  if (!caller.is_embedded())
+    return {
+        caller,
+        clients_.Find(caller.application)->Submit(world_, std::move(request))};
+  if (auto* acquire = std::get_if<AcquireRequest>(&request))
+    acquire->releases_itself = true;  // as in io/service
+  return {caller, world_.Submit(caller.host, std::move(request))};
+}
+
+void Stage::Withdraw(const Call& call) {
+  if (has_failed()) return;
+  if (call.caller.is_embedded())
+    return world_.Withdraw(call.caller.host, call.request);
+  clients_.Find(call.caller.application)->Withdraw(world_, call.request);
+}
+
+void Stage::Close(const Caller& client) {
+  clients_.Find(client.application)->Close(world_);
+}
+
+Answer Stage::Expect(const Call& call, Outcome outcome, absl::Duration within) {
+  const std::string claim =
+      Say("request ", call.request, " at ", HostName(call.caller.host),
+          " is answered \"", outcome, "\"");
+  if (!Await(claim, within, [&] { return answers_.contains(IdOf(call)); }))
+    return {};
+  const Answer& answer = answers_.at(IdOf(call));
+  Demand(answer.outcome == outcome,
+         Say(claim, ", and not \"", answer.outcome, ": ", answer.text, "\""));
+  return answer;
+}
+
+Stage::Call Stage::ExpectWait(const Call& call, absl::Duration time) {
+  Wait(time);
+  Demand(!answers_.contains(IdOf(call)),
+         Say("request ", call.request, " waits for ", time));
+  return call;
+}
+
+NotifyHolder Stage::LastNotice(const Call& call) const {
+  const auto found = notices_.find(IdOf(call));
+  return found == notices_.end() ? NotifyHolder{.belief = Belief::kHeld}
+                                 : found->second;
+}
+
+bool Stage::Demand(bool is_true, absl::string_view claim) {
+  if (!is_true && !has_failed())
+    judge_.Complain(
+        world_, HostId(1),
+        absl::StrCat("calm episode \"", episode_, "\" expects that ", claim));
+  return !has_failed();
+}
+
+bool Stage::Await(absl::string_view claim, absl::Duration within,
+                  absl::FunctionRef<bool()> is_true) {
+  const RealInstant deadline = world_.now() + within;
+  while (!has_failed() && !is_true()) {
+    if (world_.now() >= deadline)
+      return Demand(false, Say(claim, " within ", within));
+    Wait(std::min(within / 20, kPrompt));
+  }
+  return !has_failed();
+}
+
+void Stage::AwaitNone(absl::string_view claim, absl::Duration within,
+                      absl::FunctionRef<std::string(const World&)> find) {
+  const RealInstant deadline = world_.now() + within;
+  while (!has_failed()) {
+    const std::string found = find(world_);
+    if (found.empty()) return;
+    Demand(world_.now() < deadline,
+           Say(claim, " within ", within, ": ", found));
+    Wait(within / 50);
+  }
+}
+
+void Stage::DemandText(const Answer& answer, absl::string_view part) {
+  Demand(absl::StrContains(answer.text, part),
+         absl::StrCat("\"", answer.text, "\" mentions \"", part, "\""));
+}
+
+}  // namespace cachalot::sim

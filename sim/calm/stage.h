@@ -1,0 +1,119 @@
+#ifndef SIM_CALM_STAGE_H_
+#define SIM_CALM_STAGE_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/types/request.h"
+#include "sim/agents/client_world.h"
+#include "sim/judge/judge.h"
+#include "sim/world/chance.h"
+#include "sim/world/world.h"
+
+namespace cachalot::sim {
+
+// A program that embeds the member at `host`, or is a client of its agent.
+struct Caller {
+  HostId host;
+  ApplicationId application;
+
+  bool is_embedded() const { return application == ApplicationId(); }
+};
+
+// Runs the episodes of a calm world as sequential code. After the first
+// violation it does nothing, and returns empty answers.
+class Stage {
+ public:
+  // The time that a result may take. Every retry comes later, so none can make
+  // up for a message that was not sent.
+  static constexpr absl::Duration kPrompt = absl::Milliseconds(20);
+
+  struct Call {
+    Caller caller;
+    RequestId request;
+  };
+
+  // The references outlive this object. `wait` runs the world.
+  Stage(World& world, Judge& judge, ClientWorld& clients, Chance chance,
+        std::function<void(absl::Duration)> wait)
+      : world_(world),
+        judge_(judge),
+        clients_(clients),
+        chance_(chance),
+        wait_(std::move(wait)) {}
+
+  World& world() { return world_; }
+  const Judge& judge() const { return judge_; }
+  Chance& chance() { return chance_; }
+  bool has_failed() const { return !judge_.violations().empty(); }
+  // The machines that run, in random order.
+  std::vector<HostId> ListHosts();
+
+  void Hear(const Notice& notice, ApplicationId application = ApplicationId());
+
+  void BeginEpisode(absl::string_view name);
+  // Demands that its clients have nothing left to do, and ends them.
+  void EndEpisode();
+  // A key that no other episode has.
+  std::string Key(absl::string_view suffix = "") const;
+  Caller AddCaller();
+  Caller AddClient(HolderRole role);
+
+  Call Submit(const Caller& caller, Request request);
+  void Withdraw(const Call& call);
+  void Close(const Caller& client);
+  Answer Expect(const Call& call, Outcome outcome,
+                absl::Duration within = kPrompt);
+  Answer Ask(const Caller& caller, Request request,
+             Outcome outcome = Outcome::kOk) {
+    return Expect(Submit(caller, std::move(request)), outcome);
+  }
+  // Demands that the call has no answer for so long, and returns it.
+  Call ExpectWait(const Call& call, absl::Duration time = kPrompt);
+  // The last notice about the grant of this call; kHeld if there is none.
+  NotifyHolder LastNotice(const Call& call) const;
+
+  void Wait(absl::Duration time) { wait_(time); }
+  // `claim` says what must be true. Both return whether the run goes on.
+  bool Demand(bool is_true, absl::string_view claim);
+  bool Await(absl::string_view claim, absl::Duration within,
+             absl::FunctionRef<bool()> is_true);
+
+  // Until `find` returns nothing. Otherwise the complaint has its last result.
+  void AwaitNone(absl::string_view claim, absl::Duration within,
+                 absl::FunctionRef<std::string(const World&)> find);
+  void DemandText(const Answer& answer, absl::string_view part);
+
+ private:
+  using CallId = std::pair<ApplicationId, RequestId>;
+  static CallId IdOf(const Call& call) {
+    return {call.caller.application, call.request};
+  }
+
+  World& world_;
+  Judge& judge_;
+  ClientWorld& clients_;
+  Chance chance_;
+  std::function<void(absl::Duration)> wait_;
+  std::string episode_;
+  uint64_t episodes_ = 0;
+  std::vector<ApplicationId> applications_;
+  std::map<CallId, Answer> answers_;
+  std::map<CallId, NotifyHolder> notices_;
+};
+
+struct Episode {
+  const char* name;
+  void (*run)(Stage&);
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_CALM_STAGE_H_
