@@ -9,6 +9,7 @@ room(
         "//engine/node",
         "//engine/types",
         "//sim/agents",
+        "//sim/calm",
         "//sim/clients",
         "//sim/checkers",
         "//sim/judge",

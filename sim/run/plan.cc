@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "engine/types/command.h"
 #include "engine/types/options.h"
+#include "sim/calm/calm_trial.h"
 #include "sim/clients/resource.h"
 #include "sim/run/draw_options.h"
 #include "sim/world/chance.h"
@@ -593,6 +594,26 @@ void DrawZones(Plan& plan, ChoiceSource* choices) {
   }
 }
 
+// No margin is left to the leases: no slack, and each clock at the end of its
+// range that lengthens a validity or shortens a lease.
+void DrawClocksAtTheBound(Plan& plan, ChoiceSource* choices) {
+  if (!Chance(choices, "plan-bounds").Happens(Rate::Percent(10)) ||
+      !plan.judge.clocks_in_bound)
+    return;
+  const int64_t bound = plan.judge.rate_bound_ppm;
+  const auto at_rate = [](const Clock& clock, int64_t ppm) {
+    return Clock(clock.At(RealInstant()), ppm);
+  };
+  for (HostOptions& host : plan.hosts) {
+    host.node.lease.slack = absl::ZeroDuration();
+    host.clock = {at_rate(host.clock.slow, bound),
+                  at_rate(host.clock.fast, -bound)};
+  }
+  for (ApplicationOptions& application : plan.users.applications)
+    application.clock = at_rate(application.clock, -bound);
+  plan.nemesis.weights[static_cast<size_t>(Fault::kClockRates)] = 0;
+}
+
 std::optional<HostId> DrawVictim(const Plan& plan, ChoiceSource* choices) {
   Chance chance(choices, "plan-mortal");
   if (!chance.Happens(Rate::Percent(15))) return std::nullopt;
@@ -624,6 +645,19 @@ Plan Plan::ForMistakes(const MistakeTrial::Options& mistakes) {
   return plan;
 }
 
+Plan Plan::ForCalmTrial(ChoiceSource* choices) {
+  Chance chance(choices, "plan-calm-hosts");
+  Plan plan;
+  plan.seed = choices->seed();
+  plan.is_calm_trial = true;
+  plan.hosts = DrawCalmHosts(chance);
+  plan.workload.clients_per_host = 0;
+  plan.agents = {.has_agents = true,
+                 .latency = {absl::Microseconds(20), absl::Microseconds(200)}};
+  plan.judge.one_birth = true;
+  return plan;
+}
+
 Plan Plan::Draw(ChoiceSource* choices) {
   if (Chance wide(choices, "plan-wide-area"); wide.Happens(Rate::Percent(3))) {
     Plan plan = ForTrial(WideAreaTrial::Draw(wide));
@@ -635,6 +669,8 @@ Plan Plan::Draw(ChoiceSource* choices) {
     plan.seed = choices->seed();
     return plan;
   }
+  if (Chance(choices, "plan-calm-trial").Happens(Rate::Percent(6)))
+    return ForCalmTrial(choices);
   Plan plan;
   plan.seed = choices->seed();
   Chance chance(choices, "plan-run");
@@ -698,6 +734,7 @@ Plan Plan::Draw(ChoiceSource* choices) {
   DrawMembersWithoutLog(plan, choices);
   DrawShortDepartures(plan, choices);
   DrawZones(plan, choices);
+  DrawClocksAtTheBound(plan, choices);
   plan.stays_calm = Chance(choices, "plan-calm").Happens(Rate::Percent(20));
   return plan;
 }
@@ -711,6 +748,7 @@ std::string Plan::Describe() const {
       node.zone.empty() ? "" : ", in zones",
       trial.has_value() ? ", " + trial->Describe() : "",
       mistakes.has_value() ? ", whose operator makes mistakes" : "",
+      is_calm_trial ? ", in a calm trial" : "",
       latecomers.empty() ? "" : ", some of which join later",
       hosts.back().is_worker ? ", some of which are workers" : "",
       absl::c_any_of(hosts, [](const auto& host) { return host.is_old; })

@@ -71,10 +71,12 @@ struct Plan {
   // It takes the place of the faults. All options are then the default ones.
   std::optional<WideAreaTrial::Options> trial;
   std::optional<MistakeTrial::Options> mistakes;  // in place of the faults, too
+  bool is_calm_trial = false;                     // the same
 
   static Plan Draw(ChoiceSource* choices);
   static Plan ForTrial(const WideAreaTrial::Options& trial);
   static Plan ForMistakes(const MistakeTrial::Options& mistakes);
+  static Plan ForCalmTrial(ChoiceSource* choices);
   // The plan in one line, for a person.
   std::string Describe() const;
 };

@@ -19,14 +19,17 @@
 #include "sim/agents/client_world.h"
 #include "sim/agents/drill.h"
 #include "sim/agents/random_users.h"
+#include "sim/calm/calm_trial.h"
 #include "sim/checkers/checkers.h"
 #include "sim/clients/job_client.h"
 #include "sim/clients/relay.h"
 #include "sim/clients/value_ledger.h"
 #include "sim/clients/workload.h"
+#include "sim/judge/exact_leases.h"
 #include "sim/judge/lineage.h"
 #include "sim/judge/placement.h"
 #include "sim/judge/refusal_causes.h"
+#include "sim/judge/true_reports.h"
 #include "sim/run/excuse.h"
 #include "sim/run/nemesis.h"
 #include "sim/run/operator.h"
@@ -70,6 +73,8 @@ class Runner {
         nemesis_(plan.nemesis, choices, RealInstant() + plan.quiet),
         lineage_(&judge_, plan.judge.clocks_in_bound),
         causes_(&judge_),
+        leases_(&judge_),
+        reports_(&judge_),
         jobs_(choices, &judge_),
         ledger_(&judge_),
         operator_(plan, choices, &world_, &judge_, &jobs_,
@@ -77,6 +82,8 @@ class Runner {
     world_.AddWatcher(&judge_);
     world_.AddWatcher(&lineage_);
     world_.AddWatcher(&causes_);
+    world_.AddWatcher(&leases_);
+    world_.AddWatcher(&reports_);
     world_.AddWatcher(&jobs_);
     world_.AddWatcher(&ledger_);
     world_.AddWatcher(&workload_);
@@ -139,10 +146,13 @@ class Runner {
   Nemesis nemesis_;
   Lineage lineage_;
   RefusalCauses causes_;
+  ExactLeases leases_;
+  TrueReports reports_;
   JobClient jobs_;
   ValueLedger ledger_;
   Operator operator_;
   std::optional<WideAreaTrial> trial_;
+  std::optional<Stage> stage_;  // of a calm trial
   std::optional<Relay> relay_;  // in the healed world
   std::set<HostId> gone_;       // left or were killed, for good
   // In the healed world: the open acquire of each machine, and the machines
@@ -156,6 +166,11 @@ class Runner {
 RunResult Runner::Run() {
   StartHosts();
   if (trial_.has_value()) trial_->Run();
+  if (plan_.is_calm_trial) {
+    RunCalmTrial(stage_.emplace(world_, judge_, clients_,
+                                Chance(choices_, "calm"),
+                                [this](absl::Duration time) { Wait(time); }));
+  }
   if (plan_.mistakes.has_value()) {
     MistakeTrial(*plan_.mistakes, choices_,
                  {world_, judge_, ledger_, operator_,
@@ -316,6 +331,7 @@ void Runner::Hear(const Notice& notice) {
   jobs_.Hear(world_, notice);
   ledger_.Hear(world_, notice);
   if (trial_.has_value()) trial_->Hear(notice);
+  if (stage_.has_value()) stage_->Hear(notice);
   if (relay_.has_value()) relay_->Hear(world_, notice);
   if (std::holds_alternative<LeaveCompleted>(notice.what)) {
     final_requests_.erase(notice.host);

@@ -34,7 +34,9 @@ absl::Duration HarmMax() { return absl::Seconds(5); }
 // The plan of a seed, which a test may change before it runs it.
 struct SeededRun {
   explicit SeededRun(uint64_t seed, absl::Duration harm_max = HarmMax())
-      : choices(seed), plan(Plan::Draw(&choices)) {
+      : choices(seed) {
+    choices.Suppress({"plan-calm-trial"});  // which tolerates no change
+    plan = Plan::Draw(&choices);
     plan.harm = std::min(plan.harm, harm_max);
   }
 
