@@ -1,6 +1,7 @@
 #include "io/os/event_loop.h"
 
 #include <sys/socket.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include <functional>
@@ -69,10 +70,19 @@ TEST_F(EventLoopTest, ALaterDeadlineDoesNotHideAnEarlierOne) {
 }
 
 TEST_F(EventLoopTest, InfinityIsNoOverflow) {
-  loop_->Wake();
-  loop_->Wait(absl::InfiniteDuration());
-  loop_->Wake();
-  loop_->Wait(absl::Hours(24 * 365 * 1000));
+  const FileDescriptor timer(timerfd_create(CLOCK_MONOTONIC, 0));
+  bool has_fired = false;
+  Callback callback([&](uint32_t) { has_fired = true; });
+  ASSERT_TRUE(loop_->Add(timer.get(), EPOLLIN, &callback).ok());
+  for (const absl::Duration timeout :
+       {absl::InfiniteDuration(), absl::Hours(24 * 365 * 1000)}) {
+    const itimerspec soon = {.it_value = {.tv_nsec = 20'000'000}};
+    ASSERT_EQ(timerfd_settime(timer.get(), 0, &soon, nullptr), 0);
+    has_fired = false;
+    loop_->Wait(timeout);
+    EXPECT_TRUE(has_fired) << timeout << " ended before the event";
+  }
+  loop_->Remove(timer.get());
 }
 
 TEST_F(EventLoopTest, WakesFromAnotherThread) {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <utility>
@@ -153,14 +154,17 @@ TEST(LoggerTest, StoppingDoesNotWaitForAllThatIsQueued) {
 }
 
 TEST(LoggerTest, AForkedChildWritesNothingAndEnds) {
-  KeptLog kept;
+  // No absl::Mutex: the logger's thread may hold a lock of Abseil at the fork.
+  std::atomic<int> lines = 0;
   std::unique_ptr<Logger> logger =
-      Logger::Create(LogLevel::kInfo, kept.Function()).value();
+      Logger::Create(LogLevel::kInfo, [&](const LogRecord&) {
+        ++lines;
+      }).value();
   const auto in_child = [&] {
     alarm(20);  // seconds, should it hang
     logger->Write(LogEvent::kStarted, {"child"});
     logger.reset();
-    return kept.Messages().empty() ? 0 : 1;
+    return lines.load();
   };
   ForkedChild child = ForkedChild::Start(in_child).value();
   EXPECT_EQ(child.Wait(), 0);
