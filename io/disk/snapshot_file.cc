@@ -29,6 +29,11 @@ absl::StatusOr<Backup> ReadSnapshotFile(const std::string& path,
   const std::string name = Escape(path);
   const FileDescriptor file(
       open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file.is_open() && errno == ENOENT) {
+    return absl::NotFoundError(absl::StrCat(
+        "cannot open ", name,
+        ": it does not exist; pass a file that `snapshot save` has written"));
+  }
   if (!file.is_open()) {
     return DiskError(absl::StrCat("cannot open ", name), errno);
   }

@@ -35,6 +35,11 @@ class StoredValuesTest(RunbookTest):
         self.store(agent, "kept", name)
         return agent
 
+    def test_a_missing_backup_is_named_with_what_to_pass(self):
+        result = run(PROGRAM, "snapshot", "show", self.backup)
+        self.assertNotEqual(result.returncode, 0)
+        self.assertIn("does not exist; pass a file that `snapshot save`", result.stderr)
+
     def test_a_used_replacement_joins_and_reports_its_values_until_they_are_removed(self):
         first, second, third = self.start_cluster(3)
         await_true("three voters", lambda: '"deaths":1' in first.run("status").stdout)

@@ -278,7 +278,7 @@ class UpgradeTest(unittest.TestCase):
         print("ok: the former release restores a new backup", flush=True)
 
     def finalize(self):
-        self.hosts[0].must("upgrade", "finalize", "--yes")
+        self.hosts[0].must("upgrade", "finalise", "--yes")  # either spelling
         self.await_state("final")
         self.check(self.hosts[0], "the upgrade is final")
 

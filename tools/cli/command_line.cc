@@ -146,7 +146,10 @@ void AddUpgrade(CLI::App& app, CommandLine& line) {
                  "`hold` prevents it until `resume` or `finalize`.",
                  "cachalot upgrade hold\n"
                  "  cachalot upgrade finalize --yes");
-  AddWhat(command, line.admin.what, {"status", "hold", "resume", "finalize"});
+  AddWhat(command, line.admin.what, {"status", "hold", "resume", "finalize"})
+      ->transform([](const std::string& word) {
+        return word == "finalise" ? "finalize" : word;
+      });
   command.add_flag("--yes", line.admin.yes,
                    "for finalize: confirm that no member will be rolled back");
   AddAgentOptions(command, line.client);
