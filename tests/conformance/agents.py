@@ -39,13 +39,13 @@ class Site:
 class Agent(survey.Agent):
     """The only voter of a new cluster, or with `join` a member without a vote."""
 
-    def __init__(self, site, join=None, cluster="cachalot", name=None, hosts=None):
+    def __init__(self, site, join=None, cluster="cachalot", name=None, hosts=None, session="10s"):
         self.name = name or f"n{next(_numbers)}"
         self.clients = survey.free_address()
         with site.certifying:
             site.cert("node", self.name, *(["--san", hosts] if hosts else []))
         flags = [f"--{flag.lower()}={path}" for flag, path in site.files(self.name).items()]
-        flags += [f"--clients={self.clients}", f"--cluster={cluster}"]
+        flags += [f"--clients={self.clients}", f"--cluster={cluster}", f"--session-ttl={session}"]
         if join:
             flags += ["--state-dir", "", "--vote", "never"]
         else:

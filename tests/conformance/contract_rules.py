@@ -16,6 +16,18 @@ def expect_no_overlap(world, client, lock):
     client.ask("await_stop", lock=lock["id"])
 
 
+@rule("1.1")
+def validity_ends_with_its_confirmation_on_a_reused_connection(world):
+    # An agent without a state directory confirms no more than its session.
+    agent = world.agent(join=world.hub, session="5s")
+    client = world.client(agent.socket)
+    for _ in range(3):
+        client.release(client.hold(world.key))
+    lock = client.hold(world.key, 3600 * 1000)
+    agent.process.send_signal(signal.SIGSTOP)
+    await_true("the validity ends long before the lease", lambda: not client.is_valid(lock))
+
+
 @rule("1.2")
 def a_lock_without_an_agent_is_lost_before_it_passes_on(world):
     relay = world.relay()

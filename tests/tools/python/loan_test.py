@@ -34,6 +34,10 @@ class LoanTest(AgentTest):
             held.release()
         self.fail("the driver took part in every acquire")
 
+    def test_validity_is_what_the_agent_confirms_and_not_the_lease(self):
+        with self.lock_directly(ttl=3600) as held:
+            self.assertLessEqual(held.remaining, 60)
+
     def run_at_line(self, number, action):
         """Runs a pair with `action` at one of its lines, as a signal handler might be run.
         False if it has fewer lines."""
