@@ -28,14 +28,9 @@ def write_lines(path, lines):
 
 def record_names(tree, facts, target):
     """The names that only rare states show, and the log events."""
-    sources = "".join(file.read_text() for file in (tree / "tools").rglob("*.cc"))
-    shipped = "".join(
-        file.read_text()
-        for folder in ["cli", "http", "monitor", "replay"]
-        for file in (tree / "tools" / folder).rglob("*.cc")
-    )
+    sources = survey.program_sources(tree)
     names = {
-        *re.findall(r'(?:\[|AddText\(\w+, )"([a-z_]+)"', shipped),
+        *re.findall(r'(?:\[|AddText\(\w+, )"([a-z_]+)"', sources),
         *re.findall(r'"((?:cachalot|process)_[a-z_]+)"', sources),
     }
     seen = set(re.findall(r"\w+", " ".join(f for f in facts if f.startswith(("json", "metric")))))

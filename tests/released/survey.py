@@ -287,10 +287,15 @@ def session_facts(program, folder, agent_type=Agent):
     return session.facts | set(json_facts("log", json.loads(first_line)))
 
 
+def program_sources(tree):
+    """The text of the `cachalot` program, without benchmarks or examples."""
+    folders = [pathlib.Path(tree, "tools", name) for name in ["cli", "http", "monitor", "replay"]]
+    return "".join(file.read_text() for folder in folders for file in folder.rglob("*.cc"))
+
+
 def source_names(tree):
-    """The string literals in the tools' sources that can name a JSON field or a metric."""
-    sources = (pathlib.Path(tree) / "tools").rglob("*.cc")
-    return {name for file in sources for name in re.findall(r'"([a-z_]+)"', file.read_text())}
+    """The string literals of the program that can name a JSON field or a metric."""
+    return set(re.findall(r'"([a-z_]+)"', program_sources(tree)))
 
 
 def facts(prefix, folder):
