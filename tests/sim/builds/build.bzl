@@ -1,8 +1,20 @@
 """One program, built in several ways within one build."""
 
+# gold warns about each symbol of clang's sanitizer, so ASan uses another linker,
+# which does not support --start-lib.
+_ASAN_LINKOPT = ["-fsanitize=address", "-fuse-ld=bfd"]
+_ASAN_FEATURES = ["-supports_start_end_lib"]
+
 # The options of each mode. All others are empty on purpose, so that the command
 # line does not change these builds. No -g: it changes no instruction and takes long.
 _MODES = {
+    # The quickest build with ASan: without optimisation and without assertions.
+    "bare": struct(
+        compilation_mode = "dbg",
+        copt = ["-O0", "-g0", "-DNDEBUG", "-fsanitize=address"],
+        linkopt = _ASAN_LINKOPT,
+        features = _ASAN_FEATURES,
+    ),
     "opt": struct(
         compilation_mode = "opt",
         copt = [],
@@ -16,20 +28,11 @@ _MODES = {
         linkopt = [],
         features = [],
     ),
-    # Without optimisation and without assertions.
-    "bare": struct(
-        compilation_mode = "dbg",
-        copt = ["-O0", "-g0", "-DNDEBUG"],
-        linkopt = [],
-        features = [],
-    ),
-    # gold warns about each symbol of clang's sanitizer, so this uses another linker,
-    # which does not support --start-lib.
     "asan": struct(
         compilation_mode = "fastbuild",
         copt = ["-O1", "-g0", "-fsanitize=address"],
-        linkopt = ["-fsanitize=address", "-fuse-ld=bfd"],
-        features = ["-supports_start_end_lib"],
+        linkopt = _ASAN_LINKOPT,
+        features = _ASAN_FEATURES,
     ),
 }
 
