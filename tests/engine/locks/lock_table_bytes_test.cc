@@ -88,6 +88,24 @@ TEST(LockTableBytesTest, ChangedBytesDoNoHarm) {
   }
 }
 
+// The simulator compares tables by their fingerprints alone.
+TEST(LockTableBytesTest, TablesWithOtherBytesHaveOtherFingerprints) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    const LockTable table = MakeTable(seed);
+    const std::string bytes = table.Encode();
+    for (size_t place = 0; place < bytes.size(); ++place) {
+      std::string changed = bytes;
+      changed[place] ^= 1;
+      const absl::StatusOr<LockTable> other = LockTable::Decode(changed);
+      if (!other.ok()) continue;
+      other->CheckInvariants();
+      ASSERT_TRUE(other->Fingerprint() != table.Fingerprint() ||
+                  other->Encode() == bytes)
+          << "seed " << seed << ", byte " << place;
+    }
+  }
+}
+
 TEST(LockTableBytesTest, RandomBytesAreNotATable) {
   Random random(5);
   for (int i = 0; i < 5000; ++i) {

@@ -14,11 +14,11 @@ using Mistake = MistakeTrial::Mistake;
 class MistakeTest : public testing::TestWithParam<Mistake> {};
 
 TEST_P(MistakeTest, NoValueIsLost) {
-  for (uint64_t seed = 1; seed <= 4; ++seed) {
+  for (uint64_t seed = 1; seed <= 5; ++seed) {
     ChoiceSource choices(seed);
     const RunResult result =
-        RunPlan(Plan::ForMistakes({.machines = seed == 4 ? 2U : 3U,
-                                   .all_found = seed == 3,
+        RunPlan(Plan::ForMistakes({.machines = seed >= 4 ? 2U : 3U,
+                                   .all_found = seed == 3 || seed == 5,
                                    .mistakes = {GetParam()}}),
                 &choices);
     ASSERT_EQ(result.violation.value_or(Violation()).sentence, "")
