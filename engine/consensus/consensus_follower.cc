@@ -248,13 +248,12 @@ void Consensus::InstallSnapshot(SlowInstant now, Outbox& out) {
                         snapshot.table.size(), " bytes -> install");
   });
   ++counters_.snapshots_installed;
-  if (configuration() != snapshot.configuration) {
-    ObserveVoters(snapshot.configuration);
-  }
   if (log_.Matches(snapshot.index, snapshot.term)) {
     // The entries after it continue the snapshot and stay.
     log_.Compact(snapshot.index);
   } else {
+    if (configuration() != snapshot.configuration)
+      ObserveVoters(snapshot.configuration);
     log_.Reset(snapshot);
     anchor_ = now;
     pending_.drops_log = true;

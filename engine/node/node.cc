@@ -402,6 +402,8 @@ void Node::Settle() {
   AskWitnesses();
   metadata_.NoteMemory(core_, bootstrap_.founders());
   Announce();
+  // A later message may undo what has changed here, and that is news too.
+  if (!steady_.Holds(core_)) steady_.End();
 }
 
 void Node::ScheduleFlush() {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "engine/wire/codec.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/engine/testing/test_cluster.h"
@@ -133,6 +134,56 @@ TEST_F(ObservedClusterTest, JoiningTellsOfMembersVotersAndTheLeader) {
     }
     EXPECT_EQ(joined, 2);
   }
+}
+
+TEST_F(ObservedClusterTest, ALeaderThatIsLostAndHeardAgainAtOnceIsAnnounced) {
+  StartThree();
+  cluster_.Run(absl::Seconds(1));
+  Node& follower = cluster_.node(2);
+  MemberFact leader = cluster_.node(1).membership().self();
+  leader.state = MemberState::kLeft;
+  std::vector<bool> has_leader;
+  for (const Message& message :
+       {Message(Gossip{.facts = {leader}}),
+        Message(Append{.term = follower.consensus().term()})}) {
+    const std::string bytes = Encode({.cluster = follower.identity().cluster,
+                                      .from = leader.id,
+                                      .to = follower.id(),
+                                      .from_address = leader.address,
+                                      .message = message});
+    for (const Action& action : follower.Step(
+             cluster_.NowAt(), FrameReceived{leader.address, bytes})) {
+      if (const auto* standing = std::get_if<AnnounceStanding>(&action))
+        has_leader.push_back(standing->has_leader);
+    }
+  }
+  EXPECT_THAT(has_leader, ElementsAre(false, true));
+}
+
+TEST(ObservedSnapshotTest, ItsVotersAreNotReportedIfTheLogHasLaterOnes) {
+  const Voter leader = {{1, 1}, TestCluster::AddressOf(1)};
+  const Voter self = {{2, 2}, TestCluster::AddressOf(2)};
+  const Configuration joint = {.voters = {leader, self}, .outgoing = {leader}};
+  const SlowInstant now;
+  Memory seen(/*wants_notes=*/false);
+  Consensus follower({}, self.id, Random(1), now, &seen);
+  Outbox out;
+  const Entry change = {.term = Term(1),
+                        .kind = EntryKind::kConfiguration,
+                        .payload = SharedBytes(EncodeConfiguration(joint))};
+  follower.Receive(
+      now, leader.id,
+      Append{.term = Term(1), .entries = {{.term = Term(1)}, change}}, out);
+  follower.Receive(now, leader.id,
+                   SnapshotChunk{.term = Term(1),
+                                 .index = LogIndex(1),
+                                 .index_term = Term(1),
+                                 .configuration = {.voters = {leader}},
+                                 .total = 1,
+                                 .bytes = "t"},
+                   out);
+  follower.InstallSnapshot(now, out);
+  EXPECT_EQ(seen.All<VotersChanged>().back().voters, IdsOf(joint.voters));
 }
 
 TEST_F(ObservedClusterTest, ADeathIsSuspectedThenCertainAndItsLocksExpire) {
