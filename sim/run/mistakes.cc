@@ -113,7 +113,10 @@ void MistakeTrial::AddNewcomer(bool starts_first) {
   const bool loses_quorum =
       run_.judge.configuration(cluster).voters.size() == 2;
   world_.Crash(newcomer);
-  run_.wait(absl::Seconds(2));
+  // A machine without state or seeds cannot know that it follows a lost
+  // cluster, so the operator waits for its leases (tools/docs/recovery.md).
+  run_.wait(loses_quorum ? world_.node_options(newcomer).validity_max
+                         : absl::Seconds(2));
   if (others.size() > 1 && chance_.Happens(Rate::Percent(70)))
     world_.Submit(others[0], KickRequest{replaced});
   const std::string foreign = RunAlone(newcomer);
