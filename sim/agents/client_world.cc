@@ -28,9 +28,12 @@ ClientWorld::ClientWorld(const ClientWorldOptions& options,
 
 // --- Agents ------------------------------------------------------------------
 
-// The agents of earlier releases are not simulated.
+// The agents of releases before 0.10.0 are not simulated.
 void ClientWorld::Started(const World& world, HostId host) {
-  if (!options_.has_agents || world.IsOld(host)) return;
+  const bool is_too_old =
+      world.IsOld(host) &&
+      (world.node(host)->options().features & kFeatureCustody) == 0;
+  if (!options_.has_agents || is_too_old) return;
   agents_.try_emplace(
       host, host,
       CustodianOptions{.lease = world.node(host)->options().lease,

@@ -24,7 +24,7 @@ struct ClientWorldOptions {
   Delay latency = {absl::Microseconds(20), absl::Milliseconds(2)};
 };
 
-// What lies outside the nodes: an agent in each process of this release,
+// What lies outside the nodes: an agent in each process since 0.10.0,
 // applications, and the connections between them.
 class ClientWorld : public Watcher {
  public:

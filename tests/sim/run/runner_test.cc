@@ -222,6 +222,22 @@ TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
   EXPECT_GT(all.refusals, 5u);
 }
 
+// Otherwise a rollback would leave a client without an agent for its releases.
+TEST(SeedsTest, AgentsOfTheFormerReleaseServeClients) {
+  ChoiceSource choices(1);
+  Plan plan = Plan::ForCalmTrial(&choices);
+  plan.is_calm_trial = false;
+  plan.quiet = absl::Seconds(5);
+  plan.users.applications = {{.agents = {HostId(1)}}};
+  for (HostOptions& host : plan.hosts) {
+    host.is_old = true;
+    host.old_features = kFeaturesOfRelease0100;
+  }
+  const RunResult result = RunPlan(plan, &choices);
+  EXPECT_FALSE(result.failed()) << result.violation->sentence;
+  EXPECT_GT(result.portable.beliefs, 0u);
+}
+
 // The judge sees what clients outside the nodes believe.
 TEST(SeedsTest, ClientsOfAgentsWithClocksTooSlowAreCaught) {
   bool is_caught = false;
