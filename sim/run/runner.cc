@@ -658,6 +658,12 @@ void Runner::LeaveTogether(const std::vector<HostId>& leavers, Chance& chance) {
     if (sends_little && now_shortest > shortest) {
       shortest = now_shortest;
       deadline = world_.now() + bound;
+      // A member rightly stays if its successor needs longer than leave_timeout
+      // for the log. The operator then repeats the command.
+      for (const HostId leaver : leavers) {
+        if (runs(leaver) && world_.node(leaver)->client().has_session())
+          world_.LeaveNow(leaver, {});
+      }
     }
   }
   for (const HostId leaver : leavers) {
