@@ -47,6 +47,23 @@ void Shorten(Expire& expire, size_t entry_bytes) {
   expire.locks.erase(rest, expire.locks.end());
 }
 
+// Gossip may not have told the next voters of a member that has just joined. If
+// they leave too, they would end the cluster under it.
+void IntroduceLearnersToSuccessors(NodeCore& core,
+                                   const std::vector<Voter>& learners) {
+  const std::vector<NodeId> voters =
+      IdsOf(core.consensus.configuration().voters);
+  if (absl::c_linear_search(voters, core.id())) return;
+  Gossip gossip;
+  for (const Voter& learner : learners) {
+    if (!core.consensus.IsVoter(learner.id))
+      gossip.facts.push_back(core.membership.others().at(learner.id));
+  }
+  if (gossip.facts.empty()) return;
+  for (const NodeId voter : voters)
+    core.out.Send({.to = voter, .message = gossip});
+}
+
 // No successor is bootstrapped without this founder, which now stores its
 // metadata (engine/birth/README.md, B5).
 void LiftValidityLimit(NodeCore& core) {
@@ -126,7 +143,8 @@ void LeaderDuties::ReviewVoters(NodeCore& core) {
   core.consensus.SetLearners(core.now.slow, learners);
   ReviewFeatures(core, learners);
   LiftValidityLimit(core);
-  if (!core.consensus.CanChangeVoters()) return;
+  if (!core.consensus.CanChangeVoters())
+    return IntroduceLearnersToSuccessors(core, learners);
   const std::optional<std::vector<Voter>> voters = ChooseVoters(
       core.consensus.configuration().voters, JudgeVoters(core, NodeId()),
       core.options.consensus.voters_max);
@@ -136,6 +154,7 @@ void LeaderDuties::ReviewVoters(NodeCore& core) {
     return core.AnswersSince(id, last_departure_);
   });
   if (can_commit) core.consensus.ChangeVoters(core.now.slow, *voters);
+  IntroduceLearnersToSuccessors(core, learners);
 }
 
 // Voters that keep their logs may come back elsewhere. The configuration is

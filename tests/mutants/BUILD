@@ -422,6 +422,7 @@ mutants(
                 "cut_off_member_taken_for_dead",
                 "permission_outlives_an_arrival",
             ],
+            "//engine/core:leader_duties.cc": ["successor_unaware_of_a_new_member"],
         },
         "//tests/engine/node:loopback_test": {
             "//engine/membership:membership_beliefs.cc": ["rumour_names_loopback"],

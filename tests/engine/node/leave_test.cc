@@ -164,6 +164,30 @@ TEST(LeaveTest, ANewLeaderLeavesTheLastVoteToAVoterThatAnswers) {
   }
 }
 
+TEST(LeaveTest, ASuccessorThatLeavesTooKeepsTheClusterForANewMember) {
+  const auto one_voter = [](NodeOptions& options) {
+    options.consensus.voters_max = 1;
+    options.is_agent = options.address != TestCluster::AddressOf(3);
+    options.membership.gossip_interval = absl::Minutes(1);
+  };
+  TestCluster cluster;
+  for (const int node : {1, 2}) cluster.Start(node, {1}, one_voter);
+  cluster.Run(absl::Seconds(8));
+  cluster.CutOff(2);
+  cluster.Start(3, {1}, one_voter);
+  ASSERT_TRUE(
+      cluster.RunUntil([&] { return cluster.node(3).has_table_copy(); }));
+  cluster.Reconnect(2);
+  cluster.CutOff(3);
+  ASSERT_EQ(cluster.node(2).membership().others().size(), 1);
+  cluster.Deliver(1, LeaveRequested());
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.Leader() == 2; }));
+  cluster.Deliver(2, LeaveRequested());
+  cluster.Run(absl::Milliseconds(200));
+  cluster.Reconnect(3);
+  EXPECT_TRUE(CanLock(cluster, 3, "a"));
+}
+
 TEST(LeaveTest, TwoOfThreeLeaveTogether) {
   for (const int stayer : {1, 2, 3}) {
     TestCluster cluster;
