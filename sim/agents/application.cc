@@ -90,7 +90,8 @@ void Application::Release(const World& world, FencingToken token) {
   EndBelief(world, held, world.now());
   witnesses_.answers->NoteUnwanted(id_.value(), Label(held.request),
                                    "was released");
-  witnesses_.answers->NoteUndoing(Label(held.request), token);
+  witnesses_.answers->NoteUndoing(Label(held.request), held.belief.cluster,
+                                  token);
   if (options_.uses_old_protocol)
     witnesses_.answers->NoteOldClient(id_.value());
   Submit(world, ReleaseRequest{held.belief.keys[0].key, token});
@@ -162,7 +163,8 @@ void Application::NoteCancellations() {
     }
     const RequestId number(std::stoull(key, nullptr, 16) - (id_.value() << 32));
     witnesses_.answers->NoteUndoing(
-        Label(number), witnesses_.judge->table(cluster_).last_token());
+        Label(number), cluster_,
+        witnesses_.judge->table(cluster_).last_token());
   }
 }
 

@@ -270,7 +270,8 @@ std::string ClientWorld::FindLeftover(const World& world,
   for (const auto& [host, agent] : agents_) {
     const ClusterId cluster = world.node(host)->identity().cluster;
     if (cluster.IsNone()) continue;
-    return answers_.CheckReleased(judge_->table(cluster), with_late_copies)
+    return answers_
+        .CheckReleased(cluster, judge_->table(cluster), with_late_copies)
         .value_or("");
   }
   return "";

@@ -78,14 +78,16 @@ void TrueAnswers::Forget(uint64_t application) {
   });
 }
 
-Complaint TrueAnswers::CheckReleased(const LockTable& table,
+Complaint TrueAnswers::CheckReleased(ClusterId cluster, const LockTable& table,
                                      bool with_late_copies) const {
   bool more = false;
   for (const LockInfo& lock : table.List({}, table.time(), &more)) {
     const auto unwanted = unwanted_.find(lock.owner);
     if (unwanted == unwanted_.end()) continue;
     const auto undone = undone_.find(lock.owner);
-    const bool is_late = undone != undone_.end() && lock.token > undone->second;
+    const bool is_late =
+        undone != undone_.end() &&
+        (cluster != undone->second.first || lock.token > undone->second.second);
     if (is_late &&
         (!with_late_copies || old_clients_.contains(unwanted->second.first))) {
       continue;

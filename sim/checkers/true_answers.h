@@ -32,9 +32,11 @@ class TrueAnswers {
   // `owner` names one acquire, which was refused or whose lock was released.
   void NoteUnwanted(uint64_t application, std::string owner, std::string why);
   // A release or cancellation was sent that covers its grants up to `token`.
-  // Only a late copy of the acquire can have a higher one.
-  void NoteUndoing(const std::string& owner, FencingToken token) {
-    undone_[owner] = token;
+  // Only a late copy of the acquire can have a higher one, or a grant in
+  // another cluster, whose tokens are unrelated.
+  void NoteUndoing(const std::string& owner, ClusterId cluster,
+                   FencingToken token) {
+    undone_[owner] = {cluster, token};
   }
   // Its acquires ask for their whole lease at once, as those of 0.9.1 do, so
   // nothing bounds the grant of a late copy.
@@ -43,7 +45,8 @@ class TrueAnswers {
   void Forget(uint64_t application);
   // This must hold soon after the world was healed; `with_late_copies`, after a
   // first lease.
-  Complaint CheckReleased(const LockTable& table, bool with_late_copies) const;
+  Complaint CheckReleased(ClusterId cluster, const LockTable& table,
+                          bool with_late_copies) const;
 
  private:
   struct Write {
@@ -64,7 +67,7 @@ class TrueAnswers {
   // Until when each key that was written is watched.
   std::map<std::pair<ClusterId, std::string>, RealInstant> watched_;
   std::map<std::string, std::pair<uint64_t, std::string>> unwanted_;
-  std::map<std::string, FencingToken> undone_;
+  std::map<std::string, std::pair<ClusterId, FencingToken>> undone_;
   std::set<uint64_t> old_clients_;
 };
 

@@ -65,22 +65,30 @@ TEST_F(TrueAnswersTest, NoWriteOvertakesALaterOne) {
 }
 
 TEST_F(TrueAnswersTest, ALivingApplicationLeavesNoLockBehind) {
-  EXPECT_FALSE(answers_.CheckReleased(table_, false));
+  EXPECT_FALSE(answers_.CheckReleased({}, table_, false));
   answers_.NoteUnwanted(1, "one", "was refused");
-  EXPECT_TRUE(answers_.CheckReleased(table_, false));
-  answers_.NoteUndoing("one", FencingToken());
-  EXPECT_FALSE(answers_.CheckReleased(table_, false));
-  EXPECT_TRUE(answers_.CheckReleased(table_, true));
+  EXPECT_TRUE(answers_.CheckReleased({}, table_, false));
+  answers_.NoteUndoing("one", {}, FencingToken());
+  EXPECT_FALSE(answers_.CheckReleased({}, table_, false));
+  EXPECT_TRUE(answers_.CheckReleased({}, table_, true));
   answers_.Forget(1);
-  EXPECT_FALSE(answers_.CheckReleased(table_, true));
+  EXPECT_FALSE(answers_.CheckReleased({}, table_, true));
+}
+
+TEST_F(TrueAnswersTest, ACopyInAnotherClusterMayStayForItsFirstLease) {
+  answers_.NoteUnwanted(1, "one", "was released");
+  answers_.NoteUndoing("one", {}, table_.last_token());
+  EXPECT_TRUE(answers_.CheckReleased({}, table_, false));
+  EXPECT_FALSE(answers_.CheckReleased({2, 2}, table_, false));
+  EXPECT_TRUE(answers_.CheckReleased({2, 2}, table_, true));
 }
 
 TEST_F(TrueAnswersTest, OfAnOldClientOnlyALateCopyMayStay) {
   answers_.NoteOldClient(1);
   answers_.NoteUnwanted(1, "one", "was released");
-  EXPECT_TRUE(answers_.CheckReleased(table_, true));
-  answers_.NoteUndoing("one", FencingToken());
-  EXPECT_FALSE(answers_.CheckReleased(table_, true));
+  EXPECT_TRUE(answers_.CheckReleased({}, table_, true));
+  answers_.NoteUndoing("one", {}, FencingToken());
+  EXPECT_FALSE(answers_.CheckReleased({}, table_, true));
 }
 
 }  // namespace
