@@ -9,6 +9,31 @@
 
 namespace cachalot::sim {
 
+namespace {
+
+// The very agent that has a grant may come back with another cluster's disk.
+// A release that goes to any other foreign agent is the holder's fault.
+void NoteStrayRelease(const Application::Witnesses& witnesses,
+                      const AgentChooser::Link* link,
+                      const LocalRequest& request) {
+  if (request.operation != LocalOperation::kRelease || request.token.IsNone() ||
+      link == nullptr)
+    return;
+  const Greeting agent = link->greeting.value_or(Greeting());
+  for (const ClusterId cluster : witnesses.judge->clusters()) {
+    if (agent.cluster.IsNone() || cluster == agent.cluster) continue;
+    const LockTable& table = witnesses.judge->table(cluster);
+    const Answer held =
+        table.Get({request.lock.key, request.token}, table.time());
+    for (const LockInfo& lock : held.locks) {
+      if (lock.holder_name == agent.member_name)
+        witnesses.answers->NoteOutOfReach(lock.owner);
+    }
+  }
+}
+
+}  // namespace
+
 Application::Application(ApplicationId id, ApplicationOptions options,
                          const Witnesses& witnesses)
     : id_(id),
@@ -147,6 +172,8 @@ void Application::RunTurn(const World& world) {
   holder_.OnTime(Read(world));
   Hear(world);
   NoteCancellations();
+  for (const auto& [link, request] : holder_.output().sends)
+    NoteStrayRelease(witnesses_, holder_.chooser().Find(link), request);
   due_ = When(holder_.NextDeadline());
   for (const auto& [token, held] : held_) {
     due_ = std::min({due_, held.renew_at, held.stop_at, held.belief.until});

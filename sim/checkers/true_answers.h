@@ -41,6 +41,9 @@ class TrueAnswers {
   // Its acquires ask for their whole lease at once, as those of 0.9.1 do, so
   // nothing bounds the grant of a late copy.
   void NoteOldClient(uint64_t application) { old_clients_.insert(application); }
+  // Its holder has followed its agent into another cluster (rule 3.4 of the
+  // contract), where its release has no effect. The lease ends the grant.
+  void NoteOutOfReach(const std::string& owner) { unwanted_.erase(owner); }
   // It is dead, and cleans nothing up.
   void Forget(uint64_t application);
   // This must hold soon after the world was healed; `with_late_copies`, after a
