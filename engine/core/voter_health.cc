@@ -86,7 +86,7 @@ std::vector<Survival::Zone> FindZones(
 std::vector<Voter> ChooseLearners(NodeCore& core) {
   struct Candidate {
     int kind;          // the opposite of KindOf()
-    size_t place;      // how many voters and better candidates its zone has
+    size_t place;      // how many members of its zone come before it
     int demerit;       // the opposite of its rank
     bool is_newcomer;  // not a learner now
     SlowInstant since;
@@ -130,11 +130,17 @@ std::vector<Voter> ChooseLearners(NodeCore& core) {
     // The zones take turns (R14).
     absl::c_sort(candidates);
     absl::btree_map<std::string, size_t> copies;
+    std::vector<Profile> voters;
     for (const Voter& voter : core.consensus.configuration().voters) {
-      if (core.Answers(voter.id)) ++copies[core.FindProfile(voter.id).zone];
+      if (core.Answers(voter.id)) voters.push_back(core.FindProfile(voter.id));
     }
     for (Candidate& candidate : candidates) {
-      candidate.place = copies[core.FindProfile(candidate.voter.id).zone]++;
+      const std::string zone = core.FindProfile(candidate.voter.id).zone;
+      // It does not wait behind a voter that it is to displace.
+      const auto ahead = absl::c_count_if(voters, [&](const Profile& voter) {
+        return voter.zone == zone && RankOf(voter) >= -candidate.demerit;
+      });
+      candidate.place = static_cast<size_t>(ahead) + copies[zone]++;
     }
     absl::c_sort(candidates);
   }

@@ -115,6 +115,19 @@ TEST_F(RankingTest, ADurableApplicationAloneInItsZoneGetsTheLogAndAVote) {
   EXPECT_TRUE(SettledVoters().contains(6));
 }
 
+TEST_F(RankingTest, APreferredMemberDoesNotWaitBehindTheVoterOfItsZone) {
+  for (const int node : {1, 2, 3, 4}) {
+    Start({node}, [node](NodeOptions& options) {
+      Durable(options);
+      options.zone = std::to_string(node % 3);
+      options.vote = node == 4 ? VotePolicy::kPrefer : VotePolicy::kAuto;
+      options.consensus.voters_max = 1;
+      options.consensus.portions.learners = 2;
+    });
+  }
+  EXPECT_EQ(SettledVoters(), (Numbers{4}));
+}
+
 TEST_F(RankingTest, ARestartedAgentFindsItsVoteFree) {
   Start({1, 2, 3}, Agent);
   Start({4, 5, 6, 7}, Application);
