@@ -3,12 +3,22 @@
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
+#include "engine/types/options.h"
 #include "sim/calm/episodes.h"
 #include "sim/calm/views.h"
 #include "sim/judge/placement.h"
 
 namespace cachalot::sim {
 namespace {
+
+void AwaitBootstrap(Stage& stage) {
+  stage.Wait(NodeOptions().birth_delay);
+  for (const HostId host : stage.ListHosts()) {
+    stage.Await("a new member is ready", absl::Seconds(1), [&] {
+      return stage.world().node(host)->client().has_session();
+    });
+  }
+}
 
 // A learner is promoted after a second, and displaces a voter after three.
 void AwaitSettledVotes(Stage& stage) {
@@ -49,7 +59,7 @@ void RunCalmTrial(Stage& stage) {
   for (const Episode& episode : ListOperatorEpisodes())
     episodes.push_back(episode);
   stage.chance().Shuffle(episodes);
-  episodes.insert(episodes.begin(), Episode{"bootstrap", [](Stage&) {}});
+  episodes.insert(episodes.begin(), Episode{"bootstrap", AwaitBootstrap});
   uint64_t processes = 0;
   for (const Episode& episode : episodes) {
     if (stage.has_failed()) return;
