@@ -93,3 +93,22 @@ sh_binary(
     data = _FILES,
     tags = ["manual"],
 )
+
+sh_test(
+    name = "sample_test",
+    srcs = ["python.sh"],
+    args = ["tests.mutation.sample_test"],
+    data = _FILES + ["sample.tsv"],
+    tags = SECOND_STAGE,
+)
+
+sh_test(
+    name = "generator_test",
+    size = "small",
+    srcs = ["python.sh"],
+    args = ["tests.mutation.generator_test"],
+    data = glob([
+        "*.py",
+        "switches.*",
+    ]),
+)
