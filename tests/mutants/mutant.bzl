@@ -82,7 +82,8 @@ def _mutant(name, source, test):
         srcs = [_PYTHON],
         args = ["tests.mutants.run", "--without-shrinking"],
         data = [name + "_files"],
-        **common
+        # Some tests fail in the sandbox, which has only one user.
+        tags = ["manual", "no-sandbox"],
     )
 
 def mutants(name, caught_by):
