@@ -248,6 +248,9 @@ mutants(
             ],
             "//engine/consensus:consensus_votes.cc": ["late_votes_are_dropped"],
         },
+        "//tests/engine/consensus:progress_test": {
+            "//engine/consensus:progress.cc": ["quorum_check_is_fixed"],
+        },
         "//tests/engine/consensus:replication_test": {
             "//engine/consensus:consensus_follower.cc": [
                 "entries_accepted_in_a_term_that_is_not_saved",
@@ -351,6 +354,7 @@ mutants(
         },
         "//tests/engine/node:salvage_test": {
             "//engine/locks:restore_progress.cc": ["salvage_enters_an_open_table"],
+            "//engine/lifecycle:value_restore.cc": ["values_kept_only_in_memory"],
         },
         "//tests/engine/node:successor_test": {
             "//engine/birth:birth.cc": ["survivor_ignored_by_empty_founders"],
@@ -358,7 +362,6 @@ mutants(
             "//engine/lifecycle:metadata.cc": ["backup_without_its_lead"],
             "//engine/lifecycle:value_restore.cc": [
                 "recovery_ignores_the_end_of_the_log",
-                "values_kept_only_in_memory",
             ],
             "//engine/locks:restore_progress.cc": ["table_opens_during_a_restore"],
         },
@@ -818,7 +821,6 @@ mutants(
             ],
         },
         "//tests/sim/run:wide_area_test": {
-            "//engine/consensus:progress.cc": ["quorum_check_is_fixed"],
             "//engine/consensus:voters.cc": ["votes_ignore_zones"],
             "//engine/core:leader_placement.cc": ["leader_never_yields"],
             "//engine/requests:leader_path.cc": [
