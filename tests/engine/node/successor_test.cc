@@ -290,6 +290,19 @@ TEST_F(SuccessorTest, RecoveryKeepsTheValuesOfTheWholeLogThroughACrash) {
   EXPECT_EQ(cluster_.PendingValuesOf(3), nullptr);
 }
 
+TEST_F(SuccessorTest, RecoveryKeepsTheValuesThroughACrashAfterItsFirstSave) {
+  StartMembers(3);
+  Store(1, "kept", "stored");
+  cluster_.Run(absl::Seconds(1));
+  LoseTheQuorum();
+  Recover(3);
+  ASSERT_TRUE(cluster_.RunUntil(
+      [&] { return cluster_.PendingValuesOf(3) != nullptr; }));
+  Restart(3);
+  Recover(3);
+  EXPECT_EQ(ValueOf(3, "kept"), "stored");
+}
+
 TEST_F(SuccessorTest, ALateMemberBringsNoErasedValueBack) {
   StartMembers(1);
   Store(1, "item", "work");
