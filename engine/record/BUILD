@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "QUICK_TO_COMPILE", "room")
+load("//tools/build:room.bzl", "room")
 
 genrule(
     name = "field_access",
@@ -13,7 +13,6 @@ room(
         ["*.h"],
         exclude = ["fingerprint.h"],
     ) + ["field_access.h"],
-    copts = QUICK_TO_COMPILE,
     exclude = ["fingerprint.cc"],
     deps = [
         "//engine/base",

@@ -1,8 +1,7 @@
-load("//tools/build:room.bzl", "QUICK_TO_COMPILE", "room")
+load("//tools/build:room.bzl", "room")
 
 room(
     name = "calm",
-    copts = QUICK_TO_COMPILE,
     deps = [
         "//engine/client",
         "//engine/node",

@@ -1,9 +1,8 @@
-load("//tools/build:room.bzl", "QUICK_TO_COMPILE", "room")
+load("//tools/build:room.bzl", "room")
 
 room(
     name = "report",
     exclude = ["record.*"],
-    copts = QUICK_TO_COMPILE,
     deps = [
         ":record",
         "//engine/types",

@@ -58,7 +58,7 @@ room(name = "switches")
     testonly = True,
     srcs = [folder + "_mutants.cc"],
     copts = [
-        "-O1",
+        "-Og",
         "-fno-semantic-interposition",
         "-w",
         "$(PRECOMPILED)",

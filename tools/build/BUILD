@@ -73,7 +73,8 @@ _COMMON_HEADERS = [
     "vector",
 ]
 
-# g++ accepts a header precompiled with -Og for -O1, but not for -O0.
+# g++ compiles a unit at the level of its precompiled header, whatever the
+# unit's own options say. So each level needs a header.
 _OPTIMIZATION = select({
     ":fastbuild": ["-Og"],
     ":opt": ["-fno-semantic-interposition"],
@@ -83,6 +84,16 @@ _OPTIMIZATION = select({
 precompiled_header(
     name = "common_headers",
     copts = _OPTIMIZATION,
+    headers = _COMMON_HEADERS,
+)
+
+precompiled_header(
+    name = "hot_headers",
+    copts = select({
+        ":fastbuild": ["-O1"],
+        ":opt": ["-fno-semantic-interposition"],
+        "//conditions:default": [],
+    }),
     headers = _COMMON_HEADERS,
 )
 

@@ -36,12 +36,12 @@ _USERS = {
 # Lets g++ grow to 512 MiB before it collects garbage. clang ignores the parameter.
 _RARE_COLLECTION = ["--param=ggc-min-heapsize=524288", "-Wno-unused-command-line-argument"]
 
-# For code whose speed does not matter. Not with -c opt: the linker keeps its
-# first copy of an inline function for all rooms, however that was compiled.
-QUICK_TO_COMPILE = select({
-    "//tools/build:opt": [],
-    "//conditions:default": ["-Og"],
-})
+# The tests simulate thousands of clusters, so the rooms that run at each step
+# are optimized by default, too. They keep their assertions.
+_HOT = ["engine/" + name for name in ["base", "client", "consensus", "core", "locks", "membership", "node", "requests", "types", "wire"]] + [
+    "sim/" + name
+    for name in ["checkers", "clients", "explore", "judge", "model", "world"]
+]
 
 # Every lock request, real or simulated, passes through these rooms. g++ limits
 # inlining to a share of the unit's size, which a whole room uses up before its
@@ -75,10 +75,7 @@ def _in_opt(flags):
         return []
     return select({"//tools/build:opt": flags, "//conditions:default": []})
 
-def _optimization(top):
-    # The tests simulate thousands of clusters, so the engine and the simulator
-    # are optimized by default, too. They keep their assertions.
-    is_hot = top in ["engine", "sim"]
+def _optimization(is_hot):
     return select({
         # g++ is as fast with -Og as with -O0, and writes a third of the code.
         "//tools/build:fastbuild": ["-O1" if is_hot else "-Og"] + _RARE_COLLECTION,
@@ -165,7 +162,7 @@ def joined_tests(name, parts):
             "//tools/build:separate_sources": [],
             "//conditions:default": [_join(name + "_unit", [part + "_srcs" for part in parts])],
         }),
-        copts = _optimization("tests") + ["$(PRECOMPILED)"],
+        copts = _optimization(False) + ["$(PRECOMPILED)"],
         alwayslink = True,
         linkstatic = True,
         toolchains = ["//tools/build:test_headers"],
@@ -206,7 +203,8 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])
     kwargs.setdefault("testonly", top == "tests")
-    precompiled = "//tools/build:test_headers" if top == "tests" else "//tools/build:common_headers"
+    is_hot = native.package_name() in _HOT
+    precompiled = "//tools/build:%s_headers" % ("test" if top == "tests" else "hot" if is_hot else "common")
     native.cc_library(
         name = name,
         srcs = select({
@@ -214,7 +212,7 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
             "//conditions:default": [] if is_part else _joined(name, srcs, units),
         }),
         hdrs = hdrs,
-        copts = _optimization(top) + _headers_or_inlining() + _in_opt(["$(FAT_LTO)"]) + copts,
+        copts = _optimization(is_hot) + _headers_or_inlining() + _in_opt(["$(FAT_LTO)"]) + copts,
         linkopts = _in_opt(["-fno-lto"]) + linkopts,
         linkstatic = True,
         toolchains = [precompiled],

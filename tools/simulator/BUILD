@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "QUICK_TO_COMPILE", "room")
+load("//tools/build:room.bzl", "room")
 
 # The programs of the simulator: //tools:simulate and :explore.
 
@@ -8,7 +8,6 @@ room(
         "explore.cc",
         "simulate.cc",
     ],
-    copts = QUICK_TO_COMPILE,
     deps = [
         "//io/os",
         "//sim/report",
@@ -24,7 +23,6 @@ room(
 room(
     name = "simulate_main",
     srcs = ["simulate.cc"],
-    copts = QUICK_TO_COMPILE,
     hdrs = [],
     alwayslink = True,
     deps = [
