@@ -159,9 +159,7 @@ void Custodian::End(RequestId request, const Call& call) {
   if (!is_acquire) return;
   shares_[Resource::kLocks].Give(caller, call.terms.keys);
   CountOwner(call.owner, -1);
-  if (call.withdraw_at != FastInstant::Never()) {
-    detached_.erase({call.withdraw_at, request});
-  }
+  detached_.erase({call.withdraw_at, request});
   if (call.terms.attempt != 0) {
     const auto copies = attempts_.find({call.terms.holder, call.terms.attempt});
     copies->second.erase(
@@ -632,7 +630,13 @@ void Custodian::TellOfLeaving(const Now& now, Custody& custody) {
 
 bool Custodian::MayLeave(const Now& now) const {
   if (!leave_.has_value()) return true;
-  if (leave_->awaited == 0 && detached_.empty() && !upkeep_lane_.has_queue()) {
+  // A holder that was asked to release its lock must learn that it has.
+  const auto is_release = [](const auto& call) {
+    return call.second.kind == Kind::kRelease;
+  };
+  if (leave_->awaited == 0 && detached_.empty() && !upkeep_lane_.has_queue() &&
+      (leave_->hands_over ||
+       std::none_of(calls_.begin(), calls_.end(), is_release))) {
     return true;
   }
   return leave_->has_revoked && grants_.session_promised_until() <= now.slow;

@@ -73,6 +73,13 @@ class CustodianTest : public testing::Test {
                          .is_portable = is_portable_});
     Pass();
   }
+  // Answers the last request to the node.
+  void Complete(Outcome outcome = Outcome::kOk) {
+    const RequestId request = submitted().at(submitted().size() - 1).request;
+    submitted().pop_back();
+    custodian_.OnAnswer(now_, request, {.outcome = outcome});
+    Pass();
+  }
   // Returns the promise.
   absl::Duration Hold(uint64_t secret = 7) {
     const uint64_t id = Ask(kOwn, "key", secret);
@@ -218,6 +225,8 @@ TEST_F(CustodianTest, ItLeavesWhenTheHolderHasReleased) {
   EXPECT_FALSE(custodian_.MayLeave(now_));
   EXPECT_FALSE(HasReleased());
   Name(kOwn, kRelease, 7);
+  EXPECT_FALSE(custodian_.MayLeave(now_));
+  Complete();
   EXPECT_TRUE(custodian_.MayLeave(now_));
 }
 
@@ -230,7 +239,8 @@ TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
     EXPECT_EQ(replies_.at(id).answer.outcome, Outcome::kLeaving);
     EXPECT_FALSE(custodian_.MayLeave(now_));
     Pass(Custodian::kReconnectGrace);
-    EXPECT_TRUE(HasReleased());
+    ASSERT_TRUE(HasReleased());
+    if (!hands_over) Complete();
     EXPECT_TRUE(custodian_.MayLeave(now_));
   }
 }
@@ -289,6 +299,105 @@ TEST_F(CustodianTest, EveryLockThatAClientCanHoldMayHaveARenewalPending) {
   // The node answers none of them.
   for (size_t i = 0; i < AgentLimits().locks; ++i) Name(kOwn, kRenew, 7);
   EXPECT_EQ(replies_.size(), 0);
+}
+
+TEST_F(CustodianTest, NoReleaseRacesWithARetryOfTheAcquire) {
+  for (const bool is_claimed : {true, false}) {
+    Start({});
+    Ask(kOwn, "key");
+    if (is_claimed) Grant();
+    custodian_.OnDisconnected(now_, kOwn);
+    if (!is_claimed) Grant();
+    Ask(kOther, "key");
+    Pass(absl::Minutes(2));
+    ASSERT_FALSE(HasReleased());
+    Complete(Outcome::kUnavailable);
+    Pass(custodian_.NextDeadline().slow - now_.slow);
+    EXPECT_TRUE(HasReleased());
+  }
+}
+
+TEST_F(CustodianTest, ChecksKeepALongLeaseConfirmedWithFewRenewals) {
+  lease_ = absl::Hours(1);
+  Hold();
+  Pass(absl::Seconds(6));  // the lease that Grant() reports begins later
+  const auto check = [&] { return replies_.at(Name(kOwn, kCheck, 7)).belief; };
+  for (int round = 0; round < 2; ++round) {
+    Pass(absl::Seconds(10));
+    EXPECT_GT(check(), absl::Seconds(49));
+    EXPECT_TRUE(submitted().empty());
+    Pass(absl::Seconds(10));
+    EXPECT_EQ(check(), check());
+    ASSERT_EQ(submitted().size(), 1U);
+    const auto& renewal = std::get<RenewRequest>(submitted()[0].body);
+    EXPECT_EQ(renewal.ttl, absl::Minutes(1));
+    Complete();
+  }
+  Pass(absl::Seconds(40));
+  const uint64_t late = Name(kOwn, kCheck, 7);
+  Complete();
+  EXPECT_GT(replies_.at(late).belief, absl::Seconds(59));
+  Pass(absl::Seconds(61));
+  const uint64_t unconfirmed = Name(kOwn, kCheck, 7);
+  Complete(Outcome::kUnknown);
+  EXPECT_EQ(replies_.at(unconfirmed).answer.outcome, Outcome::kUnavailable);
+}
+
+TEST_F(CustodianTest, OnlyAReleaseOutlastsItsTimeoutInTheQueue) {
+  lease_ = absl::Hours(1);
+  Start({.upkeep = 2, .upkeep_open = 1});
+  Hold();
+  Name(kOwn, kRenew, 7);
+  const uint64_t queued = Name(kOwn, kRenew, 7);
+  Pass(absl::Seconds(40));
+  EXPECT_EQ(replies_.at(Name(kOwn, kCheck, 7)).answer.outcome, Outcome::kBusy);
+  Name(kOwn, kRelease, 7);
+  Pass(absl::Seconds(6));
+  Complete(Outcome::kUnknown);
+  EXPECT_EQ(replies_.at(queued).answer.outcome, Outcome::kUnavailable);
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(CustodianTest, ARenewalThatTheSessionCannotMakeMovesTheLock) {
+  Hold();
+  Name(kOwn, kRenew, 7);
+  Complete(Outcome::kNotHeld);
+  EXPECT_EQ(std::get<AcquireRequest>(submitted().at(0).body).portable.resumes,
+            token_);
+}
+
+TEST_F(CustodianTest,
+       ItOutwaitsAPromiseAlthoughItsFastClockPassesTheLeaveTimeout) {
+  Hold();  // portable, and so handed over
+  is_portable_ = false;
+  Ask(kOther, "fixed", 8);
+  Grant();
+  custodian_.BeginLeave(now_, LossReason::kLeft, /*hands_over=*/true);
+  now_.fast = now_.fast + absl::Seconds(6);
+  Pass();
+  EXPECT_FALSE(custodian_.MayLeave(now_));
+  EXPECT_TRUE(submitted().empty());
+  custodian_.Stay();
+  EXPECT_TRUE(custodian_.MayLeave(now_));
+  Pass(custodian_.NextDeadline().slow - now_.slow);
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(CustodianTest, UnreadNoticesAreLimitedInNumberAndAge) {
+  NoticeBoard board;
+  ReplyQueue replies;
+  const auto fetch = [&] {
+    board.Listen({.holder = 7}, {kOwn, 1}, now_.fast, replies);
+    board.OnTime(now_.fast, replies);
+    return replies.ready().back().reply.leases;
+  };
+  for (uint64_t i = 0; i < limits::kLocksPerSessionMax + 2; ++i)
+    board.Post(now_.fast, {.holder = 7}, LeaseReport{.token = FencingToken(i)});
+  EXPECT_EQ(fetch().at(0).token, FencingToken(2));
+  EXPECT_EQ(fetch().size(), kLeasesPerRequestMax);
+  board.OnTime(board.NextDeadline(), replies);
+  EXPECT_TRUE(fetch().empty());
+  EXPECT_EQ(board.NextDeadline(), FastInstant::Never());
 }
 
 }  // namespace
