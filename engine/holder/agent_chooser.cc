@@ -68,7 +68,6 @@ void AgentChooser::Greet(FastInstant now, Link& link, HolderOutput& out) {
 void AgentChooser::OnDisconnected(FastInstant now, LinkId id,
                                   std::string problem) {
   const auto link = links_.extract(id);
-  if (link.empty()) return;
   if (id == active_) {
     active_ = LinkId();
     failures_ = 0;

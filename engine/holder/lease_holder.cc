@@ -541,10 +541,12 @@ void LeaseHolder::OnTime(FastInstant now) {
   }
   while (!call_timers_.empty() && call_timers_.front().first.first <= now) {
     OnCallDue(now, call_timers_.front().first.second);
+    // A silent agent must not keep a closed holder waiting for late replies.
+    if (is_closed_ && calls_.empty()) pending_.Forget(link_);
   }
-  if (!give_backs_.empty()) SendGiveBacks(now);
+  SendGiveBacks(now);
   const Link* const link = chooser_.active();
-  if (link != nullptr && !askers_.empty()) SendUpkeep(now, *link);
+  if (link != nullptr) SendUpkeep(now, *link);
   if (link != nullptr && listen_at_ <= now) {
     listen_at_ = FastInstant::Never();
     if (link->version() > 0 && options_.role != HolderRole::kScript) {

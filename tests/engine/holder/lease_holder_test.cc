@@ -364,5 +364,78 @@ TEST_F(LeaseHolderTest, AJobHasNearlyAWholeLeaseLeftAtAnyTime) {
   }
 }
 
+TEST_F(LeaseHolderTest, AClosedHolderEndsAlthoughItsAgentNeverAnswers) {
+  Ask();
+  Grant(Last(kAcquire));
+  holder_.Close(now_, LossReason::kClosed);
+  Turn();
+  EXPECT_FALSE(holder_.is_idle());
+  Pass(absl::Seconds(7));
+  EXPECT_TRUE(holder_.is_idle());
+}
+
+TEST_F(LeaseHolderTest, ACopyContinuesWithTheValidityOfItsOriginal) {
+  Ask();
+  const Seen first = Last(kAcquire);
+  Grant(first, absl::Seconds(1));
+  now_ = now_ + absl::Seconds(5);
+  holder_.TakeOver(now_, now_ + absl::Seconds(9));
+  holder_.OnConnected(now_, first.link, {});  // an event of the original
+  Pass(absl::Milliseconds(1));
+  ASSERT_NE(holder_.Find(token_), nullptr);
+  EXPECT_EQ(holder_.chooser().Find(first.link), nullptr);
+  EXPECT_NE(holder_.chooser().active(), nullptr);
+}
+
+TEST_F(LeaseHolderTest, AnAdministratorsRequestIsNotRepeated) {
+  const NodeId member = {5, 5};
+  Submit(1, KickRequest{member});
+  Submit(2, TransferLeaderRequest{member});
+  EXPECT_EQ(Last(kKick).request.member, member.ToString());
+  EXPECT_EQ(Last(kTransferLeader).request.member, member.ToString());
+  holder_.OnDisconnected(now_, Last(kKick).link, "gone");
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(Count(kKick) + Count(kTransferLeader), 2U);
+  EXPECT_EQ(answers_.at(kFirst).outcome, Outcome::kUnknown);
+}
+
+TEST_F(LeaseHolderTest, AnAgentThatRefusesAGreetingIsLeft) {
+  Ask();
+  const LinkId link = Last(kAcquire).link;
+  holder_.OnReply(now_, link, {.id = AgentChooser::kGreetingId});
+  Turn();
+  EXPECT_NE(Last(kAcquire).link, link);
+}
+
+// The connection to a local agent of an earlier release stays open.
+TEST_F(LeaseHolderTest, AGrantThatItHasReturnedIsNotHandedOut) {
+  is_local_ = true;
+  greetings_[0].version = 0;
+  Ask(kLease);
+  const Seen first = Last(kAcquire);
+  Submit(2, WatchRequest{.key = "key", .wait = kLease});
+  const Seen watch = Last(kWatch);
+  silent_.insert(first.link);
+  Pass(absl::Seconds(3));
+  const Seen second = Last(kAcquire);
+  ASSERT_NE(second.link, first.link);
+  EXPECT_EQ(Last(kWithdraw).request.withdrawn, watch.request.id);
+  EXPECT_EQ(Count(kWithdraw), 1U);
+  Grant(first, kLease, /*is_portable=*/false);
+  EXPECT_EQ(Last(kRelease).link, first.link);
+  Grant(second, kLease, /*is_portable=*/false);
+  EXPECT_FALSE(answers_.contains(kFirst));
+  EXPECT_NE(Last(kAcquire).request.idempotency_key,
+            first.request.idempotency_key);
+}
+
+TEST_F(LeaseHolderTest, AGrantCannotBeUsedBeforeItIsHandedOut) {
+  Ask(kLease);
+  Pass(absl::Seconds(20));
+  Grant(Last(kAcquire));
+  Submit(2, SetValueRequest{"key", token_, "x"});
+  EXPECT_EQ(answers_.at(RequestId(2)).outcome, Outcome::kNotHeld);
+}
+
 }  // namespace
 }  // namespace cachalot
