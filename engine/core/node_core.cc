@@ -106,7 +106,8 @@ bool NodeCore::KeepsUp(NodeId voter) const {
       std::min(consensus.SaveTime(now.slow), limits::AdaptedTimeoutMax());
   return consensus.CloseSince(voter) != SlowInstant::Never() &&
          now.slow - consensus.LastSaved(voter) <
-             consensus.AnswerPatience(voter) + 2 * saving;
+             std::min(consensus.AnswerPatience(voter) + 2 * saving,
+                      consensus.SavePatience());
 }
 
 bool NodeCore::HasOnlyVote() const {
