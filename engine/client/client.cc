@@ -148,7 +148,6 @@ void Client::SendOrder(FastInstant now, FencingToken token_floor,
 
 // Belief ends before the close is sent (lemma 5).
 void Client::Leave(FastInstant now, LossReason reason) {
-  if (state_ == State::kClosing || state_ == State::kClosed) return;
   AnswerAllAsLeaving(now);
   const bool never_asked =
       state_ == State::kOpening && session_first_sent_ == FastInstant::Never();
@@ -184,7 +183,6 @@ void Client::Dissolve(FastInstant now, NodeId self) {
   session_belief_end_ = now;
   quarantine_end_ = now;
   session_refusal_.clear();
-  keep_alives_.clear();
   kept_.clear();
   OnSessionGone(now);
 }

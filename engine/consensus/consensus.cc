@@ -314,7 +314,7 @@ void Consensus::NoteSaved(SlowInstant now, SaveId save, Outbox& out) {
     saves_in_flight_.pop_front();
   }
   if (was_saving_term && !is_saving_term() && !vote_.IsNone() &&
-      leader_.IsNone() && !leads()) {
+      leader_.IsNone()) {
     // The vote or the request leaves only now, and other disks may be as slow
     // (rule 26).
     ResetElectionTimer(now);

@@ -100,7 +100,6 @@ bool Consensus::DoesNotVote(NodeId id) const {
 }
 
 void Consensus::LetAllGo(Outbox& out) {
-  if (!leads()) return;
   for (const auto& [id, leaver] : leaving_) {
     if (id == self_) continue;
     Send(id, LeaveReply{.term = term_, .asked_at = leaver.asked_at}, SaveId(),

@@ -569,7 +569,6 @@ bool Bootstrap::GiveUpDeadBirth(const NodeCore& core,
     return false;
   }
   unbind_at_ = SlowInstant::Never();
-  if (core.identity.cluster.IsNone()) return false;
   // A node that is leaving may have to stay.
   if (core.phase != Phase::kMember || !core.leader().IsNone()) {
     unbind_at_ = core.now.slow + Patience();

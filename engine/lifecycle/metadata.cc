@@ -83,7 +83,7 @@ void Metadata::NoteMemory(NodeCore& core, uint64_t founders) {
     peers_have_changed_ = false;
     next_peers_ = core.now.slow + PeersInterval();
     std::vector<Address> peers = PeersToRemember(core);
-    if (!peers.empty() && peers != memory_.peers) {
+    if (peers != memory_.peers) {
       memory_.peers = std::move(peers);
       has_news = true;
     }

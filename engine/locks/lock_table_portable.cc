@@ -18,7 +18,7 @@ bool LockTable::TakeOver(SessionSlot session, const Acquire& command,
   }
   const bool is_retry = command.portable.resumes.IsNone() &&
                         (earlier.ticket != Ticket() || !earlier.token.IsNone());
-  if (command.keeps_place && is_retry && lock.has_value()) {
+  if (command.keeps_place && is_retry) {
     const Claim& claim = earlier.token.IsNone()
                              ? locks_.WaiterAt({*lock, earlier.ticket}).claim
                              : locks_[*lock].holders.Find(earlier.token)->claim;

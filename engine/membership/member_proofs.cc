@@ -24,10 +24,7 @@ bool MemberProofs::Prove(SlowInstant now, NodeId member) {
 }
 
 void MemberProofs::Demote(SlowInstant now, NodeId member) {
-  const auto found = members_.find(member);
-  if (found == members_.end()) return;
-  if (found->second.proven_since == SlowInstant::Never()) return;
-  found->second.proven_since = now;
+  members_.at(member).proven_since = now;
 }
 
 void MemberProofs::Remove(NodeId member) {

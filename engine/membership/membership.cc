@@ -115,7 +115,6 @@ SlowInstant Membership::FindDeadline() const {
 
 void Membership::Receive(SlowInstant now, NodeId from, const Origin& origin,
                          const MembershipMessage& message, Outbox& out) {
-  if (from.IsNone() || from == self_.id) return;
   NoteHeard(now, from);
   Receipt receipt{.now = now, .from = from, .origin = origin};
   std::visit(
@@ -418,7 +417,6 @@ std::vector<Address> Membership::LostAddresses() const {
 
 // Only a member itself says that it leaves (R7).
 void Membership::Leave(SlowInstant now, Outbox& out) {
-  if (has_left()) return;
   self_.state = MemberState::kLeft;
   probe_.reset();
   Spread(now, self_);

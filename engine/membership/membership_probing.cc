@@ -237,7 +237,6 @@ void Membership::EndIsolation(SlowInstant now, NodeId heard) {
 // Messages that arrived while this node was stopped are not read yet, so the
 // deadlines that passed meanwhile prove nothing about others.
 void Membership::NoteStall(SlowInstant now, absl::Duration lateness) {
-  if (lateness <= absl::ZeroDuration()) return;
   WorsenHealth();
   Note([&] {
     return absl::StrCat("stepped ", Rounded(lateness), " late -> health ",

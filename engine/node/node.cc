@@ -451,7 +451,6 @@ void Node::ApplyCommitted() {
 // without it, and not before: of two members the one that leaves may be the
 // only voter, and an entry that only it has would be lost with it.
 void Node::FireLeave() {
-  if (core_.phase != Phase::kLeaving) return;
   const Departure::Verdict verdict =
       departure_.Decide(core_, memory(), monitor_, router_, duties_);
   if (verdict == Departure::Verdict::kStay) {

@@ -166,7 +166,6 @@ bool Fits(const SavedState& state, const StateChange& change) {
 // before or with the change. Then a record leaves it out. REQUIRES: PartsFit().
 std::optional<absl::Cord> FindTableInParts(const SavedState& state,
                                            const StateChange& change) {
-  if (!change.snapshot.has_value()) return std::nullopt;
   SavedState parts = {.incoming = state.incoming};
   parts.Apply({.identity = change.identity, .parts = change.parts});
   const std::optional<SnapshotPart>& all = parts.incoming;
@@ -487,7 +486,7 @@ absl::StatusOr<JournalContents> ReadJournalFile(
   }
   if (!has_state) return DamagedAt(end, contents.state);
   const size_t last = bytes.find_last_not_of('\0');
-  if (last != bytes.npos && last >= end) {
+  if (last >= end) {
     contents.unfinished_bytes = last + 1 - end;
   }
   return contents;
