@@ -71,6 +71,7 @@ room(name = "switches")
     deps = [
         ":switches",
         "//engine/" + folder,
+        "//tools/build:common_headers",
     ],
     alwayslink = True,
 ) for folder in _FOLDERS]

@@ -121,33 +121,6 @@ def _joined(name, srcs, units):
         for unit in range(units)
     ]
 
-def joined_program(name, units, deps):
-    """A program that compiles several rooms again, together and with little optimization.
-
-    Args:
-      name: of the program.
-      units: for each translation unit, a list of rooms.
-      deps: what their files include, besides each other and Abseil.
-    """
-    native.filegroup(
-        name = name + "_hdrs",
-        srcs = [room + "_hdrs" for rooms in units for room in rooms],
-        tags = ["manual"],
-    )
-    srcs = [name + "_hdrs"]
-    for number, rooms in enumerate(units):
-        srcs.append(_join("%s_unit%d" % (name, number + 1), [room + "_srcs" for room in rooms]))
-    native.cc_binary(
-        name = name,
-        srcs = srcs,
-        copts = ["-Og"] + _RARE_COLLECTION + ["$(PRECOMPILED)"],
-        # The includes are checked in the rooms.
-        features = ["-layering_check"],
-        tags = ["manual"],
-        toolchains = ["//tools/build:common_headers"],
-        deps = ABSEIL + ["//tools/build:common_headers"] + deps,
-    )
-
 def joined_tests(name, parts):
     """A library that compiles rooms of tests as one unit, and lints them in one run.
 
@@ -193,12 +166,12 @@ def room(name, srcs = None, hdrs = None, exclude = [], units = 1, is_part = Fals
 
     # For the public headers and for mutants, which are copies of these files.
     native.exports_files(native.glob(["*.cc", "*.h"]))
-    for suffix, files in [("_srcs", srcs), ("_hdrs", hdrs), ("_new", new_files(srcs + hdrs))]:
+    for suffix, files in [("_srcs", srcs), ("_new", new_files(srcs + hdrs))]:
         native.filegroup(
             name = name + suffix,
             srcs = files,
             tags = ["manual"],
-            visibility = ["//tests:__subpackages__", "//tools/install:__pkg__"],
+            visibility = ["//tests:__subpackages__"],
         )
     top = native.package_name().partition("/")[0]
     kwargs.setdefault("visibility", ["//%s:__subpackages__" % user for user in _USERS[top]])

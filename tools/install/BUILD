@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "joined_program", "room")
+load("//tools/build:room.bzl", "room")
 load(":archive.bzl", "archive")
 
 # What is installed, and the program that does it:
@@ -117,58 +117,11 @@ genrule(
     ]
 ]
 
-# The simulator is all that an installation compiles beyond //tools:cachalot.
-# This copy takes half as long to compile, and runs more slowly.
-joined_program(
-    name = "quick_simulate",
-    units = [
-        [
-            "//sim/agents:agents",
-            "//sim/calm:calm",
-            "//sim/checkers:checkers",
-            "//sim/clients:clients",
-            "//sim/judge:judge",
-            "//sim/model:model",
-        ],
-        [
-            "//sim/report:report",
-            "//sim/run:run",
-            "//sim/world:world",
-            "//tools/simulator:simulate_main",
-            "//tools/simulator:simulator",
-        ],
-    ],
-    deps = [
-        ":command_page",
-        "//engine/holder",
-        "//engine/node",
-        "//engine/storage",
-        "//io/os",
-        "//sim/report/page",
-        "//sim/report:record",
-        "//sim/world:describe",
-        "//tools/base",
-        "//tools/base:flags",
-        "@cli11//:cli11",
-        "@nlohmann_json//:json",
-    ],
-)
-
-PROGRAMS = {
-    "cachalot": ["//tools:cachalot"],
-    # The default build has compiled //tools:simulate for the tests anyway.
-    "simulate": select({
-        "//tools/build:opt": [":quick_simulate"],
-        "//tools/build:separate_fastbuild": [":quick_simulate"],
-        "//conditions:default": ["//tools:simulate"],
-    }),
-}
-
 # The programs, and what their own definitions of their command lines say.
 [
     genrule(
         name = program + "_files",
-        srcs = PROGRAMS[program],
+        srcs = ["//tools:" + program],
         outs = [
             "bin/" + program,
             program + ".1",
@@ -181,7 +134,10 @@ PROGRAMS = {
         """.format(program = program),
         visibility = ["//tools/release:__pkg__"],
     )
-    for program in PROGRAMS
+    for program in [
+        "cachalot",
+        "simulate",
+    ]
 ]
 
 filegroup(
