@@ -165,7 +165,7 @@ void AddSightFlags(CLI::App& command, AgentOptions& options) {
       ->group(group);
 }
 
-// Each flag is in the list of flag_names.cc too.
+// flag_names.cc lists the flags that are not named after their fields.
 void AddProtocolFlags(CLI::App& command, AgentOptions& options) {
   LeaseOptions& lease = options.lease;
   ConsensusOptions& consensus = options.consensus;
