@@ -5,7 +5,6 @@ import http.client
 import itertools
 import json
 import socket
-import subprocess
 import threading
 import urllib.parse
 
@@ -60,12 +59,6 @@ class Agent(survey.Agent):
 
         await_true("an agent grants locks", grants)
         return self
-
-    def restart(self, signal):
-        self.process.send_signal(signal)
-        self.process.wait(PATIENCE_S)
-        words = [word for word in self.process.args if word != "--bootstrap"]
-        self.process = subprocess.Popen(words, stdout=subprocess.DEVNULL)
 
     def _exchange(self, method, path, body):
         with contextlib.closing(http.client.HTTPConnection("localhost")) as connection:

@@ -9,6 +9,7 @@ import ast
 import json
 import pathlib
 import re
+import signal
 import socket
 import subprocess
 import time
@@ -59,24 +60,36 @@ def free_address():
 class Agent:
     """An agent process. It bootstraps a cluster unless it is given another to join."""
 
-    def __init__(self, program, folder, name, *flags, join=None):
+    def __init__(self, program, folder, name, *flags, join=None, address=None):
         self.program = program
-        self.address = free_address()
+        self.name = name
+        self.address = address or free_address()
         self.socket = str(folder / f"{name}.sock")
-        with open(folder / f"{name}.log", "w") as log:
-            self.process = subprocess.Popen(
-                [program, "agent", "--name", name, "--bind", self.address]
-                + ["--join", join.address if join else self.address]
-                + ["--socket", self.socket, "--birth-delay", "100ms", *flags],
-                stdout=log,
-            )
+        self.log = folder / f"{name}.log"
+        self.log.write_text("")
+        self.words = [program, "agent", "--name", name, "--bind", self.address]
+        self.words += ["--join", join.address if join else self.address]
+        self.words += ["--socket", self.socket, "--birth-delay", "100ms", *flags]
+        self.start()
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
-        self.process.kill()
+        self.end()
+
+    def start(self):
+        with open(self.log, "a") as log:
+            self.process = subprocess.Popen(self.words, stdout=log)
+        self.words = [word for word in self.words if word != "--bootstrap"]
+
+    def end(self, how=signal.SIGKILL):
+        self.process.send_signal(how)
         self.process.wait(PATIENCE_S)
+
+    def restart(self, how):
+        self.end(how)
+        self.start()
 
     def command(self, name, *arguments):
         as_json = [] if name in ("run", "snapshot") else ["--json"]

@@ -5,14 +5,14 @@ import json
 import os
 import pathlib
 import shutil
-import signal
 import socket
 import subprocess
 import tempfile
 import time
 import unittest
 
-from tests.released.survey import PATIENCE_S, await_true, free_address, run
+from tests.released import survey
+from tests.released.survey import PATIENCE_S, await_true, free_address
 
 PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
 
@@ -44,31 +44,13 @@ class Connection(http.client.HTTPConnection):
         return self.finish()
 
 
-class Agent:
-    def __init__(self, folder, name, address, flags):
-        self.name = name
-        self.socket = str(folder / f"{name}.sock")
-        self.log = folder / f"{name}.log"
-        self.words = [PROGRAM, "agent", "--name", name, "--bind", address]
-        self.words += ["--socket", self.socket, *flags]
-        self.start()
-
-    def start(self):
-        with open(self.log, "a") as log:
-            self.process = subprocess.Popen(self.words, stdout=log)
-
-    def end(self, how=signal.SIGKILL):
-        self.process.send_signal(how)
-        self.process.wait(PATIENCE_S)
-
+class Agent(survey.Agent):
     def restart(self, how):
-        self.end(how)
-        self.start()
+        super().restart(how)
         self.await_ready()
 
-    def ask(self, command, *words):
-        output = run(PROGRAM, command, "--agent", self.socket, "--json", *words).stdout
-        return json.loads(output or "{}")
+    def ask(self, *words):
+        return json.loads(self.run(*words).stdout or "{}")
 
     def await_ready(self):
         def is_ready():
@@ -91,10 +73,11 @@ class ClusterTest(unittest.TestCase):
         self.folder = pathlib.Path(tempfile.mkdtemp(dir="/tmp"))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
         addresses = [free_address() for _ in range(3)]
-        common = ["--join", *addresses, "--founders", "a,b,c", "--birth-delay", "100ms", *flags]
+        common = ["--join", *addresses, "--founders", "a,b,c", *flags]
         self.agents = []
         for name, address in zip("abc", addresses):
-            agent = Agent(self.folder, name, address, [*common, storage, self.folder / name])
+            own = [*common, storage, self.folder / name]
+            agent = Agent(PROGRAM, self.folder, name, *own, address=address)
             self.addCleanup(agent.end)
             self.agents.append(agent)
         for agent in self.agents:

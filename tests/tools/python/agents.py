@@ -21,19 +21,6 @@ WITHOUT_LIBRARY = {"CACHALOT_LIBRARY": "/nonexistent/libcachalot.so"}
 class Agent(survey.Agent):
     def __init__(self, folder, name, *flags, join=None):
         super().__init__(PROGRAM, folder, name, *flags, join=join)
-        self.name = name
-
-    def end(self, number):
-        self.process.send_signal(number)
-        self.process.wait(PATIENCE_S)
-
-    def start_again(self):
-        words = [word for word in self.process.args if word != "--bootstrap"]
-        self.process = subprocess.Popen(words, stdout=subprocess.DEVNULL)
-
-    def restart(self, number):
-        self.end(number)
-        self.start_again()
 
     def freeze(self):
         self.process.send_signal(signal.SIGSTOP)

@@ -1,51 +1,20 @@
 """The Python package, as a member beside a real agent."""
 
 import json
-import os
+import pathlib
 import signal
-import subprocess
 import tempfile
 import threading
 import unittest
 import unittest.mock
 
 import cachalot
+from tests.tools.python import agents
 
-AGENT = os.environ["CACHALOT_PROGRAM"]
 
-
-class Agent:
-    """An agent that founds a cluster; programs reach it by its socket."""
-
-    def __init__(self, folder: str) -> None:
-        self.socket = os.path.join(folder, "agent.sock")
-        self._process = subprocess.Popen(
-            [AGENT, "agent", "--bind", "127.0.0.1:0", "--bootstrap"]
-            + ["--socket", self.socket, "--state-dir", f"{folder}/state"]
-            + ["--birth-delay", "20ms", "--log-format", "json"],
-            stdout=subprocess.PIPE,
-            text=True,
-        )
-        self.address = ""
-        for line in self._process.stdout:
-            event = json.loads(line)
-            if event["event"] == "started":
-                self.address = event["address"]
-            if event.get("has_session"):
-                break
-        threading.Thread(target=self._process.stdout.read, daemon=True).start()
-
-    def run(self, *words: str) -> "subprocess.CompletedProcess[str]":
-        return subprocess.run(
-            [AGENT, *words, "--agent", self.socket],
-            capture_output=True,
-            text=True,
-            timeout=60,
-        )
-
-    def stop(self) -> None:
-        self._process.terminate()
-        self._process.wait(timeout=60)
+class Agent(agents.Agent):
+    def command(self, *words):
+        return [self.program, *words, "--agent", self.socket]
 
 
 class PackageTest(unittest.TestCase):
@@ -57,14 +26,15 @@ class PackageTest(unittest.TestCase):
         # The path of a socket must be short.
         folder = tempfile.TemporaryDirectory(dir="/tmp")
         cls.addClassCleanup(folder.cleanup)
-        cls.agent = Agent(folder.name)
+        cls.agent = Agent(pathlib.Path(folder.name), "agent", "--state-dir", f"{folder.name}/state")
+        cls.agent.await_grants()
         cls.cluster = cachalot.Member("127.0.0.1:0", seeds=[cls.agent.address])
         cls.cluster.connect(timeout=30)
 
     @classmethod
     def tearDownClass(cls) -> None:
         cls.cluster.close()
-        cls.agent.stop()
+        cls.agent.end()
 
     def test_several_keys_come_with_their_values(self) -> None:
         with self.cluster.lock("from", also={"to": "exclusive"}) as held:
