@@ -24,6 +24,7 @@ room(
         "//io/os",
         "//sim/run",
         "//sim/world",
+        "//tests/engine/wire:testing",
     ],
 )
 
@@ -209,11 +210,5 @@ fuzz_target(
 
 fuzz_target(
     name = "seam_fuzz",
-    deps = [
-        "//engine/base:random",
-        "//engine/node",
-        "//engine/types",
-        "//engine/wire",
-        "//tests/engine/wire:testing",
-    ],
+    deps = ["//engine/base:random"],
 )

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <tuple>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -19,17 +18,6 @@ namespace {
 // Higher than any real term or index, but the codec accepts it.
 constexpr uint64_t kFar = (uint64_t{1} << 46) + 1;
 
-// The index of Kind in Message.
-template <typename Kind, size_t kPlace = 0>
-constexpr size_t IndexOf() {
-  using Here = std::variant_alternative_t<kPlace, Message>;
-  if constexpr (std::is_same_v<Here, Kind>) {
-    return kPlace;
-  } else {
-    return IndexOf<Kind, kPlace + 1>();
-  }
-}
-
 }  // namespace
 
 // --- Envelopes ---------------------------------------------------------------
@@ -40,23 +28,23 @@ Envelope Forger::DrawEnvelope() {
                        .from = DrawPeer(),
                        .to = node_.id()};
   envelope.from_address = PeerAddress(envelope.from.low);
-  switch (oddity) {
-    case 250:
+  switch (oddity % 64) {
+    case 1:
       envelope.cluster = OtherCluster();
       break;
-    case 251:
+    case 2:
       envelope.cluster = ClusterId();
       break;
-    case 252:
-      envelope.from = DrawId();
+    case 3:
+      envelope.from = DrawNode();
       break;
-    case 253:
-      envelope.to = DrawId();
+    case 4:
+      envelope.to = DrawNode();
       break;
-    case 254:
+    case 5:
       envelope.from_address = DrawAddress();
       break;
-    case 249:
+    case 6:
       envelope.from_process = tape_.Byte();
       envelope.to_process = uint64_t{tape_.Byte()} << 16;
       break;
@@ -71,59 +59,8 @@ Envelope Forger::DrawEnvelope() {
   return envelope;
 }
 
-Message Forger::DrawMessage(size_t kind) {
-  if (kind <= IndexOf<PushPull>()) return DrawOfMembership(kind);
-  if (kind <= IndexOf<LeaveReply>()) return DrawOfConsensus(kind);
-  if (kind <= IndexOf<Redirect>()) return DrawOfClients(kind);
-  if (kind <= IndexOf<BirthAcceptance>()) return DrawOfBirths(kind);
-  return DrawOfMerges(kind);
-}
-
-Message Forger::DrawOfMerges(size_t kind) {
-  const ClusterId ours = {.high = 4, .low = tape_.Below(3)};
-  const ClusterId other = OtherCluster();
-  const bool asks = tape_.Flip();
-  switch (kind) {
-    case IndexOf<ClusterMet>():
-      return ClusterMet{.cluster = other, .address = DrawAddress()};
-    case IndexOf<MergeQuestion>():
-      return MergeQuestion{
-          .guest = asks ? other : ours,
-          .host = asks ? ours : other,
-          .number = tape_.Byte(),
-          .voters = static_cast<uint32_t>(tape_.Below(limits::kVotersMax)),
-          .welcome = tape_.Byte(),
-          .token_floor = FencingToken(tape_.Byte())};
-    case IndexOf<MergeAnswer>():
-      return MergeAnswer{
-          .guest = asks ? ours : other,
-          .host = asks ? other : ours,
-          .number = tape_.Byte(),
-          .voters = static_cast<uint32_t>(tape_.Below(limits::kVotersMax)),
-          .welcome = tape_.Byte()};
-    default:
-      return ClusterEnded{.successor = other,
-                          .address = DrawAddress(),
-                          .last_token = DrawToken()};
-  }
-}
-
-Message Forger::DrawOfBirths(size_t kind) {
-  // There are few clusters, so that an acceptance may fit an invitation.
-  const ClusterId cluster = {.high = 4, .low = tape_.Below(3)};
-  if (kind == IndexOf<BirthAcceptance>()) {
-    return BirthAcceptance{.cluster = cluster};
-  }
-  return BirthInvitation{
-      .attempt = tape_.Byte(),
-      .cluster = cluster,
-      .token_base = DrawToken(),
-      .quarantine = std::min(DrawDuration(), absl::Hours(24)),
-      .voters = DrawVoters()};
-}
-
-// Mostly those of the node (tests/fuzz/seam_fuzz.cc).
-std::vector<std::string> Forger::DrawFounders() {
+// Mostly those of the node (tests/fuzz/seam.cc).
+std::vector<std::string> Forger::DrawNames() {
   switch (tape_.Below(4)) {
     case 0:
       return {};
@@ -132,120 +69,6 @@ std::vector<std::string> Forger::DrawFounders() {
     default:
       return {"peer1", "peer2", "self"};
   }
-}
-
-Message Forger::DrawOfMembership(size_t kind) {
-  const uint64_t probe = tape_.Byte();
-  switch (kind) {
-    case IndexOf<Ping>():
-      return Ping{.probe = probe, .facts = DrawFacts()};
-    case IndexOf<PingRequest>():
-      return PingRequest{.probe = probe,
-                         .target = DrawId(),
-                         .target_address = DrawAddress(),
-                         .timeout = std::min(DrawDuration(), absl::Minutes(1)),
-                         .facts = DrawFacts()};
-    case IndexOf<Ack>():
-      return Ack{.probe = probe, .facts = DrawFacts()};
-    case IndexOf<Nack>():
-      return Nack{.probe = probe, .facts = DrawFacts()};
-    case IndexOf<Gossip>():
-      return Gossip{.facts = DrawFacts()};
-    default:
-      return PushPull{.is_reply = (probe & 1) != 0,
-                      .is_join = (probe & 2) != 0,
-                      .token_base = DrawToken(),
-                      .is_led = (probe & 4) != 0,
-                      .founders = DrawFounders(),
-                      .is_first = (probe & 8) != 0,
-                      .members = DrawFacts()};
-  }
-}
-
-Message Forger::DrawOfConsensus(size_t kind) {
-  const Term term = DrawTerm();
-  const LogIndex index = DrawIndex();
-  switch (kind) {
-    case IndexOf<VoteRequest>():
-      return VoteRequest{.term = term,
-                         .last_index = index,
-                         .last_term = DrawTermAt(index),
-                         .is_pre_vote = tape_.Flip(),
-                         .is_transfer = tape_.Flip()};
-    case IndexOf<VoteReply>():
-      return VoteReply{
-          .term = term, .granted = tape_.Flip(), .is_pre_vote = tape_.Flip()};
-    case IndexOf<Append>():
-      return Append{.term = term,
-                    .previous_index = index,
-                    .previous_term = DrawTermAt(index),
-                    .commit = DrawIndex(),
-                    .read_round = tape_.Byte(),
-                    .entries = DrawList(4, [this] { return DrawEntry(); })};
-    case IndexOf<AppendReply>():
-      return AppendReply{.term = term,
-                         .accepted = tape_.Flip(),
-                         .index = index,
-                         .hint_term = DrawTermAt(index),
-                         .rejected = DrawIndex(),
-                         .read_round = tape_.Byte()};
-    case IndexOf<SnapshotChunk>():
-      return DrawChunk();
-    case IndexOf<SnapshotReply>():
-      return SnapshotReply{.term = term,
-                           .index = index,
-                           .received = DrawNear(node_.table().Encode().size()),
-                           .read_round = tape_.Byte()};
-    case IndexOf<TimeoutNow>():
-      return TimeoutNow{.term = term};
-    case IndexOf<LeaveIntent>():
-      return LeaveIntent{.asked_at = tape_.Byte(), .present = tape_.Byte()};
-    default:
-      return LeaveReply{.term = term, .asked_at = tape_.Byte()};
-  }
-}
-
-Message Forger::DrawOfClients(size_t kind) {
-  switch (kind) {
-    case IndexOf<Forward>():
-      return Forward{.commands = DrawList(4, [this] { return DrawCommand(); }),
-                     .reads = DrawList(2, [this] { return DrawRead(); })};
-    case IndexOf<Replies>():
-      return Replies{.replies = DrawList(4, [this] { return DrawReply(); }),
-                     .reads = DrawList(2, [this] { return DrawReadResult(); })};
-    default:
-      return Redirect{.term = DrawTerm(),
-                      .leader = DrawId(),
-                      .address = DrawAddress(),
-                      .busy = tape_.Flip(),
-                      .was_kicked = tape_.Below(16) == 1};
-  }
-}
-
-Read Forger::DrawRead() {
-  Read read{.number = tape_.Byte()};
-  switch (tape_.Below(4)) {
-    case 1:
-      read.what = TransferLeaderRequest{.to = DrawId(), .from = DrawId()};
-      break;
-    case 2:
-      read.what = KickRequest{.member = DrawId()};
-      break;
-    case 3:
-      if (tape_.Flip()) {
-        read.what = GetRequest{DrawKey(), DrawToken(), tape_.Flip()};
-      } else {
-        read.what = WatchRequest{DrawKey(),
-                                 tape_.Flip(),
-                                 {node_.identity().cluster,
-                                  {LogIndex(tape_.Below(16)), tape_.Byte()}},
-                                 absl::Milliseconds(tape_.Byte())};
-      }
-      break;
-    default:
-      read.what = ListWaitersRequest{.key = DrawKey(), .skip = tape_.Byte()};
-  }
-  return read;
 }
 
 Append Forger::DrawFirstAppend() {
@@ -290,9 +113,9 @@ Request Forger::DrawRequest(
     case 4:
       return ListMembersRequest{};
     case 5:
-      return TransferLeaderRequest{.to = DrawId(), .from = DrawId()};
+      return TransferLeaderRequest{.to = DrawNode(), .from = DrawNode()};
     case 6:
-      return KickRequest{.member = DrawId()};
+      return KickRequest{.member = DrawNode()};
     default:
       return AcquireRequest{.key = std::move(key),
                             .ttl = DrawDuration(),
@@ -303,7 +126,7 @@ Request Forger::DrawRequest(
 
 // --- Parts -------------------------------------------------------------------
 
-NodeId Forger::DrawId() {
+NodeId Forger::DrawNode() {
   switch (tape_.Below(8)) {
     case 0:
       return node_.id();
@@ -391,13 +214,23 @@ absl::Duration Forger::DrawDuration() {
   return absl::Nanoseconds(int64_t{1} << tape_.Below(44));
 }
 
-absl::Duration Forger::DrawTtl() {
-  return std::clamp(DrawDuration(), limits::TtlMin(), limits::TtlMax());
+absl::Duration Forger::DrawDuration(absl::Duration low, absl::Duration high) {
+  return std::clamp(DrawDuration(), low, high);
 }
 
-std::string Forger::DrawKey() {
-  static const char* const kKeys[] = {"a", "b", "a/1", "a/2"};
-  return kKeys[tape_.Below(std::size(kKeys))];
+std::string Forger::DrawBytes(size_t size_min, size_t) {
+  static const char* const kTexts[] = {"", "a", "b", "a/1", "a/2"};
+  return kTexts[Between(size_min, std::size(kTexts) - 1)];
+}
+
+uint64_t Forger::Between(uint64_t low, uint64_t high) {
+  return low + tape_.Below(std::min<uint64_t>(high - low, 255) + 1);
+}
+
+// There are few clusters, so that an acceptance may fit an invitation.
+ClusterId Forger::DrawCluster() {
+  return tape_.Pick(std::vector<ClusterId>{
+      {}, node_.identity().cluster, OtherCluster(), {4, 1}});
 }
 
 std::vector<Voter> Forger::DrawVoters() {
@@ -414,24 +247,14 @@ std::vector<Voter> Forger::DrawVoters() {
   return voters;
 }
 
-Configuration Forger::DrawConfiguration() {
-  Configuration configuration{.voters = DrawVoters()};
-  if (tape_.Flip()) configuration.outgoing = DrawVoters();
-  if (tape_.Below(8) == 1) configuration.kicked.push_back(DrawId());
-  configuration.session_ttl_max = std::min(DrawDuration(), absl::Hours(24));
-  return configuration;
-}
-
 MemberFact Forger::DrawFact() {
-  MemberFact fact{.id = DrawId(), .name = "peer"};
+  MemberFact fact{.id = DrawNode()};
+  fact.name =
+      tape_.Pick(std::vector<std::string>{"peer1", "peer2", "self", ""});
   fact.address = fact.id.high == 7 ? PeerAddress(fact.id.low) : DrawAddress();
   fact.incarnation = DrawNear(node_.membership().self().incarnation);
   fact.state = static_cast<MemberState>(tape_.Below(4));
   return fact;
-}
-
-std::vector<MemberFact> Forger::DrawFacts() {
-  return DrawList(4, [this] { return DrawFact(); });
 }
 
 SessionId Forger::DrawSession() {
@@ -445,120 +268,14 @@ SessionId Forger::DrawSession() {
   }
 }
 
-FencingToken Forger::DrawToken() {
+FencingToken Forger::DrawTokenUpTo(uint64_t max) {
+  if (Below(8) == 1) return FencingToken(Below(8) == 1 ? max : 0);
   const uint64_t base = tape_.Flip() ? node_.table().last_token().number()
                                      : node_.identity().token_base.number();
-  return FencingToken(std::min(DrawNear(base), FencingToken::kMax));
+  return FencingToken(std::min(DrawNear(base), max));
 }
 
 // --- Entries and what they hold ----------------------------------------------
-
-LockCommand Forger::DrawCommand() {
-  const size_t kind = tape_.Below(std::variant_size_v<LockCommand>);
-  const SessionId session = DrawSession();
-  const Sequence sequence(1 + tape_.Below(8));
-  const Sequence first(tape_.Below(8));
-  switch (kind) {
-    case 0:
-      return OpenSession{.session = session,
-                         .ttl = DrawTtl(),
-                         .name = "peer",
-                         .token_floor = FencingToken(tape_.Byte())};
-    case 1:
-      return KeepAlive{.session = session,
-                       .renewal = tape_.Byte(),
-                       .first_outstanding = first};
-    case 2:
-      return CloseSession{.session = session};
-    case 3:
-      return Acquire{
-          .session = session,
-          .sequence = sequence,
-          .first_outstanding = first,
-          .key = DrawKey(),
-          .ttl = DrawTtl(),
-          .waits = tape_.Flip(),
-          .also = DrawList(2, [this] { return KeyDemand{DrawKey()}; }),
-          .delay_ms = static_cast<uint16_t>(100 * tape_.Below(2)),
-          .is_cached = tape_.Below(8) == 1};
-    case 4:
-      return Renew{.session = session,
-                   .sequence = sequence,
-                   .first_outstanding = first,
-                   .key = DrawKey(),
-                   .token = DrawToken(),
-                   .ttl = DrawTtl()};
-    case 5:
-      return Release{.session = session,
-                     .sequence = sequence,
-                     .first_outstanding = first,
-                     .key = DrawKey(),
-                     .token = DrawToken()};
-    case 6:
-      return Withdraw{.session = session,
-                      .sequence = sequence,
-                      .first_outstanding = first,
-                      .key = DrawKey(),
-                      .acquire = Sequence(tape_.Below(8))};
-    case 7:
-      return Expire{.sessions = {{.session = session, .renewal = tape_.Byte()}},
-                    .locks = {{.key = DrawKey(), .token = DrawToken()}}};
-    case 9:
-      return Revoke{.session = session,
-                    .sequence = sequence,
-                    .first_outstanding = first,
-                    .key = DrawKey(),
-                    .token = tape_.Flip() ? DrawToken() : FencingToken(),
-                    .reason = "forged"};
-    case 10:
-      return WelcomeCluster{.number = tape_.Byte(),
-                            .token_floor = FencingToken(tape_.Byte())};
-    case 11:
-      return EndCluster{.successor = OtherCluster(), .number = tape_.Byte()};
-    case 13:
-      return RestoreValues{session,
-                           tape_.Byte(),
-                           tape_.Byte(),
-                           tape_.Byte(),
-                           {{DrawKey(), "forged"}}};
-    case 12:
-      return SetValue{session,     sequence,    first,
-                      DrawKey(),   DrawToken(), SharedBytes("forged"),
-                      tape_.Flip()};
-    default:
-      return BeginTerm{.grace = DrawTtl(),
-                       .token_base = FencingToken(tape_.Byte()),
-                       .frees_per_entry = 1u + tape_.Byte(),
-                       .lock_bytes_max = 1u + 16u * tape_.Byte()};
-  }
-}
-
-Reply Forger::DrawReply() {
-  Reply reply;
-  reply.kind = static_cast<Reply::Kind>(
-      tape_.Below(static_cast<size_t>(Reply::Kind::kMustRelease) + 1));
-  reply.session = DrawSession();
-  reply.sequence = Sequence(tape_.Below(12));
-  reply.renewal = tape_.Below(12);
-  reply.outcome = static_cast<Outcome>(
-      tape_.Below(static_cast<size_t>(Outcome::kRefused) + 1));
-  reply.token = DrawToken();
-  reply.index = DrawIndex();
-  reply.key = DrawKey();
-  reply.lease_remaining = DrawDuration();
-  reply.session_remaining = DrawDuration();
-  return reply;
-}
-
-ReadResult Forger::DrawReadResult() {
-  ReadResult result{.number = tape_.Below(8), .more = tape_.Flip()};
-  result.locks = DrawList(
-      2, [this] { return LockInfo{.key = DrawKey(), .token = DrawToken()}; });
-  result.members = DrawList(2, [this] {
-    return MemberInfo{.id = DrawId(), .address = DrawAddress()};
-  });
-  return result;
-}
 
 Entry Forger::DrawEntry() {
   Entry entry{.term = DrawTerm(), .time = DrawTime()};
@@ -576,8 +293,7 @@ Entry Forger::DrawEntry() {
       entry.payload = SharedBytes(EncodeConfiguration(DrawConfiguration()));
       break;
     default:
-      entry.payload = SharedBytes(
-          EncodeCommands(DrawList(4, [this] { return DrawCommand(); })));
+      entry.payload = SharedBytes(EncodeCommands(DrawCommands(4)));
   }
   return entry;
 }
@@ -595,7 +311,7 @@ std::string Forger::DrawTable() {
       LockTable table = node_.table();
       if (table.applied().value() >= kFar) return table.Encode();
       table.Apply(table.applied().Next(), std::max(table.time(), DrawTime()),
-                  DrawList(4, [this] { return DrawCommand(); }));
+                  DrawCommands(4));
       return table.Encode();
     }
     default:

@@ -1,6 +1,7 @@
 #ifndef TESTS_FUZZ_FORGER_H_
 #define TESTS_FUZZ_FORGER_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -11,10 +12,12 @@
 #include "engine/types/address.h"
 #include "engine/types/cluster_time.h"
 #include "engine/types/command.h"
+#include "engine/types/features.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
 #include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
+#include "tests/engine/wire/message_generator.h"
 #include "tests/fuzz/tape.h"
 
 namespace cachalot {
@@ -22,12 +25,13 @@ namespace cachalot {
 // Forges messages and requests; the tape makes all decisions. Numbers are close
 // to those of the receiving node, such as its term or its last index plus or
 // minus a few, because the node would refuse uniformly random numbers at once.
-class Forger {
+class Forger : private MessageGenerator {
  public:
   static constexpr uint64_t kPeers = 4;
 
   // Both outlive the forger.
-  Forger(Tape* tape, const Node* node) : tape_(*tape), node_(*node) {}
+  Forger(Tape* tape, const Node* node)
+      : MessageGenerator(0), tape_(*tape), node_(*node) {}
 
   static NodeId PeerId(uint64_t peer) { return {.high = 7, .low = peer}; }
   static Address PeerAddress(uint64_t peer) {
@@ -38,8 +42,6 @@ class Forger {
   // A message that passes the codec. Usually it is of the node's cluster,
   // addressed to the node, and from a peer.
   Envelope DrawEnvelope();
-  // A message of the given kind, an index into Message.
-  Message DrawMessage(size_t kind);
   Request DrawRequest(
       const std::vector<std::pair<std::string, FencingToken>>& granted);
   // A valid first append of a leader to a node that has just joined: peer 1
@@ -48,44 +50,37 @@ class Forger {
   absl::Duration DrawDuration();
 
  private:
-  Message DrawOfMembership(size_t kind);
-  Message DrawOfConsensus(size_t kind);
-  Message DrawOfClients(size_t kind);
-  Message DrawOfBirths(size_t kind);
-  Message DrawOfMerges(size_t kind);
-  LockCommand DrawCommand();
-  Reply DrawReply();
-  Read DrawRead();
-  ReadResult DrawReadResult();
-  Entry DrawEntry();
-  std::string DrawTable();
-  SnapshotChunk DrawChunk();
+  uint64_t Between(uint64_t low, uint64_t high) override;
+  // A node rightly refuses to restart with features that it lacks.
+  uint64_t DrawBits() override { return DrawNumber() & kAllFeatures; }
+  uint64_t DrawNumber() override { return DrawNear(1); }
+  uint64_t DrawOrdinal() override { return DrawNear(4); }
+  uint64_t DrawOffset() override {
+    return std::min(DrawNear(node_.table().Encode().size()),
+                    limits::kSnapshotBytesMax);
+  }
+  NodeId DrawNode() override;
+  ClusterId DrawCluster() override;
+  Address DrawAddress() override;
+  Term DrawTerm() override;
+  LogIndex DrawIndex() override;
+  Term DrawTermAt(LogIndex index) override;
+  ClusterTime DrawTime() override;
+  absl::Duration DrawDuration(absl::Duration low, absl::Duration high) override;
+  std::vector<Voter> DrawVoters() override;
+  MemberFact DrawFact() override;
+  std::vector<std::string> DrawNames() override;
+  SessionId DrawSession() override;
+  FencingToken DrawTokenUpTo(uint64_t max) override;
+  std::string DrawBytes(size_t size_min, size_t size_max) override;
+  Entry DrawEntry() override;
+  SnapshotChunk DrawChunk() override;
 
-  NodeId DrawId();
+  std::string DrawTable();
   NodeId DrawPeer() { return PeerId(1 + tape_.Below(kPeers)); }
-  Address DrawAddress();
   // A number near `middle`, or near an end of the range.
   uint64_t DrawNear(uint64_t middle);
-  Term DrawTerm();
-  LogIndex DrawIndex();
-  Term DrawTermAt(LogIndex index);
-  ClusterTime DrawTime();
   ClusterTime DrawTimeAt(LogIndex index);
-  Configuration DrawConfiguration();
-  std::vector<Voter> DrawVoters();
-  MemberFact DrawFact();
-  std::vector<MemberFact> DrawFacts();
-  std::vector<std::string> DrawFounders();
-  SessionId DrawSession();
-  FencingToken DrawToken();
-  std::string DrawKey();
-  absl::Duration DrawTtl();
-  template <typename Draw>
-  auto DrawList(size_t count_max, Draw draw) {
-    std::vector<decltype(draw())> items(tape_.Below(count_max + 1));
-    for (auto& item : items) item = draw();
-    return items;
-  }
 
   Tape& tape_;
   const Node& node_;

@@ -21,5 +21,6 @@ room_tests(
         "//engine/wire",
         "//tests/engine/testing",
         "//tests/engine/wire:testing",
+        "//tests/fuzz:testing",
     ],
 )

@@ -9,34 +9,34 @@
 namespace cachalot {
 
 Envelope MessageGenerator::DrawEnvelope(size_t kind) {
-  return {.cluster_name = DrawBool() ? random_.Next() : 0,
-          .cluster = DrawId<ClusterId>(),
-          .from = DrawId<NodeId>(),
-          .to = DrawId<NodeId>(),
+  return {.cluster_name = DrawBool() ? DrawBits() : 0,
+          .cluster = DrawCluster(),
+          .from = DrawNode(),
+          .to = DrawNode(),
           .from_address = DrawAddress(),
-          .from_process = DrawBool() ? random_.Next() : 0,
-          .to_process = DrawBool() ? random_.Next() : 0,
+          .from_process = DrawBool() ? DrawBits() : 0,
+          .to_process = DrawBool() ? DrawBits() : 0,
           .from_found = DrawPromised(),
           .from_promised = DrawPromised(),
           .to_promised = DrawPromised(),
           .profile = DrawProfile(),
-          .needs = DrawBool() ? static_cast<uint32_t>(random_.Next()) : 0,
-          .failing = std::vector<NodeId>(random_.Below(3), DrawId<NodeId>()),
+          .needs = DrawBool() ? static_cast<uint32_t>(DrawBits()) : 0,
+          .failing = std::vector<NodeId>(Below(3), DrawNode()),
           .token_clock = DrawTokenUpTo(limits::kTokenFloorMax),
           .message = DrawMessage(kind)};
 }
 
 Profile MessageGenerator::DrawProfile() {
-  const auto flags = static_cast<uint8_t>(random_.Next());
-  Profile profile = ToProfile(flags, static_cast<uint32_t>(random_.Next()));
+  const auto flags = static_cast<uint8_t>(DrawBits());
+  Profile profile = ToProfile(flags, static_cast<uint32_t>(DrawBits()));
   profile.zone = DrawBytes(0, limits::kZoneBytesMax);
-  profile.release = static_cast<uint32_t>(random_.Next());
+  profile.release = static_cast<uint32_t>(DrawBits());
   return profile;
 }
 
 Promised MessageGenerator::DrawPromised() {
   if (DrawBool()) return {};
-  return {Term(DrawOrdinal()), LogIndex(DrawOrdinal()), DrawBool()};
+  return {DrawTerm(), DrawIndex(), DrawBool()};
 }
 
 LockCommand MessageGenerator::DrawCommand(size_t kind) {
@@ -130,7 +130,7 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
           .number = DrawOrdinal(),
           .token_floor = DrawTokenUpTo(limits::kTokenFloorMax)};
     case 11:
-      return EndCluster{.successor = DrawId<ClusterId>(),
+      return EndCluster{.successor = DrawCluster(),
                         .number = DrawOrdinal(),
                         .address = DrawAddress()};
     case 12:
@@ -139,9 +139,9 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                       DrawBool(), DrawNumber()};
     case 13:
       return RestoreValues{session,
-                           random_.Next(),
-                           static_cast<uint32_t>(random_.Next()),
-                           static_cast<uint32_t>(random_.Next()),
+                           DrawBits(),
+                           static_cast<uint32_t>(DrawBits()),
+                           static_cast<uint32_t>(DrawBits()),
                            {{DrawKey(), std::string(DrawValue().view())}},
                            DrawBool()};
     default:
@@ -149,16 +149,16 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
           .grace = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
           .token_base = DrawTokenUpTo(limits::kTokenFloorMax),
           .quarantine = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
-          .frees_per_entry = static_cast<uint32_t>(
-              random_.Between(1, limits::kFreesPerEntryMax)),
+          .frees_per_entry =
+              static_cast<uint32_t>(Between(1, limits::kFreesPerEntryMax)),
           .lock_bytes_max =
-              static_cast<uint32_t>(random_.Between(1, limits::kLockBytesMax))};
+              static_cast<uint32_t>(Between(1, limits::kLockBytesMax))};
   }
 }
 
 std::vector<LockCommand> MessageGenerator::DrawCommands(size_t count_max) {
   return DrawList(count_max, [this] {
-    return DrawCommand(static_cast<size_t>(random_.Below(kCommandKinds)));
+    return DrawCommand(static_cast<size_t>(Below(kCommandKinds)));
   });
 }
 
@@ -166,15 +166,15 @@ Configuration MessageGenerator::DrawConfiguration() {
   return {
       .voters = DrawVoters(),
       .outgoing = DrawVoters(),
-      .kicked = DrawList(4, [this] { return DrawId<NodeId>(); }),
+      .kicked = DrawList(4, [this] { return DrawNode(); }),
       .session_ttl_max = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
-      .features = static_cast<uint32_t>(random_.Next()),
+      .features = static_cast<uint32_t>(DrawBits()),
       .is_new = DrawBool(),
       .finalize_at = ClusterTime(DrawOrdinal())};
 }
 
 MemberFact MessageGenerator::DrawFact() {
-  return {.id = DrawId<NodeId>(),
+  return {.id = DrawNode(),
           .address = DrawAddress(),
           .name = DrawBytes(0, limits::kNameBytesMax),
           .incarnation = DrawOrdinal(),
@@ -182,9 +182,9 @@ MemberFact MessageGenerator::DrawFact() {
 }
 
 Message MessageGenerator::DrawMessage(size_t kind) {
-  const Term term(DrawOrdinal());
-  const LogIndex index(DrawOrdinal());
-  const Term other_term(DrawOrdinal());
+  const Term term = DrawTerm();
+  const LogIndex index = DrawIndex();
+  const Term other_term = DrawTermAt(index);
   switch (kind) {
     case 0:
       return Ping{
@@ -197,7 +197,7 @@ Message MessageGenerator::DrawMessage(size_t kind) {
     case 1:
       return PingRequest{
           .probe = DrawNumber(),
-          .target = DrawId<NodeId>(),
+          .target = DrawNode(),
           .target_address = DrawAddress(),
           .timeout = DrawDuration(absl::ZeroDuration(), absl::Minutes(1)),
           .facts = DrawFacts()};
@@ -214,9 +214,9 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                       .is_led = DrawBool(),
                       .founders = DrawNames(),
                       .is_first = DrawBool(),
-                      .ended = DrawId<ClusterId>(),
+                      .ended = DrawCluster(),
                       .is_lost = DrawBool(),
-                      .sought = DrawId<ClusterId>(),
+                      .sought = DrawCluster(),
                       .votes = DrawVotes(),
                       .session_ttl_max =
                           DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
@@ -238,25 +238,24 @@ Message MessageGenerator::DrawMessage(size_t kind) {
       return Append{.term = term,
                     .previous_index = index,
                     .previous_term = other_term,
-                    .commit = LogIndex(DrawOrdinal()),
+                    .commit = DrawIndex(),
                     .read_round = DrawNumber(),
-                    .acknowledged = LogIndex(DrawOrdinal()),
+                    .acknowledged = DrawIndex(),
                     .entries = DrawList(6, [this] { return DrawEntry(); })};
     case 9:
       return AppendReply{.term = term,
                          .accepted = DrawBool(),
                          .index = index,
                          .hint_term = other_term,
-                         .rejected = LogIndex(DrawOrdinal()),
+                         .rejected = DrawIndex(),
                          .read_round = DrawNumber()};
     case 10:
       return DrawChunk();
     case 11:
-      return SnapshotReply{
-          .term = term,
-          .index = index,
-          .received = random_.Between(0, limits::kSnapshotBytesMax),
-          .read_round = DrawNumber()};
+      return SnapshotReply{.term = term,
+                           .index = index,
+                           .received = DrawOffset(),
+                           .read_round = DrawNumber()};
     case 12:
       return TimeoutNow{.term = term};
     case 13:
@@ -276,76 +275,75 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                      .reads = DrawList(3, [this] { return DrawReadResult(); })};
     case 17:
       return Redirect{.term = term,
-                      .leader = DrawId<NodeId>(),
+                      .leader = DrawNode(),
                       .address = DrawAddress(),
                       .busy = DrawBool(),
                       .was_kicked = DrawBool()};
     case 18:
       return BirthInvitation{
           .attempt = DrawNumber(),
-          .cluster = DrawId<ClusterId>(),
+          .cluster = DrawCluster(),
           .token_base = DrawTokenUpTo(limits::kTokenFloorMax),
           .quarantine = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
           .voters = DrawConfiguration().voters};
     case 20:
-      return ClusterMet{.cluster = DrawId<ClusterId>(),
-                        .address = DrawAddress()};
+      return ClusterMet{.cluster = DrawCluster(), .address = DrawAddress()};
     case 21:
       return MergeQuestion{
-          .guest = DrawId<ClusterId>(),
-          .host = DrawId<ClusterId>(),
+          .guest = DrawCluster(),
+          .host = DrawCluster(),
           .number = DrawNumber(),
-          .voters = static_cast<uint32_t>(random_.Below(limits::kVotersMax)),
+          .voters = static_cast<uint32_t>(Below(limits::kVotersMax)),
           .welcome = DrawOrdinal(),
           .token_floor = DrawTokenUpTo(limits::kTokenFloorMax),
-          .use = {DrawBool(), static_cast<uint8_t>(random_.Next())}};
+          .use = {DrawBool(), static_cast<uint8_t>(DrawBits())}};
     case 22:
       return MergeAnswer{
-          .guest = DrawId<ClusterId>(),
-          .host = DrawId<ClusterId>(),
+          .guest = DrawCluster(),
+          .host = DrawCluster(),
           .number = DrawNumber(),
-          .voters = static_cast<uint32_t>(random_.Below(limits::kVotersMax)),
+          .voters = static_cast<uint32_t>(Below(limits::kVotersMax)),
           .welcome = DrawOrdinal(),
-          .use = {DrawBool(), static_cast<uint8_t>(random_.Next())}};
+          .use = {DrawBool(), static_cast<uint8_t>(DrawBits())}};
     case 23:
-      return ClusterEnded{.successor = DrawId<ClusterId>(),
+      return ClusterEnded{.successor = DrawCluster(),
                           .address = DrawAddress(),
                           .last_token = DrawToken()};
     default:
-      return BirthAcceptance{.cluster = DrawId<ClusterId>()};
+      return BirthAcceptance{.cluster = DrawCluster()};
   }
 }
 
 uint64_t MessageGenerator::DrawNumber() {
   constexpr uint64_t kMax = uint64_t{1} << 62;
-  switch (random_.Below(4)) {
+  switch (Below(4)) {
     case 0:
       return 0;
     case 1:
       return kMax;
     default:
-      return random_.Between(0, kMax);
+      return Between(0, kMax);
   }
 }
 
 uint64_t MessageGenerator::DrawOrdinal() {
   constexpr uint64_t kMax = (uint64_t{1} << 48) - 1;
-  switch (random_.Below(4)) {
+  switch (Below(4)) {
     case 0:
       return 0;
     case 1:
       return kMax;
     default:
-      return random_.Between(0, kMax);
+      return Between(0, kMax);
   }
 }
 
 FencingToken MessageGenerator::DrawTokenUpTo(uint64_t max) {
-  return FencingToken(random_.Below(4) == 0 ? max : random_.Between(0, max));
+  return FencingToken(Below(4) == 0 ? max : Between(0, max));
 }
 
 SessionId MessageGenerator::DrawSession() {
-  return {.node = DrawId<NodeId>(), .number = DrawNumber()};
+  return {.node = DrawNode(), .number = DrawNumber()};
 }
 
 FencingToken MessageGenerator::DrawToken() {
@@ -355,8 +353,8 @@ FencingToken MessageGenerator::DrawToken() {
 Address MessageGenerator::DrawAddress() {
   Address address;
   if (DrawBool()) return address;
-  for (uint8_t& byte : address.ip) byte = static_cast<uint8_t>(random_.Next());
-  address.port = static_cast<uint16_t>(random_.Next());
+  for (uint8_t& byte : address.ip) byte = static_cast<uint8_t>(DrawBits());
+  address.port = static_cast<uint16_t>(DrawBits());
   return address;
 }
 
@@ -366,13 +364,16 @@ absl::Duration MessageGenerator::DrawRemaining() {
 
 absl::Duration MessageGenerator::DrawDuration(absl::Duration low,
                                               absl::Duration high) {
-  switch (random_.Below(4)) {
+  switch (Below(4)) {
     case 0:
       return low;
     case 1:
       return high;
     default:
-      return random_.Between(low, high);
+      return absl::Nanoseconds(
+          absl::ToInt64Nanoseconds(low) +
+          static_cast<int64_t>(Between(
+              0, static_cast<uint64_t>(absl::ToInt64Nanoseconds(high - low)))));
   }
 }
 
@@ -387,11 +388,10 @@ ClusterTime MessageGenerator::DrawTime() {
 std::string MessageGenerator::DrawBytes(size_t size_min, size_t size_max) {
   // Mostly short, sometimes as long as can be.
   const size_t longest =
-      random_.Chance(1, 8) ? size_max
-                           : std::max(size_min, std::min<size_t>(size_max, 20));
-  std::string bytes(static_cast<size_t>(random_.Between(size_min, longest)),
-                    '\0');
-  for (char& byte : bytes) byte = static_cast<char>(random_.Next());
+      Below(8) == 0 ? size_max
+                    : std::max(size_min, std::min<size_t>(size_max, 20));
+  std::string bytes(static_cast<size_t>(Between(size_min, longest)), '\0');
+  for (char& byte : bytes) byte = static_cast<char>(DrawBits());
   return bytes;
 }
 
@@ -401,7 +401,7 @@ std::string MessageGenerator::DrawKey() {
 
 std::vector<Voter> MessageGenerator::DrawVoters() {
   std::vector<Voter> voters = DrawList(limits::kVotersMax, [this] {
-    return Voter{.id = DrawId<NodeId>(), .address = DrawAddress()};
+    return Voter{.id = DrawNode(), .address = DrawAddress()};
   });
   const auto by_id = [](const Voter& a, const Voter& b) { return a.id < b.id; };
   const auto same_id = [](const Voter& a, const Voter& b) {
@@ -420,13 +420,12 @@ VotingRecord MessageGenerator::DrawVotes() {
     for (const Voter& voter : DrawVoters()) ids.push_back(voter.id);
     return ids;
   };
-  return {.ids = DrawList(VotingRecord::kIdsMax,
-                          [this] { return DrawId<NodeId>(); }),
+  return {.ids = DrawList(VotingRecord::kIdsMax, [this] { return DrawNode(); }),
           .last_term = Term(DrawNumber()),
-          .configured_at = LogIndex(DrawOrdinal()),
+          .configured_at = DrawIndex(),
           .voters = voters(),
           .outgoing = voters(),
-          .founders = random_.Next()};
+          .founders = DrawBits()};
 }
 
 std::vector<std::string> MessageGenerator::DrawNames() {
@@ -439,28 +438,28 @@ std::vector<MemberFact> MessageGenerator::DrawFacts() {
 }
 
 Entry MessageGenerator::DrawEntry() {
-  return {.term = Term(DrawOrdinal()),
+  return {.term = DrawTerm(),
           .time = DrawTime(),
           .kind = DrawEnum(EntryKind::kConfiguration),
           .payload = SharedBytes(DrawBytes(0, 4096))};
 }
 
 SnapshotChunk MessageGenerator::DrawChunk() {
-  SnapshotChunk chunk = {.term = Term(DrawOrdinal()),
-                         .index = LogIndex(DrawOrdinal()),
-                         .index_term = Term(DrawOrdinal()),
+  SnapshotChunk chunk = {.term = DrawTerm(),
+                         .index = DrawIndex(),
+                         .index_term = DrawTerm(),
                          .time = DrawTime(),
                          .configuration = DrawConfiguration(),
                          .bytes = DrawBytes(0, 4096),
                          .read_round = DrawNumber()};
-  chunk.total = random_.Between(chunk.bytes.size(), limits::kSnapshotBytesMax);
-  chunk.offset = random_.Between(0, chunk.total - chunk.bytes.size());
+  chunk.total = Between(chunk.bytes.size(), limits::kSnapshotBytesMax);
+  chunk.offset = Between(0, chunk.total - chunk.bytes.size());
   return chunk;
 }
 
 Read MessageGenerator::DrawRead() {
   decltype(Read::what) what;
-  switch (random_.Below(7)) {
+  switch (Below(7)) {
     case 0:
       what = ListLocksRequest{.prefix = DrawBytes(0, limits::kKeyBytesMax),
                               .after = DrawBytes(0, limits::kKeyBytesMax),
@@ -472,11 +471,10 @@ Read MessageGenerator::DrawRead() {
       if (DrawBool()) what = FinalizeUpgradeRequest();
       break;
     case 2:
-      what = TransferLeaderRequest{.to = DrawId<NodeId>(),
-                                   .from = DrawId<NodeId>()};
+      what = TransferLeaderRequest{.to = DrawNode(), .from = DrawNode()};
       break;
     case 3:
-      what = KickRequest{.member = DrawId<NodeId>()};
+      what = KickRequest{.member = DrawNode()};
       break;
     case 4:
       what = GetRequest{DrawKey(), DrawToken(), DrawBool()};
@@ -537,8 +535,7 @@ SharedBytes MessageGenerator::DrawValue() {
 }
 
 EventCursor MessageGenerator::DrawCursor() {
-  return {DrawId<ClusterId>(),
-          {LogIndex(DrawOrdinal()), static_cast<uint32_t>(DrawNumber())}};
+  return {DrawCluster(), {DrawIndex(), static_cast<uint32_t>(DrawNumber())}};
 }
 
 LockEvent MessageGenerator::DrawEvent() {
@@ -560,7 +557,7 @@ Demand MessageGenerator::DrawDemand() {
 }
 
 MemberInfo MessageGenerator::DrawMemberInfo() {
-  return {.id = DrawId<NodeId>(),
+  return {.id = DrawNode(),
           .name = DrawBytes(0, limits::kNameBytesMax),
           .address = DrawAddress(),
           .state = DrawEnum(MemberState::kLeft),
@@ -594,7 +591,7 @@ Reply MessageGenerator::DrawReply() {
           .renewal = DrawOrdinal(),
           .outcome = DrawEnum(Outcome::kRefused),
           .token = DrawToken(),
-          .index = LogIndex(DrawOrdinal()),
+          .index = DrawIndex(),
           .key = DrawBytes(0, limits::kKeyBytesMax),
           .lease_remaining = DrawRemaining(),
           .session_remaining = DrawRemaining(),

@@ -8,6 +8,7 @@
 #include "engine/base/random.h"
 #include "engine/types/command.h"
 #include "engine/types/demand.h"
+#include "engine/types/limits.h"
 #include "engine/types/saved_state.h"
 #include "engine/wire/message.h"
 
@@ -21,6 +22,7 @@ inline constexpr size_t kCommandKinds = std::variant_size_v<LockCommand>;
 class MessageGenerator {
  public:
   explicit MessageGenerator(uint64_t seed) : random_(seed) {}
+  virtual ~MessageGenerator() = default;
 
   // `kind` is an index into Message.
   Envelope DrawEnvelope(size_t kind);
@@ -28,62 +30,73 @@ class MessageGenerator {
   LockCommand DrawCommand(size_t kind);
   std::vector<LockCommand> DrawCommands(size_t count_max);
   Configuration DrawConfiguration();
-  MemberFact DrawFact();
+  virtual MemberFact DrawFact();
   // `kind` is an index into Message.
   Message DrawMessage(size_t kind);
 
- private:
+ protected:
+  // A subclass chooses other values for the same fields.
+  virtual uint64_t Between(uint64_t low, uint64_t high) {
+    return random_.Between(low, high);
+  }
+  virtual uint64_t DrawBits() { return random_.Next(); }
+  uint64_t Below(uint64_t bound) { return Between(0, bound - 1); }
   template <typename Draw>
   auto DrawList(size_t count_max, Draw draw) {
     std::vector<decltype(draw())> items(
-        static_cast<size_t>(random_.Between(0, count_max)));
+        static_cast<size_t>(Between(0, count_max)));
     for (auto& item : items) item = draw();
     return items;
   }
 
-  bool DrawBool() { return random_.Chance(1, 2); }
+  bool DrawBool() { return Below(2) == 1; }
   // Any of the 64-bit numbers.
-  uint64_t DrawNumber();
+  virtual uint64_t DrawNumber();
   // One that counts up from 1.
-  uint64_t DrawOrdinal();
-  FencingToken DrawTokenUpTo(uint64_t max);
-  template <typename Id>
-  Id DrawId() {
-    return {.high = DrawNumber(), .low = DrawNumber()};
+  virtual uint64_t DrawOrdinal();
+  virtual FencingToken DrawTokenUpTo(uint64_t max);
+  virtual NodeId DrawNode() { return {DrawNumber(), DrawNumber()}; }
+  virtual ClusterId DrawCluster() { return {DrawNumber(), DrawNumber()}; }
+  virtual Term DrawTerm() { return Term(DrawOrdinal()); }
+  virtual LogIndex DrawIndex() { return LogIndex(DrawOrdinal()); }
+  virtual Term DrawTermAt(LogIndex) { return DrawTerm(); }
+  virtual uint64_t DrawOffset() {
+    return Between(0, limits::kSnapshotBytesMax);
   }
   template <typename Enum>
   Enum DrawEnum(Enum last) {
-    return static_cast<Enum>(random_.Between(0, static_cast<uint64_t>(last)));
+    return static_cast<Enum>(Between(0, static_cast<uint64_t>(last)));
   }
   Profile DrawProfile();
   Promised DrawPromised();
-  SessionId DrawSession();
+  virtual SessionId DrawSession();
   SharedBytes DrawValue();
   EventCursor DrawCursor();
   LockEvent DrawEvent();
   Demand DrawDemand();
   FencingToken DrawToken();
-  Address DrawAddress();
-  absl::Duration DrawDuration(absl::Duration low, absl::Duration high);
+  virtual Address DrawAddress();
+  virtual absl::Duration DrawDuration(absl::Duration low, absl::Duration high);
   absl::Duration DrawRemaining();
   WaiterInfo DrawWaiterInfo();
   absl::Duration DrawTtl();
   absl::Duration DrawPromise();
-  ClusterTime DrawTime();
-  std::string DrawBytes(size_t size_min, size_t size_max);
+  virtual ClusterTime DrawTime();
+  virtual std::string DrawBytes(size_t size_min, size_t size_max);
   std::string DrawKey();
-  std::vector<Voter> DrawVoters();
+  virtual std::vector<Voter> DrawVoters();
   VotingRecord DrawVotes();
   std::vector<MemberFact> DrawFacts();
-  std::vector<std::string> DrawNames();
-  Entry DrawEntry();
-  SnapshotChunk DrawChunk();
+  virtual std::vector<std::string> DrawNames();
+  virtual Entry DrawEntry();
+  virtual SnapshotChunk DrawChunk();
   Read DrawRead();
   LockInfo DrawLockInfo();
   MemberInfo DrawMemberInfo();
   ReadResult DrawReadResult();
   Reply DrawReply();
 
+ private:
   Random random_;
 };
 
