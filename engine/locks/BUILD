@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 
 flatbuffer_cc_library(
     name = "lock_table_fbs",
+    visibility = ["//tests/engine/locks:__pkg__"],
     srcs = ["lock_table.fbs"],
 )
 

@@ -18,8 +18,10 @@ room_tests(
         "//engine/base:random",
         "//engine/locks",
         "//engine/types",
+        "//engine/locks:lock_table_fbs",
         "//sim/checkers",
         "//sim/judge",
         "//sim/model",
+        "@com_github_google_flatbuffers//:runtime_cc",
     ],
 )
