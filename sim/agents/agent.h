@@ -41,6 +41,7 @@ class Agent {
   SlowInstant promised_until() const {
     return custodian_.grants().session_promised_until();
   }
+  const Custodian& custodian() const { return custodian_; }
   RealInstant due() const { return due_; }
   void RunTurn(World& world);
   // To be moved from, and cleared.
@@ -61,6 +62,7 @@ class Agent {
   RealInstant due_ = RealInstant::Never();
   bool has_work_ = false;
   bool is_leaving_ = false;
+  bool was_kicked_ = false;
   std::vector<LeaveRequested> leaves_;  // that the node has not heard of
   // The custodian's number of each of the world's requests, until its answer or
   // the end of its grant; and the reverse, until its answer.

@@ -136,6 +136,11 @@ void Application::Close(const World& world) {
   due_ = world.now();
 }
 
+void Application::TakeOver(const World& world) {
+  holder_.TakeOver(Read(world), FastInstant());
+  due_ = world.now();
+}
+
 void Application::SendRaw(const World& world, LocalRequest request) {
   const AgentChooser::Link* const link = holder_.chooser().active();
   if (link == nullptr) return;

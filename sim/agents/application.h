@@ -72,6 +72,8 @@ class Application {
   // Any request. Its result goes to the listener, which is to keep its locks.
   RequestId Submit(const World& world, Request&& body);
   void Close(const World& world);
+  // A copy of its holder continues without the connections.
+  void TakeOver(const World& world);
   using Listener = std::function<void(const Notice&)>;
   void set_listener(Listener listener) { listener_ = std::move(listener); }
 

@@ -109,6 +109,20 @@ ApplicationId ClientWorld::Launch(const ApplicationOptions& options) {
   return last_application_;
 }
 
+ConnectionId ClientWorld::Connect(const World& world, HostId host,
+                                  ClientIdentity identity, bool has_lifeline,
+                                  std::function<void(AgentReply&&)> on_reply) {
+  last_application_ = last_application_.Next();
+  identity.caller = last_application_.value();
+  identity.process = identity.is_remote() ? 0 : identity.caller;
+  identities_.push_back(identity);
+  const ConnectionId id = connections_.Open(
+      world.now(),
+      {last_application_, LinkId(), host, !identity.is_remote(), has_lifeline});
+  bare_connections_[id] = std::move(on_reply);
+  return id;
+}
+
 Application* ClientWorld::Find(ApplicationId id) {
   const auto found = processes_.find(id);
   return found == processes_.end() ? nullptr : &found->second.application;
@@ -204,7 +218,10 @@ void ClientWorld::Deliver(const World& world,
                           Connections::Delivery&& delivery) {
   const ConnectionId id = delivery.connection;
   const Connections::Ends& ends = connections_.ends(id);
-  if (delivery.to == Side::kClient) {
+  if (delivery.to == Side::kClient && bare_connections_.contains(id)) {
+    if (auto* const replied = std::get_if<Replied>(&delivery.what))
+      bare_connections_.at(id)(std::move(replied->reply));
+  } else if (delivery.to == Side::kClient) {
     Process& process = processes_.at(ends.application);
     if (std::holds_alternative<Closed>(delivery.what)) {
       connections_.Close(world.now(), id, Side::kClient);

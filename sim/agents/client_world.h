@@ -59,6 +59,18 @@ class ClientWorld : public Watcher {
   void set_misfortune(Misfortune misfortune) {
     misfortune_ = std::move(misfortune);
   }
+  // A connection of a process without a holder. Its requests go through
+  // connections(), and its replies to `on_reply`.
+  ConnectionId Connect(const World& world, HostId host, ClientIdentity identity,
+                       bool has_lifeline,
+                       std::function<void(AgentReply&&)> on_reply);
+  Connections& connections() { return connections_; }
+  uint64_t connection_count() const { return identities_.size(); }
+  // REQUIRES: an agent runs there.
+  const Custodian& custodian(HostId host) const {
+    return agents_.at(host).custodian();
+  }
+
   // No more mishaps or long delays.
   void Heal();
   // At the end of a run: completes the history.
@@ -92,6 +104,7 @@ class ClientWorld : public Watcher {
   std::map<HostId, Agent> agents_;
   std::map<ApplicationId, Process> processes_;
   std::vector<ClientIdentity> identities_;  // by connection
+  std::map<ConnectionId, std::function<void(AgentReply&&)>> bare_connections_;
   ApplicationId last_application_;
   uint64_t entries_checked_ = 0;
   // Turns since time last advanced.
