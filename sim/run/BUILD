@@ -3,10 +3,15 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "run",
     deps = [
+        "//engine/base",
+        "//engine/base:random",
         "//engine/birth",
         "//engine/client",
         "//engine/consensus",
+        "//engine/lifecycle",
+        "//engine/locks",
         "//engine/node",
+        "//engine/storage",
         "//engine/types",
         "//sim/agents",
         "//sim/calm",
