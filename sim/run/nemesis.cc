@@ -73,7 +73,10 @@ bool MaySwap(World& world, HostId a, HostId b) {
 
 Nemesis::Nemesis(NemesisOptions options, ChoiceSource* choices,
                  RealInstant begin)
-    : options_(options), choices_(choices), chance_(choices, "fault") {
+    : options_(options),
+      choices_(choices),
+      chance_(choices, "fault"),
+      next_ambush_(begin) {
   const uint64_t total = std::accumulate(options_.weights.begin(),
                                          options_.weights.end(), uint64_t{0});
   const uint64_t slots_per_fault = std::max<uint64_t>(
@@ -110,7 +113,25 @@ void Nemesis::RunNext(World& world) {
   std::visit([&](const auto& due) { Handle(world, due); }, agenda_.TakeNext());
 }
 
+void Nemesis::Aim(RealInstant now, HostId host, const char* moment) {
+  if (now < next_ambush_) return;
+  Chance chance(choices_, "ambush", slots_);
+  const Fault fault = chance.Pick(
+      std::vector{Fault::kClog, Fault::kOneWayCut, Fault::kReset, Fault::kCrash,
+                  Fault::kCrashInSave, Fault::kPause});
+  if (!chance.Happens(options_.ambushes) ||
+      options_.weights[static_cast<size_t>(fault)] == 0)
+    return;
+  next_ambush_ = now + options_.fault_interval;
+  const RealInstant at =
+      now + chance.Between(absl::ZeroDuration(), absl::Milliseconds(3));
+  agenda_.Add(
+      at, FaultDue{fault, chance.Happens(Rate::Percent(30)) ? HostId() : host,
+                   moment});
+}
+
 void Nemesis::UndoAll(World& world) {
+  next_ambush_ = RealInstant::Never();
   while (!agenda_.empty()) {
     const Due due = agenda_.TakeNext();
     // Mend and the types after it undo a fault.
@@ -141,6 +162,9 @@ void Nemesis::Handle(World& world, const NextSlot&) {
 }
 
 void Nemesis::Handle(World& world, const FaultDue& due) {
+  if (due.moment != nullptr)
+    world.NoteIntervention(absl::StrCat("a fault is aimed at ", due.moment));
+  target_ = due.target;
   world.fault_counts().AddAttempted(due.fault);
   if (Inject(world, due.fault)) world.fault_counts().AddApplied(due.fault);
 }
@@ -226,6 +250,8 @@ HostId Nemesis::PickAny(const World& world) {
 }
 
 HostId Nemesis::PickFrom(const World& world, const std::vector<HostId>& hosts) {
+  if (std::find(hosts.begin(), hosts.end(), target_) != hosts.end())
+    return target_;
   const uint64_t choice = chance_.Below(hosts.size() + (hosts.size() + 1) / 2);
   if (choice < hosts.size()) return hosts[choice];
   const std::optional<HostId> leader = FindLeader(world);
@@ -437,7 +463,8 @@ void Nemesis::Handle(World& world, const EndOtherVersion& due) {
 bool Nemesis::Crash(World& world, Fault fault) {
   const std::vector<HostId> running = Running(world);
   if (running.empty()) return false;
-  const HostId victim = chance_.Pick(running);
+  const HostId victim =
+      target_ == HostId() ? chance_.Pick(running) : PickFrom(world, running);
   const bool wipes = fault == Fault::kWipe;
   const bool forgets = wipes || !world.KeepsDisk(victim);
   if (!MayTakeDown(world, forgets)) return false;

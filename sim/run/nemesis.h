@@ -56,6 +56,7 @@ struct NemesisOptions {
   Rate full_disks;
   Rate backups;
   Rate deployments;  // in each slot
+  Rate ambushes;     // of the moments that Nemesis::Aim() is told of
   // Nobody dies, so leaving never loses the majority: `down_max` and
   // `state_loss_interval` do not limit it, and all machines but one may be
   // gone.
@@ -91,6 +92,10 @@ class Nemesis {
   RealInstant NextDue() const { return agenda_.NextDue(); }
   void RunNext(World& world);
 
+  // May inject one of the plan's faults within milliseconds, mostly at `host`.
+  // `moment` is a literal.
+  void Aim(RealInstant now, HostId host, const char* moment);
+
   // Undoes all faults, sets clocks to the rate of real time, and injects no
   // more.
   void UndoAll(World& world);
@@ -99,6 +104,8 @@ class Nemesis {
   struct NextSlot {};
   struct FaultDue {
     Fault fault;
+    HostId target;  // none: any machine
+    const char* moment = nullptr;
   };
   // The links of a machine fail or recover, `left` more times.
   struct Flap {
@@ -219,6 +226,8 @@ class Nemesis {
   Chance chance_;       // of the current slot
   Agenda<Due> agenda_;
   RealInstant next_state_loss_;  // not before this
+  RealInstant next_ambush_;      // the same
+  HostId target_;                // of the fault that is being injected
 };
 
 }  // namespace cachalot::sim
