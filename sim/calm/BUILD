@@ -3,9 +3,12 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "calm",
     deps = [
+        "//engine/agent",
         "//engine/client",
         "//engine/node",
+        "//engine/storage",
         "//engine/types",
+        "//engine/wire",
         "//sim/agents",
         "//sim/checkers",
         "//sim/judge",

@@ -5,14 +5,16 @@
 #include "absl/strings/str_cat.h"
 #include "engine/types/options.h"
 #include "sim/calm/episodes.h"
+#include "sim/calm/steps.h"
 #include "sim/calm/views.h"
-#include "sim/judge/placement.h"
 
 namespace cachalot::sim {
 namespace {
 
+// Named founders need not listen for an existing cluster first.
 void AwaitBootstrap(Stage& stage) {
-  stage.Wait(NodeOptions().birth_delay);
+  if (stage.world().node_options(HostId(1)).founders.empty())
+    stage.Wait(NodeOptions().birth_delay);
   for (const HostId host : stage.ListHosts()) {
     stage.Await("a new member is ready", absl::Seconds(1), [&] {
       return stage.world().node(host)->client().has_session();
@@ -20,24 +22,60 @@ void AwaitBootstrap(Stage& stage) {
   }
 }
 
-// A learner is promoted after a second, and displaces a voter after three.
-void AwaitSettledVotes(Stage& stage) {
-  const Judge& judge = stage.judge();
-  stage.Wait(absl::Seconds(4));
-  if (!stage.Demand(!judge.clusters().empty(), "a cluster has formed")) return;
-  stage.AwaitNone("the votes are placed", absl::Seconds(1),
-                  [&](const World& world) {
-                    return FindMisplacedVote(
-                        world, judge.configuration(judge.clusters().back()));
-                  });
+std::vector<Episode> DrawEpisodes(CalmWorld world, Chance& chance) {
+  std::vector<Episode> episodes = {{"bootstrap", AwaitBootstrap}};
+  const auto add = [&](const std::vector<std::vector<Episode>>& lists) {
+    std::vector<Episode> all;
+    for (const auto& list : lists)
+      all.insert(all.end(), list.begin(), list.end());
+    chance.Shuffle(all);
+    episodes.insert(episodes.end(), all.begin(), all.end());
+  };
+  switch (world) {
+    case CalmWorld::kLocks:
+      add({ListLockEpisodes(), ListOperatorEpisodes()});
+      break;
+    case CalmWorld::kAgents:
+      episodes.push_back({"shares", ExceedShares});
+      add({ListScriptEpisodes(), ListWaitEpisodes(), ListHolderEpisodes()});
+      break;
+    case CalmWorld::kOutages:
+      add({ListOutageEpisodes(), ListDepartureEpisodes()});
+      break;
+    case CalmWorld::kUpgrade:
+      add({ListScriptEpisodes(), ListWaitEpisodes()});
+      episodes.push_back({"upgrade", UpgradeTheMembers});
+      break;
+    case CalmWorld::kRecovery:
+      episodes.push_back({"recovery", RecoverByOrder});
+      break;
+    case CalmWorld::kMerge:
+      episodes.push_back({"merge", MergeASecondCluster});
+      break;
+    case CalmWorld::kFounders:
+      episodes.push_back({"founders", RestartTheFounders});
+      break;
+  }
+  return episodes;
 }
 
 }  // namespace
 
-std::vector<HostOptions> DrawCalmHosts(Chance& chance) {
-  const uint64_t count = chance.Pick(std::vector<uint64_t>{3, 3, 4, 5, 6});
-  const bool has_disks = chance.Happens(Rate::Percent(50));
+CalmWorld DrawCalmWorld(Chance& chance) {
+  return static_cast<CalmWorld>(chance.PickWeighted({3, 2, 2, 2, 2, 2, 2}));
+}
+
+std::vector<HostOptions> DrawCalmHosts(CalmWorld world, Chance& chance) {
+  const bool is_for_clients =
+      world == CalmWorld::kAgents || world == CalmWorld::kUpgrade;
+  const uint64_t count =
+      is_for_clients ? 3 + chance.Below(2)
+                     : chance.Pick(std::vector<uint64_t>{3, 3, 4, 5, 6});
+  const bool has_disks =
+      chance.Happens(Rate::Percent(50)) || world == CalmWorld::kUpgrade;
   const bool has_zones = chance.Happens(Rate::Percent(30));
+  const bool only_alarms =
+      world == CalmWorld::kMerge && chance.Happens(Rate::Percent(25));
   std::vector<HostOptions> hosts;
   for (const HostId id : HostRange(count)) {
     HostOptions& host = hosts.emplace_back();
@@ -46,22 +84,39 @@ std::vector<HostOptions> DrawCalmHosts(Chance& chance) {
     if (has_disks)
       host.save_delay = {absl::Microseconds(100), absl::Microseconds(500)};
     if (has_zones) host.node.zone = absl::StrCat("zone-", id.value() % 3);
-    host.node.bootstrap = id == HostId(1);
+    if (world == CalmWorld::kUpgrade) host.node.features = 0;
+    if (only_alarms) host.node.on_split = OnSplit::kAlarm;
+    host.node.bootstrap = id == HostId(1) && world != CalmWorld::kFounders;
     for (const HostId other : HostRange(count)) {
       if (other != id) host.node.seeds.push_back(HostAddress(other));
     }
+    if (world == CalmWorld::kFounders && id <= HostId(3))
+      host.node.founders = {"n1", "n2", "n3"};
   }
   return hosts;
 }
 
-void RunCalmTrial(Stage& stage) {
-  std::vector<Episode> episodes = ListLockEpisodes();
-  for (const Episode& episode : ListOperatorEpisodes())
-    episodes.push_back(episode);
-  stage.chance().Shuffle(episodes);
-  episodes.insert(episodes.begin(), Episode{"bootstrap", AwaitBootstrap});
+ClientWorldOptions MakeCalmAgents(CalmWorld world) {
+  ClientWorldOptions options = {
+      .has_agents = true,
+      .latency = {absl::Microseconds(20), absl::Microseconds(200)}};
+  if (world == CalmWorld::kAgents) {
+    options.limits = {.remote_connections = 16,
+                      .acquires = 16,
+                      .locks = 32,
+                      .watches = 16,
+                      .upkeep = 16,
+                      .reads = 16,
+                      .upkeep_open = 8,
+                      .reads_open = 8,
+                      .locks_per_owner = 8};
+  }
+  return options;
+}
+
+void RunCalmTrial(CalmWorld world, Stage& stage) {
   uint64_t processes = 0;
-  for (const Episode& episode : episodes) {
+  for (const Episode& episode : DrawEpisodes(world, stage.chance())) {
     if (stage.has_failed()) return;
     stage.BeginEpisode(episode.name);
     episode.run(stage);
@@ -71,6 +126,10 @@ void RunCalmTrial(Stage& stage) {
     processes = stage.judge().counters().processes;
     stage.AwaitNone("every view is true", absl::Seconds(2), FindFalseView);
     stage.AwaitNone("nothing is left", absl::Milliseconds(250), FindResidue);
+    for (const HostId host : stage.ListHosts()) {
+      stage.DemandCount("grants left at an agent",
+                        stage.clients().custodian(host).grant_count(), 0, 0);
+    }
   }
 }
 

@@ -1,20 +1,35 @@
 #ifndef SIM_CALM_CALM_TRIAL_H_
 #define SIM_CALM_CALM_TRIAL_H_
 
+#include <cstdint>
 #include <vector>
 
+#include "sim/agents/client_world.h"
 #include "sim/calm/stage.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
 
-// Three to six agents with the shipped options and exact clocks.
-std::vector<HostOptions> DrawCalmHosts(Chance& chance);
+// The subject of a trial.
+enum class CalmWorld : uint8_t {
+  kLocks,
+  kAgents,  // with small limits
+  kOutages,
+  kUpgrade,  // from the features of release 0.9.0
+  kRecovery,
+  kMerge,
+  kFounders,
+};
 
-// Runs every episode once, in random order. Between two episodes the members
-// must show the truth, and have nothing left. Complains to the stage's judge.
-void RunCalmTrial(Stage& stage);
+CalmWorld DrawCalmWorld(Chance& chance);
+
+// Three to six agents with the shipped options.
+std::vector<HostOptions> DrawCalmHosts(CalmWorld world, Chance& chance);
+ClientWorldOptions MakeCalmAgents(CalmWorld world);
+
+// Plays each episode of that world once, in random order.
+void RunCalmTrial(CalmWorld world, Stage& stage);
 
 }  // namespace cachalot::sim
 

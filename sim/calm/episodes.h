@@ -19,6 +19,29 @@ void TryRequestLimits(Stage& stage);
 // with all machines running.
 std::vector<Episode> ListOperatorEpisodes();
 
+// The agent's protocol, as commands, HTTP callers and older clients use it.
+// They suit a cluster with or without portable locks.
+std::vector<Episode> ListScriptEpisodes();
+std::vector<Episode> ListWaitEpisodes();
+
+// Floods an agent with each kind of request. REQUIRES: small AgentLimits.
+void ExceedShares(Stage& stage);
+
+// How a client keeps its locks and requests when its connections fail.
+std::vector<Episode> ListHolderEpisodes();
+
+// One fault of a link, a disk or a process, and what the members say about it.
+std::vector<Episode> ListOutageEpisodes();
+
+// Members that leave or are kicked while their agents have clients.
+std::vector<Episode> ListDepartureEpisodes();
+
+// Each of these changes the cluster for good, and has a CalmWorld of its own.
+void UpgradeTheMembers(Stage& stage);
+void RecoverByOrder(Stage& stage);
+void MergeASecondCluster(Stage& stage);
+void RestartTheFounders(Stage& stage);
+
 }  // namespace cachalot::sim
 
 #endif  // SIM_CALM_EPISODES_H_

@@ -1,51 +1,18 @@
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "engine/client/client.h"
 #include "sim/calm/episodes.h"
+#include "sim/calm/steps.h"
 
 namespace cachalot::sim {
 namespace {
 
-constexpr absl::Duration kEpisodeTtl = absl::Seconds(20);
 constexpr Demand kSharing = {.mode = LockMode::kShared};
-
-// A lock that an episode holds.
-struct Taken {
-  Stage::Call call;
-  std::string key;
-  Answer grant;
-
-  const Caller& caller() const { return call.caller; }
-  FencingToken token() const { return grant.token; }
-};
-
-Taken Take(Stage& stage, const Caller& caller, const AcquireRequest& request) {
-  const Stage::Call call = stage.Submit(caller, request);
-  return {call, request.key, stage.Expect(call, Outcome::kOk)};
-}
-
-Taken Take(Stage& stage, const std::string& key) {
-  return Take(stage, stage.AddCaller(),
-              {.key = key, .ttl = kEpisodeTtl, .owner = "holder"});
-}
-
-void Free(Stage& stage, const Taken& taken) {
-  stage.Ask(taken.caller(), ReleaseRequest{taken.key, taken.token()});
-}
-
-Stage::Call Enqueue(Stage& stage, const std::string& owner = "waiter") {
-  const AcquireRequest request = {stage.Key(), kEpisodeTtl, kEpisodeTtl, owner};
-  return stage.ExpectWait(stage.Submit(stage.AddCaller(), request));
-}
-
-Taken Inherit(Stage& stage, const Stage::Call& waiter,
-              absl::Duration within = Stage::kPrompt) {
-  return {waiter, stage.Key(), stage.Expect(waiter, Outcome::kOk, within)};
-}
 
 void DemandHolder(Stage& stage, const Answer& answer, const Taken& held) {
   const LockInfo shown = answer.holder.value_or(LockInfo());
@@ -135,7 +102,7 @@ void WaitInVain(Stage& stage) {
 
 void WriteValues(Stage& stage) {
   const Taken writer = Take(stage, stage.Key());
-  const bool stays = stage.chance().Happens(Rate::Percent(50));
+  const bool stays = stage.Toss();
   const std::vector<std::string> written = {"new"};
   for (const char* value : {"old", "new"})
     stage.Ask(writer.caller(),
@@ -165,7 +132,7 @@ void WriteValues(Stage& stage) {
 
 void WatchLocks(Stage& stage) {
   const Caller watcher = stage.AddCaller();
-  const bool is_prefix = stage.chance().Happens(Rate::Percent(50));
+  const bool is_prefix = stage.Toss();
   WatchRequest watch = {.key = stage.Key(is_prefix ? "a" : "ab"),
                         .is_prefix = is_prefix,
                         .wait = kEpisodeTtl};
@@ -219,9 +186,7 @@ void RevokeFromHolder(Stage& stage) {
 
 void ExpireWithDelay(Stage& stage) {
   constexpr absl::Duration kTtl = absl::Milliseconds(600);
-  const absl::Duration delay = stage.chance().Happens(Rate::Percent(50))
-                                   ? kTtl / 2
-                                   : absl::ZeroDuration();
+  const absl::Duration delay = stage.Toss() ? kTtl / 2 : absl::ZeroDuration();
   const RealInstant end = stage.world().now() + kTtl;
   const auto until = [&](RealInstant at) { return at - stage.world().now(); };
   const Taken held = Take(stage, stage.AddCaller(),
@@ -350,7 +315,7 @@ void RecallACachedLock(Stage& stage) {
   const Stage::Call call = stage.ExpectWait(
       stage.Submit(stage.AddCaller(), AcquireRequest{cached.key, kEpisodeTtl}));
   stage.Demand(stage.LastNotice(cached.call).is_wanted, "the lock is recalled");
-  if (stage.chance().Happens(Rate::Percent(50))) {
+  if (stage.Toss()) {
     const Answer refusal = stage.Expect(call, Outcome::kHeld, absl::Seconds(1));
     stage.Demand(refusal.token == cached.token(), "the refusal has the token");
     stage.DemandText(refusal, "cached");
@@ -375,6 +340,43 @@ void RunAJobAndClose(Stage& stage) {
                "the close is reported");
   stage.Ask(job, AcquireRequest{held.key, kEpisodeTtl}, Outcome::kLeaving);
   Free(stage, Inherit(stage, waiter));
+}
+
+// A release that its holder does not want starts the lock's delay.
+void LoseWithDelay(Stage& stage) {
+  constexpr absl::Duration kDelay = absl::Milliseconds(200);
+  for (const bool is_lost : {true, false}) {
+    const Taken held =
+        Take(stage, stage.AddCaller(),
+             {.key = stage.Key(), .ttl = kEpisodeTtl, .delay = kDelay});
+    const Stage::Call waiter = Enqueue(stage);
+    stage.Ask(held.caller(),
+              ReleaseRequest{held.key, held.token(), "", is_lost});
+    if (is_lost) stage.ExpectWait(waiter, kDelay - Stage::kPrompt);
+    Free(stage, Inherit(stage, waiter, 2 * Stage::kPrompt));
+  }
+}
+
+void ReadLocally(Stage& stage) {
+  const Taken held = Take(stage, stage.Key());
+  stage.Ask(held.caller(), SetValueRequest{held.key, held.token(), "four"});
+  stage.Wait(2 * kOneHeartbeat + Stage::kPrompt);
+  for (const HostId host : stage.ListHosts()) {
+    const Node& node = *stage.world().node(host);
+    for (const Answer& answer : {node.LocalLock({held.key}, node.now()),
+                                 node.LocalLocks({held.key}, node.now())}) {
+      stage.Demand(answer.locks.size() == 1 && answer.locks[0].has_value &&
+                       answer.locks[0].token == held.token(),
+                   "each member's copy has the lock");
+    }
+    std::map<std::string, uint64_t> used;
+    for (const LimitUse& use : node.ListLimits()) used[use.name] = use.used;
+    stage.Demand(used["locks"] == 1 && used["value_bytes"] == 4 &&
+                     used.contains("watches") &&
+                     used.contains("member_watches"),
+                 "each member shows the use of its limits");
+  }
+  Free(stage, held);
 }
 
 void RaiseTheTokens(Stage& stage) {
@@ -405,6 +407,8 @@ std::vector<Episode> ListLockEpisodes() {
           {"semaphore", SharePermits},
           {"cache", RecallACachedLock},
           {"job", RunAJobAndClose},
+          {"delay", LoseWithDelay},
+          {"local reads", ReadLocally},
           {"raise", RaiseTheTokens},
           {"limits", TryRequestLimits}};
 }

@@ -4,55 +4,21 @@
 #include "absl/algorithm/container.h"
 #include "engine/node/node.h"
 #include "sim/calm/episodes.h"
+#include "sim/calm/steps.h"
 #include "sim/calm/views.h"
 #include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
 namespace {
 
-constexpr absl::Duration kOneHeartbeat = ConsensusOptions().heartbeat_interval;
-// Less than any election timeout.
-constexpr absl::Duration kHandoverMax = absl::Milliseconds(200);
-// Three elections.
-constexpr absl::Duration kElectionsMax = absl::Seconds(2);
-// Two rounds of probes, and a suspicion that no other member confirms.
-constexpr absl::Duration kDetectionMax = absl::Seconds(15);
-
-const Node& LeaderOf(Stage& stage) {
-  return *stage.world().node(FindSoleLeader(stage.world()));
-}
-
-// Acquires a lock at each member, and releases it.
-void DemandService(Stage& stage, absl::Duration within) {
-  for (const HostId host : stage.ListHosts()) {
-    const Stage::Call call =
-        stage.Submit({host}, AcquireRequest{stage.Key(), absl::Seconds(10)});
-    const FencingToken token = stage.Expect(call, Outcome::kOk, within).token;
-    stage.Expect(stage.Submit({host}, ReleaseRequest{stage.Key(), token}),
-                 Outcome::kOk, within);
-  }
-}
-
-void DemandElections(Stage& stage, Term before, uint64_t count) {
-  for (const HostId host : stage.ListHosts()) {
-    stage.Demand(stage.world().node(host)->consensus().term().value() <=
-                     before.value() + count,
-                 Say("it takes at most ", count, " elections"));
-  }
-}
-
-void Rejoin(Stage& stage, HostId host) {
-  if (stage.has_failed()) return;
-  stage.world().Start(host);
-  stage.Await("a started member is ready", absl::Seconds(1),
-              [&] { return stage.world().node(host)->client().has_session(); });
-}
-
 void StayIdle(Stage& stage) {
   constexpr uint64_t kSeconds = 4;
   const World& world = stage.world();
   const NetworkCounters before = world.network().counters();
   const uint64_t entries = stage.judge().counters().entries;
+  const uint64_t steps = world.steps();
+  const HostId host = stage.ListHosts().front();
+  const uint64_t saves = world.disk(host).saves();
   stage.Wait(absl::Seconds(kSeconds));
   const NetworkCounters after = world.network().counters();
   const uint64_t members = world.host_count();
@@ -68,6 +34,19 @@ void StayIdle(Stage& stage) {
   // 20 heartbeats and their answers, and a ping and an entry for each member.
   bound("frames", after.frames_sent - before.frames_sent,
         (45 + 4 * members) * (members - 1) * kSeconds);
+  // The entries, and the metadata as the tokens follow the clock.
+  bound("saves", world.disk(host).saves() - saves, 2 * members + 5);
+  // A message or a timer, and the end of its turn.
+  bound("steps", world.steps() - steps,
+        3 * (after.frames_sent - before.frames_sent + after.datagrams_sent -
+             before.datagrams_sent));
+  stage.DemandCount("probes", stage.ListReports<ProbeStarted>(host).size(), 1,
+                    2 * kSeconds + 1);
+  stage.DemandCount("answered probes",
+                    stage.ListReports<ProbeAnswered>(host).size(), 1,
+                    2 * kSeconds + 1);
+  stage.Demand(!stage.ListReports<MemberHeard>(host).empty(),
+               "it reports its peers");
 }
 
 void CountAPlainLock(Stage& stage) {
@@ -116,7 +95,8 @@ void TransferLeadership(Stage& stage) {
   const Node& leader = LeaderOf(stage);
   const Term term = leader.consensus().term();
   const Node& successor = *stage.world().node(stage.ListHosts().front());
-  const uint64_t elections = leader.Diagnose().recent_elections;
+  const uint64_t elections = leader.Diagnose().recent_elections +
+                             successor.Diagnose().recent_elections;
   const Stage::Call call = stage.Submit({stage.ListHosts().front()},
                                         TransferLeaderRequest{successor.id()});
   if (!leader.consensus().IsVoter(successor.id())) {
@@ -132,7 +112,9 @@ void TransferLeadership(Stage& stage) {
                "the answer names the new leader");
   DemandService(stage, kOneHeartbeat + Stage::kPrompt);
   DemandElections(stage, term, &successor == &leader ? 0 : 1);
-  stage.Demand(leader.Diagnose().recent_elections <= elections,
+  stage.Demand(leader.Diagnose().recent_elections +
+                       successor.Diagnose().recent_elections <=
+                   elections,
                "a handover is not shown as an election");
 }
 
@@ -147,11 +129,9 @@ void LeaveAndReturn(Stage& stage) {
   const Stage::Call held =
       stage.Submit({host}, AcquireRequest{stage.Key(), absl::Seconds(10)});
   stage.Expect(held, Outcome::kOk);
-  const bool restarts =
-      stage.chance().Happens(Rate::Percent(50)) && node.options().keeps_log;
+  const bool restarts = stage.Toss() && node.options().keeps_log;
   world.LeaveNow(host, {.comes_back = restarts});
-  stage.Await("the member has left", kHandoverMax,
-              [&] { return world.node(host) == nullptr; });
+  AwaitExit(stage, host);
   stage.Demand(stage.LastNotice(held).reason == LossReason::kLeft,
                "its holder is told");
   DemandService(stage, kHandoverMax);
@@ -164,9 +144,8 @@ void LeaveAndReturn(Stage& stage) {
 
 void FailOver(Stage& stage) {
   World& world = stage.world();
-  const bool leads = stage.chance().Happens(Rate::Percent(50));
-  std::vector<HostId> others = stage.ListHosts();
-  std::erase(others, FindSoleLeader(world));
+  const bool leads = stage.Toss();
+  const std::vector<HostId> others = stage.ListFollowers();
   const HostId host = leads ? FindSoleLeader(world) : others.back();
   const NodeId id = world.node(host)->id();
   const Term term = LeaderOf(stage).consensus().term();
@@ -178,7 +157,7 @@ void FailOver(Stage& stage) {
   DemandService(stage, leads ? kElectionsMax : kOneHeartbeat + Stage::kPrompt);
   DemandElections(stage, term, leads ? 3 : 0);
   stage.AwaitNone("all show the failure", kDetectionMax, FindFalseView);
-  if (stage.chance().Happens(Rate::Percent(50))) {
+  if (stage.Toss()) {
     const Answer kicked = stage.Expect(stage.Submit(survivor, KickRequest{id}),
                                        Outcome::kOk, absl::Milliseconds(500));
     if (stage.has_failed()) return;

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "sim/calm/views.h"
 #include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
@@ -18,6 +19,12 @@ std::vector<HostId> Stage::ListHosts() {
   return hosts;
 }
 
+std::vector<HostId> Stage::ListFollowers() {
+  std::vector<HostId> hosts = ListHosts();
+  std::erase(hosts, FindSoleLeader(world_));
+  return hosts;
+}
+
 void Stage::Hear(const Notice& notice, ApplicationId application) {
   if (const auto* answer = std::get_if<AnswerRequest>(&notice.what))
     answers_[{application, answer->request}] = answer->answer;
@@ -25,9 +32,16 @@ void Stage::Hear(const Notice& notice, ApplicationId application) {
     notices_[{application, change->request}] = *change;
 }
 
+void Stage::Stepped(const World& world, HostId host, const Event&,
+                    const Actions& actions) {
+  if (const Complaint repeated = repetitions_.Check(world, host, actions))
+    Demand(false, Say(HostName(host), " does not repeat ", *repeated));
+}
+
 void Stage::BeginEpisode(absl::string_view name) {
   episode_ = absl::StrCat(name, " ", ++episodes_);
   world_.NoteIntervention("episode: " + episode_);
+  reports_.clear();
 }
 
 void Stage::EndEpisode() {
@@ -43,20 +57,21 @@ std::string Stage::Key(absl::string_view suffix) const {
 }
 
 Caller Stage::AddCaller() {
-  return chance_.Happens(Rate::Percent(50)) ? AddClient(HolderRole::kLibrary)
-                                            : Caller{ListHosts().front()};
+  return Toss() ? AddClient(HolderRole::kLibrary) : Caller{ListHosts().front()};
 }
 
 Caller Stage::AddClient(HolderRole role) {
   const HostId host = ListHosts().front();
-  const ApplicationId id = clients_.Launch(
-      {.role = role,
-       .agents = {host},
-       .home = chance_.Happens(Rate::Percent(50)) ? HostId() : host});
+  return AddClient(
+      {.role = role, .agents = {host}, .home = Toss() ? HostId() : host});
+}
+
+Caller Stage::AddClient(const ApplicationOptions& options) {
+  const ApplicationId id = clients_.Launch(options);
   clients_.Find(id)->set_listener(
       [this, id](const Notice& notice) { Hear(notice, id); });
   applications_.push_back(id);
-  return {host, id};
+  return {options.agents.front(), id};
 }
 
 Stage::Call Stage::Submit(const Caller& caller, Request request) {
@@ -104,6 +119,39 @@ NotifyHolder Stage::LastNotice(const Call& call) const {
   const auto found = notices_.find(IdOf(call));
   return found == notices_.end() ? NotifyHolder{.belief = Belief::kHeld}
                                  : found->second;
+}
+
+Answer Stage::Inspect(const std::string& key) const {
+  const LockTable& table = judge_.table(judge_.clusters().back());
+  return table.Get({.key = key}, table.time());
+}
+
+LockInfo Stage::HolderOf(const std::string& key) const {
+  const std::vector<LockInfo> locks = Inspect(key).locks;
+  return locks.empty() ? LockInfo() : locks.front();
+}
+
+void Stage::ExpectHeld(const std::string& key, absl::Duration time) {
+  const FencingToken token = HolderOf(key).token;
+  Wait(time);
+  Demand(!token.IsNone() && HolderOf(key).token == token,
+         Say(key, " stays held for ", time));
+}
+
+void Stage::AwaitFree(const std::string& key, absl::Duration within) {
+  Await(key + " is free", within, [&] { return HolderOf(key).token.IsNone(); });
+}
+
+void Stage::AwaitWaiters(const std::string& key, size_t count,
+                         absl::Duration within) {
+  Await(Say(key, " has ", count, " waiters"), within,
+        [&] { return Inspect(key).waiters.size() == count; });
+}
+
+void Stage::DemandCount(absl::string_view what, uint64_t count, uint64_t min,
+                        uint64_t max) {
+  Demand(min <= count && count <= max,
+         Say("there are ", min, " to ", max, " ", what, ", and not ", count));
 }
 
 bool Stage::Demand(bool is_true, absl::string_view claim) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -13,6 +14,7 @@
 #include "absl/time/time.h"
 #include "engine/types/request.h"
 #include "sim/agents/client_world.h"
+#include "sim/calm/repetitions.h"
 #include "sim/judge/judge.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
@@ -29,7 +31,7 @@ struct Caller {
 
 // Runs the episodes of a calm world as sequential code. After the first
 // violation it does nothing, and returns empty answers.
-class Stage {
+class Stage : public Watcher {
  public:
   // The time that a result may take. Every retry comes later, so none can make
   // up for a message that was not sent.
@@ -51,12 +53,42 @@ class Stage {
 
   World& world() { return world_; }
   const Judge& judge() const { return judge_; }
+  ClientWorld& clients() { return clients_; }
   Chance& chance() { return chance_; }
+  bool Toss() { return chance_.Happens(Rate::Percent(50)); }
   bool has_failed() const { return !judge_.violations().empty(); }
   // The machines that run, in random order.
   std::vector<HostId> ListHosts();
 
+  // The same without the leader.
+  std::vector<HostId> ListFollowers();
+
   void Hear(const Notice& notice, ApplicationId application = ApplicationId());
+  void Observed(const World&, HostId host,
+                const Observation& observation) override {
+    reports_[host].push_back(observation);
+  }
+  void Stepped(const World& world, HostId host, const Event&,
+               const Actions& actions) override;
+  // What the machine has reported in this episode.
+  template <typename Report>
+  std::vector<Report> ListReports(HostId host) {
+    std::vector<Report> found;
+    for (const Observation& observation : reports_[host]) {
+      if (const auto* report = std::get_if<Report>(&observation))
+        found.push_back(*report);
+    }
+    return found;
+  }
+  // Demands that it has reported exactly one.
+  template <typename Report>
+  Report ExpectReport(HostId host, const char* subject) {
+    const std::vector<Report> found = ListReports<Report>(host);
+    return Demand(found.size() == 1,
+                  HostName(host) + " reports once " + subject)
+               ? found.front()
+               : Report();
+  }
 
   void BeginEpisode(absl::string_view name);
   // Demands that its clients have nothing left to do, and ends them.
@@ -65,6 +97,7 @@ class Stage {
   std::string Key(absl::string_view suffix = "") const;
   Caller AddCaller();
   Caller AddClient(HolderRole role);
+  Caller AddClient(const ApplicationOptions& options);
 
   Call Submit(const Caller& caller, Request request);
   void Withdraw(const Call& call);
@@ -80,6 +113,16 @@ class Stage {
   // The last notice about the grant of this call; kHeld if there is none.
   NotifyHolder LastNotice(const Call& call) const;
 
+  // The committed state of a lock in the latest cluster.
+  Answer Inspect(const std::string& key) const;
+  // The first holder; one without a token if there is none.
+  LockInfo HolderOf(const std::string& key) const;
+  // Demands that the lock is held now, and under the same token after `time`.
+  void ExpectHeld(const std::string& key, absl::Duration time = kPrompt);
+  void AwaitFree(const std::string& key, absl::Duration within = kPrompt);
+  void AwaitWaiters(const std::string& key, size_t count,
+                    absl::Duration within = kPrompt);
+
   void Wait(absl::Duration time) { wait_(time); }
   // `claim` says what must be true. Both return whether the run goes on.
   bool Demand(bool is_true, absl::string_view claim);
@@ -90,6 +133,8 @@ class Stage {
   void AwaitNone(absl::string_view claim, absl::Duration within,
                  absl::FunctionRef<std::string(const World&)> find);
   void DemandText(const Answer& answer, absl::string_view part);
+  void DemandCount(absl::string_view what, uint64_t count, uint64_t min,
+                   uint64_t max);
 
  private:
   using CallId = std::pair<ApplicationId, RequestId>;
@@ -107,6 +152,8 @@ class Stage {
   std::vector<ApplicationId> applications_;
   std::map<CallId, Answer> answers_;
   std::map<CallId, NotifyHolder> notices_;
+  std::map<HostId, std::vector<Observation>> reports_;
+  Repetitions repetitions_;
 };
 
 struct Episode {

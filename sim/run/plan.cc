@@ -179,6 +179,7 @@ NemesisOptions DrawNemesis(const Plan& plan, ChoiceSource* choices) {
   options.slow_ppm_max = bound;
   options.fast_ppm_min = -bound;
   options.fast_ppm_max = DrawErrorLimit(chance, bound);
+  if (chance.Happens(Rate::Percent(30))) options.ambushes = Rate::Percent(80);
   return options;
 }
 
@@ -645,16 +646,16 @@ Plan Plan::ForMistakes(const MistakeTrial::Options& mistakes) {
   return plan;
 }
 
-Plan Plan::ForCalmTrial(ChoiceSource* choices) {
+Plan Plan::ForCalmTrial(ChoiceSource* choices, CalmWorld world) {
   Chance chance(choices, "plan-calm-hosts");
   Plan plan;
   plan.seed = choices->seed();
-  plan.is_calm_trial = true;
-  plan.hosts = DrawCalmHosts(chance);
+  plan.calm = world;
+  plan.hosts = DrawCalmHosts(world, chance);
   plan.workload.clients_per_host = 0;
-  plan.agents = {.has_agents = true,
-                 .latency = {absl::Microseconds(20), absl::Microseconds(200)}};
-  plan.judge.one_birth = true;
+  plan.agents = MakeCalmAgents(world);
+  plan.judge.clusters_apart = world == CalmWorld::kMerge;
+  plan.judge.one_birth = !plan.judge.clusters_apart;
   return plan;
 }
 
@@ -669,8 +670,8 @@ Plan Plan::Draw(ChoiceSource* choices) {
     plan.seed = choices->seed();
     return plan;
   }
-  if (Chance(choices, "plan-calm-trial").Happens(Rate::Percent(6)))
-    return ForCalmTrial(choices);
+  if (Chance calm(choices, "plan-calm-trial"); calm.Happens(Rate::Percent(15)))
+    return ForCalmTrial(choices, DrawCalmWorld(calm));
   Plan plan;
   plan.seed = choices->seed();
   Chance chance(choices, "plan-run");
@@ -748,7 +749,7 @@ std::string Plan::Describe() const {
       node.zone.empty() ? "" : ", in zones",
       trial.has_value() ? ", " + trial->Describe() : "",
       mistakes.has_value() ? ", whose operator makes mistakes" : "",
-      is_calm_trial ? ", in a calm trial" : "",
+      calm.has_value() ? ", in a calm trial" : "",
       latecomers.empty() ? "" : ", some of which join later",
       hosts.back().is_worker ? ", some of which are workers" : "",
       absl::c_any_of(hosts, [](const auto& host) { return host.is_old; })

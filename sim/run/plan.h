@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "sim/agents/client_world.h"
 #include "sim/agents/random_users.h"
+#include "sim/calm/calm_trial.h"
 #include "sim/clients/workload.h"
 #include "sim/judge/judge.h"
 #include "sim/run/mistakes.h"
@@ -71,12 +72,13 @@ struct Plan {
   // It takes the place of the faults. All options are then the default ones.
   std::optional<WideAreaTrial::Options> trial;
   std::optional<MistakeTrial::Options> mistakes;  // in place of the faults, too
-  bool is_calm_trial = false;                     // the same
+  std::optional<CalmWorld> calm;                  // the same
 
   static Plan Draw(ChoiceSource* choices);
   static Plan ForTrial(const WideAreaTrial::Options& trial);
   static Plan ForMistakes(const MistakeTrial::Options& mistakes);
-  static Plan ForCalmTrial(ChoiceSource* choices);
+  static Plan ForCalmTrial(ChoiceSource* choices,
+                           CalmWorld world = CalmWorld::kLocks);
   // The plan in one line, for a person.
   std::string Describe() const;
 };

@@ -30,6 +30,8 @@
 #include "sim/judge/placement.h"
 #include "sim/judge/refusal_causes.h"
 #include "sim/judge/true_reports.h"
+#include "sim/run/ambush.h"
+#include "sim/run/damaged_copies.h"
 #include "sim/run/excuse.h"
 #include "sim/run/nemesis.h"
 #include "sim/run/operator.h"
@@ -88,6 +90,7 @@ class Runner {
     world_.AddWatcher(&ledger_);
     world_.AddWatcher(&workload_);
     world_.AddWatcher(&clients_);
+    if (plan.nemesis.ambushes != Rate::Never()) world_.AddWatcher(&ambush_);
     for (Watcher* watcher : options.watchers) {
       world_.AddWatcher(watcher, /*listens=*/true);
     }
@@ -144,6 +147,7 @@ class Runner {
   ClientWorld clients_;
   RandomUsers users_;
   Nemesis nemesis_;
+  Ambush ambush_{&nemesis_};
   Lineage lineage_;
   RefusalCauses causes_;
   ExactLeases leases_;
@@ -166,10 +170,11 @@ class Runner {
 RunResult Runner::Run() {
   StartHosts();
   if (trial_.has_value()) trial_->Run();
-  if (plan_.is_calm_trial) {
-    RunCalmTrial(stage_.emplace(world_, judge_, clients_,
-                                Chance(choices_, "calm"),
-                                [this](absl::Duration time) { Wait(time); }));
+  if (plan_.calm.has_value()) {
+    world_.AddWatcher(
+        &stage_.emplace(world_, judge_, clients_, Chance(choices_, "calm"),
+                        [this](absl::Duration time) { Wait(time); }));
+    RunCalmTrial(*plan_.calm, *stage_);
   }
   if (plan_.mistakes.has_value()) {
     MistakeTrial(*plan_.mistakes, choices_,
@@ -185,6 +190,7 @@ RunResult Runner::Run() {
              /*with_nemesis=*/true);
     operator_.OrderRecovery(gone_);
     operator_.ActAtRandom();
+    JudgeClients(CheckDamagedCopies(world_));
     if (plan_.has_jobs) jobs_.Begin(world_);
     if (plan_.stores_values && writers.Happens(Rate::Percent(40))) {
       const HostId host(1 + writers.Below(world_.host_count()));

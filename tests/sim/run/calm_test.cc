@@ -30,9 +30,36 @@ std::string RunCalm(uint64_t seed, const std::function<void(Plan&)>& change,
       .sentence;
 }
 
-TEST(CalmTest, TheShippedOptionsMeetEveryBound) {
-  for (uint64_t seed = 1; seed <= 4; ++seed)
-    EXPECT_EQ(RunCalm(seed, [](Plan&) {}), "") << "seed " << seed;
+TEST(CalmTest, EveryWorldMeetsItsBounds) {
+  for (uint8_t world = 0; CalmWorld{world} <= CalmWorld::kFounders; ++world) {
+    ChoiceSource choices(2);
+    const RunResult result =
+        RunPlan(Plan::ForCalmTrial(&choices, CalmWorld{world}), &choices, {});
+    EXPECT_EQ(result.violation.value_or(Violation()).sentence, "");
+  }
+}
+
+TEST(AmbushTest, AFaultStrikesAJointConfiguration) {
+  struct Strikes : Watcher {
+    void Intervened(const World& world, HostId host,
+                    absl::string_view what) override {
+      if (what == "is paused" &&
+          world.node(host)->consensus().configuration().IsJoint())
+        ++count;
+    }
+    int count = 0;
+  } strikes;
+  const auto only_ambush = [](Plan& plan) {
+    plan.calm.reset();
+    plan.quiet = absl::Milliseconds(2500);
+    plan.harm = absl::Seconds(2);
+    plan.nemesis.weights[static_cast<size_t>(Fault::kPause)] = 1;
+    plan.nemesis.fault_interval = absl::Hours(1);
+    plan.nemesis.ambushes = Rate::Percent(100);
+  };
+  for (uint64_t seed = 1; seed <= 100 && strikes.count == 0; ++seed)
+    EXPECT_EQ(RunCalm(seed, only_ambush, {.watchers = {&strikes}}), "");
+  EXPECT_GT(strikes.count, 0);
 }
 
 TEST(CalmTest, SlowAnswersAreCaught) {

@@ -121,18 +121,38 @@ TEST(SeedsTest, ASecondFoundingIsCaught) {
   EXPECT_TRUE(is_caught);
 }
 
+// False only if the plan rules the fault out, or makes it unlikely.
+bool MayInject(const Plan& plan, Fault fault) {
+  using enum Fault;
+  if (fault == kRestore || fault == kEmptyStart || fault == kRaisedTokens ||
+      fault == kEndedQuarantine)
+    return plan.rebuilds;
+  if (fault == kRollback || fault == kClone)
+    return plan.nemesis.backups != Rate::Never();
+  if (fault == kPowerFailure || fault == kMove)
+    return plan.nemesis.power_failure.value_or(plan.harm) < plan.harm;
+  if (fault == kDisaster) return plan.nemesis.disaster.has_value();
+  if (fault == kRot) return plan.hosts[0].rot != Rate::Never();
+  if (fault == kKick) return plan.nemesis.kicks != Rate::Never();
+  if (fault == kDowngrade) return plan.hosts[0].is_old;
+  return true;
+}
+
 // A fault that no node notices tests nothing. If most runs are excused, or
 // hardly any lock is granted, the seeds prove little.
 TEST(SeedsTest, EveryFaultReachesTheNodes) {
   constexpr uint64_t kSeeds = 80;
-  constexpr uint64_t kSeedsMax = 800;  // for what few plans have
+  constexpr uint64_t kSeedsMax = 3000;  // for what few plans have
   FaultCounts faults;
   uint64_t grants = 0;
   uint64_t excused = 0;
   std::string missing = "all";
+  Fault wanted = Fault::kPartition;
   for (uint64_t seed = 1;
        seed <= kSeeds || (!missing.empty() && seed <= kSeedsMax); ++seed) {
-    const RunResult result = RunSeed(seed, {.harm_max = HarmMax()});
+    SeededRun run(seed);
+    if (seed > kSeeds && !MayInject(run.plan, wanted)) continue;
+    const RunResult result = RunPlan(run.plan, &run.choices);
     faults.Add(result.faults);
     if (seed <= kSeeds) {
       grants += result.grants;
@@ -146,6 +166,7 @@ TEST(SeedsTest, EveryFaultReachesTheNodes) {
         continue;
       if (faults.At(fault).observed > 0) continue;
       absl::StrAppend(&missing, FaultName(fault), " ");
+      wanted = fault;
     }
   }
   EXPECT_EQ(missing, "");
@@ -226,7 +247,7 @@ TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
 TEST(SeedsTest, AgentsOfTheFormerReleaseServeClients) {
   ChoiceSource choices(1);
   Plan plan = Plan::ForCalmTrial(&choices);
-  plan.is_calm_trial = false;
+  plan.calm.reset();
   plan.quiet = absl::Seconds(5);
   plan.users.applications = {{.agents = {HostId(1)}}};
   for (HostOptions& host : plan.hosts) {

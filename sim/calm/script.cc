@@ -1,0 +1,107 @@
+#include "sim/calm/script.h"
+
+#include <utility>
+#include <vector>
+
+#include "engine/types/features.h"
+#include "sim/calm/steps.h"
+#include "sim/checkers/complaint.h"
+
+namespace cachalot::sim {
+
+ScriptedClient::ScriptedClient(Stage& stage, HostId host,
+                               const Options& options)
+    : stage_(stage), host_(host), secret_(options.secret) {
+  connection_ = stage.clients().Connect(
+      stage.world(), host,
+      {.principal = options.machine == 0 ? 1U : 2U, .machine = options.machine},
+      options.has_lifeline, [this](AgentReply&& reply) {
+        const uint64_t id = reply.id;
+        stage_.Demand(replies_.emplace(id, std::move(reply)).second,
+                      "a request has one reply");
+      });
+}
+
+uint64_t ScriptedClient::Send(LocalRequest request) {
+  if (request.id == 0) request.id = ++last_id_;
+  const uint64_t id = request.id;
+  if (secret_ != 0) {
+    request.secret = secret_;
+    request.is_portable = true;
+  }
+  stage_.clients().connections().Send(stage_.world().now(), connection_,
+                                      Side::kAgent, std::move(request));
+  return id;
+}
+
+AgentReply ScriptedClient::Expect(uint64_t id, Outcome outcome,
+                                  absl::Duration within) {
+  const std::string claim =
+      Say("request ", id, " of a script is answered \"", outcome, "\"");
+  if (!stage_.Await(claim, within, [&] { return replies_.contains(id); }))
+    return {};
+  AgentReply reply = std::move(replies_.extract(id).mapped());
+  stage_.Demand(reply.answer.outcome == outcome,
+                Say(claim, ", and not \"", reply.answer.outcome, ": ",
+                    reply.answer.text, "\""));
+  return reply;
+}
+
+uint64_t ScriptedClient::ExpectWait(uint64_t id, absl::Duration time) {
+  stage_.Wait(time);
+  stage_.Demand(!replies_.contains(id),
+                Say("request ", id, " of a script waits for ", time));
+  return id;
+}
+
+LeaseReport ScriptedClient::ExpectNotice(Outcome outcome,
+                                         absl::Duration within) {
+  const std::vector<LeaseReport> notices =
+      Expect(Send(MakeListener(kEpisodeTtl)), Outcome::kOk, within).leases;
+  return stage_.Demand(notices.size() == 1 && notices[0].outcome == outcome,
+                       Say("there is one notice, \"", outcome, "\""))
+             ? notices[0]
+             : LeaseReport();
+}
+
+bool ScriptedClient::IsIdle() const {
+  return !stage_.has_failed() &&
+         stage_.clients().custodian(host_).IsIdle(connection_);
+}
+
+void ScriptedClient::Close() {
+  stage_.clients().connections().Close(stage_.world().now(), connection_,
+                                       Side::kClient);
+}
+
+void ScriptedClient::Die() {
+  Connections& connections = stage_.clients().connections();
+  connections.NoteDeath(stage_.world().now(),
+                        connections.ends(connection_).application);
+}
+
+LocalRequest MakeAcquire(const std::string& key,
+                         const std::string& idempotency_key) {
+  return {.operation = LocalOperation::kAcquire,
+          .lock = {key, kEpisodeTtl, kEpisodeTtl, "script"},
+          .idempotency_key = idempotency_key};
+}
+
+LocalRequest About(LocalOperation operation, const std::string& key,
+                   FencingToken token) {
+  return {.operation = operation, .lock = {key, kEpisodeTtl}, .token = token};
+}
+
+LocalRequest MakeListener(absl::Duration wait) {
+  return {.operation = LocalOperation::kAwaitNotices, .lock = {.wait = wait}};
+}
+
+uint64_t MakeSecret(Stage& stage) { return stage.world().steps() << 16; }
+
+bool HasPortableLocks(Stage& stage) {
+  const Judge& judge = stage.judge();
+  return (judge.configuration(judge.clusters().back()).features &
+          kFeaturePortableGrants) != 0;
+}
+
+}  // namespace cachalot::sim
