@@ -1,6 +1,7 @@
 #include "sim/report/perfetto.h"
 
 #include <map>
+#include <set>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -83,14 +84,14 @@ TEST(PerfettoTest, EveryTrackHasAName) {
 
 // A viewer attaches the ends of a flow to the slices that begin there.
 TEST(PerfettoTest, EachFlowBeginsAndEndsAtATurn) {
-  std::map<Track, std::vector<double>> turns;
+  std::set<std::pair<Track, double>> turns;
   for (const json& slice : EventsOf("X")) {
-    turns[TrackOf(slice)].push_back(slice["ts"]);
+    turns.emplace(TrackOf(slice), double{slice["ts"]});
   }
   std::map<uint64_t, json> begun;
   for (const json& event : EventsOf("s")) {
     EXPECT_TRUE(begun.emplace(event["id"], event).second);
-    EXPECT_THAT(turns[TrackOf(event)], Contains(double{event["ts"]}));
+    EXPECT_TRUE(turns.contains({TrackOf(event), double{event["ts"]}}));
   }
   size_t arrivals = 0;
   for (const RecordedMessage& message : SomeRun().messages) {
@@ -101,7 +102,7 @@ TEST(PerfettoTest, EachFlowBeginsAndEndsAtATurn) {
     const auto found = begun.find(event["id"]);
     ASSERT_NE(found, begun.end());
     EXPECT_LE(double{found->second["ts"]}, double{event["ts"]});
-    EXPECT_THAT(turns[TrackOf(event)], Contains(double{event["ts"]}));
+    EXPECT_TRUE(turns.contains({TrackOf(event), double{event["ts"]}}));
     begun.erase(found);
   }
   EXPECT_THAT(begun, SizeIs(0));
