@@ -432,8 +432,10 @@ void SmallWorld::Send(HostId from, const std::vector<PacketPointer>& packets) {
 
 AcquireRequest SmallWorld::RequestOf(uint64_t client, FencingToken kept) const {
   constexpr Demand kToRead = {.mode = LockMode::kShared};
-  AcquireRequest request = {
-      .key = std::string(kKey), .ttl = options_->ttl, .wait = options_->wait};
+  AcquireRequest request = {.key = std::string(kKey),
+                            .ttl = options_->ttl,
+                            .wait = options_->wait,
+                            .releases_itself = true};
   switch (options_->wants) {
     case Wants::kOneLock:
       break;

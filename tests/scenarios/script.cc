@@ -448,7 +448,8 @@ absl::Status Script::AskMany(HostId host, uint64_t count, absl::Duration ttl) {
 
 void Script::Submit(HostId host, Request request) {
   std::string key;
-  if (const auto* acquire = std::get_if<AcquireRequest>(&request)) {
+  if (auto* acquire = std::get_if<AcquireRequest>(&request)) {
+    acquire->releases_itself = true;  // as in io/service
     key = acquire->key;
   }
   const std::string what = Describer::Describe(request);
