@@ -64,6 +64,14 @@ bool ShowsFree(const Operation& operation) {
 
 // --- Each answer by itself ---------------------------------------------------
 
+// Two clusters may grant the same token (engine/locks/README.md). The keys of
+// all but the first end with "@" and its number.
+using GrantName = std::pair<FencingToken, std::string>;
+GrantName NameOfGrant(const Operation& operation) {
+  const std::string& key = operation.key;
+  return {operation.token, key.substr(std::min(key.rfind('@'), key.size()))};
+}
+
 class AnswerChecker {
  public:
   explicit AnswerChecker(const History& history) : history_(history) {}
@@ -77,10 +85,10 @@ class AnswerChecker {
   Complaint CheckWithdrawn(const Operation& operation) const;
 
   const History& history_;
-  absl::btree_map<FencingToken, const Operation*> grants_;
-  absl::btree_map<FencingToken, const Operation*> releases_;
+  absl::btree_map<GrantName, const Operation*> grants_;
+  absl::btree_map<GrantName, const Operation*> releases_;
   // The earliest instant at which each grant may have ended.
-  absl::btree_map<FencingToken, RealInstant> ends_;
+  absl::btree_map<GrantName, RealInstant> ends_;
   std::set<std::pair<absl::string_view, RealInstant>> withdrawals_;
 };
 
@@ -103,7 +111,8 @@ Complaint AnswerChecker::Note(const Operation& operation) {
     return Say("it names no token: ", operation);
   }
   if (operation.Grants()) {
-    const auto [other, is_first] = grants_.emplace(operation.token, &operation);
+    const auto [other, is_first] =
+        grants_.emplace(NameOfGrant(operation), &operation);
     if (!is_first) {
       return Say("one token was granted twice: ", *other->second, "; and ",
                  operation);
@@ -111,7 +120,7 @@ Complaint AnswerChecker::Note(const Operation& operation) {
   }
   if (Releases(operation)) {
     const auto [other, is_first] =
-        releases_.emplace(operation.token, &operation);
+        releases_.emplace(NameOfGrant(operation), &operation);
     if (!is_first) {
       return Say("one grant was released twice: ", *other->second, "; and ",
                  operation);
@@ -119,7 +128,8 @@ Complaint AnswerChecker::Note(const Operation& operation) {
   }
   if (MayEnd(operation)) {
     RealInstant& end =
-        ends_.try_emplace(operation.token, RealInstant::Never()).first->second;
+        ends_.try_emplace(NameOfGrant(operation), RealInstant::Never())
+            .first->second;
     end = std::min(end, operation.called);
   }
   if (operation.kind == OperationKind::kWithdraw) {
@@ -133,7 +143,7 @@ Complaint AnswerChecker::CheckOwner(const Operation& operation) const {
   const bool has_effect = operation.kind == OperationKind::kLost ||
                           operation.outcome == Outcome::kOk;
   if (!has_effect) return std::nullopt;
-  const auto grant = grants_.find(operation.token);
+  const auto grant = grants_.find(NameOfGrant(operation));
   if (grant == grants_.end()) {
     return Say("nobody was granted what this names: ", operation);
   }
@@ -147,10 +157,10 @@ Complaint AnswerChecker::CheckOwner(const Operation& operation) const {
 Complaint AnswerChecker::CheckEnd(const Operation& operation) const {
   if (operation.kind != OperationKind::kRenew) return std::nullopt;
   if (operation.outcome != Outcome::kNotHeld) return std::nullopt;
-  const auto grant = grants_.find(operation.token);
+  const auto grant = grants_.find(NameOfGrant(operation));
   if (grant == grants_.end()) return std::nullopt;
   if (grant->second->client != operation.client) return std::nullopt;
-  const auto end = ends_.find(operation.token);
+  const auto end = ends_.find(NameOfGrant(operation));
   if (end != ends_.end() && end->second <= operation.returned) {
     return std::nullopt;
   }

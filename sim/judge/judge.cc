@@ -52,6 +52,19 @@ bool IsAlwaysRead(const std::string& sent) {
          kind == kRedirect;
 }
 
+// Clusters that were bootstrapped apart cannot agree on their tokens. One pair
+// in 1,024 draws the same low bits, and may then grant the same token.
+bool SharesTokenBits(const Judge& judge, ClusterId cluster) {
+  const auto bits = [&judge](ClusterId id) {
+    return judge.table(id).last_token().number() % TokenCounter::kDenseStep;
+  };
+  for (const ClusterId earlier : judge.clusters()) {
+    if (earlier == cluster) break;
+    if (bits(earlier) == bits(cluster)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Judge::Judge(const Judge& other) = default;
@@ -477,7 +490,8 @@ void Judge::NoteAnswer(Step& step, const AnswerRequest& answer) {
       !is_portable || ClusterOf(step.node).portable_told.insert(token).second;
   const bool has_order = demand.IsPlain() && holding.empty() && is_new &&
                          portable.resumes.IsNone();
-  if (has_order) {
+  if (has_order &&
+      !(options_.clusters_apart && SharesTokenBits(*this, process.cluster))) {
     Check(step, observed_tokens_.ObserveGrant(NameOfLock(key, process.cluster),
                                               token, step.world.read_at(),
                                               step.world.now()));
