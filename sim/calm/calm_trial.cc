@@ -39,9 +39,12 @@ std::vector<Episode> DrawEpisodes(CalmWorld world, Chance& chance) {
       episodes.push_back({"shares", ExceedShares});
       add({ListScriptEpisodes(), ListWaitEpisodes(), ListHolderEpisodes()});
       break;
-    case CalmWorld::kOutages:
-      add({ListOutageEpisodes(), ListDepartureEpisodes()});
+    case CalmWorld::kOutages: {
+      const std::vector<Episode> outages = ListOutageEpisodes();
+      episodes.push_back(outages.front());
+      add({{outages.begin() + 1, outages.end()}, ListDepartureEpisodes()});
       break;
+    }
     case CalmWorld::kUpgrade:
       add({ListScriptEpisodes(), ListWaitEpisodes()});
       episodes.push_back({"upgrade", UpgradeTheMembers});

@@ -31,6 +31,7 @@ void ExceedShares(Stage& stage);
 std::vector<Episode> ListHolderEpisodes();
 
 // One fault of a link, a disk or a process, and what the members say about it.
+// The first needs a leader that has not adapted to late answers yet.
 std::vector<Episode> ListOutageEpisodes();
 
 // Members that leave or are kicked while their agents have clients.

@@ -11,6 +11,20 @@
 namespace cachalot::sim {
 namespace {
 
+// The late answers of an earlier episode raise them for at most 20 seconds.
+bool AwaitShippedTimeouts(Stage& stage) {
+  const World& world = stage.world();
+  const Consensus& leader = LeaderOf(stage).consensus();
+  return stage.Await("the timeouts have fallen again", absl::Seconds(21), [&] {
+    for (const HostId host : world.hosts()) {
+      if (leader.AnswerPatience(world.node(host)->id()) >
+          ConsensusOptions().election_timeout)
+        return false;
+    }
+    return true;
+  });
+}
+
 void AwaitHealing(Stage& stage) {
   stage.world().network().MendAll(stage.world().now());
   DemandService(stage, kRequestTimeout);
@@ -100,6 +114,7 @@ void LoseTheQuorum(Stage& stage) {
 }
 
 void CutALinkToTheLeader(Stage& stage) {
+  if (!AwaitShippedTimeouts(stage)) return;
   World& world = stage.world();
   const Node& leader = LeaderOf(stage);
   const Term term = leader.consensus().term();
@@ -154,7 +169,7 @@ void FillAVotersDisk(Stage& stage) {
   if (!leader.options().keeps_log) return;
   const HostId host = PickFollowingVoter(stage);
   const uint64_t deaths = leader.FindSurvival().deaths;
-  // Late answers make the leader patient with the link, but not with the disk.
+  // Late answers make the leader more patient with the link than with the disk.
   for (int round = 0; round < 3; ++round) {
     world.network().Clog(HostAddress(host), leader.options().address);
     stage.Wait(absl::Milliseconds(1300));
@@ -162,11 +177,13 @@ void FillAVotersDisk(Stage& stage) {
                            leader.options().address);
     stage.Wait(kHandoverMax);
   }
-  world.FillDisk(host, absl::Seconds(7));
+  if (!stage.Demand(leader.consensus().leads(), "the leader stays")) return;
+  const absl::Duration patience = leader.consensus().SavePatience();
+  world.FillDisk(host, patience + absl::Seconds(4));
   DemandService(stage, 2 * kOneHeartbeat + Stage::kPrompt);
-  stage.Wait(absl::Seconds(4));
+  stage.Wait(patience + absl::Seconds(1));
   stage.Demand(leader.Diagnose().slow_voters == std::vector{HostName(host)} &&
-                   world.node(host)->Diagnose().save_time > absl::Seconds(3),
+                   world.node(host)->Diagnose().save_time > patience,
                "the slow disk is shown");
   for (const HostId other : world.hosts())
     stage.Demand(world.node(other)->FindSurvival().deaths == deaths - 1,
