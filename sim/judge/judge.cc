@@ -273,6 +273,10 @@ void Judge::NoteEvent(const Step& step) {
     NoteSaved(step, saved->save);
   }
   if (const auto* leave = std::get_if<LeaveRequested>(&step.event)) {
+    // It has stopped with its place kept, and only waits for its last save.
+    if (step.process.comes_back && step.node.has_left() &&
+        !step.node.memory().has_left)
+      return;
     const absl::Duration timeout = step.node.options().lease.leave_timeout;
     const Now& now = step.world.reading();
     if (!step.process.leaves) {
