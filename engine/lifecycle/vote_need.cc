@@ -42,6 +42,15 @@ bool VoteNeed::MayBeNeeded() const {
     const auto member = members.find(id);
     return member == members.end() || !HasEnded(*this, member->second);
   };
+  // With any other member, it may be a voter of a configuration that it has
+  // not received.
+  const bool has_company = absl::c_any_of(members, [&](const auto& member) {
+    const auto& [id, fact] = member;
+    return !core.FindProfile(id).declines &&
+           (fact.state <= MemberState::kSuspect ? may_vote(id)
+                                                : IsAbsent(fact));
+  });
+  if (has_company) return true;
   // During a change, either list may be the one that counts in the end.
   const Configuration& configuration = core.consensus.configuration();
   return configuration.voters.empty() ||

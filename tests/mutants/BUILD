@@ -348,6 +348,7 @@ mutants(
             "//engine/node:node.cc": ["metadata_keeps_a_forgotten_member"],
             "//engine/requests:request_router.cc": ["failed_stranger_cannot_be_kicked"],
             "//engine/requests:roll_call.cc": ["stopping_voter_answers_a_roll_call"],
+            "//engine/lifecycle:vote_need.cc": ["outdated_voters_prove_a_loss"],
         },
         "//tests/engine/node:replica_test": {
             "//engine/core:replica.cc": ["stale_table_installed"],

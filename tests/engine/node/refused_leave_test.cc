@@ -69,6 +69,29 @@ TEST_F(RefusedLeaveTest, AVoterWithoutAQuorumKeepsItsVote) {
   Take(3, "k");
 }
 
+TEST_F(RefusedLeaveTest, VotersThatHaveLeftMayHavePassedTheirVotesOn) {
+  for (int node = 1; node <= 5; ++node)
+    edits_[node] = [](NodeOptions& options) {
+      options.consensus.voters_max = 3;
+    };
+  StartMembers(3);
+  StartEmpty(4);
+  StartEmpty(5);
+  cluster_.Run(absl::Seconds(10));
+  // Node 3 hears only the gossip.
+  cluster_.filter = [](int, const Address& to, const std::string& bytes) {
+    return to != TestCluster::AddressOf(3) ||
+           Decode(bytes).value().message.index() <= Message(PushPull()).index();
+  };
+  ASSERT_TRUE(Leaves(1));
+  ASSERT_TRUE(Leaves(2));
+  ASSERT_TRUE(cluster_.node(4).consensus().IsVoter(cluster_.node(3).id()));
+  cluster_.Kill(5);
+  ASSERT_FALSE(Leaves(3));
+  cluster_.filter = nullptr;
+  Take(4, "k");
+}
+
 TEST_F(RefusedLeaveTest, ForceOverridesTheRefusal) {
   StartMembers(2);
   cluster_.CutOff(2);
