@@ -20,7 +20,7 @@ namespace {
 
 using UpgradeState = UpgradeStatus::State;
 
-constexpr absl::Duration kSoak = absl::Seconds(4);
+constexpr absl::Duration kFinalizeAfter = absl::Seconds(4);
 // A founder listens for two seconds, and then there is an election.
 constexpr absl::Duration kRebirthMax = absl::Milliseconds(3500);
 
@@ -109,7 +109,7 @@ void UpgradeTheMembers(Stage& stage) {
     stage.DemandText(refusal, "older release");
     StopForRestart(stage, host);
     world.node_options(host).features = kAllFeatures;
-    world.node_options(host).finalize_after = kSoak;
+    world.node_options(host).finalize_after = kFinalizeAfter;
     Rejoin(stage, host);
     stage.Wait(absl::Seconds(1));
     if (host == hosts.back()) break;
@@ -120,7 +120,7 @@ void UpgradeTheMembers(Stage& stage) {
                      !status.pending.empty(),
                  "the status names the older members");
   }
-  stage.Wait(kSoak);
+  stage.Wait(kFinalizeAfter);
   AwaitUpgrade(stage, admin.host, UpgradeState::kHeld);
   if (stage.has_failed()) return;
   const HostId silent = PickFollowingVoter(stage);
@@ -133,7 +133,7 @@ void UpgradeTheMembers(Stage& stage) {
   stage.Wait(absl::Seconds(1));
 
   StoreValue(stage, kUpgradeHoldKey, "");
-  stage.Wait(kSoak / 2);
+  stage.Wait(kFinalizeAfter / 2);
   if (stage.has_failed()) return;
   // The schedule outlasts its leader.
   stage.Expect(
@@ -142,7 +142,7 @@ void UpgradeTheMembers(Stage& stage) {
   stage.Wait(kHandoverMax);
   const absl::Duration left =
       AwaitUpgrade(stage, admin.host, UpgradeState::kPending).finalizes_in;
-  stage.Demand(kSoak / 4 < left && left < kSoak * 3 / 4,
+  stage.Demand(kFinalizeAfter / 4 < left && left < kFinalizeAfter * 3 / 4,
                "the status counts down");
   if (stage.Toss()) {
     stage.Expect(stage.Submit(admin, FinalizeUpgradeRequest()), Outcome::kOk,
