@@ -4,6 +4,7 @@ room_tests(
     name = "tests",
     helpers = [
         "durable_cluster_test.h",
+        "part_fixture.cc",
         "part_test.h",
     ],
     deps = [

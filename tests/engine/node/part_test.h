@@ -1,62 +1,67 @@
 #ifndef TESTS_ENGINE_NODE_PART_TEST_H_
 #define TESTS_ENGINE_NODE_PART_TEST_H_
 
-#include <optional>
+#include <cstdint>
+#include <string>
 #include <variant>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "engine/core/node_core.h"
+#include "engine/types/observer.h"
 #include "engine/wire/codec.h"
 #include "gtest/gtest.h"
 
 namespace cachalot {
 
-// For the tests of one part of a Node: the machines, and no other part.
-class PartTest : public testing::Test {
+// For the tests of one part of a Node: the machines, and no other part. The
+// node is member 1, and the test plays the others. Nothing retries here, so a
+// rule shows even if another part would make up for it in a cluster.
+class PartTest : public testing::Test, private Observer {
  protected:
+  using Numbers = std::vector<int>;
   static constexpr NodeId kSelf = {1, 1};
   static constexpr NodeId kOther = {2, 2};
   static constexpr ClusterId kCluster = {7, 7};
-  static Address At(uint8_t host) { return Address::V4(10, 0, 0, host, 7946); }
-  static Origin StreamFrom(uint8_t host) {
-    return {At(host), At(host), /*on_stream=*/true};
-  }
+  static constexpr ClusterId kForeign = {8, 8};
+  static constexpr SlowInstant kNever = SlowInstant::Never();
 
-  void Pass(absl::Duration time) {
-    core_.now = {core_.now.slow + time, core_.now.fast + time};
-  }
-  void Join() {
-    core_.identity.cluster = kCluster;
-    core_.phase = Phase::kMember;
-  }
-  // Makes the node the only voter, and so the leader.
-  void Lead() {
-    Join();
-    core_.consensus.SetOpening(
-        EncodeCommands({BeginTerm{.token_base = FencingToken(1)}}));
-    core_.consensus.Found(
-        core_.now.slow,
-        {.voters = {{kSelf, At(1)}}, .session_ttl_max = absl::Seconds(10)},
-        core_.out);
-    Commit();
-  }
-  void OpenSessionOf(NodeId node, absl::Duration ttl) {
-    core_.consensus.Propose(
-        core_.now.slow,
-        EncodeCommands({OpenSession{.session = {node, 1}, .ttl = ttl}}));
-  }
-  void Save() {
-    while (const std::optional<SaveState> order =
-               core_.consensus.Flush(core_.now.slow, core_.out)) {
-      core_.consensus.NoteSaved(core_.now.slow, order->save, core_.out);
-    }
-  }
-  void Commit() {
-    Save();
-    while (core_.consensus.NextCommitted() != nullptr) {
-      core_.replica.ApplyNext(core_.consensus);
-    }
-  }
+  static NodeId Id(int member);
+  static Address At(int member);
+  static Origin StreamFrom(int member);
+  static MemberFact Fact(int member, MemberState state = MemberState::kAlive);
+  static std::vector<Voter> Voters(const Numbers& members);
+  // Of this release.
+  static Profile Announced(Profile profile = {});
+
+  PartTest();
+  ~PartTest() override;
+
+  SlowInstant now() const { return core_.now.slow; }
+  void Pass(absl::Duration time);
+
+  // The members introduce themselves, which proves that they exist.
+  void Meet(const Numbers& members, const Profile& profile = Announced());
+  void Announce(int member, const Profile& profile);
+  // By gossip. Only a member that is not known yet counts as failed at once.
+  void HearOf(const MemberFact& fact);
+
+  void Join();
+  // Bootstraps a cluster in which `others` vote too, and leads it.
+  void Lead(const Numbers& others = {}, Configuration configuration = {});
+  // Receives a committed log from member 2.
+  void Follow(const Numbers& voters, Configuration configuration = {});
+  void LoseLeader() { core_.consensus.NoteEnded(now(), kOther); }
+  void Receive(int from, const ConsensusMessage& message);
+  void OpenSessionOf(NodeId node, absl::Duration ttl);
+  void OpenOwnSession(FencingToken last_token = {});
+  void Save();
+  // Saves the log, has `answering_` acknowledge it, and applies it.
+  void Commit();
+  void Apply(const std::vector<LockCommand>& commands);
+  // Passes time with heartbeats and commits. Their messages are dropped.
+  void Replicate(absl::Duration time);
+
   // Empties the outbox, and returns its messages of one type.
   template <typename Kind>
   std::vector<Kind> TakeSent() {
@@ -68,11 +73,31 @@ class PartTest : public testing::Test {
     core_.out.sends.clear();
     return sent;
   }
+  // The same, but returns their receivers, such as "2 3".
+  template <typename Kind>
+  std::string TakeReceivers() {
+    return TakeReceivers(
+        [](const Message& sent) { return std::holds_alternative<Kind>(sent); });
+  }
+  template <typename Kind>
+  std::vector<Kind> Observed() const {
+    std::vector<Kind> found;
+    for (const Observation& observation : observations_) {
+      if (const auto* one = std::get_if<Kind>(&observation))
+        found.push_back(*one);
+    }
+    return found;
+  }
 
-  NodeCore core_{
-      {.name = "n1", .address = At(1)},
-      {SlowInstant() + absl::Hours(1), FastInstant() + absl::Hours(1)},
-      {.node = kSelf}};
+  NodeCore core_;
+  Numbers answering_;  // Lead() sets it
+
+ private:
+  std::string TakeReceivers(bool (*is_of_kind)(const Message&));
+  void Note(absl::string_view) override {}
+  void Observe(const Observation& observation) override;
+
+  std::vector<Observation> observations_;
 };
 
 }  // namespace cachalot
