@@ -41,5 +41,67 @@ TEST_F(LossRecoveryTest, BelievesAnEndOnlyWithoutALeader) {
   EXPECT_EQ(weigh(), LossRecovery::Loss::kNotKnown);
 }
 
+TEST_F(LossRecoveryTest, AsksLiveMembersInTurnAndFoundersEachTime) {
+  const auto ask = [this] {
+    recovery_.AskForFormerVotes(core_, metadata_, monitor_);
+    return TakeReceivers<PushPull>();
+  };
+  Join();
+  Meet({2, 3, 40, 80});
+  for (int n = 4; n < 80; ++n) {
+    if (n != 40) HearOf(Fact(n, MemberState::kFailed));
+  }
+  EXPECT_EQ(ask(), "") << "no loss is known";
+  core_.options.on_majority_loss = OnMajorityLoss::kRecover;
+  core_.options.founders = {"n1", "n2"};
+  EXPECT_EQ(ask(), "2 3");
+  EXPECT_EQ(ask(), "");
+  Pass(absl::Seconds(2));
+  EXPECT_EQ(ask(), "2 40");
+  Pass(absl::Seconds(2));
+  EXPECT_EQ(ask(), "2 3 80");
+  Pass(absl::Seconds(2));
+  recovery_.AskForFormerVotes(core_, metadata_, monitor_);
+  EXPECT_FALSE(TakeSent<PushPull>().at(0).is_reply);
+  Pass(absl::Seconds(2));
+  core_.phase = Phase::kLeaving;
+  EXPECT_EQ(ask(), "");
+  EXPECT_EQ(Find(), Recovery::kLeaving);
+}
+
+TEST_F(LossRecoveryTest, GivesUpOnlyAClusterInWhichItHasTakenPart) {
+  Follow({1, 2, 3});
+  bootstrap_.ComeBackToCluster(core_, metadata_, monitor_);
+  LoseLeader();
+  const auto is_hopeless = [this] {
+    return recovery_.WeighVotes(
+               core_, metadata_, monitor_, bootstrap_, Id(9),
+               {.sought = kCluster, .votes = {.ids = {Id(2), Id(3)}}}) ==
+           LossRecovery::Loss::kHopeless;
+  };
+  EXPECT_FALSE(is_hopeless());
+  metadata_.NoteMemory(core_, /*founders=*/0);
+  EXPECT_TRUE(is_hopeless());
+  core_.phase = Phase::kLeaving;
+  EXPECT_FALSE(is_hopeless());
+}
+
+TEST_F(LossRecoveryTest, AnUnprovenLossAssumesTheLongestLease) {
+  core_.options.on_majority_loss = OnMajorityLoss::kRecover;
+  core_.options.founders = {"n1", "n2", "n3"};
+  recovery_ = LossRecovery(core_);
+  metadata_.mutable_memory().GoTo(kCluster);
+  for (const bool is_led : {true, false}) {
+    for (int second = 0; second < 90; ++second) {
+      Pass(absl::Seconds(1));
+      recovery_.HearSurvivor(core_, kOther,
+                             {.is_led = is_led, .members = {Fact(2)}});
+      recovery_.RecoverWithoutOrder(core_, metadata_, monitor_, bootstrap_);
+    }
+    EXPECT_EQ(metadata_.memory().is_lost, !is_led);
+  }
+  EXPECT_EQ(metadata_.FindSessionTtlMax(core_), limits::ValidityMax());
+}
+
 }  // namespace
 }  // namespace cachalot

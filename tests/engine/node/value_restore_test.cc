@@ -1,0 +1,134 @@
+#include "engine/lifecycle/value_restore.h"
+
+#include <utility>
+
+#include "gtest/gtest.h"
+#include "tests/engine/node/part_test.h"
+
+namespace cachalot {
+namespace {
+
+class ValueRestoreTest : public PartTest {
+ protected:
+  using enum Backup::Use;
+  ValueRestoreTest() {
+    core_.options.memory.emplace();
+    core_.options.keeps_log = true;
+    core_.identity.quarantine = absl::Minutes(1);
+  }
+  void Keep(Backup::Use use, KeptValues values = {{"a", "1"}, {"b", "2"}},
+            ClusterId from = kForeign) {
+    Boxed<Backup> backup;
+    backup.Make() = {{.cluster = from}, std::move(values), use};
+    restore_ = ValueRestore(std::move(backup));
+  }
+  // Whether a step proposes a part.
+  bool Sends() {
+    const LogIndex before = core_.consensus.last_index();
+    restore_.Fire(core_, metadata_, router_);
+    router_.FlushRequests(core_);
+    return core_.consensus.last_index() > before;
+  }
+  StateChange NextSave() {
+    StateChange change;
+    metadata_.AddTo(core_, change);
+    restore_.AddTo(change);
+    return change;
+  }
+
+  Metadata metadata_{core_};
+  RequestRouter router_{now()};
+  ValueRestore restore_;
+};
+
+TEST_F(ValueRestoreTest, SendsEachPartOnceUnlessItSeemsLost) {
+  core_.options.consensus.portions.entry_bytes = 1;
+  Lead({}, {.features = kAllFeatures});
+  Keep(kOrdered);
+  for (int part = 0; part < 3; ++part) {
+    EXPECT_TRUE(Sends());
+    EXPECT_FALSE(Sends());
+    EXPECT_EQ(restore_.NextDeadline(), now() + absl::Milliseconds(500));
+    Pass(absl::Milliseconds(500));
+    EXPECT_TRUE(Sends());
+    Commit();
+  }
+  EXPECT_FALSE(Sends());
+  const ValuesRestored report = Observed<ValuesRestored>().at(0);
+  EXPECT_TRUE(report.written == 2 && report.skipped == 0);
+  StateChange without_metadata;
+  restore_.AddTo(without_metadata);
+  EXPECT_TRUE(NextSave().restore != nullptr) << "an empty one deletes the file";
+  metadata_.Save(core_);
+  EXPECT_TRUE(NextSave().restore == nullptr);
+}
+
+TEST_F(ValueRestoreTest, SalvagedValuesLeaveAnOperatorsBackupAHeadStart) {
+  Lead({}, {.features = kAllFeatures});
+  Keep(kSalvaged);
+  EXPECT_FALSE(Sends());
+  Pass(absl::Seconds(3));
+  core_.phase = Phase::kLeaving;
+  EXPECT_FALSE(Sends());
+  core_.phase = Phase::kMember;
+  EXPECT_TRUE(Sends());
+  Keep(kOutdated);
+  EXPECT_FALSE(Sends());
+  Commit();
+  Keep(kSalvaged, {{"a", "other"}, {"b", "2"}});
+  EXPECT_FALSE(Sends());
+  EXPECT_EQ(NextSave().orphans.size(), 1);
+  EXPECT_TRUE(Observed<ValuesRestored>().empty());
+  Keep(kSalvaged);
+  Sends();
+  EXPECT_EQ(Observed<ValuesRestored>().at(0).written, 2);
+  Keep(kOrdered);
+  Sends();
+  EXPECT_EQ(Observed<ValuesRestored>().at(1).skipped, 2);
+}
+
+TEST_F(ValueRestoreTest, OnlyPastTicksOfJobsMoveToThePresent) {
+  Lead({}, {.features = kAllFeatures});
+  Pass(absl::Seconds(9));
+  KeptValues values = {{"cron/ancient", "1960-01-01T00:00:00+00:00"},
+                       {"cron/future", "2030-01-01T00:00:00+00:00"},
+                       {"cron/past", "1970-01-01T00:00:01+00:00"},
+                       {"cron/text", "yesterday"},
+                       {"other", "1970-01-01T00:00:01+00:00"}};
+  Keep(kOrdered, values);
+  Sends();
+  Commit();
+  values[2].second = "1970-01-01T00:00:09.001+00:00";
+  EXPECT_EQ(ValuesOf(core_.table()), values);
+}
+
+TEST_F(ValueRestoreTest, ValuesOfItsOwnClusterAreKeptUntilThatCommits) {
+  Join();
+  Keep(kSalvaged, {{"a", "1"}}, kCluster);
+  OpenOwnSession();
+  core_.served_by = kOther;
+  Sends();
+  EXPECT_TRUE(restore_.has_values());
+  Pass(absl::Seconds(10));
+  Sends();
+  EXPECT_FALSE(restore_.has_values());
+  EXPECT_TRUE(NextSave().orphans.empty());
+}
+
+TEST_F(ValueRestoreTest, AnOldCopyThatHasServedAloneIsLeftToTheOperator) {
+  restore_.KeepOwnValues(core_, metadata_, kOrdered);
+  Lead({}, {.features = kAllFeatures});
+  restore_.KeepOwnValues(core_, metadata_, kSalvaged);
+  EXPECT_TRUE(metadata_.is_saved()) << "there was nothing to keep";
+  Apply({RestoreValues{.source = 1, .total = 1, .values = {{"a", "1"}}}});
+  restore_.KeepOwnValues(core_, metadata_, kOutdated);
+  EXPECT_EQ(NextSave().orphans.size(), 1);
+  core_.options.keeps_log = false;
+  restore_.KeepOwnValues(core_, metadata_, kSalvaged);
+  EXPECT_FALSE(restore_.has_values());
+  restore_.KeepOwnValues(core_, metadata_, kOrdered);
+  EXPECT_TRUE(restore_.has_values());
+}
+
+}  // namespace
+}  // namespace cachalot
