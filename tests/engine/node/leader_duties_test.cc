@@ -1,5 +1,6 @@
 #include "engine/core/leader_duties.h"
 
+#include "engine/core/upgrade.h"
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"
 
@@ -8,6 +9,12 @@ namespace {
 
 class LeaderDutiesTest : public PartTest {
  protected:
+  const Configuration& Review() {
+    Replicate(absl::Milliseconds(200));
+    duties_.ReviewVoters(core_);
+    return core_.consensus.configuration();
+  }
+
   size_t SessionsAfter(absl::Duration time) {
     Pass(time);
     duties_.ProposeExpiry(core_);
@@ -40,6 +47,121 @@ TEST_F(LeaderDutiesTest, AFollowerRedirectsALeaver) {
   Join();
   duties_.OnLeaveIntent(core_, kOther, {});
   EXPECT_EQ(TakeSent<Redirect>().size(), 1);
+}
+
+TEST_F(LeaderDutiesTest, ProposesOneSmallEntryOfExpiriesAtATime) {
+  core_.options.consensus.portions.entry_bytes = 160;
+  Lead();
+  for (int n = 2; n < 7; ++n) OpenSessionOf(Id(n), absl::Seconds(5));
+  Commit();
+  Pass(absl::Seconds(6));
+  duties_.ProposeExpiry(core_);
+  EXPECT_EQ(SessionsAfter(absl::ZeroDuration()), 3);
+  ASSERT_EQ(Observed<ExpiryProposed>().size(), 1);
+  EXPECT_EQ(Observed<ExpiryProposed>()[0].sessions.size(), 2);
+  OpenSessionOf(Id(9), absl::Seconds(5));
+  Save();
+  EXPECT_EQ(SessionsAfter(absl::ZeroDuration()), 4) << "it applies first";
+}
+
+TEST_F(LeaderDutiesTest, AVoterThatHasMovedGetsItsNewAddressInTheLog) {
+  Lead({2, 3}, {.features = kAllFeatures});
+  HearOf({kOther, At(9)});
+  EXPECT_EQ(Review().voters[1].address, At(2)) << "hearsay does not count";
+  core_.membership.NoteSpeaker(now(), kOther, StreamFrom(9));
+  duties_.NoteStall(core_, absl::Seconds(1));
+  EXPECT_EQ(Review().voters[1].address, At(2)) << "it reads its messages first";
+  EXPECT_TRUE(duties_.NextDeadline(core_) > now());
+  EXPECT_EQ(Review().voters[1].address, At(9));
+}
+
+TEST_F(LeaderDutiesTest, AVoteGoesOnlyToMembersThatAnswerAfterTheIntent) {
+  Meet({2, 3, 4, 5});
+  core_.options.consensus.voters_max = 3;
+  Lead({2, 3}, {.features = kAllFeatures});
+  answering_ = {2, 3, 4};
+  Review();
+  Review();
+  duties_.OnLeaveIntent(core_, Id(6), {});
+  EXPECT_EQ(TakeReceivers<Append>(), "") << "that member has no vote";
+  duties_.OnLeaveIntent(core_, kSelf, {});
+  EXPECT_EQ(TakeReceivers<Append>(), "2 3 4");
+  EXPECT_EQ(duties_.NextDeadline(core_), now());
+  duties_.ReviewVoters(core_);
+  EXPECT_FALSE(core_.consensus.configuration().IsJoint());
+  EXPECT_EQ(TakeReceivers<Gossip>(), "");
+  EXPECT_TRUE(Review().voters == Voters({2, 3, 4}));
+  EXPECT_EQ(TakeSent<Gossip>().at(2).facts.at(0).id, Id(5));
+}
+
+TEST_F(LeaderDutiesTest, ForgetsALeaverThatStopsAsking) {
+  Lead();
+  duties_.OnLeaveIntent(core_, kOther, {});
+  Pass(absl::Seconds(4));
+  Review();
+  EXPECT_FALSE(core_.consensus.HasLeavers());
+}
+
+TEST_F(LeaderDutiesTest, OnlyAFounderWithMetadataLiftsTheValidityLimit) {
+  Lead({}, {.features = kAllFeatures, .validity_max = absl::Seconds(10)});
+  core_.options.memory.emplace();
+  EXPECT_EQ(Review().validity_max, absl::Seconds(10));
+  core_.options.is_own_seed = true;
+  core_.options.memory.reset();
+  EXPECT_EQ(Review().validity_max, absl::Seconds(10));
+  core_.options.memory.emplace();
+  EXPECT_EQ(Review().validity_max, limits::ValidityMax());
+  core_.options.validity_max = absl::Seconds(20);
+  EXPECT_EQ(Review().validity_max, limits::ValidityMax());
+}
+
+TEST_F(LeaderDutiesTest, ANewClusterEnablesWhatAllCopiesOfItsLogCanRead) {
+  Meet({2});
+  Lead({2, 3}, {.is_new = true});
+  EXPECT_EQ(Review().features, 0) << "one voter's release is unknown";
+  EXPECT_EQ(FindUpgradeStatus(core_, true).state,
+            UpgradeStatus::State::kUnknown);
+  Meet({3});
+  Meet({4}, Announced({.features = kFeaturesOfRelease091}));
+  EXPECT_EQ(Review().features, kFeaturesOfRelease091);
+}
+
+TEST_F(LeaderDutiesTest, ASuccessorDoesNotWaitForItsLearners) {
+  core_.identity.quarantine = absl::Minutes(1);
+  Meet({2}, Announced({.features = kFeaturesOfRelease091}));
+  Lead();
+  EXPECT_EQ(Review().features, kAllFeatures);
+}
+
+TEST_F(LeaderDutiesTest, AnUpgradeWaitsForOlderMembersAndSilentVoters) {
+  const Profile older = Announced({.features = kFeaturesOfRelease0100});
+  core_.options.finalize_after = absl::Seconds(1);
+  Meet({2, 3});
+  Lead({2, 3}, {.features = older.features});
+  EXPECT_TRUE(Review().finalize_at != ClusterTime());
+  Meet({4}, older);
+  EXPECT_TRUE(Review().finalize_at == ClusterTime());
+  HearOf(Fact(4, MemberState::kLeft));
+  Review();
+  answering_ = {2};
+  Replicate(absl::Seconds(2));
+  EXPECT_EQ(Review().features, older.features);
+  answering_ = {2, 3};
+  EXPECT_EQ(Review().features, kAllFeatures);
+  EXPECT_TRUE(core_.consensus.configuration().finalize_at == ClusterTime());
+}
+
+TEST_F(LeaderDutiesTest, TheUpgradeStatusOfALargeClusterListsVotersFirst) {
+  for (int n = 10; n <= 60; ++n)
+    Meet({n}, Announced({.features = kFeaturesOfRelease0100}));
+  HearOf(Fact(10, MemberState::kLeft));
+  Lead({12, 60});
+  const UpgradeStatus status = FindUpgradeStatus(core_, false);
+  ASSERT_EQ(status.members.size(), UpgradeStatus::kMembersMax);
+  ASSERT_EQ(status.older.size(), UpgradeStatus::kMembersMax);
+  EXPECT_EQ(status.members[2].name + status.members[3].name, "n60n11");
+  EXPECT_EQ(status.older[0] + status.older[2], "n11n13");
+  EXPECT_EQ(status.state, UpgradeStatus::State::kUnknown);
 }
 
 }  // namespace

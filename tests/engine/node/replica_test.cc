@@ -78,5 +78,37 @@ TEST_F(ReplicaTest, AHalfDecodedSnapshotIsNotInstalledAsTheNextOne) {
   EXPECT_FALSE(replica.table().Find("old", ClusterTime()).has_value());
 }
 
+TEST_F(ReplicaTest, PausesBetweenTheSlicesOfATable) {
+  core_.options.consensus.portions.locks_per_slice = 1;
+  Replica replica(core_.options);
+  Receive(2, SnapshotWith("a", LogIndex(1)));
+  for (int step = 0; step < 9; ++step)
+    EXPECT_FALSE(replica.TakeSnapshot(now(), core_.consensus, core_.out));
+  Replica interrupted = replica;
+  Pass(absl::Milliseconds(1));
+  ASSERT_TRUE(replica.TakeSnapshot(now(), core_.consensus, core_.out));
+  EXPECT_EQ(replica.NextDeadline(), kNever);
+  for (Replica* const cleared : {&replica, &interrupted}) {
+    cleared->Clear(now());
+    for (int step = 0; step < 9; ++step) cleared->DestroyOldTables(now());
+    EXPECT_EQ(cleared->NextDeadline(), now() + absl::Milliseconds(1));
+    for (int step = 0; step < 9; ++step) {
+      Pass(absl::Milliseconds(1));
+      cleared->DestroyOldTables(now());
+    }
+    EXPECT_EQ(cleared->NextDeadline(), kNever);
+  }
+}
+
+TEST_F(ReplicaTest, ADamagedSnapshotMakesRoomForTheNextOne) {
+  SnapshotChunk damaged = SnapshotWith("a", LogIndex(1));
+  damaged.bytes.assign(damaged.total, 'x');
+  Receive(2, damaged);
+  Receive(2, SnapshotWith("a", LogIndex(2)));  // ignored meanwhile
+  EXPECT_FALSE(core_.replica.TakeSnapshot(now(), core_.consensus, core_.out));
+  Receive(2, SnapshotWith("a", LogIndex(1)));
+  EXPECT_TRUE(core_.replica.TakeSnapshot(now(), core_.consensus, core_.out));
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -8,6 +8,17 @@ namespace {
 
 class SenderTest : public PartTest {
  protected:
+  Envelope Wrap(const Message& message,
+                Outgoing::Channel channel = Outgoing::Channel::kStream) {
+    core_.out.Send({kOther, At(2), channel, message});
+    sender_.Emit(core_, witness_, actions_);
+    const auto* const frame = std::get_if<SendFrame>(&actions_.back());
+    return Decode(frame != nullptr
+                      ? frame->bytes
+                      : std::get<SendDatagram>(actions_.back()).bytes)
+        .value();
+  }
+
   Sender sender_{core_.options};
   Witness witness_;
   Actions actions_;
@@ -31,6 +42,50 @@ TEST_F(SenderTest, CountsAMessageWithoutAnAddress) {
   sender_.Emit(core_, witness_, actions_);
   EXPECT_TRUE(actions_.empty());
   EXPECT_EQ(core_.stats.unroutable, 1);
+}
+
+TEST_F(SenderTest, AHungDiskWithholdsTheFirstAndLastOfEqualPromises) {
+  for (const int to : {3, 2, 2, 2, 2, 3}) {
+    core_.out.Send({.to = Id(to),
+                    .address = At(to),
+                    .message = AppendReply{.accepted = true},
+                    .after = SaveId(1)});
+  }
+  sender_.Emit(core_, witness_, actions_);
+  sender_.Release(core_, witness_, actions_, SaveId(1));
+  EXPECT_EQ(actions_.size(), 4);
+}
+
+TEST_F(SenderTest, TheLogNamesTheFeaturesThatItNeeds) {
+  Lead({}, {.features = kAllFeatures});
+  EXPECT_EQ(Wrap(Append()).needs, kAllFeatures);
+  EXPECT_EQ(
+      Wrap(SnapshotChunk{.configuration = core_.consensus.configuration()})
+          .needs,
+      kAllFeatures);
+  EXPECT_EQ(Wrap(Ping()).needs, 0);
+}
+
+TEST_F(SenderTest, FrequentAndFullMessagesOmitWhatOthersCarry) {
+  core_.profile.zone = "east";
+  core_.token_lead = 500;
+  const Envelope rare = Wrap(Ping());
+  EXPECT_TRUE(rare.profile == core_.profile);
+  EXPECT_EQ(rare.token_clock, FencingToken(501));
+  EXPECT_EQ(Wrap(Append()).profile.release, 0);
+  const Envelope full = Wrap(PingRequest(), Outgoing::Channel::kDatagram);
+  EXPECT_TRUE(full.profile.release == 0 && full.profile.zone.empty());
+
+  const auto hear = [this](const Envelope& envelope, bool on_stream) {
+    core_.roster.Hear(envelope, on_stream, [](NodeId) { return true; });
+    return *core_.roster.Find(kSelf);
+  };
+  hear(rare, /*on_stream=*/true);
+  EXPECT_TRUE(hear(full, /*on_stream=*/false) == core_.profile);
+  // It was rolled back to 0.9.0, which announces no profile.
+  const Envelope old = {.from = kSelf, .from_promised = {Term(1)}};
+  EXPECT_TRUE(hear(old, /*on_stream=*/false) == core_.profile);
+  EXPECT_TRUE(hear(old, /*on_stream=*/true) == Profile{.keeps_log = true});
 }
 
 }  // namespace
