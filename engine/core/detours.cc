@@ -47,8 +47,10 @@ bool Detours::Admit(SlowInstant now, const Parcel& parcel,
   const std::pair place(envelope.from_process, parcel.number);
   if (place <= peer.last) return false;
   peer.last = place;
-  peer.heard = now;
-  if (IsRequestToLeader(envelope.message)) peer.relay = parcel.relay;
+  const bool is_request = IsRequestToLeader(envelope.message);
+  if (is_request) peer.relay = parcel.relay;
+  // A later answer must not make an old request look recent to FindRelayed().
+  if (is_request || peer.relay.IsNone()) peer.heard = now;
   return true;
 }
 
