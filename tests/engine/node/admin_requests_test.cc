@@ -8,6 +8,17 @@ namespace {
 
 class AdminRequestsTest : public PartTest {
  protected:
+  ReadResult Await(Read order) {
+    admin_.AddOrder(core_, kOther, std::move(order));
+    for (int step = 0; step < 100; ++step) {
+      admin_.FireOrders(core_);
+      const std::vector<Replies> sent = TakeSent<Replies>();
+      if (!sent.empty()) return sent[0].reads.at(0);
+      Replicate(absl::Milliseconds(50));
+    }
+    return {.text = "no answer"};
+  }
+
   AdminRequests admin_;
 };
 
@@ -26,6 +37,56 @@ TEST_F(AdminRequestsTest, DropsAnOrderWhoseSenderHasGivenUp) {
   admin_.FireOrders(core_);
   EXPECT_TRUE(TakeSent<Replies>().empty());
   EXPECT_EQ(admin_.NextDeadline(), SlowInstant::Never());
+}
+
+TEST_F(AdminRequestsTest, TakesEachOrderOnceAndOnlyAFewAtATime) {
+  Lead();
+  for (uint64_t copy = 0; copy < 100; ++copy) {
+    admin_.AddOrder(core_, kOther,
+                    {.number = copy / 2, .what = KickRequest{kSelf}});
+  }
+  admin_.FireOrders(core_);
+  EXPECT_EQ(TakeSent<Replies>().back().reads.at(0).number,
+            limits::kOrdersMax - 1);
+}
+
+TEST_F(AdminRequestsTest, SaysWhetherAFailedHandoverMayStillHappen) {
+  Meet({2, 3});
+  Lead({2, 3});
+  const Read order = {.what = TransferLeaderRequest{Id(3)}};
+  EXPECT_TRUE(Await(order).text.ends_with("remains the leader"));
+  EXPECT_EQ(core_.consensus.last_handover(), Term());
+  answering_ = {2};
+  EXPECT_TRUE(Await(order).text.ends_with("may yet be replaced"));
+  EXPECT_TRUE(Await(order).text.ends_with("does not answer the leader"));
+}
+
+TEST_F(AdminRequestsTest, AKickWaitsForFreshAnswersOfTheRemainingVoters) {
+  Meet({2, 3, 4});
+  Lead({2, 3});
+  answering_ = {};
+  admin_.AddOrder(core_, kOther, {.what = KickRequest{Id(4)}});
+  admin_.FireOrders(core_);
+  Pass(absl::Seconds(1));
+  admin_.FireOrders(core_);
+  EXPECT_EQ(TakeSent<Replies>().at(0).reads.at(0).outcome, Outcome::kRefused);
+  EXPECT_FALSE(core_.consensus.configuration().HasKicked(Id(4)));
+}
+
+TEST_F(AdminRequestsTest, AKickSaysHowLongTheLocksMayLast) {
+  Meet({4});
+  Lead();
+  OpenSessionOf(Id(4), absl::Seconds(10));
+  const ReadResult result = Await({.what = KickRequest{Id(4)}});
+  EXPECT_EQ(result.members.at(0).name, "n4");
+  EXPECT_EQ(result.remaining, absl::Milliseconds(9700));
+}
+
+TEST_F(AdminRequestsTest, AnOlderLeaderDoesNotFinalizeAnUpgrade) {
+  core_.options.features = kFeaturesOfRelease0100;
+  Lead();
+  EXPECT_TRUE(Await({.what = FinalizeUpgradeRequest()})
+                  .text.ends_with("upgrade them first: n1"));
 }
 
 }  // namespace

@@ -35,5 +35,31 @@ TEST_F(ReadQueueTest, TheFingerprintCoversAWaitingRead) {
   EXPECT_EQ(FingerprintOf(queue_), FingerprintOf(ReadQueue(queue_)));
 }
 
+TEST_F(ReadQueueTest, ManyReadsAndWatchesAreSpreadOverTurns) {
+  constexpr uint64_t kMany = 4 * limits::kWatchesPerNodeMax + 1;
+  Lead();
+  const WatchRequest watch = {.key = "k",
+                              .from = {kCluster, core_.replica.history().end()},
+                              .wait = absl::Seconds(1)};
+  for (uint64_t number = 0; number < kMany; ++number)
+    queue_.AddRead(core_, kOther, {number, watch});
+  Commit();
+  const auto turns = [this] {
+    int count = 0;
+    do {
+      core_.turn = Turn();
+      queue_.AnswerReads(core_);
+    } while (++count < 100 && core_.turn.next != kNever);
+    return count;
+  };
+  EXPECT_GT(turns(), 1);
+  const ReadResult refused = TakeSent<Replies>().at(0).reads.at(0);
+  EXPECT_EQ(refused.outcome, Outcome::kBusy);
+  EXPECT_TRUE(refused.text.starts_with("too many watches"));
+  Pass(watch.wait);
+  EXPECT_GT(turns(), 1);
+  EXPECT_EQ(TakeSent<Replies>().size(), kMany - 1);
+}
+
 }  // namespace
 }  // namespace cachalot
