@@ -48,7 +48,10 @@ class LeaseHolderTest : public testing::Test {
     for (AnswerRequest& answer : out.answers) {
       EXPECT_TRUE(answers_.emplace(answer.request, answer.answer).second);
     }
-    for (const LeaseNotice& notice : out.notices) told_ = notice.change;
+    for (const LeaseNotice& notice : out.notices) {
+      told_ = notice.change;
+      notices_.push_back(notice);
+    }
     for (auto& [link, request] : out.sends) {
       if (!request.is_greeting) {
         sent_.push_back({link, std::move(request)});
@@ -111,6 +114,21 @@ class LeaseHolderTest : public testing::Test {
     Answer(Last(kRenewMany),
            {.leases = {{.outcome = Outcome::kOk, .belief = promise}}});
   }
+  void Hold() {
+    Ask();
+    Grant(Last(kAcquire));
+  }
+  void Fail(LocalOperation operation, Outcome outcome) {
+    Answer(Last(operation), {.answer = {.outcome = outcome, .text = "why"}});
+  }
+  void Notify(LeaseReport notice) {
+    notice.token = token_;
+    Answer(Last(kAwaitNotices),
+           {.answer = {.outcome = Outcome::kOk}, .leases = {notice}});
+  }
+  Outcome OutcomeOf(uint64_t number) const {
+    return answers_.at(RequestId(number)).outcome;
+  }
   void Disconnect() {
     holder_.OnDisconnected(now_, holder_.chooser().active()->id, "gone");
     Turn();
@@ -129,6 +147,7 @@ class LeaseHolderTest : public testing::Test {
   std::vector<Seen> sent_;
   std::map<RequestId, cachalot::Answer> answers_;
   NotifyHolder told_;
+  std::vector<LeaseNotice> notices_;
   LeaseHolder holder_{{.agents = 2, .secret = 7}};
 };
 
@@ -166,8 +185,7 @@ TEST_F(LeaseHolderTest, ALongLeaseBeginsWithAMinute) {
 }
 
 TEST_F(LeaseHolderTest, ALockMovesWithWhatIsLeftOfItsLease) {
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   Pass(absl::Seconds(10));
   Disconnect();
   EXPECT_EQ(agent(), 1);
@@ -216,8 +234,7 @@ TEST_F(LeaseHolderTest, ItStaysWithItsCluster) {
 TEST_F(LeaseHolderTest, ALockDoesNotMoveBeforeItsClusterIsKnown) {
   greetings_[0].cluster = ClusterId();
   down_ = {1};
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   down_.clear();
   Pass(absl::Seconds(1));
   EXPECT_EQ(agent(), 0);
@@ -250,8 +267,7 @@ TEST_F(LeaseHolderTest, AnAgentOfTheFirstReleaseIsTrustedForSecondsOnly) {
 }
 
 TEST_F(LeaseHolderTest, ARevokedLockIsReleasedOnlyByItsApplication) {
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   Answer(Last(kAwaitNotices), {.answer = {.outcome = Outcome::kOk},
                                .leases = {{.token = token_,
                                            .outcome = Outcome::kOk,
@@ -297,8 +313,7 @@ TEST_F(LeaseHolderTest,
 }
 
 TEST_F(LeaseHolderTest, AReleaseGoesOnAfterItsAnswer) {
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   down_ = {0, 1};
   Disconnect();
   Submit(2, ReleaseRequest{"key", token_});
@@ -310,8 +325,7 @@ TEST_F(LeaseHolderTest, AReleaseGoesOnAfterItsAnswer) {
 }
 
 TEST_F(LeaseHolderTest, AWriteWithoutANumberIsNotRepeated) {
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   Submit(2, SetValueRequest{.key = "key", .token = token_, .value = "v"});
   Disconnect();
   EXPECT_EQ(answers_.at(RequestId(2)).outcome, Outcome::kUnknown);
@@ -320,8 +334,7 @@ TEST_F(LeaseHolderTest, AWriteWithoutANumberIsNotRepeated) {
 
 TEST_F(LeaseHolderTest, AWriteIsRepeatedUnderItsNumberOnceTheLockHasMoved) {
   orders_writes_ = true;
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   Submit(2, SetValueRequest{.key = "key", .token = token_, .value = "v"});
   Disconnect();
   EXPECT_EQ(Count(kSetValue), 1);
@@ -355,8 +368,7 @@ TEST_F(LeaseHolderTest, ManyLocksCostNoPollingAndMoveInBatches) {
 
 TEST_F(LeaseHolderTest, AJobHasNearlyAWholeLeaseLeftAtAnyTime) {
   holder_ = LeaseHolder({.agents = 2, .role = HolderRole::kJob});
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   for (int i = 0; i < 10; ++i) {
     Pass(absl::Milliseconds(500));
     Confirm(kLease);
@@ -365,8 +377,7 @@ TEST_F(LeaseHolderTest, AJobHasNearlyAWholeLeaseLeftAtAnyTime) {
 }
 
 TEST_F(LeaseHolderTest, AClosedHolderEndsAlthoughItsAgentNeverAnswers) {
-  Ask();
-  Grant(Last(kAcquire));
+  Hold();
   holder_.Close(now_, LossReason::kClosed);
   Turn();
   EXPECT_FALSE(holder_.is_idle());
@@ -435,6 +446,238 @@ TEST_F(LeaseHolderTest, AGrantCannotBeUsedBeforeItIsHandedOut) {
   Grant(Last(kAcquire));
   Submit(2, SetValueRequest{"key", token_, "x"});
   EXPECT_EQ(answers_.at(RequestId(2)).outcome, Outcome::kNotHeld);
+}
+
+TEST_F(LeaseHolderTest, ARevocationTellsWhyAndByWhenToStop) {
+  Hold();
+  Notify({.outcome = Outcome::kOk,
+          .text = "words",
+          .loss = LossReason::kLeft,
+          .loss_text = "reason"});
+  ASSERT_EQ(notices_.size(), 1);
+  EXPECT_EQ(notices_[0].words + told_.text, "wordsreason");
+  EXPECT_EQ(Last(kRenewMany).request.leases.at(0).ttl, absl::ZeroDuration())
+      << "it only checks";
+  Confirm(absl::Seconds(3));
+  EXPECT_EQ(notices_.back().stop_by, now_ + absl::Seconds(3));
+  Submit(2, RenewRequest{"key", token_, kLease});
+  EXPECT_EQ(OutcomeOf(2), Outcome::kNotHeld);
+  Notify({.outcome = Outcome::kNotHeld});
+  EXPECT_TRUE(notices_.back().is_gone);
+  Disconnect();
+  Pass(kLease);
+  EXPECT_EQ(Count(kRenewMany), 1);
+  EXPECT_TRUE(told_.belief == Belief::kLost &&
+              told_.reason == LossReason::kLeft);
+}
+
+TEST_F(LeaseHolderTest, ALockThatAnotherClientReleasedEndsAtOnce) {
+  Hold();
+  Notify({.outcome = Outcome::kOk, .loss = LossReason::kLeft});
+  Notify({.outcome = Outcome::kNotHeld, .loss = LossReason::kReleased});
+  EXPECT_EQ(told_.reason, LossReason::kReleased);
+  EXPECT_TRUE(holder_.is_idle());
+}
+
+TEST_F(LeaseHolderTest, ValidityNeitherShrinksNorResumesAfterItsEnd) {
+  Hold();
+  const FastInstant end = now_ + kLease;
+  Submit(2, RenewRequest{"key", token_, absl::Hours(1)});
+  Confirm(absl::Seconds(1));
+  EXPECT_EQ(answers_.at(RequestId(2)).lease_end, end);
+  Submit(3, RenewRequest{"key", token_, absl::Hours(1)});
+  now_ = end;
+  Confirm(absl::Minutes(1));
+  EXPECT_EQ(OutcomeOf(3), Outcome::kNotHeld);
+  EXPECT_EQ(told_.belief, Belief::kLost);
+}
+
+TEST_F(LeaseHolderTest, ALockIsSuspectInTheLastThirdOfItsLatestLease) {
+  Hold();
+  Submit(2, RenewRequest{"key", token_, 2 * kLease});
+  Confirm(2 * kLease);
+  Pass(absl::Seconds(39));
+  EXPECT_EQ(told_.belief, Belief::kHeld);
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(told_.belief, Belief::kSuspect);
+}
+
+TEST_F(LeaseHolderTest, RenewalsThatStallMakeItTryAnotherAgent) {
+  Hold();
+  Submit(2, RenewRequest{"key", token_, kLease});
+  Confirm(kLease);
+  Pass(absl::Seconds(3));
+  EXPECT_EQ(agents_.size(), 1);
+  Submit(3, RenewRequest{"key", token_, kLease});
+  Pass(absl::Seconds(3));
+  EXPECT_EQ(agents_.size(), 2);
+  Submit(4, ReleaseRequest{"key", token_});
+  Pass(absl::Seconds(9));
+  EXPECT_EQ(agents_.size(), 2) << "it has nothing left to renew";
+}
+
+TEST_F(LeaseHolderTest, AShortLeaseMakesItImpatient) {
+  Ask();
+  Grant(Last(kAcquire), absl::Seconds(1));
+  Pass(absl::Milliseconds(600));
+  EXPECT_EQ(agent(), 1);
+}
+
+TEST_F(LeaseHolderTest, AFailedMoveIsRepeatedAfterAPauseAndWritesWaitForIt) {
+  Hold();
+  Submit(2, SetValueRequest{"key", token_, "v"});
+  Fail(kSetValue, Outcome::kUnavailable);
+  Fail(kRenewMany, Outcome::kBusy);
+  EXPECT_EQ(Count(kRenewMany), 1);
+  Pass(absl::Milliseconds(50));
+  EXPECT_EQ(Count(kRenewMany), 2);
+  EXPECT_EQ(Count(kSetValue), 1);
+  Confirm(kLease);
+  Submit(3, SetValueRequest{"key", token_, "later"});
+  Pass(absl::Milliseconds(50));
+  EXPECT_EQ(Last(kSetValue).request.value, "later");
+  EXPECT_EQ(OutcomeOf(2), Outcome::kUnavailable) << "it must not overtake";
+}
+
+TEST_F(LeaseHolderTest, AnAnswerAllowsForWhatAnEarlierCopyMayHaveDone) {
+  using enum Outcome;
+  const struct {
+    Outcome first, second, told;
+  } cases[] = {{kUnknown, kNotHeld, kOk},
+               {kBusy, kNotHeld, kNotHeld},
+               {kUnknown, kInvalid, kUnknown}};
+  for (const auto& [first, second, told] : cases) {
+    answers_.clear();
+    Hold();
+    Submit(2, ReleaseRequest{"key", token_});
+    Fail(kRelease, first);
+    Pass(absl::Milliseconds(50));
+    Fail(kRelease, second);
+    EXPECT_EQ(OutcomeOf(2), told);
+  }
+}
+
+TEST_F(LeaseHolderTest, ATimeoutNamesTheLastRefusalOrTheLostConnection) {
+  Ask();
+  Submit(2, GetRequest{"key"});
+  Fail(kGet, Outcome::kUnavailable);
+  Pass(absl::Seconds(6));
+  EXPECT_EQ(OutcomeOf(1), Outcome::kUnknown);
+  EXPECT_EQ(answers_.at(kFirst).text, "no answer from the agent in time");
+  EXPECT_EQ(answers_.at(RequestId(2)).text, "why");
+  Submit(3, GetRequest{"key"});
+  Pass(absl::Seconds(3));
+  Fail(kGet, Outcome::kLeaving);
+  EXPECT_EQ(OutcomeOf(3), Outcome::kUnavailable) << "no time for another try";
+  Submit(4, GetRequest{"key"});
+  Fail(kGet, Outcome::kUnavailable);
+  down_ = {0, 1};
+  Disconnect();
+  Pass(absl::Seconds(6));
+  EXPECT_EQ(answers_.at(RequestId(4)).text, "gone; gone");
+}
+
+TEST_F(LeaseHolderTest, ClosingAwaitsOnlyWhatMayHaveAnEffectAndNotForLong) {
+  Hold();
+  Submit(2, SetValueRequest{"key", token_, "v"});
+  Submit(3, ReleaseRequest{"key", token_});
+  Submit(4, WatchRequest{.key = "key", .wait = kLease});
+  Submit(5, GetRequest{"key"});
+  holder_.Close(now_, LossReason::kClosed);
+  Submit(6, GetRequest{"key"});
+  EXPECT_EQ(answers_.size(), 4);
+  EXPECT_EQ(Count(kWithdraw), 1);
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(OutcomeOf(3), Outcome::kUnknown);
+  Pass(absl::Seconds(1));
+  EXPECT_TRUE(holder_.is_idle());
+}
+
+TEST_F(LeaseHolderTest, AGrantThatEndsBeforeItIsHandedOutIsRequestedAgain) {
+  Ask(kLease);
+  const Seen first = Last(kAcquire);
+  Pass(absl::Seconds(20));
+  Grant(first);
+  Confirm(absl::ZeroDuration());
+  Pass(absl::Milliseconds(50));
+  EXPECT_EQ(Count(kRenewMany), 2);
+  Answer(Last(kRenewMany), {.leases = {{.outcome = Outcome::kNotHeld}}});
+  EXPECT_TRUE(notices_.empty() && answers_.empty());
+  EXPECT_FALSE(Last(kRelease).request.is_lost);
+  EXPECT_NE(Last(kAcquire).request.idempotency_key,
+            first.request.idempotency_key);
+  EXPECT_EQ(Last(kAcquire).request.lock.wait, absl::Milliseconds(9950));
+}
+
+TEST_F(LeaseHolderTest, AGrantThatNobodyConfirmsIsGivenBack) {
+  down_ = {1};
+  Ask(absl::Hours(1));
+  Pass(absl::Seconds(20));
+  Grant(Last(kAcquire));
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(OutcomeOf(1), Outcome::kUnavailable);
+  EXPECT_EQ(Last(kRelease).request.token, token_);
+}
+
+TEST_F(LeaseHolderTest, AGrantAfterTheWithdrawalIsGivenBackAtAnyAgent) {
+  Ask(kLease);
+  holder_.Withdraw(now_, kFirst);
+  Grant(Last(kAcquire));
+  Disconnect();
+  EXPECT_EQ(agents_.at(Last(kRelease).link), 1);
+  EXPECT_EQ(Last(kRelease).request.token, token_);
+}
+
+TEST_F(LeaseHolderTest, ALockThatCannotMoveBindsItToItsAgentUntilTheRelease) {
+  for (const bool expires : {false, true}) {
+    answers_.clear();
+    Ask();
+    const size_t own = agent();
+    Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+    Disconnect();
+    expires ? Pass(kLease) : Submit(2, ReleaseRequest{"key", token_});
+    Disconnect();
+    EXPECT_EQ(agent(), own);
+    EXPECT_FALSE(Last(kRelease).request.is_portable);
+    Fail(kRelease, Outcome::kOk);
+    Disconnect();
+    EXPECT_NE(agent(), own);
+  }
+}
+
+TEST_F(LeaseHolderTest, AnOldAgentIsCheckedAndHasOneListenerForEachLock) {
+  greetings_[0].version = 0;
+  const AgentReply promise = {.answer = {.outcome = Outcome::kOk},
+                              .belief = kLease};
+  Ask();
+  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  Pass(absl::Milliseconds(20));
+  Answer(Last(kCheck), promise);
+  Pass(absl::Milliseconds(500));
+  EXPECT_EQ(Count(kCheck), 1);
+  Submit(2, RenewRequest{"key", token_, kLease});
+  Fail(kRenew, Outcome::kOk);
+  EXPECT_EQ(Count(kCheck), 2) << "its renewals promise nothing";
+  Answer(Last(kCheck), promise);
+  Answer(Last(kAwaitRevocation),
+         {.answer = {.outcome = Outcome::kOk}, .loss = LossReason::kRevoked});
+  EXPECT_EQ(Count(kAwaitRevocation) + Count(kAwaitNotices), 1);
+  EXPECT_EQ(Count(kAwaitLoss), 1);
+  Submit(3, AcquireRequest{"other", absl::Hours(1), kLease});
+  EXPECT_EQ(Last(kAcquire).request.lock.ttl, absl::Hours(1));
+  holder_.Withdraw(now_, RequestId(3));
+  Submit(4, ListMembersRequest());
+  EXPECT_EQ(Count(kRelease), 0) << "it knows no cancellations";
+  EXPECT_EQ(Count(kListMembers), 1);
+}
+
+TEST_F(LeaseHolderTest, AScriptLeavesItsLockToTheAgent) {
+  holder_ = LeaseHolder({.agents = 2, .role = HolderRole::kScript});
+  Hold();
+  const LocalRequest sent = Last(kAcquire).request;
+  EXPECT_TRUE(!sent.is_portable && sent.idempotency_key.empty());
+  EXPECT_EQ(sent_.size(), 1);
+  EXPECT_TRUE(holder_.is_idle());
 }
 
 }  // namespace

@@ -1,0 +1,204 @@
+#include "engine/holder/agent_chooser.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+
+namespace cachalot {
+namespace {
+
+// Rules H5 and H6 of engine/holder/README.md, with their times. Connections are
+// numbered from 1, and the test decides what becomes of each.
+class AgentChooserTest : public testing::Test {
+ protected:
+  static Greeting Agent(uint64_t member, bool is_ready = true) {
+    return {.version = kAgentProtocolVersion,
+            .member = {0, member},
+            .member_name = absl::StrCat("n", member),
+            .cluster = {0, 1},
+            .has_leader = is_ready,
+            .has_session = true};
+  }
+
+  // What the chooser does in so many milliseconds, such as "dial0@50
+  // greet1@60": the agent or the connection, and the time from now.
+  std::string Run(int milliseconds) {
+    const FastInstant start = now_;
+    const FastInstant end = now_ + absl::Milliseconds(milliseconds);
+    std::string log;
+    const auto note = [&](const char* action, uint64_t number) {
+      absl::StrAppend(&log, log.empty() ? "" : " ", action, number, "@",
+                      absl::ToInt64Milliseconds(now_ - start));
+    };
+    for (int turn = 0; turn < 1000 && now_ <= end; ++turn) {
+      chooser_.OnTime(now_, needs_, out_);
+      const HolderOutput out = std::exchange(out_, {});
+      for (const SendRequest& sent : out.sends)
+        note("greet", sent.link.value());
+      for (const LinkId link : out.closes) note("close", link.value());
+      for (const OpenLink& open : out.opens) {
+        note("dial", open.agent);
+        last_ = open.link;
+        if (refuses_) chooser_.OnDisconnected(now_, open.link, "refused");
+      }
+      if (out.opens.empty()) now_ = chooser_.NextDeadline();
+    }
+    now_ = end;
+    return log;
+  }
+  void Answer(LinkId link, const Greeting& greeting) {
+    AgentReply reply;
+    reply.greeting.Make() = greeting;
+    chooser_.OnGreeting(now_, link, reply, needs_, out_);
+  }
+  // The latest connection reaches this agent. Whether it is chosen.
+  bool Reach(const Greeting& greeting, const LinkFacts& facts = {}) {
+    Run(0);
+    chooser_.OnConnected(now_, last_, facts, out_);
+    out_.sends.clear();
+    Answer(last_, greeting);
+    return chooser_.active() != nullptr && chooser_.active()->id == last_;
+  }
+  void Drop() { chooser_.OnDisconnected(now_, chooser_.active()->id, "reset"); }
+
+  FastInstant now_ = FastInstant() + absl::Hours(1);
+  AgentChooser chooser_{2};
+  AgentChooser::Needs needs_;
+  HolderOutput out_;
+  LinkId last_;
+  bool refuses_ = false;
+};
+
+TEST_F(AgentChooserTest, PausesEverLongerBetweenRoundsOfRefusals) {
+  Reach(Agent(1));
+  Drop();
+  EXPECT_EQ(chooser_.problem(), "reset");
+  refuses_ = true;
+  EXPECT_EQ(Run(300),
+            "dial1@50 dial0@50 dial1@100 dial0@100 dial1@200 dial0@200");
+  EXPECT_TRUE(chooser_.is_unreachable());
+  EXPECT_EQ(chooser_.problem(), "refused; refused");
+  refuses_ = false;
+  Run(100);
+  Reach(Agent(2, /*is_ready=*/false));
+  EXPECT_FALSE(chooser_.has_settled()) << "the other one may be ready by now";
+  EXPECT_EQ(chooser_.problem(), "no answer from the agent");
+}
+
+TEST_F(AgentChooserTest, TriesEachAddressOfANameInOneRound) {
+  chooser_ = AgentChooser(1);
+  Reach(Agent(1), {.addresses = 3});
+  Drop();
+  refuses_ = true;
+  EXPECT_EQ(Run(99), "dial0@50 dial0@50 dial0@50");
+}
+
+TEST_F(AgentChooserTest, AttemptsThatHangOverlapAndGetEverMoreTime) {
+  chooser_ = AgentChooser(1);
+  EXPECT_EQ(Run(4000),
+            "dial0@0 dial0@400 dial0@800 close1@1600 dial0@1600 close2@3600 "
+            "dial0@3600");
+  Reach(Agent(1));
+  Drop();
+  EXPECT_EQ(
+      Run(1600),
+      "close3@0 close4@0 dial0@0 dial0@400 dial0@800 close6@1600 dial0@1600");
+}
+
+TEST_F(AgentChooserTest, ReplacesOnlyAnAgentThatStaysSilentWhileItIsNeeded) {
+  Reach(Agent(1));
+  EXPECT_EQ(Run(9000), "");
+  needs_.is_busy = true;
+  EXPECT_EQ(Run(500), "greet1@0");
+  chooser_.NoteHeard(now_, LinkId(1), /*is_leaving=*/false);
+  EXPECT_EQ(Run(1000), "dial1@1000");
+  Answer(LinkId(1), Agent(1));
+  EXPECT_EQ(Run(2500), "close2@0 greet1@500 dial0@2500")
+      << "a slow link gets more time";
+  EXPECT_TRUE(Reach(Agent(1, /*is_ready=*/false)));
+}
+
+TEST_F(AgentChooserTest, PollsAnUnreadyAgentAndLeavesItOnlyForAReadyOne) {
+  Reach(Agent(1, /*is_ready=*/false));
+  EXPECT_EQ(Run(100), "dial1@0 greet1@100");
+  EXPECT_FALSE(Reach(Agent(2, /*is_ready=*/false)));
+  EXPECT_EQ(Run(0), "close2@0 dial0@0");
+  EXPECT_FALSE(Reach(Agent(1))) << "the same member";
+  Run(50);
+  Answer(LinkId(1), Agent(1));
+  chooser_.OnConnected(now_, last_, {}, out_);
+  Answer(last_, Agent(2));
+  EXPECT_EQ(Run(9000), "greet4@0 close4@0");
+  chooser_.NoteHeard(now_, LinkId(1), /*is_leaving=*/true);
+  EXPECT_TRUE(Reach(Agent(2)));
+}
+
+TEST_F(AgentChooserTest, LocksThatCannotMoveKeepItAtTheirMember) {
+  Reach(Agent(1));
+  needs_ = {.member = Agent(1).member, .stalled_since = now_};
+  EXPECT_EQ(Run(9000), "");
+  Drop();
+  EXPECT_FALSE(Reach(Agent(2)));
+  EXPECT_NE(chooser_.problem().find("cannot move"), std::string::npos);
+  EXPECT_TRUE(Reach(Agent(1)));
+}
+
+TEST_F(AgentChooserTest, ItsOnlyAgentIsNotRedialledForAnOutage) {
+  chooser_ = AgentChooser(1);
+  Reach(Agent(1));
+  needs_.stalled_since = now_;
+  EXPECT_EQ(Run(9000), "");
+}
+
+TEST_F(AgentChooserTest, OnlyACurrentAgentTakesLocksOverFromOtherCredentials) {
+  Reach(Agent(1), {.caller = "user"});
+  Run(100);
+  Drop();
+  Run(0);
+  const AgentChooser dialling = chooser_;
+  for (int bits = 0; bits < 8; ++bits) {
+    chooser_ = dialling;
+    Greeting next = Agent(2);
+    if ((bits & 1) != 0) next.version = 0;
+    needs_.has_grants = (bits & 2) != 0;
+    EXPECT_EQ(Reach(next, {.caller = (bits & 4) != 0 ? "certificate" : "user"}),
+              bits != 7);
+  }
+}
+
+TEST_F(AgentChooserTest,
+       FollowsAKnownMemberIntoASuccessorAndOthersAMinuteLater) {
+  Greeting known = Agent(1);
+  Greeting stranger = Agent(2);
+  Reach(known);
+  Run(90'000);
+  Drop();
+  known.cluster = stranger.cluster = {0, 2};
+  EXPECT_FALSE(Reach(stranger));
+  EXPECT_TRUE(Reach(known));
+  Run(100);
+  Drop();
+  stranger.cluster = {0, 3};
+  EXPECT_FALSE(Reach(stranger));
+  Run(60'000);
+  EXPECT_TRUE(Reach(stranger));
+}
+
+TEST_F(AgentChooserTest, KeepsTheSocketOfAnOldAgentOpenUntilItIsIdle) {
+  Greeting old = Agent(1);
+  old.version = 0;
+  needs_ = {.is_busy = true, .has_grants = true};
+  Reach(old, {.is_local = true});
+  Run(2000);
+  ASSERT_TRUE(Reach(Agent(2)));
+  Answer(LinkId(1), old);
+  EXPECT_EQ(Run(2000), "greet2@1000 greet1@2000");
+  Answer(LinkId(2), Agent(2));
+  needs_ = {};
+  EXPECT_EQ(Run(0), "close1@0");
+}
+
+}  // namespace
+}  // namespace cachalot
