@@ -55,6 +55,7 @@ class CustodianTest : public testing::Test {
     return Send(id, {.operation = kAcquire,
                      .lock = {.key = key, .ttl = lease_, .wait = kLease},
                      .release_on_disconnect = true,
+                     .keep_renewed = is_job_,
                      .secret = secret,
                      .idempotency_key = key});
   }
@@ -92,6 +93,22 @@ class CustodianTest : public testing::Test {
                      .token = token_,
                      .secret = secret});
   }
+  uint64_t Listen(ConnectionId id) {
+    return Send(
+        id,
+        {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 7});
+  }
+  void Notify(Belief belief, LossReason reason, const std::string& text = "") {
+    custodian_.OnNotice(now_, {.request = request_,
+                               .token = token_,
+                               .belief = belief,
+                               .reason = reason,
+                               .text = text});
+    Pass();
+  }
+  Outcome OutcomeOf(uint64_t id) const {
+    return replies_.at(id).answer.outcome;
+  }
   void Kill(ConnectionId id) {
     custodian_.OnDisconnected(now_, id);
     custodian_.OnDied(now_, id);
@@ -105,6 +122,7 @@ class CustodianTest : public testing::Test {
   Now now_;
   absl::Duration lease_ = kLease;
   bool is_portable_ = true;
+  bool is_job_ = false;
   uint64_t last_id_ = 0;
   uint64_t grants_ = 0;
   RequestId request_;
@@ -362,8 +380,8 @@ TEST_F(CustodianTest, ARenewalThatTheSessionCannotMakeMovesTheLock) {
   Hold();
   Name(kOwn, kRenew, 7);
   Complete(Outcome::kNotHeld);
-  EXPECT_EQ(std::get<AcquireRequest>(submitted().at(0).body).portable.resumes,
-            token_);
+  const auto& move = std::get<AcquireRequest>(submitted().at(0).body);
+  EXPECT_TRUE(move.portable.resumes == token_ && move.key == "key");
 }
 
 TEST_F(CustodianTest,
@@ -398,6 +416,161 @@ TEST_F(CustodianTest, UnreadNoticesAreLimitedInNumberAndAge) {
   board.OnTime(board.NextDeadline(), replies);
   EXPECT_TRUE(fetch().empty());
   EXPECT_EQ(board.NextDeadline(), FastInstant::Never());
+}
+
+TEST_F(CustodianTest, AJobIsRenewedFromItsFirstSignOfLifeUntilItsEnd) {
+  is_job_ = true;
+  for (const LocalOperation sign : {kCheck, kAwaitLoss, kRenew}) {
+    Start({});
+    Hold();
+    Pass(kLease / 4);
+    EXPECT_TRUE(submitted().empty());
+    Name(kOwn, sign, 7);
+    ASSERT_EQ(submitted().size(), sign == kRenew ? 2 : 1);
+    while (!submitted().empty()) Complete(Outcome::kUnavailable);
+    Pass(kLease / 12);
+    Complete();
+    Pass(kLease / 8);
+    Name(kOwn, kRenew, 7);
+    Complete();
+    Pass(kLease / 8);
+    EXPECT_TRUE(submitted().empty()) << "the job's own renewal counts";
+    if (sign == kCheck) custodian_.OnDisconnected(now_, kOwn);
+    if (sign == kAwaitLoss) Notify(Belief::kSuspect, LossReason::kRevoked);
+    if (sign == kRenew) Name(kOwn, kKeep, 7);
+    Name(kOther, kCheck, 7);
+    Pass(kLease / 4);
+    EXPECT_TRUE(submitted().empty());
+  }
+}
+
+TEST_F(CustodianTest, AnUnclaimedGrantStaysIfItsHolderShowsUpInTime) {
+  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
+    Start({}, features);
+    Ask(kOwn, "key");
+    custodian_.OnDisconnected(now_, kOwn);
+    Grant();
+    is_portable_ ? Name(kOther, kCheck, 7) : Ask(kOther, "key");
+    Pass(Custodian::kReconnectGrace);
+    EXPECT_FALSE(HasReleased());
+    if (is_portable_) continue;
+    Kill(kOther);
+    EXPECT_TRUE(std::get<ReleaseRequest>(submitted().at(0).body).is_lost);
+  }
+}
+
+TEST_F(CustodianTest, AGrantThatRacesWithItsCancellationIsUndoneAtOnce) {
+  const uint64_t id = Ask(kOwn, "key");
+  Send(kOwn, {.operation = kRelease,
+              .lock = {.key = "key"},
+              .secret = 7,
+              .idempotency_key = "key"});
+  Complete(Outcome::kNotHeld);
+  Grant();
+  EXPECT_EQ(OutcomeOf(id), Outcome::kWithdrawn);
+  EXPECT_TRUE(HasReleased());
+}
+
+TEST_F(CustodianTest, AWaiterThatDiesLosesItsPlaceAndItsGrantAtOnce) {
+  Ask(kOwn, "key");
+  Kill(kOwn);
+  EXPECT_EQ(custodian_.output().withdrawals.size(), 1);
+  Grant();
+  EXPECT_FALSE(std::get<ReleaseRequest>(submitted().at(0).body).is_lost);
+}
+
+TEST_F(CustodianTest, ARetryKeepsItsPlaceUnlessTheClusterCannotRecognizeIt) {
+  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
+    Start({.acquires = 1}, features);
+    const uint64_t first = Ask(kOwn, "key");
+    EXPECT_FALSE(replies_.contains(Ask(kOther, "key")));
+    EXPECT_EQ(custodian_.output().withdrawals.empty(), is_portable_);
+    EXPECT_EQ(replies_.erase(first) == 0, is_portable_);
+    submitted().pop_back();
+    Complete(Outcome::kUnavailable);
+    EXPECT_EQ(replies_.contains(first), is_portable_) << "it has one reply";
+  }
+}
+
+TEST_F(CustodianTest, APortableLockOutlivesTheSessionOfItsAgent) {
+  Hold();
+  const uint64_t listener = Listen(kOwn);
+  Notify(Belief::kLost, LossReason::kExpired);
+  const LeaseReport notice = replies_.at(listener).leases.at(0);
+  EXPECT_TRUE(notice.outcome == Outcome::kUnavailable && notice.key == "key");
+  Pass(absl::Minutes(2));
+  EXPECT_FALSE(HasReleased());
+}
+
+TEST_F(CustodianTest, EveryAnswerAboutARevokedLockHasTheFirstReason) {
+  Hold();
+  const uint64_t renewal = Name(kOwn, kRenew, 7);
+  const uint64_t warned = Name(kOwn, kAwaitRevocation, 7);
+  Notify(Belief::kSuspect, LossReason::kRevoked, "hangs");
+  Notify(Belief::kSuspect, LossReason::kLeft);
+  Complete();
+  EXPECT_EQ(custodian_.output().revoked.size(), 1);
+  const uint64_t lost = Name(kOwn, kAwaitLoss, 7);
+  for (const uint64_t id :
+       {renewal, warned, Name(kOwn, kRenew, 7), Name(kOwn, kKeep, 7),
+        Name(kOwn, kAwaitRevocation, 7)}) {
+    EXPECT_TRUE(replies_.at(id).answer.text.ends_with("revoked (hangs)")) << id;
+  }
+  Pass(kLease);
+  EXPECT_EQ(replies_.at(Name(kOwn, kCheck, 7)).loss_text, "hangs");
+  EXPECT_FALSE(replies_.contains(lost));
+  Notify(Belief::kLost, LossReason::kExpired);
+  EXPECT_EQ(replies_.at(lost).loss_text, "hangs");
+}
+
+TEST_F(CustodianTest, ALockEndsWithTheConnectionThatHasTakenItOver) {
+  for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
+    Start({}, features);
+    Hold();
+    custodian_.OnDisconnected(now_, kOwn);
+    EXPECT_EQ(OutcomeOf(Name(kOther, kCheck, 7)) == Outcome::kOk,
+              !is_portable_);
+    if (is_portable_) {
+      Send(kOther, {.operation = kRenew,
+                    .lock = {.key = "key"},
+                    .token = token_,
+                    .release_on_disconnect = true,
+                    .secret = 7});
+    }
+    Pass(absl::Minutes(2));
+    EXPECT_FALSE(HasReleased());
+    Kill(kOther);
+    EXPECT_TRUE(HasReleased());
+  }
+}
+
+TEST_F(CustodianTest, ANoticeReachesTheLatestListenerOfItsHolder) {
+  Hold();
+  const uint64_t replaced = Listen(kOther);
+  const uint64_t latest = Listen(kOwn);
+  EXPECT_TRUE(replies_.contains(replaced));
+  custodian_.OnDisconnected(now_, kOther);
+  Pass(kLease);
+  EXPECT_TRUE(replies_.contains(latest));
+  Listen(kOwn);
+  custodian_.OnDisconnected(now_, kOwn);
+  Notify(Belief::kLost, LossReason::kExpired);
+  const ConnectionId again(3);
+  custodian_.OnConnected(again, {.principal = 1}, SharedBytes());
+  EXPECT_FALSE(replies_.contains(Send(
+      again,
+      {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 6})));
+  EXPECT_EQ(replies_.at(Listen(again)).leases.size(), 1);
+}
+
+TEST_F(CustodianTest, AnotherUserNeedsTheSecretOfTheHolder) {
+  const ConnectionId remote(3);
+  custodian_.OnConnected(remote, {.principal = 2, .machine = 1}, SharedBytes());
+  Hold();
+  EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 8)), Outcome::kNotHeld);
+  EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 7)), Outcome::kOk);
+  Hold(/*secret=*/0);
+  EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 0)), Outcome::kNotHeld);
 }
 
 }  // namespace
