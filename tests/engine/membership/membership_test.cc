@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -95,6 +96,14 @@ class OneMember : public testing::Test, protected Observer {
     }
     now_ = end;
     return out.sends;
+  }
+
+  // A member shows that it exists.
+  void Prove(uint64_t number) {
+    Hear(number, Ping{.probe = kStreamBit, .facts = {Fact(number, kAlive)}});
+  }
+  bool IsProven(uint64_t number) const {
+    return member_.ProvenSince(Id(number)) != SlowInstant::Never();
   }
 
   std::optional<MemberState> Belief(uint64_t number) const {
@@ -577,6 +586,160 @@ TEST_F(OneMember, WaitsForAMemberThatIsFarAway) {
       ASSERT_EQ(Belief(2), kAlive) << tick;
     }
   }
+}
+
+TEST_F(OneMember, LearnsFromEveryKindOfMessage) {
+  Hear(2, Ack{.facts = {Fact(3, kAlive)}});
+  Hear(2, Nack{.facts = {Fact(4, kAlive)}});
+  Hear(2, PingRequest{.target = Id(3), .facts = {Fact(5, kAlive)}});
+  EXPECT_EQ(member_.others().size(), 3u);
+}
+
+TEST_F(OneMember, TakesOnlyAStreamFromItsAddressOrItsAnswerAsProof) {
+  HearFacts(2, {Fact(2, kAlive)});
+  member_.NoteSpeaker(now_, Id(2), {AddressOf(9), AddressOf(2), true});
+  EXPECT_FALSE(IsProven(2));
+  const Ping ping = Only<Ping>(Wait(options_.probe_interval)).at(0).second;
+  Hear(2, Ack{ping.probe});
+  EXPECT_TRUE(IsProven(2));
+}
+
+TEST_F(OneMember, TakesFewUnprovenMembersFromOneSourceOnceItHasJoined) {
+  std::vector<MemberFact> crowd;
+  for (uint64_t n = 10; n < 140; ++n) crowd.push_back(Fact(n, kAlive));
+  Hear(2, PushPull{.members = crowd});
+  EXPECT_EQ(member_.others().size(), crowd.size());
+  Prove(2);
+  EXPECT_EQ(Belief(2), kAlive);
+  Prove(10);
+  HearFacts(
+      2, {Fact(11, kLeft), Fact(12, kLeft), Fact(3, kAlive), Fact(4, kAlive)});
+  EXPECT_EQ(Belief(3), kAlive);
+  EXPECT_EQ(Belief(4), std::nullopt);
+}
+
+TEST_F(OneMember, ForgetsFailedHearsayAfterAMinuteUnlessALeaverVouchesForIt) {
+  Prove(2);
+  const auto tell = [this](const Gossip& gossip, bool on_stream) {
+    Outbox out;
+    member_.Receive(now_, Id(2), {AddressOf(2), AddressOf(2), on_stream},
+                    gossip, out);
+  };
+  tell({{Fact(3, kFailed)}, /*are_absent=*/true}, true);
+  tell({{Fact(4, kFailed)}, /*are_absent=*/true}, false);
+  tell({{Fact(5, kFailed)}, /*are_absent=*/false}, true);
+  tell({std::vector(Gossip::kAbsentMax + 1, Fact(6, kFailed)), true}, true);
+  Wait(absl::Seconds(9));
+  HearFacts(7, {Fact(7, kAlive)});
+  Wait(absl::Seconds(50));
+  EXPECT_EQ(member_.others().size(), 6u);
+  Wait(absl::Seconds(30));
+  EXPECT_EQ(member_.others().size(), 2u);
+  EXPECT_EQ(Belief(3), kFailed);
+}
+
+TEST_F(OneMember, AsksSuspectsAndHearsayForHelpLastAndTheRestAtRandom) {
+  for (uint64_t n = 2; n < 20; ++n) Prove(n);
+  for (uint64_t n = 2; n < 10; ++n)
+    HearFacts(10, {Fact(n, kSuspect), Fact(n + 20, kAlive)});
+  std::set<uint64_t> helpers;
+  for (const auto& [sent, request] : Only<PingRequest>(Wait(absl::Seconds(30))))
+    helpers.insert(sent.to.low);
+  ASSERT_EQ(helpers.size(), 10u);
+  EXPECT_TRUE(*helpers.begin() == 10 && *helpers.rbegin() == 19);
+}
+
+TEST_F(OneMember, AsksSeedsQuicklyAgainWhenTheyChangeOrItIsLeftAlone) {
+  const auto attempts = [this] {
+    const size_t count = Only<PushPull>(Wait(absl::Milliseconds(800))).size();
+    Wait(absl::Minutes(1));
+    return count;
+  };
+  for (const uint64_t seed : {2u, 3u}) {
+    member_.SetSeeds(now_, {AddressOf(seed)});
+    EXPECT_GE(attempts(), 4u);
+  }
+  member_.SetSeeds(now_, {AddressOf(3)});
+  EXPECT_LT(attempts(), 3u);
+  HearFacts(4, {Fact(4, kAlive), Fact(4, kLeft)});
+  EXPECT_GE(attempts(), 4u);
+}
+
+TEST_F(OneMember, HelpsWithOnlySoManyProbesAtATime) {
+  Prove(2);
+  size_t pings = 0;
+  for (size_t i = 0; i <= Relays::kMax; ++i)
+    pings += Only<Ping>(Hear(2, PingRequest{.target = Id(2)})).size();
+  EXPECT_EQ(pings, Relays::kMax);
+  EXPECT_EQ(Only<Ack>(Hear(2, PingRequest{.target = Id(1)})).size(), 1u);
+}
+
+TEST_F(OneMember, OpensFewStreamsForTheDatagramsOfStrangers) {
+  size_t lists = 0;
+  for (uint64_t n = 2; n < 50; ++n)
+    lists += Only<PushPull>(Hear(n, Ping())).size();
+  EXPECT_EQ(lists, 16u);
+  EXPECT_EQ(Only<PushPull>(Hear(50, Ping{kStreamBit})).size(), 1u);
+  EXPECT_TRUE(Hear(51, PushPull{.is_reply = true}).empty());
+}
+
+TEST_F(OneMember, ASuspicionRunsOnlyWhileItCanHear) {
+  for (const bool is_paused : {true, false}) {
+    member_ = Make({});
+    for (uint64_t n = 2; n < 6; ++n) Prove(n);
+    HearFacts(2, {Fact(3, kSuspect)});
+    if (is_paused) {
+      now_ = now_ + absl::Minutes(1);
+      member_.NoteStall(now_, absl::Minutes(1));
+      Outbox out;
+      member_.FireTimers(now_, out);
+    } else {
+      Wait(absl::Minutes(1));
+    }
+    for (int step = 0; step < 20; ++step) {
+      Prove(2);
+      Wait(absl::Milliseconds(100));
+    }
+    EXPECT_EQ(Belief(3), kSuspect);
+  }
+}
+
+TEST_F(OneMember, EachAccuserShortensASuspicion) {
+  int longer = 1000;
+  for (uint64_t accusers = 1; accusers <= 4; ++accusers) {
+    member_ = Make({});
+    for (uint64_t n = 2; n < 12; ++n) Prove(n);
+    for (uint64_t n = 0; n < accusers; ++n)
+      HearFacts(4 + n, {Fact(3, kSuspect)});
+    int steps = 0;
+    for (; Belief(3) == kSuspect && steps < longer; ++steps) {
+      Prove(2);
+      Wait(absl::Milliseconds(100));
+    }
+    EXPECT_LT(steps, std::exchange(longer, steps));
+  }
+}
+
+TEST_F(OneMember, ChallengesManySuspectsInPortions) {
+  for (uint64_t n = 2; n < 102; ++n) HearFacts(2, {Fact(n, kSuspect)});
+  size_t most = 0;
+  for (int step = 0; step < 30; ++step) {
+    Hear(2, Gossip());
+    most = std::max(most, Only<Ping>(Wait(absl::Milliseconds(50))).size());
+  }
+  EXPECT_TRUE(most >= 32 && most < 64) << most;
+}
+
+TEST_F(OneMember, ProbesMoreSlowlyUntilItsProbesAreAnsweredAgain) {
+  Prove(2);
+  Prove(3);
+  Wait(absl::Seconds(9));
+  EXPECT_EQ(member_.health(), 1) << "an isolation does not make it worse";
+  for (int step = 0; step < 30; ++step) {
+    for (const auto& [sent, ping] : Only<Ping>(Wait(absl::Milliseconds(100))))
+      Hear(sent.to.low, Ack{ping.probe});
+  }
+  EXPECT_EQ(member_.health(), 0);
 }
 
 }  // namespace
