@@ -45,7 +45,6 @@ void Consensus::BecomeLeader(SlowInstant now, Outbox& out) {
   role_ = std::move(leader);
   leader_ = self_;
   election_deadline_ = SlowInstant::Never();
-  leaving_.clear();
   incoming_.reset();
   arrived_.reset();
   Observe([&] { return LeadershipWon{term_}; });

@@ -56,11 +56,9 @@ void Consensus::ObserveSilence(SlowInstant now) const {
 }
 
 void Consensus::HearLeader(SlowInstant now, Term term, NodeId leader) {
-  if (term > term_ || role() != Role::kFollower || leader_ != leader) {
+  if (term > term_ || leader_ != leader) {
     ObserveStepDown(LeadershipLost::Reason::kHigherTerm, leader);
-    if (term > term_ || leader_ != leader) {
-      Observe([&] { return LeaderFollowed{leader, term}; });
-    }
+    Observe([&] { return LeaderFollowed{leader, term}; });
     Note([&] {
       return absl::StrCat(leader.ToShortString(), " leads term ", term.value(),
                           " -> follow");
@@ -152,15 +150,14 @@ void Consensus::Campaign(SlowInstant now, bool is_pre_vote, bool is_transfer,
 }
 
 void Consensus::CountVotes(SlowInstant now, Outbox& out) {
-  const Candidacy* candidacy = std::get_if<Candidacy>(&role_);
-  if (candidacy == nullptr) return;
+  const Candidacy& candidacy = std::get<Candidacy>(role_);
   const auto is_quorum = [this](const absl::btree_set<NodeId>& granted) {
     return HasQuorum(configuration(),
                      [&](NodeId id) { return granted.contains(id); });
   };
-  if (is_quorum(candidacy->votes)) {
+  if (is_quorum(candidacy.votes)) {
     BecomeLeader(now, out);
-  } else if (is_quorum(candidacy->pre_votes)) {
+  } else if (is_quorum(candidacy.pre_votes)) {
     Campaign(now, /*is_pre_vote=*/false, /*is_transfer=*/false, out);
   }
 }
