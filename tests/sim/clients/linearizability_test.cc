@@ -159,6 +159,14 @@ TEST(LinearizabilityTest, AcceptsAHolderThatHadToAskTwice) {
   ExpectPossible({Try("a", {0, 100}, 5), Held("b", {10, 20}, 3)});
 }
 
+TEST(LinearizabilityTest, AcceptsOneTokenTwiceOnlyFromTwoClusters) {
+  Operation second = Try("b", {2, 3}, 1);
+  second.key = "k@2";
+  ExpectPossible({Try("a", {0, 1}, 1), second});
+  second.key = "other";
+  ExpectContradiction({Try("a", {0, 1}, 1), second}, 0, 1);
+}
+
 TEST(LinearizabilityTest, AcceptsAListBetweenTwoHolders) {
   ExpectPossible({Try("a", {0, 1}, 1), Release("a", {2, 3}, Outcome::kOk, 1),
                   List("c", {0, 10}, 0), Try("b", {3, 4}, 2)});

@@ -6,6 +6,7 @@ room_tests(
         "runner_test": {"size": "large", "shard_count": 4},
     },
     deps = [
+        "//sim/calm",
         "//sim/checkers",
         "//sim/judge",
         "//sim/model",

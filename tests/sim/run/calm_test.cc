@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "sim/calm/repetitions.h"
 #include "sim/judge/exact_leases.h"
 #include "sim/judge/true_reports.h"
 #include "sim/run/plan.h"
@@ -131,6 +132,20 @@ TEST(ExactLeasesTest, AMissingWarningIsCaught) {
 TEST(TrueReportsTest, AnUnreportedChangeOfVotersIsCaught) {
   Forger<TrueReports, VotersChanged> forger;
   EXPECT_THAT(forger.FindViolation([](Action&) {}), HasSubstr("the voters"));
+}
+
+TEST(RepetitionsTest, ANodeThatRepeatsItsActionsIsCaught) {
+  struct Echo : Watcher {
+    void Stepped(const World& world, HostId host, const Event&,
+                 const Actions& actions) override {
+      for (int copy = 0; copy < 7 && !is_caught; ++copy)
+        is_caught = repetitions.Check(world, host, actions).has_value();
+    }
+    Repetitions repetitions;
+    bool is_caught = false;
+  } echo;
+  EXPECT_EQ(RunCalm(1, [](Plan&) {}, {.watchers = {&echo}}), "");
+  EXPECT_TRUE(echo.is_caught);
 }
 
 }  // namespace
