@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <ostream>
@@ -13,8 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/strong_id.h"
@@ -240,10 +239,10 @@ class Judge {
     const sim::ClockPair* clock = nullptr;
     VirtualDriver* driver = nullptr;
     uint64_t turns = 0;
-    absl::btree_map<RequestId, Asked> asked;
+    std::map<RequestId, Asked> asked;
     // Grants, and acquires, of which something is due.
-    absl::btree_set<FencingToken> due;
-    absl::btree_set<RequestId> withdrawals_due;
+    std::set<FencingToken> due;
+    std::set<RequestId> withdrawals_due;
 
     void OnLearned(const Event& event) override;
     void OnAnswered(const AnswerRequest& answer) override;
@@ -297,16 +296,16 @@ class Judge {
   std::optional<std::string> complaint_;
   JudgeCounters counters_;
   std::vector<std::unique_ptr<Process>> processes_;
-  absl::btree_map<CallId, Call> calls_;  // not answered yet
+  std::map<CallId, Call> calls_;  // not answered yet
   uint64_t last_call_ = 0;
-  absl::btree_map<FencingToken, Granted> grants_;
+  std::map<FencingToken, Granted> grants_;
   // Those that are not lost, says their engine.
-  absl::btree_map<std::string, absl::btree_set<FencingToken>> live_by_key_;
+  std::map<std::string, std::set<FencingToken>> live_by_key_;
   // Those in which programs believe, or did.
-  absl::btree_map<std::string, absl::btree_set<FencingToken>> local_by_key_;
+  std::map<std::string, std::set<FencingToken>> local_by_key_;
   // Of living processes.
   std::vector<std::shared_ptr<Holding>> holdings_;
-  absl::btree_set<FencingToken> permitted_;
+  std::set<FencingToken> permitted_;
   std::set<std::pair<std::string, std::string>> forced_;  // key, reason
   // Process, key and owner: may be released; and, of these, may be kept.
   std::set<std::tuple<ProcessId, std::string, std::string>> unheard_;

@@ -3,11 +3,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/strings/string_view.h"
 #include "engine/types/ids.h"
 #include "io/local/protocol.h"
@@ -106,7 +106,7 @@ class LocalProgram {
   bool sent_garbage_ = false;
   int silent_acts_ = 0;  // for so many it reads nothing
   // By number; more than one where it was used again.
-  absl::btree_map<uint64_t, std::vector<Pending>> pending_;
+  std::map<uint64_t, std::vector<Pending>> pending_;
   std::vector<Lock> locks_;
 };
 

@@ -2,9 +2,9 @@
 #define TESTS_IO_JUDGE_VIRTUAL_TIME_H_
 
 #include <functional>
+#include <map>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/time/time.h"
 #include "engine/types/address.h"
@@ -54,7 +54,7 @@ class VirtualTime {
   RealInstant now_;
   sim::Agenda<Task> agenda_;
   sim::Network network_;
-  absl::btree_map<Address, Receiver> receivers_;
+  std::map<Address, Receiver> receivers_;
 };
 
 }  // namespace cachalot::io_judge
