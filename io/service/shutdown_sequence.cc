@@ -1,19 +1,37 @@
 #include "io/service/shutdown_sequence.h"
 
+#include "absl/algorithm/container.h"
 #include "io/service/service_log.h"
 
 namespace cachalot {
+namespace {
+
+Answer AnswerToLeaver(const LeaveRequested& asked, bool comes_back) {
+  if (asked.comes_back || !comes_back) return {.outcome = Outcome::kOk};
+  return {.outcome = Outcome::kRefused,
+          .text =
+              "the member has shut down but remains a voter: remove it "
+              "with `cachalot kick` on another member"};
+}
+
+// Whether the member has stopped with its vote, and has said no goodbye.
+bool RemainsAVoter(EngineDriver& driver) {
+  const NodeOptions& options = driver.options();
+  if (!options.keeps_log) return false;
+  const Answer list = driver.ReadLocally(ListMembersRequest());
+  return absl::c_any_of(list.members, [&options](const MemberInfo& member) {
+    return member.address == options.address &&
+           member.state == MemberState::kAlive &&
+           member.role >= MemberRole::kVoter;
+  });
+}
+
+}  // namespace
 
 bool ShutdownSequence::Begin(Done done, LossReason reason,
                              const LeaveRequested& how) {
-  if (has_left_ && comes_back_ && !how.comes_back) {
-    done({.outcome = Outcome::kRefused,
-          .text = "the member has shut down but remains a voter: remove it "
-                  "with `cachalot kick` on another member"});
-    return false;
-  }
   if (has_left_) {
-    done({.outcome = Outcome::kOk});
+    done(AnswerToLeaver(how, comes_back_));
     return false;
   }
   leavers_.push_back({std::move(done), how});
@@ -66,7 +84,14 @@ std::vector<ShutdownSequence::Done> ShutdownSequence::TakeLeavers() {
 void ShutdownSequence::OnLeft() {
   has_left_ = true;
   LogLeft(driver_.log());
-  for (Done& done : TakeLeavers()) done({.outcome = Outcome::kOk});
+  // A leave may have reached the engine after it had stopped for a restart.
+  const auto restarts = [](const Leaver& leaver) {
+    return leaver.how.comes_back;
+  };
+  if (!comes_back_ && absl::c_any_of(leavers_, restarts))
+    comes_back_ = RemainsAVoter(driver_);
+  for (Leaver& leaver : std::exchange(leavers_, {}))
+    leaver.done(AnswerToLeaver(leaver.how, comes_back_));
 }
 
 }  // namespace cachalot

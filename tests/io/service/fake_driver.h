@@ -18,7 +18,7 @@ struct FakeDriver : EngineDriver {
   Now ReadClock() override { return {.fast = now}; }
   void Learn(Event&& event) override { events.push_back(std::move(event)); }
   const NodeOptions& options() const override { return node; }
-  Answer ReadLocally(const Request&) override { return {}; }
+  Answer ReadLocally(const Request&) override { return {.members = members}; }
   AgentStatus Status() override { return {}; }
   void AddOutage(Answer&) const override {}
   Answer Recover(bool) override { return {}; }
@@ -29,6 +29,7 @@ struct FakeDriver : EngineDriver {
 
   FastInstant now;
   NodeOptions node;
+  std::vector<MemberInfo> members;
   std::vector<Event> events;
 };
 

@@ -57,5 +57,18 @@ TEST_F(ShutdownSequenceTest, AShutdownGoesOnWhenALeaveIsRefused) {
   EXPECT_TRUE(std::get<LeaveRequested>(driver_.events.back()).comes_back);
 }
 
+// The engine has stopped by then, and only waits for its last save.
+TEST_F(ShutdownSequenceTest, ALeaveThatCameTooLateToEndTheVoteIsRefused) {
+  driver_.node.keeps_log = true;
+  driver_.members = {{.role = MemberRole::kVoter}};
+  Begin(/*comes_back=*/true);
+  shutdown_.Proceed();
+  Begin(/*comes_back=*/false);
+  shutdown_.OnLeft();
+  Begin(/*comes_back=*/false);
+  EXPECT_EQ(outcomes_,
+            (std::vector{Outcome::kOk, Outcome::kRefused, Outcome::kRefused}));
+}
+
 }  // namespace
 }  // namespace cachalot
