@@ -297,6 +297,8 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
 }
 
 bool SplitResolver::SettleMerge(NodeCore& core) {
+  // A leader merges with the newcomer, so it says nothing about a later outage.
+  if (!core.leader().IsNone()) newcomer_ = Newcomer();
   for (const ClusterId& gone : merge_.TakeGone(core.now.slow)) {
     core.Observe([&] { return SplitOver{gone}; });
   }

@@ -176,5 +176,20 @@ TEST_F(SplitResolverTest, ASoleVoterCountsASecondMemberOfItsOwnKind) {
   EXPECT_EQ(counted(/*keeps_log=*/false), 2);
 }
 
+// Otherwise a recovery would wait to join a cluster that has merged into this
+// one since.
+TEST_F(SplitResolverTest, ANewcomerOfOneOutageIsForgottenBeforeTheNext) {
+  core_.options.keeps_log = true;
+  Follow({1, 2, 3});
+  LoseLeader();
+  EXPECT_FALSE(Meets({.is_led = true, .is_newcomer = true}));
+  Settle();
+  EXPECT_EQ(resolver_.FindNewcomer(core_).cluster, kForeign);
+  Follow({1, 2, 3});
+  Settle();
+  LoseLeader();
+  EXPECT_TRUE(resolver_.FindNewcomer(core_).cluster.IsNone());
+}
+
 }  // namespace
 }  // namespace cachalot
