@@ -573,5 +573,22 @@ TEST_F(CustodianTest, AnotherUserNeedsTheSecretOfTheHolder) {
   EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 0)), Outcome::kNotHeld);
 }
 
+TEST_F(CustodianTest, ALockThatCannotMoveIsNotPromisedBeyondTheSession) {
+  Start({}, /*features=*/0);
+  Pass(absl::Seconds(8));
+  EXPECT_EQ(Hold(), absl::Seconds(1));
+}
+
+TEST_F(CustodianTest, AnIdempotencyKeyWithOtherLocksIsNoRetry) {
+  Start({}, /*features=*/0);
+  Hold();
+  const uint64_t id =
+      Send(kOwn, {.operation = kAcquire,
+                  .lock = {.key = "key", .ttl = kLease, .also = {{"more"}}},
+                  .secret = 7,
+                  .idempotency_key = "key"});
+  EXPECT_FALSE(replies_.contains(id));
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -287,5 +287,20 @@ TEST_F(BootstrapTest, GivesUpAClusterThatShowsNoSignOfLifeForThirtySeconds) {
   EXPECT_EQ(bootstrap_.NextDeadline(core_), kNever);
 }
 
+TEST_F(BootstrapTest, FoundersWithEmptyDirectoriesMayHaveGrantedAnything) {
+  const auto& founders = core_.options.founders = {"n1", "n2", "n3"};
+  VotingRecord votes = FormerVotes();
+  votes.founders = HashFounders(founders);
+  Remember({.cluster = kCluster, .votes = votes});
+  for (const int n : {2, 3}) {
+    bootstrap_.MeetFounder(
+        core_, metadata_, {.from = Id(n), .from_address = At(n)},
+        {.founders = founders, .is_first = true, .members = {Fact(n)}});
+  }
+  FoundsAfter(absl::ZeroDuration());
+  EXPECT_TRUE(Introduction().is_lost);
+  EXPECT_EQ(Introduction().session_ttl_max, limits::ValidityMax());
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -178,5 +178,14 @@ TEST_F(RequestRouterTest, ARedirectNamesTheLeaderExceptToTheLeader) {
   EXPECT_TRUE(TakeSent<Redirect>().at(0).leader.IsNone());
 }
 
+TEST_F(RequestRouterTest, AFullTurnTellsTheNextSenderToBackOff) {
+  core_.options.consensus.portions.proposals_per_turn = 1;
+  Lead();
+  Forward forward = {std::vector<LockCommand>(2, KeepAlive{{kOther, 1}})};
+  EXPECT_TRUE(router_.OnForward(core_, kOther, forward));
+  EXPECT_FALSE(router_.OnForward(core_, kOther, forward));
+  EXPECT_TRUE(TakeSent<Redirect>().at(0).busy);
+}
+
 }  // namespace
 }  // namespace cachalot
