@@ -11,7 +11,9 @@ class RequestRouterTest : public PartTest {
   std::string FlushEntry() {
     router_.FlushRequests(core_);
     const Consensus& consensus = core_.consensus;
-    return std::string(consensus.Find(consensus.last_index())->payload.view());
+    const absl::string_view payload =
+        consensus.Find(consensus.last_index())->payload.view();
+    return std::string(payload);
   }
 
   RequestRouter router_{core_.now.slow};
