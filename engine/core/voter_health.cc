@@ -41,6 +41,14 @@ bool ReplacesVoter(const NodeCore& core, const MemberFact& fact) {
       });
 }
 
+// After a stall, the leader's patience with a voter can outlast the failure
+// detector. A later answer outweighs the member list (R10).
+bool HasFailedSinceAnswer(const NodeCore& core, NodeId voter) {
+  const SlowInstant failed = core.membership.GoneSince(voter);
+  return failed != SlowInstant::Never() &&
+         core.consensus.LastAnswer(voter) < failed;
+}
+
 // Members of one kind are eligible for a vote under the same conditions. A zone
 // needs its copies of the log, whoever of that kind ranks higher elsewhere.
 int KindOf(Profile profile) {
@@ -208,7 +216,8 @@ std::vector<VoterHealth> JudgeVoters(const NodeCore& core, NodeId kicked) {
       judged.state = State::kLeaving;
     } else if (is_replaced || useless >= patience(voter.id)) {
       judged.state = State::kCrashed;
-    } else if (!core.Answers(voter.id)) {
+    } else if (!core.Answers(voter.id) ||
+               HasFailedSinceAnswer(core, voter.id)) {
       judged.state = State::kSilent;
     }
   }

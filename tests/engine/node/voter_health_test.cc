@@ -55,6 +55,22 @@ TEST_F(VoterHealthTest, AVoterIsSilentUntilItsFirstAnswer) {
             VoterHealth::State::kPresent);
 }
 
+// After a stall, the leader's patience can outlast the failure detector.
+TEST_F(VoterHealthTest, TheLastVoteDoesNotGoToAVoterThatHasFailed) {
+  Lead({2, 3});
+  Announce(3, Announced({.is_preferred = true}));
+  const auto choose_without_2 = [this] {
+    return ChooseVoters(core_.consensus.configuration().voters,
+                        JudgeVoters(core_, Id(2)), 3);
+  };
+  Pass(absl::Milliseconds(1));
+  HearOf(Fact(3, MemberState::kFailed));
+  ASSERT_TRUE(core_.Answers(Id(3)));
+  EXPECT_EQ(choose_without_2(), Voters({1}));
+  Replicate(core_.options.consensus.heartbeat_interval);
+  EXPECT_EQ(choose_without_2(), Voters({3})) << "its answer outweighs gossip";
+}
+
 TEST_F(VoterHealthTest, OnlyMembersThatCouldVoteReceiveTheLog) {
   Lead({}, {.kicked = {Id(2)}, .features = kAllFeatures});
   Meet({2, 3});
