@@ -744,6 +744,13 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
   // Release. If it was refused with kBusy it is sent again: its caller has
   // given up the lock, and nothing else would release it.
   if (reply.outcome == Outcome::kBusy) return;
+  // A portable grant may have moved here since the release was submitted. The
+  // table sends kRevoked only to other sessions.
+  if (const auto& release = std::get<Release>(operation.command);
+      release.holder != 0 && reply.outcome == Outcome::kOk) {
+    if (const Grant* const moved = FindGrant(release.key, release.token))
+      Lose(moved->sequence, LossReason::kRevoked);
+  }
   Answer(request, reply.outcome);
   if (request != RequestId()) output_.answers.back().answer.token = reply.token;
   Finish(reply.sequence);

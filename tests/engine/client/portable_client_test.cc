@@ -141,6 +141,20 @@ TEST_F(PortableClientTest, AMoveThatReachesNoLeaderIsUnavailable) {
   EXPECT_EQ(lone_.OutcomeOf(move), Outcome::kUnavailable);
 }
 
+// The table notifies only other sessions of a release.
+TEST_F(PortableClientTest, AReleaseEndsAGrantThatHasMovedHereSinceItWasSent) {
+  Open(kAllFeatures);
+  lone_.Submit(Asking(kResume));
+  const Sequence move = lone_.Sent<Acquire>().value().sequence;
+  const RequestId release = lone_.Submit(Releasing(kHolder));
+  const Sequence releasing = lone_.Sent<Release>().value().sequence;
+  lone_.Answered(move, Outcome::kOk, 5);
+  ASSERT_EQ(lone_.client().held_count(), 1);
+  lone_.Answered(releasing, Outcome::kOk);
+  EXPECT_EQ(lone_.OutcomeOf(release), Outcome::kOk);
+  EXPECT_EQ(lone_.client().held_count(), 0);
+}
+
 TEST_F(PortableClientTest, EachLeaseCarriesItsPromise) {
   Open(kAllFeatures);
   const RequestId request = lone_.Submit(Asking(kFirstAttempt));
