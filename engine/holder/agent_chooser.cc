@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/types/limits.h"
 
 namespace cachalot {
 
@@ -96,13 +97,21 @@ void AgentChooser::NoteHeard(FastInstant now, LinkId id, bool is_leaving) {
   if (is_leaving) link.unready_since = FastInstant();
 }
 
-std::string AgentChooser::FindObjection(const Link& link,
+void AgentChooser::NoteGrant(FastInstant now, absl::Duration ttl) {
+  if (pin_.is_known()) return;
+  unpinned_leases_end_ = std::max(unpinned_leases_end_,
+                                  now + std::min(ttl, limits::ValidityMax()));
+}
+
+std::string AgentChooser::FindObjection(FastInstant now, const Link& link,
                                         const Needs& needs) const {
   if (needs.member != NodeId() && needs.member != link.member()) {
     return "the locks of this client cannot move until all voters are upgraded";
   }
-  // An agent has granted a lock before it named its cluster.
-  if (needs.has_grants && !pin_.is_known() && last_member_ != NodeId() &&
+  // An agent has granted a lock before it named its cluster. Another cluster
+  // would ignore the lock's release, too.
+  const bool may_have_locks = needs.has_grants || now < unpinned_leases_end_;
+  if (may_have_locks && !pin_.is_known() && last_member_ != NodeId() &&
       last_member_ != link.member()) {
     return "the cluster of this client's locks is not known yet";
   }
@@ -126,7 +135,7 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
   if (reply.greeting != nullptr) {
     link.greeting = *reply.greeting;
     if (id == active_) last_member_ = link.member();
-    objection = id == active_ ? "" : FindObjection(link, needs);
+    objection = id == active_ ? "" : FindObjection(now, link, needs);
     if (objection.empty())
       objection = pin_.FindObjection(now, link.agent, *reply.greeting);
   }

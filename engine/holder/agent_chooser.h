@@ -77,6 +77,8 @@ class AgentChooser {
                   const Needs& needs, HolderOutput& out);
   // Any other reply has come.
   void NoteHeard(FastInstant now, LinkId id, bool is_leaving);
+  // An agent has granted an acquire that asked for this lease.
+  void NoteGrant(FastInstant now, absl::Duration ttl);
   void OnTime(FastInstant now, const Needs& needs, HolderOutput& out);
   FastInstant NextDeadline() const { return next_deadline_; }
   // Forgets all connections without closing them.
@@ -111,7 +113,8 @@ class AgentChooser {
   // From when on another connection is looked for.
   FastInstant FailingAt(const Needs& needs) const;
   FastInstant NextGreeting(const Link& link, const Needs& needs) const;
-  std::string FindObjection(const Link& link, const Needs& needs) const;
+  std::string FindObjection(FastInstant now, const Link& link,
+                            const Needs& needs) const;
   void Greet(FastInstant now, Link& link, HolderOutput& out);
   void Dial(FastInstant now, const Needs& needs, HolderOutput& out);
   void Activate(Link& link, HolderOutput& out);
@@ -123,6 +126,8 @@ class AgentChooser {
   LinkId active_;
   NodeId last_member_;  // of `active_`, also after its end
   ClusterPin pin_;
+  // When the first leases end that were granted before the cluster was known.
+  FastInstant unpinned_leases_end_;
   // LinkFacts::caller and Greeting::caller of the first agent that was used.
   std::optional<std::pair<std::string, std::string>> first_caller_;
   absl::Duration round_trip_;

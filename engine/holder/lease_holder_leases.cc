@@ -46,6 +46,7 @@ const Lease* LeaseHolder::Find(FencingToken token) const {
 void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
                             AgentReply&& reply) {
   const FencingToken token = reply.answer.token;
+  chooser_.NoteGrant(now, sent.ttl);
   if (!is_awaited) return OnLateGrant(now, sent, reply);
   if (options_.role == HolderRole::kScript) {
     return Finish(now, sent.number, std::move(reply.answer));

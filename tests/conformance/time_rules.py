@@ -198,6 +198,22 @@ def a_lock_does_not_move_before_its_cluster_is_known(world):
 
 
 @rule("3.4", kind="core")
+def a_release_does_not_move_before_its_cluster_is_known(world):
+    world.agents[0].hello |= {"cluster": "", "ready": False}
+    world.agents[1].is_down = True
+    world.acquire("k", 30 * SECOND)
+    world.run(SECOND, until=lambda: "k" in world.locks)
+    was_granted, world.agents[1].is_down = "k" in world.locks, False
+    world.take_down(0)
+    world.step("release", key="k")
+    world.run(25 * SECOND)
+    has_moved = any(each.agent == 1 for each in world.sent("release"))
+    expect(not (was_granted and has_moved), "it was sent to a cluster that may be another")
+    world.run(10 * SECOND)
+    world.hold("other", 30 * SECOND)
+
+
+@rule("3.4", kind="core")
 def an_agent_that_is_not_used_does_not_choose_the_cluster(world):
     world.agents[0].hello |= {"cluster": "", "ready": False}
     world.agents[1].hello |= {"cluster": "2" * 32, "ready": False}

@@ -243,6 +243,20 @@ TEST_F(LeaseHolderTest, ALockDoesNotMoveBeforeItsClusterIsKnown) {
   EXPECT_EQ(holder_.chooser().active(), nullptr);
 }
 
+TEST_F(LeaseHolderTest, AReleaseDoesNotMoveBeforeItsClusterIsKnown) {
+  greetings_[0].cluster = ClusterId();
+  down_ = {1};
+  Hold();
+  Submit(2, ReleaseRequest{"key", token_});
+  down_ = {0};
+  Disconnect();
+  Pass(kLease - absl::Seconds(1));
+  EXPECT_EQ(Count(kRelease), 1);
+  Pass(absl::Seconds(2));
+  ASSERT_NE(holder_.chooser().active(), nullptr) << "the lease has ended";
+  EXPECT_EQ(agent(), 1);
+}
+
 TEST_F(LeaseHolderTest, AnAgentThatIsNotUsedDoesNotChooseTheCluster) {
   greetings_[0].cluster = ClusterId();
   greetings_[1].cluster = ClusterId{0, 2};

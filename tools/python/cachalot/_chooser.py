@@ -59,6 +59,8 @@ class Needs:
         self.is_busy = False
         # The shortest promise for a lock.
         self.span = NEVER
+        # Until then a lock may await its release, although none is held.
+        self.first_leases_end = -NEVER
         # Since when no renewal was confirmed.
         self.stalled_since = NEVER
         # The tokens of locks that only the member `anchor` can renew or release.
@@ -229,7 +231,8 @@ class Chooser:
                 return "it cannot take over the locks of a later release; upgrade it"
             # An agent has granted a lock before it named its cluster.
             is_unknown = not self._pin.cluster and hello["id"] != self._last_member
-            if is_unknown and self.needs.span != NEVER:
+            may_be_held = self._timers.now < self.needs.first_leases_end
+            if is_unknown and (may_be_held or self.needs.span != NEVER):
                 return "the cluster of this client's locks is not known yet"
         return self._pin.objection(self._timers.now, link.agent, hello)
 

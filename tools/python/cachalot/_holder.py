@@ -143,6 +143,8 @@ class Holder:
     def pin(self, lease: Lease, link: Link) -> None:
         """Keeps the client from agents that could neither renew nor release the lease."""
         needs = self.chooser.needs
+        lease_end = self.timers.now + min(lease.terms.ttl, VALIDITY_MAX)
+        needs.first_leases_end = max(needs.first_leases_end, lease_end)
         if not lease.is_portable:
             needs.anchor = link.hello["id"]
             needs.anchored.add(lease.token)

@@ -66,6 +66,9 @@ type needs struct {
 	anchored     map[int64]bool // locks that only the member anchor can renew or release
 	anchor       string
 	secret       map[int64]bool // locks that have a secret
+
+	// Until then a lock may await its release, although none is held.
+	firstLeasesEnd time.Duration
 }
 
 // clusterPin keeps the client with one cluster. A recovery changes a cluster's
@@ -291,7 +294,7 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 		return "the locks of this client cannot move until all voters are upgraded"
 	case len(c.needs.secret) > 0 && link.peer.IsOld:
 		return "it cannot take over the locks of a later release; upgrade it"
-	case c.pin.cluster == "" && hello.ID != c.member && c.needs.span != Never:
+	case c.pin.cluster == "" && hello.ID != c.member && (c.needs.span != Never || c.timers.Now < c.needs.firstLeasesEnd):
 		// An agent has granted a lock before it named its cluster.
 		return "the cluster of this client's locks is not known yet"
 	}

@@ -251,6 +251,7 @@ func (h *Holder) giveBack(lease *Lease, heir string, onDone Handler) {
 // pin keeps the client from agents that could neither renew nor release the lease.
 func (h *Holder) pin(lease *Lease, link *Link) {
 	needs := &h.Chooser.needs
+	needs.firstLeasesEnd = Max(needs.firstLeasesEnd, h.Timers.Now+Min(lease.Terms.TTL, validityMax))
 	if !lease.IsPortable {
 		needs.anchor, needs.anchored[lease.Name.Token] = link.hello.ID, true
 	}
