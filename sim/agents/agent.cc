@@ -38,7 +38,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       custodian_.OnNotice(world.Read(host_), translated);
       has_news = has_work_ = true;
     } else if (const auto* standing = std::get_if<AnnounceStanding>(&action)) {
-      was_kicked_ = standing->was_kicked;
+      standing_ = *standing;
     } else if (std::holds_alternative<LeaveRefused>(action)) {
       custodian_.Stay();
       is_leaving_ = false;
@@ -64,9 +64,10 @@ void Agent::TellPromises(const World& world) {
 
 void Agent::BeginLeave(const World& world, const LeaveRequested& how,
                        bool hands_over) {
-  custodian_.BeginLeave(world.Read(host_),
-                        was_kicked_ ? LossReason::kKicked : LossReason::kLeft,
-                        hands_over);
+  custodian_.BeginLeave(
+      world.Read(host_),
+      standing_.was_kicked ? LossReason::kKicked : LossReason::kLeft,
+      hands_over);
   leaves_.push_back(how);
   is_leaving_ = has_work_ = true;
   due_ = world.now();
@@ -123,8 +124,8 @@ Greeting Agent::Greet(const World& world) const {
           .member_name = HostName(host_),
           .cluster = node.identity().cluster,
           .cluster_name = node.options().cluster,
-          .has_leader = !node.consensus().leader().IsNone(),
-          .has_session = node.client().has_session() && !is_leaving_};
+          .has_leader = standing_.has_leader,
+          .has_session = standing_.has_session && !is_leaving_};
 }
 
 void Agent::Submit(World& world) {

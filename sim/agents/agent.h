@@ -62,7 +62,7 @@ class Agent {
   RealInstant due_ = RealInstant::Never();
   bool has_work_ = false;
   bool is_leaving_ = false;
-  bool was_kicked_ = false;
+  AnnounceStanding standing_;
   std::vector<LeaveRequested> leaves_;  // that the node has not heard of
   // The custodian's number of each of the world's requests, until its answer or
   // the end of its grant; and the reverse, until its answer.
