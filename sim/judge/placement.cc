@@ -36,7 +36,7 @@ size_t FindSpreadTolerance(const CountByZone& members, size_t tolerance) {
 
 struct Census {
   CountByZone members;  // that could vote
-  CountByZone best;     // agents, founders and durable members of this release
+  CountByZone best;     // agents, founders and durable members with a profile
   CountByZone voters;
   bool worker_votes = false;
   bool has_old = false;
@@ -54,7 +54,8 @@ Census TakeCensus(const World& world, const Configuration& configuration) {
       ++census.members[options.zone];
     const bool is_long_lived =
         options.keeps_log || options.is_agent || !options.founders.empty();
-    if (is_long_lived && !world.IsOld(host)) ++census.best[options.zone];
+    const bool has_profile = !world.IsOld(host) || options.features != 0;
+    if (is_long_lived && has_profile && reads_log) ++census.best[options.zone];
     census.has_old |= world.IsOld(host);
     if (!configuration.Contains(node->id())) continue;
     ++census.voters[options.zone];
