@@ -221,8 +221,17 @@ void WideAreaTrial::RunSlowLeader() {
   } else {
     world_.SlowDown(slow, {options_.delay / 3, options_.delay});
   }
-  Demand("while the leader is slow", kAdaptation,
-         {.gap_max = Seconds(1) + 8 * options_.delay, .terms_max = 2});
+  const auto demand_service = [&] {
+    Demand("while the leader is slow", kAdaptation,
+           {.gap_max = Seconds(1) + 8 * options_.delay, .terms_max = 2});
+  };
+  demand_service();
+  // One ping in three meets the last 20 ms of a stall of 30 to 90 ms, and a
+  // voter reports a slow leader after two other pings in five. Each ping halves
+  // the chance that it has not: 10^-3 in time for the first period, and 10^-8
+  // for the second. Slow links involve no chance.
+  if (options_.kind == Kind::kSlowLeader && FindLeader() == slow)
+    demand_service();
   if (FindLeader() == slow) Complain(slow, "is slow and still leads");
   Demand("after the leader has yielded", kCalmMinute,
          {.gap_max = Milliseconds(400) + 4 * options_.delay});
