@@ -257,7 +257,17 @@ void Membership::WorsenHealth() {
 
 SlowInstant Membership::IsolationDeadline() const {
   if (isolated() || list_.present() < 2) return SlowInstant::Never();
-  return last_heard_ + isolation_after_;
+  // Silence proves nothing until a probe is unanswered, and probes may be
+  // further apart than isolation_after_ (R16).
+  const auto unanswered = absl::c_find_if(
+      open_probes_,
+      [&](const OpenProbe& open) { return open.sent >= last_heard_; });
+  const SlowInstant asked = unanswered != open_probes_.end() ? unanswered->sent
+                            : probe_.has_value()             ? probe_->end()
+                                                             : probe_at_;
+  const absl::Duration trip = round_trip_.peak();
+  return std::max(last_heard_ + isolation_after_,
+                  asked + std::max(options_.probe_timeout, trip + trip / 4));
 }
 
 }  // namespace cachalot

@@ -588,6 +588,29 @@ TEST_F(OneMember, WaitsForAMemberThatIsFarAway) {
   }
 }
 
+// One late answer stretches its probes beyond the time for isolation.
+TEST_F(OneMember, IsIsolatedOnlyAfterAnUnansweredProbe) {
+  Hear(2, PushPull{.members = {Fact(2, kAlive), Fact(3, kAlive)}});
+  const auto answer_next_probe = [&](absl::Duration trip) {
+    for (int tick = 0; tick < 300; ++tick) {
+      ASSERT_FALSE(member_.isolated());
+      const auto pings = Only<Ping>(Wait(absl::Milliseconds(10)));
+      if (pings.empty()) continue;
+      const auto& [send, ping] = pings.front();
+      const uint64_t probe = ping.probe;
+      const uint64_t target = send.to == Id(2) ? 2 : 3;
+      Wait(trip);
+      Hear(target, Ack{.probe = probe});
+      return;
+    }
+    FAIL() << "no probe";
+  };
+  answer_next_probe(absl::Milliseconds(450));
+  for (int i = 0; i < 4; ++i) answer_next_probe(absl::ZeroDuration());
+  Wait(absl::Seconds(2));
+  EXPECT_TRUE(member_.isolated());
+}
+
 TEST_F(OneMember, LearnsFromEveryKindOfMessage) {
   Hear(2, Ack{.facts = {Fact(3, kAlive)}});
   Hear(2, Nack{.facts = {Fact(4, kAlive)}});
