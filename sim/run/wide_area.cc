@@ -221,9 +221,16 @@ void WideAreaTrial::RunSlowLeader() {
   } else {
     world_.SlowDown(slow, {options_.delay / 3, options_.delay});
   }
+  // A round trip above the election timeout deposes the leader before anything
+  // is measured, and it may win and lose again. Each such term takes two round
+  // trips, so four fit into the longest gap. The fifth is the handover.
+  const bool is_deposed =
+      options_.kind == Kind::kFarLeader &&
+      options_.delay > world_.node_options(slow).consensus.election_timeout;
   const auto demand_service = [&] {
     Demand("while the leader is slow", kAdaptation,
-           {.gap_max = Seconds(1) + 8 * options_.delay, .terms_max = 2});
+           {.gap_max = Seconds(1) + 8 * options_.delay,
+            .terms_max = is_deposed ? 5U : 2U});
   };
   demand_service();
   // One ping in three meets the last 20 ms of a stall of 30 to 90 ms, and a
