@@ -13,7 +13,7 @@ class RequestRouterTest : public PartTest {
     const Consensus& consensus = core_.consensus;
     const absl::string_view payload =
         consensus.Find(consensus.last_index())->payload.view();
-    return std::string(payload);
+    return static_cast<std::string>(payload);
   }
 
   RequestRouter router_{core_.now.slow};
