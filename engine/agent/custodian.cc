@@ -101,7 +101,7 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
     }
     if (client.is_dead) {
       GiveBack(now, client.swept);
-    } else if (!custody.is_portable || may_release_portable) {
+    } else if (!custody.is_portable() || may_release_portable) {
       client.next_sweep_at = std::max(client.next_sweep_at, due);
       if (due <= now.slow) GiveBack(now, client.swept);
     }
@@ -243,7 +243,7 @@ void Custodian::Detach(RequestId request, Call& call, FastInstant until) {
 }
 
 void Custodian::Refuse(const Now& now, Call& call, Answer&& answer) {
-  const CustodyTerms& terms = call.terms;
+  const GrantTerms& terms = call.terms;
   // The outcome of a copy that a retry has replaced is no news.
   const bool is_replaced = answer.outcome == Outcome::kUnavailable &&
                            attempts_.contains({terms.holder, terms.attempt});
@@ -261,7 +261,6 @@ void Custodian::Refuse(const Now& now, Call& call, Answer&& answer) {
 // it in time.
 void Custodian::KeepUnclaimed(const Now& now, const Call& call,
                               Custody& custody) {
-  custody.is_unclaimed = true;
   absl::Duration grace;
   if (!call.is_withdrawn && call.background_key.empty()) {
     grace = std::min(call.withdraw_at - now.fast, kReconnectGrace);
@@ -331,7 +330,9 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
   const FencingToken token = answer.token;
   // The node tells of the earlier custody's end in the same step.
   if (grants_.Find(token) != nullptr) Drop(now, token, LossReason::kNone, "");
-  const CustodyTerms& terms = call.terms;
+  GrantTerms& terms = call.terms;
+  terms.scope = answer.is_portable ? GrantTerms::Scope::kPortable
+                                   : GrantTerms::Scope::kSession;
   shares_[Resource::kLocks].Take(terms.client.caller, terms.keys);
   CountOwner(call.owner, 1);
   Custody& custody = grants_.Add(
@@ -340,7 +341,7 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
        .owner = std::move(call.owner),
        .token = token,
        .terms = terms,
-       .is_portable = answer.is_portable,
+
        .named_by = call.connection,
        .lease_end = answer.lease_end,
        // A waiter's lease begins long after its request.
@@ -348,22 +349,24 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
            std::max(call.asked_at,
                     answer.lease_end - BeliefSpan(terms.ttl, options_.lease))});
   const bool is_move = call.kind == Kind::kMove;
-  if (custody.is_portable && (is_move || terms.attempt != 0)) {
+  if (custody.is_portable() && (is_move || terms.attempt != 0)) {
     grants_.AllowForOtherPromises(now, custody);
   }
-  if (!custody.is_portable && terms.attempt != 0)
+  if (!custody.is_portable() && terms.attempt != 0)
     custody.values = answer.values;
 
   ClientConnection* const client = clients_.Find(call.connection);
   if (!is_move && (call.is_withdrawn || call.to.connection == ConnectionId())) {
     replies_.Refuse(call.to, Outcome::kWithdrawn, "");
-    const bool is_dead = client != nullptr && client->is_dead && terms.binds;
-    return is_dead ? GiveBack(now, token, /*was_told=*/false)
-                   : KeepUnclaimed(now, call, custody);
+    const bool is_dead = client != nullptr && client->is_dead &&
+                         terms.binding == Binding::kConnection;
+    return is_dead ? GiveBack(now, token) : KeepUnclaimed(now, call, custody);
   }
-  if (terms.binds) Bind(custody, client->id);
-  if (terms.binds && !client->is_attached())
-    clients_.SweepAt(*client, now.slow);
+  grants_.Claim(custody);
+  if (terms.binding == Binding::kConnection) {
+    Bind(custody, client->id);
+    if (!client->is_attached()) clients_.SweepAt(*client, now.slow);
+  }
   // The renewal of a new grant waits until its program names it: one that is
   // stopped never reads its answer, and must not keep the lock for ever.
   if (is_move) KeepRenewed(custody);
@@ -433,7 +436,7 @@ void Custodian::ReplyHeld(const Now& now, const ReplyTo& to, Answer&& answer,
   replies_.Send(
       to, {.answer = std::move(answer),
            .belief = grants_.Promise(now, custody),
-           .is_portable = custody.is_portable,
+           .is_portable = custody.is_portable(),
            .orders_writes = (features_.value_or(0) & kFeatureCustody) != 0});
 }
 
@@ -445,7 +448,7 @@ void Custodian::ReplyPromise(const Now& now, const ReplyTo& to,
       return replies_.Send(
           to, LockNotHeld(custody.revocation, custody.revocation_text));
     }
-    return replies_.Send(to, custody.is_portable
+    return replies_.Send(to, custody.is_portable()
                                  ? LockNotHere()
                                  : LockNotHeld(LossReason::kExpired));
   }
@@ -474,7 +477,7 @@ void Custodian::Bind(Custody& custody, ConnectionId id) {
 }
 
 void Custodian::KeepRenewed(Custody& custody, FastInstant earliest) {
-  if (!custody.terms.keep_renewed || custody.is_revoked() ||
+  if (custody.terms.renewer != Renewer::kMember || custody.is_revoked() ||
       custody.renew_at != FastInstant::Never()) {
     return;
   }
@@ -487,16 +490,14 @@ void Custodian::KeepRenewed(Custody& custody, FastInstant earliest) {
 void Custodian::Revoke(const Now& now, Custody& custody, LossReason reason,
                        const std::string& text) {
   if (custody.is_revoked()) return;
-  if (custody.terms.is_told && !custody.is_unclaimed) {
-    grants_.Promise(now, custody);
+  // There is no holder to wait for, but a retry may be on its way.
+  if (custody.is_unclaimed()) {
+    return custody.is_portable() ? grants_.ReleaseAt(custody, now.slow)
+                                 : GiveBack(now, custody.token);
   }
-  custody.end_by = custody.promised_end;
-  if (leave_.has_value()) custody.end_by = std::min(custody.end_by, leave_->by);
-  custody.revocation = reason;
-  custody.revocation_text = text;
-  grants_.RenewAt(custody, FastInstant::Never());
-  // The lock table ends a portable grant: other agents may have promised it.
-  if (!custody.is_portable) grants_.ReleaseAt(custody, custody.promised_until);
+  if (custody.terms.hears_revocation) grants_.Promise(now, custody);
+  grants_.Revoke(custody, reason, text,
+                 leave_.has_value() ? leave_->by : FastInstant::Never());
   output_.revoked.push_back(custody.token);
   board_.Post(now.fast, custody, LockRevoked(custody, Outcome::kOk));
   for (const ReplyTo& to : board_.TakeWatchers(custody.token, false)) {
@@ -511,9 +512,9 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
   shares_[Resource::kLocks].Give(custody.terms.client.caller,
                                  custody.terms.keys);
   CountOwner(custody.owner, -1);
-  if (custody.is_awaited && leave_.has_value()) --leave_->awaited;
+  if (leave_.has_value()) leave_->awaited.erase(token);
   const std::vector<ReplyTo> watchers = board_.TakeWatchers(token, true);
-  const bool is_news = custody.named_by != except && !custody.is_unclaimed;
+  const bool is_news = custody.named_by != except && !custody.is_unclaimed();
   if (watchers.empty() && !is_news) return custody;
   const AgentReply news =
       reason == LossReason::kNone ? LockNotHere() : LockNotHeld(reason, text);
@@ -522,7 +523,7 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
   return custody;
 }
 
-void Custodian::GiveBack(const Now& now, FencingToken token, bool was_told) {
+void Custodian::GiveBack(const Now& now, FencingToken token) {
   const Custody& held = *grants_.Find(token);
   const ClientConnection* const client = clients_.Find(held.bound_to);
   const LossReason reason =
@@ -535,16 +536,18 @@ void Custodian::GiveBack(const Now& now, FencingToken token, bool was_told) {
   ReleaseRequest release = {
       .key = custody.key,
       .token = token,
-      .is_lost = was_told && !custody.is_unclaimed,
+      .is_lost = !custody.is_unclaimed(),
       // Without it, the table ends only a grant that no other request has had.
-      .holder = custody.is_portable && !custody.is_unclaimed
+      .holder = custody.is_portable() && !custody.is_unclaimed()
                     ? custody.terms.holder
                     : 0,
       .needs_custody = true};
   Begin({.kind = Kind::kRelease,
          .terms = {.client = custody.terms.client},
          // The log has told of the expiry.
-         .key = custody.has_expired ? "" : std::move(custody.key),
+         .key = custody.state == Custody::State::kExpired
+                    ? ""
+                    : std::move(custody.key),
          .owner = std::move(custody.owner),
          .token = token},
         std::move(release));
@@ -569,26 +572,18 @@ void Custodian::OnNotice(const Now& now, const NotifyHolder& notice) {
   const bool has_expired =
       notice.reason == LossReason::kExpired ||
       (notice.reason == LossReason::kRevoked && custody->is_revoked());
-  if (has_expired && !custody->is_portable) return Expire(now, *custody);
-  if (custody->is_revoked()) {
+  if (has_expired && !custody->is_portable()) {
+    if (!custody->is_unclaimed()) grants_.Expire(now.fast, *custody);
+    if (custody->promised_until <= now.slow) GiveBack(now, notice.token);
+  } else if (custody->is_revoked()) {
     Drop(now, notice.token, custody->revocation,
          std::string(custody->revocation_text));
   } else {
     // The holder of a portable grant may yet move it here, or to another agent.
     Drop(now, notice.token,
-         custody->is_portable ? LossReason::kNone : notice.reason, notice.text);
+         custody->is_portable() ? LossReason::kNone : notice.reason,
+         notice.text);
   }
-}
-
-// The node's fast clock may run ahead of the holder's, so only the slow clock
-// tells when the promises have ended.
-void Custodian::Expire(const Now& now, Custody& custody) {
-  custody.has_expired = true;
-  custody.end_by = std::min(custody.end_by, now.fast);
-  if (!custody.is_revoked()) custody.revocation = LossReason::kExpired;
-  grants_.RenewAt(custody, FastInstant::Never());
-  grants_.ReleaseAt(custody, custody.promised_until);
-  if (custody.promised_until <= now.slow) GiveBack(now, custody.token);
 }
 
 void Custodian::OnSession(const AnnounceSession& session) {
@@ -604,7 +599,6 @@ void Custodian::BeginLeave(const Now& now, LossReason reason, bool hands_over) {
             .hands_over = hands_over,
             .by = now.fast + options_.lease.leave_timeout};
   for (const FencingToken token : grants_.ListTokens()) {
-    grants_.Find(token)->is_awaited = false;
     TellOfLeaving(now, *grants_.Find(token));
   }
   // A waiter that retries at another agent before this one has left keeps its
@@ -619,13 +613,12 @@ void Custodian::BeginLeave(const Now& now, LossReason reason, bool hands_over) {
 }
 
 void Custodian::TellOfLeaving(const Now& now, Custody& custody) {
-  if (custody.is_portable && leave_->hands_over && !custody.is_unclaimed) {
+  if (custody.is_portable() && leave_->hands_over && !custody.is_unclaimed()) {
     return;
   }
-  custody.is_awaited = true;
-  ++leave_->awaited;
+  leave_->awaited.insert(custody.token);
   // An unclaimed grant has no holder to tell, and only this agent undoes it.
-  if (!custody.is_unclaimed) Revoke(now, custody, leave_->reason, "");
+  if (!custody.is_unclaimed()) Revoke(now, custody, leave_->reason, "");
 }
 
 bool Custodian::MayLeave(const Now& now) const {
@@ -634,7 +627,8 @@ bool Custodian::MayLeave(const Now& now) const {
   const auto is_release = [](const auto& call) {
     return call.second.kind == Kind::kRelease;
   };
-  if (leave_->awaited == 0 && detached_.empty() && !upkeep_lane_.has_queue() &&
+  if (leave_->awaited.empty() && detached_.empty() &&
+      !upkeep_lane_.has_queue() &&
       (leave_->hands_over ||
        std::none_of(calls_.begin(), calls_.end(), is_release))) {
     return true;
@@ -663,7 +657,7 @@ void Custodian::OnTime(const Now& now) {
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeReleaseDue(now.slow);
     if (custody == nullptr) break;
-    if (custody->is_portable && HasRetryUnderWay(*custody)) {
+    if (custody->is_portable() && HasRetryUnderWay(*custody)) {
       grants_.ReleaseAt(*custody, now.slow + kRetryPatience);
     } else {
       GiveBack(now, custody->token);
@@ -679,11 +673,9 @@ void Custodian::OnTime(const Now& now) {
 
 // Keeps them from being renewed at another member.
 void Custodian::RevokeUnreleased() {
-  for (const FencingToken token : grants_.ListTokens()) {
+  for (const FencingToken token : leave_->awaited) {
     const Custody& custody = *grants_.Find(token);
-    if (!custody.is_awaited || !custody.is_portable || custody.is_unclaimed) {
-      continue;
-    }
+    if (!custody.is_portable() || custody.is_unclaimed()) continue;
     Begin({.terms = {.client = custody.terms.client},
            .asked_at = last_time_.fast},
           RevokeRequest{custody.key, token, "its agent left the cluster"});

@@ -67,7 +67,7 @@ class Custodian {
     Kind kind = Kind::kOther;
     ConnectionId connection;  // none: the agent's own
     ReplyTo to;
-    CustodyTerms terms;
+    GrantTerms terms;
     std::string key;
     std::string owner;
     FencingToken token;
@@ -152,7 +152,9 @@ class Custodian {
   const Refusals& refusals() const { return refusals_; }
 
  private:
+  using Binding = GrantTerms::Binding;
   using Kind = Call::Kind;
+  using Renewer = GrantTerms::Renewer;
   using AttemptKey = std::pair<uint64_t, uint64_t>;
 
   // One request of a client, while it is being admitted.
@@ -167,7 +169,7 @@ class Custodian {
     LossReason reason = LossReason::kLeft;
     bool hands_over = false;
     FastInstant by;
-    size_t awaited = 0;  // grants whose holders were told
+    absl::btree_set<FencingToken> awaited;  // it leaves when these have ended
     bool has_revoked = false;
   };
 
@@ -179,7 +181,7 @@ class Custodian {
   void Acquire(const Asking& asking, LocalRequest&& request);
   bool AdmitAcquire(const Asking& asking, const LocalRequest& request);
   bool AnswerRetry(const Asking& asking, const LocalRequest& request,
-                   const CustodyTerms& terms);
+                   const GrantTerms& terms);
   void Watch(const Asking& asking, LocalRequest&& request);
   void Withdraw(const Asking& asking, uint64_t withdrawn);
   void Cancel(const Asking& asking, LocalRequest&& request);
@@ -195,7 +197,7 @@ class Custodian {
   // Refuses the request unless its caller's share has room.
   bool Admit(const Asking& asking, Resource resource, size_t units = 1);
   bool AdmitWait(const Asking& asking);
-  CustodyTerms TermsOf(const Asking& asking, const LocalRequest& request) const;
+  GrantTerms TermsOf(const Asking& asking, const LocalRequest& request) const;
   Call CallOf(const Asking& asking, Kind kind) const;
 
   // Calls.
@@ -225,7 +227,7 @@ class Custodian {
   void KeepRenewed(Custody& custody, FastInstant earliest = FastInstant());
   void Revoke(const Now& now, Custody& custody, LossReason reason,
               const std::string& text);
-  void Expire(const Now& now, Custody& custody);
+
   void TellOfLeaving(const Now& now, Custody& custody);
   void RevokeUnreleased();
   // Forgets the grant, and tells its holder unless that is at `except`. Without
@@ -233,7 +235,7 @@ class Custodian {
   Custody Drop(const Now& now, FencingToken token, LossReason reason,
                const std::string& text, ConnectionId except = ConnectionId());
   // Releases a grant that its holder does not.
-  void GiveBack(const Now& now, FencingToken token, bool was_told = true);
+  void GiveBack(const Now& now, FencingToken token);
   bool HasRetryUnderWay(const Custody& custody) const;
   void Sweep(const Now& now, ConnectionId id);
   void CountOwner(const std::string& owner, int change);

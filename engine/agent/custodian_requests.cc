@@ -102,24 +102,26 @@ void Custodian::Serve(const Asking& asking, LocalRequest&& request) {
 
 // --- Acquires and watches ----------------------------------------------------
 
-CustodyTerms Custodian::TermsOf(const Asking& asking,
-                                const LocalRequest& request) const {
+GrantTerms Custodian::TermsOf(const Asking& asking,
+                              const LocalRequest& request) const {
   absl::Duration ttl = request.lock.ttl;
   // If this machine dies, others should wait no longer than its job may run.
   if (request.is_portable && request.keep_renewed && ttl <= limits::TtlMax()) {
     ttl = std::min(ttl, grants_.promise_max());
   }
   const bool has_key = request.is_portable && !request.idempotency_key.empty();
-  return {.client = asking.client.identity,
-          .ttl = ttl,
-          .secret = request.secret,
-          .holder = asking.claimant.holder,
-          .attempt = has_key ? AttemptOf(request) : 0,
-          .keys = static_cast<uint8_t>(
-              std::min(1 + request.lock.also.size(), limits::kKeysPerClaimMax)),
-          .binds = request.release_on_disconnect,
-          .keep_renewed = request.keep_renewed,
-          .is_told = request.lock.releases_itself || request.is_portable};
+  return {
+      .client = asking.client.identity,
+      .ttl = ttl,
+      .secret = request.secret,
+      .holder = asking.claimant.holder,
+      .attempt = has_key ? AttemptOf(request) : 0,
+      .keys = static_cast<uint8_t>(
+          std::min(1 + request.lock.also.size(), limits::kKeysPerClaimMax)),
+      .binding =
+          request.release_on_disconnect ? Binding::kConnection : Binding::kNone,
+      .renewer = request.keep_renewed ? Renewer::kMember : Renewer::kHolder,
+      .hears_revocation = request.lock.releases_itself || request.is_portable};
 }
 
 Custodian::Call Custodian::CallOf(const Asking& asking, Kind kind) const {
@@ -187,7 +189,7 @@ void Custodian::Acquire(const Asking& asking, LocalRequest&& request) {
   if (!AdmitAcquire(asking, request)) return;
   Call call = CallOf(asking, Kind::kAcquire);
   call.terms = TermsOf(asking, request);
-  const CustodyTerms& terms = call.terms;
+  const GrantTerms& terms = call.terms;
   if (terms.attempt != 0 && AnswerRetry(asking, request, terms)) return;
   // A retry replaces its earlier copy, so it takes no more of a share.
   const auto copies = attempts_.find({terms.holder, terms.attempt});
@@ -219,7 +221,7 @@ void Custodian::Acquire(const Asking& asking, LocalRequest&& request) {
 // While a voter runs 0.9.0, the lock table knows no attempts, so each agent
 // recognizes the retries that reach it.
 bool Custodian::AnswerRetry(const Asking& asking, const LocalRequest& request,
-                            const CustodyTerms& terms) {
+                            const GrantTerms& terms) {
   Custody* const granted = grants_.FindAttempt(terms.holder, terms.attempt);
   if (granted != nullptr && granted->key == request.lock.key) {
     if (granted->owner != request.lock.owner) {
@@ -228,10 +230,10 @@ bool Custodian::AnswerRetry(const Asking& asking, const LocalRequest& request,
       replies_.Refuse(asking.to, Outcome::kUnavailable,
                       "the grant of this request was revoked");
     } else {
-      grants_.ReleaseAt(*granted, SlowInstant::Never());
-      granted->is_unclaimed = false;
+      grants_.Claim(*granted);
       granted->named_by = asking.client.id;
-      Bind(*granted, terms.binds ? asking.client.id : ConnectionId());
+      Bind(*granted, terms.binding == Binding::kConnection ? asking.client.id
+                                                           : ConnectionId());
       ReplyHeld(asking.now, asking.to,
                 {.outcome = Outcome::kOk,
                  .token = granted->token,
@@ -358,9 +360,10 @@ void Custodian::ServeHolder(const Asking& asking, LocalRequest&& request) {
       (operation != kSetValue && custody->key != request.lock.key)) {
     return replies_.Send(asking.to, LockNotHeld());
   }
-  // The holder knows of the grant from another agent.
-  if (std::exchange(custody->is_unclaimed, false) && custody->is_portable) {
-    grants_.ReleaseAt(*custody, SlowInstant::Never());
+  if (custody->is_unclaimed()) {
+    // The holder can know of the grant only from another agent.
+    if (!custody->is_portable()) return replies_.Send(asking.to, LockNotHeld());
+    grants_.Claim(*custody);
   }
   switch (operation) {
     case kRenew:
@@ -433,7 +436,7 @@ void Custodian::Renew(const Asking& asking, const LocalRequest& request,
       if (request.release_on_disconnect) {
         custody.terms.client.process = asking.client.identity.process;
         Bind(custody, asking.client.id);
-      } else if (!is_attached && custody.is_portable) {
+      } else if (!is_attached && custody.is_portable()) {
         // A client of 0.9.1 counts on any other lock to end with its
         // connection.
         Bind(custody, ConnectionId());
@@ -465,7 +468,7 @@ void Custodian::Check(const Asking& asking, bool is_portable,
   const bool is_orphan =
       custody.bound_to != ConnectionId() && !IsAttached(custody);
   if (is_orphan && !custody.is_revoked()) {
-    if (custody.is_portable) return replies_.Send(asking.to, LockNotHere());
+    if (custody.is_portable()) return replies_.Send(asking.to, LockNotHere());
     if (MayEnd(asking.claimant, custody, /*is_attached=*/false)) {
       Adopt(asking, custody);
     }
@@ -496,8 +499,8 @@ void Custodian::Release(const Asking& asking, LocalRequest&& request,
       .token = custody.token,
       .heir = std::move(request.member),
       .is_lost = request.is_lost,
-      .holder = custody.is_portable ? custody.terms.holder : 0,
-      .needs_custody = !custody.is_portable};
+      .holder = custody.is_portable() ? custody.terms.holder : 0,
+      .needs_custody = !custody.is_portable()};
   if (!release.heir.empty()) {
     if (std::string fault = FindFault(release); !fault.empty()) {
       return replies_.Refuse(asking.to, Outcome::kInvalid, std::move(fault));
@@ -519,7 +522,7 @@ void Custodian::Write(const Asking& asking, LocalRequest&& request,
   Call call = CallOf(asking, Kind::kWrite);
   call.key = request.lock.key;
   call.token = custody.token;
-  if (custody.is_portable) call.terms.holder = custody.terms.holder;
+  if (custody.is_portable()) call.terms.holder = custody.terms.holder;
   Begin(std::move(call),
         SetValueRequest{std::move(request.lock.key), custody.token,
                         std::move(request.value), request.stays,
@@ -535,7 +538,7 @@ void Custodian::Keep(const Asking& asking, Custody& custody) {
         asking.to, LockNotHeld(custody.revocation, custody.revocation_text));
   }
   // Nothing would end the renewal when the program dies.
-  custody.terms.keep_renewed = false;
+  custody.terms.renewer = Renewer::kHolder;
   grants_.RenewAt(custody, FastInstant::Never());
   Bind(custody, ConnectionId());
   replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});

@@ -40,7 +40,7 @@ void CustodyTable::OnSession(const AnnounceSession& session) {
 Custody& CustodyTable::Add(Custody&& custody) {
   const FencingToken token = custody.token;
   if (!custody.owner.empty()) owned_.emplace(Checksum(custody.key), token);
-  if (!custody.is_portable && custody.terms.attempt != 0) {
+  if (!custody.is_portable() && custody.terms.attempt != 0) {
     attempts_[{custody.terms.holder, custody.terms.attempt}] = token;
   }
   const auto [added, is_new] = grants_.TryEmplace(token, std::move(custody));
@@ -52,7 +52,7 @@ Custody CustodyTable::Take(FencingToken token) {
   std::optional<Custody> custody = grants_.Take(token);
   CHECK(custody.has_value()) << "no custody of token " << token;
   if (!custody->owner.empty()) owned_.erase({Checksum(custody->key), token});
-  if (!custody->is_portable && custody->terms.attempt != 0) {
+  if (!custody->is_portable() && custody->terms.attempt != 0) {
     const auto found =
         attempts_.find({custody->terms.holder, custody->terms.attempt});
     if (found != attempts_.end() && found->second == token) {
@@ -62,6 +62,31 @@ Custody CustodyTable::Take(FencingToken token) {
   RenewAt(*custody, FastInstant::Never());
   ReleaseAt(*custody, SlowInstant::Never());
   return *std::move(custody);
+}
+
+void CustodyTable::Claim(Custody& custody) {
+  custody.state = Custody::State::kHeld;
+  ReleaseAt(custody, SlowInstant::Never());
+}
+
+void CustodyTable::Revoke(Custody& custody, LossReason reason,
+                          const std::string& text, FastInstant end_by) {
+  custody.state = Custody::State::kRevoked;
+  custody.revocation = reason;
+  custody.revocation_text = text;
+  custody.end_by = std::min(custody.promised_end, end_by);
+  RenewAt(custody, FastInstant::Never());
+  // The lock table ends a portable grant: other agents may have promised it.
+  if (!custody.is_portable()) ReleaseAt(custody, custody.promised_until);
+}
+
+// The node's fast clock may run ahead of the holder's, so only the slow clock
+// tells when the promises have ended.
+void CustodyTable::Expire(FastInstant now, Custody& custody) {
+  if (!custody.is_revoked()) Revoke(custody, LossReason::kExpired, "", now);
+  custody.state = Custody::State::kExpired;
+  custody.end_by = std::min(custody.end_by, now);
+  ReleaseAt(custody, custody.promised_until);
 }
 
 std::vector<const Custody*> CustodyTable::FindOwned(
@@ -91,7 +116,7 @@ std::vector<FencingToken> CustodyTable::ListTokens() const {
 // The last confirmation bounds the promise of a portable grant, so that the
 // lock table can end a revoked grant without hearing from any agent (A2).
 FastInstant CustodyTable::ValidUntil(const Custody& custody) const {
-  if (!custody.is_portable) return std::min(custody.lease_end, session_end_);
+  if (!custody.is_portable()) return std::min(custody.lease_end, session_end_);
   const FastInstant remembered =
       std::max(PromiseEnd(custody.lease_end, session_end_, lease_),
                std::min(custody.lease_end, custody.confirmed_at + own_span_));
@@ -108,7 +133,7 @@ absl::Duration CustodyTable::Promise(const Now& now, Custody& custody) {
   FastInstant end = PromisableEnd(custody);
   // A member that leaves waits for these promises, which should not outlast its
   // timeout. With a shorter timeout no useful promise could be made.
-  if (!custody.is_portable && lease_.leave_timeout >= absl::Seconds(1)) {
+  if (!custody.is_portable() && lease_.leave_timeout >= absl::Seconds(1)) {
     end = std::min(end, now.fast + lease_.leave_timeout * 4 / 5);
   }
   if (end <= now.fast) return absl::ZeroDuration();
@@ -116,7 +141,7 @@ absl::Duration CustodyTable::Promise(const Now& now, Custody& custody) {
   custody.promised_end = std::max(custody.promised_end, end);
   custody.promised_until =
       std::max(custody.promised_until, now.slow + Stretch(left));
-  if (!custody.is_portable) {
+  if (!custody.is_portable()) {
     session_promised_until_ =
         std::max(session_promised_until_, custody.promised_until);
   }
@@ -131,7 +156,7 @@ void CustodyTable::AllowForOtherPromises(const Now& now,
 
 absl::Duration CustodyTable::Staleness(FastInstant now,
                                        const Custody& custody) const {
-  if (!custody.is_portable || custody.is_revoked() ||
+  if (!custody.is_portable() || custody.is_revoked() ||
       custody.lease_end <= custody.confirmed_at + longest_span_) {
     return absl::ZeroDuration();
   }

@@ -13,8 +13,8 @@
 #include "absl/container/btree_set.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/agent/grant_terms.h"
 #include "engine/base/chunked_map.h"
-#include "engine/base/strong_id.h"
 #include "engine/types/action.h"
 #include "engine/types/ids.h"
 #include "engine/types/instant.h"
@@ -23,47 +23,30 @@
 
 namespace cachalot {
 
-using ConnectionId = StrongId<struct ConnectionKind>;
-
-// Who is at the other end of a connection, as the driver has established it.
-// The numbers are only compared.
-struct ClientIdentity {
-  uint64_t principal = 0;  // the user, or the name in the certificate
-  uint64_t process = 0;    // zero: unknown
-  uint64_t machine = 0;    // zero: this one
-  uint64_t caller = 0;     // whose share it uses: a process or a certificate
-
-  bool is_remote() const { return machine != 0; }
-};
-
-// What a client has asked for besides the lock.
-struct CustodyTerms {
-  ClientIdentity client;
-  absl::Duration ttl;
-  uint64_t secret = 0;
-  uint64_t holder = 0;   // Portable::holder; zero unless it asked for that
-  uint64_t attempt = 0;  // zero unless it has sent an idempotency key
-  uint8_t keys = 1;
-  bool binds = false;  // LocalRequest::release_on_disconnect
-  bool keep_renewed = false;
-  // The client hears of a revocation, and may use the lock until then.
-  bool is_told = false;
-};
-
 // One grant that this agent has for a client.
 struct Custody {
-  RequestId request;  // that the node has granted
+  // CustodyTable changes the state, always to a later one.
+  enum class State : uint8_t {
+    // No client has learnt of the grant. It is undone at `release_at`.
+    kUnclaimed,
+    // It is promised on request, and may be renewed at `renew_at`.
+    kHeld,
+    // The holder must release it, and is promised nothing beyond `end_by`.
+    // Unless it is portable, it is released at `release_at`.
+    kRevoked,
+    // The same, and its local lease validity has ended.
+    kExpired,
+  };
+
+  RequestId request;  // of the acquire or move
   std::string key;
   std::string owner;
   FencingToken token;
-  CustodyTerms terms;
-  bool is_portable = false;
-  bool is_refreshing = false;
-  bool is_unclaimed = false;  // its client was gone when it was granted
-  bool has_expired = false;   // for the node; a promise may yet run
-  bool is_awaited = false;    // the member leaves when it has ended
-  ConnectionId named_by;      // the last connection that has renewed it
-  ConnectionId bound_to;  // none: it lasts until its release or its lease's end
+  GrantTerms terms;
+  State state = State::kUnclaimed;
+  bool is_refreshing = false;  // a Call::Kind::kRefresh is open
+  ConnectionId named_by;       // the last connection that has renewed it
+  ConnectionId bound_to;       // may be none
   // Of a grant that is not portable, for a retry of its acquire.
   std::vector<std::string> values;
 
@@ -73,15 +56,17 @@ struct Custody {
   FastInstant promised_end;    // the latest that a client was told
   SlowInstant promised_until;  // no client counts on the lock after this
 
-  // Why the holder must release it; kNone: it need not.
+  // From kRevoked on: why the holder must release it.
   LossReason revocation = LossReason::kNone;
   std::string revocation_text;
-  FastInstant end_by = FastInstant::Never();  // of a revoked grant
+  FastInstant end_by = FastInstant::Never();
 
   FastInstant renew_at = FastInstant::Never();
   SlowInstant release_at = SlowInstant::Never();
 
-  bool is_revoked() const { return revocation != LossReason::kNone; }
+  bool is_portable() const { return terms.is_portable(); }
+  bool is_unclaimed() const { return state == State::kUnclaimed; }
+  bool is_revoked() const { return state >= State::kRevoked; }
 };
 
 // The grants that an agent has for its clients, and what it may promise for
@@ -98,6 +83,14 @@ class CustodyTable {
   // REQUIRES: no grant has its token.
   Custody& Add(Custody&& custody);
   Custody Take(FencingToken token);
+
+  // REQUIRES: kUnclaimed or kHeld, for these two.
+  void Claim(Custody& custody);
+  // Nothing beyond `end_by` is promised from now on.
+  void Revoke(Custody& custody, LossReason reason, const std::string& text,
+              FastInstant end_by);
+  // REQUIRES: it is not portable.
+  void Expire(FastInstant now, Custody& custody);
 
   // Null if there is none.
   Custody* Find(FencingToken token) { return grants_.Find(token); }

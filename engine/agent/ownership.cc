@@ -8,7 +8,7 @@
 namespace cachalot {
 
 bool MayUse(const Claimant& claimant, const Custody& custody) {
-  const CustodyTerms& terms = custody.terms;
+  const GrantTerms& terms = custody.terms;
   // A holder keeps its lock when it changes from a socket to a certificate.
   if (terms.secret != 0 && terms.secret == claimant.secret &&
       terms.holder != 0 && terms.holder == claimant.holder) {
@@ -20,10 +20,11 @@ bool MayUse(const Claimant& claimant, const Custody& custody) {
 
 bool MayEnd(const Claimant& claimant, const Custody& custody,
             bool is_attached) {
-  const CustodyTerms& terms = custody.terms;
+  const GrantTerms& terms = custody.terms;
   if (terms.secret != 0) return terms.secret == claimant.secret;
   // A command takes its lock for a script, whose next command may release it.
-  const bool is_of_library = terms.holder != 0 && !terms.keep_renewed;
+  const bool is_of_library =
+      terms.holder != 0 && terms.renewer == GrantTerms::Renewer::kHolder;
   return !is_of_library || !is_attached ||
          terms.client.process == claimant.client.process;
 }

@@ -107,7 +107,7 @@ void CustodianDriver::OnNotice(const NotifyHolder& notice) {
   if (custody == nullptr || custody->request != notice.request) return;
   if (!std::exchange(is_now_fresh_, true)) ReadClock();
   // The lock of a client outlives a restart, and a revocation has its own line.
-  const bool is_handed_over = custody->is_portable &&
+  const bool is_handed_over = custody->is_portable() &&
                               notice.reason == LossReason::kLeft &&
                               !custody->is_revoked();
   const bool is_revocation =

@@ -56,7 +56,8 @@ void Agent::TellPromises(const World& world) {
   for (const FencingToken token : grants.ListTokens()) {
     const Custody& custody = *grants.Find(token);
     // A grant that no client has heard of may be undone at any time.
-    if (!custody.is_portable || custody.promised_end == FastInstant()) continue;
+    if (!custody.is_portable() || custody.promised_end == FastInstant())
+      continue;
     judge_->NoteAgentPromise(world, host_, custody.key, token,
                              grants.PromisableEnd(custody));
   }

@@ -459,6 +459,22 @@ TEST_F(CustodianTest, AnUnclaimedGrantStaysIfItsHolderShowsUpInTime) {
   }
 }
 
+TEST_F(CustodianTest, AnUnclaimedGrantThatIsRevokedIsUndoneAtOnce) {
+  Ask(kOwn, "key");
+  custodian_.OnDisconnected(now_, kOwn);
+  Grant();
+  Notify(Belief::kSuspect, LossReason::kRevoked);
+  EXPECT_EQ(std::get<ReleaseRequest>(submitted().at(0).body).holder, 0);
+}
+
+TEST_F(CustodianTest, AGrantThatIsAboutToBeUndoneIsNotPromised) {
+  Start({}, /*features=*/0);
+  Ask(kOwn, "key");
+  custodian_.OnDisconnected(now_, kOwn);
+  Grant();
+  EXPECT_EQ(OutcomeOf(Name(kOther, kCheck, 7)), Outcome::kNotHeld);
+}
+
 TEST_F(CustodianTest, AGrantThatRacesWithItsCancellationIsUndoneAtOnce) {
   const uint64_t id = Ask(kOwn, "key");
   Send(kOwn, {.operation = kRelease,
