@@ -2,6 +2,7 @@
 #define ENGINE_HOLDER_LEASE_H_
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 
 #include "absl/time/time.h"
@@ -16,14 +17,27 @@ namespace cachalot {
 // One lock as its holder knows it: until when it is valid, what the application
 // was told, and what to ask the agent next.
 struct Lease {
+  // It only changes to a later one.
+  enum class State : uint8_t {
+    // Too little of the lease is known to be left. The application gets
+    // `answer` when an agent has confirmed the grant.
+    kUnconfirmed,
+    // The application may use the lock until `valid_until`.
+    kHeld,
+    // It must also release the lock, if possible by `stop_by`.
+    kStopping,
+    // The same, and the cluster may no longer have the grant, so no agent is
+    // asked about it.
+    kGone,
+  };
+
+  State state = State::kUnconfirmed;
   RequestId request;  // of its acquire
   std::string key;
   FencingToken token;
   bool is_portable = false;
   bool orders_writes = false;  // AgentReply::orders_writes
-  // The answer to its acquire, while too little of the lease is known to be
-  // left for handing it out.
-  Boxed<Answer> unconfirmed;
+  Boxed<Answer> answer;        // to its acquire
 
   absl::Duration ttl;
   FastInstant lease_end;  // that its holder has asked for
@@ -31,11 +45,11 @@ struct Lease {
   absl::Duration span;  // the longest promise
   Belief belief = Belief::kHeld;
 
-  // Why the application must stop; kNone: it need not. See LeaseNotice.
+  // From kStopping on: why the application must stop. See LeaseNotice.
   LossReason reason = LossReason::kNone;
   std::string text;
   std::string words;
-  bool is_gone = false;
+
   FastInstant stop_by = FastInstant::Never();
 
   bool must_renew = false;  // the present agent may not have it
@@ -46,7 +60,8 @@ struct Lease {
   RequestId last_write;                    // that was sent
   FastInstant due = FastInstant::Never();  // its timer
 
-  bool must_stop() const { return reason != LossReason::kNone; }
+  bool is_handed_out() const { return state != State::kUnconfirmed; }
+  bool must_stop() const { return state >= State::kStopping; }
   // From when on the application should start nothing new.
   FastInstant suspect_from() const {
     return valid_until -
@@ -62,7 +77,7 @@ struct Lease {
                        .lease_end = valid_until},
             .span = span,
             .words = words,
-            .is_gone = is_gone,
+            .is_gone = state == State::kGone,
             .stop_by = stop_by};
   }
 };

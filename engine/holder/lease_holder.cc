@@ -65,7 +65,7 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
     return SendCall(now, request, Begin(now, request, std::move(local)));
   }
   Lease* const lease = FindLease(local.token);
-  if (lease == nullptr || lease->unconfirmed != nullptr ||
+  if (lease == nullptr || !lease->is_handed_out() ||
       (operation != kSetValue && lease->key != local.lock.key) ||
       (operation == kRenew && lease->must_stop())) {
     return refuse({.outcome = Outcome::kNotHeld});

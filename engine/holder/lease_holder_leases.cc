@@ -38,7 +38,7 @@ Lease* LeaseHolder::FindLease(FencingToken token) {
 
 const Lease* LeaseHolder::Find(FencingToken token) const {
   const auto found = leases_.find(token);
-  return found == leases_.end() || found->second.unconfirmed != nullptr
+  return found == leases_.end() || !found->second.is_handed_out()
              ? nullptr
              : &found->second;
 }
@@ -76,7 +76,7 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   if (now - sent.at < Quarter(promise)) {
     return HandOut(now, lease, sent, promise, std::move(reply.answer));
   }
-  lease.unconfirmed.Make() = std::move(reply.answer);
+  lease.answer.Make() = std::move(reply.answer);
   lease.ask_at = now;
   SetTimer(call_timers_, sent.number, call.due, now + options_.request_timeout);
   Review(now, lease);
@@ -120,6 +120,7 @@ absl::Duration LeaseHolder::CountOn(const Lease& lease,
 // A promise counts from before its request was sent (README.md, H1).
 void LeaseHolder::HandOut(FastInstant now, Lease& lease, const Sent& sent,
                           absl::Duration promise, Answer&& answer) {
+  lease.state = Lease::State::kHeld;
   lease.span = promise;
   span_min_ = std::min(span_min_, promise);
   lease.valid_until = std::min(sent.at + promise, lease.lease_end);
@@ -187,13 +188,13 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
 void LeaseHolder::Extend(FastInstant now, Lease& lease, const Sent& sent,
                          absl::Duration promise) {
   const FastInstant end = std::min(sent.at + promise, lease.lease_end);
-  if (lease.unconfirmed != nullptr) {
+  if (!lease.is_handed_out()) {
     if (end <= now) {
       lease.ask_at = lease.must_check ? now : now + kAskPause;
       return Review(now, lease);
     }
-    Answer answer = std::move(*lease.unconfirmed);
-    lease.unconfirmed.reset();
+    Answer answer = std::move(*lease.answer);
+    lease.answer.reset();
     return HandOut(now, lease, sent, promise, std::move(answer));
   }
   lease.span = std::max(lease.span, promise);
@@ -222,10 +223,10 @@ void LeaseHolder::OnNews(FastInstant now, Lease& lease,
 // The release waits for the application, or for the end of validity (H2).
 void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
                        bool is_gone) {
-  if (lease.unconfirmed != nullptr)
-    return GiveUp(now, lease, LossReason::kWithdrawn);
+  if (!lease.is_handed_out()) return GiveUp(now, lease, LossReason::kWithdrawn);
   const bool is_news = !lease.must_stop();
   if (is_news) {
+    lease.state = Lease::State::kStopping;
     lease.reason =
         why.loss == LossReason::kNone ? LossReason::kRevoked : why.loss;
     lease.text = why.loss_text;
@@ -234,7 +235,7 @@ void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
   // The application has released it through another client.
   if (why.loss == LossReason::kReleased) return Lose(now, lease, why.loss);
   if (lease.valid_until <= now) return GiveUp(now, lease, LossReason::kExpired);
-  lease.is_gone |= is_gone;
+  if (is_gone) lease.state = Lease::State::kGone;
   lease.belief = Belief::kSuspect;
   out_.notices.push_back(lease.Notice());
   // One check tells how long the agent stays.
@@ -244,7 +245,7 @@ void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
 
 void LeaseHolder::Review(FastInstant now, Lease& lease) {
   FastInstant due = FastInstant::Never();
-  if (lease.unconfirmed == nullptr) {
+  if (lease.is_handed_out()) {
     if (lease.valid_until <= now)
       return GiveUp(now, lease, LossReason::kExpired);
     const FastInstant suspect_from = lease.suspect_from();
@@ -256,7 +257,8 @@ void LeaseHolder::Review(FastInstant now, Lease& lease) {
     }
     due = belief == Belief::kHeld ? suspect_from : lease.valid_until;
   }
-  if (!lease.is_asking && link_ != LinkId() && !lease.is_gone) {
+  if (!lease.is_asking && link_ != LinkId() &&
+      lease.state != Lease::State::kGone) {
     lease.is_asking = lease.ask_at <= now;
     if (lease.is_asking) {
       askers_.push_back(lease.token);
@@ -281,7 +283,7 @@ void LeaseHolder::SendUpkeep(FastInstant now, const Link& link) {
 
 void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
   const bool is_old = link.version() == 0;
-  const bool is_held = lease.unconfirmed == nullptr;
+  const bool is_held = lease.is_handed_out();
   const bool is_job = options_.role == HolderRole::kJob;
   if (!is_held || is_job)
     lease.lease_end = std::max(lease.lease_end, now + lease.ttl);
@@ -322,7 +324,7 @@ void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
 }
 
 void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
-  if (lease.unconfirmed == nullptr) {
+  if (lease.is_handed_out()) {
     if (!lease.must_stop() || reason == LossReason::kReleased)
       lease.reason = reason;
     lease.belief = Belief::kLost;
@@ -350,7 +352,7 @@ void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
   give_backs_.push_back(
       {.key = lease.key,
        .token = lease.token,
-       .is_lost = lease.unconfirmed == nullptr,
+       .is_lost = lease.is_handed_out(),
        .is_portable = lease.is_portable,
        .give_up_at = lease.is_portable
                          ? std::max({timeout, lease.lease_end, now + lease.ttl})
