@@ -11,6 +11,7 @@
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/inlined_vector.h"
+#include "engine/agent/client_request.h"
 #include "engine/agent/client_table.h"
 #include "engine/agent/custody.h"
 #include "engine/agent/lane.h"
@@ -93,11 +94,8 @@ class Custodian {
                    SharedBytes description);
   // The driver will report the death of this connection's program.
   void OnLifeline(ConnectionId id);
-  // Whether OnRequest() takes it. The driver answers the others.
-  static bool Serves(const LocalRequest& request);
-  // The driver has applied the access rules, and has set lock.portable.holder
-  // if the request is portable.
-  void OnRequest(const Now& now, ConnectionId id, LocalRequest&& request);
+  // The driver has applied the access rules.
+  void OnRequest(const Now& now, ConnectionId id, ClientRequest&& request);
   void OnDisconnected(const Now& now, ConnectionId id);
   // The program is proven dead. REQUIRES: OnDisconnected().
   void OnDied(const Now& now, ConnectionId id);
@@ -174,30 +172,33 @@ class Custodian {
   };
 
   // Requests: custodian_requests.cc.
-  void Serve(const Asking& asking, LocalRequest&& request);
-  void ServeHolder(const Asking& asking, LocalRequest&& request);
-  void ServeElsewhere(const Asking& asking, LocalRequest&& request);
-  void RenewMany(const Asking& asking, const LocalRequest& request);
-  void Acquire(const Asking& asking, LocalRequest&& request);
-  bool AdmitAcquire(const Asking& asking, const LocalRequest& request);
-  bool AnswerRetry(const Asking& asking, const LocalRequest& request,
-                   const GrantTerms& terms);
-  void Watch(const Asking& asking, LocalRequest&& request);
-  void Withdraw(const Asking& asking, uint64_t withdrawn);
-  void Cancel(const Asking& asking, LocalRequest&& request);
-  void Renew(const Asking& asking, const LocalRequest& request,
-             Custody& custody);
-  void Check(const Asking& asking, bool is_portable, Custody& custody);
-  void Release(const Asking& asking, LocalRequest&& request, Custody& custody);
-  void Write(const Asking& asking, LocalRequest&& request,
-             const Custody& custody);
-  void Keep(const Asking& asking, Custody& custody);
+  void Serve(const Asking& asking, AcquireLock&& request);
+  void Serve(const Asking& asking, CancelAcquire&& request);
+  void Serve(const Asking& asking, GrantRequest&& request);
+  void Serve(const Asking& asking, RenewBatch&& request);
+  void Serve(const Asking& asking, const AwaitNotices& request);
+  void Serve(const Asking& asking, const WithdrawWait& request);
+  void Serve(const Asking& asking, WatchRequest&& request);
+  void Serve(const Asking& asking, VerifyToken&& request);
+  void Serve(const Asking& asking, ClusterRequest&& request);
+  void ServeElsewhere(const Asking& asking, GrantRequest&& request);
+  bool AdmitAcquire(const Asking& asking, const AcquireLock& request);
+  bool AnswerRetry(const Asking& asking, const AcquireLock& request);
+  void Renew(const Asking& asking, const GrantTerms& terms, Custody& custody);
+  void Check(const Asking& asking, Custody& custody);
+  void Release(const Asking& asking, GrantRequest::Release&& how,
+               Custody& custody);
+  void Write(const Asking& asking, std::string&& key,
+             GrantRequest::Write&& write, const Custody& custody);
+  void Unbind(const Asking& asking, Custody& custody);
+  void AwaitLoss(const Asking& asking, bool or_revocation, Custody& custody);
   void Adopt(const Asking& asking, Custody& custody);
   void Ask(const Asking& asking, Kind kind, Request&& body);
   // Refuses the request unless its caller's share has room.
   bool Admit(const Asking& asking, Resource resource, size_t units = 1);
   bool AdmitWait(const Asking& asking);
-  GrantTerms TermsOf(const Asking& asking, const LocalRequest& request) const;
+  // Adds who asks.
+  GrantTerms Complete(const Asking& asking, GrantTerms terms) const;
   Call CallOf(const Asking& asking, Kind kind) const;
 
   // Calls.

@@ -3,125 +3,64 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "engine/agent/custodian.h"
 #include "engine/base/check.h"
+#include "engine/base/overloaded.h"
 #include "engine/client/refusals.h"
 #include "engine/types/features.h"
 
 namespace cachalot {
 
-bool Custodian::Serves(const LocalRequest& request) {
-  using enum LocalOperation;
-  switch (request.operation) {
-    case kStatus:
-    case kLeave:
-    case kTransferLeader:
-    case kKick:
-    case kStop:
-    case kRecover:
-    case kBackup:
-      return false;
-    case kGet:
-    case kListLocks:
-    case kListMembers:
-      return !request.is_local;
-    default:
-      return true;
-  }
-}
-
 void Custodian::OnRequest(const Now& now, ConnectionId id,
-                          LocalRequest&& request) {
+                          ClientRequest&& request) {
   ClientConnection* const client = clients_.Find(id);
   CHECK(client != nullptr && client->is_open) << "connection " << id;
-  Serve({.now = now,
-         .client = *client,
-         .to = {id, request.id},
-         .claimant = {.client = client->identity,
-                      .secret = request.secret,
-                      .holder = request.lock.portable.holder,
-                      .is_trusted = trusts_local_users_ &&
-                                    !client->identity.is_remote()}},
-        std::move(request));
+  const Asking asking = {
+      .now = now,
+      .client = *client,
+      .to = {id, request.id},
+      .claimant = {
+          .client = client->identity,
+          .secret = request.secret,
+          .holder = request.holder,
+          .is_trusted = trusts_local_users_ && !client->identity.is_remote()}};
+  std::visit([&](auto& what) { Serve(asking, std::move(what)); }, request.what);
   clients_.Settle(*client, shares_);
 }
 
-void Custodian::Serve(const Asking& asking, LocalRequest&& request) {
-  using enum LocalOperation;
-  std::string& key = request.lock.key;
-  switch (request.operation) {
-    case kAcquire:
-      return Acquire(asking, std::move(request));
-    case kWithdraw:
-      return Withdraw(asking, request.withdrawn);
-    case kWatch:
-      return Watch(asking, std::move(request));
-    case kRenewMany:
-      return RenewMany(asking, request);
-    case kAwaitNotices:
-      return board_.Listen(
-          NoticeBoard::Audience::Of(request.secret, asking.claimant.holder,
-                                    asking.client.id),
-          asking.to, asking.now.fast + request.lock.wait, replies_);
-    case kGet:
-      return Ask(asking, Kind::kOther,
-                 GetRequest{.key = std::move(key),
-                            .with_events = request.with_events});
-    case kVerify:
-      if (request.token.IsNone()) {
-        return replies_.Refuse(asking.to, Outcome::kInvalid,
-                               "a token is required");
-      }
-      return Ask(asking, Kind::kVerify,
-                 GetRequest{std::move(key), request.token});
-    case kListLocks:
-      return Ask(asking, Kind::kOther, std::move(request.list));
-    case kListMembers:
-      return Ask(asking, Kind::kOther, ListMembersRequest{});
-    case kListWaiters:
-      return Ask(
-          asking, Kind::kOther,
-          ListWaitersRequest{std::move(key), request.skip, request.list.limit});
-    case kRevoke:
-      return Ask(asking, Kind::kOther,
-                 RevokeRequest{std::move(key), request.token,
-                               std::move(request.reason)});
-    case kRaiseTokens:
-      return Ask(asking, Kind::kOther, RaiseTokensRequest{request.token});
-    case kEndQuarantine:
-      return Ask(asking, Kind::kOther, EndQuarantineRequest{});
-    case kFinalizeUpgrade:
-      return Ask(asking, Kind::kOther, FinalizeUpgradeRequest{});
-    default:
-      CHECK(Serves(request));
-      return ServeHolder(asking, std::move(request));
+void Custodian::Serve(const Asking& asking, const AwaitNotices& request) {
+  board_.Listen(
+      NoticeBoard::Audience::Of(asking.claimant.secret, asking.claimant.holder,
+                                asking.client.id),
+      asking.to, asking.now.fast + request.wait, replies_);
+}
+
+void Custodian::Serve(const Asking& asking, VerifyToken&& request) {
+  if (request.token.IsNone()) {
+    return replies_.Refuse(asking.to, Outcome::kInvalid, "a token is required");
   }
+  Ask(asking, Kind::kVerify, GetRequest{std::move(request.key), request.token});
+}
+
+void Custodian::Serve(const Asking& asking, ClusterRequest&& request) {
+  Ask(asking, Kind::kOther, std::move(request.body));
 }
 
 // --- Acquires and watches ----------------------------------------------------
 
-GrantTerms Custodian::TermsOf(const Asking& asking,
-                              const LocalRequest& request) const {
-  absl::Duration ttl = request.lock.ttl;
+GrantTerms Custodian::Complete(const Asking& asking, GrantTerms terms) const {
+  terms.client = asking.client.identity;
+  terms.secret = asking.claimant.secret;
+  terms.holder = asking.claimant.holder;
   // If this machine dies, others should wait no longer than its job may run.
-  if (request.is_portable && request.keep_renewed && ttl <= limits::TtlMax()) {
-    ttl = std::min(ttl, grants_.promise_max());
+  if (terms.holder != 0 && terms.renewer == Renewer::kMember &&
+      terms.ttl <= limits::TtlMax()) {
+    terms.ttl = std::min(terms.ttl, grants_.promise_max());
   }
-  const bool has_key = request.is_portable && !request.idempotency_key.empty();
-  return {
-      .client = asking.client.identity,
-      .ttl = ttl,
-      .secret = request.secret,
-      .holder = asking.claimant.holder,
-      .attempt = has_key ? AttemptOf(request) : 0,
-      .keys = static_cast<uint8_t>(
-          std::min(1 + request.lock.also.size(), limits::kKeysPerClaimMax)),
-      .binding =
-          request.release_on_disconnect ? Binding::kConnection : Binding::kNone,
-      .renewer = request.keep_renewed ? Renewer::kMember : Renewer::kHolder,
-      .hears_revocation = request.lock.releases_itself || request.is_portable};
+  return terms;
 }
 
 Custodian::Call Custodian::CallOf(const Asking& asking, Kind kind) const {
@@ -155,8 +94,7 @@ bool Custodian::AdmitWait(const Asking& asking) {
                                      ClientTable::DescriptorsOf(client));
 }
 
-bool Custodian::AdmitAcquire(const Asking& asking,
-                             const LocalRequest& request) {
+bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
   const auto refuse = [&](Outcome outcome, std::string text) {
     replies_.Refuse(asking.to, outcome, std::move(text));
     return false;
@@ -182,15 +120,13 @@ bool Custodian::AdmitAcquire(const Asking& asking,
                      "\" holds or has requested ", owned->second,
                      " locks here, which is the limit for one owner"));
   }
-  return request.in_background || AdmitWait(asking);
+  return !request.background_key.empty() || AdmitWait(asking);
 }
 
-void Custodian::Acquire(const Asking& asking, LocalRequest&& request) {
+void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
   if (!AdmitAcquire(asking, request)) return;
-  Call call = CallOf(asking, Kind::kAcquire);
-  call.terms = TermsOf(asking, request);
-  const GrantTerms& terms = call.terms;
-  if (terms.attempt != 0 && AnswerRetry(asking, request, terms)) return;
+  const GrantTerms& terms = request.terms = Complete(asking, request.terms);
+  if (terms.attempt != 0 && AnswerRetry(asking, request)) return;
   // A retry replaces its earlier copy, so it takes no more of a share.
   const auto copies = attempts_.find({terms.holder, terms.attempt});
   const bool replaces = copies != attempts_.end() && copies->second.size() == 1;
@@ -198,10 +134,12 @@ void Custodian::Acquire(const Asking& asking, LocalRequest&& request) {
                     !Admit(asking, Resource::kLocks, terms.keys))) {
     return;
   }
-  if (request.in_background && terms.attempt != 0) {
+  Call call = CallOf(asking, Kind::kAcquire);
+  call.terms = terms;
+  if (!request.background_key.empty()) {
     replies_.Send(call.to,
                   {.answer = {.outcome = Outcome::kOk}, .is_queued = true});
-    call.background_key = std::move(request.idempotency_key);
+    call.background_key = std::move(request.background_key);
     call.connection = call.to.connection = ConnectionId();
   }
   AcquireRequest& lock = request.lock;
@@ -210,7 +148,7 @@ void Custodian::Acquire(const Asking& asking, LocalRequest&& request) {
   lock.ttl = terms.ttl;
   lock.client = asking.client.description;
   lock.releases_itself = lock.is_lent = true;
-  lock.is_cached = false;
+
   lock.portable = {.holder = terms.holder, .attempt = terms.attempt};
   if (terms.holder != 0 && terms.attempt == 0) {
     lock.portable.attempt = options_.salt + last_request_ + 1;
@@ -220,8 +158,8 @@ void Custodian::Acquire(const Asking& asking, LocalRequest&& request) {
 
 // While a voter runs 0.9.0, the lock table knows no attempts, so each agent
 // recognizes the retries that reach it.
-bool Custodian::AnswerRetry(const Asking& asking, const LocalRequest& request,
-                            const GrantTerms& terms) {
+bool Custodian::AnswerRetry(const Asking& asking, const AcquireLock& request) {
+  const GrantTerms& terms = request.terms;
   Custody* const granted = grants_.FindAttempt(terms.holder, terms.attempt);
   if (granted != nullptr && granted->key == request.lock.key) {
     if (granted->owner != request.lock.owner) {
@@ -263,45 +201,41 @@ bool Custodian::AnswerRetry(const Asking& asking, const LocalRequest& request,
   return false;
 }
 
-void Custodian::Watch(const Asking& asking, LocalRequest&& request) {
+void Custodian::Serve(const Asking& asking, WatchRequest&& request) {
   if (!AdmitWait(asking) || !Admit(asking, Resource::kWatches)) return;
-  Begin(CallOf(asking, Kind::kWatch),
-        WatchRequest{std::move(request.lock.key), request.is_prefix,
-                     request.from, request.lock.wait});
+  Begin(CallOf(asking, Kind::kWatch), std::move(request));
 }
 
-void Custodian::Withdraw(const Asking& asking, uint64_t withdrawn) {
-  const RequestId* const request = asking.client.waits.Find(withdrawn);
-  if (request == nullptr) {
+void Custodian::Serve(const Asking& asking, const WithdrawWait& request) {
+  const RequestId* const wait = asking.client.waits.Find(request.id);
+  if (wait == nullptr) {
     return replies_.Refuse(asking.to, Outcome::kInvalid,
                            "no such request is pending on this connection");
   }
-  output_.withdrawals.push_back(*request);
+  output_.withdrawals.push_back(*wait);
   replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});
 }
 
-// The holder gives up an acquire whose outcome it does not know.
-void Custodian::Cancel(const Asking& asking, LocalRequest&& request) {
+void Custodian::Serve(const Asking& asking, CancelAcquire&& request) {
   const uint64_t holder = asking.claimant.holder;
-  const uint64_t attempt = AttemptOf(request);
+  const uint64_t attempt = request.attempt;
   if (const auto copies = attempts_.find({holder, attempt});
       copies != attempts_.end()) {
     for (const RequestId copy : copies->second) {
       Call& call = calls_.at(copy);
-      if (call.key == request.lock.key) WithdrawCall(copy, call);
+      if (call.key == request.key) WithdrawCall(copy, call);
     }
   }
   Custody* const granted = grants_.FindAttempt(holder, attempt);
-  if (granted != nullptr && granted->key == request.lock.key) {
-    return Release(asking, std::move(request), *granted);
+  if (granted != nullptr && granted->key == request.key) {
+    return Release(asking, {}, *granted);
   }
   if (features_.has_value() && (*features_ & kFeaturePortableGrants) == 0) {
     return replies_.Send(asking.to, LockNotHeld());
   }
   Ask(asking, Kind::kRelease,
-      ReleaseRequest{.key = std::move(request.lock.key),
-                     .holder = holder,
-                     .attempt = attempt});
+      ReleaseRequest{
+          .key = std::move(request.key), .holder = holder, .attempt = attempt});
 }
 
 void Custodian::Ask(const Asking& asking, Kind kind, Request&& body) {
@@ -312,128 +246,119 @@ void Custodian::Ask(const Asking& asking, Kind kind, Request&& body) {
 
 // --- Requests of holders -----------------------------------------------------
 
-void Custodian::RenewMany(const Asking& asking, const LocalRequest& request) {
+void Custodian::Serve(const Asking& asking, RenewBatch&& request) {
   if (request.leases.empty()) {
     return replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});
   }
   Asking each = asking;
   each.to.batch = replies_.BeginBatch(request.leases);
   uint32_t place = 0;
-  for (const LeaseRequest& lease : request.leases) {
+  for (LeaseRequest& lease : request.leases) {
     each.to.place = place++;
     if (!lease.denial.empty()) {
       replies_.Refuse(each.to, Outcome::kInvalid, lease.denial);
       continue;
     }
-    const bool is_check = lease.ttl == absl::ZeroDuration();
-    ServeHolder(each, {.operation = is_check ? LocalOperation::kCheck
-                                             : LocalOperation::kRenew,
-                       .lock = {.key = lease.key, .ttl = lease.ttl},
-                       .token = lease.token,
-                       .release_on_disconnect = request.release_on_disconnect,
-                       .keep_renewed = request.keep_renewed,
-                       .secret = request.secret,
-                       .is_portable = true});
+    GrantRequest one = {std::move(lease.key), lease.token, "",
+                        GrantRequest::Check()};
+    request.terms.ttl = lease.ttl;
+    if (lease.ttl != absl::ZeroDuration())
+      one.what = GrantRequest::Renew{request.terms};
+    Serve(each, std::move(one));
   }
 }
 
-void Custodian::ServeHolder(const Asking& asking, LocalRequest&& request) {
-  using enum LocalOperation;
-  const LocalOperation operation = request.operation;
+void Custodian::Serve(const Asking& asking, GrantRequest&& request) {
   if (request.token.IsNone()) {
-    if (operation == kRelease && request.is_portable &&
-        !request.idempotency_key.empty()) {
-      return Cancel(asking, std::move(request));
-    }
     if (std::optional<Answer> refusal =
-            FindByOwner(grants_, asking.claimant, request.lock.key,
-                        request.lock.owner, request.token)) {
+            FindByOwner(grants_, asking.claimant, request.key, request.owner,
+                        request.token)) {
       return replies_.Send(asking.to, *std::move(refusal));
     }
   }
-  Custody* const custody = grants_.Find(request.token);
-  if (custody == nullptr && request.is_portable) {
+  Custody* const found = grants_.Find(request.token);
+  if (found == nullptr && asking.claimant.holder != 0) {
     return ServeElsewhere(asking, std::move(request));
   }
   // The node checks whether a write names one of the grant's keys.
-  if (custody == nullptr || !MayUse(asking.claimant, *custody) ||
-      (operation != kSetValue && custody->key != request.lock.key)) {
+  const bool is_write =
+      std::holds_alternative<GrantRequest::Write>(request.what);
+  if (found == nullptr || !MayUse(asking.claimant, *found) ||
+      (!is_write && found->key != request.key)) {
     return replies_.Send(asking.to, LockNotHeld());
   }
-  if (custody->is_unclaimed()) {
+  Custody& custody = *found;
+  if (custody.is_unclaimed()) {
     // The holder can know of the grant only from another agent.
-    if (!custody->is_portable()) return replies_.Send(asking.to, LockNotHeld());
-    grants_.Claim(*custody);
+    if (!custody.is_portable()) return replies_.Send(asking.to, LockNotHeld());
+    grants_.Claim(custody);
   }
-  switch (operation) {
-    case kRenew:
-      return Renew(asking, request, *custody);
-    case kRelease:
-      return Release(asking, std::move(request), *custody);
-    case kKeep:
-      return Keep(asking, *custody);
-    case kCheck:
-      return Check(asking, request.is_portable, *custody);
-    case kSetValue:
-      return Write(asking, std::move(request), *custody);
-    default:
-      KeepRenewed(*custody);
-      if (operation == kAwaitRevocation && custody->is_revoked()) {
-        return ReplyPromise(asking.now, asking.to, *custody, true);
-      }
-      return board_.Watch(custody->token, asking.to,
-                          operation == kAwaitRevocation);
-  }
+  std::visit(
+      Overloaded{
+          [&](GrantRequest::Renew& how) { Renew(asking, how.terms, custody); },
+          [&](GrantRequest::Check) { Check(asking, custody); },
+          [&](GrantRequest::Release& how) {
+            Release(asking, std::move(how), custody);
+          },
+          [&](GrantRequest::Write& write) {
+            Write(asking, std::move(request.key), std::move(write), custody);
+          },
+          [&](GrantRequest::Unbind) { Unbind(asking, custody); },
+          [&](GrantRequest::AwaitLoss wait) {
+            AwaitLoss(asking, wait.or_revocation, custody);
+          }},
+      request.what);
 }
 
 // The lock table decides whether a portable lock is the caller's.
-void Custodian::ServeElsewhere(const Asking& asking, LocalRequest&& request) {
-  using enum LocalOperation;
-  switch (request.operation) {
-    case kRenew: {
-      if (!Admit(asking, Resource::kUpkeep)) return;
-      Call call = CallOf(asking, Kind::kMove);
-      call.terms = TermsOf(asking, request);
-      call.terms.attempt = 0;
-      call.terms.keys = 1;
-      call.key = std::move(request.lock.key);
-      call.owner = std::move(request.lock.owner);
-      call.token = request.token;
-      return Move(asking.now, std::move(call));
-    }
-    case kRelease:
-      return Ask(asking, Kind::kRelease,
-                 ReleaseRequest{.key = std::move(request.lock.key),
-                                .token = request.token,
-                                .heir = std::move(request.member),
-                                .is_lost = request.is_lost,
-                                .holder = asking.claimant.holder});
-    case kCheck:
-    case kSetValue:
-      return Ask(asking, Kind::kLocate,
-                 GetRequest{std::move(request.lock.key), request.token});
-    case kKeep:
-      return replies_.Send(asking.to, LockNotHeld());
-    default:
-      return replies_.Send(asking.to, LockNotHere());
-  }
+void Custodian::ServeElsewhere(const Asking& asking, GrantRequest&& request) {
+  const auto locate = [&] {
+    Ask(asking, Kind::kLocate,
+        GetRequest{std::move(request.key), request.token});
+  };
+  std::visit(Overloaded{[&](GrantRequest::Renew& how) {
+                          if (!Admit(asking, Resource::kUpkeep)) return;
+                          Call call = CallOf(asking, Kind::kMove);
+                          call.terms = Complete(asking, how.terms);
+                          call.key = std::move(request.key);
+                          call.owner = std::move(request.owner);
+                          call.token = request.token;
+                          Move(asking.now, std::move(call));
+                        },
+                        [&](GrantRequest::Check) { locate(); },
+                        [&](GrantRequest::Release& how) {
+                          Ask(asking, Kind::kRelease,
+                              ReleaseRequest{.key = std::move(request.key),
+                                             .token = request.token,
+                                             .heir = std::move(how.heir),
+                                             .is_lost = how.is_lost,
+                                             .holder = asking.claimant.holder});
+                        },
+                        [&](GrantRequest::Write&) { locate(); },
+                        [&](GrantRequest::Unbind) {
+                          replies_.Send(asking.to, LockNotHeld());
+                        },
+                        [&](GrantRequest::AwaitLoss) {
+                          replies_.Send(asking.to, LockNotHere());
+                        }},
+             request.what);
 }
 
-void Custodian::Renew(const Asking& asking, const LocalRequest& request,
+void Custodian::Renew(const Asking& asking, const GrantTerms& terms,
                       Custody& custody) {
   if (custody.is_revoked()) {
     return replies_.Send(asking.to, LockRevoked(custody, Outcome::kNotHeld));
   }
   if (!Admit(asking, Resource::kUpkeep)) return;
   Call call = CallOf(asking, Kind::kRenew);
-  call.terms = TermsOf(asking, request);
-  call.terms.attempt = 0;
+  call.terms = Complete(asking, terms);
   call.terms.keys = custody.terms.keys;
-  if (request.is_portable) {
+  if (call.terms.holder != 0) {
+    const bool binds = terms.binding == Binding::kConnection;
     const bool is_attached = IsAttached(custody);
     if (MayEnd(asking.claimant, custody, is_attached)) {
       custody.named_by = asking.client.id;
-      if (request.release_on_disconnect) {
+      if (binds) {
         custody.terms.client.process = asking.client.identity.process;
         Bind(custody, asking.client.id);
       } else if (!is_attached && custody.is_portable()) {
@@ -441,7 +366,7 @@ void Custodian::Renew(const Asking& asking, const LocalRequest& request,
         // connection.
         Bind(custody, ConnectionId());
       }
-    } else if (request.release_on_disconnect) {
+    } else if (binds) {
       return replies_.Send(asking.to, LockNotHeld());
     }
     if (call.terms.ttl == absl::ZeroDuration()) {
@@ -463,8 +388,7 @@ void Custodian::Adopt(const Asking& asking, Custody& custody) {
   Bind(custody, asking.client.id);
 }
 
-void Custodian::Check(const Asking& asking, bool is_portable,
-                      Custody& custody) {
+void Custodian::Check(const Asking& asking, Custody& custody) {
   const bool is_orphan =
       custody.bound_to != ConnectionId() && !IsAttached(custody);
   if (is_orphan && !custody.is_revoked()) {
@@ -484,10 +408,21 @@ void Custodian::Check(const Asking& asking, bool is_portable,
         asking.now, custody,
         {.kind = Kind::kRefresh, .terms = {.client = custody.terms.client}});
   }
-  ReplyPromise(asking.now, asking.to, custody, is_portable);
+  ReplyPromise(asking.now, asking.to, custody,
+               /*tells_revocation=*/asking.claimant.holder != 0);
 }
 
-void Custodian::Release(const Asking& asking, LocalRequest&& request,
+void Custodian::AwaitLoss(const Asking& asking, bool or_revocation,
+                          Custody& custody) {
+  KeepRenewed(custody);
+  if (or_revocation && custody.is_revoked()) {
+    return ReplyPromise(asking.now, asking.to, custody,
+                        /*tells_revocation=*/true);
+  }
+  board_.Watch(custody.token, asking.to, or_revocation);
+}
+
+void Custodian::Release(const Asking& asking, GrantRequest::Release&& how,
                         Custody& custody) {
   if (!MayEnd(asking.claimant, custody, IsAttached(custody))) {
     return replies_.Refuse(asking.to, Outcome::kNotHeld,
@@ -495,10 +430,10 @@ void Custodian::Release(const Asking& asking, LocalRequest&& request,
                            "`release --force --reason TEXT`");
   }
   ReleaseRequest release = {
-      .key = std::move(request.lock.key),
+      .key = custody.key,
       .token = custody.token,
-      .heir = std::move(request.member),
-      .is_lost = request.is_lost,
+      .heir = std::move(how.heir),
+      .is_lost = how.is_lost,
       .holder = custody.is_portable() ? custody.terms.holder : 0,
       .needs_custody = !custody.is_portable()};
   if (!release.heir.empty()) {
@@ -516,20 +451,19 @@ void Custodian::Release(const Asking& asking, LocalRequest&& request,
   Begin(std::move(call), std::move(release));
 }
 
-void Custodian::Write(const Asking& asking, LocalRequest&& request,
-                      const Custody& custody) {
+void Custodian::Write(const Asking& asking, std::string&& key,
+                      GrantRequest::Write&& write, const Custody& custody) {
   if (!Admit(asking, Resource::kUpkeep)) return;
   Call call = CallOf(asking, Kind::kWrite);
-  call.key = request.lock.key;
+  call.key = key;
   call.token = custody.token;
   if (custody.is_portable()) call.terms.holder = custody.terms.holder;
   Begin(std::move(call),
-        SetValueRequest{std::move(request.lock.key), custody.token,
-                        std::move(request.value), request.stays,
-                        request.write_number});
+        SetValueRequest{std::move(key), custody.token, std::move(write.value),
+                        write.stays, write.number});
 }
 
-void Custodian::Keep(const Asking& asking, Custody& custody) {
+void Custodian::Unbind(const Asking& asking, Custody& custody) {
   if (custody.bound_to != asking.client.id) {
     return replies_.Send(asking.to, LockNotHeld());
   }

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "engine/base/checksum.h"
 
 namespace cachalot {
 
@@ -60,18 +59,6 @@ std::optional<Answer> FindByOwner(const CustodyTable& grants,
     }
   }
   return Answer{.outcome = Outcome::kNotHeld, .text = std::move(text)};
-}
-
-// A request that reuses an idempotency key for other locks or modes is not a
-// retry: it must not be answered with the earlier grant.
-uint64_t AttemptOf(const LocalRequest& request) {
-  std::string identity = absl::StrCat(Describe(request.lock.demand), ":");
-  for (const KeyDemand& other : request.lock.also) {
-    absl::StrAppend(&identity, Checksum(other.key), " ", Describe(other.demand),
-                    ":");
-  }
-  absl::StrAppend(&identity, ":", request.idempotency_key);
-  return Checksum(identity);
 }
 
 }  // namespace cachalot

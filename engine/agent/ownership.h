@@ -9,7 +9,7 @@
 
 #include "absl/strings/string_view.h"
 #include "engine/agent/custody.h"
-#include "engine/agent/protocol.h"
+#include "engine/types/request.h"
 
 namespace cachalot {
 
@@ -35,10 +35,6 @@ std::optional<Answer> FindByOwner(const CustodyTable& grants,
                                   const Claimant& claimant,
                                   absl::string_view key,
                                   absl::string_view owner, FencingToken& token);
-
-// Portable::attempt of a request with an idempotency key. It is the same in all
-// releases, so that a retry may reach any agent.
-uint64_t AttemptOf(const LocalRequest& request);
 
 }  // namespace cachalot
 

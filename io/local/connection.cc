@@ -187,11 +187,11 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     return refuse(std::move(request.refusal), false);
   std::string denial = server_->FindDenial(caller_, from_, request);
   if (!denial.empty()) return refuse(std::move(denial), true);
-  if (Custodian::Serves(request)) {
-    request.lock.portable = {.holder =
-                                 request.is_portable ? HolderOf(request) : 0};
-    return server_->custodian().OnRequest(server_->driver_.now(), id_,
-                                          std::move(request));
+  if (IsClientRequest(request)) {
+    const uint64_t holder = IsPortable(request) ? HolderOf(request) : 0;
+    return server_->custodian().OnRequest(
+        server_->driver_.now(), id_,
+        ToClientRequest(std::move(request), holder));
   }
   if (request.is_greeting) {
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};

@@ -114,8 +114,8 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
     return custodian_.replies().push_back({id, std::move(reply)});
   }
   // The real driver takes a digest of the caller's name and the secret.
-  if (request.is_portable) request.lock.portable.holder = ~request.secret;
-  custodian_.OnRequest(now, id, std::move(request));
+  const uint64_t holder = IsPortable(request) ? ~request.secret : 0;
+  custodian_.OnRequest(now, id, ToClientRequest(std::move(request), holder));
 }
 
 Greeting Agent::Greet(const World& world) const {

@@ -46,8 +46,8 @@ class CustodianTest : public testing::Test {
   uint64_t Send(ConnectionId id, LocalRequest request) {
     request.id = ++last_id_;
     request.is_portable = true;
-    request.lock.portable.holder = 100 + request.secret;
-    custodian_.OnRequest(now_, id, std::move(request));
+    const uint64_t holder = 100 + request.secret;
+    custodian_.OnRequest(now_, id, ToClientRequest(std::move(request), holder));
     Pass();
     return last_id_;
   }
