@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "engine/base/check.h"
 #include "engine/client/client.h"
 #include "engine/types/features.h"
@@ -16,23 +17,13 @@ constexpr absl::Duration kFetchPatience = absl::Seconds(5);
 // A turn takes well under a millisecond for so many.
 constexpr int kGrantsPerTurnMax = 512;
 
-// What a call counts against, besides the locks that it may be granted.
-Resource ResourceOfCall(Custodian::Call::Kind kind) {
-  using enum Custodian::Call::Kind;
-  if (kind == kAcquire) return Resource::kAcquires;
-  if (kind == kWatch) return Resource::kWatches;
-  return kind == kVerify || kind == kOther ? Resource::kReads
-                                           : Resource::kUpkeep;
-}
-
 }  // namespace
 
 Custodian::Custodian(const CustodianOptions& options)
     : options_(options),
       grants_(options.lease),
       shares_(options.limits),
-      upkeep_lane_(options.limits.upkeep_open),
-      read_lane_(options.limits.reads_open) {}
+      calls_(options.limits, options.lease.request_timeout) {}
 
 // --- Connections -------------------------------------------------------------
 
@@ -51,11 +42,10 @@ void Custodian::OnDisconnected(const Now& now, ConnectionId id) {
   client.is_open = false;
   board_.OnDisconnected(id);
   for (const auto& [number, request] : client.waits) {
-    Call& call = calls_.at(request);
-    if (call.terms.attempt == 0) {
-      WithdrawCall(request, call);
+    if (calls_.at(request).terms.attempt == 0) {
+      calls_.Withdraw(request);
     } else {
-      Detach(request, call, now.fast + kReconnectGrace);
+      calls_.Detach(request, now.fast + kReconnectGrace);
     }
   }
   if (!client.is_attached()) clients_.SweepAt(client, now.slow);
@@ -67,9 +57,7 @@ void Custodian::OnDied(const Now& now, ConnectionId id) {
   if (client == nullptr) return;
   CHECK(!client->is_open) << "connection " << id;
   client->is_dead = true;
-  for (const auto& [number, request] : client->waits) {
-    WithdrawCall(request, calls_.at(request));
-  }
+  for (const auto& [number, request] : client->waits) calls_.Withdraw(request);
   clients_.SweepAt(*client, now.slow);
 }
 
@@ -86,7 +74,7 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
   ++client.calls;
   const bool may_release_portable =
       (features_.value_or(0) & kFeatureCustody) != 0;
-  while (upkeep_lane_.HasRoomFor(client.identity.caller)) {
+  while (calls_.HasUpkeepRoom(client.identity.caller)) {
     const auto next = client.bound.After(client.swept);
     if (next == client.bound.end()) {
       const SlowInstant again = client.next_sweep_at;
@@ -112,60 +100,33 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
 
 // --- Calls -------------------------------------------------------------------
 
-Lane* Custodian::LaneOf(Kind kind) {
-  const Resource resource = ResourceOfCall(kind);
-  if (resource == Resource::kUpkeep) return &upkeep_lane_;
-  return resource == Resource::kReads ? &read_lane_ : nullptr;
-}
-
-const Custodian::Call* Custodian::FindCall(RequestId request) const {
-  const auto found = calls_.find(request);
-  return found == calls_.end() ? nullptr : &found->second;
-}
-
 void Custodian::Begin(Call&& call, Request&& body) {
-  const RequestId request(kRequestBit | ++last_request_);
   const uint64_t caller = call.terms.client.caller;
-  const Kind kind = call.kind;
-  shares_[ResourceOfCall(kind)].Take(
-      caller, kind == Kind::kAcquire ? call.terms.keys : 1);
-  if (kind == Kind::kAcquire) {
+  const bool is_acquire = call.kind == Kind::kAcquire;
+  shares_[ResourceOfCall(call.kind)].Take(caller,
+                                          is_acquire ? call.terms.keys : 1);
+  if (is_acquire) {
     shares_[Resource::kLocks].Take(caller, call.terms.keys);
     CountOwner(call.owner, 1);
-    if (call.terms.attempt != 0) {
-      attempts_[{call.terms.holder, call.terms.attempt}].push_back(request);
-    }
   }
-  Lane* const lane = LaneOf(kind);
-  if (ClientConnection* const client = clients_.Find(call.connection)) {
-    ++client->calls;
-    if (lane == nullptr) client->waits.TryEmplace(call.to.id, request);
-  }
-  calls_.emplace_hint(calls_.end(), request, std::move(call));
-  if (lane != nullptr && !lane->HasRoomFor(caller)) {
-    return lane->Enqueue(caller, {request, std::move(body)});
-  }
-  if (lane != nullptr) lane->Open(caller);
-  output_.submissions.push_back({request, std::move(body)});
+  ClientConnection* const client = clients_.Find(call.connection);
+  const bool is_wait = call.is_wait();
+  const uint64_t id = call.to.id;
+  const RequestId request = calls_.Add(std::move(call), std::move(body));
+  if (client == nullptr) return;
+  ++client->calls;
+  if (is_wait) client->waits.TryEmplace(id, request);
 }
 
-// Gives back what Begin() has taken of the shares and lanes.
-void Custodian::End(RequestId request, const Call& call) {
+// Gives back what Begin() has taken of the shares.
+void Custodian::End(const Call& call) {
   const uint64_t caller = call.terms.client.caller;
   const bool is_acquire = call.kind == Kind::kAcquire;
   shares_[ResourceOfCall(call.kind)].Give(caller,
                                           is_acquire ? call.terms.keys : 1);
-  if (Lane* const lane = LaneOf(call.kind)) lane->Close(caller);
   if (!is_acquire) return;
   shares_[Resource::kLocks].Give(caller, call.terms.keys);
   CountOwner(call.owner, -1);
-  detached_.erase({call.withdraw_at, request});
-  if (call.terms.attempt != 0) {
-    const auto copies = attempts_.find({call.terms.holder, call.terms.attempt});
-    copies->second.erase(
-        std::find(copies->second.begin(), copies->second.end(), request));
-    if (copies->second.empty()) attempts_.erase(copies);
-  }
 }
 
 void Custodian::CountOwner(const std::string& owner, int change) {
@@ -173,24 +134,6 @@ void Custodian::CountOwner(const std::string& owner, int change) {
   size_t& count = owners_[owner];
   count = change > 0 ? count + 1 : count - 1;
   if (count == 0) owners_.erase(owner);
-}
-
-void Custodian::FillLanes(const Now& now) {
-  for (Lane* const lane : {&upkeep_lane_, &read_lane_}) {
-    while (std::optional<RequestSubmitted> next = lane->OpenNext()) {
-      const Call& call = calls_.at(next->request);
-      // Nothing else would free the lock of a release.
-      if (call.kind == Kind::kRelease ||
-          now.fast - call.asked_at < options_.lease.request_timeout) {
-        output_.submissions.push_back(*std::move(next));
-        continue;
-      }
-      OnAnswer(now, next->request,
-               {.outcome = Outcome::kUnavailable,
-                .text = "the request timed out behind other requests of this "
-                        "client"});
-    }
-  }
 }
 
 void Custodian::Move(const Now& now, Call&& call) {
@@ -227,26 +170,11 @@ void Custodian::Refresh(const Now& now, Custody& custody, Call&& call) {
   Begin(std::move(call), std::move(body));
 }
 
-void Custodian::WithdrawCall(RequestId request, Call& call) {
-  detached_.erase(
-      {std::exchange(call.withdraw_at, FastInstant::Never()), request});
-  if (!std::exchange(call.is_withdrawn, true)) {
-    output_.withdrawals.push_back(request);
-  }
-}
-
-void Custodian::Detach(RequestId request, Call& call, FastInstant until) {
-  call.to.connection = ConnectionId();
-  if (call.is_withdrawn || call.withdraw_at != FastInstant::Never()) return;
-  call.withdraw_at = until;
-  detached_.emplace(until, request);
-}
-
 void Custodian::Refuse(const Now& now, Call& call, Answer&& answer) {
   const GrantTerms& terms = call.terms;
   // The outcome of a copy that a retry has replaced is no news.
   const bool is_replaced = answer.outcome == Outcome::kUnavailable &&
-                           attempts_.contains({terms.holder, terms.attempt});
+                           !calls_.Copies(terms.holder, terms.attempt).empty();
   if (!call.background_key.empty() && !is_replaced) {
     board_.Post(now.fast, {.holder = terms.holder},
                 {.key = call.key,
@@ -276,14 +204,10 @@ void Custodian::KeepUnclaimed(const Now& now, const Call& call,
 }
 
 void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
-  const auto found = FindOldestFirst(calls_, request);
-  CHECK(found != calls_.end()) << "request " << request << " is not open";
-  Call& call = found->second;
-  End(request, call);
+  Call call = calls_.Take(request);
+  End(call);
   ClientConnection* const client = clients_.Find(call.connection);
-  if (client != nullptr && LaneOf(call.kind) == nullptr) {
-    client->waits.Erase(call.to.id);
-  }
+  if (client != nullptr && call.is_wait()) client->waits.Erase(call.to.id);
   switch (call.kind) {
     case Kind::kAcquire:
     case Kind::kMove:
@@ -319,7 +243,7 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
       replies_.Send(call.to, std::move(answer));
       break;
   }
-  calls_.erase(found);
+
   if (client == nullptr) return;
   --client->calls;
   clients_.Settle(*client, shares_);
@@ -498,7 +422,7 @@ void Custodian::Revoke(const Now& now, Custody& custody, LossReason reason,
   if (custody.terms.hears_revocation) grants_.Promise(now, custody);
   grants_.Revoke(custody, reason, text,
                  leave_.has_value() ? leave_->by : FastInstant::Never());
-  output_.revoked.push_back(custody.token);
+  revoked_.push_back(custody.token);
   board_.Post(now.fast, custody, LockRevoked(custody, Outcome::kOk));
   for (const ReplyTo& to : board_.TakeWatchers(custody.token, false)) {
     ReplyPromise(now, to, custody, /*tells_revocation=*/true);
@@ -556,7 +480,7 @@ void Custodian::GiveBack(const Now& now, FencingToken token) {
 // The release would follow the retry in the log, and end the grant that the
 // retry hands out.
 bool Custodian::HasRetryUnderWay(const Custody& custody) const {
-  return attempts_.contains({custody.terms.holder, custody.terms.attempt});
+  return !calls_.Copies(custody.terms.holder, custody.terms.attempt).empty();
 }
 
 void Custodian::OnNotice(const Now& now, const NotifyHolder& notice) {
@@ -603,12 +527,13 @@ void Custodian::BeginLeave(const Now& now, LossReason reason, bool hands_over) {
   }
   // A waiter that retries at another agent before this one has left keeps its
   // place.
-  for (auto& [request, call] : calls_) {
+  for (const auto& [request, call] : calls_.all()) {
     if (call.kind != Kind::kAcquire || call.terms.attempt == 0) continue;
-    Refuse(now, call,
+    Refuse(now, calls_.at(request),
            {.outcome = Outcome::kLeaving,
             .text = "this member is leaving the cluster"});
-    Detach(request, call, std::min(now.fast + kReconnectGrace / 2, leave_->by));
+    calls_.Detach(request,
+                  std::min(now.fast + kReconnectGrace / 2, leave_->by));
   }
 }
 
@@ -627,10 +552,8 @@ bool Custodian::MayLeave(const Now& now) const {
   const auto is_release = [](const auto& call) {
     return call.second.kind == Kind::kRelease;
   };
-  if (leave_->awaited.empty() && detached_.empty() &&
-      !upkeep_lane_.has_queue() &&
-      (leave_->hands_over ||
-       std::none_of(calls_.begin(), calls_.end(), is_release))) {
+  if (leave_->awaited.empty() && !calls_.has_backlog() &&
+      (leave_->hands_over || absl::c_none_of(calls_.all(), is_release))) {
     return true;
   }
   return leave_->has_revoked && grants_.session_promised_until() <= now.slow;
@@ -638,11 +561,15 @@ bool Custodian::MayLeave(const Now& now) const {
 
 void Custodian::OnTime(const Now& now) {
   last_time_ = now;
-  while (!detached_.empty() && detached_.begin()->first <= now.fast) {
-    const RequestId request = detached_.begin()->second;
-    WithdrawCall(request, calls_.at(request));
+  for (std::vector<RequestId> late;
+       !(late = calls_.OnTime(now.fast)).empty();) {
+    for (const RequestId request : late) {
+      OnAnswer(now, request,
+               {.outcome = Outcome::kUnavailable,
+                .text = "the request timed out behind other requests of this "
+                        "client"});
+    }
   }
-  FillLanes(now);
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeRenewalDue(now.fast);
     if (custody == nullptr) break;
@@ -685,10 +612,8 @@ void Custodian::RevokeUnreleased() {
 Deadline Custodian::NextDeadline() const {
   Deadline next = grants_.NextDeadline();
   next.slow = std::min(next.slow, clients_.NextSweep(last_time_.slow));
-  next.fast = std::min(next.fast, board_.NextDeadline());
-  if (!detached_.empty()) {
-    next.fast = std::min(next.fast, detached_.begin()->first);
-  }
+  next.fast =
+      std::min({next.fast, board_.NextDeadline(), calls_.NextDeadline()});
   if (leave_.has_value() && !leave_->has_revoked) {
     next.fast = std::min(next.fast, leave_->by);
   } else if (leave_.has_value() &&

@@ -10,17 +10,15 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
-#include "absl/container/inlined_vector.h"
+#include "engine/agent/call_table.h"
 #include "engine/agent/client_request.h"
 #include "engine/agent/client_table.h"
 #include "engine/agent/custody.h"
-#include "engine/agent/lane.h"
 #include "engine/agent/notice_board.h"
 #include "engine/agent/ownership.h"
 #include "engine/agent/protocol.h"
 #include "engine/agent/replies.h"
 #include "engine/agent/shares.h"
-#include "engine/base/recycling_map.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 
@@ -48,43 +46,6 @@ class Custodian {
 
   // How long a wait with an idempotency key keeps its place without a client.
   static constexpr absl::Duration kReconnectGrace = absl::Seconds(2);
-
-  // A request on its way through the node.
-  struct Call {
-    enum class Kind : uint8_t {
-      kAcquire,
-      kMove,
-      kRenew,
-      kRefresh,  // a renewal that lengthens only the promise
-      kKeepRenewed,
-      kRelease,
-      kWrite,
-      kFindTtl,  // a read before a move
-      kLocate,   // a read of a lock that is not here
-      kVerify,
-      kWatch,
-      kOther,
-    };
-    Kind kind = Kind::kOther;
-    ConnectionId connection;  // none: the agent's own
-    ReplyTo to;
-    GrantTerms terms;
-    std::string key;
-    std::string owner;
-    FencingToken token;
-    FastInstant asked_at;  // precedes its entry in the log
-    // Of an acquire whose client has gone: when it is given up.
-    FastInstant withdraw_at = FastInstant::Never();
-    bool is_withdrawn = false;
-    std::string background_key;  // see LocalRequest::in_background
-  };
-
-  // What the driver must do, each list in order. To be moved from, and cleared.
-  struct Output {
-    std::vector<RequestSubmitted> submissions;
-    std::vector<RequestId> withdrawals;  // after the submissions
-    std::vector<FencingToken> revoked;   // for the log
-  };
 
   explicit Custodian(const CustodianOptions& options);
 
@@ -119,7 +80,9 @@ class Custodian {
 
   // --- Outputs ---------------------------------------------------------------
 
-  Output& output() { return output_; }
+  CallTable::Output& output() { return calls_.output(); }
+  // For the log.
+  std::vector<FencingToken>& revoked() { return revoked_; }
   std::vector<SendReply>& replies() { return replies_.ready(); }
   // Closed connections whose program's death no longer matters.
   std::vector<ConnectionId>& forgotten() { return clients_.forgotten(); }
@@ -127,7 +90,9 @@ class Custodian {
   // --- Views -----------------------------------------------------------------
 
   // Null if there is none.
-  const Call* FindCall(RequestId request) const;
+  const NodeCall* FindCall(RequestId request) const {
+    return calls_.Find(request);
+  }
   const Custody* FindGrant(FencingToken token) const {
     return grants_.Find(token);
   }
@@ -151,9 +116,9 @@ class Custodian {
 
  private:
   using Binding = GrantTerms::Binding;
-  using Kind = Call::Kind;
+  using Call = NodeCall;
+  using Kind = NodeCall::Kind;
   using Renewer = GrantTerms::Renewer;
-  using AttemptKey = std::pair<uint64_t, uint64_t>;
 
   // One request of a client, while it is being admitted.
   struct Asking {
@@ -205,14 +170,11 @@ class Custodian {
   void Begin(Call&& call, Request&& body);
   void Move(const Now& now, Call&& call);
   void Refresh(const Now& now, Custody& custody, Call&& call);
-  void WithdrawCall(RequestId request, Call& call);
+
   // Tells the client of an acquire that it has failed.
   void Refuse(const Now& now, Call& call, Answer&& answer);
   void KeepUnclaimed(const Now& now, const Call& call, Custody& custody);
-  void Detach(RequestId request, Call& call, FastInstant until);
-  void End(RequestId request, const Call& call);
-  Lane* LaneOf(Kind kind);
-  void FillLanes(const Now& now);
+  void End(const Call& call);
   void OnGranted(const Now& now, RequestId request, Call&& call,
                  Answer&& answer);
   void OnRenewed(const Now& now, Call&& call, Answer&& answer);
@@ -254,16 +216,9 @@ class Custodian {
   Refusals refusals_;
   absl::flat_hash_map<std::string, size_t> owners_;  // never walked
 
-  uint64_t last_request_ = 0;
-  RecyclingMap<RequestId, Call> calls_;
-  Lane upkeep_lane_;
-  Lane read_lane_;
-  // The open acquires of each holder and attempt. Never walked.
-  absl::flat_hash_map<AttemptKey, absl::InlinedVector<RequestId, 1>> attempts_;
-  absl::btree_set<std::pair<FastInstant, RequestId>> detached_;
-
+  CallTable calls_;
   ReplyQueue replies_;
-  Output output_;
+  std::vector<FencingToken> revoked_;
 };
 
 }  // namespace cachalot

@@ -128,8 +128,7 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
   const GrantTerms& terms = request.terms = Complete(asking, request.terms);
   if (terms.attempt != 0 && AnswerRetry(asking, request)) return;
   // A retry replaces its earlier copy, so it takes no more of a share.
-  const auto copies = attempts_.find({terms.holder, terms.attempt});
-  const bool replaces = copies != attempts_.end() && copies->second.size() == 1;
+  const bool replaces = calls_.Copies(terms.holder, terms.attempt).size() == 1;
   if (!replaces && (!Admit(asking, Resource::kAcquires, terms.keys) ||
                     !Admit(asking, Resource::kLocks, terms.keys))) {
     return;
@@ -151,7 +150,7 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
 
   lock.portable = {.holder = terms.holder, .attempt = terms.attempt};
   if (terms.holder != 0 && terms.attempt == 0) {
-    lock.portable.attempt = options_.salt + last_request_ + 1;
+    lock.portable.attempt = options_.salt + calls_.added() + 1;
   }
   Begin(std::move(call), std::move(lock));
 }
@@ -180,12 +179,8 @@ bool Custodian::AnswerRetry(const Asking& asking, const AcquireLock& request) {
     }
     return true;
   }
-  const auto copies = attempts_.find({terms.holder, terms.attempt});
-  if (copies == attempts_.end() ||
-      (features_.value_or(0) & kFeaturePortableGrants) != 0) {
-    return false;
-  }
-  for (const RequestId copy : copies->second) {
+  if ((features_.value_or(0) & kFeaturePortableGrants) != 0) return false;
+  for (const RequestId copy : calls_.Copies(terms.holder, terms.attempt)) {
     Call& earlier = calls_.at(copy);
     if (earlier.key != request.lock.key) continue;
     if (earlier.owner != request.lock.owner) {
@@ -196,7 +191,7 @@ bool Custodian::AnswerRetry(const Asking& asking, const AcquireLock& request) {
                     "a retry has replaced this request");
     earlier.to.connection = ConnectionId();
     earlier.background_key.clear();
-    WithdrawCall(copy, earlier);
+    calls_.Withdraw(copy);
   }
   return false;
 }
@@ -212,19 +207,15 @@ void Custodian::Serve(const Asking& asking, const WithdrawWait& request) {
     return replies_.Refuse(asking.to, Outcome::kInvalid,
                            "no such request is pending on this connection");
   }
-  output_.withdrawals.push_back(*wait);
+  output().withdrawals.push_back(*wait);
   replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});
 }
 
 void Custodian::Serve(const Asking& asking, CancelAcquire&& request) {
   const uint64_t holder = asking.claimant.holder;
   const uint64_t attempt = request.attempt;
-  if (const auto copies = attempts_.find({holder, attempt});
-      copies != attempts_.end()) {
-    for (const RequestId copy : copies->second) {
-      Call& call = calls_.at(copy);
-      if (call.key == request.key) WithdrawCall(copy, call);
-    }
+  for (const RequestId copy : calls_.Copies(holder, attempt)) {
+    if (calls_.at(copy).key == request.key) calls_.Withdraw(copy);
   }
   Custody* const granted = grants_.FindAttempt(holder, attempt);
   if (granted != nullptr && granted->key == request.key) {
@@ -239,8 +230,7 @@ void Custodian::Serve(const Asking& asking, CancelAcquire&& request) {
 }
 
 void Custodian::Ask(const Asking& asking, Kind kind, Request&& body) {
-  const bool is_read = LaneOf(kind) == &read_lane_;
-  if (!Admit(asking, is_read ? Resource::kReads : Resource::kUpkeep)) return;
+  if (!Admit(asking, ResourceOfCall(kind))) return;
   Begin(CallOf(asking, kind), std::move(body));
 }
 

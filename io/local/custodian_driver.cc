@@ -38,7 +38,7 @@ CustodianDriver::~CustodianDriver() { service_->set_guest(nullptr); }
 
 void CustodianDriver::CarryOut() {
   EngineDriver& driver = service_->driver();
-  Custodian::Output& output = custodian_.output();
+  CallTable::Output& output = custodian_.output();
   for (RequestSubmitted& submitted : output.submissions) {
     LogSubmission(submitted);
     driver.Submit(submitted.request, std::move(submitted.body));
@@ -47,13 +47,13 @@ void CustodianDriver::CarryOut() {
   for (const RequestId request : output.withdrawals)
     service_->Withdraw(request);
   output.withdrawals.clear();
-  for (const FencingToken token : output.revoked) {
+  for (const FencingToken token : custodian_.revoked()) {
     const Custody* const custody = custodian_.FindGrant(token);
     if (custody == nullptr) continue;
     LogBelief(driver.log(), custody->key, custody->owner, token,
               Belief::kSuspect, custody->revocation, custody->revocation_text);
   }
-  output.revoked.clear();
+  custodian_.revoked().clear();
   for (auto& [connection, reply] : custodian_.replies()) {
     clients_->Send(connection, std::move(reply));
   }
@@ -76,17 +76,17 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
                                                : caller->description.view())};
   }
   if (!std::holds_alternative<ReleaseRequest>(submitted.body)) return;
-  const Custodian::Call& call = *custodian_.FindCall(submitted.request);
+  const NodeCall& call = *custodian_.FindCall(submitted.request);
   if (call.key.empty()) return;  // it has expired, or another agent has it
   LogBelief(log, call.key, call.owner, call.token, Belief::kLost,
             LossReason::kReleased);
 }
 
 void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
-  using Kind = Custodian::Call::Kind;
+  using Kind = NodeCall::Kind;
   if (!std::exchange(is_now_fresh_, true)) ReadClock();
   if (Logger* const log = service_->driver().log()) {
-    const Custodian::Call& call = *custodian_.FindCall(request);
+    const NodeCall& call = *custodian_.FindCall(request);
     if (call.kind == Kind::kAcquire || call.kind == Kind::kMove) {
       LogAcquired(log, call.key, call.owner, answer);
     } else if (call.kind == Kind::kRenew || call.kind == Kind::kKeepRenewed) {

@@ -130,7 +130,7 @@ Greeting Agent::Greet(const World& world) const {
 }
 
 void Agent::Submit(World& world) {
-  Custodian::Output output = std::exchange(custodian_.output(), {});
+  CallTable::Output output = std::exchange(custodian_.output(), {});
   for (RequestSubmitted& submitted : output.submissions) {
     const RequestId number = world.Submit(host_, std::move(submitted.body));
     own_numbers_[number] = submitted.request;
@@ -140,6 +140,7 @@ void Agent::Submit(World& world) {
     const auto number = world_numbers_.find(own);
     if (number != world_numbers_.end()) world.Withdraw(host_, number->second);
   }
+  custodian_.revoked().clear();
   for (const ConnectionId id : std::exchange(custodian_.forgotten(), {}))
     closed_.erase(id);
 }

@@ -525,7 +525,7 @@ TEST_F(CustodianTest, EveryAnswerAboutARevokedLockHasTheFirstReason) {
   Notify(Belief::kSuspect, LossReason::kRevoked, "hangs");
   Notify(Belief::kSuspect, LossReason::kLeft);
   Complete();
-  EXPECT_EQ(custodian_.output().revoked.size(), 1);
+  EXPECT_EQ(custodian_.revoked().size(), 1);
   const uint64_t lost = Name(kOwn, kAwaitLoss, 7);
   for (const uint64_t id :
        {renewal, warned, Name(kOwn, kRenew, 7), Name(kOwn, kKeep, 7),

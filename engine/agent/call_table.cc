@@ -1,0 +1,111 @@
+#include "engine/agent/call_table.h"
+
+#include <optional>
+
+#include "absl/algorithm/container.h"
+#include "engine/base/check.h"
+
+namespace cachalot {
+
+Resource ResourceOfCall(NodeCall::Kind kind) {
+  using enum NodeCall::Kind;
+  if (kind == kAcquire) return Resource::kAcquires;
+  if (kind == kWatch) return Resource::kWatches;
+  return kind == kVerify || kind == kOther ? Resource::kReads
+                                           : Resource::kUpkeep;
+}
+
+Lane* CallTable::LaneOf(const NodeCall& call) {
+  if (call.is_wait()) return nullptr;
+  return ResourceOfCall(call.kind) == Resource::kReads ? &read_lane_
+                                                       : &upkeep_lane_;
+}
+
+RequestId CallTable::Add(NodeCall&& added, Request&& body) {
+  const RequestId request(uint64_t{1} << 62 | ++added_);
+  NodeCall& call =
+      calls_.emplace_hint(calls_.end(), request, std::move(added))->second;
+  if (call.kind == NodeCall::Kind::kAcquire && call.terms.attempt != 0) {
+    copies_[{call.terms.holder, call.terms.attempt}].push_back(request);
+  }
+  const uint64_t caller = call.terms.client.caller;
+  Lane* const lane = LaneOf(call);
+  if (lane != nullptr && !lane->HasRoomFor(caller)) {
+    lane->Enqueue(caller, {request, std::move(body)});
+    return request;
+  }
+  if (lane != nullptr) lane->Open(caller);
+  output_.submissions.push_back({request, std::move(body)});
+  return request;
+}
+
+NodeCall CallTable::Take(RequestId request) {
+  const auto found = FindOldestFirst(calls_, request);
+  CHECK(found != calls_.end()) << "request " << request << " is not open";
+  NodeCall call = std::move(found->second);
+  calls_.erase(found);
+  if (Lane* const lane = LaneOf(call)) lane->Close(call.terms.client.caller);
+  if (call.kind != NodeCall::Kind::kAcquire) return call;
+  detached_.erase({call.withdraw_at, request});
+  if (call.terms.attempt != 0) {
+    const auto copies = copies_.find({call.terms.holder, call.terms.attempt});
+    copies->second.erase(absl::c_find(copies->second, request));
+    if (copies->second.empty()) copies_.erase(copies);
+  }
+  return call;
+}
+
+void CallTable::Withdraw(RequestId request) {
+  NodeCall& call = at(request);
+  detached_.erase(
+      {std::exchange(call.withdraw_at, FastInstant::Never()), request});
+  if (!std::exchange(call.is_withdrawn, true)) {
+    output_.withdrawals.push_back(request);
+  }
+}
+
+void CallTable::Detach(RequestId request, FastInstant until) {
+  NodeCall& call = at(request);
+  call.to.connection = ConnectionId();
+  if (call.is_withdrawn || call.withdraw_at != FastInstant::Never()) return;
+  call.withdraw_at = until;
+  detached_.emplace(until, request);
+}
+
+std::vector<RequestId> CallTable::OnTime(FastInstant now) {
+  while (!detached_.empty() && detached_.begin()->first <= now) {
+    Withdraw(detached_.begin()->second);
+  }
+  std::vector<RequestId> late;
+  for (Lane* const lane : {&upkeep_lane_, &read_lane_}) {
+    while (std::optional<RequestSubmitted> next = lane->OpenNext()) {
+      const NodeCall& call = at(next->request);
+      // Nothing else would free the lock of a release.
+      if (call.kind == NodeCall::Kind::kRelease ||
+          now - call.asked_at < queue_timeout_) {
+        output_.submissions.push_back(*std::move(next));
+      } else {
+        late.push_back(next->request);
+      }
+    }
+  }
+  return late;
+}
+
+FastInstant CallTable::NextDeadline() const {
+  return detached_.empty() ? FastInstant::Never() : detached_.begin()->first;
+}
+
+const NodeCall* CallTable::Find(RequestId request) const {
+  const auto found = calls_.find(request);
+  return found == calls_.end() ? nullptr : &found->second;
+}
+
+absl::Span<const RequestId> CallTable::Copies(uint64_t holder,
+                                              uint64_t attempt) const {
+  const auto found = copies_.find({holder, attempt});
+  if (found == copies_.end()) return {};
+  return found->second;
+}
+
+}  // namespace cachalot

@@ -1,0 +1,123 @@
+#ifndef ENGINE_AGENT_CALL_TABLE_H_
+#define ENGINE_AGENT_CALL_TABLE_H_
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/container/btree_set.h"
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/inlined_vector.h"
+#include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "engine/agent/grant_terms.h"
+#include "engine/agent/lane.h"
+#include "engine/agent/replies.h"
+#include "engine/agent/shares.h"
+#include "engine/base/recycling_map.h"
+#include "engine/types/event.h"
+
+namespace cachalot {
+
+// A request on its way through the node.
+struct NodeCall {
+  enum class Kind : uint8_t {
+    kAcquire,
+    kMove,
+    kRenew,
+    kRefresh,  // a renewal that lengthens only the promise
+    kKeepRenewed,
+    kRelease,
+    kWrite,
+    kFindTtl,  // a read before a move
+    kLocate,   // a read of a lock that is not here
+    kVerify,
+    kWatch,
+    kOther,
+  };
+  Kind kind = Kind::kOther;
+  ConnectionId connection;  // none: the agent's own
+  ReplyTo to;
+  GrantTerms terms;
+  std::string key;
+  std::string owner;
+  FencingToken token;
+  FastInstant asked_at;  // precedes its entry in the log
+  // Of an acquire whose client has gone: when it is given up.
+  FastInstant withdraw_at = FastInstant::Never();
+  bool is_withdrawn = false;
+  std::string background_key;  // AcquireLock::background_key
+
+  // Whether it may stay open for as long as its client wants.
+  bool is_wait() const {
+    return kind == Kind::kAcquire || kind == Kind::kWatch;
+  }
+};
+
+// What a call counts against, besides the locks that it may be granted.
+Resource ResourceOfCall(NodeCall::Kind kind);
+
+// The unanswered requests of a Custodian to its node. Waits go to the node at
+// once, and the others when their lane has room.
+class CallTable {
+ public:
+  // What the driver must hand to the node, each list in order. To be moved
+  // from, and cleared.
+  struct Output {
+    std::vector<RequestSubmitted> submissions;
+    std::vector<RequestId> withdrawals;  // after the submissions
+  };
+
+  CallTable(const AgentLimits& limits, absl::Duration queue_timeout)
+      : queue_timeout_(queue_timeout),
+        upkeep_lane_(limits.upkeep_open),
+        read_lane_(limits.reads_open) {}
+
+  RequestId Add(NodeCall&& call, Request&& body);
+  // REQUIRES: there is one, for these four.
+  NodeCall Take(RequestId request);
+  NodeCall& at(RequestId request) { return calls_.at(request); }
+  void Withdraw(RequestId request);
+  // Nobody awaits this acquire any more, so it is withdrawn at `until`.
+  void Detach(RequestId request, FastInstant until);
+
+  // Returns the calls that have waited too long in a lane.
+  std::vector<RequestId> OnTime(FastInstant now);
+  FastInstant NextDeadline() const;
+  Output& output() { return output_; }
+
+  // Null if there is none.
+  const NodeCall* Find(RequestId request) const;
+  const RecyclingMap<RequestId, NodeCall>& all() const { return calls_; }
+  // The open copies of one acquire.
+  absl::Span<const RequestId> Copies(uint64_t holder, uint64_t attempt) const;
+  uint64_t added() const { return added_; }
+  bool HasUpkeepRoom(uint64_t caller) const {
+    return upkeep_lane_.HasRoomFor(caller);
+  }
+  // Whether a withdrawal or a request of a holder has yet to reach the node.
+  bool has_backlog() const {
+    return !detached_.empty() || upkeep_lane_.has_queue();
+  }
+
+ private:
+  // Null for a wait.
+  Lane* LaneOf(const NodeCall& call);
+
+  absl::Duration queue_timeout_;
+  uint64_t added_ = 0;
+  RecyclingMap<RequestId, NodeCall> calls_;
+  Lane upkeep_lane_;
+  Lane read_lane_;
+  // By holder and attempt. Never walked.
+  absl::flat_hash_map<std::pair<uint64_t, uint64_t>,
+                      absl::InlinedVector<RequestId, 1>>
+      copies_;
+  absl::btree_set<std::pair<FastInstant, RequestId>> detached_;
+  Output output_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_AGENT_CALL_TABLE_H_
