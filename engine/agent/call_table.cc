@@ -1,5 +1,6 @@
 #include "engine/agent/call_table.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "absl/algorithm/container.h"
@@ -31,6 +32,8 @@ RequestId CallTable::Add(NodeCall&& added, Request&& body) {
   const uint64_t caller = call.terms.client.caller;
   Lane* const lane = LaneOf(call);
   if (lane != nullptr && !lane->HasRoomFor(caller)) {
+    call.is_queued = true;
+    queue_ends_.emplace_back(call.asked_at + queue_timeout_, request);
     lane->Enqueue(caller, {request, std::move(body)});
     return request;
   }
@@ -44,7 +47,8 @@ NodeCall CallTable::Take(RequestId request) {
   CHECK(found != calls_.end()) << "request " << request << " is not open";
   NodeCall call = std::move(found->second);
   calls_.erase(found);
-  if (Lane* const lane = LaneOf(call)) lane->Close(call.terms.client.caller);
+  Lane* const lane = LaneOf(call);
+  if (lane != nullptr && !call.is_queued) lane->Close(call.terms.client.caller);
   if (call.kind != NodeCall::Kind::kAcquire) return call;
   detached_.erase({call.withdraw_at, request});
   if (call.terms.attempt != 0) {
@@ -72,28 +76,38 @@ void CallTable::Detach(RequestId request, FastInstant until) {
   detached_.emplace(until, request);
 }
 
-std::vector<RequestId> CallTable::OnTime(FastInstant now) {
+RequestId CallTable::NextLate(FastInstant now) {
+  while (!queue_ends_.empty() && queue_ends_.front().first <= now) {
+    const RequestId request = queue_ends_.front().second;
+    queue_ends_.pop_front();
+    const NodeCall* const call = Find(request);
+    if (call != nullptr && call->is_queued) return request;
+  }
+  return {};
+}
+
+void CallTable::OnTime(FastInstant now) {
   while (!detached_.empty() && detached_.begin()->first <= now) {
     Withdraw(detached_.begin()->second);
   }
-  std::vector<RequestId> late;
   for (Lane* const lane : {&upkeep_lane_, &read_lane_}) {
     while (std::optional<RequestSubmitted> next = lane->OpenNext()) {
-      const NodeCall& call = at(next->request);
-      // Nothing else would free the lock of a release.
-      if (call.kind == NodeCall::Kind::kRelease ||
-          now - call.asked_at < queue_timeout_) {
-        output_.submissions.push_back(*std::move(next));
-      } else {
-        late.push_back(next->request);
+      const auto call = calls_.find(next->request);
+      if (call == calls_.end()) {
+        lane->Close(lane->last_served());
+        continue;
       }
+      call->second.is_queued = false;
+      output_.submissions.push_back(*std::move(next));
     }
   }
-  return late;
+  if (!upkeep_lane_.has_queue() && !read_lane_.has_queue()) queue_ends_.clear();
 }
 
 FastInstant CallTable::NextDeadline() const {
-  return detached_.empty() ? FastInstant::Never() : detached_.begin()->first;
+  return std::min(
+      detached_.empty() ? FastInstant::Never() : detached_.begin()->first,
+      queue_ends_.empty() ? FastInstant::Never() : queue_ends_.front().first);
 }
 
 const NodeCall* CallTable::Find(RequestId request) const {

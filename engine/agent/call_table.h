@@ -2,6 +2,7 @@
 #define ENGINE_AGENT_CALL_TABLE_H_
 
 #include <cstdint>
+#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,6 +48,7 @@ struct NodeCall {
   // Of an acquire whose client has gone: when it is given up.
   FastInstant withdraw_at = FastInstant::Never();
   bool is_withdrawn = false;
+  bool is_queued = false;      // in its lane
   std::string background_key;  // AcquireLock::background_key
 
   // Whether it may stay open for as long as its client wants.
@@ -82,8 +84,11 @@ class CallTable {
   // Nobody awaits this acquire any more, so it is withdrawn at `until`.
   void Detach(RequestId request, FastInstant until);
 
-  // Returns the calls that have waited too long in a lane.
-  std::vector<RequestId> OnTime(FastInstant now);
+  // A call that has waited too long in its lane, or none. It stays there unless
+  // it is taken.
+  RequestId NextLate(FastInstant now);
+  // Submits and withdraws what is due.
+  void OnTime(FastInstant now);
   FastInstant NextDeadline() const;
   Output& output() { return output_; }
 
@@ -110,6 +115,8 @@ class CallTable {
   RecyclingMap<RequestId, NodeCall> calls_;
   Lane upkeep_lane_;
   Lane read_lane_;
+  // When each call that was queued is late. Some have left their lanes.
+  std::deque<std::pair<FastInstant, RequestId>> queue_ends_;
   // By holder and attempt. Never walked.
   absl::flat_hash_map<std::pair<uint64_t, uint64_t>,
                       absl::InlinedVector<RequestId, 1>>

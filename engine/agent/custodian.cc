@@ -249,6 +249,20 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
   clients_.Settle(*client, shares_);
 }
 
+void Custodian::AnswerLate(const Now& now, RequestId request) {
+  Call& call = calls_.at(request);
+  if (call.kind != Kind::kRelease) {
+    return OnAnswer(
+        now, request,
+        {.outcome = Outcome::kUnavailable,
+         .text = "the request timed out behind other requests of this client"});
+  }
+  // It stays in its lane, because nothing else would free the lock.
+  replies_.Refuse(std::exchange(call.to, {}), Outcome::kUnknown,
+                  "the release is queued behind other requests of this client, "
+                  "and will still be sent");
+}
+
 void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
                           Answer&& answer) {
   const FencingToken token = answer.token;
@@ -473,7 +487,8 @@ void Custodian::GiveBack(const Now& now, FencingToken token) {
                     ? ""
                     : std::move(custody.key),
          .owner = std::move(custody.owner),
-         .token = token},
+         .token = token,
+         .asked_at = now.fast},
         std::move(release));
 }
 
@@ -561,15 +576,9 @@ bool Custodian::MayLeave(const Now& now) const {
 
 void Custodian::OnTime(const Now& now) {
   last_time_ = now;
-  for (std::vector<RequestId> late;
-       !(late = calls_.OnTime(now.fast)).empty();) {
-    for (const RequestId request : late) {
-      OnAnswer(now, request,
-               {.outcome = Outcome::kUnavailable,
-                .text = "the request timed out behind other requests of this "
-                        "client"});
-    }
-  }
+  for (RequestId late; (late = calls_.NextLate(now.fast)) != RequestId();)
+    AnswerLate(now, late);
+  calls_.OnTime(now.fast);
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeRenewalDue(now.fast);
     if (custody == nullptr) break;

@@ -175,6 +175,7 @@ class Custodian {
   void Refuse(const Now& now, Call& call, Answer&& answer);
   void KeepUnclaimed(const Now& now, const Call& call, Custody& custody);
   void End(const Call& call);
+  void AnswerLate(const Now& now, RequestId request);
   void OnGranted(const Now& now, RequestId request, Call&& call,
                  Answer&& answer);
   void OnRenewed(const Now& now, Call&& call, Answer&& answer);

@@ -35,6 +35,8 @@ class Lane {
   std::optional<RequestSubmitted> OpenNext();
 
   bool has_queue() const { return !queues_.empty(); }
+  // The caller of the last request that OpenNext() has returned.
+  uint64_t last_served() const { return last_served_; }
 
  private:
   FairShare open_;

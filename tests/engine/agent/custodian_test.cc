@@ -365,15 +365,19 @@ TEST_F(CustodianTest, OnlyAReleaseOutlastsItsTimeoutInTheQueue) {
   lease_ = absl::Hours(1);
   Start({.upkeep = 2, .upkeep_open = 1});
   Hold();
+  Pass(absl::Seconds(40));
   Name(kOwn, kRenew, 7);
   const uint64_t queued = Name(kOwn, kRenew, 7);
-  Pass(absl::Seconds(40));
   EXPECT_EQ(replies_.at(Name(kOwn, kCheck, 7)).answer.outcome, Outcome::kBusy);
-  Name(kOwn, kRelease, 7);
-  Pass(absl::Seconds(6));
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(OutcomeOf(queued), Outcome::kUnavailable);
+  const uint64_t release = Name(kOwn, kRelease, 7);
+  Pass(custodian_.NextDeadline().fast - now_.fast);
+  EXPECT_EQ(OutcomeOf(release), Outcome::kUnknown);
   Complete(Outcome::kUnknown);
-  EXPECT_EQ(replies_.at(queued).answer.outcome, Outcome::kUnavailable);
   EXPECT_TRUE(HasReleased());
+  Complete();
+  EXPECT_EQ(OutcomeOf(release), Outcome::kUnknown) << "it has one reply";
 }
 
 TEST_F(CustodianTest, ARenewalThatTheSessionCannotMakeMovesTheLock) {
