@@ -326,13 +326,18 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
   if (custody != nullptr && call.kind == Kind::kRefresh) {
     custody->is_refreshing = false;
   }
-  if (custody != nullptr && (call.kind == Kind::kKeepRenewed ||
-                             (outcome == Outcome::kOk &&
-                              custody->renew_at != FastInstant::Never()))) {
-    grants_.RenewAt(*custody, FastInstant::Never());
-    KeepRenewed(*custody, now.fast + custody->terms.ttl / 12);
+  if (call.kind == Kind::kKeepRenewed) {
+    if (custody == nullptr) return;
+    return outcome == Outcome::kOk
+               ? grants_.ScheduleRenewal(*custody, call.asked_at)
+               : grants_.RetryRenewal(*custody, now.fast);
   }
-  if (call.kind == Kind::kKeepRenewed) return;
+  // A renewal by the holder saves that of the member, unless it is shorter.
+  if (custody != nullptr && outcome == Outcome::kOk &&
+      custody->renew_at != FastInstant::Never() &&
+      call.terms.ttl >= custody->terms.ttl) {
+    grants_.ScheduleRenewal(*custody, call.asked_at);
+  }
   if (call.kind == Kind::kRefresh) {
     if (custody == nullptr) return replies_.Send(call.to, LockNotHere());
     if (call.to.connection == ConnectionId()) return;
@@ -414,14 +419,19 @@ void Custodian::Bind(Custody& custody, ConnectionId id) {
   }
 }
 
-void Custodian::KeepRenewed(Custody& custody, FastInstant earliest) {
-  if (custody.terms.renewer != Renewer::kMember || custody.is_revoked() ||
-      custody.renew_at != FastInstant::Never()) {
-    return;
+void Custodian::KeepRenewed(Custody& custody) {
+  if (custody.renew_at == FastInstant::Never()) {
+    grants_.ScheduleRenewal(custody, custody.confirmed_at);
   }
-  grants_.RenewAt(
-      custody,
-      std::max(custody.confirmed_at + custody.terms.ttl / 4, earliest));
+}
+
+void Custodian::RenewNow(const Now& now, const Custody& custody) {
+  Begin({.kind = Kind::kKeepRenewed,
+         .terms = custody.terms,
+         .key = custody.key,
+         .token = custody.token,
+         .asked_at = now.fast},
+        RenewRequest{custody.key, custody.token, custody.terms.ttl});
 }
 
 // The holder keeps what it was promised, and is promised no more.
@@ -582,13 +592,7 @@ void Custodian::OnTime(const Now& now) {
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeRenewalDue(now.fast);
     if (custody == nullptr) break;
-    if (!IsAttached(*custody)) continue;
-    Begin({.kind = Kind::kKeepRenewed,
-           .terms = custody->terms,
-           .key = custody->key,
-           .token = custody->token,
-           .asked_at = now.fast},
-          RenewRequest{custody->key, custody->token, custody->terms.ttl});
+    if (IsAttached(*custody)) RenewNow(now, *custody);
   }
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeReleaseDue(now.slow);

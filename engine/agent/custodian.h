@@ -170,7 +170,6 @@ class Custodian {
   void Begin(Call&& call, Request&& body);
   void Move(const Now& now, Call&& call);
   void Refresh(const Now& now, Custody& custody, Call&& call);
-
   // Tells the client of an acquire that it has failed.
   void Refuse(const Now& now, Call& call, Answer&& answer);
   void KeepUnclaimed(const Now& now, const Call& call, Custody& custody);
@@ -188,10 +187,10 @@ class Custodian {
                     bool tells_revocation);
   bool IsAttached(const Custody& custody) const;
   void Bind(Custody& custody, ConnectionId id);
-  void KeepRenewed(Custody& custody, FastInstant earliest = FastInstant());
+  void KeepRenewed(Custody& custody);
+  void RenewNow(const Now& now, const Custody& custody);
   void Revoke(const Now& now, Custody& custody, LossReason reason,
               const std::string& text);
-
   void TellOfLeaving(const Now& now, Custody& custody);
   void RevokeUnreleased();
   // Forgets the grant, and tells its holder unless that is at `except`. Without

@@ -11,6 +11,13 @@ namespace cachalot {
 
 namespace {
 
+constexpr absl::Duration kRetryPauseMin = absl::Milliseconds(20);
+
+bool IsRenewedByMember(const Custody& custody) {
+  return custody.terms.renewer == GrantTerms::Renewer::kMember &&
+         custody.state == Custody::State::kHeld;
+}
+
 template <typename Instant>
 void MoveTimer(absl::btree_set<std::pair<Instant, FencingToken>>& timers,
                FencingToken token, Instant& due, Instant at) {
@@ -161,6 +168,22 @@ absl::Duration CustodyTable::Staleness(FastInstant now,
     return absl::ZeroDuration();
   }
   return now - custody.confirmed_at;
+}
+
+void CustodyTable::ScheduleRenewal(Custody& custody, FastInstant lease_start) {
+  if (!IsRenewedByMember(custody)) return;
+  // Multiples of the golden ratio, so that locks which were acquired together
+  // are not renewed together.
+  constexpr int64_t kSlots = 1 << 16;
+  const auto slot =
+      static_cast<int64_t>(custody.request.value() * 0x9E3779B97F4A7C15U >> 48);
+  const absl::Duration ttl = custody.terms.ttl;
+  RenewAt(custody, lease_start + ttl / 4 + ttl / 12 * slot / kSlots);
+}
+
+void CustodyTable::RetryRenewal(Custody& custody, FastInstant now) {
+  if (!IsRenewedByMember(custody)) return;
+  RenewAt(custody, now + std::max(custody.terms.ttl / 12, kRetryPauseMin));
 }
 
 void CustodyTable::RenewAt(Custody& custody, FastInstant at) {

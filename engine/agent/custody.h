@@ -119,6 +119,12 @@ class CustodyTable {
   // When all promises for grants that end with the session have ended.
   SlowInstant session_promised_until() const { return session_promised_until_; }
 
+  // These two do nothing unless the member is to renew the grant. The renewal
+  // is due when between a quarter and a third of the lease has passed, which
+  // leaves time for several tries; a retry after a twelfth.
+  void ScheduleRenewal(Custody& custody, FastInstant lease_start);
+  void RetryRenewal(Custody& custody, FastInstant now);
+
   // Never() cancels the timer.
   void RenewAt(Custody& custody, FastInstant at);
   void ReleaseAt(Custody& custody, SlowInstant at);

@@ -111,7 +111,7 @@ void RenewForAJob(Stage& stage) {
     const uint64_t entries = stage.judge().counters().entries;
     stage.ExpectHeld(key, 2 * kJobTtl);
     stage.DemandCount("entries in two leases",
-                      stage.judge().counters().entries - entries, 7,
+                      stage.judge().counters().entries - entries, 5,
                       9 + stage.world().host_count());
     job.Die();
     stage.AwaitFree(key);

@@ -427,7 +427,7 @@ TEST_F(CustodianTest, AJobIsRenewedFromItsFirstSignOfLifeUntilItsEnd) {
   for (const LocalOperation sign : {kCheck, kAwaitLoss, kRenew}) {
     Start({});
     Hold();
-    Pass(kLease / 4);
+    Pass(kLease / 3);
     EXPECT_TRUE(submitted().empty());
     Name(kOwn, sign, 7);
     ASSERT_EQ(submitted().size(), sign == kRenew ? 2 : 1);
@@ -437,13 +437,13 @@ TEST_F(CustodianTest, AJobIsRenewedFromItsFirstSignOfLifeUntilItsEnd) {
     Pass(kLease / 8);
     Name(kOwn, kRenew, 7);
     Complete();
-    Pass(kLease / 8);
+    Pass(kLease / 4 - absl::Milliseconds(1));
     EXPECT_TRUE(submitted().empty()) << "the job's own renewal counts";
     if (sign == kCheck) custodian_.OnDisconnected(now_, kOwn);
     if (sign == kAwaitLoss) Notify(Belief::kSuspect, LossReason::kRevoked);
     if (sign == kRenew) Name(kOwn, kKeep, 7);
     Name(kOther, kCheck, 7);
-    Pass(kLease / 4);
+    Pass(kLease / 3);
     EXPECT_TRUE(submitted().empty());
   }
 }
