@@ -18,7 +18,6 @@
 #include "absl/status/statusor.h"
 #include "io/local/access_rules.h"
 #include "io/local/client_codec.h"
-#include "io/local/custodian_driver.h"
 #include "io/local/death_watch.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
@@ -28,6 +27,7 @@
 #include "io/os/socket.h"
 #include "io/secure/handshakes.h"
 #include "io/secure/secure_stream.h"
+#include "io/service/custodian_driver.h"
 #include "io/service/lock_service.h"
 #include "io/telemetry/log.h"
 

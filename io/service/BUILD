@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "service",
     deps = [
+        "//engine/agent",
         "//engine/base",
         "//engine/client",
         "//engine/storage",

@@ -1,5 +1,5 @@
-#ifndef IO_LOCAL_CUSTODIAN_DRIVER_H_
-#define IO_LOCAL_CUSTODIAN_DRIVER_H_
+#ifndef IO_SERVICE_CUSTODIAN_DRIVER_H_
+#define IO_SERVICE_CUSTODIAN_DRIVER_H_
 
 #include <cstddef>
 #include <map>
@@ -66,4 +66,4 @@ class CustodianDriver : private LockService::Guest {
 
 }  // namespace cachalot
 
-#endif  // IO_LOCAL_CUSTODIAN_DRIVER_H_
+#endif  // IO_SERVICE_CUSTODIAN_DRIVER_H_

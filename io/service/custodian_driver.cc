@@ -1,4 +1,4 @@
-#include "io/local/custodian_driver.h"
+#include "io/service/custodian_driver.h"
 
 #include <unistd.h>
 
