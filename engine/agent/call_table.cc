@@ -23,7 +23,7 @@ Lane* CallTable::LaneOf(const NodeCall& call) {
 }
 
 RequestId CallTable::Add(NodeCall&& added, Request&& body) {
-  const RequestId request(uint64_t{1} << 62 | ++added_);
+  const RequestId request(++added_);
   NodeCall& call =
       calls_.emplace_hint(calls_.end(), request, std::move(added))->second;
   if (call.kind == NodeCall::Kind::kAcquire && call.terms.attempt != 0) {

@@ -119,6 +119,17 @@ What WhatOf(LocalRequest& request) {
 
 }  // namespace
 
+ClientRequest EmbeddedAcquire(RequestId id, AcquireRequest&& lock,
+                              std::optional<absl::Duration> max_hold) {
+  using Renewer = GrantTerms::Renewer;
+  const GrantTerms terms = {
+      .ttl = lock.ttl,
+      .max_hold = max_hold.value_or(absl::InfiniteDuration()),
+      .renewer = max_hold.has_value() ? Renewer::kMember : Renewer::kHolder,
+      .hears_revocation = true};
+  return {.id = id.value(), .what = AcquireLock{std::move(lock), terms}};
+}
+
 bool IsClientRequest(const LocalRequest& request) {
   using enum LocalOperation;
   switch (request.operation) {

@@ -5,6 +5,7 @@
 // and of the requests that an agent's driver answers.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -96,6 +97,11 @@ struct ClientRequest {
                ClusterRequest>
       what;
 };
+
+// A request of the embedder, whose id is that of its answer. `max_hold`: the
+// member renews the lock for so long; nothing: the member does not.
+ClientRequest EmbeddedAcquire(RequestId id, AcquireRequest&& lock,
+                              std::optional<absl::Duration> max_hold);
 
 // Whether it is for the Custodian.
 bool IsClientRequest(const LocalRequest& request);

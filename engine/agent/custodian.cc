@@ -23,7 +23,10 @@ Custodian::Custodian(const CustodianOptions& options)
     : options_(options),
       grants_(options.lease),
       shares_(options.limits),
-      calls_(options.limits, options.lease.request_timeout) {}
+      calls_(options.limits, options.lease.request_timeout) {
+  clients_.Add(kEmbedder, {.caller = kEmbedder.value(), .is_embedder = true},
+               options.embedder);
+}
 
 // --- Connections -------------------------------------------------------------
 
@@ -269,8 +272,10 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
   // The node tells of the earlier custody's end in the same step.
   if (grants_.Find(token) != nullptr) Drop(now, token, LossReason::kNone, "");
   GrantTerms& terms = call.terms;
-  terms.scope = answer.is_portable ? GrantTerms::Scope::kPortable
-                                   : GrantTerms::Scope::kSession;
+  // If a LeaseHolder is the node, it moves the embedder's locks itself.
+  terms.scope = answer.is_portable && terms.holder != 0
+                    ? GrantTerms::Scope::kPortable
+                    : GrantTerms::Scope::kSession;
   shares_[Resource::kLocks].Take(terms.client.caller, terms.keys);
   CountOwner(call.owner, 1);
   Custody& custody = grants_.Add(
@@ -301,13 +306,15 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
     return is_dead ? GiveBack(now, token) : KeepUnclaimed(now, call, custody);
   }
   grants_.Claim(custody);
+  if (terms.max_hold != absl::InfiniteDuration())
+    custody.renew_until = now.fast + terms.max_hold;
   if (terms.binding == Binding::kConnection) {
     Bind(custody, client->id);
     if (!client->is_attached()) clients_.SweepAt(*client, now.slow);
   }
   // The renewal of a new grant waits until its program names it: one that is
   // stopped never reads its answer, and must not keep the lock for ever.
-  if (is_move) KeepRenewed(custody);
+  if (is_move || custody.is_embedded()) KeepRenewed(custody);
   if (terms.holder != 0) {
     ReplyHeld(now, call.to, std::move(answer), custody);
   } else {
@@ -328,9 +335,12 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
   }
   if (call.kind == Kind::kKeepRenewed) {
     if (custody == nullptr) return;
-    return outcome == Outcome::kOk
-               ? grants_.ScheduleRenewal(*custody, call.asked_at)
-               : grants_.RetryRenewal(*custody, now.fast);
+    if (outcome != Outcome::kOk)
+      return grants_.RetryRenewal(*custody, now.fast);
+    custody->has_progress = false;
+    if (custody->is_embedded())
+      NotifyEmbedder(*custody, Belief::kHeld).lease_moved = true;
+    return grants_.ScheduleRenewal(*custody, call.asked_at);
   }
   // A renewal by the holder saves that of the member, unless it is shorter.
   if (custody != nullptr && outcome == Outcome::kOk &&
@@ -425,13 +435,38 @@ void Custodian::KeepRenewed(Custody& custody) {
   }
 }
 
+void Custodian::OnProgress(const Now& now, FencingToken token,
+                           bool has_progress) {
+  Custody* const custody = grants_.Find(token);
+  if (custody == nullptr || custody->is_revoked()) return;
+  custody->has_progress |= has_progress;
+  if (!custody->has_progress) return grants_.RetryRenewal(*custody, now.fast);
+  RenewNow(now, *custody);
+}
+
 void Custodian::RenewNow(const Now& now, const Custody& custody) {
+  GrantTerms terms = custody.terms;
+  if (custody.renew_until != FastInstant::Never()) {
+    terms.ttl = std::min(terms.ttl, custody.renew_until - now.fast);
+  }
+  if (terms.ttl < limits::TtlMin()) return;
   Begin({.kind = Kind::kKeepRenewed,
-         .terms = custody.terms,
+         .terms = terms,
          .key = custody.key,
          .token = custody.token,
          .asked_at = now.fast},
-        RenewRequest{custody.key, custody.token, custody.terms.ttl});
+        RenewRequest{custody.key, custody.token, terms.ttl});
+}
+
+NotifyHolder& Custodian::NotifyEmbedder(const Custody& custody, Belief belief,
+                                        LossReason reason,
+                                        const std::string& text) {
+  return std::get<NotifyHolder>(for_embedder().emplace_back(
+      NotifyHolder{.token = custody.token,
+                   .belief = belief,
+                   .reason = reason,
+                   .text = text,
+                   .lease_end = custody.lease_end}));
 }
 
 // The holder keeps what it was promised, and is promised no more.
@@ -446,6 +481,10 @@ void Custodian::Revoke(const Now& now, Custody& custody, LossReason reason,
   if (custody.terms.hears_revocation) grants_.Promise(now, custody);
   grants_.Revoke(custody, reason, text,
                  leave_.has_value() ? leave_->by : FastInstant::Never());
+  if (custody.is_embedded()) {
+    NotifyEmbedder(custody, Belief::kSuspect, reason, text);
+    return;
+  }
   revoked_.push_back(custody.token);
   board_.Post(now.fast, custody, LockRevoked(custody, Outcome::kOk));
   for (const ReplyTo& to : board_.TakeWatchers(custody.token, false)) {
@@ -461,6 +500,12 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
                                  custody.terms.keys);
   CountOwner(custody.owner, -1);
   if (leave_.has_value()) leave_->awaited.erase(token);
+  if (custody.is_embedded()) {
+    NotifyEmbedder(custody, Belief::kLost,
+                   reason == LossReason::kNone ? LossReason::kRevoked : reason,
+                   text);
+    return custody;
+  }
   const std::vector<ReplyTo> watchers = board_.TakeWatchers(token, true);
   const bool is_news = custody.named_by != except && !custody.is_unclaimed();
   if (watchers.empty() && !is_news) return custody;
@@ -515,13 +560,16 @@ void Custodian::OnNotice(const Now& now, const NotifyHolder& notice) {
     custody->lease_end = std::max(custody->lease_end, notice.lease_end);
     if (notice.reason != LossReason::kNone) {
       Revoke(now, *custody, notice.reason, notice.text);
+    } else if (custody->is_embedded()) {
+      for_embedder().emplace_back(notice);
     }
     return;
   }
   const bool has_expired =
       notice.reason == LossReason::kExpired ||
       (notice.reason == LossReason::kRevoked && custody->is_revoked());
-  if (has_expired && !custody->is_portable()) {
+  // The node has released a grant that it has not lent.
+  if (has_expired && !custody->is_portable() && !custody->is_embedded()) {
     if (!custody->is_unclaimed()) grants_.Expire(now.fast, *custody);
     if (custody->promised_until <= now.slow) GiveBack(now, notice.token);
   } else if (custody->is_revoked()) {
@@ -542,11 +590,9 @@ void Custodian::OnSession(const AnnounceSession& session) {
 
 // --- Leaving and time --------------------------------------------------------
 
-void Custodian::BeginLeave(const Now& now, LossReason reason, bool hands_over) {
+void Custodian::BeginLeave(const Now& now, const LeaveTerms& terms) {
   if (leave_.has_value()) return;
-  leave_ = {.reason = reason,
-            .hands_over = hands_over,
-            .by = now.fast + options_.lease.leave_timeout};
+  leave_ = {.terms = terms, .by = now.fast + options_.lease.leave_timeout};
   for (const FencingToken token : grants_.ListTokens()) {
     TellOfLeaving(now, *grants_.Find(token));
   }
@@ -563,22 +609,27 @@ void Custodian::BeginLeave(const Now& now, LossReason reason, bool hands_over) {
 }
 
 void Custodian::TellOfLeaving(const Now& now, Custody& custody) {
-  if (custody.is_portable() && leave_->hands_over && !custody.is_unclaimed()) {
+  if (custody.is_portable() && leave_->terms.hands_over &&
+      !custody.is_unclaimed()) {
     return;
   }
+  if (custody.is_embedded() && leave_->terms.ends_embedder &&
+      !custody.is_revoked())
+    return;
   leave_->awaited.insert(custody.token);
   // An unclaimed grant has no holder to tell, and only this agent undoes it.
-  if (!custody.is_unclaimed()) Revoke(now, custody, leave_->reason, "");
+  if (!custody.is_unclaimed()) Revoke(now, custody, leave_->terms.reason, "");
 }
 
 bool Custodian::MayLeave(const Now& now) const {
   if (!leave_.has_value()) return true;
-  // A holder that was asked to release its lock must learn that it has.
+  // A client that was asked to release its lock must learn that it has.
   const auto is_release = [](const auto& call) {
-    return call.second.kind == Kind::kRelease;
+    return call.second.kind == Kind::kRelease &&
+           !call.second.terms.client.is_embedder;
   };
   if (leave_->awaited.empty() && !calls_.has_backlog() &&
-      (leave_->hands_over || absl::c_none_of(calls_.all(), is_release))) {
+      (leave_->terms.hands_over || absl::c_none_of(calls_.all(), is_release))) {
     return true;
   }
   return leave_->has_revoked && grants_.session_promised_until() <= now.slow;
@@ -592,7 +643,11 @@ void Custodian::OnTime(const Now& now) {
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeRenewalDue(now.fast);
     if (custody == nullptr) break;
-    if (IsAttached(*custody)) RenewNow(now, *custody);
+    if (custody->is_embedded()) {
+      for_embedder().emplace_back(RenewalDue{custody->token});
+    } else if (IsAttached(*custody)) {
+      RenewNow(now, *custody);
+    }
   }
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeReleaseDue(now.slow);

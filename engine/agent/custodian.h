@@ -30,20 +30,19 @@ struct CustodianOptions {
   // Random. Makes the Portable::attempt of an acquire without an idempotency
   // key.
   uint64_t salt = 0;
+  SharedBytes embedder;  // its AcquireRequest::client
 };
 
-// The agent's side of the contract with its clients (tools/docs/contract.md):
-// it turns their requests into requests to the node, promises them time, and
-// releases the locks of clients that are gone. README.md has its rules.
+// A member's side of the contract with its clients (tools/docs/contract.md):
+// it turns their requests into requests to the node, promises them time, renews
+// their locks, and releases those of clients that are gone. The program that
+// embeds the member is the client kEmbedder. README.md has the rules.
 //
 // It does no I/O and reads no clock. After each batch of events, the driver
 // calls OnTime() and carries out what the outputs hold. `now` must have been
 // read after the requests so far have arrived. A copyable value.
 class Custodian {
  public:
-  // Its requests to the node have this bit; the node's other callers' do not.
-  static constexpr uint64_t kRequestBit = uint64_t{1} << 62;
-
   // How long a wait with an idempotency key keeps its place without a client.
   static constexpr absl::Duration kReconnectGrace = absl::Seconds(2);
 
@@ -62,15 +61,30 @@ class Custodian {
   void OnDied(const Now& now, ConnectionId id);
   void set_trusts_local_users(bool trusts) { trusts_local_users_ = trusts; }
 
+  // Only the embedder knows these two facts.
+
+  // Its answer to RenewalDue: whether the holder has worked since the last one.
+  void OnProgress(const Now& now, FencingToken token, bool has_progress);
+  // The holder of this revoked grant has never read its validity, so the member
+  // need not wait for it.
+  void OnUnread(FencingToken token) {
+    if (leave_.has_value()) leave_->awaited.erase(token);
+  }
+
   // --- The node --------------------------------------------------------------
 
   void OnAnswer(const Now& now, RequestId request, Answer&& answer);
   void OnNotice(const Now& now, const NotifyHolder& notice);
   void OnSession(const AnnounceSession& session);
 
-  // The member is to leave, once MayLeave(). `hands_over`: portable grants stay
-  // with their holders; others are told `reason`.
-  void BeginLeave(const Now& now, LossReason reason, bool hands_over);
+  struct LeaveTerms {
+    LossReason reason = LossReason::kLeft;  // that the holders are told
+    bool hands_over = false;  // portable grants stay with their holders
+    // The process ends, and the embedder's locks with it.
+    bool ends_embedder = false;
+  };
+  // The member is to leave, once MayLeave().
+  void BeginLeave(const Now& now, const LeaveTerms& terms);
   bool MayLeave(const Now& now) const;
   // The node has refused to leave.
   void Stay() { leave_.reset(); }
@@ -84,6 +98,7 @@ class Custodian {
   // For the log.
   std::vector<FencingToken>& revoked() { return revoked_; }
   std::vector<SendReply>& replies() { return replies_.ready(); }
+  std::vector<EmbedderEvent>& for_embedder() { return replies_.for_embedder(); }
   // Closed connections whose program's death no longer matters.
   std::vector<ConnectionId>& forgotten() { return clients_.forgotten(); }
 
@@ -129,8 +144,7 @@ class Custodian {
   };
 
   struct Leave {
-    LossReason reason = LossReason::kLeft;
-    bool hands_over = false;
+    LeaveTerms terms;
     FastInstant by;
     absl::btree_set<FencingToken> awaited;  // it leaves when these have ended
     bool has_revoked = false;
@@ -162,6 +176,8 @@ class Custodian {
   // Refuses the request unless its caller's share has room.
   bool Admit(const Asking& asking, Resource resource, size_t units = 1);
   bool AdmitWait(const Asking& asking);
+  // Null unless both are the embedder's, or neither is.
+  Custody* FindFor(const Asking& asking, FencingToken token);
   // Adds who asks.
   GrantTerms Complete(const Asking& asking, GrantTerms terms) const;
   Call CallOf(const Asking& asking, Kind kind) const;
@@ -189,6 +205,9 @@ class Custodian {
   void Bind(Custody& custody, ConnectionId id);
   void KeepRenewed(Custody& custody);
   void RenewNow(const Now& now, const Custody& custody);
+  NotifyHolder& NotifyEmbedder(const Custody& custody, Belief belief,
+                               LossReason reason = LossReason::kNone,
+                               const std::string& text = "");
   void Revoke(const Now& now, Custody& custody, LossReason reason,
               const std::string& text);
   void TellOfLeaving(const Now& now, Custody& custody);

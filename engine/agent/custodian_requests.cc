@@ -22,11 +22,12 @@ void Custodian::OnRequest(const Now& now, ConnectionId id,
       .now = now,
       .client = *client,
       .to = {id, request.id},
-      .claimant = {
-          .client = client->identity,
-          .secret = request.secret,
-          .holder = request.holder,
-          .is_trusted = trusts_local_users_ && !client->identity.is_remote()}};
+      .claimant = {.client = client->identity,
+                   .secret = request.secret,
+                   .holder = request.holder,
+                   .is_trusted =
+                       id == kEmbedder ||
+                       (trusts_local_users_ && !client->identity.is_remote())}};
   std::visit([&](auto& what) { Serve(asking, std::move(what)); }, request.what);
   clients_.Settle(*client, shares_);
 }
@@ -51,6 +52,14 @@ void Custodian::Serve(const Asking& asking, ClusterRequest&& request) {
 
 // --- Acquires and watches ----------------------------------------------------
 
+Custody* Custodian::FindFor(const Asking& asking, FencingToken token) {
+  Custody* const custody = grants_.Find(token);
+  const bool is_visible =
+      custody != nullptr &&
+      custody->is_embedded() == asking.client.identity.is_embedder;
+  return is_visible ? custody : nullptr;
+}
+
 GrantTerms Custodian::Complete(const Asking& asking, GrantTerms terms) const {
   terms.client = asking.client.identity;
   terms.secret = asking.claimant.secret;
@@ -73,6 +82,12 @@ Custodian::Call Custodian::CallOf(const Asking& asking, Kind kind) const {
 
 bool Custodian::Admit(const Asking& asking, Resource resource, size_t units) {
   const uint64_t caller = asking.client.identity.caller;
+  if (asking.client.identity.is_embedder) {
+    if (shares_[resource].HasRoom(units)) return true;
+    replies_.Refuse(asking.to, Outcome::kBusy,
+                    shares_.ExplainToEmbedder(resource));
+    return false;
+  }
   if (shares_[resource].Admits(caller, units)) return true;
   std::string why = shares_.Explain(resource, caller);
   ++refusals_.count;
@@ -90,8 +105,9 @@ bool Custodian::AdmitWait(const Asking& asking) {
                     "the request id is already in use");
     return false;
   }
-  return client.charged > 0 || Admit(asking, ClientTable::ResourceOf(client),
-                                     ClientTable::DescriptorsOf(client));
+  return client.charged > 0 || client.identity.is_embedder ||
+         Admit(asking, ClientTable::ResourceOf(client),
+               ClientTable::DescriptorsOf(client));
 }
 
 bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
@@ -103,7 +119,7 @@ bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
     return refuse(Outcome::kLeaving, "this member is leaving the cluster");
   }
   for (const FencingToken token : request.lock.holding) {
-    const Custody* const held = grants_.Find(token);
+    const Custody* const held = FindFor(asking, token);
     if (held == nullptr ? !asking.claimant.is_trusted
                         : !MayUse(asking.claimant, *held)) {
       return refuse(Outcome::kNotHeld,
@@ -146,8 +162,8 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
   call.owner = lock.owner;
   lock.ttl = terms.ttl;
   lock.client = asking.client.description;
-  lock.releases_itself = lock.is_lent = true;
-
+  lock.releases_itself = true;
+  lock.is_lent = !terms.client.is_embedder;
   lock.portable = {.holder = terms.holder, .attempt = terms.attempt};
   if (terms.holder != 0 && terms.attempt == 0) {
     lock.portable.attempt = options_.salt + calls_.added() + 1;
@@ -266,7 +282,7 @@ void Custodian::Serve(const Asking& asking, GrantRequest&& request) {
       return replies_.Send(asking.to, *std::move(refusal));
     }
   }
-  Custody* const found = grants_.Find(request.token);
+  Custody* const found = FindFor(asking, request.token);
   if (found == nullptr && asking.claimant.holder != 0) {
     return ServeElsewhere(asking, std::move(request));
   }

@@ -13,6 +13,10 @@ namespace {
 
 constexpr absl::Duration kRetryPauseMin = absl::Milliseconds(20);
 
+bool IsFoundByOwner(const Custody& custody) {
+  return !custody.owner.empty() && !custody.is_embedded();
+}
+
 bool IsRenewedByMember(const Custody& custody) {
   return custody.terms.renewer == GrantTerms::Renewer::kMember &&
          custody.state == Custody::State::kHeld;
@@ -46,7 +50,7 @@ void CustodyTable::OnSession(const AnnounceSession& session) {
 
 Custody& CustodyTable::Add(Custody&& custody) {
   const FencingToken token = custody.token;
-  if (!custody.owner.empty()) owned_.emplace(Checksum(custody.key), token);
+  if (IsFoundByOwner(custody)) owned_.emplace(Checksum(custody.key), token);
   if (!custody.is_portable() && custody.terms.attempt != 0) {
     attempts_[{custody.terms.holder, custody.terms.attempt}] = token;
   }
@@ -58,7 +62,7 @@ Custody& CustodyTable::Add(Custody&& custody) {
 Custody CustodyTable::Take(FencingToken token) {
   std::optional<Custody> custody = grants_.Take(token);
   CHECK(custody.has_value()) << "no custody of token " << token;
-  if (!custody->owner.empty()) owned_.erase({Checksum(custody->key), token});
+  if (IsFoundByOwner(*custody)) owned_.erase({Checksum(custody->key), token});
   if (!custody->is_portable() && custody->terms.attempt != 0) {
     const auto found =
         attempts_.find({custody->terms.holder, custody->terms.attempt});
@@ -139,8 +143,10 @@ absl::Duration CustodyTable::Stretch(absl::Duration time) const {
 absl::Duration CustodyTable::Promise(const Now& now, Custody& custody) {
   FastInstant end = PromisableEnd(custody);
   // A member that leaves waits for these promises, which should not outlast its
-  // timeout. With a shorter timeout no useful promise could be made.
-  if (!custody.is_portable() && lease_.leave_timeout >= absl::Seconds(1)) {
+  // timeout. With a shorter timeout no useful promise could be made. The
+  // embedder may have read all of the validity.
+  if (!custody.is_portable() && !custody.is_embedded() &&
+      lease_.leave_timeout >= absl::Seconds(1)) {
     end = std::min(end, now.fast + lease_.leave_timeout * 4 / 5);
   }
   if (end <= now.fast) return absl::ZeroDuration();

@@ -45,8 +45,10 @@ struct Custody {
   GrantTerms terms;
   State state = State::kUnclaimed;
   bool is_refreshing = false;  // a Call::Kind::kRefresh is open
-  ConnectionId named_by;       // the last connection that has renewed it
-  ConnectionId bound_to;       // may be none
+  // The embedder has made progress since the last renewal by the member.
+  bool has_progress = false;
+  ConnectionId named_by;  // the last connection that has renewed it
+  ConnectionId bound_to;  // may be none
   // Of a grant that is not portable, for a retry of its acquire.
   std::vector<std::string> values;
 
@@ -62,9 +64,11 @@ struct Custody {
   FastInstant end_by = FastInstant::Never();
 
   FastInstant renew_at = FastInstant::Never();
+  FastInstant renew_until = FastInstant::Never();  // see GrantTerms::max_hold
   SlowInstant release_at = SlowInstant::Never();
 
   bool is_portable() const { return terms.is_portable(); }
+  bool is_embedded() const { return terms.client.is_embedder; }
   bool is_unclaimed() const { return state == State::kUnclaimed; }
   bool is_revoked() const { return state >= State::kRevoked; }
 };
@@ -95,7 +99,7 @@ class CustodyTable {
   // Null if there is none.
   Custody* Find(FencingToken token) { return grants_.Find(token); }
   const Custody* Find(FencingToken token) const { return grants_.Find(token); }
-  // The grants of `key` that have an owner, oldest first.
+  // The grants of `key` that have an owner, oldest first; not the embedder's.
   std::vector<const Custody*> FindOwned(absl::string_view key) const;
   // Only grants that are not portable: the lock table finds the others.
   Custody* FindAttempt(uint64_t holder, uint64_t attempt);

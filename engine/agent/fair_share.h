@@ -18,10 +18,11 @@ class FairShare {
 
   bool Admits(uint64_t caller, size_t units = 1) const {
     if (used_ + units <= capacity_ - capacity_ / kReservedPart) return true;
-    if (used_ + units > capacity_) return false;
+    if (!HasRoom(units)) return false;
     const size_t own = UsedBy(caller);
     return own == 0 || own + units <= (capacity_ - used_) / kFreePart;
   }
+  bool HasRoom(size_t units) const { return used_ + units <= capacity_; }
   // May exceed the capacity, for what must not be refused.
   void Take(uint64_t caller, size_t units = 1) {
     used_ += units;

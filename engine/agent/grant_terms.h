@@ -10,6 +10,10 @@ namespace cachalot {
 
 using ConnectionId = StrongId<struct ConnectionKind>;
 
+// The program that embeds the member is a client on this connection, which
+// never closes.
+inline constexpr ConnectionId kEmbedder{uint64_t{1} << 63};
+
 // Who is at the other end of a connection, as the driver has established it.
 // The numbers are only compared.
 struct ClientIdentity {
@@ -17,6 +21,9 @@ struct ClientIdentity {
   uint64_t process = 0;    // zero: unknown
   uint64_t machine = 0;    // zero: this one
   uint64_t caller = 0;     // whose share it uses: a process or a certificate
+  // It is on kEmbedder, and reads the node's own validity instead of asking for
+  // promises.
+  bool is_embedder = false;
 
   bool is_remote() const { return machine != 0; }
 };
@@ -39,6 +46,8 @@ struct GrantTerms {
 
   ClientIdentity client;
   absl::Duration ttl;
+  // No renewal by the member lasts longer than this after the grant.
+  absl::Duration max_hold = absl::InfiniteDuration();
   uint64_t secret = 0;
   uint64_t holder = 0;   // Portable::holder, or zero
   uint64_t attempt = 0;  // zero unless the client has sent an idempotency key

@@ -18,6 +18,7 @@ std::string LossInWords(LossReason reason, absl::string_view text) {
 
 void ReplyQueue::Send(const ReplyTo& to, AgentReply&& reply) {
   if (to.connection == ConnectionId()) return;
+  if (to.connection == kEmbedder) return Send(to, std::move(reply.answer));
   if (to.batch != 0) {
     const auto batch = batches_.find(to.batch);
     LeaseReport& report = batch->second.reports[to.place];
@@ -39,6 +40,13 @@ void ReplyQueue::Send(const ReplyTo& to, AgentReply&& reply) {
 void ReplyQueue::Send(const ReplyTo& to, Answer&& answer) {
   if (to.connection == ConnectionId() || to.batch != 0) {
     return Send(to, AgentReply{.answer = std::move(answer)});
+  }
+  if (to.connection == kEmbedder) {
+    for_embedder_.emplace_back(
+        std::in_place_type<AnswerRequest>, InPlace([&] {
+          return AnswerRequest{RequestId(to.id), std::move(answer)};
+        }));
+    return;
   }
   ready_.emplace_back(InPlace([&] {
     return SendReply{to.connection, {.id = to.id, .answer = std::move(answer)}};

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -28,6 +29,15 @@ struct SendReply {
   AgentReply reply;
 };
 
+// The embedder must answer with Custodian::OnProgress(), or release the grant.
+struct RenewalDue {
+  FencingToken token;
+};
+
+// An answer has the ClientRequest::id of its request, and a notice names its
+// grant by the token alone.
+using EmbedderEvent = std::variant<AnswerRequest, NotifyHolder, RenewalDue>;
+
 // The replies of an agent that are to be sent. The results of a kRenewMany are
 // gathered until the last is known.
 class ReplyQueue {
@@ -41,6 +51,7 @@ class ReplyQueue {
 
   // To be moved from, and cleared.
   std::vector<SendReply>& ready() { return ready_; }
+  std::vector<EmbedderEvent>& for_embedder() { return for_embedder_; }
 
  private:
   struct Batch {
@@ -49,6 +60,7 @@ class ReplyQueue {
   };
 
   std::vector<SendReply> ready_;
+  std::vector<EmbedderEvent> for_embedder_;
   absl::btree_map<uint64_t, Batch> batches_;
   uint64_t last_batch_ = 0;
 };

@@ -52,6 +52,13 @@ std::string Shares::Explain(Resource resource, uint64_t caller) const {
                       words.remedy);
 }
 
+std::string Shares::ExplainToEmbedder(Resource resource) const {
+  const auto place = static_cast<size_t>(resource);
+  return absl::StrCat(
+      "this process cannot have more than ", shares_[place].capacity(), " ",
+      kResourceWords[place].units, "; ", kResourceWords[place].remedy);
+}
+
 std::vector<LimitUse> Shares::List() const {
   std::vector<LimitUse> uses;
   for (size_t i = 0; i < shares_.size(); ++i) {

@@ -13,7 +13,7 @@
 
 namespace cachalot {
 
-// How much the clients of one agent may use together.
+// How much the clients of one member may use together, its embedder included.
 struct AgentLimits {
   // Descriptors of connections that wait for a lock or are bound to one. The
   // driver keeps some more for the requests of holders.
@@ -33,6 +33,11 @@ struct AgentLimits {
   size_t reads_open = 1024;
   size_t locks_per_owner = limits::kLocksPerSessionMax;
 };
+
+// So the node refuses none of them for their number.
+static_assert(AgentLimits().acquires + AgentLimits().upkeep_open +
+                  AgentLimits().reads_open <=
+              limits::kCallersRequestsMax);
 
 enum class Resource : uint8_t {
   kLocalConnections,
@@ -54,6 +59,8 @@ class Shares {
   }
   // Why `caller` is not admitted, for people.
   std::string Explain(Resource resource, uint64_t caller) const;
+  // The same for the embedder, which may use all of a resource.
+  std::string ExplainToEmbedder(Resource resource) const;
   std::vector<LimitUse> List() const;
 
  private:

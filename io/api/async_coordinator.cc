@@ -17,7 +17,6 @@
 #include "io/service/administration.h"
 #include "io/service/blocking.h"
 #include "io/service/lock_service.h"
-#include "io/service/service_log.h"
 
 namespace cachalot {
 namespace {
@@ -414,10 +413,8 @@ void AsyncCoordinator::ForceReleaseAsync(absl::string_view key,
                             .token = token,
                             .reason = std::string(reason)}](
           LockInfoCallback done) mutable {
-        service->Ask(Request(body), [service, body, done = std::move(done)](
-                                        const Answer& answer) mutable {
-          LogRevoked(service->driver().log(), body.key, "this process",
-                     body.reason, answer);
+        service->Ask(std::move(body), [done = std::move(done)](
+                                          const Answer& answer) mutable {
           if (answer.outcome == Outcome::kOk && answer.holder.has_value()) {
             done(*answer.holder);
           } else {

@@ -66,20 +66,12 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
       service_(service),
       acceptor_(listener_.get()),
       connections_max_(ShareDescriptors(DescriptorsMax()).local),
-      driver_(FindLimits(), service, this),
+      driver_(service->custodian_driver()),
       buffer_(kReadBytesMax) {
-  custodian().set_trusts_local_users(options_.rules == nullptr);
-}
-
-AgentLimits LocalServer::FindLimits() const {
-  const CallerLimits& callers = service_->limits();
   const size_t remote_spare = std::min(remote_max_ / 8 + 1, remote_max_ - 1);
-  return {.local_connections = connections_max_,
-          .remote_connections =
-              options_.remote.IsNone() ? 0 : remote_max_ - remote_spare,
-          .acquires = callers.acquires_max,
-          .reads = callers.calls_max,
-          .locks_per_owner = callers.locks_per_owner_max};
+  driver_.Serve(this, connections_max_,
+                options_.remote.IsNone() ? 0 : remote_max_ - remote_spare);
+  custodian().set_trusts_local_users(options_.rules == nullptr);
 }
 
 LocalServer::~LocalServer() {

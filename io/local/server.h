@@ -83,7 +83,7 @@ class LocalServer : private EventLoop::Handler,
 
   LocalServer(LocalServerOptions options, FileDescriptor listener,
               LockService* service);
-  AgentLimits FindLimits() const;
+
   Custodian& custodian() { return driver_.custodian(); }
 
   void OnReady(uint32_t events) override;  // of the listener
@@ -134,7 +134,7 @@ class LocalServer : private EventLoop::Handler,
   Acceptor acceptor_;
   const size_t connections_max_;
   const size_t remote_max_ = RemoteClientsMax();
-  CustodianDriver driver_;
+  CustodianDriver& driver_;
   uint32_t watched_ = EPOLLIN;  // of the listener
   // If it is not watched: when it is again, at the end of a turn.
   std::chrono::steady_clock::time_point accept_at_;

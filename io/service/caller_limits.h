@@ -13,8 +13,8 @@ struct CallerLimits {
   // Unanswered acquires, those that wait for a lock included. At most 7168,
   // which is what the engine takes.
   size_t acquires_max = 7168;
-  // Unanswered renewals, releases and lists. Releases of HeldLocks do not
-  // count.
+  // Unanswered reads and lists. Unanswered renewals and writes may be as many,
+  // and one more for each lock that a member can hold.
   size_t calls_max = 65536;
   // Locks that are held or asked for under one owner (the empty one, too).
   size_t locks_per_owner_max = 1'000'000;

@@ -6,14 +6,13 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "io/service/service_log.h"
 
 namespace cachalot {
 
 namespace {
-
-static_assert(Custodian::kRequestBit == LockService::Guest::kRequestBit);
 
 uint64_t DrawSalt() {
   uint64_t salt = 0;
@@ -24,33 +23,54 @@ uint64_t DrawSalt() {
 }  // namespace
 
 CustodianDriver::CustodianDriver(const AgentLimits& limits,
-                                 LockService* service, Clients* clients)
-    : service_(service),
-      clients_(clients),
-      custodian_({.lease = service->driver().options().lease,
-                  .limits = limits,
-                  .salt = DrawSalt()}),
-      now_(service->ReadClock()) {
-  service_->set_guest(this);
+                                 SharedBytes embedder_name,
+                                 EngineDriver* engine, Embedder* embedder)
+    : engine_(engine),
+      embedder_(embedder),
+      options_{.lease = engine->options().lease,
+               .limits = limits,
+               .salt = DrawSalt(),
+               .embedder = std::move(embedder_name)},
+      custodian_(options_),
+      now_(engine->ReadClock()) {}
+
+void CustodianDriver::Serve(Clients* clients, size_t local_connections,
+                            size_t remote_connections) {
+  clients_ = clients;
+  options_.limits.local_connections = local_connections;
+  options_.limits.remote_connections = remote_connections;
+  custodian_ = Custodian(options_);
 }
 
-CustodianDriver::~CustodianDriver() { service_->set_guest(nullptr); }
+const Now& CustodianDriver::TurnTime() {
+  return std::exchange(is_now_fresh_, true) ? now_ : ReadClock();
+}
 
+// What a callback leads to is delivered after what was due before it.
 void CustodianDriver::CarryOut() {
-  EngineDriver& driver = service_->driver();
+  SubmitAndReply();
+  while (delivering_.empty() && !custodian_.for_embedder().empty()) {
+    delivering_.swap(custodian_.for_embedder());
+    for (EmbedderEvent& event : delivering_)
+      embedder_->Deliver(std::move(event));
+    delivering_.clear();
+  }
+}
+
+void CustodianDriver::SubmitAndReply() {
   CallTable::Output& output = custodian_.output();
   for (RequestSubmitted& submitted : output.submissions) {
     LogSubmission(submitted);
-    driver.Submit(submitted.request, std::move(submitted.body));
+    engine_->Submit(submitted.request, std::move(submitted.body));
   }
   output.submissions.clear();
   for (const RequestId request : output.withdrawals)
-    service_->Withdraw(request);
+    engine_->Learn(RequestWithdrawn{request});
   output.withdrawals.clear();
   for (const FencingToken token : custodian_.revoked()) {
     const Custody* const custody = custodian_.FindGrant(token);
     if (custody == nullptr) continue;
-    LogBelief(driver.log(), custody->key, custody->owner, token,
+    LogBelief(engine_->log(), custody->key, custody->owner, token,
               Belief::kSuspect, custody->revocation, custody->revocation_text);
   }
   custodian_.revoked().clear();
@@ -63,30 +83,33 @@ void CustodianDriver::CarryOut() {
 }
 
 void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
-  Logger* const log = service_->driver().log();
+  Logger* const log = engine_->log();
   if (log == nullptr) return;
   if (const auto* acquire = std::get_if<AcquireRequest>(&submitted.body)) {
     return LogWaiting(log, *acquire);
   }
+  const NodeCall& call = *custodian_.FindCall(submitted.request);
   if (const auto* revoke = std::get_if<RevokeRequest>(&submitted.body)) {
-    const ClientConnection* const caller = custodian_.FindClient(
-        custodian_.FindCall(submitted.request)->connection);
+    const ClientConnection* const caller =
+        custodian_.FindClient(call.connection);
+    const absl::string_view name =
+        caller == nullptr ? "this agent" : caller->description.view();
     revoking_[submitted.request] = {
-        *revoke, std::string(caller == nullptr ? "this agent"
-                                               : caller->description.view())};
+        *revoke,
+        absl::StrCat(call.connection == kEmbedder ? "this process" : name)};
   }
   if (!std::holds_alternative<ReleaseRequest>(submitted.body)) return;
-  const NodeCall& call = *custodian_.FindCall(submitted.request);
   if (call.key.empty()) return;  // it has expired, or another agent has it
+  if (call.terms.client.is_embedder) return;  // it logs its own notices
   LogBelief(log, call.key, call.owner, call.token, Belief::kLost,
             LossReason::kReleased);
 }
 
 void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
   using Kind = NodeCall::Kind;
-  if (!std::exchange(is_now_fresh_, true)) ReadClock();
-  if (Logger* const log = service_->driver().log()) {
-    const NodeCall& call = *custodian_.FindCall(request);
+  const NodeCall& call = *custodian_.FindCall(request);
+  if (call.kind != Kind::kKeepRenewed) engine_->AddOutage(answer);
+  if (Logger* const log = engine_->log()) {
     if (call.kind == Kind::kAcquire || call.kind == Kind::kMove) {
       LogAcquired(log, call.key, call.owner, answer);
     } else if (call.kind == Kind::kRenew || call.kind == Kind::kKeepRenewed) {
@@ -98,47 +121,40 @@ void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
       revoking_.erase(found);
     }
   }
-  custodian_.OnAnswer(now_, request, std::move(answer));
+  custodian_.OnAnswer(TurnTime(), request, std::move(answer));
   CarryOut();
 }
 
 void CustodianDriver::OnNotice(const NotifyHolder& notice) {
   const Custody* const custody = custodian_.FindGrant(notice.token);
   if (custody == nullptr || custody->request != notice.request) return;
-  if (!std::exchange(is_now_fresh_, true)) ReadClock();
+
   // The lock of a client outlives a restart, and a revocation has its own line.
   const bool is_handed_over = custody->is_portable() &&
                               notice.reason == LossReason::kLeft &&
                               !custody->is_revoked();
   const bool is_revocation =
       notice.belief == Belief::kSuspect && notice.reason != LossReason::kNone;
-  if (!notice.lease_moved && !is_handed_over && !is_revocation) {
-    LogBelief(service_->driver().log(), custody->key, custody->owner,
-              notice.token, notice.belief, notice.reason, notice.text);
+  if (!custody->is_embedded() && !notice.lease_moved && !is_handed_over &&
+      !is_revocation) {
+    LogBelief(engine_->log(), custody->key, custody->owner, notice.token,
+              notice.belief, notice.reason, notice.text);
   }
-  custodian_.OnNotice(now_, notice);
-  CarryOut();
-}
-
-void CustodianDriver::OnSession(const AnnounceSession& session) {
-  custodian_.OnSession(session);
-}
-
-void CustodianDriver::BeginLeave(LossReason reason, bool hands_over) {
-  custodian_.BeginLeave(ReadClock(), reason, hands_over);
+  custodian_.OnNotice(TurnTime(), notice);
   CarryOut();
 }
 
 void CustodianDriver::OnTurnEnded(const Now& now) {
-  is_now_fresh_ = false;
   if (now_.fast < now.fast) now_ = now;
+  is_now_fresh_ = true;
   custodian_.OnTime(now_);
   CarryOut();
-  clients_->OnTurnEnded(now_);
+  if (clients_ != nullptr) clients_->OnTurnEnded(now_);
+  is_now_fresh_ = false;
 }
 
 FastInstant CustodianDriver::NextDeadline() const {
-  if (clients_->has_work()) return now_.fast;
+  if (clients_ != nullptr && clients_->has_work()) return now_.fast;
   const absl::Duration wait = custodian_.NextDeadline().Until(now_);
   return wait == absl::InfiniteDuration() ? FastInstant::Never()
                                           : now_.fast + wait;

@@ -3,20 +3,27 @@
 
 #include <cstddef>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "engine/agent/custodian.h"
-#include "io/service/lock_service.h"
+#include "io/driver/engine_driver.h"
 
 namespace cachalot {
 
-// Runs an agent's Custodian beside the locks of the process itself: passes
-// requests and answers between it and the node, and writes the log of its
-// locks. Of the driver's thread.
-class CustodianDriver : private LockService::Guest {
+// Runs the Custodian of a process: passes requests and answers between it and
+// the engine, delivers its replies, and writes the log of its locks. Of the
+// driver's thread.
+class CustodianDriver {
  public:
+  class Embedder {
+   public:
+    virtual ~Embedder() = default;
+    // May call the CustodianDriver.
+    virtual void Deliver(EmbedderEvent&& event) = 0;
+  };
+
   // What the connections must do.
   class Clients {
    public:
@@ -31,37 +38,42 @@ class CustodianDriver : private LockService::Guest {
   };
 
   // Neither pointer is owned, and both outlive this object.
-  CustodianDriver(const AgentLimits& limits, LockService* service,
-                  Clients* clients);
-  ~CustodianDriver() override;
+  CustodianDriver(const AgentLimits& limits, SharedBytes embedder_name,
+                  EngineDriver* engine, Embedder* embedder);
+
+  // Before the engine starts. `clients` is not owned, and outlives its turns.
+  void Serve(Clients* clients, size_t local_connections,
+             size_t remote_connections);
 
   // After calls of it, CarryOut() is due.
   Custodian& custodian() { return custodian_; }
   // Reads the clock. To be called after bytes have been read.
-  const Now& ReadClock() { return now_ = service_->ReadClock(); }
+  const Now& ReadClock() { return now_ = engine_->ReadClock(); }
+  // Reads it unless it was read in this turn.
+  const Now& TurnTime();
   const Now& now() const { return now_; }
   void CarryOut();
 
- private:
-  void OnAnswer(RequestId request, Answer&& answer) override;
-  void OnNotice(const NotifyHolder& notice) override;
-  void OnSession(const AnnounceSession& session) override;
-  void BeginLeave(LossReason reason, bool hands_over) override;
-  bool MayLeave() const override { return custodian_.MayLeave(now_); }
-  void Stay() override { custodian_.Stay(); }
-  void OnTurnEnded(const Now& now) override;
-  FastInstant NextDeadline() const override;
-  size_t grant_count() const override { return custodian_.grant_count(); }
+  // As those of EngineDriver::Delegate.
+  void OnAnswer(RequestId request, Answer&& answer);
+  void OnNotice(const NotifyHolder& notice);
+  void OnTurnEnded(const Now& now);
+  FastInstant NextDeadline() const;
 
+ private:
+  void SubmitAndReply();
   void LogSubmission(const RequestSubmitted& submitted);
 
-  LockService* const service_;
-  Clients* const clients_;
+  EngineDriver* const engine_;
+  Embedder* const embedder_;
+  Clients* clients_ = nullptr;  // null: it has none but the embedder
+  CustodianOptions options_;
   Custodian custodian_;
   // Unanswered revocations, with who has ordered each.
   std::map<RequestId, std::pair<RevokeRequest, std::string>> revoking_;
+  std::vector<EmbedderEvent> delivering_;
   Now now_;
-  bool is_now_fresh_ = false;  // it was read for an answer of this turn
+  bool is_now_fresh_ = false;  // TurnTime() has read it in this turn
 };
 
 }  // namespace cachalot

@@ -1,10 +1,10 @@
 #include "io/service/grant_table.h"
 
-#include <algorithm>
-#include <optional>
+#include <cstddef>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/checksum.h"
 
 namespace cachalot {
 namespace {
@@ -23,15 +23,6 @@ std::string HeldByAnother(const Grant& grant, const HeldClaim& claim) {
                       "\": pass the lock's token or that owner");
 }
 
-// Where the grant is among those of its key, which are ordered by token, or
-// would be.
-template <typename Grants>
-auto PlaceOf(Grants& grants, FencingToken token) {
-  return std::partition_point(
-      grants.begin(), grants.end(),
-      [token](const auto& grant) { return grant->token() < token; });
-}
-
 }  // namespace
 
 std::shared_ptr<Grant> GrantTable::Add(Grant::Identity&& identity,
@@ -39,20 +30,15 @@ std::shared_ptr<Grant> GrantTable::Add(Grant::Identity&& identity,
                                        ChangeCallback on_change) {
   auto grant = std::make_shared<Grant>(std::move(identity), lease_end,
                                        session_end_, std::move(on_change));
-  grants_.TryEmplace(grant->request(), grant);
-  // A portable grant that moves here again has the same token.
-  if (unindexed_.size() == kUnindexedMax ||
-      unindexed_.contains(grant->token())) {
-    IndexByKey();
-  }
-  unindexed_.Put(grant->token(), grant.get());
+  grants_.TryEmplace(grant->token(), grant);
+  if (unindexed_.size() == kUnindexedMax) IndexByKey();
+  unindexed_.TryEmplace(grant->token());
   return grant;
 }
 
 void GrantTable::IndexByKey() {
-  for (const auto& [token, grant] : unindexed_) {
-    GrantsOfKey& held = grants_by_key_.TryEmplace(grant->key()).first;
-    held.insert(PlaceOf(held, token), grant);
+  for (const auto& [token, none] : unindexed_) {
+    by_key_.emplace(Checksum(Find(token)->key()), token);
   }
   unindexed_.clear();
 }
@@ -64,11 +50,12 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(const HeldClaim& claim) {
         "owner");
   }
   IndexByKey();
-  const GrantsOfKey* const held = grants_by_key_.Find(claim.key);
-  if (held == nullptr) {
-    return absl::FailedPreconditionError("not held by this process");
-  }
-  for (const Grant* const grant : *held) {
+  const uint64_t sum = Checksum(claim.key);
+  std::shared_ptr<Grant> oldest;
+  for (auto next = by_key_.lower_bound({sum, FencingToken()});
+       next != by_key_.end() && next->first == sum; ++next) {
+    const std::shared_ptr<Grant> grant = Find(next->second);
+    if (grant->key() != claim.key) continue;
     if (grant->is_cached()) {
       return absl::FailedPreconditionError(
           "a cached lock can be identified only by its token");
@@ -76,53 +63,18 @@ absl::StatusOr<FencingToken> GrantTable::FindByOwner(const HeldClaim& claim) {
     if (grant->owner() == claim.owner) {
       return grant->token();
     }
+    if (oldest == nullptr) oldest = grant;
   }
-  return absl::PermissionDeniedError(HeldByAnother(*held->front(), claim));
-}
-
-std::vector<std::shared_ptr<Grant>> GrantTable::List() const {
-  std::vector<std::shared_ptr<Grant>> all;
-  all.reserve(grants_.size());
-  for (const auto& [request, grant] : grants_) all.push_back(grant);
-  return all;
-}
-
-void GrantTable::CountOwner(const std::string& owner) {
-  ++(owner.empty() ? locks_without_owner_
-                   : locks_of_owners_.TryEmplace(owner).first);
-}
-
-void GrantTable::UncountOwner(const std::string& owner) {
-  if (owner.empty()) {
-    --locks_without_owner_;
-  } else if (--*locks_of_owners_.Find(owner) == 0) {
-    locks_of_owners_.Erase(owner);
-  }
-}
-
-Grant* GrantTable::FindGrant(absl::string_view key, FencingToken token) const {
-  Grant* const* const recent = unindexed_.Find(token);
-  if (recent != nullptr && (*recent)->key() == key) return *recent;
-  const GrantsOfKey* const held = grants_by_key_.Find(key);
-  if (held == nullptr) return nullptr;
-  const auto place = PlaceOf(*held, token);
-  const bool is_held = place != held->end() && (*place)->token() == token;
-  return is_held ? *place : nullptr;
+  return oldest == nullptr
+             ? absl::FailedPreconditionError("not held by this process")
+             : absl::PermissionDeniedError(HeldByAnother(*oldest, claim));
 }
 
 void GrantTable::DropGrant(const Grant& grant) {
-  UncountOwner(grant.owner());
-  grants_.Erase(grant.request());
-  Grant* const* const recent = unindexed_.Find(grant.token());
-  if (recent != nullptr && *recent == &grant) {
-    return unindexed_.Erase(grant.token());
+  grants_.Erase(grant.token());
+  if (!unindexed_.Take(grant.token()).has_value()) {
+    by_key_.erase({Checksum(grant.key()), grant.token()});
   }
-  std::optional<GrantsOfKey> held = grants_by_key_.Take(grant.key());
-  if (!held.has_value()) return;
-  const auto place =
-      std::find(PlaceOf(*held, grant.token()), held->end(), &grant);
-  if (place != held->end()) held->erase(place);
-  if (!held->empty()) grants_by_key_.Put(grant.key(), *std::move(held));
 }
 
 void GrantTable::OnSession(const AnnounceSession& session) {

@@ -1,17 +1,15 @@
 #ifndef IO_SERVICE_GRANT_TABLE_H_
 #define IO_SERVICE_GRANT_TABLE_H_
 
-#include <array>
-#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
+#include <variant>
 
 #include "absl/container/btree_set.h"
-#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "engine/base/chunked_map.h"
-#include "engine/base/sharded_map.h"
 #include "engine/types/action.h"
 #include "io/service/grant.h"
 
@@ -26,56 +24,41 @@ struct HeldClaim {
   FencingToken token;  // none: `owner` decides
 };
 
-// The grants of one process, by request, key and owner. One thread.
+// The handles of one process's grants, by token, and by key and owner. One
+// thread.
 class GrantTable {
  public:
   // The grant ends with the present session at the latest.
+  // REQUIRES: no grant has its token.
   std::shared_ptr<Grant> Add(Grant::Identity&& identity, FastInstant lease_end,
                              ChangeCallback on_change);
-  // Also calls UncountOwner(). REQUIRES: the caller shares ownership of
-  // `grant`.
+  // REQUIRES: the caller shares ownership of `grant`.
   void DropGrant(const Grant& grant);
   auto TakeAll() {
     unindexed_.clear();
-    grants_by_key_.TakeAll();
+    by_key_.clear();
     return grants_.TakeAll();
   }
   void OnSession(const AnnounceSession& session);
 
   // Null if there is none.
-  std::shared_ptr<Grant> Find(RequestId request) const {
-    const std::shared_ptr<Grant>* const found = grants_.Find(request);
+  std::shared_ptr<Grant> Find(FencingToken token) const {
+    const std::shared_ptr<Grant>* const found = grants_.Find(token);
     return found == nullptr ? nullptr : *found;
   }
-  // The grant of `key` that `token` names, or null. Valid until it is dropped.
-  Grant* FindGrant(absl::string_view key, FencingToken token) const;
   // Errors: those of LockService::Find().
   absl::StatusOr<FencingToken> FindByOwner(const HeldClaim& claim);
-  size_t size() const { return grants_.size(); }
-  std::vector<std::shared_ptr<Grant>> List() const;
-
-  // A lock counts for its owner from when it is requested.
-  void CountOwner(const std::string& owner);
-  void UncountOwner(const std::string& owner);
-  size_t CountOf(const std::string& owner) const {
-    if (owner.empty()) return locks_without_owner_;
-    const size_t* const held = locks_of_owners_.Find(owner);
-    return held == nullptr ? 0 : *held;
-  }
+  const auto& all() const { return grants_; }
 
  private:
   void IndexByKey();
 
-  ChunkedMap<RequestId, std::shared_ptr<Grant>> grants_;
-  // The latest grants, which are not in `grants_by_key_` yet. Most are released
-  // by their token before anybody looks for an owner.
-  ChunkedMap<FencingToken, Grant*> unindexed_;
-  // By token: of one key several may be held (engine/types/demand.h).
-  using GrantsOfKey = absl::InlinedVector<Grant*, 1>;
-  ShardedMap<std::string, GrantsOfKey> grants_by_key_;
-  // How many each owner holds or asks for.
-  ShardedMap<std::string, size_t> locks_of_owners_;
-  size_t locks_without_owner_ = 0;
+  ChunkedMap<FencingToken, std::shared_ptr<Grant>> grants_;
+  // The latest grants, which are not in `by_key_` yet. Most are released by
+  // their token before anybody looks for an owner.
+  ChunkedMap<FencingToken, std::monostate> unindexed_;
+  // By the checksum of the key.
+  absl::btree_set<std::pair<uint64_t, FencingToken>> by_key_;
   // What the grants of this session read. Those of an earlier one keep theirs,
   // so that it never moves again.
   SessionId session_;

@@ -48,13 +48,15 @@ void LockCache::OnChange(const LockChange& change) {
     const auto found = entries_.find(change.token);
     if (found == entries_.end()) return;
     use = found->second.use;
-    if (change.belief == Belief::kLost) {
-      by_key_.erase(change.key);
-      entries_.erase(found);
-    }
   }
   // Not under the mutex: the holder may give the lock up when it is told.
   if (use != nullptr) use->Change(change.belief, change.reason, change.text);
+}
+
+void LockCache::Remove(const Grant& grant) {
+  const std::lock_guard lock(mutex_);
+  by_key_.erase(grant.key());
+  entries_.erase(grant.token());
 }
 
 bool LockCache::Recall(FencingToken grant) {
@@ -63,15 +65,6 @@ bool LockCache::Recall(FencingToken grant) {
   if (found == entries_.end()) return false;
   Entry& entry = found->second;
   return !std::exchange(entry.is_recalled, true) && entry.use == nullptr;
-}
-
-FencingToken LockCache::RecallUse(FencingToken grant) {
-  const std::lock_guard lock(mutex_);
-  const auto found = entries_.find(grant);
-  if (found == entries_.end()) return {};
-  Entry& entry = found->second;
-  entry.is_recalled = true;
-  return entry.use == nullptr ? FencingToken() : entry.use->token();
 }
 
 bool LockCache::RecallIfIdle(FencingToken grant) {

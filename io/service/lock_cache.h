@@ -36,13 +36,13 @@ class LockCache {
   // Takes a new grant in, and returns its first use.
   std::shared_ptr<Grant> Add(std::shared_ptr<Grant> grant, absl::Duration ttl,
                              ChangeCallback on_change);
-  // Passes news of a grant on to its use, and forgets a grant that is lost.
+  // Passes news of a grant on to its use.
   void OnChange(const LockChange& change);
+  // REQUIRES: it has the grant.
+  void Remove(const Grant& grant);
   // The grant gets no further use. True: it has none now, so the caller has to
   // release it.
   bool Recall(FencingToken grant);
-  // The same. Returns the token of its present use; none if it has none.
-  FencingToken RecallUse(FencingToken grant);
   // The same, but only if it has had no use since the last call.
   bool RecallIfIdle(FencingToken grant);
   // The token under which the engine knows what `token` holds: the same, unless

@@ -3,14 +3,14 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <utility>
+#include <variant>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/in_place.h"
-#include "engine/client/client.h"
-#include "engine/client/refusals.h"
 #include "engine/types/limits.h"
 #include "engine/types/survival.h"
 #include "io/service/service_log.h"
@@ -19,18 +19,37 @@ namespace cachalot {
 namespace {
 
 constexpr char kClosed[] = "this member was closed before the answer arrived";
-// What the callers of a node may have open, divided so that no kind keeps out
-// another: a process full of waiters must be able to release.
-constexpr size_t kAcquiresInEngineMax = 7168;
-constexpr size_t kQuestionsInEngineMax = 512;
-static_assert(kAcquiresInEngineMax + 2 * kQuestionsInEngineMax +
-                  Renewer::kInEngineMax <=
-              limits::kCallersRequestsMax);
 
-bool IsUpkeep(const Request& body) {
-  return std::holds_alternative<RenewRequest>(body) ||
-         std::holds_alternative<ReleaseRequest>(body) ||
-         std::holds_alternative<SetValueRequest>(body);
+AgentLimits ToAgentLimits(const CallerLimits& limits) {
+  return {.acquires = std::min(limits.acquires_max, AgentLimits().acquires),
+          .upkeep = limits::kLocksPerSessionMax +
+                    std::min<size_t>(limits.calls_max, UINT32_MAX),
+          .reads = limits.calls_max,
+          .locks_per_owner = limits.locks_per_owner_max};
+}
+
+// Empty if the options fit together.
+std::string FindFault(const AcquireRequest& body, const HoldTerms& terms) {
+  if (terms.renew && terms.max_hold < body.ttl) {
+    return absl::StrCat("max_hold is ", absl::FormatDuration(terms.max_hold),
+                        "; it must not be below the ttl, ",
+                        absl::FormatDuration(body.ttl));
+  }
+  if (body.is_cached &&
+      (terms.must_progress || terms.max_hold != absl::InfiniteDuration())) {
+    return "a lock with must_progress or max_hold cannot be cached";
+  }
+  if (terms.must_progress && !terms.renew) {
+    return "must_progress applies only to locks that are renewed: set renew";
+  }
+  return "";
+}
+
+bool IsRead(const Request& body) {
+  return std::holds_alternative<ListLocksRequest>(body) ||
+         std::holds_alternative<ListWaitersRequest>(body) ||
+         std::holds_alternative<GetRequest>(body) ||
+         std::holds_alternative<ListMembersRequest>(body);
 }
 
 Answer Closed(Outcome outcome) { return {.outcome = outcome, .text = kClosed}; }
@@ -68,7 +87,6 @@ Answer RefuseToLeave(absl::string_view reason) {
 std::shared_ptr<LockService> LockService::Create(
     std::unique_ptr<EngineDriver> driver, Watcher watcher,
     CallerLimits limits) {
-  limits.acquires_max = std::min(limits.acquires_max, kAcquiresInEngineMax);
   std::shared_ptr<LockService> service(
       new LockService(std::move(driver), std::move(watcher), limits));
   service->driver_->SetDelegate(service.get());
@@ -76,28 +94,15 @@ std::shared_ptr<LockService> LockService::Create(
 }
 
 LockService::LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
-                         CallerLimits limits)
+                         const CallerLimits& limits)
     : gate_(limits.posted_calls_max),
       driver_(std::move(driver)),
       watcher_(std::move(watcher)),
-      limits_(limits),
       address_(driver_->options().address),
       name_(driver_->options().name),
-      own_client_(process_names_.Describe(geteuid(), getpid())),
-      questions_({.in_engine_max = kQuestionsInEngineMax,
-                  .questions_max = limits.calls_max,
-                  .patience = driver_->options().lease.request_timeout},
-                 [this](RequestId request, Request&& body) {
-                   Submit(request, std::move(body));
-                 }),
-      upkeep_(questions_.options(),
-              [this](RequestId request, Request&& body) {
-                Submit(request, std::move(body));
-              }),
-      renewer_(*driver_,
-               [this](RequestId request, Request body) {
-                 Submit(request, std::move(body));
-               }),
+      custodian_(ToAgentLimits(limits),
+                 SharedBytes(process_names_.Describe(geteuid(), getpid())),
+                 driver_.get(), this),
       shutdown_(*driver_) {}
 
 void LockService::Stop() {
@@ -107,55 +112,15 @@ void LockService::Stop() {
   AbandonGrants();
 }
 
-std::optional<Answer> LockService::CheckAcquire(const AcquireRequest& body,
-                                                const HoldTerms& terms) const {
-  if (shutdown_.has_left()) return Left();
-  if (shutdown_.has_begun()) {
-    return Refused(Outcome::kLeaving, "this member is leaving the cluster");
-  }
-  if (terms.renew && terms.max_hold < body.ttl) {
-    return Refused(
-        Outcome::kInvalid,
-        absl::StrCat("max_hold is ", absl::FormatDuration(terms.max_hold),
-                     "; it must not be below the ttl, ",
-                     absl::FormatDuration(body.ttl)));
-  }
-  if (body.is_cached &&
-      (terms.must_progress || terms.max_hold != absl::InfiniteDuration())) {
-    return Refused(Outcome::kInvalid,
-                   "a lock with must_progress or max_hold cannot be cached");
-  }
-  if (terms.must_progress && !terms.renew) {
-    return Refused(
-        Outcome::kInvalid,
-        "must_progress applies only to locks that are renewed: set renew");
-  }
-  if (acquisitions_.size() >= limits_.acquires_max) {
-    return Refused(Outcome::kBusy,
-                   absl::StrCat("more than ", limits_.acquires_max,
-                                " lock requests of this process are pending"));
-  }
-  const size_t held = grants_.CountOf(body.owner);
-  if (held > 0 && held >= limits_.locks_per_owner_max) {
-    return Refused(
-        Outcome::kBusy,
-        absl::StrCat("owner \"", body.owner, "\" holds or has requested ",
-                     limits_.locks_per_owner_max,
-                     " locks here, which is the limit for one owner"));
-  }
-  return std::nullopt;
-}
-
 void LockService::Acquire(RequestId request, AcquireRequest&& body,
                           HoldTerms&& terms, GrantCallback done) {
-  if (std::optional<Answer> refusal = CheckAcquire(body, terms)) {
-    return done(*std::move(refusal), nullptr);
+  if (shutdown_.has_left()) return done(Left(), nullptr);
+  if (std::string fault = FindFault(body, terms); !fault.empty()) {
+    return done(Refused(Outcome::kInvalid, std::move(fault)), nullptr);
   }
-  LogWaiting(driver_->log(), body);
-  grants_.CountOwner(body.owner);
-  body.releases_itself = true;
-  if (body.client.empty()) body.client = own_client_;
   for (FencingToken& token : body.holding) token = cache_.Resolve(token);
+  const std::optional<absl::Duration> max_hold =
+      terms.renew ? std::optional(terms.max_hold) : std::nullopt;
   const InPlace acquisition([&] {
     return Acquisition{.key = body.key,
                        .owner = body.owner,
@@ -165,62 +130,52 @@ void LockService::Acquire(RequestId request, AcquireRequest&& body,
                        .done = std::move(done)};
   });
   acquisitions_.TryEmplace(request, acquisition);
-  Submit(request, std::move(body));
+  Submit(EmbeddedAcquire(request, std::move(body), max_hold));
 }
 
 void LockService::Withdraw(RequestId request) {
-  driver_->Learn(RequestWithdrawn{request});
+  Submit({.what = WithdrawWait{request.value()}});
+}
+
+std::shared_ptr<Grant> LockService::FindGrant(const HeldClaim& claim,
+                                              AnswerCallback& done) {
+  const absl::StatusOr<FencingToken> token = Find(claim);
+  std::shared_ptr<Grant> grant = token.ok() ? grants_.Find(*token) : nullptr;
+  if (grant != nullptr && grant->key() == claim.key) return grant;
+  done(token.ok() ? Answer{.outcome = Outcome::kNotHeld}
+                  : Refusal(token.status()));
+  return nullptr;
 }
 
 void LockService::Renew(const HeldClaim& claim, absl::Duration ttl,
                         AnswerCallback done) {
-  const absl::StatusOr<FencingToken> token = Find(claim);
-  if (!token.ok()) {
-    done(Refusal(token.status()));
-    return;
-  }
-  const Grant* const named = grants_.FindGrant(claim.key, *token);
-  if (named == nullptr) return done({.outcome = Outcome::kNotHeld});
-  const std::shared_ptr<Grant> grant = grants_.Find(named->request());
-  Ask(RenewRequest{.key = claim.key, .token = *token, .ttl = ttl},
-      [this, grant, key = claim.key, token = *token, ttl,
-       done = std::move(done)](Answer answer) mutable {
-        LogRenewed(driver_->log(), key, token, ttl, answer);
-        if (answer.outcome == Outcome::kOk) {
-          grant->ExtendLease(answer.lease_end);
-        }
-        done(std::move(answer));
-      });
+  const std::shared_ptr<Grant> grant = FindGrant(claim, done);
+  if (grant == nullptr) return;
+  Submit({.id = NewRequest().value(),
+          .what = GrantRequest{claim.key, grant->token(), "",
+                               GrantRequest::Renew{{.ttl = ttl}}}},
+         {[grant, done = std::move(done)](Answer&& answer) mutable {
+           if (answer.outcome == Outcome::kOk) {
+             grant->ExtendLease(answer.lease_end);
+           }
+           done(std::move(answer));
+         }});
 }
 
 void LockService::Release(const HeldClaim& claim, AnswerCallback done,
-                          ReleaseRequest&& how) {
-  const absl::StatusOr<FencingToken> token = Find(claim);
-  if (!token.ok()) {
-    done(Refusal(token.status()));
-    return;
-  }
-  how.key = claim.key;
-  how.token = lingering_.Resolve(*token);
-  // Before the lock is taken off the schedule: it stays held.
-  if (!how.heir.empty() && !FindFault(how).empty()) {
-    return done(Refused(Outcome::kInvalid, FindFault(how)));
-  }
-  // The engine ends belief, says so in a notice, and then sends the release.
-  Grant* const grant = grants_.FindGrant(claim.key, how.token);
-  if (grant == nullptr) return done({.outcome = Outcome::kNotHeld});
-  renewer_.schedule().Remove(grant->request());
-  how.is_lost |= grant->loss_reason() == LossReason::kExpired;
-  if (lingering_.Remove(grant->request())) {
-    how.is_lost = true;
+                          GrantRequest::Release&& how) {
+  const std::shared_ptr<Grant> grant = FindGrant(claim, done);
+  if (grant == nullptr) return;
+  how.is_lost =
+      grant->is_loss_told() || grant->loss_reason() == LossReason::kExpired;
+  if (grant->is_loss_told()) {
     done = [done = std::move(done)](const Answer&) mutable {
       done({.outcome = Outcome::kNotHeld});
     };
   }
-  // One for each grant: as many as there are grants.
-  Ask(std::move(how), std::move(done),
-      grant->BeginRelease() ? QuestionQueue::Limit::kNone
-                            : QuestionQueue::Limit::kApplies);
+  Submit({.id = NewRequest().value(),
+          .what = GrantRequest{claim.key, grant->token(), "", std::move(how)}},
+         {std::move(done)});
 }
 
 void LockService::GiveBack(const Grant& grant) {
@@ -232,34 +187,45 @@ void LockService::SetValue(const HeldClaim& claim, std::string value,
   const absl::StatusOr<FencingToken> token = Find(claim);
   if (!token.ok()) return done(Refusal(token.status()));
   // Lists show the token of a cached grant, but it is no caller's.
-  const Grant* const named = grants_.FindGrant(claim.key, claim.token);
-  if (named != nullptr && named->is_cached()) {
+  const std::shared_ptr<Grant> grant = grants_.Find(*token);
+  if (grant == nullptr || (grant->is_cached() && *token == claim.token)) {
     return done({.outcome = Outcome::kNotHeld});
   }
-  Ask(SetValueRequest{claim.key, *token, std::move(value), stays},
-      std::move(done));
+  Submit({.id = NewRequest().value(),
+          .what = GrantRequest{claim.key, *token, "",
+                               GrantRequest::Write{std::move(value), stays}}},
+         {std::move(done)});
+}
+
+void LockService::Ask(Request&& body, AnswerCallback done) {
+  const bool is_read = IsRead(body);
+  Submit({.id = NewRequest().value(), .what = ClusterRequest{std::move(body)}},
+         {std::move(done), is_read});
 }
 
 void LockService::Verify(std::string key, FencingToken token,
                          AnswerCallback done) {
-  if (token.IsNone()) {
-    return done(Refused(Outcome::kInvalid, "a token is required"));
-  }
-  Ask(GetRequest{std::move(key), token},
-      [done = std::move(done)](Answer answer) mutable {
-        if (answer.outcome == Outcome::kOk && answer.locks.empty()) {
-          answer = Refused(Outcome::kNotHeld,
-                           "the lock is not held under this token");
-        }
-        done(std::move(answer));
-      });
+  Submit(
+      {.id = NewRequest().value(), .what = VerifyToken{std::move(key), token}},
+      {std::move(done), /*is_read=*/true});
 }
 
 void LockService::Watch(RequestId request, WatchRequest body,
                         AnswerCallback done) {
-  if (shutdown_.has_left()) return done(Left());
-  watches_[request] = std::move(done);
-  Submit(request, std::move(body));
+  Submit({.id = request.value(), .what = std::move(body)},
+         {std::move(done), /*is_read=*/true});
+}
+
+void LockService::Submit(ClientRequest&& request, Question&& question) {
+  if (shutdown_.has_left()) return question.done(Left());
+  questions_.TryEmplace(RequestId(request.id), std::move(question));
+  Submit(std::move(request));
+}
+
+void LockService::Submit(ClientRequest&& request) {
+  custodian_.custodian().OnRequest(custodian_.TurnTime(), kEmbedder,
+                                   std::move(request));
+  custodian_.CarryOut();
 }
 
 void LockService::StopWithoutLeaving(bool is_forced, AnswerCallback done) {
@@ -299,8 +265,7 @@ Answer LockService::StopUnlessNeeded(bool is_needed) {
     return Refused(Outcome::kRefused, std::move(why));
   }
   Answer answer = {.outcome = Outcome::kOk};
-  const size_t locks =
-      grants_.size() + (guest_ == nullptr ? 0 : guest_->grant_count());
+  const size_t locks = custodian_.custodian().grant_count();
   if (locks > 0) answer.remaining = driver_->options().lease.session_ttl;
   LogStopping(driver_->log(), has_vote, locks);
   watcher_.on_stop();
@@ -334,45 +299,30 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
     if (!obstacle.empty()) return done(RefuseToLeave(obstacle));
   }
   gate_.NoteLeaving();
-  if (!shutdown_.Begin(std::move(done), reason, how)) return;
+  if (!shutdown_.Begin(std::move(done), how)) return;
   holder_wait_ = wait;
-  if (guest_ != nullptr) guest_->BeginLeave(reason, hands_over);
-  // The callbacks may give locks up.
-  for (const std::shared_ptr<Grant>& grant : grants_.List())
-    TellOfLeaving(grant);
+  custodian_.custodian().BeginLeave(
+      custodian_.ReadClock(), {.reason = reason,
+                               .hands_over = hands_over,
+                               .ends_embedder = wait == HolderWait::kNone});
+  for (const auto& [token, grant] : grants_.all()) ReportIfUnread(*grant);
+  custodian_.CarryOut();
   LeaveIfDue();
 }
 
-void LockService::TellOfLeaving(const std::shared_ptr<Grant>& grant) {
-  if (holder_wait_ == HolderWait::kNone) return;
-  const FastInstant now = ReadClock().fast;
-  Dismiss(grant, now + grant->Remaining(now), shutdown_.reason(), "");
-  if (holder_wait_ == HolderWait::kAsTold && !grant->was_read()) {
-    lingering_.Remove(grant->request());  // it ends with the session
+// A holder that reads its validity after it was told of the loss reads zero.
+void LockService::ReportIfUnread(const Grant& grant) {
+  if (holder_wait_ == HolderWait::kAsTold && grant.is_loss_told() &&
+      !grant.was_read()) {
+    custodian_.custodian().OnUnread(grant.token());
   }
 }
 
 void LockService::LeaveIfDue() {
-  if (shutdown_.awaits_holders() && lingering_.empty() &&
-      (guest_ == nullptr || guest_->MayLeave())) {
+  if (shutdown_.awaits_holders() &&
+      custodian_.custodian().MayLeave(custodian_.now())) {
     shutdown_.Proceed();
   }
-}
-
-void LockService::Dismiss(const std::shared_ptr<Grant>& grant,
-                          FastInstant until, LossReason reason,
-                          absl::string_view text) {
-  if (grant->is_loss_told() || grant->is_release_sent()) return;
-  renewer_.schedule().Remove(grant->request());
-  FencingToken use;
-  if (grant->is_cached()) {
-    use = cache_.RecallUse(grant->token());
-    if (use.IsNone()) until = FastInstant();
-  }
-  lingering_.Add(grant->request(), grant->token(), use, until);
-  LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
-            Belief::kLost, reason, text);
-  grant->Change(Belief::kLost, reason, text);
 }
 
 absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
@@ -393,34 +343,9 @@ AgentStatus LockService::Status() const {
   return status;
 }
 
-void LockService::Submit(RequestId request, Request&& body) {
-  driver_->Submit(request, std::move(body));
-}
-
-void LockService::Ask(Request&& body, AnswerCallback done,
-                      QuestionQueue::Limit limit) {
-  if (shutdown_.has_left()) {
-    done(Left());
-    return;
-  }
-  (IsUpkeep(body) ? upkeep_ : questions_)
-      .Ask([this] { return ReadClock().fast; }, NewRequest(), std::move(body),
-           limit, std::move(done));
-}
-
 std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
                                              Acquisition&& acquisition,
                                              const Answer& answer) {
-  const HoldTerms& terms = acquisition.terms;
-  if (terms.renew) {
-    const FastInstant now = ReadClock().fast;
-    const FastInstant until = terms.max_hold == absl::InfiniteDuration()
-                                  ? FastInstant::Never()
-                                  : now + terms.max_hold;
-    // Who waited has his lease from before the grant.
-    renewer_.schedule().Add(std::min(now, answer.lease_end - acquisition.ttl),
-                            request, acquisition.ttl, until);
-  }
   ChangeCallback on_change = std::move(acquisition.terms.on_change);
   ChangeCallback of_first_use;
   if (acquisition.is_cached) {
@@ -433,7 +358,7 @@ std::shared_ptr<Grant> LockService::AddGrant(RequestId request,
                    .key = std::move(acquisition.key),
                    .owner = std::move(acquisition.owner),
                    .token = answer.token,
-                   .must_progress = terms.must_progress,
+                   .must_progress = acquisition.terms.must_progress,
                    .is_cached = acquisition.is_cached,
                    .values = answer.values},
                   answer.lease_end, std::move(on_change));
@@ -448,74 +373,80 @@ void LockService::AbandonCalls() {
   for (auto& [request, acquisition] : acquisitions) {
     acquisition.done(Closed(Outcome::kUnknown), nullptr);
   }
-  questions_.Abandon(kClosed);
-  upkeep_.Abandon(kClosed);
-  for (auto& [request, done] : std::exchange(watches_, {})) {
-    done(Closed(Outcome::kLeaving));
+  for (auto& [request, question] : questions_.TakeAll()) {
+    question.done(
+        Closed(question.is_read ? Outcome::kLeaving : Outcome::kUnknown));
   }
   for (AnswerCallback& done : leavers) done(Closed(Outcome::kUnknown));
 }
 
 void LockService::AbandonGrants() {
-  for (const auto& [request, grant] : grants_.TakeAll()) {
+  for (const auto& [token, grant] : grants_.TakeAll()) {
     LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
               Belief::kLost, LossReason::kClosed);
     grant->Change(Belief::kLost, LossReason::kClosed);
   }
 }
 
-void LockService::OnAnswer(RequestId request, Answer&& answer) {
-  if (renewer_.OnAnswer(request, answer)) return;
-  driver_->AddOutage(answer);
-  if (IsOfGuest(request)) return guest_->OnAnswer(request, std::move(answer));
-  if (upkeep_.OnAnswer(request, answer)) return;
-  if (questions_.OnAnswer(request, answer)) return;
-  if (auto watch = watches_.extract(request); !watch.empty()) {
-    return watch.mapped()(std::move(answer));
-  }
-  std::optional<Acquisition> found = acquisitions_.Take(request);
-  if (!found.has_value()) return;
-  Acquisition& acquisition = *found;
-  LogAcquired(driver_->log(), acquisition.key, acquisition.owner, answer);
-  GrantCallback done = std::move(acquisition.done);
-  std::shared_ptr<Grant> grant;
-  if (answer.outcome == Outcome::kOk) {
-    grant = AddGrant(request, std::move(acquisition), answer);
-  } else {
-    grants_.UncountOwner(acquisition.owner);
-  }
-  done(std::move(answer), grant);
-  // Asked for before this member was told to leave.
-  if (grant != nullptr && shutdown_.awaits_holders()) {
-    if (const auto granted = grants_.Find(request)) TellOfLeaving(granted);
-  }
+void LockService::Deliver(EmbedderEvent&& event) {
+  // An earlier callback has forked, and this is the child.
+  if (is_forked()) return;
+  std::visit([this](auto& what) { this->Deliver(what); }, event);
 }
 
-void LockService::OnHolderNotified(const NotifyHolder& notice) {
-  if (IsOfGuest(notice.request)) return guest_->OnNotice(notice);
-  const std::shared_ptr<Grant> grant = grants_.Find(notice.request);
-  if (grant == nullptr) return;
+void LockService::Deliver(AnswerRequest& answered) {
+  auto& [request, answer] = answered;
+  if (std::optional<Question> question = questions_.Take(request)) {
+    return question->done(std::move(answer));
+  }
+  std::optional<Acquisition> acquisition = acquisitions_.Take(request);
+  if (!acquisition.has_value()) return;
+  GrantCallback done = std::move(acquisition->done);
+  std::shared_ptr<Grant> grant;
+  if (answer.outcome == Outcome::kOk) {
+    grant = AddGrant(request, *std::move(acquisition), answer);
+  }
+  done(std::move(answer), std::move(grant));
+}
+
+void LockService::Deliver(const NotifyHolder& notice) {
+  const std::shared_ptr<Grant> grant = grants_.Find(notice.token);
   if (notice.is_wanted) {
     if (cache_.Recall(grant->token())) GiveBack(*grant);
     return;
   }
-  if (notice.belief == Belief::kLost) {
-    renewer_.schedule().Remove(notice.request);
-    lingering_.Remove(notice.request);
+  const bool has_ended = notice.belief == Belief::kLost;
+  if (has_ended) {
     grants_.DropGrant(*grant);
   } else {
     grant->ExtendLease(notice.lease_end);
     if (notice.lease_moved) return;
   }
-  if (notice.belief == Belief::kSuspect && notice.reason != LossReason::kNone) {
-    const FastInstant now = ReadClock().fast;
-    return Dismiss(grant, now + grant->Remaining(now), notice.reason,
-                   notice.text);
+  const bool is_revoked = !has_ended && notice.reason != LossReason::kNone;
+  if (!grant->is_loss_told()) {
+    const Belief belief = is_revoked ? Belief::kLost : notice.belief;
+    LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
+              belief, notice.reason, notice.text);
+    grant->Change(belief, notice.reason, notice.text);
   }
-  if (grant->is_loss_told()) return;
-  LogBelief(driver_->log(), grant->key(), grant->owner(), grant->token(),
-            notice.belief, notice.reason, notice.text);
-  grant->Change(notice.belief, notice.reason, notice.text);
+  if (is_forked()) return;
+  if (is_revoked) ReportIfUnread(*grant);
+  if (!grant->is_cached()) return;
+  if (has_ended) return cache_.Remove(*grant);
+  if (is_revoked && cache_.Recall(grant->token())) GiveBack(*grant);
+}
+
+void LockService::Deliver(const RenewalDue& due) {
+  const std::shared_ptr<Grant> grant = grants_.Find(due.token);
+  // Its holder has seen by a later look at the clock that it is lost, and does
+  // not believe in it any more, whatever the cluster says.
+  if (grant->loss_reason() == LossReason::kExpired ||
+      (grant->is_cached() && cache_.RecallIfIdle(due.token))) {
+    return GiveBack(*grant);
+  }
+  custodian_.custodian().OnProgress(custodian_.TurnTime(), due.token,
+                                    grant->TakeProgress());
+  custodian_.CarryOut();
 }
 
 void LockService::OnStanding(const AnnounceStanding& standing) {
@@ -533,14 +464,14 @@ void LockService::OnStanding(const AnnounceStanding& standing) {
 
 void LockService::OnSession(const AnnounceSession& session) {
   grants_.OnSession(session);
-  if (guest_ != nullptr) guest_->OnSession(session);
+  custodian_.custodian().OnSession(session);
 }
 
 void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   std::vector<AnswerCallback> callers = shutdown_.OnRefused();
   if (!shutdown_.has_begun()) {
     gate_.NoteStaying();
-    if (guest_ != nullptr) guest_->Stay();
+    custodian_.custodian().Stay();
   }
   LogLeaveRefused(driver_->log(), refused.reason);
   for (AnswerCallback& done : callers) done(RefuseToLeave(refused.reason));
@@ -553,24 +484,8 @@ void LockService::OnLeft() {
 }
 
 void LockService::OnTurnEnded(const Now& now) {
-  questions_.OnTime(now.fast);
-  upkeep_.OnTime(now.fast);
-  for (const std::shared_ptr<Grant>& grant : renewer_.RenewDue(
-           now.fast, grants_, cache_, [this] { return NewRequest(); })) {
-    GiveBack(*grant);
-  }
-  while (const std::optional<RequestId> due = lingering_.FindDue(now.fast)) {
-    GiveBack(*grants_.Find(*due));
-  }
-  if (guest_ != nullptr) guest_->OnTurnEnded(now);
-  LeaveIfDue();
-}
-
-FastInstant LockService::NextDeadline() const {
-  return std::min(
-      {questions_.NextDeadline(), upkeep_.NextDeadline(),
-       renewer_.NextDeadline(), lingering_.NextDeadline(),
-       guest_ == nullptr ? FastInstant::Never() : guest_->NextDeadline()});
+  custodian_.OnTurnEnded(now);
+  if (!is_forked()) LeaveIfDue();
 }
 
 }  // namespace cachalot

@@ -10,14 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/chunked_map.h"
-#include "engine/base/shared_bytes.h"
 #include "engine/types/action.h"
 #include "engine/types/address.h"
 #include "engine/types/ids.h"
@@ -27,12 +25,10 @@
 #include "io/os/process_names.h"
 #include "io/service/call_gate.h"
 #include "io/service/caller_limits.h"
+#include "io/service/custodian_driver.h"
 #include "io/service/grant.h"
 #include "io/service/grant_table.h"
-#include "io/service/lingering_grants.h"
 #include "io/service/lock_cache.h"
-#include "io/service/question_queue.h"
-#include "io/service/renewer.h"
 #include "io/service/shutdown_sequence.h"
 #include "io/telemetry/agent_status.h"
 
@@ -53,15 +49,16 @@ struct SeedProblems {
   std::string without_cluster;  // only while the member has none; may be empty
 };
 
-// The locks of one process: its calls in flight and its grants. A holder whose
-// lock is revoked is told that it is lost, but the lock is released only when
-// the holder does so, or when the validity that it had has ended.
+// Connects the threads, callbacks and handles of one process to its Custodian,
+// which decides on their locks. A holder whose lock is revoked is told that it
+// is lost, although the lock is not released yet.
 //
 // Callbacks come exactly once, on the driver's thread; if the service stops
 // first, within Stop() on the thread that called it. What was not answered then
 // ends as kUnknown, or as kLeaving if it only reads; all grants are lost with
 // kClosed.
-class LockService : private EngineDriver::Delegate {
+class LockService : private EngineDriver::Delegate,
+                    private CustodianDriver::Embedder {
  public:
   using AnswerCallback = absl::AnyInvocable<void(Answer&&)>;
   // `grant` is null unless the outcome is kOk.
@@ -72,26 +69,6 @@ class LockService : private EngineDriver::Delegate {
     std::function<void(const Standing&)> on_standing;
     std::function<void()> on_left;
     std::function<void()> on_stop;  // see StopWithoutLeaving()
-  };
-
-  // Another caller of the same node, with request ids of its own: the clients
-  // of an agent. Called on the driver's thread.
-  class Guest {
-   public:
-    // Its request ids have this bit.
-    static constexpr uint64_t kRequestBit = uint64_t{1} << 62;
-
-    virtual ~Guest() = default;
-    virtual void OnAnswer(RequestId request, Answer&& answer) = 0;
-    virtual void OnNotice(const NotifyHolder& notice) = 0;
-    virtual void OnSession(const AnnounceSession& session) = 0;
-    // As those of Custodian.
-    virtual void BeginLeave(LossReason reason, bool hands_over) = 0;
-    virtual bool MayLeave() const = 0;
-    virtual void Stay() = 0;
-    virtual void OnTurnEnded(const Now& now) = 0;
-    virtual FastInstant NextDeadline() const = 0;
-    virtual size_t grant_count() const = 0;
   };
 
   static std::shared_ptr<LockService> Create(
@@ -123,7 +100,6 @@ class LockService : private EngineDriver::Delegate {
   LockCache& cache() { return cache_; }
   const Address& address() const { return address_; }
   const std::string& name() const { return name_; }
-  const CallerLimits& limits() const { return limits_; }
   const ProcessNames& process_names() const { return process_names_; }
 
   // --- The driver's thread --------------------------------------------------
@@ -132,15 +108,13 @@ class LockService : private EngineDriver::Delegate {
                GrantCallback done);
   void Withdraw(RequestId request);
   void Renew(const HeldClaim& claim, absl::Duration ttl, AnswerCallback done);
-  // Never refused for there being too much at once, the first time.
-  // Of `how`, the key and the token are not read.
+  // Never refused for there being too much at once.
   void Release(const HeldClaim& claim, AnswerCallback done,
-               ReleaseRequest&& how = {});
+               GrantRequest::Release&& how = {});
   void SetValue(const HeldClaim& claim, std::string value, bool stays,
                 AnswerCallback done);
   // Any request that concerns no grant of this process.
-  void Ask(Request&& body, AnswerCallback done,
-           QuestionQueue::Limit limit = QuestionQueue::Limit::kApplies);
+  void Ask(Request&& body, AnswerCallback done);
   // `is_local`: see EngineDriver::ReadLocally().
   void Read(Request body, bool is_local, AnswerCallback done) {
     if (is_local) return done(driver_->ReadLocally(body));
@@ -189,8 +163,7 @@ class LockService : private EngineDriver::Delegate {
   // Start().
   void SetStateDir(std::string state_dir) { state_dir_ = std::move(state_dir); }
 
-  // Not owned; null: none. Before Start() or after Stop().
-  void set_guest(Guest* guest) { guest_ = guest; }
+  CustodianDriver& custodian_driver() { return custodian_; }
 
  private:
   // An acquire, until it is answered.
@@ -203,66 +176,70 @@ class LockService : private EngineDriver::Delegate {
     GrantCallback done;
   };
 
+  // Any other request, until it is answered.
+  struct Question {
+    AnswerCallback done;
+    bool is_read = false;
+  };
+
   // How long a member that leaves waits for the locks of its own process.
   enum class HolderWait { kNone, kAsTold, kValidity };
 
   LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
-              CallerLimits limits);
+              const CallerLimits& limits);
 
-  void Submit(RequestId request, Request&& body);
-  // Why an acquire is refused before it is asked; nothing if it is not.
-  std::optional<Answer> CheckAcquire(const AcquireRequest& body,
-                                     const HoldTerms& terms) const;
+  void Submit(ClientRequest&& request);
+  void Submit(ClientRequest&& request, Question&& question);
+  // Null, after it has called `done`, if `claim` names no grant.
+  std::shared_ptr<Grant> FindGrant(const HeldClaim& claim,
+                                   AnswerCallback& done);
   void GiveBack(const Grant& grant);
   std::shared_ptr<Grant> AddGrant(RequestId request, Acquisition&& acquisition,
                                   const Answer& answer);
-  // Tells the holder that the lock is lost, and releases it when the holder
-  // does or at `until`.
-  void Dismiss(const std::shared_ptr<Grant>& grant, FastInstant until,
-               LossReason reason, absl::string_view text);
   // Leaves, perhaps to come back; holders are told `reason`.
   void Leave(AnswerCallback done, LossReason reason, const LeaveRequested& how,
              HolderWait wait, bool hands_over = false);
   Answer StopUnlessNeeded(bool is_needed);
-  void TellOfLeaving(const std::shared_ptr<Grant>& grant);
+  void ReportIfUnread(const Grant& grant);
   void LeaveIfDue();
-  bool IsOfGuest(RequestId request) const {
-    return (request.value() & Guest::kRequestBit) != 0;
-  }
   // Answers all that is in flight, and tells holders that their locks are lost.
   void AbandonCalls();
   void AbandonGrants();
 
-  void OnAnswer(RequestId request, Answer&& answer) override;
-  void OnHolderNotified(const NotifyHolder& notice) override;
+  void Deliver(EmbedderEvent&& event) override;
+  void Deliver(AnswerRequest& answered);
+  void Deliver(const NotifyHolder& notice);
+  void Deliver(const RenewalDue& due);
+
+  void OnAnswer(RequestId request, Answer&& answer) override {
+    custodian_.OnAnswer(request, std::move(answer));
+  }
+  void OnHolderNotified(const NotifyHolder& notice) override {
+    custodian_.OnNotice(notice);
+  }
   void OnSession(const AnnounceSession& session) override;
   void OnStanding(const AnnounceStanding& standing) override;
   void OnLeft() override;
   void OnLeaveRefused(const LeaveRefused& refused) override;
   void OnTurnEnded(const Now& now) override;
-  FastInstant NextDeadline() const override;
+  FastInstant NextDeadline() const override {
+    return custodian_.NextDeadline();
+  }
 
   CallGate gate_;
   const std::unique_ptr<EngineDriver> driver_;
   const Watcher watcher_;
-  const CallerLimits limits_;
-  Guest* guest_ = nullptr;
   const Address address_;
   const std::string name_;
   const ProcessNames process_names_;
-  const SharedBytes own_client_;  // AcquireRequest::client of this process
   std::atomic<uint64_t> last_request_{0};
   LockCache cache_;
 
   // Of the driver's thread.
   ChunkedMap<RequestId, Acquisition> acquisitions_;
-  QuestionQueue questions_;
-  QuestionQueue upkeep_;  // renewals, writes and releases wait for no read
-  // The engine limits their number.
-  absl::btree_map<RequestId, AnswerCallback> watches_;
+  ChunkedMap<RequestId, Question> questions_;
   GrantTable grants_;
-  Renewer renewer_;
-  LingeringGrants lingering_;
+  CustodianDriver custodian_;
   Standing standing_;
   ShutdownSequence shutdown_;
   HolderWait holder_wait_ = HolderWait::kNone;

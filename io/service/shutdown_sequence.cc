@@ -28,8 +28,7 @@ bool RemainsAVoter(EngineDriver& driver) {
 
 }  // namespace
 
-bool ShutdownSequence::Begin(Done done, LossReason reason,
-                             const LeaveRequested& how) {
+bool ShutdownSequence::Begin(Done done, const LeaveRequested& how) {
   if (has_left_) {
     done(AnswerToLeaver(how, comes_back_));
     return false;
@@ -39,7 +38,7 @@ bool ShutdownSequence::Begin(Done done, LossReason reason,
     if (!awaits_holders()) TellEngine();
     return false;
   }
-  leaves_for_ = reason;
+
   comes_back_ = how.comes_back;
   LogLeaving(driver_.log(), how.comes_back);
   awaits_holders_ = true;

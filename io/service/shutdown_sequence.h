@@ -19,8 +19,8 @@ class ShutdownSequence {
   // `driver` is not owned and outlives this object.
   explicit ShutdownSequence(EngineDriver& driver) : driver_(driver) {}
 
-  // True for the first call: holders are to be told `reason` then.
-  bool Begin(Done done, LossReason reason, const LeaveRequested& how);
+  // True for the first call: holders are to be told then.
+  bool Begin(Done done, const LeaveRequested& how);
   // No holder is left to wait for. REQUIRES: awaits_holders().
   void Proceed();
   void OnLeft();
@@ -31,7 +31,6 @@ class ShutdownSequence {
   bool has_begun() const { return !leavers_.empty() || has_left_; }
   bool awaits_holders() const { return awaits_holders_; }
   bool has_left() const { return has_left_; }
-  LossReason reason() const { return leaves_for_; }
 
  private:
   struct Leaver {
@@ -44,7 +43,6 @@ class ShutdownSequence {
 
   EngineDriver& driver_;
   std::vector<Leaver> leavers_;
-  LossReason leaves_for_ = LossReason::kLeft;
   bool comes_back_ = false;  // LeaveRequested::comes_back
   bool awaits_holders_ = false;
   bool has_left_ = false;

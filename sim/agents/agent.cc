@@ -67,8 +67,8 @@ void Agent::BeginLeave(const World& world, const LeaveRequested& how,
                        bool hands_over) {
   custodian_.BeginLeave(
       world.Read(host_),
-      standing_.was_kicked ? LossReason::kKicked : LossReason::kLeft,
-      hands_over);
+      {standing_.was_kicked ? LossReason::kKicked : LossReason::kLeft,
+       hands_over});
   leaves_.push_back(how);
   is_leaving_ = has_work_ = true;
   due_ = world.now();

@@ -532,7 +532,7 @@ mutants(
             "//engine/storage:memory_file.cc": ["memory_of_another_cluster_taken"],
         },
         "//tests/io/api:ownership_test": {
-            "//io/service:lock_service.cc": ["waiters_renewed_too_late"],
+            "//engine/agent:custodian.cc": ["waiters_renewed_too_late"],
         },
         "//tests/io/api:terms_test": {
             "//io/service:lock_cache.cc": [
@@ -630,7 +630,6 @@ mutants(
                 "belief_outlives_the_engines",
                 "released_by_another_and_not_told",
                 "renewal_not_told_to_the_grant",
-                "request_number_used_again",
                 "revocation_without_its_words",
                 "stop_does_not_end_belief",
                 "stop_leaves_acquires_unanswered",

@@ -238,7 +238,7 @@ TEST_F(CustodianTest, ALockThatCannotMoveIsPromisedWithinTheLeaveTimeout) {
 
 TEST_F(CustodianTest, ItLeavesWhenTheHolderHasReleased) {
   Hold();
-  custodian_.BeginLeave(now_, LossReason::kLeft, /*hands_over=*/false);
+  custodian_.BeginLeave(now_, {.hands_over = false});
   Pass(absl::Seconds(1));
   EXPECT_FALSE(custodian_.MayLeave(now_));
   EXPECT_FALSE(HasReleased());
@@ -252,7 +252,7 @@ TEST_F(CustodianTest, ItUndoesAGrantThatItHasRefusedBeforeItLeaves) {
   for (const bool hands_over : {false, true}) {
     Start({});
     const uint64_t id = Ask(kOwn, "key");
-    custodian_.BeginLeave(now_, LossReason::kLeft, hands_over);
+    custodian_.BeginLeave(now_, {.hands_over = hands_over});
     Grant();
     EXPECT_EQ(replies_.at(id).answer.outcome, Outcome::kLeaving);
     EXPECT_FALSE(custodian_.MayLeave(now_));
@@ -394,7 +394,7 @@ TEST_F(CustodianTest,
   is_portable_ = false;
   Ask(kOther, "fixed", 8);
   Grant();
-  custodian_.BeginLeave(now_, LossReason::kLeft, /*hands_over=*/true);
+  custodian_.BeginLeave(now_, {.hands_over = true});
   now_.fast = now_.fast + absl::Seconds(6);
   Pass();
   EXPECT_FALSE(custodian_.MayLeave(now_));

@@ -14,7 +14,7 @@ class ShutdownSequenceTest : public testing::Test {
   bool Begin(bool comes_back) {
     return shutdown_.Begin(
         [this](Answer&& answer) { outcomes_.push_back(answer.outcome); },
-        LossReason::kLeft, {.comes_back = comes_back});
+        {.comes_back = comes_back});
   }
 
   FakeDriver driver_;

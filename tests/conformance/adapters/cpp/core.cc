@@ -160,7 +160,7 @@ class CoreAdapter {
     }
   }
 
-  // With LockOptions::renew, the library's RenewalSchedule does this.
+  // With LockOptions::renew, the library's Custodian does this.
   void RenewAsApplication() {
     for (auto& [key, lock] : locks_) {
       if (!is_library_ || lock.must_stop) continue;
