@@ -1,5 +1,6 @@
 #include "sim/agents/agent.h"
 
+#include <algorithm>
 #include <variant>
 
 #include "engine/node/node.h"
@@ -17,6 +18,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
   for (const Action& action : actions) {
     if (const auto* session = std::get_if<AnnounceSession>(&action)) {
       custodian_.OnSession(*session);
+      if (embedder_.has_value()) embedder_->OnSession(*session);
       has_news = true;
     } else if (const auto* answer = std::get_if<AnswerRequest>(&action)) {
       const auto own = own_numbers_.find(answer->request);
@@ -34,7 +36,14 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       if (own == own_numbers_.end()) continue;
       NotifyHolder translated = *notice;
       translated.request = own->second;
-      if (notice->belief == Belief::kLost) own_numbers_.erase(own);
+      if (notice->belief == Belief::kLost) {
+        own_numbers_.erase(own);
+        // The Custodian must have waited for the holder before the leave.
+        const bool has_left = is_leaving_ && leaves_.empty() &&
+                              notice->reason == LossReason::kLeft;
+        if (embedder_.has_value() && !has_left)
+          embedder_->EndUse(world, notice->token);
+      }
       custodian_.OnNotice(world.Read(host_), translated);
       has_news = has_work_ = true;
     } else if (const auto* standing = std::get_if<AnnounceStanding>(&action)) {
@@ -43,11 +52,18 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       custodian_.Stay();
       is_leaving_ = false;
     }
+    if (embedder_.has_value()) embedder_->Hear(world);
   }
   if (has_news) TellPromises(world);
   // The clocks may have jumped, or the process may have been resumed.
-  due_ = has_work_ ? world.now()
-                   : world.clock(host_).When(custodian_.NextDeadline());
+  due_ = has_work_ ? world.now() : FindDue(world);
+}
+
+RealInstant Agent::FindDue(const World& world) const {
+  const RealInstant due = world.clock(host_).When(custodian_.NextDeadline());
+  return embedder_.has_value()
+             ? std::min(due, std::max(embedder_->due(), world.now()))
+             : due;
 }
 
 // The most that the agent would promise now, whether or not its holder asks.
@@ -65,10 +81,11 @@ void Agent::TellPromises(const World& world) {
 
 void Agent::BeginLeave(const World& world, const LeaveRequested& how,
                        bool hands_over) {
+  if (hands_over && embedder_.has_value()) embedder_->ShutDown(world);
   custodian_.BeginLeave(
       world.Read(host_),
       {standing_.was_kicked ? LossReason::kKicked : LossReason::kLeft,
-       hands_over});
+       hands_over, /*ends_embedder=*/hands_over});
   leaves_.push_back(how);
   is_leaving_ = has_work_ = true;
   due_ = world.now();
@@ -82,7 +99,10 @@ void Agent::RunTurn(World& world) {
   for (Incoming& incoming : std::exchange(inbox_, {})) {
     Handle(world, now, std::move(incoming));
   }
+  if (embedder_.has_value() && embedder_->due() <= world.now())
+    embedder_->Act(world);
   custodian_.OnTime(now);
+  if (embedder_.has_value()) embedder_->Hear(world);
   Submit(world);
   if (const Complaint leak = FindLeak()) judge_->Complain(world, host_, *leak);
   if (!leaves_.empty() && custodian_.MayLeave(now)) {
@@ -90,7 +110,7 @@ void Agent::RunTurn(World& world) {
       world.LeaveNow(host_, how);
     }
   }
-  due_ = world.clock(host_).When(custodian_.NextDeadline());
+  due_ = FindDue(world);
 }
 
 void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {

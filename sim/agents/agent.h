@@ -9,6 +9,7 @@
 
 #include "engine/agent/custodian.h"
 #include "sim/agents/connections.h"
+#include "sim/agents/embedded_program.h"
 #include "sim/checkers/complaint.h"
 #include "sim/judge/judge.h"
 #include "sim/world/world.h"
@@ -29,6 +30,16 @@ class Agent {
   // `judge` outlives this object.
   Agent(HostId host, const CustodianOptions& options, Judge* judge)
       : host_(host), judge_(judge), custodian_(options) {}
+  Agent(const Agent&) = delete;
+  Agent& operator=(const Agent&) = delete;
+
+  void Embed(const World& world, Chance chance) {
+    embedder_.emplace(world, host_, chance, judge_, &custodian_);
+    due_ = world.now();
+  }
+  // Nothing if the process has no program of its own.
+  std::optional<EmbeddedProgram>& embedder() { return embedder_; }
+  const std::optional<EmbeddedProgram>& embedder() const { return embedder_; }
 
   void Receive(const World& world, Incoming&& incoming);
   void Stepped(const World& world, const Actions& actions);
@@ -51,6 +62,7 @@ class Agent {
   void Handle(const World& world, const Now& now, Incoming&& incoming);
   Greeting Greet(const World& world) const;
   void Submit(World& world);
+  RealInstant FindDue(const World& world) const;
   void TellPromises(const World& world);
   // What the agent counts although no request or grant explains it.
   Complaint FindLeak() const;
@@ -58,6 +70,7 @@ class Agent {
   HostId host_;
   Judge* judge_;
   Custodian custodian_;
+  std::optional<EmbeddedProgram> embedder_;
   std::vector<Incoming> inbox_;
   RealInstant due_ = RealInstant::Never();
   bool has_work_ = false;

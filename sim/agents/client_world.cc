@@ -23,6 +23,7 @@ ClientWorld::ClientWorld(const ClientWorldOptions& options,
     : options_(options),
       judge_(judge),
       workload_(workload),
+      choices_(choices),
       chance_(choices, "agents"),
       connections_(options.latency, choices) {}
 
@@ -40,6 +41,9 @@ void ClientWorld::Started(const World& world, HostId host) {
                        .limits = options_.limits,
                        .salt = world.steps() << 24},
       judge_);
+  if (options_.has_embedders) {
+    agents_.at(host).Embed(world, Chance(choices_, "embedder", host.value()));
+  }
 }
 
 void ClientWorld::Stepped(const World& world, HostId host, const Event&,
@@ -63,7 +67,10 @@ void ClientWorld::CheckWrites(const World& world, HostId host) {
 }
 
 void ClientWorld::Stopping(const World& world, HostId host) {
-  if (agents_.erase(host) == 0) return;
+  const auto agent = agents_.find(host);
+  if (agent == agents_.end()) return;
+  if (auto& embedder = agent->second.embedder()) embedder->Exit(world);
+  agents_.erase(agent);
   chance_.BeginItem();
   connections_.NoteAgentStopped(world.now(), host,
                                 !chance_.Happens(Rate::Percent(30)));
@@ -144,6 +151,10 @@ void ClientWorld::Inflict(const World& world, ApplicationId id, Mishap mishap) {
 }
 
 void ClientWorld::Heal() {
+  options_.has_embedders = false;
+  for (auto& [host, agent] : agents_) {
+    if (auto& embedder = agent.embedder()) embedder->Stop();
+  }
   misfortune_ = nullptr;
   connections_.set_latency(ClientWorldOptions().latency);
 }
@@ -282,6 +293,12 @@ std::string ClientWorld::FindLeftover(const World& world,
     const Application& application = process.application;
     if (application.has_unanswered() || !application.held().empty()) {
       return Say("holder ", id, " has not finished");
+    }
+  }
+  for (const auto& [host, agent] : agents_) {
+    const auto& embedder = agent.embedder();
+    if (embedder.has_value() && !embedder->is_idle()) {
+      return Say("the embedder of ", HostName(host), " has not finished");
     }
   }
   for (const auto& [host, agent] : agents_) {

@@ -20,6 +20,7 @@ namespace cachalot::sim {
 
 struct ClientWorldOptions {
   bool has_agents = false;
+  bool has_embedders = false;  // each agent's process runs an EmbeddedProgram
   AgentLimits limits;
   Delay latency = {absl::Microseconds(20), absl::Milliseconds(2)};
 };
@@ -71,7 +72,7 @@ class ClientWorld : public Watcher {
     return agents_.at(host).custodian();
   }
 
-  // No more mishaps or long delays.
+  // No more mishaps or long delays, and the embedders finish.
   void Heal();
   // At the end of a run: completes the history.
   void Finish(const World& world);
@@ -98,6 +99,7 @@ class ClientWorld : public Watcher {
   Judge* judge_;
   Workload* workload_;
   TrueAnswers answers_;
+  ChoiceSource* choices_;
   Chance chance_;
   Misfortune misfortune_;
   Connections connections_;

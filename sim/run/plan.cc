@@ -499,6 +499,8 @@ void DrawAgents(Plan& plan, ChoiceSource* choices) {
       Portions().lock_bytes) {
     options.floods = DrawRate(chance, Rate::Percent(3));
     options.long_leases = Rate::Percent(40);
+    plan.agents.has_embedders =
+        Chance(choices, "plan-embedders").Happens(Rate::Percent(50));
   }
   // Sessions end often, and grants outlive them.
   if (chance.Happens(Rate::Percent(60))) {

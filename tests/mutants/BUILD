@@ -12,10 +12,12 @@ mutants(
                 "closed_connection_taken_for_death",
                 "death_waits_for_the_promise",
                 "leave_does_not_wait",
+                "leave_ignores_the_embedder",
             ],
             "//engine/agent:custodian_requests.cc": ["write_numbers_ignored"],
             "//engine/agent:custody.cc": [
                 "check_promises_too_much",
+                "embedder_promised_too_little",
                 "revocation_ignores_the_promise",
             ],
             "//engine/agent:ownership.cc": ["job_released_by_another_client"],

@@ -1,0 +1,79 @@
+#ifndef SIM_AGENTS_EMBEDDED_PROGRAM_H_
+#define SIM_AGENTS_EMBEDDED_PROGRAM_H_
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "engine/agent/custodian.h"
+#include "sim/judge/judge.h"
+#include "sim/world/chance.h"
+#include "sim/world/world.h"
+
+namespace cachalot::sim {
+
+// The program that embeds a member, as the client kEmbedder of its Custodian.
+// It contends with those of the other members, and works under a lock until the
+// end of the validity that it has read, even after it was told to stop.
+class EmbeddedProgram {
+ public:
+  // `judge` and `custodian` outlive this object.
+  EmbeddedProgram(const World& world, HostId host, Chance chance, Judge* judge,
+                  Custodian* custodian)
+      : host_(host),
+        chance_(chance),
+        judge_(judge),
+        custodian_(custodian),
+        due_(world.now()) {}
+
+  RealInstant due() const { return due_; }
+  void Act(const World& world);
+  // Takes what the Custodian has for it.
+  void Hear(const World& world);
+  void OnSession(const AnnounceSession& session) {
+    session_end_ = session.belief_end;
+  }
+  // The validity of this lock has ended by the node's own clock or knowledge.
+  void EndUse(const World& world, FencingToken token);
+  // It asks its member to shut down, which ends the locks that were not
+  // revoked.
+  void ShutDown(const World& world);
+  void Exit(const World& world);
+  // From now on it releases its locks and acquires none.
+  void Stop() { is_stopped_ = true; }
+  bool is_idle() const { return held_.empty() && open_.empty(); }
+
+ private:
+  struct Held {
+    HolderBelief belief;
+    FastInstant lease_end;
+    bool reads_validity = false;
+    bool was_read = false;
+    bool has_progress = false;
+    bool must_stop = false;
+  };
+
+  void Acquire(const World& world);
+  void Use(const World& world, FencingToken token, Held& held);
+  template <typename What>
+  void Submit(const World& world, What what);
+  void On(const World& world, const AnswerRequest& answered);
+  void On(const World& world, const NotifyHolder& notice);
+  void On(const World& world, const RenewalDue& due);
+
+  HostId host_;
+  Chance chance_;
+  Judge* judge_;
+  Custodian* custodian_;
+  RealInstant due_;
+  bool is_stopped_ = false;
+  FastInstant session_end_;
+  RequestId last_request_;
+  // Unanswered requests; an acquire has its key.
+  std::map<RequestId, std::string> open_;
+  std::map<FencingToken, Held> held_;
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_AGENTS_EMBEDDED_PROGRAM_H_
