@@ -11,7 +11,8 @@ void ClientTable::Add(ConnectionId id, const ClientIdentity& identity,
           .try_emplace(id,
                        ClientConnection{.id = id,
                                         .identity = identity,
-                                        .description = std::move(description)})
+                                        .description = std::move(description),
+                                        .is_direct = !identity.is_remote()})
           .second;
   CHECK(is_new) << "connection " << id << " was opened twice";
 }

@@ -24,6 +24,9 @@ struct ClientConnection {
   SharedBytes description;  // AcquireRequest::client
   bool is_open = true;
   bool has_lifeline = false;  // the driver reports the program's death
+  // The process at its other end is the program, so the kernel closes it when
+  // that ends.
+  bool is_direct = false;
   bool is_dead = false;
 
   size_t calls = 0;

@@ -314,7 +314,7 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
   }
   // The renewal of a new grant waits until its program names it: one that is
   // stopped never reads its answer, and must not keep the lock for ever.
-  if (is_move || custody.is_embedded()) KeepRenewed(custody);
+  if (is_move || custody.is_embedded()) KeepRenewed(now, custody);
   if (terms.holder != 0) {
     ReplyHeld(now, call.to, std::move(answer), custody);
   } else {
@@ -429,7 +429,15 @@ void Custodian::Bind(Custody& custody, ConnectionId id) {
   }
 }
 
-void Custodian::KeepRenewed(Custody& custody) {
+void Custodian::KeepRenewed(const Now& now, Custody& custody) {
+  if (custody.terms.renewer != Renewer::kMember) return;
+  // A proxy may keep the connection open after the holder has gone (A3).
+  const ClientConnection* const client = clients_.Find(custody.bound_to);
+  if (client != nullptr) {
+    const bool is_watched = client->has_lifeline || client->is_direct;
+    custody.renew_until =
+        is_watched ? FastInstant::Never() : now.fast + custody.terms.ttl;
+  }
   if (custody.renew_at == FastInstant::Never()) {
     grants_.ScheduleRenewal(custody, custody.confirmed_at);
   }

@@ -54,6 +54,8 @@ class Custodian {
                    SharedBytes description);
   // The driver will report the death of this connection's program.
   void OnLifeline(ConnectionId id);
+  // The process at the other end of this local connection may be a proxy.
+  void OnProxied(ConnectionId id) { clients_.Find(id)->is_direct = false; }
   // The driver has applied the access rules.
   void OnRequest(const Now& now, ConnectionId id, ClientRequest&& request);
   void OnDisconnected(const Now& now, ConnectionId id);
@@ -203,7 +205,8 @@ class Custodian {
                     bool tells_revocation);
   bool IsAttached(const Custody& custody) const;
   void Bind(Custody& custody, ConnectionId id);
-  void KeepRenewed(Custody& custody);
+  // After a sign of life of its holder.
+  void KeepRenewed(const Now& now, Custody& custody);
   void RenewNow(const Now& now, const Custody& custody);
   NotifyHolder& NotifyEmbedder(const Custody& custody, Belief belief,
                                LossReason reason = LossReason::kNone,

@@ -378,7 +378,7 @@ void Custodian::Renew(const Asking& asking, const GrantTerms& terms,
     if (call.terms.ttl == absl::ZeroDuration()) {
       call.terms.ttl = custody.terms.ttl;
     }
-    KeepRenewed(custody);
+    KeepRenewed(asking.now, custody);
   }
   call.key = custody.key;
   call.owner = custody.owner;
@@ -403,7 +403,7 @@ void Custodian::Check(const Asking& asking, Custody& custody) {
       Adopt(asking, custody);
     }
   }
-  KeepRenewed(custody);
+  KeepRenewed(asking.now, custody);
   const absl::Duration age = grants_.Staleness(asking.now.fast, custody);
   if (age > grants_.promise_max() / 2) {
     if (!Admit(asking, Resource::kUpkeep)) return;
@@ -420,7 +420,7 @@ void Custodian::Check(const Asking& asking, Custody& custody) {
 
 void Custodian::AwaitLoss(const Asking& asking, bool or_revocation,
                           Custody& custody) {
-  KeepRenewed(custody);
+  KeepRenewed(asking.now, custody);
   if (or_revocation && custody.is_revoked()) {
     return ReplyPromise(asking.now, asking.to, custody,
                         /*tells_revocation=*/true);

@@ -64,7 +64,9 @@ struct Custody {
   FastInstant end_by = FastInstant::Never();
 
   FastInstant renew_at = FastInstant::Never();
-  FastInstant renew_until = FastInstant::Never();  // see GrantTerms::max_hold
+  // No renewal by the member reaches beyond this: GrantTerms::max_hold, or one
+  // lease after the holder's last sign of life.
+  FastInstant renew_until = FastInstant::Never();
   SlowInstant release_at = SlowInstant::Never();
 
   bool is_portable() const { return terms.is_portable(); }

@@ -98,10 +98,11 @@ struct LocalRequest {
   // the program is proven dead, or when the connection has ended and so has the
   // last promise. Otherwise it lasts until it is released, or its lease ends.
   bool release_on_disconnect = false;
-  // kAcquire, with release_on_disconnect: the agent renews the lease for as
-  // long as the program is there, from when a kCheck, kAwaitLoss or
-  // kAwaitRevocation names the token. Before that the program may not have read
-  // that it has the lock: if it is stopped, the lease ends.
+  // kAcquire, with release_on_disconnect: the agent renews the lease until one
+  // ttl after the last kRenew, kCheck, kAwaitLoss or kAwaitRevocation that
+  // names the token; with a lifeline or a local connection that is no proxy's,
+  // until the program ends. Before the first of these the program may not have
+  // read that it has the lock: if it is stopped, the lease ends.
   bool keep_renewed = false;
   std::string value;         // kSetValue
   bool stays = false;        // kSetValue

@@ -175,7 +175,9 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
 }
 
 void LocalServer::Connection::Carry(LocalRequest&& request) {
-  knows_lifelines_ |= request.has_lifeline;
+  if (request.has_lifeline && !std::exchange(knows_lifelines_, true)) {
+    server_->custodian().OnProxied(id_);
+  }
   // Not kRefused, which a script takes for "another has the lock".
   const auto refuse = [&](std::string text, bool is_denied) {
     Reply(AgentReply{

@@ -118,6 +118,7 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   if (std::holds_alternative<Opened>(incoming.what)) {
     custodian_.OnConnected(id, incoming.identity, SharedBytes());
     if (incoming.has_lifeline) custodian_.OnLifeline(id);
+    if (!incoming.is_direct) custodian_.OnProxied(id);
     return;
   }
   if (std::holds_alternative<Closed>(incoming.what)) {

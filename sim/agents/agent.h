@@ -25,6 +25,7 @@ class Agent {
     // Of Opened.
     ClientIdentity identity;
     bool has_lifeline = false;
+    bool is_direct = false;
   };
 
   // `judge` outlives this object.

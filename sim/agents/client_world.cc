@@ -220,8 +220,8 @@ void ClientWorld::Accept(const World& world, ConnectionId id) {
     return connections_.NoteAgentStopped(world.now(), ends.host,
                                          /*is_noticed=*/true);
   }
-  agent->second.Receive(
-      world, {id, Opened{}, identities_[id.value() - 1], ends.has_lifeline});
+  agent->second.Receive(world, {id, Opened{}, identities_[id.value() - 1],
+                                ends.has_lifeline, ends.is_direct});
   Send(world, id, Side::kClient, Opened{});
 }
 

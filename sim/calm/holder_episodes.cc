@@ -212,12 +212,13 @@ void TakeOverAJob(Stage& stage) {
   DemandUndisturbed(stage, held);
   // A connection, five renewals and ten greetings.
   stage.DemandCount("messages of a job", tap.messages(), 28, 38);
-  // The agent alone keeps the lock of a job whose holder is stopped.
+  // The lock of a remote job that is stopped lasts for one more lease.
   stage.clients()
       .Find(job.application)
       ->Pause(stage.world().now() + absl::Seconds(1));
-  stage.ExpectHeld(held.key, absl::Seconds(1) - Stage::kPrompt);
-  stage.AwaitFree(held.key, 2 * Stage::kPrompt);
+  stage.ExpectHeld(held.key, absl::Milliseconds(550));
+  stage.AwaitFree(held.key, absl::Milliseconds(250) + 2 * Stage::kPrompt);
+  stage.Wait(absl::Milliseconds(450));  // until the job resumes
 }
 
 void ReleaseThroughAnotherProcess(Stage& stage) {

@@ -132,6 +132,19 @@ void RenewForAJob(Stage& stage) {
   stage.Demand(loss.loss == LossReason::kExpired, "a detached lock expires");
 }
 
+// The connection stays open, as a proxy keeps it after its client has gone.
+void FallSilent(Stage& stage) {
+  const std::string key = stage.Key();
+  ScriptedClient job(stage, stage.ListHosts().front(), {.machine = 1});
+  const LocalRequest check =
+      About(LocalOperation::kCheck, key, StartJob(job, key));
+  for (int i = 0; i < 8; ++i) {
+    job.Ask(check);
+    stage.ExpectHeld(key, kJobTtl / 4);
+  }
+  stage.AwaitFree(key, kJobTtl + Stage::kPrompt);
+}
+
 void ReconnectAJob(Stage& stage) {
   const HostId host = stage.ListHosts().front();
   const std::string key = stage.Key();
@@ -275,13 +288,11 @@ void RenewInABatch(Stage& stage) {
 }  // namespace
 
 std::vector<Episode> ListScriptEpisodes() {
-  return {{"owner", NameALockByItsOwner},
-          {"strangers", KeepClientsApart},
-          {"agent's renewal", RenewForAJob},
-          {"reconnection", ReconnectAJob},
-          {"revoked script", RevokeFromAScript},
-          {"move", MoveByRenewing},
-          {"batch", RenewInABatch}};
+  return {
+      {"owner", NameALockByItsOwner},    {"strangers", KeepClientsApart},
+      {"agent's renewal", RenewForAJob}, {"silent job", FallSilent},
+      {"reconnection", ReconnectAJob},   {"revoked script", RevokeFromAScript},
+      {"move", MoveByRenewing},          {"batch", RenewInABatch}};
 }
 
 }  // namespace cachalot::sim

@@ -13,6 +13,7 @@ mutants(
                 "death_waits_for_the_promise",
                 "leave_does_not_wait",
                 "leave_ignores_the_embedder",
+                "open_connection_taken_for_life",
             ],
             "//engine/agent:custodian_requests.cc": ["write_numbers_ignored"],
             "//engine/agent:custody.cc": [

@@ -448,6 +448,24 @@ TEST_F(CustodianTest, AJobIsRenewedFromItsFirstSignOfLifeUntilItsEnd) {
   }
 }
 
+TEST_F(CustodianTest, BehindAProxyOnlyALifelineKeepsTheLockOfASilentJob) {
+  is_job_ = true;
+  for (const bool has_lifeline : {false, true}) {
+    Start({});
+    custodian_.OnProxied(kOwn);
+    if (has_lifeline) custodian_.OnLifeline(kOwn);
+    Hold();
+    Name(kOwn, kCheck, 7);
+    const FastInstant lease_end = now_.fast + kLease;
+    Pass(kLease / 3);
+    const auto& renewal = std::get<RenewRequest>(submitted().at(0).body);
+    EXPECT_EQ(now_.fast + renewal.ttl > lease_end, has_lifeline);
+    Complete();
+    Pass(kLease);
+    EXPECT_EQ(submitted().empty(), !has_lifeline);
+  }
+}
+
 TEST_F(CustodianTest, AnUnclaimedGrantStaysIfItsHolderShowsUpInTime) {
   for (const uint32_t features : {kAllFeatures, uint32_t{0}}) {
     Start({}, features);
