@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/synchronization/notification.h"
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
 #include "gmock/gmock.h"
@@ -108,6 +109,25 @@ TEST_F(TermsTest, AHolderHearsThatItsLockIsWantedAndHandsItOver) {
   AwaitWaiters("k", 2);
   EXPECT_TRUE(lock.HandOver("eve").value());
   EXPECT_LT(heir.get(), first.get());
+}
+
+TEST_F(TermsTest, AHandOverThatFailsChoosesNoSuccessor) {
+  absl::Notification is_told;
+  HeldLock lock = ann_->Lock("k", LongTtl(),
+                             {.on_change =
+                                  [&](const LockChange& change) {
+                                    if (change.belief == Belief::kLost)
+                                      is_told.Notify();
+                                  }})
+                      .value();
+  auto first = std::async([&] { return bob_->Lock("k", LongTtl())->token(); });
+  AwaitWaiters("k", 1);
+  auto heir = std::async([&] { return eve_->Lock("k", LongTtl())->token(); });
+  AwaitWaiters("k", 2);
+  ASSERT_TRUE(bob_->ForceRelease("k", "it hangs").ok());
+  ASSERT_TRUE(is_told.WaitForNotificationWithTimeout(LongWait()));
+  EXPECT_TRUE(absl::IsFailedPrecondition(lock.HandOver("eve").status()));
+  EXPECT_LT(first.get(), heir.get());
 }
 
 TEST_F(TermsTest, AWatchEndsWhenItIsStoppedOrItsMemberIs) {
