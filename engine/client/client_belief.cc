@@ -333,6 +333,11 @@ void Client::Lose(Sequence sequence, LossReason reason,
   const auto found = FindOldestFirst(grants_, sequence);
   CHECK(found != grants_.end());
   Grant& grant = found->second;
+  // A revocation is reported before the table ends a portable grant.
+  if (reason == LossReason::kRevoked && grant.is_portable &&
+      grant.revoke_reason.empty()) {
+    reason = LossReason::kMoved;
+  }
   output_.notices.emplace_back(InPlace([&] {
     return NotifyHolder{.request = grant.request,
                         .key = grant.key,

@@ -64,6 +64,8 @@ const char* LossReasonName(LossReason reason) {
       return "closed";
     case LossReason::kKicked:
       return "kicked";
+    case LossReason::kMoved:
+      return "moved";
   }
   return "?";
 }

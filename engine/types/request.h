@@ -378,6 +378,9 @@ enum class LossReason : uint8_t {
   kDissolved,  // this node gave up its cluster for another one
   kClosed,     // this process closed its node without leaving
   kKicked,     // an administrator ended this node's membership
+  // Its holder has moved a portable grant to another member, or released it
+  // there. Only the member's own log has this reason.
+  kMoved,
 };
 
 const char* LossReasonName(LossReason reason);

@@ -22,10 +22,10 @@ LogText DescribeGrant(absl::string_view doing, absl::string_view key,
        {"token", token.ToString()}}};
 }
 
-// Whether this process ended the grant by itself.
+// Whether the grant has ended here by the will of its holder.
 bool IsGivenUp(LossReason reason) {
   return reason == LossReason::kReleased || reason == LossReason::kWithdrawn ||
-         reason == LossReason::kLeft;
+         reason == LossReason::kLeft || reason == LossReason::kMoved;
 }
 
 void AddReason(LogText& text, LossReason reason, absl::string_view words) {

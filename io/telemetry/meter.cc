@@ -95,6 +95,7 @@ void Meter::NoteNotice(const NotifyHolder& notice) {
     }
   } else if (revoked_.erase(notice.request) == 0 &&
              notice.reason != LossReason::kReleased &&
+             notice.reason != LossReason::kMoved &&
              notice.reason != LossReason::kWithdrawn) {
     ++measures_.locks_lost;
   }

@@ -37,6 +37,8 @@ Complaint CheckReason(const NotifyHolder& notice, FastInstant until,
       return unless(false, "its caller had been given it");
     case LossReason::kClosed:
       return unless(false, "that is for the embedder's API to say");
+    case LossReason::kMoved:
+      return unless(false, "it is not portable");
     case LossReason::kNone:
       return unless(false, "that is no reason");
   }
@@ -147,7 +149,9 @@ Complaint CallersBeliefs::ObserveNotice(const NotifyHolder& notice,
     // have told the node to stop following it.
     const bool ends_custody =
         held.is_portable &&
-        ((notice.reason == LossReason::kRevoked && notice.text.empty()) ||
+        (notice.reason == LossReason::kMoved ||
+         (notice.reason == LossReason::kRevoked && notice.text.empty() &&
+          held.was_revoked) ||
          (notice.reason == LossReason::kClosed && facts.was_released));
     held_.erase(found);
     if (ends_custody) return std::nullopt;
@@ -159,6 +163,7 @@ Complaint CallersBeliefs::ObserveNotice(const NotifyHolder& notice,
     return Say(notice.key, " was told twice to be ", notice.belief);
   }
   held.belief = notice.belief;
+  held.was_revoked |= notice.reason == LossReason::kRevoked;
   return std::nullopt;
 }
 

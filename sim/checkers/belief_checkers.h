@@ -88,6 +88,7 @@ class CallersBeliefs {
     FastInstant until = FastInstant::Never();  // when it was last observed
     std::vector<KeyDemand> also;
     bool is_portable = false;  // then the node's belief protects nothing
+    bool was_revoked = false;
 
     // What it has of that lock; null: nothing.
     const Demand* FindDemand(absl::string_view lock) const;

@@ -37,6 +37,7 @@ mutants(
                 "lease_earned_by_a_later_keep_alive",
                 "lease_from_the_arrival_of_the_grant",
                 "loss_sent_as_a_release",
+                "move_reported_as_revocation",
                 "portable_grant_released_by_its_node",
                 "promise_for_the_whole_lease",
             ],
