@@ -8,8 +8,10 @@
 
 namespace cachalot {
 
-Resource ResourceOfCall(NodeCall::Kind kind) {
+Resource ResourceOfCall(const NodeCall& call) {
   using enum NodeCall::Kind;
+  const NodeCall::Kind kind = call.kind;
+  if (call.denied_wait.has_value()) return Resource::kTries;
   if (kind == kAcquire) return Resource::kAcquires;
   if (kind == kWatch) return Resource::kWatches;
   return kind == kVerify || kind == kOther ? Resource::kReads
@@ -18,8 +20,7 @@ Resource ResourceOfCall(NodeCall::Kind kind) {
 
 Lane* CallTable::LaneOf(const NodeCall& call) {
   if (call.is_wait()) return nullptr;
-  return ResourceOfCall(call.kind) == Resource::kReads ? &read_lane_
-                                                       : &upkeep_lane_;
+  return ResourceOfCall(call) == Resource::kReads ? &read_lane_ : &upkeep_lane_;
 }
 
 RequestId CallTable::Add(NodeCall&& added, Request&& body) {

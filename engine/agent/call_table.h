@@ -1,8 +1,10 @@
 #ifndef ENGINE_AGENT_CALL_TABLE_H_
 #define ENGINE_AGENT_CALL_TABLE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,9 +50,16 @@ struct NodeCall {
   // Of an acquire whose client has gone: when it is given up.
   FastInstant withdraw_at = FastInstant::Never();
   bool is_withdrawn = false;
+  // Of an acquire past its caller's share, which goes to the node as a try: for
+  // how long its client would have waited.
+  std::optional<absl::Duration> denied_wait;
   bool is_queued = false;      // in its lane
   std::string background_key;  // AcquireLock::background_key
 
+  // How much it takes of ResourceOfCall().
+  size_t units() const {
+    return kind == Kind::kAcquire && !denied_wait.has_value() ? terms.keys : 1;
+  }
   // Whether it may stay open for as long as its client wants.
   bool is_wait() const {
     return kind == Kind::kAcquire || kind == Kind::kWatch;
@@ -58,7 +67,7 @@ struct NodeCall {
 };
 
 // What a call counts against, besides the locks that it may be granted.
-Resource ResourceOfCall(NodeCall::Kind kind);
+Resource ResourceOfCall(const NodeCall& call);
 
 // The unanswered requests of a Custodian to its node. Waits go to the node at
 // once, and the others when their lane has room.

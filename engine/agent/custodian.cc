@@ -105,10 +105,8 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
 
 void Custodian::Begin(Call&& call, Request&& body) {
   const uint64_t caller = call.terms.client.caller;
-  const bool is_acquire = call.kind == Kind::kAcquire;
-  shares_[ResourceOfCall(call.kind)].Take(caller,
-                                          is_acquire ? call.terms.keys : 1);
-  if (is_acquire) {
+  shares_[ResourceOfCall(call)].Take(caller, call.units());
+  if (call.kind == Kind::kAcquire) {
     shares_[Resource::kLocks].Take(caller, call.terms.keys);
     CountOwner(call.owner, 1);
   }
@@ -124,10 +122,8 @@ void Custodian::Begin(Call&& call, Request&& body) {
 // Gives back what Begin() has taken of the shares.
 void Custodian::End(const Call& call) {
   const uint64_t caller = call.terms.client.caller;
-  const bool is_acquire = call.kind == Kind::kAcquire;
-  shares_[ResourceOfCall(call.kind)].Give(caller,
-                                          is_acquire ? call.terms.keys : 1);
-  if (!is_acquire) return;
+  shares_[ResourceOfCall(call)].Give(caller, call.units());
+  if (call.kind != Kind::kAcquire) return;
   shares_[Resource::kLocks].Give(caller, call.terms.keys);
   CountOwner(call.owner, -1);
 }
@@ -174,6 +170,12 @@ void Custodian::Refresh(const Now& now, Custody& custody, Call&& call) {
 }
 
 void Custodian::Refuse(const Now& now, Call& call, Answer&& answer) {
+  if (answer.outcome == Outcome::kHeld &&
+      call.denied_wait > absl::ZeroDuration()) {
+    held_keys_.Add(now.fast, call.key);
+    answer =
+        NoteRefusal(now, *clients_.Find(call.connection), Resource::kAcquires);
+  }
   const GrantTerms& terms = call.terms;
   // The outcome of a copy that a retry has replaced is no news.
   const bool is_replaced = answer.outcome == Outcome::kUnavailable &&

@@ -17,6 +17,7 @@
 #include "engine/agent/notice_board.h"
 #include "engine/agent/ownership.h"
 #include "engine/agent/protocol.h"
+#include "engine/agent/recent_keys.h"
 #include "engine/agent/replies.h"
 #include "engine/agent/shares.h"
 #include "engine/types/action.h"
@@ -178,6 +179,9 @@ class Custodian {
   // Refuses the request unless its caller's share has room.
   bool Admit(const Asking& asking, Resource resource, size_t units = 1);
   bool AdmitWait(const Asking& asking);
+  bool MayTryPastShare(const Asking& asking, const AcquireLock& request);
+  Answer NoteRefusal(const Now& now, const ClientConnection& client,
+                     Resource resource);
   // Null unless both are the embedder's, or neither is.
   Custody* FindFor(const Asking& asking, FencingToken token);
   // Adds who asks.
@@ -236,6 +240,7 @@ class Custodian {
   NoticeBoard board_;
   Shares shares_;
   Refusals refusals_;
+  RecentKeys held_keys_;  // that a try past a share has found held
   absl::flat_hash_map<std::string, size_t> owners_;  // never walked
 
   CallTable calls_;

@@ -89,13 +89,30 @@ bool Custodian::Admit(const Asking& asking, Resource resource, size_t units) {
     return false;
   }
   if (shares_[resource].Admits(caller, units)) return true;
-  std::string why = shares_.Explain(resource, caller);
+  replies_.Send(asking.to, NoteRefusal(asking.now, asking.client, resource));
+  return false;
+}
+
+Answer Custodian::NoteRefusal(const Now& now, const ClientConnection& client,
+                              Resource resource) {
+  std::string why = shares_.Explain(resource, client.identity.caller);
   ++refusals_.count;
   refusals_.resource = resource;
-  refusals_.last_at = asking.now.fast;
-  refusals_.last = absl::StrCat(asking.client.description.view(), ": ", why);
-  replies_.Refuse(asking.to, Outcome::kBusy, std::move(why));
-  return false;
+  refusals_.last_at = now.fast;
+  refusals_.last = absl::StrCat(client.description.view(), ": ", why);
+  return {.outcome = Outcome::kBusy, .text = std::move(why)};
+}
+
+// A client's own waiters must not keep it from a free lock (A5). Their retries
+// must not each cost an entry in the log.
+bool Custodian::MayTryPastShare(const Asking& asking,
+                                const AcquireLock& request) {
+  const ClientIdentity& client = asking.client.identity;
+  return !client.is_embedder &&
+         !shares_[Resource::kAcquires].Admits(client.caller,
+                                              request.terms.keys) &&
+         shares_[Resource::kTries].Admits(client.caller) &&
+         !held_keys_.Contains(asking.now.fast, request.lock.key);
 }
 
 bool Custodian::AdmitWait(const Asking& asking) {
@@ -140,17 +157,22 @@ bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
 }
 
 void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
-  if (!AdmitAcquire(asking, request)) return;
   const GrantTerms& terms = request.terms = Complete(asking, request.terms);
-  if (terms.attempt != 0 && AnswerRetry(asking, request)) return;
   // A retry replaces its earlier copy, so it takes no more of a share.
   const bool replaces = calls_.Copies(terms.holder, terms.attempt).size() == 1;
-  if (!replaces && (!Admit(asking, Resource::kAcquires, terms.keys) ||
-                    !Admit(asking, Resource::kLocks, terms.keys))) {
+  const bool is_try = !replaces && MayTryPastShare(asking, request);
+  if (is_try) request.background_key.clear();
+  if (!AdmitAcquire(asking, request)) return;
+  if (terms.attempt != 0 && AnswerRetry(asking, request)) return;
+  if (!replaces &&
+      ((!is_try && !Admit(asking, Resource::kAcquires, terms.keys)) ||
+       !Admit(asking, Resource::kLocks, terms.keys))) {
     return;
   }
   Call call = CallOf(asking, Kind::kAcquire);
   call.terms = terms;
+  if (is_try)
+    call.denied_wait = std::exchange(request.lock.wait, absl::ZeroDuration());
   if (!request.background_key.empty()) {
     replies_.Send(call.to,
                   {.answer = {.outcome = Outcome::kOk}, .is_queued = true});
@@ -246,8 +268,9 @@ void Custodian::Serve(const Asking& asking, CancelAcquire&& request) {
 }
 
 void Custodian::Ask(const Asking& asking, Kind kind, Request&& body) {
-  if (!Admit(asking, ResourceOfCall(kind))) return;
-  Begin(CallOf(asking, kind), std::move(body));
+  Call call = CallOf(asking, kind);
+  if (Admit(asking, ResourceOfCall(call)))
+    Begin(std::move(call), std::move(body));
 }
 
 // --- Requests of holders -----------------------------------------------------

@@ -17,7 +17,7 @@ constexpr char kRaiseDescriptors[] =
     "(LimitNOFILE, ulimit -n)";
 constexpr char kRetryLater[] = "retry when some have been answered";
 
-constexpr std::array<ResourceWords, 7> kResourceWords = {{
+constexpr std::array<ResourceWords, 8> kResourceWords = {{
     {"local_connections", "local connections", kRaiseDescriptors},
     {"remote_connections", "remote connections", kRaiseDescriptors},
     {"client_acquires", "pending acquires", kRetryLater},
@@ -25,6 +25,7 @@ constexpr std::array<ResourceWords, 7> kResourceWords = {{
     {"client_watches", "watches", "watch a prefix instead of many keys"},
     {"client_renewals", "pending renewals, writes and releases", kRetryLater},
     {"client_reads", "pending reads", kRetryLater},
+    {"client_tries", "acquires that may not wait", kRetryLater},
 }};
 
 }  // namespace
@@ -36,7 +37,8 @@ Shares::Shares(const AgentLimits& limits)
               FairShare(limits.locks),
               FairShare(limits.watches),
               FairShare(limits.upkeep),
-              FairShare(limits.reads)} {}
+              FairShare(limits.reads),
+              FairShare(limits.tries())} {}
 
 std::string Shares::Explain(Resource resource, uint64_t caller) const {
   const FairShare& share = shares_[static_cast<size_t>(resource)];

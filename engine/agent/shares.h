@@ -1,6 +1,7 @@
 #ifndef ENGINE_AGENT_SHARES_H_
 #define ENGINE_AGENT_SHARES_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -30,13 +31,16 @@ struct AgentLimits {
   size_t reads = 65536;  // other unanswered requests
   // How many of these are open at the node.
   size_t upkeep_open = 2048;
-  size_t reads_open = 1024;
+  size_t reads_open = 768;
   size_t locks_per_owner = limits::kLocksPerSessionMax;
+
+  // Acquires past their caller's share, which may not wait.
+  constexpr size_t tries() const { return std::max<size_t>(acquires / 28, 1); }
 };
 
 // So the node refuses none of them for their number.
-static_assert(AgentLimits().acquires + AgentLimits().upkeep_open +
-                  AgentLimits().reads_open <=
+static_assert(AgentLimits().acquires + AgentLimits().tries() +
+                  AgentLimits().upkeep_open + AgentLimits().reads_open <=
               limits::kCallersRequestsMax);
 
 enum class Resource : uint8_t {
@@ -47,6 +51,7 @@ enum class Resource : uint8_t {
   kWatches,
   kUpkeep,
   kReads,
+  kTries,
 };
 
 // Each bounded resource of an agent, divided among its callers.
@@ -64,7 +69,7 @@ class Shares {
   std::vector<LimitUse> List() const;
 
  private:
-  std::array<FairShare, 7> shares_;
+  std::array<FairShare, 8> shares_;
 };
 
 }  // namespace cachalot

@@ -27,7 +27,10 @@ uint64_t FindShare(Stage& stage, HostId host, const std::string& limit) {
 void FloodWith(Stage& stage, HostId host, const char* limit,
                LocalRequest request, Outcome usual = Outcome::kOk) {
   const Custodian::Refusals before = stage.clients().custodian(host).refusals();
-  const uint64_t share = FindShare(stage, host, limit);
+  const uint64_t share = FindShare(stage, host, limit) +
+                         (request.operation == LocalOperation::kAcquire
+                              ? FindShare(stage, host, "client_tries")
+                              : 0);
   ScriptedClient greedy(stage, host);
   ScriptedClient modest(stage, host);
   stage.world().Pause(host);
@@ -48,6 +51,23 @@ void FloodWith(Stage& stage, HostId host, const char* limit,
                    after.last_at > before.last_at &&
                    absl::StrContains(after.last, "reserved"),
                "the agent reports the refusal");
+}
+
+void LockBesideOwnWaiters(Stage& stage, HostId host, const std::string& key) {
+  const uint64_t share = FindShare(stage, host, "client_acquires");
+  ScriptedClient client(stage, host);
+  LocalRequest request = MakeAcquire(key);
+  for (uint64_t i = 0; i < share; ++i) {
+    request.lock.owner = absl::StrCat(i);
+    client.Send(request);
+  }
+  stage.AwaitWaiters(key, share);
+  client.ExpectRefusal(request, Outcome::kBusy, "pending acquires");
+  request.lock.key = stage.Key("free");
+  request.release_on_disconnect = true;
+  client.Ask(request);
+  client.Die();
+  stage.AwaitWaiters(key, 0);
 }
 
 void HoldTooMany(Stage& stage, HostId host, uint64_t count,
@@ -99,6 +119,7 @@ void ExceedShares(Stage& stage) {
   LocalRequest move = About(kRenew, key, FencingToken(1));
   move.is_portable = true;
   FloodWith(stage, host, "client_renewals", move, Outcome::kNotHeld);
+  LockBesideOwnWaiters(stage, host, key);
   OpenTooManyConnections(stage, host, MakeAcquire(key));
   stage.AwaitWaiters(key, 0);
   holder.Ask(About(kRelease, key, token));

@@ -15,7 +15,10 @@ mutants(
                 "leave_ignores_the_embedder",
                 "open_connection_taken_for_life",
             ],
-            "//engine/agent:custodian_requests.cc": ["write_numbers_ignored"],
+            "//engine/agent:custodian_requests.cc": [
+                "waiters_shut_out_their_holder",
+                "write_numbers_ignored",
+            ],
             "//engine/agent:custody.cc": [
                 "check_promises_too_much",
                 "embedder_promised_too_little",

@@ -288,6 +288,20 @@ TEST_F(CustodianTest, AGreedyCallerIsRefusedAndOthersAreNot) {
   EXPECT_FALSE(replies_.contains(Ask(kOther, "key", 8)));
 }
 
+TEST_F(CustodianTest, AnAcquirePastItsShareGetsAFreeLockButDoesNotWait) {
+  Start({.acquires = 1});
+  Ask(kOwn, "hot");
+  const uint64_t refused = Ask(kOwn, "held");
+  EXPECT_EQ(std::get<AcquireRequest>(submitted().at(1).body).wait,
+            absl::ZeroDuration());
+  Complete(Outcome::kHeld);
+  EXPECT_EQ(OutcomeOf(refused), Outcome::kBusy);
+  EXPECT_EQ(OutcomeOf(Ask(kOwn, "held")), Outcome::kBusy) << "without the node";
+  EXPECT_GT(Hold(), absl::ZeroDuration());
+  Pass(absl::Seconds(1));
+  EXPECT_FALSE(replies_.contains(Ask(kOwn, "held")));
+}
+
 TEST_F(CustodianTest, AFullAgentTakesTheRequestsOfHolders) {
   Start({.local_connections = 1, .acquires = 1, .locks = 1});
   Hold();

@@ -659,8 +659,9 @@ TEST(LocalServerTest, WhoWaitsForThousandsLeavesRoomForOthers) {
   EXPECT_EQ(greedy->Call(last, LongWait())->answer.outcome, Outcome::kBusy);
   // The share is that of its process, however many connections it opens.
   const std::unique_ptr<LocalClient> again = LocalClient::Connect(path).value();
-  EXPECT_EQ(again->Call(AcquireOf("other"), LongWait())->answer.outcome,
-            Outcome::kBusy);
+  EXPECT_EQ(again->Call(last, LongWait())->answer.outcome, Outcome::kBusy);
+  EXPECT_EQ(again->Call(AcquireOf("free"), LongWait())->answer.outcome,
+            Outcome::kOk);
   EXPECT_THAT(
       again->Call({}, LongWait())->status->problems,
       testing::Contains(testing::HasSubstr("reserved for other clients")));
