@@ -20,8 +20,21 @@ namespace cachalot {
 namespace {
 
 constexpr size_t kRequestsInFlightMax = limits::kRequestsPerSessionMax;
+// Past this, the result of a read is dropped, and the client told to retry.
+constexpr size_t kUnreadResultBytesMax = size_t{8} << 20;
 // A program that does not read what it asked for is cut off.
 constexpr size_t kUnreadBytesMax = size_t{16} << 20;
+
+void RefuseResultOfRead(AgentReply& reply) {
+  const Answer& answer = reply.answer;
+  if (answer.locks.empty() && answer.waiters.empty() &&
+      answer.news.events.empty())
+    return;
+  reply.answer = {.outcome = Outcome::kBusy,
+                  .text =
+                      "this client has not read its earlier replies yet; retry "
+                      "with fewer lists at a time"};
+}
 
 }  // namespace
 
@@ -279,6 +292,7 @@ LockService::AnswerCallback LocalServer::Connection::PassOn(uint64_t id) {
 void LocalServer::Connection::Reply(LocalReply&& reply) {
   --in_flight_;
   if (is_closed_) return;
+  if (writer_.bytes() > kUnreadResultBytesMax) RefuseResultOfRead(reply);
   if (translator_ == nullptr) {
     EncodeLocal(reply,
                 [this](absl::string_view bytes) { writer_.Copy(bytes); });
@@ -290,7 +304,8 @@ void LocalServer::Connection::Reply(LocalReply&& reply) {
 }
 
 void LocalServer::Connection::Reply(AgentReply&& reply) {
-  if (is_closed_ || translator_ != nullptr) {
+  if (is_closed_ || translator_ != nullptr ||
+      writer_.bytes() > kUnreadResultBytesMax) {
     return Reply(LocalReply{std::move(reply)});
   }
   --in_flight_;

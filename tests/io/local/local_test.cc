@@ -253,6 +253,28 @@ TEST_F(LocalTest, RepliesThatNobodyReadsTakeBoundedMemory) {
   EXPECT_LT(peak_kib() - before, 128 << 10) << "of 350 MiB of replies";
 }
 
+TEST_F(LocalTest, ASlowReaderIsRefusedButKeepsItsConnection) {
+  const auto client = Connect();
+  for (int i = 0; i < 500; ++i) {
+    Call(*client, AcquireOf(absl::StrCat(std::string(1000, 'k'), i)));
+  }
+  constexpr int kLists = 60;  // 30 MB
+  for (int i = 0; i < kLists; ++i) {
+    client->Send(
+        {.operation = LocalOperation::kListLocks, .list = {.limit = 500}});
+  }
+  ASSERT_TRUE(client->Flush(LongWait()).ok());
+  // The node answers lists in order, so all the others have their replies now.
+  Call(*Connect(), {.operation = LocalOperation::kListLocks});
+  int refused = 0;
+  for (int i = 0; i < kLists; ++i) {
+    const absl::StatusOr<LocalReply> reply = client->Receive(LongWait());
+    ASSERT_TRUE(reply.ok()) << reply.status();
+    refused += reply->answer.outcome == Outcome::kBusy ? 1 : 0;
+  }
+  EXPECT_TRUE(refused > 0 && refused < kLists) << refused;
+}
+
 TEST_F(LocalTest, WhatCannotBeIsRefusedInWordsAndEndsNoConnection) {
   const auto client = Connect();
   const auto refusal = [&](const LocalRequest& request) {
