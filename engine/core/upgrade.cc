@@ -13,7 +13,8 @@ namespace {
 
 // From the lowest bit.
 constexpr std::array kFeatureNames = {"fair-claims", "portable-locks",
-                                      "recovery", "custody", "salvage"};
+                                      "recovery",    "custody",
+                                      "salvage",     "shared-grants"};
 static_assert(kAllFeatures == (1U << kFeatureNames.size()) - 1);
 
 bool IsUpgradeHeld(const NodeCore& core) {

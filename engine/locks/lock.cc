@@ -223,6 +223,31 @@ void Locks::SetValue(LockSlot slot, LockValue value) {
   kept = std::move(value);
 }
 
+uint64_t Lock::LastWriteOf(uint64_t holder, FencingToken grant) const {
+  if (extras == nullptr) return 0;
+  for (const HolderWrite& write : extras->writes) {
+    if (write.holder == holder && write.last_token >= grant)
+      return write.number;
+  }
+  return 0;
+}
+
+void Locks::NoteWrite(LockSlot slot, const HolderWrite& write) {
+  KeepFrozen(slot);
+  Lock& lock = locks_[slot];
+  std::vector<HolderWrite>& writes = lock.extras.Make().writes;
+  std::erase_if(writes, [&](const HolderWrite& earlier) {
+    return earlier.holder == write.holder ||
+           earlier.last_token < lock.holders.first().token;
+  });
+  if (writes.size() == HolderWrite::kKeptMax) writes.erase(writes.begin());
+  writes.push_back(write);
+}
+
+void Locks::LoadWrite(LockSlot slot, const HolderWrite& write) {
+  locks_[slot].extras.Make().writes.push_back(write);
+}
+
 void Locks::SetDelay(LockSlot slot, std::optional<LockDelay> delay) {
   KeepFrozen(slot);
   Lock& lock = locks_[slot];

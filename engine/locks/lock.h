@@ -42,6 +42,18 @@ struct Waiter {
   bool keeps_turn = false;
 };
 
+// The last write of one holder with SetValue::is_per_holder.
+struct HolderWrite {
+  // Of one lock. If more holders write it at a time, a late retry of the
+  // quietest one can take effect again.
+  static constexpr size_t kKeptMax = 16;
+
+  uint64_t holder = 0;
+  // The cluster's at that time. A later grant begins its own numbers.
+  FencingToken last_token;
+  uint64_t number = 0;
+};
+
 // What the holders of a lock pass on to each other.
 struct LockValue {
   SharedBytes bytes;   // empty: there is none
@@ -74,6 +86,7 @@ struct Lock {
   struct Extras {
     LockValue value;
     std::optional<LockDelay> delay;
+    std::vector<HolderWrite> writes;  // oldest first
   };
 
   std::string key;
@@ -88,6 +101,8 @@ struct Lock {
   LockValue value() const {
     return extras == nullptr ? LockValue() : extras->value;
   }
+  // The number of its last write since `grant` began; zero if there was none.
+  uint64_t LastWriteOf(uint64_t holder, FencingToken grant) const;
   // Null if it has none.
   const LockDelay* delay() const {
     return extras == nullptr || !extras->delay.has_value() ? nullptr
@@ -177,6 +192,10 @@ class Locks {
   bool WasRemoved(LockSlot slot) const { return locks_[slot].key.empty(); }
 
   void SetValue(LockSlot slot, LockValue value);
+  // Forgets the writes that precede all of its grants.
+  void NoteWrite(LockSlot slot, const HolderWrite& write);
+  // For a decoder.
+  void LoadWrite(LockSlot slot, const HolderWrite& write);
   void SetDelay(LockSlot slot, std::optional<LockDelay> delay);
   // The keys of the locks that have a delay, by its end.
   using Delays = absl::btree_set<std::pair<ClusterTime, std::string>>;

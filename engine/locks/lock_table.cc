@@ -356,12 +356,15 @@ void LockTable::Do(const SetValue& command, Turn& turn) {
   const Sequence write = command.number == 0
                              ? command.sequence
                              : LockValue::Numbered(command.number);
-  // Numbers order all writes since this grant began. Those under other grants
-  // are its holder's, too, who has taken the lock again.
+  // Numbers order all writes of a holder since this grant began, also under its
+  // other grants. Without `is_per_holder`, all writes count as the holder's.
   const bool is_ordered =
       command.number == 0 ? !old.is_numbered() && old.writer == command.token
                           : old.is_numbered() && old.writer >= command.token;
-  if (is_ordered && old.write >= write) {
+  const uint64_t writer = holder->claim.holder;
+  if ((is_ordered && old.write >= write) ||
+      (command.is_per_holder &&
+       locks_[*lock].LastWriteOf(writer, command.token) >= command.number)) {
     return decide({.outcome = Outcome::kOk});
   }
   if (old.bytes.empty() && !value.empty() &&
@@ -372,11 +375,14 @@ void LockTable::Do(const SetValue& command, Turn& turn) {
       limits::kAllValueBytesMax) {
     return decide(Busy(Limit::kValueBytes));
   }
-  locks_.SetValue(*lock,
-                  {.bytes = value,
-                   .stays = command.stays && !value.empty(),
-                   .writer = command.number == 0 ? command.token : last_token(),
-                   .write = write});
+  LockValue next = {.bytes = value, .stays = command.stays && !value.empty()};
+  if (command.is_per_holder) {
+    locks_.NoteWrite(*lock, {writer, last_token(), command.number});
+  } else {
+    next.writer = command.number == 0 ? command.token : last_token();
+    next.write = write;
+  }
+  locks_.SetValue(*lock, std::move(next));
   Record(LockEvent::Kind::kValueSet, *lock, holder->claim, command.token, turn,
          value.view());
   decide({.outcome = Outcome::kOk});

@@ -220,6 +220,7 @@ struct LockTableDecoder::PageRest {
   Sparse<saved::ClaimClient> clients;
   Sparse<saved::InTurn> in_turn;
   Sparse<saved::PortableClaim> portables;
+  Sparse<saved::Write> writes;
   size_t claims_read = 0;
   absl::string_view texts;
 
@@ -441,7 +442,8 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
       !IsAligned(saved.other_holders()) || !IsAligned(saved.demands()) ||
       !IsAligned(saved.kept()) || !IsAligned(saved.terms()) ||
       !IsAligned(saved.extras()) || !IsAligned(saved.clients()) ||
-      !IsAligned(saved.in_turn()) || !IsAligned(saved.portables())) {
+      !IsAligned(saved.in_turn()) || !IsAligned(saved.portables()) ||
+      !IsAligned(saved.writes())) {
     return Bad("locks are not aligned");
   }
   PageRest page{.places = places_,
@@ -453,7 +455,8 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
                 .extras = {saved.extras()},
                 .clients = {saved.clients()},
                 .in_turn = {saved.in_turn()},
-                .portables = {saved.portables()}};
+                .portables = {saved.portables()},
+                .writes = {saved.writes()}};
   if (saved.texts() != nullptr) {
     page.texts =
         absl::string_view(reinterpret_cast<const char*>(saved.texts()->data()),
@@ -475,7 +478,8 @@ absl::Status LockTableDecoder::LoadLocks(const saved::Locks& saved) {
       !page.portables.empty()) {
     return Bad("more demands than its claims have");
   }
-  if (!page.extras.empty()) return Bad("more values than its locks have");
+  if (!page.extras.empty() || !page.writes.empty())
+    return Bad("more values than its locks have");
   if (!page.kept.empty() || !page.in_turn.empty()) {
     return Bad("more grants than its waiters hold");
   }
@@ -539,6 +543,13 @@ absl::Status LockTableDecoder::LoadExtras(LockSlot slot,
                         .stays = saved.stays(),
                         .writer = LoadToken(saved.writer()),
                         .write = Sequence(saved.write())});
+  for (size_t i = 0; i < HolderWrite::kKeptMax; ++i) {
+    const auto* const write =
+        rest.writes.Take(&saved::Write::lock, saved.lock());
+    if (write == nullptr) break;
+    locks.LoadWrite(slot, {write->holder(), LoadToken(write->last_token()),
+                           write->number()});
+  }
   if (saved.delay_end_ns() != 0) {
     locks.SetDelay(slot, LockDelay{.end = ClusterTime(saved.delay_end_ns()),
                                    .node = {saved.delay_node_high(),

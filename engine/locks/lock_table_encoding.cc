@@ -157,9 +157,10 @@ class LocksEncoder {
     const auto clients = if_any(clients_);
     const auto in_turn = if_any(in_turn_);
     const auto portables = if_any(portables_);
-    builder.FinishSizePrefixed(
-        saved::CreateLocks(builder, locks, waiters, texts, others, demands,
-                           kept, terms, extras, clients, in_turn, portables));
+    const auto writes = if_any(writes_);
+    builder.FinishSizePrefixed(saved::CreateLocks(
+        builder, locks, waiters, texts, others, demands, kept, terms, extras,
+        clients, in_turn, portables, writes));
     AppendPage(builder, bytes);
   }
 
@@ -198,6 +199,10 @@ class LocksEncoder {
                          delay.node.low, SizeOf(locks_) - 1,
                          static_cast<uint16_t>(value.bytes.size()),
                          static_cast<uint8_t>(delay.owner.size()), value.stays);
+    for (const HolderWrite& write : extras.writes) {
+      writes_.emplace_back(write.holder, write.last_token.number(),
+                           write.number, SizeOf(locks_) - 1);
+    }
   }
 
   void Add(const SharedBytes& text) { absl::StrAppend(&texts_, text.view()); }
@@ -218,6 +223,7 @@ class LocksEncoder {
   std::vector<saved::ClaimClient> clients_;
   std::vector<saved::InTurn> in_turn_;
   std::vector<saved::PortableClaim> portables_;
+  std::vector<saved::Write> writes_;
   uint32_t claims_ = 0;  // so far
   std::string texts_;
 };

@@ -147,6 +147,11 @@ class LockTable::Hasher {
     Add(uint64_t{extras.value.stays});
     Add(extras.value.writer);
     Add(extras.value.write.value());
+    for (const HolderWrite& write : extras.writes) {
+      Add(write.holder);
+      Add(write.last_token);
+      Add(write.number);
+    }
     if (!extras.delay.has_value()) return;
     Add(extras.delay->end);
     Add(SessionId{extras.delay->node});

@@ -142,6 +142,9 @@ struct SetValue {
   SharedBytes value;
   bool stays = false;
   uint64_t number = 0;  // SetValueRequest::number
+  // `number` is compared only with those of the same Portable::holder. The
+  // leader sets this once kFeatureSharedGrants is enabled.
+  bool is_per_holder = false;
 
   friend bool operator==(const SetValue&, const SetValue&) = default;
 };

@@ -20,13 +20,15 @@ inline constexpr uint32_t kFeatureRecovery = 4;
 inline constexpr uint32_t kFeatureCustody = 8;
 // The log may have RestoreValues::needs_quarantine.
 inline constexpr uint32_t kFeatureSalvage = 16;
+// The log may have SetValue::is_per_holder.
+inline constexpr uint32_t kFeatureSharedGrants = 32;
 
 inline constexpr uint32_t kFeaturesOfRelease091 =
     kFeatureFairClaims | kFeaturePortableGrants;
 inline constexpr uint32_t kFeaturesOfRelease0100 =
     kFeaturesOfRelease091 | kFeatureRecovery | kFeatureCustody;
 inline constexpr uint32_t kAllFeatures =
-    kFeaturesOfRelease0100 | kFeatureSalvage;
+    kFeaturesOfRelease0100 | kFeatureSalvage | kFeatureSharedGrants;
 
 // While this key has a value, no upgrade is finalized automatically. The hold
 // is a value because older releases store values, too.

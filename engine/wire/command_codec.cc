@@ -185,7 +185,7 @@ Offset<wire::SetValue> ToTable(Writer& writer, const SetValue& set) {
   return wire::CreateSetValue(
       writer.builder(), UnlessNone(set.session, ToWire(set.session)),
       set.sequence.value(), set.first_outstanding.value(), set.token.number(),
-      key, value, set.stays, set.number);
+      key, value, set.stays, set.number, set.is_per_holder);
 }
 
 SetValue FromTable(Reader& reader, const wire::SetValue& set) {
@@ -198,7 +198,8 @@ SetValue FromTable(Reader& reader, const wire::SetValue& set) {
       .value = SharedBytes(
           reader.Bytes(set.value(), limits::kValueBytesMax, "value")),
       .stays = set.stays(),
-      .number = set.number()};
+      .number = set.number(),
+      .is_per_holder = set.is_per_holder()};
 }
 
 Offset<wire::Withdraw> ToTable(Writer& writer, const Withdraw& withdraw) {

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
+#include "engine/types/features.h"
 #include "engine/types/limits.h"
 #include "sim/calm/episodes.h"
 #include "sim/calm/script.h"
@@ -252,6 +254,36 @@ void MoveByRenewing(Stage& stage) {
   stage.AwaitFree(key);
 }
 
+// A helper takes the lock again with `holding`, and numbers its own writes.
+void WriteBesideAHelper(Stage& stage) {
+  using enum LocalOperation;
+  const HostId host = stage.ListHosts().front();
+  const uint32_t features = stage.world().node(host)->client().features();
+  if ((features & kFeatureSharedGrants) == 0) return;
+  const std::string key = stage.Key();
+  const uint64_t secret = MakeSecret(stage);
+  ScriptedClient holder(stage, host, {secret});
+  ScriptedClient helper(stage, host, {secret + 1});
+  LocalRequest again = MakeAcquire(key);
+  const FencingToken outer = holder.Ask(again).answer.token;
+  again.lock.holding = {outer};
+  const FencingToken inner = helper.Ask(again).answer.token;
+  const auto write = [&](ScriptedClient& client, FencingToken token,
+                         uint64_t number) {
+    LocalRequest request = About(kSetValue, key, token);
+    request.value = absl::StrCat(number);
+    request.write_number = number;
+    client.Ask(request);
+    return holder.Ask(About(kGet, key, {})).answer.values ==
+           std::vector{request.value};
+  };
+  stage.Demand(write(helper, inner, 5) && write(holder, outer, 1),
+               "an acknowledged write is stored");
+  stage.Demand(!write(helper, inner, 5), "a repeated write has no effect");
+  helper.Ask(About(kRelease, key, inner));
+  holder.Ask(About(kRelease, key, outer));
+}
+
 void RenewInABatch(Stage& stage) {
   const std::string key = stage.Key();
   ScriptedClient holder(stage, stage.ListHosts().front(), {MakeSecret(stage)});
@@ -288,11 +320,15 @@ void RenewInABatch(Stage& stage) {
 }  // namespace
 
 std::vector<Episode> ListScriptEpisodes() {
-  return {
-      {"owner", NameALockByItsOwner},    {"strangers", KeepClientsApart},
-      {"agent's renewal", RenewForAJob}, {"silent job", FallSilent},
-      {"reconnection", ReconnectAJob},   {"revoked script", RevokeFromAScript},
-      {"move", MoveByRenewing},          {"batch", RenewInABatch}};
+  return {{"owner", NameALockByItsOwner},
+          {"strangers", KeepClientsApart},
+          {"agent's renewal", RenewForAJob},
+          {"silent job", FallSilent},
+          {"reconnection", ReconnectAJob},
+          {"revoked script", RevokeFromAScript},
+          {"move", MoveByRenewing},
+          {"helper's writes", WriteBesideAHelper},
+          {"batch", RenewInABatch}};
 }
 
 }  // namespace cachalot::sim

@@ -341,9 +341,18 @@ void LockModel::Do(const SetValue& command) {
                 command.sequence < write
           : writer >= command.token && command.number <= lock.last_number;
   if (is_overtaken) return;
-  lock.last_number = command.number;
-  lock.last_write = {command.number == 0 ? command.token : last_token_,
-                     command.sequence};
+  if (command.is_per_holder) {
+    auto& [last_token, number] = lock.holder_writes[claim.holder];
+    if (command.number <= (last_token >= command.token ? number : 0)) return;
+    last_token = last_token_;
+    number = command.number;
+    lock.last_number = 0;
+    lock.last_write = {};
+  } else {
+    lock.last_number = command.number;
+    lock.last_write = {command.number == 0 ? command.token : last_token_,
+                       command.sequence};
+  }
   lock.value = std::string(command.value.view());
   lock.stays = command.stays && !lock.value.empty();
   Record(LockEvent::Kind::kValueSet, {command.key, claim.demand}, claim,

@@ -167,6 +167,9 @@ class LockModel {
     bool stays = false;
     std::pair<FencingToken, Sequence> last_write;
     uint64_t last_number = 0;  // SetValue::number of that write
+    // With SetValue::is_per_holder: the last token at its write, and the
+    // number.
+    std::map<uint64_t, std::pair<FencingToken, uint64_t>> holder_writes;
     std::optional<ClusterTime> delayed_until;
     // The losses since the delay began; no node for a revoked grant.
     std::multiset<std::pair<NodeId, std::string>> losers;

@@ -184,6 +184,7 @@ mutants(
                 "promise_longer_than_is_remembered",
                 "revocation_waits_for_the_lease",
                 "validity_beyond_the_limit",
+                "writes_of_two_holders_compared",
             ],
             "//engine/requests:table_orders.cc": ["raise_confirmed_before_its_commit"],
             "//engine/wire:client_codec.cc": ["token_cut_on_the_wire"],

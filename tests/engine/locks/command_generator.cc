@@ -224,7 +224,8 @@ LockCommand CommandGenerator::MakeSetValue() {
                   .token = grant.token,
                   .value = SharedBytes(std::string(bytes, 'v')),
                   .stays = random_.Chance(1, 2),
-                  .number = random_.Chance(1, 2) ? random_.Below(6) : 0};
+                  .number = random_.Chance(1, 2) ? random_.Below(6) : 0,
+                  .is_per_holder = random_.Chance(1, 2)};
 }
 
 std::vector<FencingToken> CommandGenerator::AnyHoldingOf(const Client& client) {

@@ -279,6 +279,30 @@ TEST_F(PortableTest, WritesUnderNestedGrantsHaveOneOrder) {
   EXPECT_THAT(Values(), ElementsAre("second"));
 }
 
+TEST_F(PortableTest, EachHolderOfALockNumbersItsOwnWrites) {
+  Acquire nested = AsAttempt(Try(kAlice, 2, "a"), 2);
+  nested.portable.holder = kHolder + 1;
+  nested.holding = {token_};
+  Apply({nested});
+  const FencingToken helper = Token();
+  uint64_t sequence = 2;
+  const auto write = [&](FencingToken token, uint64_t number,
+                         const char* value) {
+    SetValue set = Write(kAlice, ++sequence, value);
+    set.token = token;
+    set.number = number;
+    set.is_per_holder = true;
+    Apply({set});
+    Reload();
+    return Values().at(0);
+  };
+  EXPECT_EQ(write(helper, 5, "page"), "page");
+  EXPECT_EQ(write(token_, 1, "done"), "done");
+  EXPECT_EQ(write(helper, 5, "page"), "done") << "a late retry";
+  EXPECT_EQ(write(helper, 6, "more"), "more");
+  EXPECT_EQ(write(token_, 1, "done"), "more") << "a late retry";
+}
+
 TEST_F(PortableTest, ARevocationEndsItWithTheLastPromise) {
   Revoke revoke = TakeAway(kBob, 1, "a", "why");
   revoke.ends_within = absl::Seconds(10);

@@ -157,8 +157,10 @@ TEST_F(RequestRouterTest, TheLogGetsNothingThatAnOlderReleaseWouldMisread) {
   core_.consensus.EnableFeatures(now(), kFeaturesOfRelease0100);
   router_.Propose(RestoreValues{.source = 1, .needs_quarantine = true});
   router_.Propose(RestoreValues{.source = 2});
+  router_.Propose(SetValue{.number = 1, .is_per_holder = true});
   EXPECT_EQ(FlushEntry(),
-            EncodeCommands({RestoreValues(), RestoreValues{.source = 2}}));
+            EncodeCommands({RestoreValues(), RestoreValues{.source = 2},
+                            SetValue{.number = 1}}));
 }
 
 TEST_F(RequestRouterTest, AKickedMemberMayOnlyGiveThingsBack) {

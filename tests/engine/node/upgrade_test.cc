@@ -55,7 +55,8 @@ TEST_F(UpgradeTest, TheWaitingPeriodOutlastsRestartsOfTheLeader) {
   cluster_.Run(kSoak / 2);
   for (int i = 0; i < 3; ++i) Install(cluster_.Leader());
   EXPECT_EQ(StateAfter(kSoak / 4), kPending);
-  EXPECT_THAT(cluster_.node(2).FindUpgrade().pending, ElementsAre("salvage"));
+  EXPECT_THAT(cluster_.node(2).FindUpgrade().pending,
+              ElementsAre("salvage", "shared-grants"));
   EXPECT_EQ(StateAfter(kSoak / 4), kFinal);
 }
 

@@ -134,9 +134,9 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                         .number = DrawOrdinal(),
                         .address = DrawAddress()};
     case 12:
-      return SetValue{session,    sequence,    first_outstanding,
-                      DrawKey(),  DrawToken(), DrawValue(),
-                      DrawBool(), DrawNumber()};
+      return SetValue{session,    sequence,     first_outstanding,
+                      DrawKey(),  DrawToken(),  DrawValue(),
+                      DrawBool(), DrawNumber(), DrawBool()};
     case 13:
       return RestoreValues{session,
                            DrawBits(),
