@@ -34,8 +34,9 @@ struct SendRequest {
 struct LeaseNotice {
   NotifyHolder change;  // `lease_end` is the end of its validity
   absl::Duration span;  // the longest promise so far
+  // For people: the reason, or why an agent has denied the last renewal.
+  std::string words;
   // With a reason:
-  std::string words;     // the reason, for people
   bool is_gone = false;  // the cluster may no longer have the grant
   // The agent may have gone after this, so the release should precede it.
   FastInstant stop_by = FastInstant::Never();

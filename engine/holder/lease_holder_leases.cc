@@ -160,6 +160,10 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
   if (outcome == Outcome::kOk || outcome == Outcome::kNotHeld) {
     stalled_since_ = FastInstant::Never();
   }
+  // Another agent may allow the renewal, so the application need not stop yet.
+  if (!lease.must_stop() && sent.purpose == Purpose::kUpkeep) {
+    lease.words = outcome == Outcome::kInvalid ? reply.answer.text : "";
+  }
   if (outcome == Outcome::kNotHeld) {
     // A lock that may not be renewed is held until its end all the same.
     return Stop(now, lease, reply,

@@ -105,6 +105,11 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
   switch (request.operation) {
     case kAcquire:
     case kRenew:
+    case kRelease:
+    case kKeep:
+    case kCheck:
+    case kAwaitLoss:
+    case kAwaitRevocation:
     case kSetValue: {
       std::vector<Need> needs = {{Right::kAcquire, {request.lock.key}}};
       for (const KeyDemand& other : request.lock.also) {
@@ -130,11 +135,6 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
       return {{Right::kRead, {"", true}}};
     case kRevoke:
       return {{Right::kForce, {request.lock.key}}};
-    case kRelease:
-    case kKeep:
-    case kCheck:
-    case kAwaitLoss:
-    case kAwaitRevocation:
     case kAwaitNotices:
     case kRenewMany:  // each of its locks is a request of its own
     case kWithdraw:

@@ -20,20 +20,10 @@ std::string LocalServer::FindDenial(const Caller& caller, const Address& from,
                               [&] { return WithReason("", status.message()); });
     return std::string(status.message());
   };
-  // A request for a lock that is not here tells whether it is held.
-  const auto is_elsewhere = [this](FencingToken token) {
-    return !token.IsNone() && custodian().FindGrant(token) == nullptr;
-  };
   for (LeaseRequest& lease : request.leases) {
-    if (lease.ttl != absl::ZeroDuration() || is_elsewhere(lease.token)) {
-      lease.denial = find_denial({Right::kAcquire, {lease.key}});
-    }
+    lease.denial = find_denial({Right::kAcquire, {lease.key}});
   }
-  std::vector<Need> needs = NeedsOf(request);
-  if (needs.empty() && request.is_portable && is_elsewhere(request.token)) {
-    needs = {{Right::kAcquire, {request.lock.key}}};
-  }
-  for (const Need& need : needs) {
+  for (const Need& need : NeedsOf(request)) {
     if (std::string denial = find_denial(need); !denial.empty()) return denial;
   }
   return "";

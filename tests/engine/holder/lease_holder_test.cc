@@ -485,6 +485,17 @@ TEST_F(LeaseHolderTest, ARevocationTellsWhyAndByWhenToStop) {
               told_.reason == LossReason::kLeft);
 }
 
+TEST_F(LeaseHolderTest, ALockThatBecomesSuspectNamesTheDenialOfItsRenewal) {
+  holder_ = LeaseHolder({.role = HolderRole::kJob});
+  Hold();
+  Pass(absl::Seconds(1));
+  Answer(Last(kRenewMany),
+         {.leases = {{.outcome = Outcome::kInvalid, .text = "no rule"}}});
+  EXPECT_TRUE(notices_.empty());
+  Pass(kLease * 2 / 3);
+  EXPECT_EQ(notices_.at(0).words, "no rule");
+}
+
 TEST_F(LeaseHolderTest, ALockThatAnotherClientReleasedEndsAtOnce) {
   Hold();
   Notify({.outcome = Outcome::kOk, .loss = LossReason::kLeft});

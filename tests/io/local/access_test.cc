@@ -149,6 +149,8 @@ TEST_F(RemoteTest, EachRequestNeedsItsRule) {
       {.operation = kAcquire, .lock = {.key = "jobs"}},
       {.operation = kAcquire, .lock = {.key = "a b"}},
       {.operation = kAcquire, .lock = {.key = "jobs/a", .also = {{"other"}}}},
+      {.operation = kRelease, .lock = {.key = "other"}},
+      {.operation = kCheck, .lock = {.key = "other"}},
       {.operation = kGet, .lock = {.key = "other"}},
       {.operation = kVerify, .lock = {.key = "other"}},
       {.operation = kListWaiters, .lock = {.key = "other"}},

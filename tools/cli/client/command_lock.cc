@@ -159,7 +159,7 @@ void CommandLock::OnNotice(const LeaseNotice& notice) {
     loss_ = why;
     if (why.text.empty()) loss_->text = "the agent closed the connection";
   } else if (change.belief == Belief::kSuspect &&
-             change.reason != LossReason::kNone) {
+             (change.reason != LossReason::kNone || !notice.words.empty())) {
     revocation_ = why;
   }
 }
