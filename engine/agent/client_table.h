@@ -33,6 +33,7 @@ struct ClientConnection {
   // Its acquires and watches, by LocalRequest::id.
   ChunkedMap<uint64_t, RequestId> waits;
   ChunkedMap<FencingToken, std::monostate> bound;
+  size_t named = 0;    // grants with this Custody::named_by
   size_t charged = 0;  // descriptors that count against its caller's share
 
   // The release of `bound` goes on after this token at `sweep_at`.

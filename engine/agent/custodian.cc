@@ -64,9 +64,14 @@ void Custodian::OnDied(const Now& now, ConnectionId id) {
   clients_.SweepAt(*client, now.slow);
 }
 
-bool Custodian::IsIdle(ConnectionId id) const {
+Custodian::Stake Custodian::FindStake(ConnectionId id) const {
   const ClientConnection& client = *clients_.Find(id);
-  return client.calls == 0 && client.bound.empty() && !board_.IsWatching(id);
+  if (client.calls > client.waits.size() || !client.bound.empty() ||
+      board_.IsWatching(id)) {
+    return Stake::kVital;
+  }
+  if (client.named > 0 && board_.IsListening(id)) return Stake::kRenewal;
+  return client.waits.empty() ? Stake::kNothing : Stake::kWait;
 }
 
 // Releases the grants of a client that has gone, as far as the lane has room:
@@ -287,12 +292,12 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
        .token = token,
        .terms = terms,
 
-       .named_by = call.connection,
        .lease_end = answer.lease_end,
        // A waiter's lease begins long after its request.
        .confirmed_at =
            std::max(call.asked_at,
                     answer.lease_end - BeliefSpan(terms.ttl, options_.lease))});
+  NameBy(custody, call.connection);
   const bool is_move = call.kind == Kind::kMove;
   if (custody.is_portable() && (is_move || terms.attempt != 0)) {
     grants_.AllowForOtherPromises(now, custody);
@@ -431,6 +436,13 @@ void Custodian::Bind(Custody& custody, ConnectionId id) {
   }
 }
 
+void Custodian::NameBy(Custody& custody, ConnectionId id) {
+  const ConnectionId before = std::exchange(custody.named_by, id);
+  if (before == id) return;
+  if (ClientConnection* const client = clients_.Find(id)) ++client->named;
+  if (ClientConnection* const client = clients_.Find(before)) --client->named;
+}
+
 void Custodian::KeepRenewed(const Now& now, Custody& custody) {
   if (custody.terms.renewer != Renewer::kMember) return;
   // A proxy may keep the connection open after the holder has gone (A3).
@@ -506,6 +518,8 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
                         const std::string& text, ConnectionId except) {
   Bind(*grants_.Find(token), ConnectionId());
   Custody custody = grants_.Take(token);
+  if (ClientConnection* const client = clients_.Find(custody.named_by))
+    --client->named;
   shares_[Resource::kLocks].Give(custody.terms.client.caller,
                                  custody.terms.keys);
   CountOwner(custody.owner, -1);

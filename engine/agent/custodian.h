@@ -118,8 +118,16 @@ class Custodian {
     return clients_.Find(id);
   }
   const CustodyTable& grants() const { return grants_; }
-  // Whether closing the connection would cost its client only a reconnection.
-  bool IsIdle(ConnectionId id) const;
+  // What a client risks if its connection is closed, from least to most. A full
+  // agent closes the connection with the least at stake, but never a kVital
+  // one.
+  enum class Stake : uint8_t {
+    kNothing,
+    kWait,     // its place in a queue
+    kRenewal,  // a lock that it renews there, unless it can connect again
+    kVital,    // a lock that is bound to the connection, or an answer
+  };
+  Stake FindStake(ConnectionId id) const;
   size_t grant_count() const { return grants_.size(); }
   std::vector<LimitUse> ListLimits() const { return shares_.List(); }
 
@@ -209,6 +217,7 @@ class Custodian {
                     bool tells_revocation);
   bool IsAttached(const Custody& custody) const;
   void Bind(Custody& custody, ConnectionId id);
+  void NameBy(Custody& custody, ConnectionId id);
   // After a sign of life of its holder.
   void KeepRenewed(const Now& now, Custody& custody);
   void RenewNow(const Now& now, const Custody& custody);

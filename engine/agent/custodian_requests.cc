@@ -206,7 +206,7 @@ bool Custodian::AnswerRetry(const Asking& asking, const AcquireLock& request) {
                       "the grant of this request was revoked");
     } else {
       grants_.Claim(*granted);
-      granted->named_by = asking.client.id;
+      NameBy(*granted, asking.client.id);
       Bind(*granted, terms.binding == Binding::kConnection ? asking.client.id
                                                            : ConnectionId());
       ReplyHeld(asking.now, asking.to,
@@ -386,7 +386,7 @@ void Custodian::Renew(const Asking& asking, const GrantTerms& terms,
     const bool binds = terms.binding == Binding::kConnection;
     const bool is_attached = IsAttached(custody);
     if (MayEnd(asking.claimant, custody, is_attached)) {
-      custody.named_by = asking.client.id;
+      NameBy(custody, asking.client.id);
       if (binds) {
         custody.terms.client.process = asking.client.identity.process;
         Bind(custody, asking.client.id);
@@ -413,7 +413,7 @@ void Custodian::Renew(const Asking& asking, const GrantTerms& terms,
 // A lock that cannot move stays with a holder that comes back in time.
 void Custodian::Adopt(const Asking& asking, Custody& custody) {
   custody.terms.client.process = asking.client.identity.process;
-  custody.named_by = asking.client.id;
+  NameBy(custody, asking.client.id);
   Bind(custody, asking.client.id);
 }
 

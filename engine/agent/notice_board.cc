@@ -103,6 +103,11 @@ bool NoticeBoard::IsWatching(ConnectionId connection) const {
   return first != watching_.end() && first->first == connection;
 }
 
+bool NoticeBoard::IsListening(ConnectionId connection) const {
+  const auto first = listening_.lower_bound({connection, Audience()});
+  return first != listening_.end() && first->first == connection;
+}
+
 void NoticeBoard::OnDisconnected(ConnectionId connection) {
   for (auto next = watching_.lower_bound({connection, FencingToken()});
        next != watching_.end() && next->first == connection;

@@ -48,6 +48,7 @@ class NoticeBoard {
   // revocation.
   std::vector<ReplyTo> TakeWatchers(FencingToken token, bool has_ended);
   bool IsWatching(ConnectionId connection) const;
+  bool IsListening(ConnectionId connection) const;
 
   void OnDisconnected(ConnectionId connection);
   void OnTime(FastInstant now, ReplyQueue& replies);

@@ -48,11 +48,10 @@ class LocalServer::Connection
   // Its client does not say who it is, so the process at the other end counts
   // as the holder of its locks.
   bool is_peer_the_holder() const { return !is_remote() && !knows_lifelines_; }
-  // Asks for nothing, holds nothing and watches no lock: it can be closed
-  // without harm.
-  bool IsIdle() const {
-    return own_calls_ == 0 && writer_.empty() &&
-           server_->custodian().IsIdle(id_);
+  Custodian::Stake FindStake() const {
+    return own_calls_ == 0 && writer_.empty()
+               ? server_->custodian().FindStake(id_)
+               : Custodian::Stake::kVital;
   }
   // Rises with what any connection says.
   uint64_t spoke_at() const { return spoke_at_; }

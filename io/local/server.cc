@@ -94,7 +94,7 @@ void LocalServer::OnReady(uint32_t) {
   if (!socket.is_open()) return;
   const size_t descriptors_max = connections_max_ + kSpareConnections;
   while (CountLocalDescriptors() >= descriptors_max) {
-    if (PushOutIdle(/*is_remote=*/false)) continue;
+    if (PushOut(/*is_remote=*/false)) continue;
     ++refused_;
     return denials_.Write(
         driver_.ReadClock().fast, LogEvent::kDescriptorsShort, Address(), [&] {
@@ -166,17 +166,23 @@ void LocalServer::RestoreFile() {
   });
 }
 
-// Programs that connect and say nothing cannot shut others out.
-bool LocalServer::PushOutIdle(bool is_remote) {
-  std::shared_ptr<Connection> longest;
+// Neither programs that say nothing nor waiters can shut a holder out.
+bool LocalServer::PushOut(bool is_remote) {
+  using Stake = Custodian::Stake;
+  std::shared_ptr<Connection> chosen;
+  std::pair<Stake, uint64_t> lowest = {Stake::kVital, 0};
   for (const auto& [id, connection] : connections_) {
-    if (!connection->IsIdle() || connection->is_remote() != is_remote) continue;
-    if (longest == nullptr || connection->spoke_at() < longest->spoke_at()) {
-      longest = connection;
-    }
+    if (connection->is_remote() != is_remote) continue;
+    const Stake stake = connection->FindStake();
+    // The latest waiter has the least to lose.
+    const std::pair rank = {
+        stake, stake == Stake::kWait ? ~id.value() : connection->spoke_at()};
+    if (rank >= lowest) continue;
+    lowest = rank;
+    chosen = connection;
   }
-  if (longest == nullptr) return false;
-  longest->Close();
+  if (chosen == nullptr) return false;
+  chosen->Close();
   return true;
 }
 
@@ -256,7 +262,8 @@ void LocalServer::OnDeath(ConnectionId id) {
 void LocalServer::Remove(Connection& connection, bool by_peer) {
   const ConnectionId id = connection.id();
   if (connection.is_remote()) --remote_count_;
-  if (by_peer && connection.is_peer_the_holder() && !custodian().IsIdle(id) &&
+  if (by_peer && connection.is_peer_the_holder() &&
+      custodian().FindStake(id) != Custodian::Stake::kNothing &&
       !death_watches_.contains(id)) {
     std::unique_ptr<DeathWatch> watch = DeathWatch::OfPeer(
         connection.fd(), connection.process(), service_->driver().loop(),

@@ -91,9 +91,9 @@ class LocalServer : private EventLoop::Handler,
   // Listens again if the socket's file was removed.
   void RestoreFile();
   bool IsWelcome(const Peer& peer) const;
-  // Closes the one of that kind that has been idle for longest; false if none
-  // is.
-  bool PushOutIdle(bool is_remote);
+  // Closes the connection of that kind with the least at stake; false if all
+  // are vital.
+  bool PushOut(bool is_remote);
   size_t CountLocalDescriptors() const {
     return connections_.size() - remote_count_ + death_watches_.size();
   }

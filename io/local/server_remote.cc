@@ -52,7 +52,7 @@ absl::Status LocalServer::ListenToOtherMachines() {
 }
 
 void LocalServer::Welcome(ProvedStream client) {
-  if (remote_count_ >= remote_max_ && !PushOutIdle(/*is_remote=*/true)) {
+  if (remote_count_ >= remote_max_ && !PushOut(/*is_remote=*/true)) {
     return remote_->NoteRefused(
         client.from,
         absl::StrCat(remote_max_,

@@ -65,8 +65,8 @@ LeaseReport ScriptedClient::ExpectNotice(Outcome outcome,
 }
 
 bool ScriptedClient::IsIdle() const {
-  return !stage_.has_failed() &&
-         stage_.clients().custodian(host_).IsIdle(connection_);
+  return !stage_.has_failed() && stage_.clients().custodian(host_).FindStake(
+                                     connection_) == Custodian::Stake::kNothing;
 }
 
 void ScriptedClient::Close() {

@@ -312,6 +312,21 @@ TEST_F(CustodianTest, AFullAgentTakesTheRequestsOfHolders) {
   EXPECT_TRUE(HasReleased());
 }
 
+TEST_F(CustodianTest, AHolderHasMoreAtStakeThanAWaiter) {
+  using enum Custodian::Stake;
+  Hold();
+  EXPECT_EQ(custodian_.FindStake(kOwn), kVital);
+  Listen(kOther);
+  EXPECT_EQ(custodian_.FindStake(kOther), kNothing);
+  Ask(kOther, "other");
+  EXPECT_EQ(custodian_.FindStake(kOther), kWait);
+  Name(kOther, kRenew, 7);
+  Complete();
+  EXPECT_EQ(custodian_.FindStake(kOther), kRenewal);
+  Name(kOwn, kRelease, 7);
+  EXPECT_EQ(custodian_.FindStake(kOther), kWait);
+}
+
 TEST_F(CustodianTest, ARenewalDoesNotWaitForTheCleanUpOfAnotherClient) {
   Start({.upkeep_open = 32});
   for (int i = 0; i < 200; ++i) {
