@@ -8,6 +8,13 @@
 
 namespace cachalot {
 
+namespace {
+
+constexpr size_t kReadBytesOpen = size_t{1} << 20;
+constexpr size_t kBytesPerItem = 160;  // on the wire, roughly
+
+}  // namespace
+
 Resource ResourceOfCall(const NodeCall& call) {
   using enum NodeCall::Kind;
   const NodeCall::Kind kind = call.kind;
@@ -43,13 +50,33 @@ RequestId CallTable::Add(NodeCall&& added, Request&& body) {
   return request;
 }
 
-NodeCall CallTable::Take(RequestId request) {
+// The answers to reads share a connection with those to renewals, and their
+// size is not known in advance. So the window starts small, doubles with each
+// round trip, and admits about a megabyte of answers like the last one.
+void CallTable::AdaptReadWindow(const Answer& answer) {
+  size_t bytes =
+      1 + kBytesPerItem * (answer.waiters.size() + answer.members.size() +
+                           answer.news.events.size());
+  for (const LockInfo& lock : answer.locks)
+    bytes += kBytesPerItem + lock.key.size() + lock.owner.size();
+  for (const std::string& value : answer.values) bytes += value.size();
+  const bool is_in_use = read_lane_.open_count() > 0 || read_lane_.has_queue();
+  const size_t window =
+      is_in_use ? std::min(read_lane_.open_max() + 1, kReadBytesOpen / bytes)
+                : 0;
+  read_lane_.set_open_max(
+      std::min(std::max(window, kReadsOpenMin), reads_open_max_));
+}
+
+NodeCall CallTable::Take(RequestId request, const Answer& answer) {
   const auto found = FindOldestFirst(calls_, request);
   CHECK(found != calls_.end()) << "request " << request << " is not open";
   NodeCall call = std::move(found->second);
   calls_.erase(found);
   Lane* const lane = LaneOf(call);
   if (lane != nullptr && !call.is_queued) lane->Close(call.terms.client.caller);
+  if (lane == &read_lane_ && answer.outcome == Outcome::kOk)
+    AdaptReadWindow(answer);
   if (call.kind != NodeCall::Kind::kAcquire) return call;
   detached_.erase({call.withdraw_at, request});
   if (call.terms.attempt != 0) {

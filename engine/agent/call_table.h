@@ -1,6 +1,7 @@
 #ifndef ENGINE_AGENT_CALL_TABLE_H_
 #define ENGINE_AGENT_CALL_TABLE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -83,11 +84,12 @@ class CallTable {
   CallTable(const AgentLimits& limits, absl::Duration queue_timeout)
       : queue_timeout_(queue_timeout),
         upkeep_lane_(limits.upkeep_open),
-        read_lane_(limits.reads_open) {}
+        reads_open_max_(limits.reads_open),
+        read_lane_(std::min(kReadsOpenMin, limits.reads_open)) {}
 
   RequestId Add(NodeCall&& call, Request&& body);
   // REQUIRES: there is one, for these four.
-  NodeCall Take(RequestId request);
+  NodeCall Take(RequestId request, const Answer& answer);
   NodeCall& at(RequestId request) { return calls_.at(request); }
   void Withdraw(RequestId request);
   // Nobody awaits this acquire any more, so it is withdrawn at `until`.
@@ -116,6 +118,9 @@ class CallTable {
   }
 
  private:
+  static constexpr size_t kReadsOpenMin = 16;
+
+  void AdaptReadWindow(const Answer& answer);
   // Null for a wait.
   Lane* LaneOf(const NodeCall& call);
 
@@ -123,6 +128,7 @@ class CallTable {
   uint64_t added_ = 0;
   RecyclingMap<RequestId, NodeCall> calls_;
   Lane upkeep_lane_;
+  size_t reads_open_max_;
   Lane read_lane_;
   // When each call that was queued is late. Some have left their lanes.
   std::deque<std::pair<FastInstant, RequestId>> queue_ends_;

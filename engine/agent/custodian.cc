@@ -214,7 +214,7 @@ void Custodian::KeepUnclaimed(const Now& now, const Call& call,
 }
 
 void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
-  Call call = calls_.Take(request);
+  Call call = calls_.Take(request, answer);
   End(call);
   ClientConnection* const client = clients_.Find(call.connection);
   if (client != nullptr && call.is_wait()) client->waits.Erase(call.to.id);

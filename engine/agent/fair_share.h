@@ -41,6 +41,7 @@ class FairShare {
   }
   size_t used() const { return used_; }
   size_t capacity() const { return capacity_; }
+  void set_capacity(size_t capacity) { capacity_ = capacity; }
 
  private:
   static constexpr size_t kReservedPart = 8;

@@ -34,6 +34,9 @@ class Lane {
   // Opens the request whose turn it is, if there is room for it.
   std::optional<RequestSubmitted> OpenNext();
 
+  size_t open_count() const { return open_.used(); }
+  size_t open_max() const { return open_.capacity(); }
+  void set_open_max(size_t open_max) { open_.set_capacity(open_max); }
   bool has_queue() const { return !queues_.empty(); }
   // The caller of the last request that OpenNext() has returned.
   uint64_t last_served() const { return last_served_; }

@@ -340,6 +340,26 @@ TEST_F(CustodianTest, ARenewalDoesNotWaitForTheCleanUpOfAnotherClient) {
   EXPECT_TRUE(std::holds_alternative<RenewRequest>(submitted().back().body));
 }
 
+TEST_F(CustodianTest, ManySmallReadsAreOpenAtATimeButFewLargeOnes) {
+  for (int i = 0; i < 2000; ++i) Name(kOwn, kGet, 7);
+  const auto answer_all = [&](size_t holders) {
+    for (const RequestSubmitted& read : std::exchange(submitted(), {})) {
+      custodian_.OnAnswer(
+          now_, read.request,
+          {.outcome = Outcome::kOk, .locks = std::vector<LockInfo>(holders)});
+    }
+    Pass();
+    return submitted().size();
+  };
+  EXPECT_LE(submitted().size(), 16);
+  for (int round = 0; round < 4; ++round) answer_all(1);
+  EXPECT_GT(answer_all(1), 256);
+  EXPECT_LE(answer_all(1000), 16);
+  const size_t open = submitted().size();
+  Name(kOther, kGet, 8);
+  EXPECT_EQ(submitted().size(), open + 1) << "another client need not wait";
+}
+
 TEST_F(CustodianTest, EveryLockThatAClientCanHoldMayHaveARenewalPending) {
   Hold();
   replies_.clear();
