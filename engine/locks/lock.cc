@@ -335,6 +335,15 @@ void Locks::Move(LockSlot slot, FencingToken token, SessionSlot session,
   }
 }
 
+void Locks::Pass(LockSlot slot, FencingToken token, uint64_t holder) {
+  KeepFrozen(slot);
+  Claim& claim = locks_[slot].holders.Find(token)->claim;
+  if (claim.holder == holder) return;
+  RemoveAttempt(slot, claim);
+  claim.holder = holder;
+  claim.attempt = 0;
+}
+
 Locks::Attempt Locks::FindAttempt(LockSlot slot,
                                   const Portable& portable) const {
   const auto found =

@@ -191,6 +191,8 @@ class Locks {
   // REQUIRES: no lock was added since `slot` was found.
   bool WasRemoved(LockSlot slot) const { return locks_[slot].key.empty(); }
 
+  // No retry or cancellation of a former holder finds the grant any more.
+  void Pass(LockSlot slot, FencingToken token, uint64_t holder);
   void SetValue(LockSlot slot, LockValue value);
   // Forgets the writes that precede all of its grants.
   void NoteWrite(LockSlot slot, const HolderWrite& write);

@@ -9,6 +9,16 @@
 
 namespace cachalot {
 
+namespace {
+
+// The retry of a pass finds the grant with its new holder.
+bool IsHolder(const Claim& claim, const Portable& asking) {
+  return claim.is_portable() && (claim.holder == asking.holder ||
+                                 claim.holder == asking.former_holder);
+}
+
+}  // namespace
+
 bool LockTable::TakeOver(SessionSlot session, const Acquire& command,
                          Turn& turn) {
   const std::optional<LockSlot> lock = locks_.Find(command.key);
@@ -37,7 +47,7 @@ bool LockTable::TakeOver(SessionSlot session, const Acquire& command,
   if (earlier.token.IsNone()) return false;
   const Holder* const holder =
       lock.has_value() ? locks_[*lock].holders.Find(earlier.token) : nullptr;
-  if (holder != nullptr && holder->claim.holder == command.portable.holder &&
+  if (holder != nullptr && IsHolder(holder->claim, command.portable) &&
       holder->claim.part == 0 && holder->revoke_reason.empty()) {
     MoveGrant(*lock, earlier.token, session, command, turn);
   } else {
@@ -58,6 +68,7 @@ void LockTable::MoveGrant(LockSlot lock, FencingToken token,
                             Decided{.outcome = Outcome::kUnavailable});
   for (const Place& place : places) {
     locks_.Move(place.lock, token, session, command.sequence, turn.index);
+    locks_.Pass(place.lock, token, command.portable.holder);
     locks_.Extend(place.lock, token, turn.time + command.ttl);
   }
   sessions_.held(from).Erase(token);

@@ -123,39 +123,42 @@ bool HasUnboundedPromises(const NodeCore& core) {
 void AdaptToFeatures(const NodeCore& core, LockCommand& command) {
   const Configuration& configuration = core.consensus.configuration();
   const bool has_custody = (configuration.features & kFeatureCustody) != 0;
-  std::visit(
-      Overloaded{
-          [&](Acquire& acquire) {
-            acquire.is_fair =
-                (configuration.features & kFeatureFairClaims) != 0;
-            if (!acquire.is_fair) acquire.client = SharedBytes();
-            acquire.keeps_place = has_custody && acquire.portable.attempt != 0;
-          },
-          [&](Release& release) {
-            release.needs_custody &= has_custody;
-            if (!has_custody) release.attempt = 0;
-          },
-          [&](SetValue& set) {
-            if (!has_custody) set.number = 0;
-            set.is_per_holder = set.number != 0 && (configuration.features &
-                                                    kFeatureSharedGrants) != 0;
-          },
-          [&](Withdraw& withdraw) {
-            if (!has_custody) withdraw.former_session = 0;
-          },
-          [&](RestoreValues& restore) {
-            if (restore.needs_quarantine &&
-                (configuration.features & kFeatureSalvage) == 0)
-              restore = {};
-          },
-          [&](Revoke& revoke) {
-            revoke.ends_within = has_custody && !HasUnboundedPromises(core)
-                                     ? std::min(configuration.session_ttl_max,
-                                                limits::ValidityMax())
-                                     : absl::ZeroDuration();
-          },
-          [](auto&) {}},
-      command);
+  const bool shares_grants =
+      (configuration.features & kFeatureSharedGrants) != 0;
+  std::visit(Overloaded{[&](Acquire& acquire) {
+                          acquire.is_fair = (configuration.features &
+                                             kFeatureFairClaims) != 0;
+                          if (!acquire.is_fair) acquire.client = SharedBytes();
+                          acquire.keeps_place =
+                              has_custody && acquire.portable.attempt != 0;
+                          if (!shares_grants)
+                            acquire.portable.former_holder = 0;
+                        },
+                        [&](Release& release) {
+                          release.needs_custody &= has_custody;
+                          if (!has_custody) release.attempt = 0;
+                        },
+                        [&](SetValue& set) {
+                          if (!has_custody) set.number = 0;
+                          set.is_per_holder = set.number != 0 && shares_grants;
+                        },
+                        [&](Withdraw& withdraw) {
+                          if (!has_custody) withdraw.former_session = 0;
+                        },
+                        [&](RestoreValues& restore) {
+                          if (restore.needs_quarantine &&
+                              (configuration.features & kFeatureSalvage) == 0)
+                            restore = {};
+                        },
+                        [&](Revoke& revoke) {
+                          revoke.ends_within =
+                              has_custody && !HasUnboundedPromises(core)
+                                  ? std::min(configuration.session_ttl_max,
+                                             limits::ValidityMax())
+                                  : absl::ZeroDuration();
+                        },
+                        [](auto&) {}},
+             command);
 }
 
 bool NeedsRecoveryFeature(const LockCommand& command) {

@@ -20,7 +20,7 @@ inline constexpr uint32_t kFeatureRecovery = 4;
 inline constexpr uint32_t kFeatureCustody = 8;
 // The log may have RestoreValues::needs_quarantine.
 inline constexpr uint32_t kFeatureSalvage = 16;
-// The log may have SetValue::is_per_holder.
+// The log may have SetValue::is_per_holder and Portable::former_holder.
 inline constexpr uint32_t kFeatureSharedGrants = 32;
 
 inline constexpr uint32_t kFeaturesOfRelease091 =

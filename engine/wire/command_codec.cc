@@ -99,7 +99,8 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
       acquire.delay_ms, acquire.is_cached, acquire.is_fair, client,
       acquire.portable.holder, acquire.portable.attempt,
       acquire.portable.resumes.number(),
-      absl::ToInt64Nanoseconds(acquire.promise), acquire.keeps_place);
+      absl::ToInt64Nanoseconds(acquire.promise), acquire.keeps_place,
+      acquire.portable.former_holder);
 }
 
 [[gnu::flatten]] Acquire FromTable(Reader& reader,
@@ -128,7 +129,8 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
                                   "client"),
       .portable = {.holder = acquire.holder(),
                    .attempt = acquire.attempt(),
-                   .resumes = reader.Token(acquire.resumes())},
+                   .resumes = reader.Token(acquire.resumes()),
+                   .former_holder = acquire.former_holder()},
       .promise = reader.UpToTtlMax(acquire.promise_ns(), "promise"),
       .keeps_place = acquire.keeps_place()};
 }

@@ -215,7 +215,10 @@ Complaint GrantOrder::ObserveMove(const RequestKey& request,
   const bool is_named = now.resumes.IsNone()
                             ? now.attempt != 0 && now.attempt == first.attempt
                             : now.resumes == asked.grant;
-  if (now.holder != first.holder || !is_named || asked.key != grant.asked.key) {
+  const bool is_passed =
+      now.holder != first.holder && now.former_holder == first.holder;
+  if ((now.holder != first.holder && !is_passed) || !is_named ||
+      asked.key != grant.asked.key) {
     return Say(asked.key, " (token ", asked.grant, ") moved to ", request.first,
                " #", request.second, ", which had no right to it");
   }
@@ -223,6 +226,7 @@ Complaint GrantOrder::ObserveMove(const RequestKey& request,
     return Say(asked.key, " (token ", asked.grant, ") moved though revoked");
   }
   grant.has_moved = true;
+  if (is_passed) grant.asked.portable = {.holder = now.holder};
   for (const auto& [key, demand] : grant.asked.demands) {
     Lock& lock = locks_[key];
     lock.holders.at(asked.grant).request = request;

@@ -25,7 +25,9 @@ bool LockModel::CanResume(absl::string_view key,
   const auto grant = lock->second.holders.find(portable.resumes);
   if (grant == lock->second.holders.end()) return false;
   const Claim& claim = grant->second.claim;
-  return portable.is_set() && claim.holder == portable.holder &&
+  const bool is_passed =
+      claim.holder != 0 && claim.holder == portable.former_holder;
+  return portable.is_set() && (claim.holder == portable.holder || is_passed) &&
          claim.keys.front().key == key && grant->second.revoke_reason.empty();
 }
 
@@ -146,6 +148,10 @@ void LockModel::Move(const Acquire& command, FencingToken token) {
     holder.claim.session = id;
     holder.claim.acquire = command.sequence;
     holder.claim.has_moved = true;
+    if (before.holder != command.portable.holder) {
+      holder.claim.holder = command.portable.holder;
+      holder.claim.attempt = 0;
+    }
     holder.granted_at = index_;
     holder.deadline = std::max(holder.deadline, time_ + command.ttl);
     if (!stays && lock.last_write.first == token && lock.last_number == 0) {

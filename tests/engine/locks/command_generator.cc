@@ -193,6 +193,10 @@ LockCommand CommandGenerator::MakeMove() {
     acquire.portable = {
         .holder = random_.Chance(1, 8) ? 3 : grant.portable.holder,
         .resumes = grant.token};
+    if (random_.Chance(1, 4)) {
+      acquire.portable.former_holder =
+          std::exchange(acquire.portable.holder, 1 + random_.Below(3));
+    }
     return acquire;
   }
   for (auto asked = history_.rbegin(); asked != history_.rend(); ++asked) {

@@ -279,6 +279,20 @@ TEST_F(PortableTest, WritesUnderNestedGrantsHaveOneOrder) {
   EXPECT_THAT(Values(), ElementsAre("second"));
 }
 
+TEST_F(PortableTest, PassesToAnotherHolderOnce) {
+  const auto pass = [&](SessionId session, uint64_t sequence, uint64_t to) {
+    Acquire acquire = Resume(session, sequence, token_, to);
+    acquire.portable.former_holder = kHolder;
+    return Apply({acquire}).at(0).outcome;
+  };
+  EXPECT_EQ(pass(kBob, 1, 8), Outcome::kOk);
+  ASSERT_NO_FATAL_FAILURE(Reload());
+  EXPECT_EQ(pass(kAlice, 2, 9), Outcome::kNotHeld);
+  EXPECT_EQ(pass(kAlice, 3, 8), Outcome::kOk) << "a retry";
+  Apply({ByHolder(Free(kAlice, 4, "a", token_))});
+  EXPECT_EQ(Find("a").token, token_);
+}
+
 TEST_F(PortableTest, EachHolderOfALockNumbersItsOwnWrites) {
   Acquire nested = AsAttempt(Try(kAlice, 2, "a"), 2);
   nested.portable.holder = kHolder + 1;

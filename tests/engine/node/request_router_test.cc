@@ -158,9 +158,11 @@ TEST_F(RequestRouterTest, TheLogGetsNothingThatAnOlderReleaseWouldMisread) {
   router_.Propose(RestoreValues{.source = 1, .needs_quarantine = true});
   router_.Propose(RestoreValues{.source = 2});
   router_.Propose(SetValue{.number = 1, .is_per_holder = true});
+  router_.Propose(Acquire{.key = "k", .portable = {.former_holder = 1}});
   EXPECT_EQ(FlushEntry(),
             EncodeCommands({RestoreValues(), RestoreValues{.source = 2},
-                            SetValue{.number = 1}}));
+                            SetValue{.number = 1},
+                            Acquire{.key = "k", .is_fair = true}}));
 }
 
 TEST_F(RequestRouterTest, AKickedMemberMayOnlyGiveThingsBack) {

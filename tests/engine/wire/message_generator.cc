@@ -75,9 +75,9 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
           .is_cached = DrawBool(),
           .is_fair = DrawBool(),
           .client = SharedBytes(DrawBytes(0, limits::kClientBytesMax)),
-          .portable = DrawBool()
-                          ? Portable{DrawNumber(), DrawNumber(), DrawToken()}
-                          : Portable(),
+          .portable = DrawBool() ? Portable{DrawNumber(), DrawNumber(),
+                                            DrawToken(), DrawNumber()}
+                                 : Portable(),
           .promise = DrawPromise(),
           .keeps_place = DrawBool()};
     case 4:
