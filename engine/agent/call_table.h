@@ -47,7 +47,8 @@ struct NodeCall {
   std::string key;
   std::string owner;
   FencingToken token;
-  FastInstant asked_at;  // precedes its entry in the log
+  uint64_t former_holder = 0;  // of a PassLock
+  FastInstant asked_at;        // precedes its entry in the log
   // Of an acquire whose client has gone: when it is given up.
   FastInstant withdraw_at = FastInstant::Never();
   bool is_withdrawn = false;

@@ -150,7 +150,15 @@ bool IsClientRequest(const LocalRequest& request) {
   }
 }
 
-ClientRequest ToClientRequest(LocalRequest&& request, uint64_t holder) {
+ClientRequest ToClientRequest(LocalRequest&& request, uint64_t holder,
+                              uint64_t new_holder) {
+  if (request.operation == LocalOperation::kRenew && request.new_secret != 0) {
+    PassLock pass = {std::move(request.lock.key), request.token,
+                     TermsOf(request)};
+    pass.terms.secret = request.new_secret;
+    pass.terms.holder = new_holder;
+    return {request.id, request.secret, holder, std::move(pass)};
+  }
   return {request.id, request.secret, holder, WhatOf(request)};
 }
 

@@ -61,6 +61,13 @@ struct GrantRequest {
   std::variant<Renew, Check, Release, Write, Unbind, AwaitLoss> what;
 };
 
+// Moves a portable grant here, and makes it another holder's.
+struct PassLock {
+  std::string key;
+  FencingToken token;
+  GrantTerms terms;  // with the new secret and holder
+};
+
 // A Renew of each lease, or a Check of those without a ttl.
 struct RenewBatch {
   std::vector<LeaseRequest> leases;
@@ -92,7 +99,7 @@ struct ClientRequest {
   uint64_t secret = 0;  // LocalRequest::secret
   // Portable::holder. Zero unless the client can move its locks.
   uint64_t holder = 0;
-  std::variant<AcquireLock, CancelAcquire, GrantRequest, RenewBatch,
+  std::variant<AcquireLock, CancelAcquire, GrantRequest, PassLock, RenewBatch,
                AwaitNotices, WithdrawWait, WatchRequest, VerifyToken,
                ClusterRequest>
       what;
@@ -110,8 +117,9 @@ inline bool IsPortable(const LocalRequest& request) {
   return request.is_portable || request.operation == LocalOperation::kRenewMany;
 }
 // REQUIRES: IsClientRequest(request), and `holder` is not zero exactly if
-// IsPortable(request).
-ClientRequest ToClientRequest(LocalRequest&& request, uint64_t holder);
+// IsPortable(request). `new_holder` is that of LocalRequest::new_secret.
+ClientRequest ToClientRequest(LocalRequest&& request, uint64_t holder,
+                              uint64_t new_holder = 0);
 
 }  // namespace cachalot
 

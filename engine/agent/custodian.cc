@@ -152,13 +152,14 @@ void Custodian::Move(const Now& now, Call&& call) {
     return Begin(std::move(call), std::move(body));
   }
   call.kind = Kind::kMove;
-  AcquireRequest body = {
-      .key = call.key,
-      .ttl = call.terms.ttl,
-      .owner = call.owner,
-      .releases_itself = true,
-      .portable = {.holder = call.terms.holder, .resumes = call.token},
-      .is_lent = true};
+  AcquireRequest body = {.key = call.key,
+                         .ttl = call.terms.ttl,
+                         .owner = call.owner,
+                         .releases_itself = true,
+                         .portable = {.holder = call.terms.holder,
+                                      .resumes = call.token,
+                                      .former_holder = call.former_holder},
+                         .is_lent = true};
   Begin(std::move(call), std::move(body));
 }
 

@@ -165,6 +165,7 @@ class Custodian {
   void Serve(const Asking& asking, AcquireLock&& request);
   void Serve(const Asking& asking, CancelAcquire&& request);
   void Serve(const Asking& asking, GrantRequest&& request);
+  void Serve(const Asking& asking, PassLock&& request);
   void Serve(const Asking& asking, RenewBatch&& request);
   void Serve(const Asking& asking, const AwaitNotices& request);
   void Serve(const Asking& asking, const WithdrawWait& request);

@@ -297,6 +297,31 @@ void Custodian::Serve(const Asking& asking, RenewBatch&& request) {
   }
 }
 
+// Only the lock table can tell which of several passes is the first.
+void Custodian::Serve(const Asking& asking, PassLock&& request) {
+  if (!features_.has_value()) {
+    return replies_.Refuse(asking.to, Outcome::kUnavailable,
+                           "this agent has no session yet");
+  }
+  if ((*features_ & kFeatureSharedGrants) == 0) {
+    return replies_.Refuse(asking.to, Outcome::kInvalid,
+                           "a lock can get a new secret only after the upgrade "
+                           "to 0.11.0 is finalized");
+  }
+  if (!Admit(asking, Resource::kUpkeep)) return;
+  Call call = CallOf(asking, Kind::kMove);
+  call.terms = request.terms;
+  call.terms.client = asking.client.identity;
+  call.former_holder = asking.claimant.holder;
+  call.key = std::move(request.key);
+  call.token = request.token;
+  if (const Custody* const here = FindFor(asking, request.token)) {
+    call.owner = here->owner;
+    call.terms.keys = here->terms.keys;
+  }
+  Move(asking.now, std::move(call));
+}
+
 void Custodian::Serve(const Asking& asking, GrantRequest&& request) {
   if (request.token.IsNone()) {
     if (std::optional<Answer> refusal =

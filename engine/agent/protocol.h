@@ -156,6 +156,9 @@ struct LocalRequest {
   // With a `secret`: Greeting::caller of the agent that the program used first,
   // if that differs at this one.
   std::string first_caller;
+  // A portable kRenew: if not zero, the lock passes from `secret` to this one,
+  // in one operation of the cluster. For HTTP.
+  uint64_t new_secret = 0;
 };
 
 // What a client needs to choose an agent.

@@ -204,9 +204,13 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
   if (!denial.empty()) return refuse(std::move(denial), true);
   if (IsClientRequest(request)) {
     const uint64_t holder = IsPortable(request) ? HolderOf(request) : 0;
+    const uint64_t new_holder =
+        request.new_secret == 0
+            ? 0
+            : Caller::HolderId(NameOf(request), request.new_secret);
     return server_->custodian().OnRequest(
         server_->driver_.now(), id_,
-        ToClientRequest(std::move(request), holder));
+        ToClientRequest(std::move(request), holder, new_holder));
   }
   if (request.is_greeting) {
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
@@ -218,16 +222,17 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
   ++own_calls_;
 }
 
+// The secret is the proof that the caller had the other name.
+std::string LocalServer::Connection::NameOf(const LocalRequest& request) const {
+  const bool is_renamed = request.secret != 0 && !request.first_caller.empty();
+  return is_renamed ? request.first_caller : caller_.name();
+}
+
 uint64_t LocalServer::Connection::HolderOf(const LocalRequest& request) {
   if (holder_.id == 0 || holder_.secret != request.secret ||
       holder_.first_caller != request.first_caller) {
-    // The secret is the proof that the caller had the other name.
-    const bool is_renamed =
-        request.secret != 0 && !request.first_caller.empty();
-    holder_ = {
-        request.secret, request.first_caller,
-        Caller::HolderId(is_renamed ? request.first_caller : caller_.name(),
-                         request.secret)};
+    holder_ = {request.secret, request.first_caller,
+               Caller::HolderId(NameOf(request), request.secret)};
   }
   return holder_.id;
 }

@@ -92,6 +92,7 @@ class LocalServer::Connection
   void Carry(LocalRequest&& request);
   // What the Custodian does not serve.
   void Administer(LocalRequest&& request);
+  std::string NameOf(const LocalRequest& request) const;
   uint64_t HolderOf(const LocalRequest& request);
   void Reply(LocalReply&& reply);
   // An answer to the request `id`, to be passed on.

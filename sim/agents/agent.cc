@@ -136,7 +136,9 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   }
   // The real driver takes a digest of the caller's name and the secret.
   const uint64_t holder = IsPortable(request) ? ~request.secret : 0;
-  custodian_.OnRequest(now, id, ToClientRequest(std::move(request), holder));
+  const uint64_t new_holder = ~request.new_secret;
+  custodian_.OnRequest(now, id,
+                       ToClientRequest(std::move(request), holder, new_holder));
 }
 
 Greeting Agent::Greet(const World& world) const {

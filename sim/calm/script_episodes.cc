@@ -254,12 +254,16 @@ void MoveByRenewing(Stage& stage) {
   stage.AwaitFree(key);
 }
 
+bool SharesGrants(Stage& stage, HostId host) {
+  return (stage.world().node(host)->client().features() &
+          kFeatureSharedGrants) != 0;
+}
+
 // A helper takes the lock again with `holding`, and numbers its own writes.
 void WriteBesideAHelper(Stage& stage) {
   using enum LocalOperation;
   const HostId host = stage.ListHosts().front();
-  const uint32_t features = stage.world().node(host)->client().features();
-  if ((features & kFeatureSharedGrants) == 0) return;
+  if (!SharesGrants(stage, host)) return;
   const std::string key = stage.Key();
   const uint64_t secret = MakeSecret(stage);
   ScriptedClient holder(stage, host, {secret});
@@ -282,6 +286,34 @@ void WriteBesideAHelper(Stage& stage) {
   stage.Demand(!write(helper, inner, 5), "a repeated write has no effect");
   helper.Ask(About(kRelease, key, inner));
   holder.Ask(About(kRelease, key, outer));
+}
+
+// Two processes at two agents use one ticket of a shared lock.
+void PassALock(Stage& stage) {
+  using enum LocalOperation;
+  const std::vector<HostId> hosts = stage.ListHosts();
+  if (!SharesGrants(stage, hosts.front()) || !SharesGrants(stage, hosts.back()))
+    return;
+  const std::string key = stage.Key();
+  const uint64_t secret = MakeSecret(stage);
+  ScriptedClient sender(stage, hosts.front(), {secret});
+  LocalRequest request = MakeAcquire(key);
+  request.lock.demand = {.mode = LockMode::kShared};
+  const FencingToken token = sender.Ask(request).answer.token;
+  request = About(kRenew, key, token);
+  request.new_secret = secret + 1;
+  sender.Ask(request);
+  sender.Ask(request);  // a retry
+  sender.Ask(About(kRelease, key, token), Outcome::kNotHeld);
+
+  ScriptedClient first(stage, hosts.back(), {secret + 1, 1});
+  ScriptedClient second(stage, hosts.front(), {secret + 1});
+  request.new_secret = secret + 2;
+  first.Ask(request);
+  request.new_secret = secret + 3;
+  second.Ask(request, Outcome::kNotHeld);
+  ScriptedClient(stage, hosts.front(), {secret + 2})
+      .Ask(About(kRelease, key, token));
 }
 
 void RenewInABatch(Stage& stage) {
@@ -328,6 +360,7 @@ std::vector<Episode> ListScriptEpisodes() {
           {"revoked script", RevokeFromAScript},
           {"move", MoveByRenewing},
           {"helper's writes", WriteBesideAHelper},
+          {"ticket", PassALock},
           {"batch", RenewInABatch}};
 }
 

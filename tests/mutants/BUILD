@@ -155,7 +155,10 @@ mutants(
                 "values_not_in_the_snapshot",
                 "waiters_not_in_the_snapshot",
             ],
-            "//engine/locks:lock_table_portable.cc": ["grant_moved_by_any_holder"],
+            "//engine/locks:lock_table_portable.cc": [
+                "grant_moved_by_any_holder",
+                "passed_lock_keeps_its_holder",
+            ],
             "//engine/locks:sessions.cc": [
                 "grace_shortens_the_session",
                 "keep_alive_renews_whatever_its_number",

@@ -668,6 +668,9 @@ components:
           description: The lease from now, from 100ms to 24h; never shortens it. The default is the grant's ttl.
           allOf: [{$ref: "#/components/schemas/Duration"}]
         release_on_disconnect: {$ref: "#/components/schemas/ReleaseOnDisconnect"}
+        new_secret:
+          description: Replaces the lock's `secret`, in one operation of the cluster. Refused with 400 until the upgrade to 0.11.0 is finalized.
+          allOf: [{$ref: "#/components/schemas/Secret"}]
     CheckRequest:
       type: object
       additionalProperties: false

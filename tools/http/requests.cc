@@ -43,21 +43,25 @@ void ReadKeyAndToken(FieldReader& fields, LocalRequest& request) {
   }
 }
 
+// Zero if there is none.
+uint64_t ReadSecret(FieldReader& fields, const char* name) {
+  const std::optional<std::string> secret = fields.String(name, kWordBytesMax);
+  if (!secret.has_value()) return 0;
+  if (secret->size() < kSecretBytesMin) {
+    fields.Fail(name, absl::StrCat("is too short; send at least ",
+                                   kSecretBytesMin, " random characters"));
+  }
+  return Checksum(*secret) | 1;
+}
+
 // Who the caller is, for locks that any agent may have granted.
 void ReadHolder(FieldReader& fields, LocalRequest& request) {
   request.is_portable = true;
-  const std::optional<std::string> secret =
-      fields.String("secret", kWordBytesMax);
+  request.secret = ReadSecret(fields, "secret");
   request.first_caller =
       fields.String("first_caller", kWordBytesMax).value_or("");
-  if (!secret.has_value()) return;
-  if (secret->size() < kSecretBytesMin) {
-    fields.Fail("secret", absl::StrCat("is too short; send at least ",
-                                       kSecretBytesMin, " random characters"));
-  }
-  request.secret = Checksum(*secret) | 1;
   // Such a client passes a lifeline if it wants its death to count.
-  request.has_lifeline = true;
+  request.has_lifeline = request.secret != 0;
 }
 
 void RequireSecret(FieldReader& fields, const LocalRequest& request) {
@@ -192,6 +196,8 @@ void ReadAcquire(FieldReader& fields, LocalRequest& request) {
 void ReadRenew(FieldReader& fields, LocalRequest& request) {
   ReadOwnLock(fields, request);
   ReadLease(fields, request);
+  request.new_secret = ReadSecret(fields, "new_secret");
+  if (request.new_secret != 0) RequireSecret(fields, request);
 }
 
 void ReadRenewMany(FieldReader& fields, LocalRequest& request) {
