@@ -1,5 +1,7 @@
 """Each feature means the same in every client, and in its test double."""
 
+import base64
+import json
 import time
 
 from tests.conformance.rules import await_true, expect, rule
@@ -183,6 +185,30 @@ def a_ticket_works_once_and_passes_the_queue(world):
     expect(not waiter.future.done(), "a waiter came in between")
     client.release(adopted)
     waiter.result()
+
+
+@rule("7.3", "tickets")
+def a_ticket_of_a_shared_lock_works_once_in_a_race(world):
+    sender = world.client()
+    workers = [world.client(), world.client()]
+    for _ in range(5):
+        lock = sender.hold(world.key, mode="shared")
+        ticket = sender.ask("detach", lock=lock["id"])["ticket"]
+        tries = [(each, each.send("adopt", ticket=ticket)) for each in workers * 2]
+        results = [(each, sent.result("ok", "not-held")) for each, sent in tries]
+        adopted = [(each, result) for each, result in results if "token" in result]
+        expect(len(adopted) == 1, f"the ticket has worked {len(adopted)} times")
+        adopted[0][0].release(adopted[0][1])
+
+
+@rule("7.3", "tickets")
+def each_ticket_has_a_secret_of_its_own(world):
+    client = world.client()
+    secrets = set()
+    for key in (world.key, world.key + "/other"):
+        ticket = client.ask("detach", lock=client.hold(key)["id"])["ticket"]
+        secrets.add(json.loads(base64.urlsafe_b64decode(ticket.split(".")[1] + "=="))["secret"])
+    expect(len(secrets) == 2, "one ticket gives power over another lock")
 
 
 @rule("7.3", "tickets")

@@ -6,6 +6,7 @@ After each batch of events the driver calls flush(). It then opens and closes co
 
 from __future__ import annotations
 
+import hashlib
 import itertools
 from typing import Callable, NamedTuple, Optional
 
@@ -117,12 +118,17 @@ class Holder:
         def on_renewed(reply: Reply) -> None:
             link = self.chooser.active
             if reply.status != 200 or link is None or not lease.binds_to(link):
-                return end(reply)
+                return on_detached(reply)
             self.begin(Call("detach", lease.name | lease.who, answer_by, on_unbound))
 
         def on_unbound(reply: Reply) -> None:
             # It is bound to another connection than this one.
-            renew() if reply.outcome == "not-held" else end(reply)
+            renew() if reply.outcome == "not-held" else on_detached(reply)
+
+        def on_detached(reply: Reply) -> None:
+            if reply.status != 200:
+                return end(reply)
+            self.change_secret(lease, ttl, answer_by, lambda got: end(got or reply))
 
         def renew() -> None:
             renewal = _Renewal(self, lease, ttl, on_renewed)
@@ -130,6 +136,33 @@ class Holder:
             self.begin(renewal)
 
         renew()
+
+    def change_secret(
+        self,
+        lease: Lease,
+        ttl: Optional[float],
+        answer_by: float,
+        on_done: Callable[[Optional[Reply]], None],
+    ) -> Optional[Call]:
+        """Moves the lease here under a secret of its own. Of several such calls with one secret,
+        one succeeds. `on_done` gets None if the agent or the cluster is too old for that."""
+        if not lease.is_portable or "secret" not in lease.who:
+            on_done(None)
+            return None
+        seed = f"{self.who['secret']} {next(self.numbers)}"
+        secret = hashlib.sha256(seed.encode()).hexdigest()[:32]
+
+        def on_answer(reply: Reply) -> None:
+            if reply.status == 200:
+                lease.who = lease.who | {"secret": secret}
+            on_done(None if reply.status == 400 else reply)
+
+        body = lease.name | lease.who | {"new_secret": secret}
+        if ttl is not None:
+            body["ttl"] = to_duration(ttl)
+        call = Call("renew", body, answer_by, on_answer)
+        self.begin(call)
+        return call
 
     def give_back(
         self, lease: Lease, on_done: Handler = _ignore, heir: Json = {}, sent: Optional[Copy] = None
@@ -278,8 +311,8 @@ class Acquisition:
     """An acquire, until the application has its lease. `on_done` then gets OK.
 
     wait: seconds, or None for a single try.
-    predecessor: a lease that another process has detached. It is replaced by a new grant, so a
-    ticket works only once, and the new token fences that process off.
+    predecessor: a lease that another process has detached. It gets a new secret, so a ticket
+    works only once. It is then replaced by a new grant, whose token fences that process off.
     """
 
     def __init__(
@@ -304,6 +337,7 @@ class Acquisition:
         self._on_done: Optional[Handler] = on_done
         self._on_loss = on_loss
         self._predecessor = predecessor
+        self._has_used_ticket = False
         self._timer: Optional[Timer] = None
         self._known_lease = None if begun is None else begun.lease
         if begun is None:
@@ -324,11 +358,19 @@ class Acquisition:
             self._acquire(OK)
         else:
             # The new grant must be asked for at the agent that has the old one.
-            body = former.name | former.who
-            self.call = Call("renew", body, self.answer_by, self._acquire)
-            holder.begin(self.call)
+            call = holder.change_secret(former, None, self.answer_by, self._on_passed)
+            self.call = call or self.call
         if not holder.chooser.was_reached and self._on_done is not None:
             self._set_timer(holder.timers.now + holder.timeout, self._fail_unless_reached)
+
+    def _on_passed(self, reply: Optional[Reply]) -> None:
+        former = self._predecessor
+        assert former is not None
+        if reply is None:
+            self.call = Call("renew", former.name | former.who, self.answer_by, self._acquire)
+            return self.holder.begin(self.call)
+        self._has_used_ticket |= reply.status == 200
+        self._acquire(reply)
 
     def _acquire(self, moved: Reply) -> None:
         if moved.status != 200:
@@ -398,6 +440,9 @@ class Acquisition:
         call, self.call = self.call, None if reply.status == 200 else self.call
         if call is not None:
             self.holder.calls.finish(call, reply)
+        # No other process can release it any more.
+        if reply.status != 200 and self._has_used_ticket and self._predecessor is not None:
+            self.holder.give_back(self._predecessor)
         on_done(reply)
 
 

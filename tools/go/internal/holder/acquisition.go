@@ -15,9 +15,9 @@ type Acquisition struct {
 	Claim wire.Claim
 	Terms Terms
 	Wait  time.Duration // zero: a single try
-	// Predecessor is a lease that another process has detached. It is replaced by
-	// a new grant, so a ticket works only once, and the new token fences that
-	// process off. May be nil.
+	// Predecessor is a lease that another process has detached. It gets a new
+	// secret, so a ticket works only once. It is then replaced by a new grant, whose
+	// token fences that process off. May be nil.
 	Predecessor *Lease
 	// OnDone is called once. After a success, Lease is valid.
 	OnDone Handler
@@ -29,6 +29,7 @@ type Acquisition struct {
 	call              *Call
 	waitEnd, answerBy time.Duration
 	timer             Timer
+	hasUsedTicket     bool
 	// Chosen with the first copy, since retries must come from the same holder.
 	who            wire.Who
 	idempotencyKey string
@@ -57,7 +58,18 @@ func (a *Acquisition) ask() {
 		return
 	}
 	// The new grant must be asked for at the agent that has the old one.
-	a.call = &Call{Route: "renew", Body: wire.BodyOf(former.Name, former.Who), AnswerBy: a.answerBy, OnDone: a.acquire}
+	move := func() {
+		a.call = &Call{Route: "renew", Body: wire.BodyOf(former.Name, former.Who), AnswerBy: a.answerBy, OnDone: a.acquire}
+		a.holder.Begin(a.call)
+	}
+	if former.Who.Secret == "" {
+		move()
+		return
+	}
+	a.call = a.holder.changeSecret(former, a.answerBy, func(reply *wire.Reply) {
+		a.hasUsedTicket = a.hasUsedTicket || reply.IsOK()
+		a.acquire(reply)
+	}, move)
 	a.holder.Begin(a.call)
 }
 
@@ -169,6 +181,9 @@ func (a *Acquisition) finish(reply *wire.Reply) {
 	if onDone := a.OnDone; onDone != nil {
 		a.OnDone = nil
 		a.holder.Timers.Stop(&a.timer)
+		if a.hasUsedTicket && !reply.IsOK() {
+			a.holder.giveBack(a.Predecessor, "", nil) // no other process can release it any more
+		}
 		onDone(reply)
 	}
 }

@@ -6,6 +6,8 @@
 package holder
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -190,12 +192,21 @@ func (h *Holder) Detach(lease *Lease, ttl time.Duration, onDone Handler) {
 		}
 		onDone(reply)
 	}
+	onDetached := func(reply *wire.Reply) {
+		if !reply.IsOK() || !lease.IsPortable || lease.Who.Secret == "" {
+			end(reply)
+			return
+		}
+		call := h.changeSecret(lease, answerBy, end, func() { end(reply) })
+		call.Body.TTL = wire.Duration(ttl)
+		h.Begin(call)
+	}
 	var renew func()
 	onUnbound := func(reply *wire.Reply) {
 		if reply.Outcome == "not-held" {
 			renew() // it is bound to another connection than this one
 		} else {
-			end(reply)
+			onDetached(reply)
 		}
 	}
 	renew = func() {
@@ -203,7 +214,7 @@ func (h *Holder) Detach(lease *Lease, ttl time.Duration, onDone Handler) {
 			if reply.IsOK() && lease.bindsTo(h.Chooser.active) {
 				h.Begin(&Call{Route: "detach", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: answerBy, OnDone: onUnbound})
 			} else {
-				end(reply)
+				onDetached(reply)
 			}
 		})
 		renewal.AnswerBy = answerBy
@@ -271,4 +282,23 @@ func (h *Holder) onLinkChanged() {
 	}
 	h.Leases.onLinkChanged()
 	h.Calls.onLinkChanged()
+}
+
+// changeSecret returns a call that moves the lease here under a secret of its
+// own. Of several such calls with one secret, one succeeds. onUnsupported
+// replaces onDone if the agent or the cluster is too old for that.
+func (h *Holder) changeSecret(lease *Lease, answerBy time.Duration, onDone Handler, onUnsupported func()) *Call {
+	h.number++
+	body := wire.BodyOf(lease.Name, lease.Who)
+	body.NewSecret = fmt.Sprintf("%.16x", sha256.Sum256([]byte(fmt.Sprint(h.who.Secret, " ", h.number))))
+	return &Call{Route: "renew", Body: body, AnswerBy: answerBy, OnDone: func(reply *wire.Reply) {
+		if reply.Status == http.StatusBadRequest {
+			onUnsupported()
+			return
+		}
+		if reply.IsOK() {
+			lease.Who.Secret = body.NewSecret
+		}
+		onDone(reply)
+	}}
 }

@@ -120,6 +120,7 @@ type Body struct {
 	After          []byte    `json:"after_base64,omitempty"`
 	AfterToken     int64     `json:"after_token,string,omitempty"`
 	Cursor         string    `json:"cursor,omitempty"`
+	NewSecret      string    `json:"new_secret,omitempty"`
 }
 
 // BodyOf returns a body that names a lock.
