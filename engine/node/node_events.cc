@@ -341,6 +341,12 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
                 static_cast<uint64_t>(departure_.last_arrival().nanoseconds());
             if (is_leaving() && m.asked_at >= arrival) {
               to_consensus(std::move(m));
+            } else if (core_.phase == Phase::kMember && m.asked_at < arrival) {
+              // The leader has missed the retraction, and would not give this
+              // node a vote.
+              core_.out.Send({.to = from,
+                              .message = LeaveIntent{.asked_at = arrival,
+                                                     .is_retracted = true}});
             }
           },
           [&](Forward&& m) {

@@ -179,6 +179,26 @@ TEST_F(RefusedLeaveTest, TheLeaderDoesNotCountOnAnOldIntentToLeave) {
   EXPECT_FALSE(Leaves(1));
 }
 
+TEST_F(RefusedLeaveTest, AMemberThatStaysRetractsAnIntentThatArrivesLate) {
+  edits_[2] = [](NodeOptions& options) {
+    options.lease.leave_timeout = absl::Seconds(1);
+  };
+  StartMembers(2);
+  std::string late;
+  cluster_.filter = [&](int, const Address&, const std::string& bytes) {
+    const Envelope envelope = Decode(bytes).value();
+    const auto* intent = std::get_if<LeaveIntent>(&envelope.message);
+    if (intent != nullptr && !intent->is_retracted) late = bytes;
+    return intent == nullptr;
+  };
+  ASSERT_FALSE(Leaves(2));
+  cluster_.filter = nullptr;
+  cluster_.Deliver(
+      1, FrameReceived{.from = TestCluster::AddressOf(2), .bytes = late});
+  cluster_.Run(absl::Milliseconds(100));
+  EXPECT_FALSE(cluster_.node(1).consensus().HasLeavers());
+}
+
 TEST_F(RefusedLeaveTest, TheLeaderDoesNotCountOnAnIntentThatArrivesLate) {
   edits_[2] = [](NodeOptions& options) {
     options.lease.leave_timeout = absl::Seconds(1);
