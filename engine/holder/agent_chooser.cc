@@ -115,7 +115,8 @@ std::string AgentChooser::FindObjection(FastInstant now, const Link& link,
       last_member_ != link.member()) {
     return "the cluster of this client's locks is not known yet";
   }
-  if (needs.has_grants && link.version() == 0 && !FirstCaller(link).empty()) {
+  if (needs.has_grants && link.limits.ignores_first_caller &&
+      !FirstCaller(link).empty()) {
     return "an agent of an earlier release cannot take over locks that were "
            "acquired with other credentials; upgrade it";
   }
@@ -169,7 +170,7 @@ void AgentChooser::OnGreeting(FastInstant now, LinkId id,
 void AgentChooser::Activate(Link& link, HolderOutput& out) {
   active_ = link.id;
   last_member_ = link.member();
-  link.must_stay_open = link.facts.is_local && link.version() == 0;
+  link.must_stay_open = link.facts.is_local && link.limits.frees_locks_at_close;
   if (!first_caller_.has_value()) {
     const std::string known_as =
         link.greeting.has_value() ? link.greeting->caller : "";

@@ -25,6 +25,14 @@ struct LinkFacts {
   std::string caller;     // Greeting::caller, as the client expects it
 };
 
+// What the agent on a connection lacks, and no adapter can supply.
+struct LinkLimits {
+  // Of a local client, and also those that have moved since.
+  bool frees_locks_at_close = false;
+  bool ignores_first_caller = false;
+  bool ignores_write_numbers = false;
+};
+
 // Chooses the connection on which a holder sends its requests. It looks for
 // another while that one is silent or of no use, and keeps it until it has
 // found a better one (README.md, H5).
@@ -38,6 +46,7 @@ class AgentChooser {
     LinkId id;
     size_t agent = 0;
     LinkFacts facts;
+    LinkLimits limits;
     std::optional<Greeting> greeting;  // the latest
     FastInstant opened_at;
     FastInstant heard_at;
@@ -45,13 +54,8 @@ class AgentChooser {
     bool awaits_greeting = false;
     // Since when its agent is not ready; Never(): it is.
     FastInstant unready_since = FastInstant::Never();
-    // An agent of an earlier release frees a local client's locks when their
-    // connection closes, also those that have moved since.
-    bool must_stay_open = false;
+    bool must_stay_open = false;  // for LinkLimits::frees_locks_at_close
 
-    uint32_t version() const {
-      return greeting.has_value() ? greeting->version : 0;
-    }
     NodeId member() const {
       return greeting.has_value() ? greeting->member : NodeId();
     }
@@ -73,6 +77,9 @@ class AgentChooser {
   void OnConnected(FastInstant now, LinkId id, LinkFacts facts,
                    HolderOutput& out);
   void OnDisconnected(FastInstant now, LinkId id, std::string problem);
+  void Limit(LinkId id, const LinkLimits& limits) {
+    links_.at(id).limits = limits;
+  }
   void OnGreeting(FastInstant now, LinkId id, const AgentReply& reply,
                   const Needs& needs, HolderOutput& out);
   // Any other reply has come.

@@ -53,9 +53,7 @@ struct Lease {
   FastInstant stop_by = FastInstant::Never();
 
   bool must_renew = false;  // the present agent may not have it
-  bool must_check = false;
-  bool is_asking = false;  // a renewal or check is open, or waits for its turn
-  bool is_listening = false;
+  bool is_asking = false;   // a renewal or check is open, or waits for its turn
   FastInstant ask_at = FastInstant::Never();
   RequestId last_write;                    // that was sent
   FastInstant due = FastInstant::Never();  // its timer

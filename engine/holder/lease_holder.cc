@@ -185,14 +185,11 @@ void LeaseHolder::Sign(const Link& link, LocalRequest& request) const {
       request.operation != LocalOperation::kCheck) {
     return;
   }
-  const bool is_job = options_.role == HolderRole::kJob;
-  // An agent of an earlier release takes a closed connection for the end of a
-  // job, so only the connection that the job has inherited may have its lock.
-  request.release_on_disconnect = is_acquire || !is_job || link.version() > 0;
-  request.keep_renewed = is_job && request.release_on_disconnect;
+  request.release_on_disconnect = true;
+  request.keep_renewed = options_.role == HolderRole::kJob;
   if (options_.role == HolderRole::kScript) {
     request.is_portable = request.lock.releases_itself = false;
-  } else if (is_acquire && link.version() > 0) {
+  } else if (is_acquire) {
     // A late copy may be granted after its cancellation, and its agent may fail
     // before it undoes that. The first renewal asks for the rest (H3).
     request.lock.ttl = std::min(request.lock.ttl, limits::ValidityMax());
@@ -224,10 +221,6 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
                   {.outcome = Outcome::kUnavailable,
                    .text = "the agent has changed during the write"});
   }
-  if (request.operation == LocalOperation::kRelease && request.token.IsNone() &&
-      link->version() == 0) {
-    return Finish(now, number, {});  // it cannot cancel an acquire
-  }
   if (request.lock.wait > absl::ZeroDuration()) {
     request.lock.wait = std::max(call.wait_end - now, absl::Nanoseconds(1));
   }
@@ -245,7 +238,7 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
 
 // Only the numbers of writes keep a repeated one from overtaking a later one.
 bool LeaseHolder::MayWrite(const Link& link, RequestId number, Call& call) {
-  if (link.version() == 0) call.request.write_number = 0;
+  if (link.limits.ignores_write_numbers) call.request.write_number = 0;
   Lease* const lease = FindLease(call.request.token);
   const bool is_overtaken = lease != nullptr && lease->last_write > number;
   if (call.request.write_number == 0 && (call.is_in_doubt || is_overtaken)) {
@@ -413,17 +406,26 @@ void LeaseHolder::OnConnected(FastInstant now, LinkId link, LinkFacts facts) {
 
 void LeaseHolder::OnDisconnected(FastInstant now, LinkId id,
                                  std::string problem) {
-  const Link* const link = chooser_.Find(id);
-  if (link == nullptr) return;
-  // An agent of an earlier release does not keep such a lock for its holder.
-  const bool ends_locks = id == link_ && link->version() == 0 && anchored_ > 0;
+  if (chooser_.Find(id) == nullptr) return;
   chooser_.OnDisconnected(now, id, std::move(problem));
   pending_.Forget(id);
-  for (auto next = leases_.begin(); ends_locks && next != leases_.end();) {
+  FollowChooser(now, out_.closes.size());
+}
+
+void LeaseHolder::Limit(LinkId link, const LinkLimits& limits) {
+  if (chooser_.Find(link) != nullptr) chooser_.Limit(link, limits);
+}
+
+void LeaseHolder::NoteHeard(FastInstant now, LinkId link) {
+  if (chooser_.Find(link) != nullptr)
+    chooser_.NoteHeard(now, link, /*is_leaving=*/false);
+}
+
+void LeaseHolder::LoseAnchored(FastInstant now) {
+  for (auto next = leases_.begin(); next != leases_.end();) {
     Lease& lease = (next++)->second;
     if (!lease.is_portable) Lose(now, lease, LossReason::kClosed);
   }
-  FollowChooser(now, out_.closes.size());
 }
 
 void LeaseHolder::OnReply(FastInstant now, LinkId link, AgentReply&& reply) {
@@ -476,10 +478,6 @@ void LeaseHolder::Dispatch(FastInstant now, uint64_t id, AgentReply&& reply) {
   }
   Lease* const lease = FindLease(sent->token);
   if (lease == nullptr || lease->request != sent->number) return;
-  if (sent->purpose == Purpose::kListener) {
-    lease->is_listening = false;
-    return OnNews(now, *lease, reply);
-  }
   lease->is_asking = false;
   OnLeaseReply(now, *lease, *sent, reply);
 }
@@ -498,9 +496,8 @@ void LeaseHolder::FollowChooser(FastInstant now, size_t closes_before) {
   askers_.clear();
   for (auto next = leases_.begin(); next != leases_.end();) {
     Lease& lease = (next++)->second;
-    lease.must_renew =
-        lease.is_portable || (link != nullptr && link->version() > 0);
-    lease.is_asking = lease.is_listening = false;
+    lease.must_renew = lease.is_portable || link != nullptr;
+    lease.is_asking = false;
     lease.ask_at = now;
     Review(now, lease);
   }
@@ -549,7 +546,7 @@ void LeaseHolder::OnTime(FastInstant now) {
   if (link != nullptr) SendUpkeep(now, *link);
   if (link != nullptr && listen_at_ <= now) {
     listen_at_ = FastInstant::Never();
-    if (link->version() > 0 && options_.role != HolderRole::kScript) {
+    if (options_.role != HolderRole::kScript) {
       LocalRequest listener = {.operation = LocalOperation::kAwaitNotices,
                                .lock = {.wait = kListenerWait},
                                .is_portable = true};

@@ -79,6 +79,12 @@ class LeaseHolder {
   void OnReply(FastInstant now, LinkId link, AgentReply&& reply);
   void OnDisconnected(FastInstant now, LinkId link, std::string problem);
 
+  // For an adapter (engine/legacy).
+  void Limit(LinkId link, const LinkLimits& limits);
+  void NoteHeard(FastInstant now, LinkId link);
+  // The locks that cannot move have ended with the connection in use.
+  void LoseAnchored(FastInstant now);
+
   void OnTime(FastInstant now);
   FastInstant NextDeadline() const;
   HolderOutput& output() { return out_; }
@@ -88,6 +94,7 @@ class LeaseHolder {
   const AgentChooser& chooser() const { return chooser_; }
   // Null unless the application holds it.
   const Lease* Find(FencingToken token) const;
+  const RecyclingMap<FencingToken, Lease>& leases() const { return leases_; }
   // It holds nothing, and has nothing to ask or to clean up.
   bool is_idle() const {
     return calls_.empty() && leases_.empty() && give_backs_.empty() &&
@@ -157,8 +164,6 @@ class LeaseHolder {
   void OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
                  AgentReply&& reply);
   void OnLateGrant(FastInstant now, const Sent& sent, const AgentReply& reply);
-  // How much of a promise of the present agent the holder counts on.
-  absl::Duration CountOn(const Lease& lease, absl::Duration promise) const;
   void HandOut(FastInstant now, Lease& lease, const Sent& sent,
                absl::Duration promise, Answer&& answer);
   // Takes in the reply to a renewal or a check.

@@ -16,14 +16,6 @@ constexpr absl::Duration kAskPause = absl::Milliseconds(50);
 // An agent takes limits::kRequestsPerSessionMax on one connection.
 constexpr size_t kUpkeepMax = limits::kRequestsPerSessionMax / 4;
 
-// An agent of an earlier release tells of one lock in each request. A lock that
-// is released soon needs none, and locks beyond the limit are only checked.
-constexpr absl::Duration kListenAfter = absl::Milliseconds(20);
-constexpr size_t kListenersMax = limits::kRequestsPerSessionMax / 4;
-// An agent of 0.9.0 that is stopped releases its locks after five seconds by
-// default, whatever it has promised.
-constexpr absl::Duration kOldPromiseMax = absl::Seconds(4);
-
 absl::Duration Quarter(absl::Duration time) {
   return absl::Nanoseconds(absl::ToInt64Nanoseconds(time) / 4);
 }
@@ -71,7 +63,7 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
     ++anchored_;
     anchor_ = chooser_.active()->member();
   }
-  const absl::Duration promise = CountOn(lease, reply.belief);
+  const absl::Duration promise = reply.belief;
   // After a wait the promise, counted from the request, is used up.
   if (now - sent.at < Quarter(promise)) {
     return HandOut(now, lease, sent, promise, std::move(reply.answer));
@@ -110,13 +102,6 @@ void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
                     out_);
 }
 
-absl::Duration LeaseHolder::CountOn(const Lease& lease,
-                                    absl::Duration promise) const {
-  const bool may_be_broken =
-      !lease.is_portable && chooser_.active()->version() == 0;
-  return may_be_broken ? std::min(promise, kOldPromiseMax) : promise;
-}
-
 // A promise counts from before its request was sent (README.md, H1).
 void LeaseHolder::HandOut(FastInstant now, Lease& lease, const Sent& sent,
                           absl::Duration promise, Answer&& answer) {
@@ -133,11 +118,6 @@ void LeaseHolder::HandOut(FastInstant now, Lease& lease, const Sent& sent,
 
 FastInstant LeaseHolder::NextAsk(FastInstant now, const Lease& lease,
                                  const Sent& sent) const {
-  const bool is_old = chooser_.active()->version() == 0;
-  if (is_old && !lease.is_listening &&
-      pending_.count(Purpose::kListener) < kListenersMax) {
-    return now + kListenAfter;
-  }
   // Another agent may promise less than the last one.
   const absl::Duration quarter =
       std::max(Quarter(std::min(lease.span, lease.valid_until - sent.at)),
@@ -150,7 +130,7 @@ FastInstant LeaseHolder::NextAsk(FastInstant now, const Lease& lease,
       (now - sent.at) + (now - sent.at) + kAskPause +
       absl::Nanoseconds(absl::ToInt64Nanoseconds(lease.ttl) / 200);
   const bool is_cut_short = lease.lease_end - lease.valid_until > rounding;
-  return is_old || is_cut_short ? sent.at + quarter : FastInstant::Never();
+  return is_cut_short ? sent.at + quarter : FastInstant::Never();
 }
 
 void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
@@ -184,9 +164,7 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
     lease.must_renew = false;
     lease.lease_end = std::max(lease.lease_end, sent.at + sent.ttl);
   }
-  // An agent of 0.9.0 promises time only in answer to a check.
-  lease.must_check = is_renewal && reply.belief == absl::ZeroDuration();
-  Extend(now, lease, sent, CountOn(lease, reply.belief));
+  Extend(now, lease, sent, reply.belief);
 }
 
 void LeaseHolder::Extend(FastInstant now, Lease& lease, const Sent& sent,
@@ -194,7 +172,7 @@ void LeaseHolder::Extend(FastInstant now, Lease& lease, const Sent& sent,
   const FastInstant end = std::min(sent.at + promise, lease.lease_end);
   if (!lease.is_handed_out()) {
     if (end <= now) {
-      lease.ask_at = lease.must_check ? now : now + kAskPause;
+      lease.ask_at = now + kAskPause;
       return Review(now, lease);
     }
     Answer answer = std::move(*lease.answer);
@@ -207,7 +185,7 @@ void LeaseHolder::Extend(FastInstant now, Lease& lease, const Sent& sent,
     lease.valid_until = end;
     out_.notices.emplace_back(lease.Notice()).change.lease_moved = true;
   }
-  lease.ask_at = lease.must_check ? now : NextAsk(now, lease, sent);
+  lease.ask_at = NextAsk(now, lease, sent);
   Review(now, lease);
 }
 
@@ -286,7 +264,6 @@ void LeaseHolder::SendUpkeep(FastInstant now, const Link& link) {
 }
 
 void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
-  const bool is_old = link.version() == 0;
   const bool is_held = lease.is_handed_out();
   const bool is_job = options_.role == HolderRole::kJob;
   if (!is_held || is_job)
@@ -295,24 +272,9 @@ void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
                           .lock = {.key = lease.key},
                           .token = lease.token,
                           .is_portable = lease.is_portable};
-  if (is_old && is_held && !lease.must_renew && !lease.is_listening &&
-      pending_.count(Purpose::kListener) < kListenersMax) {
-    LocalRequest listener = request;
-    listener.operation = lease.must_stop() ? LocalOperation::kAwaitLoss
-                                           : LocalOperation::kAwaitRevocation;
-    lease.is_listening = true;
-    pending_.Send(link, std::move(listener),
-                  {.purpose = Purpose::kListener,
-                   .number = lease.request,
-                   .token = lease.token,
-                   .at = now},
-                  out_);
-  }
-  // A check costs no entry in the log, but only a renewal lengthens the promise
-  // of a present agent for sure.
-  const bool renews =
-      lease.must_renew || (is_held && !lease.must_check && (is_job || !is_old));
-  if (renews && !lease.must_stop()) {
+  // A check costs no entry in the log, but only a renewal is sure to lengthen
+  // the promise.
+  if ((is_held || lease.must_renew) && !lease.must_stop()) {
     request = ToLocalRequest(
         RenewRequest{lease.key, lease.token,
                      std::max(lease.lease_end - now, limits::TtlMin())});

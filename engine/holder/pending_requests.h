@@ -17,13 +17,13 @@
 namespace cachalot {
 
 // The requests of a holder that no agent has answered yet. It gathers the
-// renewals and checks of a turn into batches, if the agent takes them.
+// renewals and checks of a turn into batches.
 class PendingRequests {
  public:
   enum class Purpose : uint8_t {
     kCall,      // `number` is that of a request of the application
     kUpkeep,    // a renewal or check of the grant `token`
-    kListener,  // waits for news of the grant `token`, or of all
+    kListener,  // waits for notices
   };
 
   struct Sent {

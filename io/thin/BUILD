@@ -6,6 +6,7 @@ room(
         "//engine/agent",
         "//engine/base",
         "//engine/holder",
+        "//engine/legacy",
         "//engine/types",
         "//io/discovery",
         "//io/driver",

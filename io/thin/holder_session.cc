@@ -115,7 +115,7 @@ void HolderSession::Read(FastInstant now, LinkId link, Connection& connection) {
     if (reply->status.has_value() && reply->greeting == nullptr) {
       reply->greeting.Make() = GreetingOf(*reply->status);
     }
-    holder_.OnReply(now, link, *std::move(reply));
+    adapter_.OnReply(now, link, *std::move(reply), holder_);
   }
   // To try again does not help with a certificate.
   if (absl::IsPermissionDenied(status)) {
@@ -127,7 +127,7 @@ void HolderSession::Read(FastInstant now, LinkId link, Connection& connection) {
 void HolderSession::Write(FastInstant now) {
   dialed_at_ = now;
   do {
-    holder_.OnTime(now);
+    adapter_.OnTime(now, holder_);
   } while (CarryOut(now));
 }
 
@@ -209,7 +209,7 @@ void HolderSession::Flush(FastInstant now, LinkId link,
 // The connection is closed when the holder has been told: an agent of an
 // earlier release frees the locks that end with it.
 void HolderSession::Fail(FastInstant now, LinkId link, absl::Status status) {
-  holder_.OnDisconnected(now, link, absl::StrCat(status.message()));
+  adapter_.OnDisconnected(now, link, absl::StrCat(status.message()), holder_);
   failures_[connections_.at(link).agent] = std::move(status);
   holder_.output().closes.push_back(link);
   has_news_ = true;
@@ -224,7 +224,7 @@ void HolderSession::Close(LinkId link) {
 }
 
 FastInstant HolderSession::NextDeadline() const {
-  FastInstant next = holder_.NextDeadline();
+  FastInstant next = adapter_.NextDeadline(holder_);
   for (const auto& [link, connection] : connections_) {
     if (connection.is_ready) return dialed_at_;
     if (connection.client == nullptr) {

@@ -117,8 +117,6 @@ void Application::Release(const World& world, FencingToken token) {
                                    "was released");
   witnesses_.answers->NoteUndoing(Label(held.request), held.belief.cluster,
                                   token);
-  if (options_.uses_old_protocol)
-    witnesses_.answers->NoteOldClient(id_.value());
   Submit(world, ReleaseRequest{held.belief.keys[0].key, token});
 }
 
@@ -174,12 +172,12 @@ void Application::RunTurn(const World& world) {
     Hear(world);
   }
   RunTimers(world);
-  holder_.OnTime(Read(world));
+  adapter_.OnTime(Read(world), holder_);
   Hear(world);
   NoteCancellations();
   for (const auto& [link, request] : holder_.output().sends)
     NoteStrayRelease(witnesses_, holder_.chooser().Find(link), request);
-  due_ = When(holder_.NextDeadline());
+  due_ = When(adapter_.NextDeadline(holder_));
   for (const auto& [token, held] : held_) {
     due_ = std::min({due_, held.renew_at, held.stop_at, held.belief.until});
   }
@@ -209,7 +207,7 @@ void Application::Handle(const World& world, Incoming&& incoming) {
          .addresses = options_.has_one_name ? options_.agents.size() : 1});
   }
   if (std::holds_alternative<Closed>(incoming.what)) {
-    return holder_.OnDisconnected(now, incoming.link, "closed");
+    return adapter_.OnDisconnected(now, incoming.link, "closed", holder_);
   }
   auto& [reply, cluster] = std::get<Replied>(incoming.what);
   if (reply.greeting != nullptr && options_.uses_old_protocol) {
@@ -217,7 +215,7 @@ void Application::Handle(const World& world, Incoming&& incoming) {
   }
   host_ = incoming.host;
   cluster_ = cluster;
-  holder_.OnReply(now, incoming.link, std::move(reply));
+  adapter_.OnReply(now, incoming.link, std::move(reply), holder_);
 }
 
 void Application::RunTimers(const World& world) {

@@ -12,6 +12,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "engine/holder/lease_holder.h"
+#include "engine/legacy/old_agent_adapter.h"
 #include "sim/agents/connections.h"
 #include "sim/checkers/true_answers.h"
 #include "sim/clients/workload.h"
@@ -141,6 +142,7 @@ class Application {
   Witnesses witnesses_;
   Listener listener_;
   LeaseHolder holder_;
+  OldAgentAdapter adapter_;
   std::vector<Incoming> inbox_;
   RealInstant due_;
   RealInstant paused_until_;

@@ -88,10 +88,7 @@ Complaint TrueAnswers::CheckReleased(ClusterId cluster, const LockTable& table,
     const bool is_late =
         undone != undone_.end() &&
         (cluster != undone->second.first || lock.token > undone->second.second);
-    if (is_late &&
-        (!with_late_copies || old_clients_.contains(unwanted->second.first))) {
-      continue;
-    }
+    if (is_late && !with_late_copies) continue;
     return Say(lock.key, " (token ", lock.token, ") is held for ", lock.owner,
                ", which ", unwanted->second.second);
   }

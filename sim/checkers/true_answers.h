@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -38,9 +37,6 @@ class TrueAnswers {
                    FencingToken token) {
     undone_[owner] = {cluster, token};
   }
-  // Its acquires ask for their whole lease at once, as those of 0.9.1 do, so
-  // nothing bounds the grant of a late copy.
-  void NoteOldClient(uint64_t application) { old_clients_.insert(application); }
   // Its holder has followed its agent into another cluster (rule 3.4 of the
   // contract), where its release has no effect. The lease ends the grant.
   void NoteOutOfReach(const std::string& owner) { unwanted_.erase(owner); }
@@ -71,7 +67,6 @@ class TrueAnswers {
   std::map<std::pair<ClusterId, std::string>, RealInstant> watched_;
   std::map<std::string, std::pair<uint64_t, std::string>> unwanted_;
   std::map<std::string, std::pair<ClusterId, FencingToken>> undone_;
-  std::set<uint64_t> old_clients_;
 };
 
 }  // namespace cachalot::sim

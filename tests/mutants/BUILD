@@ -829,9 +829,9 @@ mutants(
             "//engine/holder:lease_holder.cc": ["release_given_up_with_its_answer"],
             "//engine/holder:lease_holder_leases.cc": [
                 "job_renews_rarely",
-                "old_agent_trusted_for_long",
                 "thin_belief_from_the_reply",
             ],
+            "//engine/legacy:old_agent_link.cc": ["old_agent_trusted_for_long"],
         },
         "//tests/sim/run:wide_area_test": {
             "//engine/consensus:voters.cc": ["votes_ignore_zones"],

@@ -10,6 +10,7 @@ _FOLDERS = [
     "consensus",
     "core",
     "holder",
+    "legacy",
     "lifecycle",
     "locks",
     "membership",

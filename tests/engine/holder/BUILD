@@ -5,6 +5,7 @@ room_tests(
     deps = [
         "//engine/agent",
         "//engine/holder",
+        "//engine/legacy",
         "//engine/types",
     ],
 )

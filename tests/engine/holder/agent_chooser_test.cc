@@ -57,6 +57,7 @@ class AgentChooserTest : public testing::Test {
   bool Reach(const Greeting& greeting, const LinkFacts& facts = {}) {
     Run(0);
     chooser_.OnConnected(now_, last_, facts, out_);
+    if (greeting.version == 0) chooser_.Limit(last_, {true, true, true});
     out_.sends.clear();
     Answer(last_, greeting);
     return chooser_.active() != nullptr && chooser_.active()->id == last_;

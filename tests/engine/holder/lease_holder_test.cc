@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/legacy/old_agent_adapter.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -40,7 +41,7 @@ class LeaseHolderTest : public testing::Test {
 
   void Turn() {
     for (int i = 0; i < 5; ++i) {
-      holder_.OnTime(now_);
+      adapter_.OnTime(now_, holder_);
       CarryOut(std::exchange(holder_.output(), {}));
     }
   }
@@ -58,13 +59,13 @@ class LeaseHolderTest : public testing::Test {
       } else if (!silent_.contains(link)) {
         AgentReply reply = {.id = request.id};
         reply.greeting.Make() = greetings_[agents_.at(link)];
-        holder_.OnReply(now_, link, std::move(reply));
+        adapter_.OnReply(now_, link, std::move(reply), holder_);
       }
     }
     for (const OpenLink& open : out.opens) {
       agents_[open.link] = open.agent;
       if (down_.contains(open.agent)) {
-        holder_.OnDisconnected(now_, open.link, "gone");
+        adapter_.OnDisconnected(now_, open.link, "gone", holder_);
       } else {
         holder_.OnConnected(now_, open.link, {.is_local = is_local_});
       }
@@ -72,8 +73,8 @@ class LeaseHolderTest : public testing::Test {
   }
   void Pass(absl::Duration time) {
     const FastInstant end = now_ + time;
-    while (holder_.NextDeadline() <= end) {
-      now_ = std::max(now_, holder_.NextDeadline());
+    while (adapter_.NextDeadline(holder_) <= end) {
+      now_ = std::max(now_, adapter_.NextDeadline(holder_));
       Turn();
     }
     now_ = end;
@@ -100,7 +101,7 @@ class LeaseHolderTest : public testing::Test {
   }
   void Answer(const Seen& seen, AgentReply reply) {
     reply.id = seen.request.id;
-    holder_.OnReply(now_, seen.link, std::move(reply));
+    adapter_.OnReply(now_, seen.link, std::move(reply), holder_);
     Turn();
   }
   void Grant(const Seen& seen, absl::Duration promise = kLease,
@@ -130,7 +131,8 @@ class LeaseHolderTest : public testing::Test {
     return answers_.at(RequestId(number)).outcome;
   }
   void Disconnect() {
-    holder_.OnDisconnected(now_, holder_.chooser().active()->id, "gone");
+    adapter_.OnDisconnected(now_, holder_.chooser().active()->id, "gone",
+                            holder_);
     Turn();
     Pass(absl::Milliseconds(100));
   }
@@ -149,6 +151,7 @@ class LeaseHolderTest : public testing::Test {
   NotifyHolder told_;
   std::vector<LeaseNotice> notices_;
   LeaseHolder holder_{{.agents = 2, .secret = 7}};
+  OldAgentAdapter adapter_;
 };
 
 TEST_F(LeaseHolderTest, ValidityCountsFromBeforeTheRequest) {
@@ -418,7 +421,7 @@ TEST_F(LeaseHolderTest, AnAdministratorsRequestIsNotRepeated) {
   Submit(2, TransferLeaderRequest{member});
   EXPECT_EQ(Last(kKick).request.member, member.ToString());
   EXPECT_EQ(Last(kTransferLeader).request.member, member.ToString());
-  holder_.OnDisconnected(now_, Last(kKick).link, "gone");
+  adapter_.OnDisconnected(now_, Last(kKick).link, "gone", holder_);
   Pass(absl::Seconds(1));
   EXPECT_EQ(Count(kKick) + Count(kTransferLeader), 2U);
   EXPECT_EQ(answers_.at(kFirst).outcome, Outcome::kUnknown);
@@ -427,7 +430,7 @@ TEST_F(LeaseHolderTest, AnAdministratorsRequestIsNotRepeated) {
 TEST_F(LeaseHolderTest, AnAgentThatRefusesAGreetingIsLeft) {
   Ask();
   const LinkId link = Last(kAcquire).link;
-  holder_.OnReply(now_, link, {.id = AgentChooser::kGreetingId});
+  adapter_.OnReply(now_, link, {.id = AgentChooser::kGreetingId}, holder_);
   Turn();
   EXPECT_NE(Last(kAcquire).link, link);
 }
@@ -676,24 +679,59 @@ TEST_F(LeaseHolderTest, AnOldAgentIsCheckedAndHasOneListenerForEachLock) {
                               .belief = kLease};
   Ask();
   Grant(Last(kAcquire), kLease, /*is_portable=*/false);
-  Pass(absl::Milliseconds(20));
+  Pass(absl::Milliseconds(19));
+  EXPECT_EQ(Count(kAwaitRevocation), 0);
+  Pass(absl::Seconds(1));
   Answer(Last(kCheck), promise);
-  Pass(absl::Milliseconds(500));
-  EXPECT_EQ(Count(kCheck), 1);
+  EXPECT_EQ(Count(kRenew), 0) << "the lease is long enough";
   Submit(2, RenewRequest{"key", token_, kLease});
   Fail(kRenew, Outcome::kOk);
   EXPECT_EQ(Count(kCheck), 2) << "its renewals promise nothing";
   Answer(Last(kCheck), promise);
+  EXPECT_EQ(answers_.at(RequestId(2)).lease_end, now_ + absl::Seconds(4));
   Answer(Last(kAwaitRevocation),
          {.answer = {.outcome = Outcome::kOk}, .loss = LossReason::kRevoked});
+  EXPECT_EQ(told_.reason, LossReason::kRevoked);
+  Answer(Last(kCheck), promise);
+  Pass(absl::Milliseconds(20));
   EXPECT_EQ(Count(kAwaitRevocation) + Count(kAwaitNotices), 1);
   EXPECT_EQ(Count(kAwaitLoss), 1);
   Submit(3, AcquireRequest{"other", absl::Hours(1), kLease});
-  EXPECT_EQ(Last(kAcquire).request.lock.ttl, absl::Hours(1));
   holder_.Withdraw(now_, RequestId(3));
   Submit(4, ListMembersRequest());
   EXPECT_EQ(Count(kRelease), 0) << "it knows no cancellations";
   EXPECT_EQ(Count(kListMembers), 1);
+}
+
+TEST_F(LeaseHolderTest, ALockThatAnOldAgentLacksIsRenewedThere) {
+  greetings_[0].version = 0;
+  Ask();
+  Grant(Last(kAcquire), absl::Seconds(8));
+  Pass(absl::Seconds(2));
+  Fail(kCheck, Outcome::kUnavailable);
+  Pass(absl::Milliseconds(50));
+  EXPECT_TRUE(Last(kRenew).request.release_on_disconnect);
+}
+
+TEST_F(LeaseHolderTest, TheRenewalOfAJobAtAnOldAgentBindsNothing) {
+  greetings_[0].version = 0;
+  holder_ = LeaseHolder({.role = HolderRole::kJob});
+  Hold();
+  Pass(absl::Milliseconds(500));
+  const LocalRequest renewal = Last(kRenew).request;
+  EXPECT_FALSE(renewal.release_on_disconnect || renewal.keep_renewed);
+}
+
+TEST_F(LeaseHolderTest, AWriteIsNotRepeatedAtAnAgentThatIgnoresItsNumber) {
+  greetings_[1].version = 0;
+  orders_writes_ = true;
+  Hold();
+  Submit(2, SetValueRequest{"key", token_, "v"});
+  Disconnect();
+  Grant(Last(kRenew));
+  Pass(absl::Milliseconds(100));
+  EXPECT_EQ(OutcomeOf(2), Outcome::kUnknown);
+  EXPECT_EQ(Count(kSetValue), 1);
 }
 
 TEST_F(LeaseHolderTest, AScriptLeavesItsLockToTheAgent) {

@@ -83,13 +83,5 @@ TEST_F(TrueAnswersTest, ACopyInAnotherClusterMayStayForItsFirstLease) {
   EXPECT_TRUE(answers_.CheckReleased({2, 2}, table_, true));
 }
 
-TEST_F(TrueAnswersTest, OfAnOldClientOnlyALateCopyMayStay) {
-  answers_.NoteOldClient(1);
-  answers_.NoteUnwanted(1, "one", "was released");
-  EXPECT_TRUE(answers_.CheckReleased({}, table_, true));
-  answers_.NoteUndoing("one", {}, FencingToken());
-  EXPECT_FALSE(answers_.CheckReleased({}, table_, true));
-}
-
 }  // namespace
 }  // namespace cachalot::sim

@@ -1,0 +1,11 @@
+load("//tools/build:room.bzl", "room")
+
+room(
+    name = "legacy",
+    deps = [
+        "//engine/agent",
+        "//engine/base",
+        "//engine/holder",
+        "//engine/types",
+    ],
+)
