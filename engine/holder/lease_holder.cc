@@ -32,16 +32,6 @@ Answer ClientClosed() {
   return {.outcome = Outcome::kLeaving, .text = "this client is closed"};
 }
 
-bool HasEffect(LocalOperation operation) {
-  return !MayRepeat(operation) || operation == LocalOperation::kAcquire ||
-         operation == LocalOperation::kRenew ||
-         operation == LocalOperation::kRelease;
-}
-
-bool IsRepeatable(const LocalRequest& request) {
-  return MayRepeat(request.operation) || request.write_number != 0;
-}
-
 }  // namespace
 
 // --- The application ---------------------------------------------------------
@@ -54,47 +44,62 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
   if (std::string fault = FindFault(body); !fault.empty()) {
     return refuse({.outcome = Outcome::kInvalid, .text = std::move(fault)});
   }
-  using enum LocalOperation;
-  LocalRequest local = ToLocalRequest(std::move(body));
-  const LocalOperation operation = local.operation;
-  if (operation == kAcquire && options_.role != HolderRole::kScript) {
-    local.idempotency_key =
-        absl::StrCat(absl::Hex(options_.salt + request.value()));
+  const auto send = [&](Call::What&& what) {
+    SendCall(now, request, Begin(now, request, std::move(what)));
+  };
+  // Null unless the application holds it.
+  const auto find = [this](FencingToken token,
+                           const std::string* key) -> Lease* {
+    Lease* const lease = FindLease(token);
+    return lease != nullptr && lease->is_handed_out() &&
+                   (key == nullptr || *key == lease->key)
+               ? lease
+               : nullptr;
+  };
+  if (auto* const acquire = std::get_if<AcquireRequest>(&body)) {
+    send(Call::Acquire{
+        std::move(*acquire),
+        options_.role == HolderRole::kScript
+            ? ""
+            : absl::StrCat(absl::Hex(options_.salt + request.value()))});
+  } else if (auto* const renew = std::get_if<RenewRequest>(&body)) {
+    const Lease* const lease = find(renew->token, &renew->key);
+    if (lease == nullptr || lease->must_stop())
+      return refuse({.outcome = Outcome::kNotHeld});
+    send(Call::What(std::in_place_type<RenewRequest>, std::move(*renew)));
+  } else if (auto* const write = std::get_if<SetValueRequest>(&body)) {
+    const Lease* const lease = find(write->token, nullptr);
+    if (lease == nullptr) return refuse({.outcome = Outcome::kNotHeld});
+    write->number = lease->orders_writes ? ++last_write_ : 0;
+    send(Call::Write{std::move(*write), lease->is_portable});
+  } else if (auto* const release = std::get_if<ReleaseRequest>(&body)) {
+    Lease* const lease = find(release->token, &release->key);
+    if (lease == nullptr) return refuse({.outcome = Outcome::kNotHeld});
+    Release(now, request, std::move(*release), *lease);
+  } else {
+    send(std::move(body));
   }
-  if (operation != kRenew && operation != kRelease && operation != kSetValue) {
-    return SendCall(now, request, Begin(now, request, std::move(local)));
+}
+
+void LeaseHolder::Release(FastInstant now, RequestId number,
+                          ReleaseRequest&& body, Lease& lease) {
+  Call& call =
+      Begin(now, number, Call::Release{std::move(body), lease.is_portable});
+  call.give_up_at = call.answer_by;
+  if (lease.is_portable) {
+    call.give_up_at =
+        std::max({call.answer_by, lease.lease_end, now + lease.ttl});
+  } else {
+    ++anchored_;
   }
-  Lease* const lease = FindLease(local.token);
-  if (lease == nullptr || !lease->is_handed_out() ||
-      (operation != kSetValue && lease->key != local.lock.key) ||
-      (operation == kRenew && lease->must_stop())) {
-    return refuse({.outcome = Outcome::kNotHeld});
-  }
-  if (operation == kSetValue && lease->orders_writes) {
-    local.write_number = ++last_write_;
-  }
-  local.is_portable = lease->is_portable || operation == kRenew;
-  Call& call = Begin(now, request, std::move(local));
-  if (operation == kRelease) {
-    call.is_anchored = !lease->is_portable;
-    anchored_ += call.is_anchored ? 1 : 0;
-    call.give_up_at = call.answer_by;
-    if (lease->is_portable) {
-      call.give_up_at =
-          std::max({call.answer_by, lease->lease_end, now + lease->ttl});
-    }
-    // Validity ends before the release is sent.
-    Lose(now, *lease, LossReason::kReleased);
-  }
-  SendCall(now, request, call);
+  // Validity ends before the release is sent.
+  Lose(now, lease, LossReason::kReleased);
+  SendCall(now, number, call);
 }
 
 void LeaseHolder::Withdraw(FastInstant now, RequestId request) {
   const auto call = calls_.find(request);
-  if (call == calls_.end()) return;
-  const LocalOperation operation = call->second.request.operation;
-  if (operation == LocalOperation::kAcquire ||
-      operation == LocalOperation::kWatch) {
+  if (call != calls_.end() && call->second.is_withdrawable()) {
     Finish(now, request, {.outcome = Outcome::kWithdrawn});
   }
 }
@@ -104,10 +109,7 @@ void LeaseHolder::Close(FastInstant now, LossReason reason) {
   std::vector<RequestId> open;
   for (const auto& [number, call] : calls_) {
     // The answers to the others are awaited, since they may have an effect.
-    if (MayRepeat(call.request.operation) &&
-        call.request.operation != LocalOperation::kRelease) {
-      open.push_back(number);
-    }
+    if (!call.is_one_off() && !call.is_clean_up()) open.push_back(number);
   }
   for (const RequestId number : open) Finish(now, number, ClientClosed());
   while (!leases_.empty()) GiveUp(now, leases_.begin()->second, reason);
@@ -138,27 +140,26 @@ void LeaseHolder::SetTimer(Timers& timers, RequestId number, FastInstant& due,
   if (at != FastInstant::Never()) timers.TryEmplace({at, number});
 }
 
-LeaseHolder::Call& LeaseHolder::Begin(FastInstant now, RequestId number,
-                                      LocalRequest&& request) {
-  const absl::Duration wait =
-      std::clamp(request.lock.wait, absl::ZeroDuration(), limits::WaitMax());
-  const bool waits_for_lock = request.operation == LocalOperation::kAcquire &&
-                              wait > absl::ZeroDuration();
+HolderCall& LeaseHolder::Begin(FastInstant now, RequestId number,
+                               Call::What&& what) {
   Call& call = calls_.try_emplace(calls_.end(), number)->second;
-  call.request = std::move(request);
+  call.what = std::move(what);
+  const absl::Duration wait =
+      std::clamp(call.wait(), absl::ZeroDuration(), limits::WaitMax());
+  const bool waits_for_lock =
+      call.as<Call::Acquire>() != nullptr && wait > absl::ZeroDuration();
   call.wait_end = now + wait;
   call.answer_by =
       waits_for_lock ? call.wait_end : call.wait_end + options_.request_timeout;
   return call;
 }
 
-void LeaseHolder::BeginOwn(FastInstant now, LocalRequest&& request,
-                           FastInstant until, bool is_anchored) {
+void LeaseHolder::BeginOwn(FastInstant now, Call::What&& what,
+                           FastInstant until) {
   const RequestId number(kFirstOwnCall + ++own_calls_);
-  Call& call = Begin(now, number, std::move(request));
+  Call& call = Begin(now, number, std::move(what));
   call.answer_by = FastInstant::Never();
   call.give_up_at = until;
-  call.is_anchored = is_anchored;
   ++own_calls_open_;
   SendCall(now, number, call);
 }
@@ -167,13 +168,7 @@ void LeaseHolder::SendGiveBacks(FastInstant now) {
   while (!give_backs_.empty() && own_calls_open_ < kOwnCallsMax) {
     GiveBack release = std::move(give_backs_.front());
     give_backs_.pop_front();
-    BeginOwn(now,
-             {.operation = LocalOperation::kRelease,
-              .lock = {.key = std::move(release.key)},
-              .token = release.token,
-              .is_portable = release.is_portable,
-              .is_lost = release.is_lost},
-             release.give_up_at, /*is_anchored=*/!release.is_portable);
+    BeginOwn(now, std::move(release.call), release.give_up_at);
   }
 }
 
@@ -196,52 +191,51 @@ void LeaseHolder::Sign(const Link& link, LocalRequest& request) const {
   }
 }
 
-bool LeaseHolder::AwaitsRenewal(const LocalRequest& request) const {
+bool LeaseHolder::AwaitsRenewal(const Call& call) const {
   const auto moves = [this](FencingToken token) {
     const Lease* const lease = Find(token);
     return lease != nullptr && lease->must_renew && !lease->must_stop();
   };
-  return absl::c_any_of(request.lock.holding, moves) ||
-         (request.operation == LocalOperation::kSetValue &&
-          moves(request.token));
+  if (const auto* const write = call.as<Call::Write>())
+    return moves(write->body.token);
+  const auto* const acquire = call.as<Call::Acquire>();
+  return acquire != nullptr && absl::c_any_of(acquire->lock.holding, moves);
 }
 
 void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
   const FastInstant last = std::min(call.answer_by, call.give_up_at);
   const Link* const link = chooser_.active();
   if (link == nullptr) return SetTimer(call_timers_, number, call.due, last);
-  LocalRequest& request = call.request;
-  if (AwaitsRenewal(request)) {
+  if (AwaitsRenewal(call)) {
     return SetTimer(call_timers_, number, call.due,
                     std::min(now + kRetryPause, last));
   }
-  if (request.operation == LocalOperation::kSetValue &&
-      !MayWrite(*link, number, call)) {
+  if (call.as<Call::Write>() != nullptr && !MayWrite(*link, number, call)) {
     return Finish(now, number,
                   {.outcome = Outcome::kUnavailable,
                    .text = "the agent has changed during the write"});
   }
+  if (call.as<RenewRequest>() != nullptr)
+    stalled_since_ = std::min(stalled_since_, now);
+  LocalRequest request = ToLocalRequest(call);
   if (request.lock.wait > absl::ZeroDuration()) {
     request.lock.wait = std::max(call.wait_end - now, absl::Nanoseconds(1));
   }
-  if (request.operation == LocalOperation::kRenew) {
-    stalled_since_ = std::min(stalled_since_, now);
-  }
-  LocalRequest copy = request;
-  Sign(*link, copy);
+  Sign(*link, request);
+  Sent sent = {.number = number, .token = request.token, .at = now};
   call.was_sent = true;
-  call.sent_as = pending_.Send(
-      *link, std::move(copy),
-      {.number = number, .token = request.token, .at = now}, out_);
+  call.sent_as =
+      pending_.Send(*link, std::move(request), std::move(sent), out_);
   SetTimer(call_timers_, number, call.due, last + options_.answer_margin);
 }
 
 // Only the numbers of writes keep a repeated one from overtaking a later one.
 bool LeaseHolder::MayWrite(const Link& link, RequestId number, Call& call) {
-  if (link.limits.ignores_write_numbers) call.request.write_number = 0;
-  Lease* const lease = FindLease(call.request.token);
+  SetValueRequest& write = call.as<Call::Write>()->body;
+  if (link.limits.ignores_write_numbers) write.number = 0;
+  Lease* const lease = FindLease(write.token);
   const bool is_overtaken = lease != nullptr && lease->last_write > number;
-  if (call.request.write_number == 0 && (call.is_in_doubt || is_overtaken)) {
+  if (write.number == 0 && (call.is_in_doubt || is_overtaken)) {
     return false;
   }
   if (lease != nullptr && !is_overtaken) lease->last_write = number;
@@ -250,7 +244,7 @@ bool LeaseHolder::MayWrite(const Link& link, RequestId number, Call& call) {
 
 void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
   Call& call = calls_.at(number);
-  const bool is_waiting = call.sent_as != 0 || !call.granted.IsNone();
+  const bool is_waiting = call.sent_as != 0 || call.awaits_confirmation();
   if (!is_waiting && now < std::min(call.answer_by, call.give_up_at)) {
     return SendCall(now, number, call);
   }
@@ -260,8 +254,8 @@ void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
                       ? chooser_.problem()
                       : "no answer from the agent in time";
   }
-  if (call.request.operation != LocalOperation::kRelease) {
-    call.is_in_doubt |= call.sent_as != 0 && IsDoubtful(call.request);
+  if (!call.is_clean_up()) {
+    call.is_in_doubt |= call.sent_as != 0 && IsDoubtful(call);
     return Finish(now, number, std::move(answer));
   }
   answer.outcome = Outcome::kUnknown;
@@ -274,8 +268,8 @@ void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
 }
 
 // The agent undoes the acquire of a script when its connection ends.
-bool LeaseHolder::IsDoubtful(const LocalRequest& request) const {
-  return HasEffect(request.operation) && options_.role != HolderRole::kScript;
+bool LeaseHolder::IsDoubtful(const Call& call) const {
+  return call.has_effect() && options_.role != HolderRole::kScript;
 }
 
 bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
@@ -288,16 +282,15 @@ bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
   const bool is_passing =
       outcome == Outcome::kLeaving ||
       (outcome == Outcome::kUnavailable && sent.operation != kWatch) ||
-      (outcome == Outcome::kUnknown && IsRepeatable(call.request)) ||
+      (outcome == Outcome::kUnknown && call.is_repeatable()) ||
       (outcome == Outcome::kBusy && is_release);
   call.is_in_doubt |= outcome == Outcome::kUnknown;
   if (!is_passing) return false;
   const FastInstant next =
       now + kRetryPause * (1 << std::min(call.retries++, 4));
   // A request that does not wait is repeated only if there is time for it.
-  const FastInstant done = call.request.lock.wait > absl::ZeroDuration()
-                               ? next
-                               : next + (now - sent.at);
+  const FastInstant done =
+      call.wait() > absl::ZeroDuration() ? next : next + (now - sent.at);
   if (!is_release && done >= call.answer_by) return false;
   call.was_refused = true;
   call.refusal = answer.text;
@@ -340,41 +333,40 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
 void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
   const auto found = FindOldestFirst(calls_, number);
   Call& call = found->second;
-  LocalRequest& request = call.request;
   const Outcome outcome = answer.outcome;
-  const bool is_acquire = request.operation == LocalOperation::kAcquire;
-  if (call.sent_as != 0 &&
-      (is_acquire || request.operation == LocalOperation::kWatch)) {
+  auto* const acquire = call.as<Call::Acquire>();
+  if (call.sent_as != 0 && call.is_withdrawable()) {
     pending_.SendOnly(
         link_,
         {.operation = LocalOperation::kWithdraw, .withdrawn = call.sent_as},
         out_);
   }
   // A later copy of an acquire that the lock table has decided speaks for all.
-  const bool is_decided = outcome == Outcome::kOk ||
-                          outcome == Outcome::kWithdrawn ||
-                          (request.operation == LocalOperation::kRenew &&
-                           outcome == Outcome::kNotHeld) ||
-                          (is_acquire && (outcome == Outcome::kHeld ||
-                                          outcome == Outcome::kTimedOut ||
-                                          outcome == Outcome::kDeadlock));
+  const bool is_decided =
+      outcome == Outcome::kOk || outcome == Outcome::kWithdrawn ||
+      (call.as<RenewRequest>() != nullptr && outcome == Outcome::kNotHeld) ||
+      (acquire != nullptr &&
+       (outcome == Outcome::kHeld || outcome == Outcome::kTimedOut ||
+        outcome == Outcome::kDeadlock));
   if (call.is_in_doubt && !is_decided) answer.outcome = Outcome::kUnknown;
   // An agent undoes what it has refused, but may fail before it can.
   const bool cancels =
-      is_acquire && outcome != Outcome::kOk &&
-      !request.idempotency_key.empty() && call.was_sent &&
+      acquire != nullptr && outcome != Outcome::kOk &&
+      !acquire->idempotency_key.empty() && call.was_sent &&
       (call.is_in_doubt || call.was_refused || call.sent_as != 0 ||
        outcome == Outcome::kTimedOut || outcome == Outcome::kUnavailable ||
        outcome == Outcome::kWithdrawn || outcome == Outcome::kLeaving);
-  const FencingToken unconfirmed =
-      outcome == Outcome::kOk ? FencingToken() : call.granted;
-  std::optional<LocalRequest> cancel;
-  if (cancels) cancel = std::move(request);
+  const FencingToken unconfirmed = acquire == nullptr || outcome == Outcome::kOk
+                                       ? FencingToken()
+                                       : acquire->granted;
+  std::optional<Call::Acquire> cancel;
+  if (cancels) cancel = std::move(*acquire);
   if (call.answer_by != FastInstant::Never()) {
     out_.answers.push_back({number, std::move(answer)});
   }
   if (IsOwn(number)) --own_calls_open_;
-  if (call.is_anchored) --anchored_;
+  const auto* const release = call.as<Call::Release>();
+  if (release != nullptr && !release->is_portable) --anchored_;
   SetTimer(call_timers_, number, call.due, FastInstant::Never());
   calls_.erase(found);
   if (Lease* const lease = FindLease(unconfirmed)) {
@@ -384,8 +376,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
     const absl::Duration patience =
         is_closed_ ? options_.request_timeout
                    : std::max(cancel->lock.ttl, options_.request_timeout);
-    BeginOwn(now, ToCancellation(*std::move(cancel)), now + patience,
-             /*is_anchored=*/false);
+    BeginOwn(now, Call::Cancel{*std::move(cancel)}, now + patience);
   }
 }
 
@@ -503,26 +494,26 @@ void LeaseHolder::FollowChooser(FastInstant now, size_t closes_before) {
   }
   std::vector<RequestId> open;
   for (const auto& [number, call] : calls_) {
-    if (call.granted.IsNone()) open.push_back(number);
+    if (!call.awaits_confirmation()) open.push_back(number);
   }
   for (const RequestId number : open) ResumeCall(now, number, former);
 }
 
 void LeaseHolder::ResumeCall(FastInstant now, RequestId number, LinkId former) {
   Call& call = calls_.at(number);
-  const LocalRequest& request = call.request;
   const uint64_t sent_as = std::exchange(call.sent_as, 0);
-  call.is_in_doubt |= sent_as != 0 && IsDoubtful(request);
+  call.is_in_doubt |= sent_as != 0 && IsDoubtful(call);
   call.retries = 0;
   // A retry with an idempotency key replaces its earlier copy.
+  const auto* const acquire = call.as<Call::Acquire>();
   if (sent_as != 0 && chooser_.Find(former) != nullptr &&
-      request.lock.wait > absl::ZeroDuration() &&
-      request.idempotency_key.empty()) {
+      call.wait() > absl::ZeroDuration() &&
+      (acquire == nullptr || acquire->idempotency_key.empty())) {
     pending_.SendOnly(
         former, {.operation = LocalOperation::kWithdraw, .withdrawn = sent_as},
         out_);
   }
-  if (sent_as != 0 && !IsRepeatable(request)) {
+  if (sent_as != 0 && !call.is_repeatable()) {
     return Finish(now, number,
                   {.outcome = Outcome::kUnknown,
                    .text = "the agent disconnected before it answered"});

@@ -15,6 +15,7 @@
 #include "engine/base/chunked_map.h"
 #include "engine/base/recycling_map.h"
 #include "engine/holder/agent_chooser.h"
+#include "engine/holder/holder_call.h"
 #include "engine/holder/holder_output.h"
 #include "engine/holder/lease.h"
 #include "engine/holder/pending_requests.h"
@@ -102,50 +103,29 @@ class LeaseHolder {
   }
 
  private:
+  using Call = HolderCall;
   using Link = AgentChooser::Link;
   using Purpose = PendingRequests::Purpose;
   using Sent = PendingRequests::Sent;
   using Timers = ChunkedMap<std::pair<FastInstant, RequestId>, std::monostate>;
 
-  // A request until it has been answered, or a release until it is done.
-  struct Call {
-    LocalRequest request;
-    FastInstant wait_end;  // of an acquire or a watch
-    // When the application is answered at the latest; Never(): it is not.
-    FastInstant answer_by = FastInstant::Never();
-    // Of a release: when the lease has ended anyway.
-    FastInstant give_up_at = FastInstant::Never();
-    FastInstant due = FastInstant::Never();  // its timer
-    uint64_t sent_as = 0;  // to the present agent; zero: it is to be sent
-    int retries = 0;
-    bool was_sent = false;
-    bool was_refused = false;  // a copy was, by an agent that has to undo it
-    bool is_in_doubt = false;  // a copy may have had an effect
-    bool is_anchored = false;  // it releases a lock that cannot move
-    FencingToken granted;      // of an acquire whose grant is unconfirmed
-    std::vector<FencingToken> given_up;  // grants of its earlier copies
-    std::string refusal;                 // why the last copy has failed
-  };
-
   // A release of the holder's own that waits for its turn.
   struct GiveBack {
-    std::string key;
-    FencingToken token;
-    bool is_lost = false;
-    bool is_portable = false;
+    Call::Release call;
     FastInstant give_up_at;
   };
 
   // Calls: lease_holder.cc.
-  Call& Begin(FastInstant now, RequestId number, LocalRequest&& request);
-  void BeginOwn(FastInstant now, LocalRequest&& request, FastInstant until,
-                bool is_anchored);
+  void Release(FastInstant now, RequestId number, ReleaseRequest&& body,
+               Lease& lease);
+  Call& Begin(FastInstant now, RequestId number, Call::What&& what);
+  void BeginOwn(FastInstant now, Call::What&& what, FastInstant until);
   void Sign(const Link& link, LocalRequest& request) const;
   void SendCall(FastInstant now, RequestId number, Call& call);
-  bool AwaitsRenewal(const LocalRequest& request) const;
+  bool AwaitsRenewal(const Call& call) const;
   bool MayWrite(const Link& link, RequestId number, Call& call);
   // Whether a copy without an answer may have had an effect.
-  bool IsDoubtful(const LocalRequest& request) const;
+  bool IsDoubtful(const Call& call) const;
   void ResumeCall(FastInstant now, RequestId number, LinkId former);
   void OnCallDue(FastInstant now, RequestId number);
   void OnCallReply(FastInstant now, const Sent& sent, AgentReply&& reply);

@@ -44,20 +44,22 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
     return Finish(now, sent.number, std::move(reply.answer));
   }
   Call& call = calls_.at(sent.number);
+  Call::Acquire& acquire = *call.as<Call::Acquire>();
   // The release of this grant is under way, and would end it under the
   // application.
-  if (absl::c_linear_search(call.given_up, token) || leases_.contains(token)) {
-    call.request.idempotency_key.push_back('+');
+  if (absl::c_linear_search(acquire.given_up, token) ||
+      leases_.contains(token)) {
+    acquire.idempotency_key.push_back('+');
     return SendCall(now, sent.number, call);
   }
-  call.granted = token;
+  acquire.granted = token;
   Lease& lease = leases_.try_emplace(leases_.end(), token)->second;
   lease.request = sent.number;
   lease.key = sent.key;
   lease.token = token;
   lease.is_portable = reply.is_portable;
   lease.orders_writes = reply.orders_writes;
-  lease.ttl = call.request.lock.ttl;
+  lease.ttl = acquire.lock.ttl;
   lease.lease_end = sent.at + lease.ttl;
   if (!lease.is_portable) {
     ++anchored_;
@@ -83,17 +85,16 @@ void LeaseHolder::OnLateGrant(FastInstant now, const Sent& sent,
   const auto call = calls_.find(sent.number);
   // The copy at the present agent moves a portable grant there, and gets any
   // other if the agent is the same.
-  if (call != calls_.end() && call->second.granted.IsNone() &&
+  if (call != calls_.end() && !call->second.awaits_confirmation() &&
       reply.is_portable) {
     return;
   }
   if (reply.is_portable) {
-    return give_backs_.push_back({.key = sent.key,
-                                  .token = token,
-                                  .is_portable = true,
-                                  .give_up_at = now + sent.ttl});
+    return give_backs_.push_back(
+        {{{sent.key, token}, /*is_portable=*/true}, now + sent.ttl});
   }
-  if (call != calls_.end()) call->second.given_up.push_back(token);
+  if (call != calls_.end())
+    call->second.as<Call::Acquire>()->given_up.push_back(token);
   pending_.SendOnly(sent.link,
                     {.operation = LocalOperation::kRelease,
                      .lock = {.key = sent.key},
@@ -299,9 +300,10 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
              found != calls_.end()) {
     // It asks again, under a key that the release of this grant does not touch.
     Call& call = found->second;
-    call.granted = FencingToken();
+    Call::Acquire& acquire = *call.as<Call::Acquire>();
+    acquire.granted = FencingToken();
+    acquire.idempotency_key.push_back('+');
     call.is_in_doubt = false;
-    call.request.idempotency_key.push_back('+');
     SetTimer(call_timers_, lease.request, call.due, now);
   }
   if (!lease.is_portable) --anchored_;
@@ -316,10 +318,10 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
 void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
   const FastInstant timeout = now + options_.request_timeout;
   give_backs_.push_back(
-      {.key = lease.key,
-       .token = lease.token,
-       .is_lost = lease.is_handed_out(),
-       .is_portable = lease.is_portable,
+      {.call = {{.key = lease.key,
+                 .token = lease.token,
+                 .is_lost = lease.is_handed_out()},
+                lease.is_portable},
        .give_up_at = lease.is_portable
                          ? std::max({timeout, lease.lease_end, now + lease.ttl})
                          : timeout});

@@ -34,13 +34,12 @@ LocalRequest ToLocalRequest(Request&& request) {
             name_lock(kRelease, body);
             out.member = std::move(body.heir);
             out.is_lost = body.is_lost;
-            out.is_portable = true;
           },
           [&](SetValueRequest& body) {
             name_lock(kSetValue, body);
             out.value = std::move(body.value);
             out.stays = body.stays;
-            out.is_portable = true;
+            out.write_number = body.number;
           },
           [&](RevokeRequest& body) {
             name_lock(kRevoke, body);
@@ -85,19 +84,32 @@ LocalRequest ToLocalRequest(Request&& request) {
   return out;
 }
 
-LocalRequest ToCancellation(LocalRequest&& acquire) {
-  return {.operation = LocalOperation::kRelease,
-          .lock = {.key = std::move(acquire.lock.key),
-                   .demand = acquire.lock.demand,
-                   .also = std::move(acquire.lock.also)},
-          .is_portable = true,
-          .idempotency_key = std::move(acquire.idempotency_key)};
-}
-
-bool MayRepeat(LocalOperation operation) {
-  using enum LocalOperation;
-  return operation != kSetValue && operation != kRevoke &&
-         operation != kTransferLeader && operation != kKick;
+LocalRequest ToLocalRequest(const HolderCall& call) {
+  return std::visit(
+      Overloaded{
+          [](const HolderCall::Acquire& acquire) {
+            LocalRequest out = ToLocalRequest(acquire.lock);
+            out.idempotency_key = acquire.idempotency_key;
+            return out;
+          },
+          [](const HolderCall::Cancel& cancel) {
+            const AcquireRequest& lock = cancel.acquire.lock;
+            return LocalRequest{
+                .operation = LocalOperation::kRelease,
+                .lock = {.key = lock.key,
+                         .demand = lock.demand,
+                         .also = lock.also},
+                .is_portable = true,
+                .idempotency_key = cancel.acquire.idempotency_key};
+          },
+          [](const auto& of_lease) {
+            LocalRequest out = ToLocalRequest(of_lease.body);
+            out.is_portable = of_lease.is_portable;
+            return out;
+          },
+          [](const RenewRequest& body) { return ToLocalRequest(body); },
+          [](const Request& body) { return ToLocalRequest(Request(body)); }},
+      call.what);
 }
 
 }  // namespace cachalot
