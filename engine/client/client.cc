@@ -539,7 +539,7 @@ void Client::Receive(FastInstant now, const Reply& reply) {
     case Reply::Kind::kRevoked:
       if (const Grant* grant = FindGrant(reply.key, reply.token);
           grant != nullptr) {
-        Lose(grant->sequence, LossReason::kRevoked);
+        Lose(grant->token, LossReason::kRevoked);
       }
       return;
     case Reply::Kind::kMustRelease:
@@ -721,11 +721,11 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
                self_releasing_.contains(grant->request) &&
                !grant->is_portable) {
       // The reason may have been lost. Its holder counts on its lease.
-      TellRevoked(now, grant->sequence, "its renewal was refused");
+      TellRevoked(now, *grant, "its renewal was refused");
       grant = FindGrant(renew->key, renew->token);
     } else if (grant != nullptr && reply.outcome == Outcome::kNotHeld &&
                grant->revoke_reason.empty()) {
-      Lose(grant->sequence, LossReason::kRevoked);
+      Lose(grant->token, LossReason::kRevoked);
       grant = nullptr;
       // If it was revoked, nobody gets it before it is released.
       GiveBack(now, renew->key, renew->token, /*is_lost=*/true);
@@ -749,7 +749,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
   if (const auto& release = std::get<Release>(operation.command);
       release.holder != 0 && reply.outcome == Outcome::kOk) {
     if (const Grant* const moved = FindGrant(release.key, release.token))
-      Lose(moved->sequence, LossReason::kRevoked);
+      Lose(moved->token, LossReason::kRevoked);
   }
   Answer(request, reply.outcome);
   if (request != RequestId()) output_.answers.back().answer.token = reply.token;

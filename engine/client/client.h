@@ -18,7 +18,6 @@
 #include "engine/base/chunked_map.h"
 #include "engine/base/in_place.h"
 #include "engine/base/recycling_map.h"
-#include "engine/base/sharded_map.h"
 #include "engine/types/action.h"
 #include "engine/types/command.h"
 #include "engine/types/ids.h"
@@ -168,10 +167,11 @@ class Client {
 
   // --- Views ----------------------------------------------------------------
 
-  // All grants that are not lost, ordered by when they were asked for. Slow:
-  // for tests and the simulator.
+  // All grants that are not lost, by token. These two are slow: for tests and
+  // the simulator.
   std::vector<Held> held() const;
   std::optional<Held> Find(RequestId request) const;
+  std::optional<Held> Find(FencingToken token) const;
   size_t held_count() const { return grants_.size(); }
   bool has_session() const { return state_ == State::kOpen; }
   SessionId session() const { return session_; }
@@ -235,11 +235,9 @@ class Client {
 
   // A grant whose caller was told.
   struct Grant {
-    RequestId request;  // the Acquire's; by_grant_
-    Sequence sequence;  // the Acquire's; its place in grants_
+    RequestId request;  // the Acquire's
     std::string key;
     FencingToken token;
-    bool is_shared = false;  // others may have the lock, too; shared_
     bool is_portable = false;
     absl::Duration ttl;  // of the grant, or of its last answered renewal
     // When belief in the lock's own lease ends. Never moves to an earlier time:
@@ -370,8 +368,7 @@ class Client {
   void OnHeld(FastInstant now, const Reply& reply);
   void OnWanted(const Reply& reply);
   void OnMustRelease(FastInstant now, const Reply& reply);
-  void TellRevoked(FastInstant now, Sequence sequence,
-                   const std::string& reason);
+  void TellRevoked(FastInstant now, Grant& grant, const std::string& reason);
   void OnKept(FastInstant now, const Reply& reply);
   void OnSessionGone(FastInstant now);
   void ReplaceSession(FastInstant now);
@@ -400,7 +397,7 @@ class Client {
   // time.
   void NoteSessionBelief(FastInstant now);
   void TellHolders(FastInstant now);
-  void Lose(Sequence sequence, LossReason reason, absl::string_view text = {});
+  void Lose(FencingToken token, LossReason reason, absl::string_view text = {});
   void LoseAll(LossReason reason);
   // The same, some in each step; closes the session when it is done.
   // REQUIRES: belief in the session is over, or its end is asked for.
@@ -525,23 +522,18 @@ class Client {
 
   // --- Grants ---------------------------------------------------------------
 
-  // Grants by the number of their Acquire, and when the lease of each is
+  // The grants, and when the lease of each is
   // checked again. The session's end is common to all and in none of the
   // checks: a process may hold 100,000 locks, and a keep-alive must not touch
   // each of them.
-  RecyclingMap<Sequence, Grant> grants_;
-  // Of locks that nobody else may have there is one grant for each key: of all
-  // others, by token.
-  ShardedMap<std::string, Sequence> by_key_;
-  ChunkedMap<FencingToken, Sequence> shared_;
-  ChunkedMap<RequestId, Sequence> by_grant_;
-  ChunkedMap<std::pair<FastInstant, Sequence>, std::monostate> checks_;
+  RecyclingMap<FencingToken, Grant> grants_;
+  ChunkedMap<std::pair<FastInstant, FencingToken>, std::monostate> checks_;
   // Whether less than a third of session_ttl is left until session_belief_end_,
   // as of the last NoteSessionBelief().
   bool session_is_suspect_ = false;
   // The holders of this grant and later ones have not been told yet whether the
   // session is suspect; nothing: all have been.
-  std::optional<Sequence> untold_from_;
+  std::optional<FencingToken> untold_from_;
   // Why all grants are being lost (LoseInParts()); nothing: they are not.
   std::optional<LossReason> ending_;
   // When the next holders are told of either; never if all have been.

@@ -123,15 +123,9 @@ void Client::OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome) {
 void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
                   FencingToken token, FastInstant lease_end,
                   const std::vector<SharedBytes>& values) {
-  // Or this node has the lock already, in another way; or it has several keys.
-  // An Acquire that moves a grant need not repeat its demand.
   const bool is_portable = acquire.portable.is_set();
-  const bool is_shared = !acquire.demand.IsPlain() || is_portable ||
-                         !acquire.holding.empty() || !acquire.also.empty();
-  const Sequence* const other =
-      is_shared ? shared_.Find(token) : by_key_.Find(acquire.key);
-  // The cluster took the old grant away; our belief in it was about to end.
-  if (other != nullptr) Lose(*other, LossReason::kRevoked);
+  // A move or a retry has brought a grant here that this node has already.
+  if (grants_.contains(token)) Lose(token, LossReason::kRevoked);
   NoteSessionBelief(now);
   Answer(request, Outcome::kOk);
   output_.answers.back().answer.token = token;
@@ -145,27 +139,18 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
       token.number() + (acquire.is_cached ? limits::kCachedTokensMax : 0);
   tokens_seen_ =
       std::max(tokens_seen_, FencingToken(std::min(last, FencingToken::kMax)));
-  const Sequence sequence = acquire.sequence;
   const InPlace made([&] {
     return Grant{.request = request,
-                 .sequence = sequence,
                  .key = acquire.key,
                  .token = token,
-                 .is_shared = is_shared,
                  .is_portable = is_portable,
                  .ttl = acquire.ttl,
                  .lease_end = lease_end,
                  .next_check = FastInstant::Never()};
   });
-  Grant& grant = grants_.try_emplace(grants_.end(), sequence, made)->second;
+  Grant& grant = grants_.try_emplace(grants_.end(), token, made)->second;
   // Its holder must be able to release it after a revocation.
   if (is_portable) self_releasing_.TryEmplace(request, false);
-  if (is_shared) {
-    shared_.Put(token, sequence);
-  } else {
-    by_key_.Put(acquire.key, sequence);
-  }
-  by_grant_.Put(request, sequence);
   Reconsider(now, grant);
 }
 
@@ -178,13 +163,11 @@ void Client::OnWanted(const Reply& reply) {
 // An administrator took the lock. Nobody else is granted it before this node
 // releases it.
 void Client::OnMustRelease(FastInstant now, const Reply& reply) {
-  if (const Grant* grant = FindGrant(reply.key, reply.token);
-      grant != nullptr) {
-    const Sequence sequence = grant->sequence;
+  if (Grant* const grant = FindGrant(reply.key, reply.token)) {
     if (self_releasing_.contains(grant->request)) {
-      TellRevoked(now, sequence, reply.text);
+      TellRevoked(now, *grant, reply.text);
     } else {
-      Lose(sequence, LossReason::kRevoked, reply.text);
+      Lose(reply.token, LossReason::kRevoked, reply.text);
       GiveBack(now, reply.key, reply.token, /*is_lost=*/true);
     }
     return;
@@ -209,9 +192,8 @@ void Client::OnMustRelease(FastInstant now, const Reply& reply) {
 
 // The holder releases it by itself. If it does not, belief ends with the lease,
 // which can no longer be renewed.
-void Client::TellRevoked(FastInstant now, Sequence sequence,
+void Client::TellRevoked(FastInstant now, Grant& grant,
                          const std::string& reason) {
-  Grant& grant = grants_.at(sequence);
   if (!grant.revoke_reason.empty()) return;  // told before
   grant.revoke_reason = reason;
   grant.belief = Belief::kSuspect;
@@ -237,13 +219,12 @@ bool Client::IsLent(const Grant& grant) const {
 // Compares the grant's ends with `now`: loses it, or tells its holder if belief
 // has changed, and sets when the lease is checked next.
 void Client::Reconsider(FastInstant now, Grant& grant) {
-  const Sequence sequence = grant.sequence;
+  const FencingToken token = grant.token;
   if (BeliefEnd(grant) <= now) {
     const std::string key = grant.key;
-    const FencingToken token = grant.token;
     const std::string reason = grant.revoke_reason;
     const bool is_lent = IsLent(grant);
-    Lose(sequence, reason.empty() ? LossReason::kExpired : LossReason::kRevoked,
+    Lose(token, reason.empty() ? LossReason::kExpired : LossReason::kRevoked,
          reason);
     // For the cluster the lease may still run: release what nobody uses.
     if (!is_lent) GiveBack(now, key, token, /*is_lost=*/true);
@@ -263,9 +244,9 @@ void Client::Reconsider(FastInstant now, Grant& grant) {
       lease_is_suspect ? grant.lease_end : lease_suspect_from;
   if (next_check == grant.next_check) return;
   if (grant.next_check != FastInstant::Never())
-    checks_.Erase({grant.next_check, sequence});
+    checks_.Erase({grant.next_check, token});
   grant.next_check = next_check;
-  checks_.TryEmplace({next_check, sequence});
+  checks_.TryEmplace({next_check, token});
 }
 
 NotifyHolder& Client::Notify(const Grant& grant) {
@@ -304,7 +285,7 @@ void Client::NoteSessionBelief(FastInstant now) {
   const bool is_suspect = SessionSuspectFrom() <= now;
   if (is_suspect == session_is_suspect_) return;
   session_is_suspect_ = is_suspect;
-  untold_from_ = Sequence();
+  untold_from_ = FencingToken();
   TellHolders(now);
 }
 
@@ -316,9 +297,7 @@ void Client::TellHolders(FastInstant now) {
   auto next = grants_.lower_bound(*untold_from_);
   for (size_t told = 0; told < kHoldersToldPerStep; ++told) {
     if (next == grants_.end()) break;
-    const Sequence sequence = next->first;
-    Reconsider(now, next->second);
-    next = grants_.upper_bound(sequence);
+    Reconsider(now, (next++)->second);
   }
   if (next == grants_.end()) {
     untold_from_.reset();
@@ -328,9 +307,9 @@ void Client::TellHolders(FastInstant now) {
   tell_at_ = now + absl::Nanoseconds(1);
 }
 
-void Client::Lose(Sequence sequence, LossReason reason,
+void Client::Lose(FencingToken token, LossReason reason,
                   absl::string_view text) {
-  const auto found = FindOldestFirst(grants_, sequence);
+  const auto found = FindOldestFirst(grants_, token);
   CHECK(found != grants_.end());
   Grant& grant = found->second;
   // A revocation is reported before the table ends a portable grant.
@@ -346,13 +325,7 @@ void Client::Lose(Sequence sequence, LossReason reason,
                         .reason = reason,
                         .text = std::string(text)};
   }));
-  checks_.Erase({grant.next_check, sequence});
-  if (grant.is_shared) {
-    shared_.Erase(grant.token);
-  } else {
-    by_key_.Erase(grant.key);
-  }
-  by_grant_.Erase(grant.request);
+  checks_.Erase({grant.next_check, token});
   self_releasing_.Erase(grant.request);
   grants_.erase(found);
 }
@@ -375,7 +348,7 @@ void Client::LoseMore(FastInstant now) {
     if (grants_.empty()) break;
     const Grant& grant = grants_.begin()->second;
     was_lent_lost_ |= IsLent(grant) && !grant.is_portable;
-    Lose(grant.sequence, *ending_);
+    Lose(grant.token, *ending_);
   }
   if (!grants_.empty()) {
     tell_at_ = now + PauseBetweenLosses();
@@ -392,16 +365,9 @@ void Client::LoseMore(FastInstant now) {
 }
 
 Client::Grant* Client::FindGrant(absl::string_view key, FencingToken token) {
-  if (grants_.empty()) return nullptr;
-  // Short locks are mostly released in the order of their grants.
-  Grant& oldest = grants_.begin()->second;
-  if (oldest.token == token && oldest.key == key) return &oldest;
-  for (const Sequence* const named : {by_key_.Find(key), shared_.Find(token)}) {
-    if (named == nullptr) continue;
-    Grant& grant = grants_.at(*named);
-    if (grant.token == token && grant.key == key) return &grant;
-  }
-  return nullptr;
+  const auto found = FindOldestFirst(grants_, token);
+  return found != grants_.end() && found->second.key == key ? &found->second
+                                                            : nullptr;
 }
 
 Client::Held Client::Describe(const Grant& grant) const {
@@ -416,28 +382,33 @@ Client::Held Client::Describe(const Grant& grant) const {
 
 std::vector<Client::Held> Client::held() const {
   std::vector<Held> all;
-  for (const auto& [sequence, grant] : grants_) all.push_back(Describe(grant));
+  for (const auto& [token, grant] : grants_) all.push_back(Describe(grant));
   return all;
 }
 
 std::optional<Client::Held> Client::Find(RequestId request) const {
-  const Sequence* const found = by_grant_.Find(request);
-  if (found == nullptr) return std::nullopt;
-  return Describe(grants_.at(*found));
+  for (const auto& [token, grant] : grants_) {
+    if (grant.request == request) return Describe(grant);
+  }
+  return std::nullopt;
+}
+
+std::optional<Client::Held> Client::Find(FencingToken token) const {
+  const auto found = grants_.find(token);
+  if (found == grants_.end()) return std::nullopt;
+  return Describe(found->second);
 }
 
 void Client::CheckInvariants() const {
-  CHECK(by_key_.size() + shared_.size() == grants_.size());
-  CHECK(by_grant_.size() == grants_.size());
   CHECK(checks_.size() == grants_.size());
-  for (const auto& [sequence, grant] : grants_) {
-    CHECK(*(grant.is_shared ? shared_.Find(grant.token)
-                            : by_key_.Find(grant.key)) == sequence);
-    CHECK(*by_grant_.Find(grant.request) == sequence);
-    CHECK(checks_.contains({grant.next_check, sequence}));
+  size_t self_releasing = 0;
+  for (const auto& [token, grant] : grants_) {
+    CHECK(checks_.contains({grant.next_check, token}));
+    self_releasing += self_releasing_.contains(grant.request) ? 1U : 0U;
   }
-  for (const auto& [request, is_lent] : self_releasing_)
-    CHECK(by_request_.contains(request) || by_grant_.contains(request));
+  for (const auto& [request, sequence] : by_request_)
+    self_releasing += self_releasing_.contains(request) ? 1U : 0U;
+  CHECK(self_releasing == self_releasing_.size());
   for (const RequestId request : recalling_)
     CHECK(by_request_.contains(request));
   for (const auto& [request, number] : watches_)

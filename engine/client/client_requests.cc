@@ -137,12 +137,12 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
   if (is_portable != (body.holder != 0) && !is_undone) {
     // Only its holder knows when belief in a portable grant has ended.
     if (grant != nullptr && is_portable)
-      Lose(grant->sequence, LossReason::kClosed);
+      Lose(grant->token, LossReason::kClosed);
     Answer(request, Outcome::kNotHeld);
     return;
   }
   // Belief ends before the release is sent (lemma 5).
-  if (grant != nullptr) Lose(grant->sequence, LossReason::kReleased);
+  if (grant != nullptr) Lose(grant->token, LossReason::kReleased);
   const bool has_expired = grant == nullptr && body.holder == 0;
   Release release = {.key = body.key,
                      .token = body.token,
@@ -157,8 +157,7 @@ void Client::SubmitRelease(FastInstant now, RequestId request,
 void Client::SubmitSetValue(FastInstant now, RequestId request,
                             const SetValueRequest& body) {
   // Whether the key is one of several of that grant is for the table to say.
-  if (FindGrant(body.key, body.token) == nullptr &&
-      shared_.Find(body.token) == nullptr) {
+  if (!grants_.contains(body.token)) {
     Answer(request, Outcome::kNotHeld);
     return;
   }

@@ -16,7 +16,6 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/base/chunked_map.h"
-#include "engine/base/sharded_map.h"
 #include "engine/locks/key_index.h"
 #include "engine/record/fields.h"
 #include "engine/storage/bytes.h"
@@ -84,10 +83,6 @@ class ValueWriter {
               ? 0
               : absl::ToInt64Nanoseconds((value - absl::Seconds(seconds)) *
                                          internal::kTicksPerNanosecond));
-  }
-  template <typename Key, typename Value>
-  void operator()(const ShardedMap<Key, Value>& map) {
-    Write(ShardedMap<Key, Value>(map).TakeAll());
   }
   template <typename Type>
   void operator()(const Type& value) {
@@ -160,13 +155,6 @@ class ValueReader {
     // The sum is infinite if the duration was.
     value = absl::Seconds(Take<int64_t>());
     value += absl::Nanoseconds(Take<int64_t>()) / internal::kTicksPerNanosecond;
-  }
-  template <typename Key, typename Value>
-  void operator()(ShardedMap<Key, Value>& map) {
-    map = {};
-    for (auto& [key, value] : Take<std::vector<std::pair<Key, Value>>>()) {
-      map.Put(key, std::move(value));
-    }
   }
   template <typename Key, typename Value>
   void operator()(ChunkedMap<Key, Value>& map) {

@@ -571,7 +571,7 @@ void Workload::RecordLoss(const Client& client, const Held& held,
 // ended when the answer is told is ignored: it was valid when the node read its
 // clocks, and nobody saw when it ended.
 void Workload::NoteBelief(const World& world, HostId host, Held& held) {
-  const auto believed = world.node(host)->client().Find(held.request);
+  const auto believed = world.node(host)->client().Find(held.token);
   if (!believed.has_value()) return;
   const RealInstant until =
       world.clock(host).fast.When(believed->belief_end.nanoseconds());

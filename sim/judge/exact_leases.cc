@@ -120,8 +120,9 @@ Complaint ExactLeases::Process::Compare(const Node& node) const {
     return std::nullopt;
   const bool is_session_suspect = session.belief_end - session_ttl / 3 <= now;
   for (const auto& [token, lease] : leases) {
-    const std::optional<Client::Held> held = node.client().Find(lease.request);
-    if (!held.has_value() || held->lease_end != lease.end || lease.end <= now)
+    const std::optional<Client::Held> held = node.client().Find(token);
+    if (!held.has_value() || held->request != lease.request ||
+        held->lease_end != lease.end || lease.end <= now)
       return Say("the holder of token ", token, " counts on a lease until ",
                  lease.end, ", and its node does not");
     if (!lease.ttl.has_value()) continue;

@@ -103,7 +103,8 @@ void Lineage::NoteAnswer(const World& world, HostId host,
   }
   const Client& client = node.client();
   std::map<FencingToken, Grant>& grants = clusters_[id].grants;
-  if (const std::optional<Client::Held> held = client.Find(answer.request)) {
+  const std::optional<Client::Held> held = client.Find(answer.answer.token);
+  if (held.has_value() && held->request == answer.request) {
     grants.try_emplace(held->token, Grant{held->key, held->is_portable});
     clusters_[id].last_grant = world.now();
   }

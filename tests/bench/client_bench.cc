@@ -48,8 +48,11 @@ class Holder {
     now_ = end;
   }
 
-  void Renew(RequestId request) {
-    const Client::Held held = *client_.Find(request);
+  // The first entry has opened the session.
+  static FencingToken TokenOf(uint64_t lock) { return FencingToken(lock + 1); }
+
+  void Renew(uint64_t lock) {
+    const Client::Held held = *client_.Find(TokenOf(lock));
     client_.Submit(
         now_, RequestId(++renewals_ + (uint64_t{1} << 40)),
         RenewRequest{
@@ -102,7 +105,7 @@ void BM_Find(benchmark::State& state) {
   uint64_t next = 0;
   for (auto unused : state) {
     next = next % static_cast<uint64_t>(state.range(0)) + 1;
-    benchmark::DoNotOptimize(holder.client().Find(RequestId(next)));
+    benchmark::DoNotOptimize(holder.client().Find(Holder::TokenOf(next)));
   }
 }
 BENCHMARK(BM_Find)->Arg(1)->Arg(1000)->Arg(100000);
@@ -112,7 +115,7 @@ void BM_Renew(benchmark::State& state) {
   uint64_t next = 0;
   for (auto unused : state) {
     next = next % static_cast<uint64_t>(state.range(0)) + 1;
-    holder.Renew(RequestId(next));
+    holder.Renew(next);
   }
 }
 BENCHMARK(BM_Renew)->Arg(1)->Arg(1000)->Arg(100000);

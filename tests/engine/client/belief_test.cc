@@ -614,7 +614,6 @@ TEST(LossTest, ARenewalThatFindsItGoneEndsBelief) {
   EXPECT_EQ(release->token, LoneClient::Token(10));
 }
 
-// The cluster knows better than we do that the first is over.
 Reply MustRelease(const LoneClient& lone, const std::string& key,
                   FencingToken token, const std::string& reason) {
   Reply reply = lone.ReplyOf(Reply::Kind::kMustRelease, 20);
@@ -765,10 +764,11 @@ TEST(StaleGrantTest, ThatIsTakenAwayIsGivenBackAndItsCallerQueuesAgain) {
 }
 
 // Beyond the bound on clocks: within it, belief in the first has ended before.
-TEST(LossTest, ASecondGrantOfAKeyEndsTheFirst) {
+TEST(LossTest, AnExpiryInTheLogEndsTheFirstOfTwoGrantsOfAKey) {
   LoneClient lone;
   lone.Open();
   const RequestId first = lone.Take("k", 10);
+  lone.Revoked("k", LoneClient::Token(10));
   const RequestId second = lone.Take("k", 20);
   EXPECT_EQ(lone.Told(first), Strings({"LOST revoked"}));
   EXPECT_EQ(lone.client().held().size(), 1u);
