@@ -37,7 +37,7 @@ absl::StatusOr<KeyPattern> ParseWho(absl::string_view word) {
   const std::pair<std::string, std::string> parts =
       absl::StrSplit(word, absl::MaxSplits(':', 1));
   const auto& [kind, name] = parts;
-  const std::optional<KeyPattern> pattern = KeyPattern::Parse(word);
+  const std::optional<KeyPattern> pattern = ParseKeyPattern(word);
   if (!pattern.has_value() || name.empty() ||
       (kind != "user" && kind != "group" && kind != "cert")) {
     return Wrong(word, "is not user:NAME, group:NAME or cert:NAME");
@@ -82,76 +82,17 @@ std::optional<Right> ParseRight(absl::string_view word) {
   return static_cast<Right>(found - kRightNames.begin());
 }
 
-std::optional<KeyPattern> KeyPattern::Parse(absl::string_view word) {
+std::optional<KeyPattern> ParseKeyPattern(absl::string_view word) {
   const bool is_prefix = absl::ConsumeSuffix(&word, "*");
   std::optional<std::string> text = Unescape(word);
   if (!text.has_value() || absl::StrContains(word, '*')) return std::nullopt;
   return KeyPattern{*std::move(text), is_prefix};
 }
 
-std::string KeyPattern::ToString() const {
-  return absl::StrCat(
-      absl::StrReplaceAll(Escape(text), {{" ", "\\x20"}, {"*", "\\x2a"}}),
-      is_prefix ? "*" : "");
-}
-
-bool KeyPattern::Covers(const KeyPattern& other) const {
-  if (is_prefix) return absl::StartsWith(other.text, text);
-  return !other.is_prefix && other.text == text;
-}
-
-std::vector<Need> NeedsOf(const LocalRequest& request) {
-  using enum LocalOperation;
-  switch (request.operation) {
-    case kAcquire:
-    case kRenew:
-    case kRelease:
-    case kKeep:
-    case kCheck:
-    case kAwaitLoss:
-    case kAwaitRevocation:
-    case kSetValue: {
-      std::vector<Need> needs = {{Right::kAcquire, {request.lock.key}}};
-      for (const KeyDemand& other : request.lock.also) {
-        needs.push_back({Right::kAcquire, {other.key}});
-      }
-      for (Need& need : needs) {
-        if (need.keys.text == kUpgradeHoldKey)
-          need = {Right::kAdminister, {"", true}};
-      }
-      return needs;
-    }
-    case kGet:
-    case kVerify:
-    case kListWaiters:
-      return {{Right::kRead, {request.lock.key}}};
-    case kWatch:
-      return {{Right::kRead, {request.lock.key, request.is_prefix}}};
-    case kListLocks:
-      return {{Right::kRead, {request.list.prefix, true}}};
-    case kBackup:
-      // Without values it tells no more than the status.
-      if (!request.is_local) return {};
-      return {{Right::kRead, {"", true}}};
-    case kRevoke:
-      return {{Right::kForce, {request.lock.key}}};
-    case kAwaitNotices:
-    case kRenewMany:  // each of its locks is a request of its own
-    case kWithdraw:
-    case kListMembers:
-    case kStatus:
-      return {};
-    case kLeave:
-    case kTransferLeader:
-    case kKick:
-    case kStop:
-    case kRecover:
-    case kRaiseTokens:
-    case kEndQuarantine:
-    case kFinalizeUpgrade:
-      break;
-  }
-  return {{Right::kAdminister, {"", true}}};
+std::string ToString(const KeyPattern& pattern) {
+  return absl::StrCat(absl::StrReplaceAll(Escape(pattern.text),
+                                          {{" ", "\\x20"}, {"*", "\\x2a"}}),
+                      pattern.is_prefix ? "*" : "");
 }
 
 AccessRules AccessRules::Default() {
@@ -178,13 +119,13 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
   }
   absl::StatusOr<KeyPattern> who = ParseWho(words[0]);
   if (!who.ok()) return who.status();
-  std::optional<KeyPattern> keys = KeyPattern::Parse(words[2]);
+  std::optional<KeyPattern> keys = ParseKeyPattern(words[2]);
   if (!keys.has_value()) {
     return Wrong(words[2],
                  "has a * before its end, or an invalid backslash escape; "
                  "write one key or prefix in each rule, without quotes");
   }
-  Rule rule = {.who = *std::move(who), .keys = *std::move(keys)};
+  Rule rule = {{.who = *std::move(who), .keys = *std::move(keys)}};
   rule.has_punctuation = words[0].find_first_of(",\"'") != line.npos ||
                          words[2].find_first_of(",\"'") != line.npos;
   for (const absl::string_view word : absl::StrSplit(words[1], ',')) {
@@ -198,7 +139,6 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
       return Wrong(word, "applies to the whole cluster: write * for its keys");
     }
     rule.rights.push_back(*right);
-    if (right == Right::kAcquire) rule.rights.push_back(Right::kRead);
   }
   return rule;
 }
@@ -257,14 +197,7 @@ std::vector<std::string> AccessRules::Warnings() const {
 absl::StatusOr<int> AccessRules::Check(const Caller& caller,
                                        const Need& need) const {
   for (const Rule& rule : rules_) {
-    const auto is_meant = [&rule](const std::string& name) {
-      return rule.who.Covers({name});
-    };
-    if (rule.keys.Covers(need.keys) &&
-        absl::c_linear_search(rule.rights, need.right) &&
-        absl::c_any_of(caller.names, is_meant)) {
-      return rule.line;
-    }
+    if (rule.Allows(caller.names, need)) return rule.line;
   }
   // An escaped key may be longer than the text of a reply.
   constexpr size_t kShownMax = 256;
@@ -273,8 +206,8 @@ absl::StatusOr<int> AccessRules::Check(const Caller& caller,
       need.keys.is_prefix || need.keys.text.size() > kShownMax};
   return absl::PermissionDeniedError(absl::StrCat(
       "access denied: the agent's --access-file has no rule such as \"",
-      KeyPattern{caller.name()}.ToString(), " ",
-      kRightNames[static_cast<size_t>(need.right)], " ", shown.ToString(),
+      ToString(KeyPattern{caller.name()}), " ",
+      kRightNames[static_cast<size_t>(need.right)], " ", ToString(shown),
       "\""));
 }
 

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/agent/access.h"
 #include "engine/base/shared_bytes.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
@@ -29,28 +30,10 @@ struct Caller {
   static uint64_t HolderId(absl::string_view name, uint64_t secret);
 };
 
-// kAcquire includes kRead; no other right includes one.
-enum class Right : uint8_t { kRead, kAcquire, kForce, kAdminister };
 std::optional<Right> ParseRight(absl::string_view word);
-
-// One key, or all that begin with a text.
-struct KeyPattern {
-  std::string text;
-  bool is_prefix = false;
-
-  // "jobs/nightly" or "jobs/*", escaped as by Escape().
-  static std::optional<KeyPattern> Parse(absl::string_view word);
-  std::string ToString() const;
-  bool Covers(const KeyPattern& other) const;
-};
-
-struct Need {
-  Right right = Right::kRead;
-  KeyPattern keys;
-};
-// What a caller needs for `request`. To follow a lock and to give it back needs
-// no right: the caller must be the one who took it.
-std::vector<Need> NeedsOf(const LocalRequest& request);
+// "jobs/nightly" or "jobs/*", escaped as by Escape().
+std::optional<KeyPattern> ParseKeyPattern(absl::string_view word);
+std::string ToString(const KeyPattern& pattern);
 
 // Who may do what: tools/docs/security.md has the form of the file. What no
 // rule allows is denied. Thread-safe.
@@ -72,11 +55,8 @@ class AccessRules {
   absl::StatusOr<int> Check(const Caller& caller, const Need& need) const;
 
  private:
-  struct Rule {
+  struct Rule : AccessRule {
     int line = 0;
-    KeyPattern who;  // of Caller::names
-    std::vector<Right> rights;
-    KeyPattern keys;
     bool has_punctuation = false;
   };
 

@@ -200,7 +200,7 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
   };
   if (!request.refusal.empty())
     return refuse(std::move(request.refusal), false);
-  std::string denial = server_->FindDenial(caller_, from_, request);
+  std::string denial = server_->Screen(caller_, from_, request);
   if (!denial.empty()) return refuse(std::move(denial), true);
   if (IsClientRequest(request)) {
     const uint64_t holder = IsPortable(request) ? HolderOf(request) : 0;

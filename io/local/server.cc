@@ -280,6 +280,21 @@ void LocalServer::Remove(Connection& connection, bool by_peer) {
   Watch(EPOLLIN);
 }
 
+std::string LocalServer::Screen(const Caller& caller, const Address& from,
+                                LocalRequest& request) {
+  if (options_.rules == nullptr && remote_ == nullptr) return "";
+  const AccessRules& rules =
+      options_.rules == nullptr ? default_rules_ : *options_.rules;
+  return FindDenial(request, [&](const Need& need) -> std::string {
+    const absl::Status status = rules.Check(caller, need).status();
+    if (status.ok()) return "";
+    ++denied_;
+    denials_.WriteOncePerHost(driver_.now().fast, LogEvent::kAccessDenied, from,
+                              [&] { return WithReason("", status.message()); });
+    return std::string(status.message());
+  });
+}
+
 // Many clients ask for it every second.
 const Greeting& LocalServer::greeting() {
   const bool is_ready = service_->is_ready();

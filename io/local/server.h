@@ -113,10 +113,9 @@ class LocalServer : private EventLoop::Handler,
     return !unflushed_.empty() || !deferring_.empty();
   }
 
-  // Why `caller` may not ask for this; empty: it may. Marks the locks of a
-  // kRenewMany that it may not renew.
-  std::string FindDenial(const Caller& caller, const Address& from,
-                         LocalRequest& request);
+  // FindDenial() by the rules in force; counts and logs the denials.
+  std::string Screen(const Caller& caller, const Address& from,
+                     LocalRequest& request);
   const Greeting& greeting();
   AgentStatus Status();
 

@@ -16,7 +16,7 @@ namespace cachalot::rules_fuzz {
 void TakeInput(const std::string& input) {
   KeyRing::Parse(input).IgnoreError();
   const KeyPattern key = {input};
-  const KeyPattern read = KeyPattern::Parse(key.ToString()).value();
+  const KeyPattern read = ParseKeyPattern(ToString(key)).value();
   CHECK(read.text == input && !read.is_prefix);
   const absl::StatusOr<AccessRules> rules = AccessRules::Parse(input);
   if (!rules.ok()) return;

@@ -269,7 +269,7 @@ EXEMPT = {
     "io/local/remote_listener.h": "",
     "io/local/server.cc": "",
     "io/local/server.h": "",
-    "io/local/server_access.cc": "",
+        "io/local/server_access.cc": "deleted",
     "io/local/server_remote.cc": "",
     "io/local_network.cc": "io/discovery/local_network.cc",
     "io/local_network.h": "io/discovery/local_network.h",

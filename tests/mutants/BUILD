@@ -649,7 +649,7 @@ mutants(
         "//tests/io/local:access_test": {
             "//engine/agent:custodian.cc": ["give_back_told_as_release"],
             "//engine/agent:ownership.cc": ["token_is_proof_for_anybody"],
-            "//io/local:access_rules.cc": ["only_the_first_key_needs_a_rule"],
+            "//engine/agent:access.cc": ["only_the_first_key_needs_a_rule"],
         },
         "//tests/io/net:peer_watch_test": {
             "//io/net:peer_watch.cc": ["unreachable_peer_told_once"],

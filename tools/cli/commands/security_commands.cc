@@ -133,7 +133,7 @@ ExitCode CheckAccess(const AccessArguments& arguments) {
   const absl::StatusOr<Caller> caller = FindCaller(arguments.who);
   if (!caller.ok()) return Print(caller.status());
   const std::optional<Right> right = ParseRight(arguments.right);
-  const std::optional<KeyPattern> keys = KeyPattern::Parse(arguments.keys);
+  const std::optional<KeyPattern> keys = ParseKeyPattern(arguments.keys);
   if (!right.has_value() || !keys.has_value()) {
     return Print(
         absl::InvalidArgumentError("expected read, acquire, force or "
