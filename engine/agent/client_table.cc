@@ -4,17 +4,16 @@
 
 namespace cachalot {
 
-void ClientTable::Add(ConnectionId id, const ClientIdentity& identity,
-                      SharedBytes description) {
-  const bool is_new =
-      clients_
-          .try_emplace(id,
-                       ClientConnection{.id = id,
-                                        .identity = identity,
-                                        .description = std::move(description),
-                                        .is_direct = !identity.is_remote()})
-          .second;
+ClientConnection& ClientTable::Add(ConnectionId id,
+                                   const ClientIdentity& identity,
+                                   SharedBytes description) {
+  const auto [added, is_new] = clients_.try_emplace(
+      id, ClientConnection{.id = id,
+                           .identity = identity,
+                           .description = std::move(description),
+                           .is_direct = !identity.is_remote()});
   CHECK(is_new) << "connection " << id << " was opened twice";
+  return added->second;
 }
 
 ClientConnection* ClientTable::Find(ConnectionId id) {

@@ -28,6 +28,7 @@ struct ClientConnection {
   // that ends.
   bool is_direct = false;
   bool is_dead = false;
+  FastInstant heard_at;  // when it was opened, or its last request arrived
 
   size_t calls = 0;
   // Its acquires and watches, by LocalRequest::id.
@@ -48,11 +49,14 @@ struct ClientConnection {
 // The connections of an agent's clients.
 class ClientTable {
  public:
-  void Add(ConnectionId id, const ClientIdentity& identity,
-           SharedBytes description);
+  ClientConnection& Add(ConnectionId id, const ClientIdentity& identity,
+                        SharedBytes description);
   // Null if there is none.
   ClientConnection* Find(ConnectionId id);
   const ClientConnection* Find(ConnectionId id) const;
+  const std::map<ConnectionId, ClientConnection>& all() const {
+    return clients_;
+  }
 
   static Resource ResourceOf(const ClientConnection& client) {
     return client.identity.is_remote() ? Resource::kRemoteConnections

@@ -30,9 +30,10 @@ Custodian::Custodian(const CustodianOptions& options)
 
 // --- Connections -------------------------------------------------------------
 
-void Custodian::OnConnected(ConnectionId id, const ClientIdentity& identity,
+void Custodian::OnConnected(const Now& now, ConnectionId id,
+                            const ClientIdentity& identity,
                             SharedBytes description) {
-  clients_.Add(id, identity, std::move(description));
+  clients_.Add(id, identity, std::move(description)).heard_at = now.fast;
 }
 
 void Custodian::OnLifeline(ConnectionId id) {
@@ -72,6 +73,26 @@ Custodian::Stake Custodian::FindStake(ConnectionId id) const {
   }
   if (client.named > 0 && board_.IsListening(id)) return Stake::kRenewal;
   return client.waits.empty() ? Stake::kNothing : Stake::kWait;
+}
+
+// Neither programs that say nothing nor waiters can shut a holder out.
+ConnectionId Custodian::ChooseToClose(
+    bool is_remote, absl::FunctionRef<bool(ConnectionId)> is_busy) const {
+  ConnectionId chosen;
+  std::pair lowest = {Stake::kVital, FastInstant()};
+  for (const auto& [id, client] : clients_.all()) {
+    if (!client.is_open || id == kEmbedder ||
+        client.identity.is_remote() != is_remote)
+      continue;
+    const Stake stake = FindStake(id);
+    // Of waiters, the latest has the least to lose.
+    const std::pair rank = {
+        stake, stake == Stake::kWait ? FastInstant() : client.heard_at};
+    if (stake == Stake::kVital || rank > lowest || is_busy(id)) continue;
+    lowest = rank;
+    chosen = id;
+  }
+  return chosen;
 }
 
 // Releases the grants of a client that has gone, as far as the lane has room:

@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "absl/functional/function_ref.h"
 #include "engine/agent/call_table.h"
 #include "engine/agent/client_request.h"
 #include "engine/agent/client_table.h"
@@ -51,14 +52,18 @@ class Custodian {
 
   // --- Clients ---------------------------------------------------------------
 
-  void OnConnected(ConnectionId id, const ClientIdentity& identity,
-                   SharedBytes description);
+  void OnConnected(const Now& now, ConnectionId id,
+                   const ClientIdentity& identity, SharedBytes description);
   // The driver will report the death of this connection's program.
   void OnLifeline(ConnectionId id);
   // The process at the other end of this local connection may be a proxy.
   void OnProxied(ConnectionId id) { clients_.Find(id)->is_direct = false; }
   // The driver has applied the access rules.
   void OnRequest(const Now& now, ConnectionId id, ClientRequest&& request);
+  // The driver answers a request of this client itself.
+  void OnHeard(const Now& now, ConnectionId id) {
+    clients_.Find(id)->heard_at = now.fast;
+  }
   void OnDisconnected(const Now& now, ConnectionId id);
   // The program is proven dead. REQUIRES: OnDisconnected().
   void OnDied(const Now& now, ConnectionId id);
@@ -128,6 +133,9 @@ class Custodian {
     kVital,    // a lock that is bound to the connection, or an answer
   };
   Stake FindStake(ConnectionId id) const;
+  // None if all are vital. `is_busy`: the driver owes it an answer.
+  ConnectionId ChooseToClose(
+      bool is_remote, absl::FunctionRef<bool(ConnectionId)> is_busy) const;
   size_t grant_count() const { return grants_.size(); }
   std::vector<LimitUse> ListLimits() const { return shares_.List(); }
 

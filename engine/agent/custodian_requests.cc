@@ -18,6 +18,7 @@ void Custodian::OnRequest(const Now& now, ConnectionId id,
                           ClientRequest&& request) {
   ClientConnection* const client = clients_.Find(id);
   CHECK(client != nullptr && client->is_open) << "connection " << id;
+  client->heard_at = now.fast;
   const Asking asking = {
       .now = now,
       .client = *client,

@@ -111,7 +111,6 @@ void LocalServer::Connection::Read(bool has_hung_up) {
 }
 
 void LocalServer::Connection::TakeBytes(absl::string_view bytes) {
-  spoke_at_ = ++server_->spoken_;
   std::string first;
   if (!knows_protocol_ && server_->options_.make_codec != nullptr) {
     first_bytes_.append(bytes.data(), bytes.size());
@@ -212,6 +211,7 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
         server_->driver_.now(), id_,
         ToClientRequest(std::move(request), holder, new_holder));
   }
+  server_->custodian().OnHeard(server_->driver_.now(), id_);
   if (request.is_greeting) {
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     (reply.greeting.Make() = server_->greeting()).caller = caller_.name();

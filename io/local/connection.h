@@ -48,13 +48,7 @@ class LocalServer::Connection
   // Its client does not say who it is, so the process at the other end counts
   // as the holder of its locks.
   bool is_peer_the_holder() const { return !is_remote() && !knows_lifelines_; }
-  Custodian::Stake FindStake() const {
-    return own_calls_ == 0 && writer_.empty()
-               ? server_->custodian().FindStake(id_)
-               : Custodian::Stake::kVital;
-  }
-  // Rises with what any connection says.
-  uint64_t spoke_at() const { return spoke_at_; }
+  bool is_busy() const { return own_calls_ > 0 || !writer_.empty(); }
   bool is_remote() const { return secure_ != nullptr; }
   const Address& from() const { return from_; }
   size_t unread_bytes() const { return writer_.bytes(); }
@@ -106,8 +100,7 @@ class LocalServer::Connection
   const pid_t process_;
   const std::unique_ptr<SecureStream> secure_;
   const Address from_;
-  uint64_t spoke_at_ = ++server_->spoken_;
-  const ConnectionId id_{spoke_at_};
+  const ConnectionId id_{++server_->last_connection_};
   bool is_closed_ = false;
   bool has_read_ = false;
   bool knows_lifelines_ = false;

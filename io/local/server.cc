@@ -123,7 +123,8 @@ bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
     return false;
   }
   connections_[connection->id()] = connection;
-  custodian().OnConnected(connection->id(), connection->Identify(),
+  custodian().OnConnected(driver_.ReadClock(), connection->id(),
+                          connection->Identify(),
                           connection->caller().description);
   if (connection->is_remote()) ++remote_count_;
   return true;
@@ -166,23 +167,12 @@ void LocalServer::RestoreFile() {
   });
 }
 
-// Neither programs that say nothing nor waiters can shut a holder out.
 bool LocalServer::PushOut(bool is_remote) {
-  using Stake = Custodian::Stake;
-  std::shared_ptr<Connection> chosen;
-  std::pair<Stake, uint64_t> lowest = {Stake::kVital, 0};
-  for (const auto& [id, connection] : connections_) {
-    if (connection->is_remote() != is_remote) continue;
-    const Stake stake = connection->FindStake();
-    // The latest waiter has the least to lose.
-    const std::pair rank = {
-        stake, stake == Stake::kWait ? ~id.value() : connection->spoke_at()};
-    if (rank >= lowest) continue;
-    lowest = rank;
-    chosen = connection;
-  }
-  if (chosen == nullptr) return false;
-  chosen->Close();
+  const ConnectionId chosen = custodian().ChooseToClose(
+      is_remote,
+      [this](ConnectionId id) { return connections_.at(id)->is_busy(); });
+  if (chosen == ConnectionId()) return false;
+  connections_.at(chosen)->Close();
   return true;
 }
 

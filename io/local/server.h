@@ -137,7 +137,7 @@ class LocalServer : private EventLoop::Handler,
   uint32_t watched_ = EPOLLIN;  // of the listener
   // If it is not watched: when it is again, at the end of a turn.
   std::chrono::steady_clock::time_point accept_at_;
-  uint64_t spoken_ = 0;
+  uint64_t last_connection_ = 0;
   absl::flat_hash_map<ConnectionId, std::shared_ptr<Connection>> connections_;
   // Also of connections that have ended, while locks are bound to them.
   absl::flat_hash_map<ConnectionId, std::unique_ptr<DeathWatch>> death_watches_;

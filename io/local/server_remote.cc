@@ -66,7 +66,6 @@ void LocalServer::Welcome(ProvedStream client) {
       this, std::move(client.socket), std::move(caller), /*process=*/0,
       std::move(client.secure), client.from);
   if (!Add(connection)) return;
-  driver_.ReadClock();
   connection->TakeBytes(client.said);
   connection->Flush();
 }

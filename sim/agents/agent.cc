@@ -116,7 +116,7 @@ void Agent::RunTurn(World& world) {
 void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   const ConnectionId id = incoming.connection;
   if (std::holds_alternative<Opened>(incoming.what)) {
-    custodian_.OnConnected(id, incoming.identity, SharedBytes());
+    custodian_.OnConnected(now, id, incoming.identity, SharedBytes());
     if (incoming.has_lifeline) custodian_.OnLifeline(id);
     if (!incoming.is_direct) custodian_.OnProxied(id);
     return;
@@ -130,6 +130,7 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   }
   auto& request = std::get<LocalRequest>(incoming.what);
   if (request.is_greeting) {
+    custodian_.OnHeard(now, id);
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     reply.greeting.Make() = Greet(world);
     return custodian_.replies().push_back({id, std::move(reply)});

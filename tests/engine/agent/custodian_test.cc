@@ -32,7 +32,8 @@ class CustodianTest : public testing::Test {
                           .features = features});
     for (const ConnectionId id : {kOwn, kOther}) {
       custodian_.OnConnected(
-          id, {.principal = 1, .process = id.value(), .caller = id.value()},
+          now_, id,
+          {.principal = 1, .process = id.value(), .caller = id.value()},
           SharedBytes());
     }
   }
@@ -643,7 +644,7 @@ TEST_F(CustodianTest, ANoticeReachesTheLatestListenerOfItsHolder) {
   custodian_.OnDisconnected(now_, kOwn);
   Notify(Belief::kLost, LossReason::kExpired);
   const ConnectionId again(3);
-  custodian_.OnConnected(again, {.principal = 1}, SharedBytes());
+  custodian_.OnConnected(now_, again, {.principal = 1}, SharedBytes());
   EXPECT_FALSE(replies_.contains(Send(
       again,
       {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 6})));
@@ -652,7 +653,8 @@ TEST_F(CustodianTest, ANoticeReachesTheLatestListenerOfItsHolder) {
 
 TEST_F(CustodianTest, AnotherUserNeedsTheSecretOfTheHolder) {
   const ConnectionId remote(3);
-  custodian_.OnConnected(remote, {.principal = 2, .machine = 1}, SharedBytes());
+  custodian_.OnConnected(now_, remote, {.principal = 2, .machine = 1},
+                         SharedBytes());
   Hold();
   EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 8)), Outcome::kNotHeld);
   EXPECT_EQ(OutcomeOf(Name(remote, kCheck, 7)), Outcome::kOk);

@@ -204,7 +204,7 @@ TEST_F(EmbedderTest, AProcessThatEndsWaitsOnlyForLocksThatWereRevoked) {
 
 TEST_F(EmbedderTest, ALocalClientCannotReleaseItsLock) {
   const ConnectionId client(1);
-  custodian_.OnConnected(client, {.caller = 1}, SharedBytes());
+  custodian_.OnConnected(now_, client, {.caller = 1}, SharedBytes());
   Hold();
   Name(client, GrantRequest::Release());
   EXPECT_EQ(custodian_.replies().at(0).reply.answer.outcome, Outcome::kNotHeld);
