@@ -119,6 +119,8 @@ class CallTable {
   }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   static constexpr size_t kReadsOpenMin = 16;
 
   void AdaptReadWindow(const Answer& answer);

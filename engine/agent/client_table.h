@@ -78,6 +78,8 @@ class ClientTable {
   SlowInstant NextSweep(SlowInstant now) const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   std::map<ConnectionId, ClientConnection> clients_;
   absl::btree_set<std::pair<SlowInstant, ConnectionId>> sweeps_;
   std::vector<ConnectionId> forgotten_;

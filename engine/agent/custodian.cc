@@ -712,6 +712,14 @@ void Custodian::OnTime(const Now& now) {
   board_.OnTime(now.fast, replies_);
 }
 
+void Custodian::ClearOutputs() {
+  output() = {};
+  revoked().clear();
+  replies().clear();
+  for_embedder().clear();
+  forgotten().clear();
+}
+
 // Keeps them from being renewed at another member.
 void Custodian::RevokeUnreleased() {
   for (const FencingToken token : leave_->awaited) {

@@ -109,6 +109,7 @@ class Custodian {
   std::vector<EmbedderEvent>& for_embedder() { return replies_.for_embedder(); }
   // Closed connections whose program's death no longer matters.
   std::vector<ConnectionId>& forgotten() { return clients_.forgotten(); }
+  void ClearOutputs();
 
   // --- Views -----------------------------------------------------------------
 
@@ -149,6 +150,8 @@ class Custodian {
   const Refusals& refusals() const { return refusals_; }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   using Binding = GrantTerms::Binding;
   using Call = NodeCall;
   using Kind = NodeCall::Kind;

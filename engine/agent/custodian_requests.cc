@@ -34,10 +34,9 @@ void Custodian::OnRequest(const Now& now, ConnectionId id,
 }
 
 void Custodian::Serve(const Asking& asking, const AwaitNotices& request) {
-  board_.Listen(
-      NoticeBoard::Audience::Of(asking.claimant.secret, asking.claimant.holder,
-                                asking.client.id),
-      asking.to, asking.now.fast + request.wait, replies_);
+  board_.Listen(Audience::Of(asking.claimant.secret, asking.claimant.holder,
+                             asking.client.id),
+                asking.to, asking.now.fast + request.wait, replies_);
 }
 
 void Custodian::Serve(const Asking& asking, VerifyToken&& request) {

@@ -140,6 +140,8 @@ class CustodyTable {
   Deadline NextDeadline() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   void UseLimit(absl::Duration validity_max);
   FastInstant ValidUntil(const Custody& custody) const;
   // A time on the holder's clock, as this agent's slow clock may measure it.

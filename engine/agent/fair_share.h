@@ -44,6 +44,8 @@ class FairShare {
   void set_capacity(size_t capacity) { capacity_ = capacity; }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   static constexpr size_t kReservedPart = 8;
   static constexpr size_t kFreePart = 16;
 

@@ -42,6 +42,8 @@ class Lane {
   uint64_t last_served() const { return last_served_; }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   FairShare open_;
   std::map<uint64_t, std::deque<RequestSubmitted>> queues_;
   uint64_t last_served_ = 0;

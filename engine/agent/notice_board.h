@@ -17,25 +17,25 @@
 
 namespace cachalot {
 
+// Whose notices a kAwaitNotices gets.
+struct Audience {
+  uint64_t holder = 0;      // of a client with a secret
+  ConnectionId connection;  // of any other
+
+  static Audience Of(uint64_t secret, uint64_t holder,
+                     ConnectionId connection) {
+    return secret != 0 && holder != 0 ? Audience{holder, ConnectionId()}
+                                      : Audience{0, connection};
+  }
+  // NOLINTNEXTLINE(modernize-use-nullptr): it mistakes the comparison with 0
+  friend auto operator<=>(const Audience&, const Audience&) = default;
+};
+
 // The requests that wait for news of locks: one kAwaitNotices for all locks of
 // a holder, or a kAwaitLoss or kAwaitRevocation for one lock. Safety does not
 // depend on a notice, so one that nobody fetches is dropped.
 class NoticeBoard {
  public:
-  // Whose notices a kAwaitNotices gets.
-  struct Audience {
-    uint64_t holder = 0;      // of a client with a secret
-    ConnectionId connection;  // of any other
-
-    static Audience Of(uint64_t secret, uint64_t holder,
-                       ConnectionId connection) {
-      return secret != 0 && holder != 0 ? Audience{holder, ConnectionId()}
-                                        : Audience{0, connection};
-    }
-    // NOLINTNEXTLINE(modernize-use-nullptr): it mistakes the comparison with 0
-    friend auto operator<=>(const Audience&, const Audience&) = default;
-  };
-
   // Answers an earlier listener of the same audience.
   void Listen(const Audience& audience, const ReplyTo& to, FastInstant until,
               ReplyQueue& replies);
@@ -55,6 +55,8 @@ class NoticeBoard {
   FastInstant NextDeadline() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   struct Listener {
     ReplyTo to;
     FastInstant until;

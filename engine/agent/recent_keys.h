@@ -26,6 +26,8 @@ class RecentKeys {
   }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   absl::btree_set<uint64_t> sums_;
   FastInstant until_;
 };

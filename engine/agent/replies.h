@@ -54,6 +54,8 @@ class ReplyQueue {
   std::vector<EmbedderEvent>& for_embedder() { return for_embedder_; }
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   struct Batch {
     std::vector<LeaseReport> reports;
     size_t missing = 0;

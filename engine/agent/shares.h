@@ -69,6 +69,8 @@ class Shares {
   std::vector<LimitUse> List() const;
 
  private:
+  friend struct FieldAccess;  // engine/record/README.md
+
   std::array<FairShare, 8> shares_;
 };
 

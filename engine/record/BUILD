@@ -15,6 +15,7 @@ room(
     ) + ["field_access.h"],
     exclude = ["fingerprint.cc"],
     deps = [
+        "//engine/agent",
         "//engine/base",
         "//engine/locks",
         "//engine/node",

@@ -33,17 +33,25 @@ Node Blank() {
       .value();
 }
 
-std::string EncodeCheckpoint(const Node& node) {
+template <>
+Custodian Blank() {
+  return Custodian({});
+}
+
+std::string EncodeCheckpoint(const Node& node, const Custodian* custodian) {
   std::string bytes;
   StringSink sink{bytes};
   ValueWriter write(sink);
   write(node);
+  write(custodian != nullptr);
+  if (custodian != nullptr) write(*custodian);
   write(Checksum(bytes));
   return bytes;
 }
 
 absl::StatusOr<Node> DecodeCheckpoint(absl::string_view bytes,
-                                      Observer* observer) {
+                                      Observer* observer,
+                                      std::optional<Custodian>* custodian) {
   const absl::string_view body =
       bytes.substr(0, bytes.size() - sizeof(uint64_t));
   ByteReader end(bytes.substr(body.size()));
@@ -53,6 +61,8 @@ absl::StatusOr<Node> DecodeCheckpoint(absl::string_view bytes,
   ByteReader rest(body);
   ValueReader read(rest, observer);
   const Node node = read.Take<Node>();
+  auto found = read.Take<std::optional<Custodian>>();
+  if (custodian != nullptr) *custodian = std::move(found);
   if (!rest.IsDone()) {
     return absl::DataLossError("the checkpoint is of another version");
   }

@@ -58,7 +58,50 @@ class GatheringSink {
   size_t size_ = 0;
 };
 
+template <typename Input>
+void AppendInput(const Now& now, uint8_t index, const Input& input,
+                 std::string& bytes) {
+  GatheringSink sink(bytes);
+  ValueWriter write(sink);
+  write(now);
+  write(index);  // in StepRecord::input
+  write(input);
+  sink.Flush();
+}
+
+template <auto kMethod, typename... Arguments>
+void Invoke(Custodian& custodian, internal::Method<kMethod>,
+            Arguments&... arguments) {
+  (custodian.*kMethod)(std::move(arguments)...);
+}
+
 }  // namespace
+
+// It hashes what the Custodian decides. The rest is in the steps of the node.
+uint64_t MakeCall(Custodian& custodian, CustodianCall&& call) {
+  const std::vector<RequestSubmitted>& submissions =
+      custodian.output().submissions;
+  const std::vector<SendReply>& replies = custodian.replies();
+  const size_t submitted = submissions.size();
+  const size_t replied = replies.size();
+  const size_t delivered = custodian.for_embedder().size();
+  std::visit(
+      [&](auto& parts) {
+        std::apply([&](auto&... part) { Invoke(custodian, part...); }, parts);
+      },
+      call);
+  HashSink sink;
+  ValueWriter write(sink);
+  for (size_t i = submitted; i < submissions.size(); ++i)
+    write(std::pair(submissions[i].request, submissions[i].body.index()));
+  for (size_t i = replied; i < replies.size(); ++i) {
+    const AgentReply& reply = replies[i].reply;
+    write(std::tie(replies[i].connection, reply.id, reply.answer.outcome,
+                   reply.belief, reply.leases));
+  }
+  write(custodian.for_embedder().size() - delivered);
+  return sink.hash;
+}
 
 uint64_t HashActions(const Actions& actions) {
   HashSink sink;
@@ -68,24 +111,22 @@ uint64_t HashActions(const Actions& actions) {
 }
 
 void AppendEvent(const Now& now, const Event& event, std::string& bytes) {
-  GatheringSink sink(bytes);
-  ValueWriter write(sink);
-  write(now);
-  write(event);
-  sink.Flush();
+  AppendInput(now, 0, event, bytes);
 }
 
-void AppendActions(const Actions& actions, std::string& bytes) {
-  StringSink sink{bytes};
-  ValueWriter write(sink);
-  write(HashActions(actions));
+void AppendCall(const Now& now, const CustodianCall& call, std::string& bytes) {
+  AppendInput(now, 1, call, bytes);
+}
+
+void AppendResult(uint64_t hash, std::string& bytes) {
+  StringSink{bytes}.Plain(&hash, sizeof(hash));
 }
 
 std::optional<StepRecord> ReadStep(ByteReader& bytes) {
   ValueReader read(bytes);
   StepRecord step;
   read(step.now);
-  read(step.event);
+  read(step.input);
   if (!bytes.IsDone()) step.actions = read.Take<uint64_t>();
   if (!bytes.is_whole()) return std::nullopt;
   return step;

@@ -4,7 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <variant>
 
+#include "engine/record/custodian_calls.h"
 #include "engine/storage/bytes.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
@@ -12,11 +14,11 @@
 
 namespace cachalot {
 
-// One call of Node::Step().
+// One call of Node::Step(), or of the member's Custodian.
 struct StepRecord {
   Now now;
-  Event event;
-  // HashActions() of its result. Unset: the call did not return.
+  std::variant<Event, CustodianCall> input;
+  // The hash of its result. Unset: the call did not return.
   std::optional<uint64_t> actions;
 };
 
@@ -26,7 +28,8 @@ uint64_t HashActions(const Actions& actions);
 
 // The two halves of a record: before the call, and after it.
 void AppendEvent(const Now& now, const Event& event, std::string& bytes);
-void AppendActions(const Actions& actions, std::string& bytes);
+void AppendCall(const Now& now, const CustodianCall& call, std::string& bytes);
+void AppendResult(uint64_t hash, std::string& bytes);
 
 // Nothing if the next bytes are no record. They may be of anybody.
 std::optional<StepRecord> ReadStep(ByteReader& bytes);

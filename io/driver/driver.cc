@@ -241,7 +241,7 @@ void Driver::EndTurn() {
 
 void Driver::Step(const Event& event) {
   has_stepped_ = true;
-  Actions actions = recorder_ == nullptr || fork_guard_.IsForked()
+  Actions actions = recorder() == nullptr
                         ? node_->Step(now_, event, std::move(spare_actions_))
                         : recorder_->Step(*node_, now_, event);
   meter_->Stepped(*node_, event, actions);

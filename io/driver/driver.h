@@ -115,6 +115,9 @@ class Driver : public NodeDriver, private Transport::Receiver {
   SaveTimes save_times() const override;
   std::optional<absl::Time> saved_at() const override { return saved_at_; }
   Measures measures() const override;
+  StepRecorder* recorder() override {
+    return fork_guard_.IsForked() ? nullptr : recorder_.get();
+  }
   EventLoop* loop() override { return loop_.get(); }
   Logger* log() const override { return log_.get(); }
 

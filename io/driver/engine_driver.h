@@ -18,6 +18,8 @@
 
 namespace cachalot {
 
+class StepRecorder;
+
 // What LockService needs of whatever runs the engine. It exposes no Node, so a
 // connection to an agent could implement it too.
 class EngineDriver {
@@ -89,6 +91,8 @@ class EngineDriver {
   virtual Answer MakeBackup(bool with_values, Backup& backup) = 0;
   virtual EventLoop* loop() = 0;
   virtual Logger* log() const = 0;  // may be null
+  // Null while nothing may be recorded.
+  virtual StepRecorder* recorder() { return nullptr; }
 };
 
 }  // namespace cachalot

@@ -188,7 +188,7 @@ void LocalServer::Connection::Admit(LocalRequest&& request) {
 
 void LocalServer::Connection::Carry(LocalRequest&& request) {
   if (request.has_lifeline && !std::exchange(knows_lifelines_, true)) {
-    server_->custodian().OnProxied(id_);
+    server_->driver_.Call<&Custodian::OnProxied>(id_);
   }
   // Not kRefused, which a script takes for "another has the lock".
   const auto refuse = [&](std::string text, bool is_denied) {
@@ -202,16 +202,10 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
   std::string denial = server_->Screen(caller_, from_, request);
   if (!denial.empty()) return refuse(std::move(denial), true);
   if (IsClientRequest(request)) {
-    const uint64_t holder = IsPortable(request) ? HolderOf(request) : 0;
-    const uint64_t new_holder =
-        request.new_secret == 0
-            ? 0
-            : Caller::HolderId(NameOf(request), request.new_secret);
-    return server_->custodian().OnRequest(
-        server_->driver_.now(), id_,
-        ToClientRequest(std::move(request), holder, new_holder));
+    return server_->driver_.Call<&Custodian::OnRequest>(
+        server_->driver_.now(), id_, Digest(std::move(request)));
   }
-  server_->custodian().OnHeard(server_->driver_.now(), id_);
+  server_->driver_.Call<&Custodian::OnHeard>(server_->driver_.now(), id_);
   if (request.is_greeting) {
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     (reply.greeting.Make() = server_->greeting()).caller = caller_.name();
@@ -228,13 +222,24 @@ std::string LocalServer::Connection::NameOf(const LocalRequest& request) const {
   return is_renamed ? request.first_caller : caller_.name();
 }
 
-uint64_t LocalServer::Connection::HolderOf(const LocalRequest& request) {
+ClientRequest LocalServer::Connection::Digest(LocalRequest&& request) {
+  const auto digest = [](uint64_t secret) {
+    return secret == 0 ? 0 : Caller::HolderId("", secret);
+  };
   if (holder_.id == 0 || holder_.secret != request.secret ||
       holder_.first_caller != request.first_caller) {
     holder_ = {request.secret, request.first_caller,
-               Caller::HolderId(NameOf(request), request.secret)};
+               Caller::HolderId(NameOf(request), request.secret),
+               digest(request.secret)};
   }
-  return holder_.id;
+  const uint64_t holder = IsPortable(request) ? holder_.id : 0;
+  const uint64_t new_holder =
+      request.new_secret == 0
+          ? 0
+          : Caller::HolderId(NameOf(request), request.new_secret);
+  request.secret = holder_.digest;
+  request.new_secret = digest(request.new_secret);
+  return ToClientRequest(std::move(request), holder, new_holder);
 }
 
 bool LocalServer::Connection::ServeDeferred() {

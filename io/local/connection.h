@@ -87,7 +87,8 @@ class LocalServer::Connection
   // What the Custodian does not serve.
   void Administer(LocalRequest&& request);
   std::string NameOf(const LocalRequest& request) const;
-  uint64_t HolderOf(const LocalRequest& request);
+  // Replaces its secrets by digests, so that no record has them.
+  ClientRequest Digest(LocalRequest&& request);
   void Reply(LocalReply&& reply);
   // An answer to the request `id`, to be passed on.
   LockService::AnswerCallback PassOn(uint64_t id);
@@ -113,11 +114,12 @@ class LocalServer::Connection
   bool knows_protocol_ = false;
   std::unique_ptr<Translator> translator_;  // null: the local protocol
 
-  // The last HolderOf(), and what it was made of.
+  // The digests of the last request, and what they were made of.
   struct Holder {
     uint64_t secret = 0;
     std::string first_caller;
     uint64_t id = 0;
+    uint64_t digest = 0;
   } holder_;
   size_t in_flight_ = 0;
   size_t own_calls_ = 0;  // of these, for Administer()

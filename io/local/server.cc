@@ -71,7 +71,7 @@ LocalServer::LocalServer(LocalServerOptions options, FileDescriptor listener,
   const size_t remote_spare = std::min(remote_max_ / 8 + 1, remote_max_ - 1);
   driver_.Serve(this, connections_max_,
                 options_.remote.IsNone() ? 0 : remote_max_ - remote_spare);
-  custodian().set_trusts_local_users(options_.rules == nullptr);
+  driver_.Call<&Custodian::set_trusts_local_users>(options_.rules == nullptr);
 }
 
 LocalServer::~LocalServer() {
@@ -123,9 +123,9 @@ bool LocalServer::Add(const std::shared_ptr<Connection>& connection) {
     return false;
   }
   connections_[connection->id()] = connection;
-  custodian().OnConnected(driver_.ReadClock(), connection->id(),
-                          connection->Identify(),
-                          connection->caller().description);
+  driver_.Call<&Custodian::OnConnected>(driver_.ReadClock(), connection->id(),
+                                        connection->Identify(),
+                                        connection->caller().description);
   if (connection->is_remote()) ++remote_count_;
   return true;
 }
@@ -238,14 +238,14 @@ void LocalServer::TakeLifeline(ConnectionId id, FileDescriptor lifeline) {
                              [this, id] { OnDeath(id); });
   if (watch == nullptr) return;
   death_watches_[id] = std::move(watch);
-  custodian().OnLifeline(id);
+  driver_.Call<&Custodian::OnLifeline>(id);
 }
 
 void LocalServer::OnDeath(ConnectionId id) {
   // What the program has sent before its end comes first.
   const auto open = connections_.find(id);
   if (open != connections_.end()) return open->second->EndInput();
-  custodian().OnDied(driver_.ReadClock(), id);
+  driver_.Call<&Custodian::OnDied>(driver_.ReadClock(), id);
   driver_.CarryOut();
 }
 
@@ -261,10 +261,10 @@ void LocalServer::Remove(Connection& connection, bool by_peer) {
     if (watch != nullptr) death_watches_[id] = std::move(watch);
   }
   connections_.erase(id);
-  custodian().OnDisconnected(driver_.ReadClock(), id);
+  driver_.Call<&Custodian::OnDisconnected>(driver_.ReadClock(), id);
   const auto watch = death_watches_.find(id);
   if (watch != death_watches_.end() && watch->second->has_died()) {
-    custodian().OnDied(driver_.now(), id);
+    driver_.Call<&Custodian::OnDied>(driver_.now(), id);
   }
   driver_.CarryOut();
   Watch(EPOLLIN);

@@ -72,7 +72,7 @@ class LocalServer : private EventLoop::Handler,
   // In place of those of the options, also for connections that are open.
   void UseRules(std::shared_ptr<const AccessRules> rules) {
     options_.rules = std::move(rules);
-    custodian().set_trusts_local_users(options_.rules == nullptr);
+    driver_.Call<&Custodian::set_trusts_local_users>(options_.rules == nullptr);
   }
   void UseSecurity(std::shared_ptr<const StreamSecurity> security) {
     options_.security = std::move(security);
@@ -84,7 +84,7 @@ class LocalServer : private EventLoop::Handler,
   LocalServer(LocalServerOptions options, FileDescriptor listener,
               LockService* service);
 
-  Custodian& custodian() { return driver_.custodian(); }
+  const Custodian& custodian() const { return driver_.custodian(); }
 
   void OnReady(uint32_t events) override;  // of the listener
   void Watch(uint32_t events);

@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "record",
     deps = [
+        "//engine/agent",
         "//engine/base",
         "//engine/node",
         "//engine/record",

@@ -150,18 +150,29 @@ absl::Status Replay::LoadCheckpoint(const BlockHead& of_steps) {
   if (!head.ok() || !head->IsAtStepOf(of_steps)) {
     return absl::DataLossError("its checkpoint does not belong to its steps");
   }
-  absl::StatusOr<Node> node = DecodeCheckpoint(rest, observer_);
+  absl::StatusOr<Node> node =
+      DecodeCheckpoint(rest, observer_, &fresh_custodian_);
   if (!node.ok()) return node.status();
   fresh_ = *std::move(node);
   return absl::OkStatus();
 }
 
 absl::StatusOr<Actions> Replay::Step() {
-  if (begins_anew()) node_ = std::exchange(fresh_, std::nullopt);
-  Actions actions = node_->Step(next_.now, next_.event);
-  if (!next_.actions.has_value() || next_.actions == HashActions(actions)) {
-    return actions;
+  if (begins_anew()) {
+    node_ = std::exchange(fresh_, std::nullopt);
+    custodian_ = std::exchange(fresh_custodian_, std::nullopt);
   }
+  Actions actions;
+  std::optional<uint64_t> hash;
+  if (const auto* const event = std::get_if<Event>(&next_.input)) {
+    actions = node_->Step(next_.now, *event);
+    hash = HashActions(actions);
+  } else if (custodian_.has_value()) {
+    custodian_->ClearOutputs();
+    hash = MakeCall(*custodian_,
+                    CustodianCall(std::get<CustodianCall>(next_.input)));
+  }
+  if (!next_.actions.has_value() || next_.actions == hash) return actions;
   return absl::AbortedError(
       absl::StrCat("step ", head_.first_step, " in ", directory_, ", at ",
                    absl::FormatTime(time()),

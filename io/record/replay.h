@@ -46,11 +46,15 @@ class Replay {
   absl::Time time() const { return TimeOf(next_.now.fast); }
 
   // Takes that step. If it ended in a failed CHECK, it does so again;
-  // such a step may be left out.
+  // such a step may be left out. A call of the Custodian has no actions.
   // Errors: Aborted (the node does not do what was recorded).
   absl::StatusOr<Actions> Step();
   // After the last step; null before the first.
   const Node* node() const { return node_.has_value() ? &*node_ : nullptr; }
+  // With the outputs of its last call; null if the record has none.
+  Custodian* custodian() {
+    return custodian_.has_value() ? &*custodian_ : nullptr;
+  }
   // The node that takes next().
   const Node& next_node() const { return begins_anew() ? *fresh_ : *node_; }
   const std::vector<std::string>& skipped() const { return skipped_; }
@@ -72,6 +76,8 @@ class Replay {
   StepRecord next_;
   std::optional<Node> node_;
   std::optional<Node> fresh_;  // replaces node_ in the next step
+  std::optional<Custodian> custodian_;
+  std::optional<Custodian> fresh_custodian_;
   std::vector<std::string> skipped_;
 };
 

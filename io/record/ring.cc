@@ -145,9 +145,10 @@ void Ring::WriteState(uint64_t segment, const BlockHead& head,
 }
 
 void Ring::WriteStateAndExit(uint64_t segment, const BlockHead& head,
-                             const Node& node) const noexcept {
+                             const Node& node,
+                             const Custodian* custodian) const noexcept {
   StandBack();
-  WriteState(segment, head, EncodeCheckpoint(node));
+  WriteState(segment, head, EncodeCheckpoint(node, custodian));
   _exit(0);
 }
 

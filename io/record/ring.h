@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "engine/agent/custodian.h"
 #include "engine/node/node.h"
 #include "io/os/directory_lock.h"
 #include "io/record/segment.h"
@@ -45,8 +46,9 @@ class Ring {
   void WriteState(uint64_t segment, const BlockHead& head,
                   absl::string_view state) const;
   // In a child of fork(), whose memory stays as it was while the node goes on.
-  [[noreturn]] void WriteStateAndExit(uint64_t segment, const BlockHead& head,
-                                      const Node& node) const noexcept;
+  [[noreturn]] void WriteStateAndExit(
+      uint64_t segment, const BlockHead& head, const Node& node,
+      const Custodian* custodian) const noexcept;
   // The result of either, when it has ended.
   absl::Status CheckState(uint64_t segment) const;
 

@@ -62,8 +62,12 @@ class StepRecorder::Writer {
   // From now on a CHECK that fails calls Finish().
   static void FinishAtFailedCheck(const std::shared_ptr<Writer>& writer);
 
-  void BeginStep(const Node& node, const Now& now, const Event& event);
-  void EndStep(const Actions& actions);
+  void Include(const Custodian* custodian) { custodian_ = custodian; }
+  // `append` writes the step's input. Only a step of the `node` can begin a
+  // segment. Returns whether the step is recorded.
+  template <typename Append>
+  bool BeginStep(const Node* node, const Now& now, const Append& append);
+  void EndStep(uint64_t hash);
   std::string problem() {
     const std::lock_guard lock(mutex_);
     return problem_;
@@ -100,6 +104,9 @@ class StepRecorder::Writer {
   const size_t block_bytes_;
   const std::shared_ptr<Logger> log_;
   const pid_t process_ = getpid();
+  // Of the driver's thread.
+  const Custodian* custodian_ = nullptr;
+  uint64_t seed_ = 0;  // BlockHead::process
 
   std::mutex mutex_;  // guards the next group
   std::condition_variable has_changed_;
@@ -145,40 +152,43 @@ void StepRecorder::Writer::FinishAtFailedCheck(
   });
 }
 
-void StepRecorder::Writer::BeginStep(const Node& node, const Now& now,
-                                     const Event& event) {
+template <typename Append>
+bool StepRecorder::Writer::BeginStep(const Node* node, const Now& now,
+                                     const Append& append) {
   const std::lock_guard lock(mutex_);
   const uint64_t step = steps_++;
-  if (is_finishing_) return;
-  if (wants_segment_) BeginSegment(node, step);
-  if (!is_recording_) return;
+  if (is_finishing_) return false;
+  if (wants_segment_ && node != nullptr) BeginSegment(*node, step);
+  if (!is_recording_) return false;
   if (open_.empty()) {
-    open_ += BlockHead{node.options().seed, step,
+    open_ += BlockHead{seed_, step,
                        absl::GetCurrentTimeNanos() - now.fast.nanoseconds()}
                  .Encode();
   }
-  is_in_step_ = true;
-  AppendEvent(now, event, open_);
+  append(open_);
+  return is_in_step_ = true;
 }
 
-void StepRecorder::Writer::EndStep(const Actions& actions) {
+void StepRecorder::Writer::EndStep(uint64_t hash) {
   const std::lock_guard lock(mutex_);
   if (!std::exchange(is_in_step_, false)) return;
-  AppendActions(actions, open_);
+  AppendResult(hash, open_);
   if (is_block_due_ || open_.size() >= block_bytes_) CloseBlock();
 }
 
 void StepRecorder::Writer::BeginSegment(const Node& node, uint64_t step) {
   CloseBlock();
   wants_segment_ = false;
-  const BlockHead head = {node.options().seed, step};
+  seed_ = node.options().seed;
+  const BlockHead head = {seed_, step};
   if (may_fork) {
-    absl::StatusOr<ForkedChild> child = ForkedChild::Start(
-        [&]() -> int { ring_.WriteStateAndExit(segment_ + 1, head, node); });
+    absl::StatusOr<ForkedChild> child = ForkedChild::Start([&]() -> int {
+      ring_.WriteStateAndExit(segment_ + 1, head, node, custodian_);
+    });
     if (!child.ok()) return Fail(child.status());
     child_ = *std::move(child);
   } else {
-    checkpoint_ = {head, EncodeCheckpoint(node)};
+    checkpoint_ = {head, EncodeCheckpoint(node, custodian_)};
   }
   ++segment_;
   is_recording_ = true;
@@ -318,10 +328,22 @@ StepRecorder::~StepRecorder() {
 }
 
 Actions StepRecorder::Step(Node& node, const Now& now, const Event& event) {
-  writer_->BeginStep(node, now, event);
+  const bool is_recorded = writer_->BeginStep(
+      &node, now, [&](std::string& bytes) { AppendEvent(now, event, bytes); });
   Actions actions = node.Step(now, event);
-  writer_->EndStep(actions);
+  if (is_recorded) writer_->EndStep(HashActions(actions));
   return actions;
+}
+
+void StepRecorder::Include(const Custodian* custodian) {
+  writer_->Include(custodian);
+}
+
+void StepRecorder::Call(Custodian& custodian, const Now& now,
+                        CustodianCall&& call) {
+  writer_->BeginStep(nullptr, now,
+                     [&](std::string& bytes) { AppendCall(now, call, bytes); });
+  writer_->EndStep(MakeCall(custodian, std::move(call)));
 }
 
 std::string StepRecorder::problem() const { return writer_->problem(); }

@@ -7,6 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "engine/node/node.h"
+#include "engine/record/custodian_calls.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 #include "io/record/ring.h"
@@ -34,6 +35,11 @@ class StepRecorder {
 
   // Node::Step(), recorded.
   [[nodiscard]] Actions Step(Node& node, const Now& now, const Event& event);
+  // Before the first step: checkpoints include `custodian`, which outlives the
+  // recorder's steps.
+  void Include(const Custodian* custodian);
+  // MakeCall(), recorded.
+  void Call(Custodian& custodian, const Now& now, CustodianCall&& call);
   // Why nothing is recorded at present; empty if all is well.
   std::string problem() const;
 

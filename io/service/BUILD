@@ -6,11 +6,13 @@ room(
         "//engine/agent",
         "//engine/base",
         "//engine/client",
+        "//engine/record",
         "//engine/storage",
         "//engine/types",
         "//io/discovery",
         "//io/driver",
         "//io/os",
+        "//io/record",
         "//io/telemetry",
     ],
 )

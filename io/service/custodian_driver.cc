@@ -32,7 +32,9 @@ CustodianDriver::CustodianDriver(const AgentLimits& limits,
                .salt = DrawSalt(),
                .embedder = std::move(embedder_name)},
       custodian_(options_),
-      now_(engine->ReadClock()) {}
+      now_(engine->ReadClock()) {
+  if (is_recorded_) engine->recorder()->Include(&custodian_);
+}
 
 void CustodianDriver::Serve(Clients* clients, size_t local_connections,
                             size_t remote_connections) {
@@ -121,7 +123,7 @@ void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
       revoking_.erase(found);
     }
   }
-  custodian_.OnAnswer(TurnTime(), request, std::move(answer));
+  Call<&Custodian::OnAnswer>(TurnTime(), request, std::move(answer));
   CarryOut();
 }
 
@@ -140,14 +142,14 @@ void CustodianDriver::OnNotice(const NotifyHolder& notice) {
     LogBelief(engine_->log(), custody->key, custody->owner, notice.token,
               notice.belief, notice.reason, notice.text);
   }
-  custodian_.OnNotice(TurnTime(), notice);
+  Call<&Custodian::OnNotice>(TurnTime(), notice);
   CarryOut();
 }
 
 void CustodianDriver::OnTurnEnded(const Now& now) {
   if (now_.fast < now.fast) now_ = now;
   is_now_fresh_ = true;
-  custodian_.OnTime(now_);
+  Call<&Custodian::OnTime>(now_);
   CarryOut();
   if (clients_ != nullptr) clients_->OnTurnEnded(now_);
   is_now_fresh_ = false;

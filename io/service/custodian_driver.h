@@ -8,7 +8,9 @@
 #include <vector>
 
 #include "engine/agent/custodian.h"
+#include "engine/record/custodian_calls.h"
 #include "io/driver/engine_driver.h"
+#include "io/record/step_recorder.h"
 
 namespace cachalot {
 
@@ -45,8 +47,18 @@ class CustodianDriver {
   void Serve(Clients* clients, size_t local_connections,
              size_t remote_connections);
 
-  // After calls of it, CarryOut() is due.
-  Custodian& custodian() { return custodian_; }
+  const Custodian& custodian() const { return custodian_; }
+  // Calls a method of the Custodian, and records that. CarryOut() is then due.
+  template <auto kMethod, typename... Arguments>
+  void Call(Arguments&&... arguments) {
+    StepRecorder* const recorder = is_recorded_ ? engine_->recorder() : nullptr;
+    if (recorder == nullptr)
+      return (custodian_.*kMethod)(std::forward<Arguments>(arguments)...);
+    recorder->Call(custodian_, now_,
+                   CustodianCall(std::in_place_type<CallOf<kMethod>>,
+                                 internal::Method<kMethod>(),
+                                 std::forward<Arguments>(arguments)...));
+  }
   // Reads the clock. To be called after bytes have been read.
   const Now& ReadClock() { return now_ = engine_->ReadClock(); }
   // Reads it unless it was read in this turn.
@@ -66,6 +78,7 @@ class CustodianDriver {
 
   EngineDriver* const engine_;
   Embedder* const embedder_;
+  const bool is_recorded_ = engine_->recorder() != nullptr;
   Clients* clients_ = nullptr;  // null: it has none but the embedder
   CustodianOptions options_;
   Custodian custodian_;

@@ -225,8 +225,8 @@ void LockService::Submit(ClientRequest&& request, Question&& question) {
 }
 
 void LockService::Submit(ClientRequest&& request) {
-  custodian_.custodian().OnRequest(custodian_.TurnTime(), kEmbedder,
-                                   std::move(request));
+  custodian_.Call<&Custodian::OnRequest>(custodian_.TurnTime(), kEmbedder,
+                                         std::move(request));
   custodian_.CarryOut();
 }
 
@@ -303,10 +303,11 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
   gate_.NoteLeaving();
   if (!shutdown_.Begin(std::move(done), how)) return;
   holder_wait_ = wait;
-  custodian_.custodian().BeginLeave(
-      custodian_.ReadClock(), {.reason = reason,
-                               .hands_over = hands_over,
-                               .ends_embedder = wait == HolderWait::kNone});
+  custodian_.Call<&Custodian::BeginLeave>(
+      custodian_.ReadClock(),
+      Custodian::LeaveTerms{.reason = reason,
+                            .hands_over = hands_over,
+                            .ends_embedder = wait == HolderWait::kNone});
   for (const auto& [token, grant] : grants_.all()) ReportIfUnread(*grant);
   custodian_.CarryOut();
   LeaveIfDue();
@@ -316,7 +317,7 @@ void LockService::Leave(AnswerCallback done, LossReason reason,
 void LockService::ReportIfUnread(const Grant& grant) {
   if (holder_wait_ == HolderWait::kAsTold && grant.is_loss_told() &&
       !grant.was_read()) {
-    custodian_.custodian().OnUnread(grant.token());
+    custodian_.Call<&Custodian::OnUnread>(grant.token());
   }
 }
 
@@ -446,8 +447,8 @@ void LockService::Deliver(const RenewalDue& due) {
       (grant->is_cached() && cache_.RecallIfIdle(due.token))) {
     return GiveBack(*grant);
   }
-  custodian_.custodian().OnProgress(custodian_.TurnTime(), due.token,
-                                    grant->TakeProgress());
+  custodian_.Call<&Custodian::OnProgress>(custodian_.TurnTime(), due.token,
+                                          grant->TakeProgress());
   custodian_.CarryOut();
 }
 
@@ -466,14 +467,14 @@ void LockService::OnStanding(const AnnounceStanding& standing) {
 
 void LockService::OnSession(const AnnounceSession& session) {
   grants_.OnSession(session);
-  custodian_.custodian().OnSession(session);
+  custodian_.Call<&Custodian::OnSession>(session);
 }
 
 void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   std::vector<AnswerCallback> callers = shutdown_.OnRefused();
   if (!shutdown_.has_begun()) {
     gate_.NoteStaying();
-    custodian_.custodian().Stay();
+    custodian_.Call<&Custodian::Stay>();
   }
   LogLeaveRefused(driver_->log(), refused.reason);
   for (AnswerCallback& done : callers) done(RefuseToLeave(refused.reason));

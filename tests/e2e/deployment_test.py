@@ -306,7 +306,7 @@ class ServiceTest(unittest.TestCase):
         self.assertIn("does not cover that time", cachalot(*why, "--at", "24h", code=2))
         self.assertIn("contains no record", cachalot("replay", FOLDER / "none", code=2))
         trace = cachalot("replay", pod.record, "--until-token", token, "--trace")
-        self.assertIn("try past", trace)
+        self.assertRegex(trace, r"client \d+ connects: .*\n(.*\n)*.*client \d+ asks #\d+: try past")
         self.assertNotIn("release past", trace)
         trace = cachalot("replay", pod.record, "--until-token", token, "--last", "1ms", "--trace")
         self.assertNotIn("release past", trace)

@@ -23,7 +23,11 @@ void TakeInput(const std::string& input) {
   ByteReader rest(steps);
   std::string again;
   while (const std::optional<StepRecord> step = ReadStep(rest)) {
-    AppendEvent(step->now, step->event, again);
+    if (const auto* event = std::get_if<Event>(&step->input)) {
+      AppendEvent(step->now, *event, again);
+    } else {
+      AppendCall(step->now, std::get<CustodianCall>(step->input), again);
+    }
   }
   CHECK(again.size() <= input.size());
 }
@@ -34,8 +38,12 @@ std::vector<std::string> Corpus() {
            FrameReceived{.bytes = "frame"}, SeedsResolved{{Address()}},
            RequestSubmitted{.body = AcquireRequest{.also = {{"key"}}}}}) {
     AppendEvent(Now(), event, block);
-    AppendActions({}, block);
+    AppendResult(HashActions({}), block);
   }
+  AppendCall(Now(),
+             CallOf<&Custodian::OnRequest>({}, Now(), kEmbedder,
+                                           {.what = RenewBatch{{{"key"}}}}),
+             block);
   // One block, "a", as a frame of RFC 8878 without compression.
   const std::string file(
       "\x0a\0\0\0\xf5\xff\xff\xff\x28\xb5\x2f\xfd\x20\1\x09\0\0a", 18);

@@ -59,7 +59,7 @@ struct Record {
       std::string block = head.Encode();
       AppendEvent(now, event, block);
       const Actions actions = node.Step(now, event);
-      AppendActions(actions, block);
+      AppendResult(HashActions(actions), block);
       CHECK(file.value().Append(block).ok());
       ++head.first_step;
       ++steps;

@@ -3,6 +3,9 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "replay",
     deps = [
+        "//engine/agent",
+        "//engine/base",
+        "//engine/record",
         "//engine/types",
         "//engine/wire",
         "//io/os",

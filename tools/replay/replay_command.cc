@@ -18,6 +18,7 @@
 #include "sim/report/page/page.h"
 #include "sim/report/record.h"
 #include "sim/world/describe.h"
+#include "tools/replay/describe_custodian.h"
 
 namespace cachalot::tools {
 namespace {
@@ -58,6 +59,11 @@ class Replays : private sim::Scene, private Observer {
   Member* FindEarliest();
   void ReadNext(Member& member);
   absl::Status Step(Member& member);
+  absl::Status StepNode(Member& member, const Event& event);
+  absl::Status StepCustodian(Member& member, const CustodianCall& call);
+  // False for the step in which the process terminated, unless that is to be
+  // repeated.
+  bool MayStep(const Member& member) const;
   // Streams come from other ports than those at which their senders listen.
   void NoteSource(const Event& event);
   void Trace(const Member& member, absl::string_view what) const;
@@ -170,14 +176,40 @@ absl::Status Replays::Run() {
 
 absl::Status Replays::Step(Member& member) {
   Replay& replay = *member.replay;
-  const Event& event = replay.next().event;
   member.last = replay.time();
   if (member.steps++ == 0) member.first = member.last;
   now_ = std::max(now_, member.last);
   is_shown_ = now_ >= arguments_.from;
+  if (replay.begins_anew()) ++member.beginnings;
+  const auto* const event = std::get_if<Event>(&replay.next().input);
+  return event != nullptr
+             ? StepNode(member, *event)
+             : StepCustodian(member,
+                             std::get<CustodianCall>(replay.next().input));
+}
+
+bool Replays::MayStep(const Member& member) const {
+  if (member.replay->next().actions.has_value()) return true;
+  Trace(member, "terminated during this step");
+  std::cout.flush();
+  return arguments_.repeats_failure;
+}
+
+absl::Status Replays::StepCustodian(Member& member, const CustodianCall& call) {
+  const bool traces = is_shown_ && arguments_.trace;
+  if (traces) Trace(member, DescribeCall(call));
+  if (!MayStep(member)) return absl::OkStatus();
+  absl::Status status = member.replay->Step().status();
+  if (!status.ok() || !traces) return status;
+  for (const std::string& line : DescribeReplies(*member.replay->custodian()))
+    Trace(member, line);
+  return status;
+}
+
+absl::Status Replays::StepNode(Member& member, const Event& event) {
+  Replay& replay = *member.replay;
   if (is_shown_ && shown_steps_++ == 0) begin_ = now_;
   const bool traces = is_shown_ && arguments_.trace;
-  if (replay.begins_anew()) ++member.beginnings;
   if (traces || draws()) NoteSource(event);
   if (traces && replay.begins_anew()) Trace(member, "begins at a checkpoint");
   if (traces) Trace(member, describer_.Describe(event));
@@ -187,11 +219,7 @@ absl::Status Replays::Step(Member& member) {
     }
     page_.Stepping(*this, member.host, event);
   }
-  if (!replay.next().actions.has_value()) {
-    Trace(member, "terminated during this step");
-    if (!arguments_.repeats_failure) return absl::OkStatus();
-    std::cout.flush();
-  }
+  if (!MayStep(member)) return absl::OkStatus();
   const absl::StatusOr<Actions> actions = replay.Step();
   if (!actions.ok()) return actions.status();
   for (const Action& action : *actions) {
@@ -240,7 +268,7 @@ absl::Status Replays::Report(absl::Status result) {
               << "; restarts or gaps: " << member.beginnings - 1 << "\n";
   }
   if (result.ok()) std::cout << "all actions match the record\n";
-  if (draws() && !absl::IsInvalidArgument(result)) {
+  if (draws() && begin_.has_value() && !absl::IsInvalidArgument(result)) {
     result.Update(WritePage(result));
   }
   if (!std::cout.flush()) {

@@ -58,10 +58,10 @@ class Twins : public Watcher {
                      const Actions& actions) {
     std::string bytes;
     AppendEvent(now, event, bytes);
-    AppendActions(actions, bytes);
+    AppendResult(HashActions(actions), bytes);
     ByteReader reader(bytes);
     const StepRecord step = ReadStep(reader).value();
-    const Actions again = twin.Step(step.now, step.event);
+    const Actions again = twin.Step(step.now, std::get<Event>(step.input));
     EXPECT_EQ(TraceOf(again), TraceOf(actions));
     EXPECT_EQ(HashActions(again), step.actions);
   }
@@ -118,10 +118,10 @@ TEST(StepsTest, DurationsAreExact) {
                 bytes);
     ByteReader reader(bytes);
     const StepRecord step = ReadStep(reader).value();
-    EXPECT_EQ(
-        std::get<WatchRequest>(std::get<RequestSubmitted>(step.event).body)
-            .wait,
-        wait);
+    EXPECT_EQ(std::get<WatchRequest>(
+                  std::get<RequestSubmitted>(std::get<Event>(step.input)).body)
+                  .wait,
+              wait);
     EXPECT_FALSE(step.actions.has_value());
   }
 }

@@ -174,6 +174,55 @@ TEST_F(ReplayTest, OtherActionsAreFound) {
   EXPECT_TRUE(absl::IsAborted(status)) << status;
 }
 
+class CustodianReplayTest : public ReplayTest {
+ protected:
+  // A client connects before the first checkpoint, and is refused a lock after
+  // it.
+  void Record(bool is_complete) {
+    Start();
+    recorder_->Include(&custodian_);
+    const Now now = clock_.Read();
+    recorder_->Call(custodian_, now,
+                    CallOf<&Custodian::OnConnected>({}, now, kClient, {},
+                                                    SharedBytes("a client")));
+    WorkForSegments(1);
+    const Custodian::LeaveTerms leave;
+    if (is_complete) {
+      recorder_->Call(custodian_, now,
+                      CallOf<&Custodian::BeginLeave>({}, now, leave));
+    } else {
+      custodian_.BeginLeave(now, leave);
+    }
+    recorder_->Call(
+        custodian_, now,
+        CallOf<&Custodian::OnRequest>(
+            {}, now, kClient,
+            {.id = 7, .what = AcquireLock{{"key", absl::Seconds(1)}}}));
+    recorder_.reset();
+  }
+
+  static constexpr ConnectionId kClient{1};
+  Custodian custodian_{{}};
+};
+
+TEST_F(CustodianReplayTest, RepeatsTheRepliesToClients) {
+  Record(/*is_complete=*/true);
+  ReplayAll();
+  ASSERT_EQ(replay_->custodian()->replies().size(), 1);
+  EXPECT_EQ(replay_->custodian()->replies()[0].reply.answer.outcome,
+            Outcome::kLeaving);
+  EXPECT_EQ(replay_->custodian()->FindClient(kClient)->description.view(),
+            "a client");
+}
+
+TEST_F(CustodianReplayTest, FindsOtherReplies) {
+  Record(/*is_complete=*/false);
+  replay_ = Replay::Open(directory_, absl::InfinitePast(), nullptr).value();
+  absl::Status status;
+  while (status.ok() && replay_->Read()) status = replay_->Step().status();
+  EXPECT_TRUE(absl::IsAborted(status)) << status;
+}
+
 TEST_F(ReplayTest, AFullDiskIsAGap) {
   signal(SIGXFSZ, SIG_IGN);
   const auto limit = [](rlim_t bytes) {
@@ -203,7 +252,8 @@ TEST_F(ReplayTest, AFailedCheckLeavesItsStep) {
   while (replay_->Read() && replay_->next().actions.has_value()) {
     ASSERT_TRUE(replay_->Step().ok());
   }
-  ASSERT_TRUE(std::holds_alternative<RecoveryOrdered>(replay_->next().event));
+  ASSERT_TRUE(std::holds_alternative<RecoveryOrdered>(
+      std::get<Event>(replay_->next().input)));
   EXPECT_DEATH(replay_->Step().IgnoreError(), "clock went backwards");
 }
 
