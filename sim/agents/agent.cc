@@ -13,6 +13,16 @@ void Agent::Receive(const World& world, Incoming&& incoming) {
   due_ = world.now();
 }
 
+EmbeddedCaller& Agent::Call(const World& world) {
+  has_work_ = true;
+  due_ = world.now();
+  return caller_;
+}
+
+void Agent::TellEmbedder(const World& world) {
+  embedder_.has_value() ? embedder_->Hear(world) : caller_.Hear(notices_);
+}
+
 void Agent::Stepped(const World& world, const Actions& actions) {
   bool has_news = false;
   for (const Action& action : actions) {
@@ -52,7 +62,7 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       custodian_.Stay();
       is_leaving_ = false;
     }
-    if (embedder_.has_value()) embedder_->Hear(world);
+    TellEmbedder(world);
   }
   if (has_news) TellPromises(world);
   // The clocks may have jumped, or the process may have been resumed.
@@ -102,7 +112,7 @@ void Agent::RunTurn(World& world) {
   if (embedder_.has_value() && embedder_->due() <= world.now())
     embedder_->Act(world);
   custodian_.OnTime(now);
-  if (embedder_.has_value()) embedder_->Hear(world);
+  TellEmbedder(world);
   Submit(world);
   if (const Complaint leak = FindLeak()) judge_->Complain(world, host_, *leak);
   if (!leaves_.empty() && custodian_.MayLeave(now)) {

@@ -9,6 +9,7 @@
 
 #include "engine/agent/custodian.h"
 #include "sim/agents/connections.h"
+#include "sim/agents/embedded_caller.h"
 #include "sim/agents/embedded_program.h"
 #include "sim/checkers/complaint.h"
 #include "sim/judge/judge.h"
@@ -42,6 +43,11 @@ class Agent {
   std::optional<EmbeddedProgram>& embedder() { return embedder_; }
   const std::optional<EmbeddedProgram>& embedder() const { return embedder_; }
 
+  // For a script. REQUIRES: there is no embedder().
+  EmbeddedCaller& Call(const World& world);
+  // What that caller was told. To be moved from, and cleared.
+  std::vector<Notice>& notices() { return notices_; }
+
   void Receive(const World& world, Incoming&& incoming);
   void Stepped(const World& world, const Actions& actions);
   // The node leaves once the holders have had their time.
@@ -63,6 +69,7 @@ class Agent {
   void Handle(const World& world, const Now& now, Incoming&& incoming);
   Greeting Greet(const World& world) const;
   void Submit(World& world);
+  void TellEmbedder(const World& world);
   RealInstant FindDue(const World& world) const;
   void TellPromises(const World& world);
   // What the agent counts although no request or grant explains it.
@@ -72,6 +79,8 @@ class Agent {
   Judge* judge_;
   Custodian custodian_;
   std::optional<EmbeddedProgram> embedder_;
+  EmbeddedCaller caller_{host_, &custodian_};
+  std::vector<Notice> notices_;
   std::vector<Incoming> inbox_;
   RealInstant due_ = RealInstant::Never();
   bool has_work_ = false;

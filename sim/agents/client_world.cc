@@ -99,7 +99,22 @@ bool ClientWorld::HasPromises(const World& world) const {
   });
 }
 
+RequestId ClientWorld::SubmitEmbedded(const World& world, HostId host,
+                                      Request&& body) {
+  last_embedded_ = last_embedded_.Next();
+  agents_.at(host).Call(world).Submit(world.Read(host), last_embedded_,
+                                      std::move(body));
+  return last_embedded_;
+}
+
+void ClientWorld::WithdrawEmbedded(const World& world, HostId host,
+                                   RequestId request) {
+  agents_.at(host).Call(world).Withdraw(world.Read(host), request);
+}
+
 void ClientWorld::SendReplies(const World& world, HostId host, Agent& agent) {
+  for (const Notice& notice : std::exchange(agent.notices(), {}))
+    embedded_listener_(notice);
   for (auto& [connection, reply] : std::exchange(agent.replies(), {})) {
     Send(world, connection, Side::kClient,
          Replied{std::move(reply), world.node(host)->identity().cluster});

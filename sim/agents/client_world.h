@@ -51,6 +51,15 @@ class ClientWorld : public Watcher {
   RealInstant NextDue() const;
   void RunNext(World& world);
 
+  // Requests of the program that embeds the member at `host`. Their ids differ
+  // from the world's.
+  // REQUIRES: an agent runs there, and not ClientWorldOptions::has_embedders.
+  RequestId SubmitEmbedded(const World& world, HostId host, Request&& body);
+  void WithdrawEmbedded(const World& world, HostId host, RequestId request);
+  void set_embedded_listener(Application::Listener listener) {
+    embedded_listener_ = std::move(listener);
+  }
+
   ApplicationId Launch(const ApplicationOptions& options);
   void Kill(const World& world, ApplicationId id);
   // Null if it is dead.
@@ -108,6 +117,8 @@ class ClientWorld : public Watcher {
   std::vector<ClientIdentity> identities_;  // by connection
   std::map<ConnectionId, std::function<void(AgentReply&&)>> bare_connections_;
   ApplicationId last_application_;
+  RequestId last_embedded_{uint64_t{1} << 40};
+  Application::Listener embedded_listener_;
   uint64_t entries_checked_ = 0;
   // Turns since time last advanced.
   RealInstant last_turn_;

@@ -249,13 +249,13 @@ void HoldAtAnOldAgent(Stage& stage) {
   const Taken held = Take(stage, client, {stage.Key(), absl::Seconds(2)});
   const Tap tap(stage, client);
   stage.Wait(absl::Milliseconds(800));
-  // A listener, two checks and three greetings.
-  stage.DemandCount("messages of an old client", tap.messages(), 11, 11);
+  // A listener and three greetings.
+  stage.DemandCount("messages of an old client", tap.messages(), 7, 7);
   stage.Ask({host}, RevokeRequest{held.key, held.token(), "why"});
-  stage.Wait(Stage::kPrompt);
+  stage.Wait(2 * Stage::kPrompt);
   stage.Demand(stage.LastNotice(held.call).text == "why",
                "the holder is notified");
-  stage.DemandCount("messages after a revocation", tap.messages(), 15, 15);
+  stage.DemandCount("messages after a revocation", tap.messages(), 11, 11);
   Free(stage, held);
 }
 

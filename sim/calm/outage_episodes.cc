@@ -80,7 +80,8 @@ void LoseTheQuorum(Stage& stage) {
   const RaiseTokensRequest raise = {
       FencingToken(held.token().number() + 1'000'000'000)};
   for (size_t i = 0; i < limits::kOrdersMax; ++i)
-    submit(raise, Outcome::kUnknown);
+    calls.emplace_back(stage.SubmitToNode(caller.host, raise),
+                       Outcome::kUnknown);
   stage.Ask(caller, raise, Outcome::kBusy);
   const Stage::Call roll_call = stage.ExpectWait(
       stage.Submit(caller, RollCallRequest()), absl::Seconds(2));

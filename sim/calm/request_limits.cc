@@ -50,7 +50,7 @@ std::vector<Excess> ListExcesses() {
        }},
       {"holds", [](auto& it) { it.holding.resize(limits::kHoldingMax + 1); }},
       {"single", [](auto& it) { it.is_cached = true; }},
-      {"needs a holder", [](auto& it) { it.portable.attempt = 1; }},
+
   };
 }
 
@@ -68,6 +68,11 @@ void TryRequestLimits(Stage& stage) {
     refuse(word, std::move(request));
   }
   const std::string key = LargestAcquire().key;
+  const AcquireRequest unowned = {
+      .key = key, .ttl = limits::TtlMax(), .portable = {.attempt = 1}};
+  stage.DemandText(
+      stage.Expect(stage.SubmitToNode(caller.host, unowned), Outcome::kInvalid),
+      "needs a holder");
   const std::string too_long = key + 'x';
   const FencingToken token = stage.Ask(caller, LargestAcquire()).token;
   refuse("ttl", RenewRequest{key, token, absl::Milliseconds(1)});

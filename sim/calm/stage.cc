@@ -80,15 +80,19 @@ Stage::Call Stage::Submit(const Caller& caller, Request request) {
     return {
         caller,
         clients_.Find(caller.application)->Submit(world_, std::move(request))};
-  if (auto* acquire = std::get_if<AcquireRequest>(&request))
-    acquire->releases_itself = true;  // as in io/service
-  return {caller, world_.Submit(caller.host, std::move(request))};
+  return {caller,
+          clients_.SubmitEmbedded(world_, caller.host, std::move(request))};
+}
+
+Stage::Call Stage::SubmitToNode(HostId host, Request request) {
+  if (has_failed()) return {{host}};
+  return {{host}, world_.Submit(host, std::move(request))};
 }
 
 void Stage::Withdraw(const Call& call) {
   if (has_failed()) return;
   if (call.caller.is_embedded())
-    return world_.Withdraw(call.caller.host, call.request);
+    return clients_.WithdrawEmbedded(world_, call.caller.host, call.request);
   clients_.Find(call.caller.application)->Withdraw(world_, call.request);
 }
 

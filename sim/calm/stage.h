@@ -49,7 +49,10 @@ class Stage : public Watcher {
         judge_(judge),
         clients_(clients),
         chance_(chance),
-        wait_(std::move(wait)) {}
+        wait_(std::move(wait)) {
+    clients.set_embedded_listener(
+        [this](const Notice& notice) { Hear(notice); });
+  }
 
   World& world() { return world_; }
   const Judge& judge() const { return judge_; }
@@ -100,6 +103,8 @@ class Stage : public Watcher {
   Caller AddClient(const ApplicationOptions& options);
 
   Call Submit(const Caller& caller, Request request);
+  // Past the Custodian, for what that never sends.
+  Call SubmitToNode(HostId host, Request request);
   void Withdraw(const Call& call);
   void Close(const Caller& client);
   Answer Expect(const Call& call, Outcome outcome,

@@ -11,6 +11,7 @@ room(
         "//engine/locks",
         "//engine/node",
         "//engine/types",
+        "//sim/agents",
         "//sim/checkers",
         "//sim/judge",
         "//sim/model",

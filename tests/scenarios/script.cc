@@ -53,12 +53,21 @@ absl::Status Failed(absl::string_view what) {
   return absl::FailedPreconditionError(what);
 }
 
+// As a caller, the client c1 has the number after this.
+constexpr uint64_t kClientBase = 1000;
+
 std::optional<HostId> ParseHost(const std::string& word) {
   uint64_t number = 0;
-  if (!absl::StartsWith(word, "n")) return std::nullopt;
+  const bool is_client = absl::StartsWith(word, "c");
+  if (!absl::StartsWith(word, "n") && !is_client) return std::nullopt;
   if (!absl::SimpleAtoi(word.substr(1), &number)) return std::nullopt;
   if (number == 0) return std::nullopt;
-  return HostId(number);
+  return HostId(is_client ? kClientBase + number : number);
+}
+
+std::string NameCaller(HostId id) {
+  return id.value() > kClientBase ? absl::StrCat("c", id.value() - kClientBase)
+                                  : HostName(id);
 }
 
 bool Has(const std::vector<std::string>& words, const std::string& word) {
@@ -257,6 +266,12 @@ absl::Status Script::BuildCluster(const Words& words) {
   judge_ = std::make_unique<Judge>(JudgeOptions());
   world_->AddWatcher(judge_.get());
   world_->AddWatcher(this, /*listens=*/true);
+  clients_ =
+      std::make_unique<ClientWorld>(ClientWorldOptions{.has_agents = true},
+                                    choices_.get(), judge_.get(), nullptr);
+  clients_->set_embedded_listener(
+      [this](const Notice& notice) { HandleNotice(notice); });
+  world_->AddWatcher(clients_.get());
 
   NodeOptions& node = host_options_.node;
   node.lease.session_ttl = Span(Option(words, "session_ttl", "5s"));
@@ -349,6 +364,7 @@ absl::Status Script::DoToHost(const Words& words) {
   if (words.size() < 2) return UnknownDirective(words);
   const std::optional<HostId> host = ParseHost(words[1]);
   if (!host.has_value()) return UnknownDirective(words);
+  if (host->value() > kClientBase) return DoToClient(*host, words);
   if (words[0] == "crash") {
     world_->Crash(*host);
   } else if (words[0] == "wipe") {
@@ -373,7 +389,7 @@ absl::Status Script::DoToHost(const Words& words) {
   } else if (words[0] == "leave") {
     world_->Leave(*host, {.is_forced = Has(words, "force")});
   } else if (words[0] == "withdraw") {
-    world_->Withdraw(*host, asked_[*host].request);
+    clients_->WithdrawEmbedded(*world_, *host, asked_[*host].request);
   } else if (words[0] == "many" && words.size() >= 3) {
     return AskMany(*host, Number(words[2]), Span(Option(words, "ttl", "1h")));
   } else {
@@ -384,10 +400,35 @@ absl::Status Script::DoToHost(const Words& words) {
 
 // --- Callers -----------------------------------------------------------------
 
+absl::Status Script::DoToClient(HostId client, const Words& words) {
+  if (words[0] == "client" && words.size() > 2) {
+    ApplicationOptions options;
+    for (size_t i = 2; i < words.size(); ++i) {
+      if (const auto agent = ParseHost(words[i]))
+        options.agents.push_back(*agent);
+    }
+    if (words.back() == "local") options.home = options.agents.front();
+    applications_[client] = clients_->Launch(options);
+    clients_->Find(applications_[client])
+        ->set_listener([this, client](const Notice& notice) {
+          HandleNotice({client, notice.what});
+        });
+  } else if (words[0] == "silence" && applications_.contains(client)) {
+    clients_->Inflict(*world_, applications_[client], Mishap::kSilence);
+  } else if (words[0] == "kill" && applications_.contains(client)) {
+    clients_->Kill(*world_, applications_.extract(client).mapped());
+  } else {
+    return UnknownDirective(words);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Script::Ask(const Words& words, bool waits) {
   if (words.size() < 2) return UnknownDirective(words);
   const std::optional<HostId> host = ParseHost(words[1]);
   if (!host.has_value()) return UnknownDirective(words);
+  if (host->value() > kClientBase && !applications_.contains(*host))
+    return Failed("no such client runs");
   const std::string key = words.size() > 2 ? words[2] : "";
   const absl::Duration ttl = Span(Option(words, "ttl", "5s"));
   const FencingToken token = tokens_[{*host, key}];
@@ -448,37 +489,44 @@ absl::Status Script::AskMany(HostId host, uint64_t count, absl::Duration ttl) {
 
 void Script::Submit(HostId host, Request request) {
   std::string key;
-  if (auto* acquire = std::get_if<AcquireRequest>(&request)) {
-    acquire->releases_itself = true;  // as in io/service
-    key = acquire->key;
-  }
-  const std::string what = Describer::Describe(request);
-  const RequestId id = world_->Submit(host, std::move(request));
+  if (auto* acquire = std::get_if<AcquireRequest>(&request)) key = acquire->key;
+  Write(world_->now(), NameCaller(host), "< " + Describer::Describe(request));
+  const RequestId id =
+      applications_.contains(host)
+          ? clients_->Find(applications_[host])
+                ->Submit(*world_, std::move(request))
+          : clients_->SubmitEmbedded(*world_, host, std::move(request));
   asked_[host] = Asked{.request = id, .answer = std::nullopt};
-  if (!key.empty()) keys_[id] = key;
-  Write(world_->now(), HostName(host), absl::StrCat("< ", what));
+  if (!key.empty()) keys_[{host, id}] = key;
+}
+
+bool Script::RunNext(RealInstant end) {
+  const RealInstant due = clients_->NextDue();
+  if (std::min(due, world_->NextDue()) > end) return false;
+  if (world_->NextDue() < due) {
+    world_->RunNext();
+    world_->TakeNotices();  // the Custodians have heard them
+  } else {
+    world_->PassTime(std::max(due, world_->now()));
+    clients_->RunNext(*world_);
+  }
+  return true;
 }
 
 bool Script::RunUntilAnswered(HostId host) {
   const RealInstant end = world_->now() + absl::Seconds(30);
-  while (!asked_[host].answer.has_value() && world_->NextDue() <= end) {
-    world_->RunNext();
-    for (const Notice& notice : world_->TakeNotices()) HandleNotice(notice);
-  }
+  while (!asked_[host].answer.has_value() && RunNext(end)) continue;
   return asked_[host].answer.has_value();
 }
 
 void Script::RunFor(absl::Duration duration) {
   const RealInstant end = world_->now() + duration;
-  while (world_->NextDue() <= end) {
-    world_->RunNext();
-    for (const Notice& notice : world_->TakeNotices()) HandleNotice(notice);
-  }
+  while (RunNext(end)) continue;
   world_->PassTime(end);
 }
 
 void Script::HandleNotice(const Notice& notice) {
-  const std::string who = HostName(notice.host);
+  const std::string who = NameCaller(notice.host);
   if (const auto* answer = std::get_if<AnswerRequest>(&notice.what)) {
     Write(world_->now(), who,
           absl::StrCat("> ", Describer::Describe(answer->answer)));
@@ -486,12 +534,13 @@ void Script::HandleNotice(const Notice& notice) {
     if (asked.request == answer->request) asked.answer = answer->answer;
     const EventCursor& next = answer->answer.news.next;
     if (next != EventCursor()) cursors_[notice.host] = next;
-    const auto key = keys_.find(answer->request);
+    const auto key = keys_.find({notice.host, answer->request});
     if (key == keys_.end() || answer->answer.outcome != Outcome::kOk) return;
     tokens_[{notice.host, key->second}] = answer->answer.token;
     granted_[notice.host] = answer->answer.token;
   }
-  if (const auto* change = std::get_if<NotifyHolder>(&notice.what)) {
+  const auto* const change = std::get_if<NotifyHolder>(&notice.what);
+  if (change != nullptr && !change->lease_moved) {
     Write(
         world_->now(), who,
         absl::StrCat(

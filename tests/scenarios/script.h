@@ -17,6 +17,7 @@
 #include "engine/types/event.h"
 #include "engine/types/ids.h"
 #include "engine/types/request.h"
+#include "sim/agents/client_world.h"
 #include "sim/judge/judge.h"
 #include "sim/world/choices.h"
 #include "sim/world/host.h"
@@ -27,7 +28,8 @@
 namespace cachalot::sim {
 
 // A scenario: directives that are run in a world of a few machines, under all
-// judges. Each machine has one caller, whose requests these directives make.
+// judges. These directives make the requests of the program that embeds a
+// member, such as n1, or of a client of agents, such as c1.
 //
 //   cluster 3 seed=7 [disk] [session_ttl=3s] [compact=16] [voters=3]
 //   run 1s
@@ -41,6 +43,11 @@ namespace cachalot::sim {
 //   slow n1 150ms              from now on each turn of n1 starts this late
 //   add                        adds a machine, which joins the others
 //   add founding n1            adds one that founds a cluster unless n1 answers
+//   client c1 n1 n2            starts a client with these agents; "local" at
+//   the
+//                              end makes it reach the first through a socket
+//   silence c1                 nothing arrives on its connections any more
+//   kill c1
 //   try n1 key [ttl=5s]        runs until the answer
 //   lock n1 key [ttl=5s] [wait=10s]    does not wait for the answer
 //                              both also take also=KEY, delay=1s, cache=yes
@@ -136,6 +143,7 @@ class Script : public Watcher {
   absl::Status RunLossyTrial(const Words& words);
   absl::Status DoToWorld(const Words& words);
   absl::Status DoToHost(const Words& words);
+  absl::Status DoToClient(HostId client, const Words& words);
   absl::Status BuildCluster(const Words& words);
   absl::Status AddOne(const Words& words);
   absl::Status Partition(const Words& words);
@@ -146,6 +154,8 @@ class Script : public Watcher {
   absl::Status ExpectHolder(const std::string& key, const std::string& who);
 
   void Submit(HostId host, Request request);
+  // False if nothing is due until `end`.
+  bool RunNext(RealInstant end);
   void RunFor(absl::Duration duration);
   bool RunUntilAnswered(HostId host);
   void HandleNotice(const Notice& notice);
@@ -164,13 +174,15 @@ class Script : public Watcher {
   std::unique_ptr<ChoiceSource> choices_;
   std::unique_ptr<World> world_;
   std::unique_ptr<Judge> judge_;
+  std::unique_ptr<ClientWorld> clients_;
+  std::map<HostId, ApplicationId> applications_;  // by their numbers as callers
   HostOptions host_options_;
   std::map<NodeId, std::string> names_;
   std::map<HostId, Asked> asked_;
   std::map<HostId, FencingToken> granted_;
   std::map<HostId, EventCursor> cursors_;
   std::map<std::pair<HostId, std::string>, FencingToken> tokens_;
-  std::map<RequestId, std::string> keys_;
+  std::map<std::pair<HostId, RequestId>, std::string> keys_;
   bool is_quiet_ = false;  // nothing is written into the trace
   std::ostringstream trace_;
 };
