@@ -483,6 +483,8 @@ void Custodian::Release(const Asking& asking, GrantRequest::Release&& how,
                            "a running job holds it; end that job, or use "
                            "`release --force --reason TEXT`");
   }
+  // The embedder was told that it has lost the lock.
+  if (custody.is_embedded() && custody.is_revoked()) how.heir.clear();
   ReleaseRequest release = {
       .key = custody.key,
       .token = custody.token,

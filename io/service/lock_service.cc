@@ -169,8 +169,6 @@ void LockService::Release(const HeldClaim& claim, AnswerCallback done,
   how.is_lost =
       grant->is_loss_told() || grant->loss_reason() == LossReason::kExpired;
   if (grant->is_loss_told()) {
-    // The call fails, so it must not choose a successor.
-    how.heir.clear();
     done = [done = std::move(done)](const Answer&) mutable {
       done({.outcome = Outcome::kNotHeld});
     };
