@@ -28,6 +28,9 @@ struct ClientConnection {
   // that ends.
   bool is_direct = false;
   bool is_dead = false;
+  // It can send requests while others wait, and has sent a greeting. So it
+  // greets regularly while it waits.
+  bool greets = false;
   FastInstant heard_at;  // when it was opened, or its last request arrived
 
   size_t calls = 0;

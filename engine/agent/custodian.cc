@@ -40,6 +40,12 @@ void Custodian::OnLifeline(ConnectionId id) {
   clients_.Find(id)->has_lifeline = true;
 }
 
+void Custodian::OnHeard(const Now& now, ConnectionId id, bool greets) {
+  ClientConnection& client = *clients_.Find(id);
+  client.heard_at = now.fast;
+  client.greets |= greets;
+}
+
 // The program may work on behind a proxy, so its locks stay (A3).
 void Custodian::OnDisconnected(const Now& now, ConnectionId id) {
   ClientConnection& client = *clients_.Find(id);
@@ -139,6 +145,7 @@ void Custodian::Begin(Call&& call, Request&& body) {
   ClientConnection* const client = clients_.Find(call.connection);
   const bool is_wait = call.is_wait();
   const uint64_t id = call.to.id;
+  if (is_wait) silence_.OnWait(call, client);
   const RequestId request = calls_.Add(std::move(call), std::move(body));
   if (client == nullptr) return;
   ++client->calls;
@@ -686,6 +693,16 @@ void Custodian::OnTime(const Now& now) {
   for (RequestId late; (late = calls_.NextLate(now.fast)) != RequestId();)
     AnswerLate(now, late);
   calls_.OnTime(now.fast);
+  for (const RequestId request :
+       silence_.OnTime(now.fast, calls_, clients_, board_)) {
+    // A client that was only paused retries after this answer.
+    ReplyTo& to = calls_.at(request).to;
+    replies_.Refuse(to, Outcome::kUnavailable,
+                    "the wait has ended, because this client has sent nothing "
+                    "for its lease; retry it");
+    to.connection = ConnectionId();
+    calls_.Withdraw(request);
+  }
   for (int i = 0; i < kGrantsPerTurnMax; ++i) {
     Custody* const custody = grants_.TakeRenewalDue(now.fast);
     if (custody == nullptr) break;
@@ -734,8 +751,8 @@ void Custodian::RevokeUnreleased() {
 Deadline Custodian::NextDeadline() const {
   Deadline next = grants_.NextDeadline();
   next.slow = std::min(next.slow, clients_.NextSweep(last_time_.slow));
-  next.fast =
-      std::min({next.fast, board_.NextDeadline(), calls_.NextDeadline()});
+  next.fast = std::min({next.fast, board_.NextDeadline(), calls_.NextDeadline(),
+                        silence_.NextDeadline()});
   if (leave_.has_value() && !leave_->has_revoked) {
     next.fast = std::min(next.fast, leave_->by);
   } else if (leave_.has_value() &&

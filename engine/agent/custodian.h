@@ -21,6 +21,7 @@
 #include "engine/agent/recent_keys.h"
 #include "engine/agent/replies.h"
 #include "engine/agent/shares.h"
+#include "engine/agent/silence_watch.h"
 #include "engine/types/action.h"
 #include "engine/types/event.h"
 
@@ -60,10 +61,9 @@ class Custodian {
   void OnProxied(ConnectionId id) { clients_.Find(id)->is_direct = false; }
   // The driver has applied the access rules.
   void OnRequest(const Now& now, ConnectionId id, ClientRequest&& request);
-  // The driver answers a request of this client itself.
-  void OnHeard(const Now& now, ConnectionId id) {
-    clients_.Find(id)->heard_at = now.fast;
-  }
+  // The driver answers a request of this client itself. See
+  // ClientConnection::greets.
+  void OnHeard(const Now& now, ConnectionId id, bool greets);
   void OnDisconnected(const Now& now, ConnectionId id);
   // The program is proven dead. REQUIRES: OnDisconnected().
   void OnDied(const Now& now, ConnectionId id);
@@ -259,6 +259,7 @@ class Custodian {
   ClientTable clients_;
   CustodyTable grants_;
   NoticeBoard board_;
+  SilenceWatch silence_;
   Shares shares_;
   Refusals refusals_;
   RecentKeys held_keys_;  // that a try past a share has found held

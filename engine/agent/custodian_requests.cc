@@ -19,6 +19,7 @@ void Custodian::OnRequest(const Now& now, ConnectionId id,
   ClientConnection* const client = clients_.Find(id);
   CHECK(client != nullptr && client->is_open) << "connection " << id;
   client->heard_at = now.fast;
+  silence_.OnHeard(now.fast, request.holder);
   const Asking asking = {
       .now = now,
       .client = *client,

@@ -49,6 +49,9 @@ class NoticeBoard {
   std::vector<ReplyTo> TakeWatchers(FencingToken token, bool has_ended);
   bool IsWatching(ConnectionId connection) const;
   bool IsListening(ConnectionId connection) const;
+  bool IsListening(const Audience& audience) const {
+    return listeners_.contains(audience);
+  }
 
   void OnDisconnected(ConnectionId connection);
   void OnTime(FastInstant now, ReplyQueue& replies);

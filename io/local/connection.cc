@@ -205,7 +205,10 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     return server_->driver_.Call<&Custodian::OnRequest>(
         server_->driver_.now(), id_, Digest(std::move(request)));
   }
-  server_->driver_.Call<&Custodian::OnHeard>(server_->driver_.now(), id_);
+  const bool is_concurrent =
+      translator_ == nullptr || translator_->is_concurrent();
+  server_->driver_.Call<&Custodian::OnHeard>(
+      server_->driver_.now(), id_, request.is_greeting && is_concurrent);
   if (request.is_greeting) {
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     (reply.greeting.Make() = server_->greeting()).caller = caller_.name();

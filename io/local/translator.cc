@@ -37,6 +37,7 @@ void Translator::Take(FastInstant now, ClientCodec::Step step) {
     request_ = std::move(step.request);
     is_answering_ = true;
   }
+  is_concurrent_ |= !step.concurrent.empty();
   absl::c_move(step.concurrent, std::back_inserter(concurrent_));
   const bool is_timed = !closes_ && !is_answering_ && codec_->is_receiving();
   deadline_ = is_timed ? std::min(deadline_, now + kRequestTimeMax)

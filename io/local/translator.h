@@ -41,6 +41,8 @@ class Translator {
   std::vector<LocalRequest> TakeConcurrent() {
     return std::exchange(concurrent_, {});
   }
+  // The client need not await one response before it sends the next request.
+  bool is_concurrent() const { return is_concurrent_; }
   // A request is open that waits for no lock or event.
   bool will_answer_soon() const { return is_answering_ && !waits_; }
   // By when the rest of a request must arrive; Never() if none has begun.
@@ -56,6 +58,7 @@ class Translator {
   std::optional<LocalRequest> request_;
   std::vector<LocalRequest> concurrent_;
   FastInstant deadline_ = FastInstant::Never();
+  bool is_concurrent_ = false;
   bool is_answering_ = false;
   bool waits_ = false;  // the last request_
   bool closes_ = false;

@@ -125,22 +125,18 @@ void Agent::RunTurn(World& world) {
 
 void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   const ConnectionId id = incoming.connection;
-  if (std::holds_alternative<Opened>(incoming.what)) {
-    custodian_.OnConnected(now, id, incoming.identity, SharedBytes());
-    if (incoming.has_lifeline) custodian_.OnLifeline(id);
-    if (!incoming.is_direct) custodian_.OnProxied(id);
-    return;
-  }
-  if (std::holds_alternative<Closed>(incoming.what)) {
-    closed_.insert(id);
-    return custodian_.OnDisconnected(now, id);
-  }
+  if (std::holds_alternative<Opened>(incoming.what))
+    return Accept(now, incoming);
   if (std::holds_alternative<Died>(incoming.what)) {
     return custodian_.OnDied(now, id);
   }
+  const ClientConnection* const client = custodian_.FindClient(id);
+  if (client == nullptr || !client->is_open)
+    return;  // this agent has closed it
+  if (std::holds_alternative<Closed>(incoming.what)) return Close(now, id);
   auto& request = std::get<LocalRequest>(incoming.what);
   if (request.is_greeting) {
-    custodian_.OnHeard(now, id);
+    custodian_.OnHeard(now, id, /*greets=*/true);
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     reply.greeting.Make() = Greet(world);
     return custodian_.replies().push_back({id, std::move(reply)});
@@ -150,6 +146,29 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
   const uint64_t new_holder = ~request.new_secret;
   custodian_.OnRequest(now, id,
                        ToClientRequest(std::move(request), holder, new_holder));
+}
+
+void Agent::Accept(const Now& now, const Incoming& incoming) {
+  const ConnectionId id = incoming.connection;
+  if (incoming.identity.is_remote()) {
+    if (remote_.size() == remote_max_) {
+      const ConnectionId chosen = custodian_.ChooseToClose(
+          /*is_remote=*/true, [](ConnectionId) { return false; });
+      if (chosen == ConnectionId()) return closes_.push_back(id);
+      Close(now, chosen);
+    }
+    remote_.insert(id);
+  }
+  custodian_.OnConnected(now, id, incoming.identity, SharedBytes());
+  if (incoming.has_lifeline) custodian_.OnLifeline(id);
+  if (!incoming.is_direct) custodian_.OnProxied(id);
+}
+
+void Agent::Close(const Now& now, ConnectionId id) {
+  closes_.push_back(id);
+  remote_.erase(id);
+  closed_.insert(id);
+  custodian_.OnDisconnected(now, id);
 }
 
 Greeting Agent::Greet(const World& world) const {

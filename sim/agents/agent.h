@@ -31,7 +31,10 @@ class Agent {
 
   // `judge` outlives this object.
   Agent(HostId host, const CustodianOptions& options, Judge* judge)
-      : host_(host), judge_(judge), custodian_(options) {}
+      : host_(host),
+        judge_(judge),
+        custodian_(options),
+        remote_max_(options.limits.remote_connections * 8 / 7 + 1) {}
   Agent(const Agent&) = delete;
   Agent& operator=(const Agent&) = delete;
 
@@ -64,9 +67,12 @@ class Agent {
   void RunTurn(World& world);
   // To be moved from, and cleared.
   std::vector<SendReply>& replies() { return custodian_.replies(); }
+  std::vector<ConnectionId>& closes() { return closes_; }
 
  private:
   void Handle(const World& world, const Now& now, Incoming&& incoming);
+  void Accept(const Now& now, const Incoming& incoming);
+  void Close(const Now& now, ConnectionId id);
   Greeting Greet(const World& world) const;
   void Submit(World& world);
   void TellEmbedder(const World& world);
@@ -78,6 +84,7 @@ class Agent {
   HostId host_;
   Judge* judge_;
   Custodian custodian_;
+  size_t remote_max_;  // with the spare ones
   std::optional<EmbeddedProgram> embedder_;
   EmbeddedCaller caller_{host_, &custodian_};
   std::vector<Notice> notices_;
@@ -91,6 +98,8 @@ class Agent {
   // the end of its grant; and the reverse, until its answer.
   std::map<RequestId, RequestId> own_numbers_;
   std::map<RequestId, RequestId> world_numbers_;
+  std::set<ConnectionId> remote_;  // that are open
+  std::vector<ConnectionId> closes_;
   std::set<ConnectionId> closed_;  // and not yet forgotten by the custodian
 };
 

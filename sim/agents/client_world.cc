@@ -119,6 +119,8 @@ void ClientWorld::SendReplies(const World& world, HostId host, Agent& agent) {
     Send(world, connection, Side::kClient,
          Replied{std::move(reply), world.node(host)->identity().cluster});
   }
+  for (const ConnectionId id : std::exchange(agent.closes(), {}))
+    connections_.Close(world.now(), id, Side::kAgent);
 }
 
 // --- Applications ------------------------------------------------------------

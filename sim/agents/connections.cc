@@ -64,6 +64,7 @@ void Connections::Inflict(RealInstant now, ConnectionId id, Side to,
   if (mishap == Mishap::kStall) return;
   CutOff(now, id, Side::kClient,
          mishap == Mishap::kBreak || mishap == Mishap::kClientSeesClose);
+  if (mishap == Mishap::kProxyHangs) connection.agent.is_cut_off = true;
   if (mishap == Mishap::kClientSeesClose) return;
   CutOff(now, id, Side::kAgent, mishap != Mishap::kSilence);
 }
@@ -94,6 +95,12 @@ void Connections::NoteAgentStopped(RealInstant now, HostId host,
     connection.agent.is_open = false;
     CutOff(now, id, Side::kClient, is_noticed || connection.ends.is_direct);
   }
+}
+
+bool Connections::IsIntact(ConnectionId id) const {
+  const Connection& connection = At(id);
+  return connection.client.is_open && connection.agent.is_open &&
+         !connection.client.is_cut_off && !connection.agent.is_cut_off;
 }
 
 std::optional<Connections::Delivery> Connections::TakeNext() {

@@ -67,6 +67,8 @@ class Connections {
   // Nothing if its end was closed meanwhile.
   std::optional<Delivery> TakeNext();
 
+  // Both ends are open, and all that is sent arrives.
+  bool IsIntact(ConnectionId id) const;
   const Ends& ends(ConnectionId id) const { return At(id).ends; }
 
  private:

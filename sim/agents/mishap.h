@@ -14,6 +14,8 @@ enum class Mishap : uint8_t {
   kAgentSeesClose,   // a proxy has closed that side alone
   kClientSeesClose,  // what the client has sent still arrives, late
   kSilence,          // nothing arrives any more, and neither end is told
+  kProxyHangs,       // the same, but a proxy answers the agent's keep-alives
+
   // To the processes.
   kClientDies,
   kClientPauses,
@@ -22,7 +24,7 @@ enum class Mishap : uint8_t {
   kRevocation,  // of the client's locks
 };
 
-inline constexpr Mishap kLastConnectionMishap = Mishap::kSilence;
+inline constexpr Mishap kLastConnectionMishap = Mishap::kProxyHangs;
 inline constexpr Mishap kLastMishap = Mishap::kRevocation;
 
 inline const char* MishapName(Mishap mishap) {
@@ -32,6 +34,7 @@ inline const char* MishapName(Mishap mishap) {
                                     "close at the agent",
                                     "close at the client",
                                     "silence",
+                                    "hanging proxy",
                                     "client dies",
                                     "client pauses",
                                     "agent crashes",

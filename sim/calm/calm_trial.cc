@@ -37,7 +37,8 @@ std::vector<Episode> DrawEpisodes(CalmWorld world, Chance& chance) {
       break;
     case CalmWorld::kAgents:
       episodes.push_back({"shares", ExceedShares});
-      add({ListScriptEpisodes(), ListWaitEpisodes(), ListHolderEpisodes()});
+      add({ListScriptEpisodes(), ListWaitEpisodes(), ListHolderEpisodes(),
+           ListSilenceEpisodes()});
       break;
     case CalmWorld::kOutages: {
       const std::vector<Episode> outages = ListOutageEpisodes();

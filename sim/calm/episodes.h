@@ -24,6 +24,9 @@ std::vector<Episode> ListOperatorEpisodes();
 std::vector<Episode> ListScriptEpisodes();
 std::vector<Episode> ListWaitEpisodes();
 
+// Waiters that show no sign of life.
+std::vector<Episode> ListSilenceEpisodes();
+
 // Floods an agent with each kind of request. REQUIRES: small AgentLimits.
 void ExceedShares(Stage& stage);
 

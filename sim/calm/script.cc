@@ -69,6 +69,10 @@ bool ScriptedClient::IsIdle() const {
                                      connection_) == Custodian::Stake::kNothing;
 }
 
+bool ScriptedClient::IsConnected() const {
+  return stage_.clients().connections().IsIntact(connection_);
+}
+
 void ScriptedClient::Close() {
   stage_.clients().connections().Close(stage_.world().now(), connection_,
                                        Side::kClient);

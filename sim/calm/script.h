@@ -48,6 +48,7 @@ class ScriptedClient {
 
   // Whether the agent would close its connection to make room.
   bool IsIdle() const;
+  bool IsConnected() const;
   void Close();
   void Die();
 

@@ -96,6 +96,50 @@ void OpenTooManyConnections(Stage& stage, HostId host, LocalRequest request) {
       .ExpectRefusal(request, Outcome::kBusy, "remote connections are in use");
 }
 
+// Waiters fill an agent, and then more holders fail over to it than it has
+// spare connections.
+void FailOverToAFullAgent(Stage& stage, HostId host, const std::string& key) {
+  const uint64_t secret = MakeSecret(stage);
+  std::list<ScriptedClient> holders;
+  std::vector<LocalRequest> renewals;
+  for (uint64_t i = 0; i < 8; ++i) {
+    LocalRequest request = MakeAcquire(stage.Key(absl::StrCat("moved ", i)));
+    request.lock.owner = request.lock.key;
+    request.token =
+        ScriptedClient(stage, i == 0 ? host : stage.ListHosts().front(),
+                       {secret + i})
+            .Ask(request)
+            .answer.token;
+    request.operation = LocalOperation::kRenew;
+    request.release_on_disconnect = i > 0;
+    renewals.push_back(request);
+  }
+  // The first is a library, which binds nothing on a remote connection.
+  ScriptedClient& first =
+      holders.emplace_back(stage, host, ScriptedClient::Options{secret, 1});
+  first.Ask(renewals[0]);
+  first.Send(MakeListener(kEpisodeTtl));
+  std::list<ScriptedClient> waiters;
+  for (int i = 0; i < 14; ++i) {
+    LocalRequest request = MakeAcquire(key);
+    request.lock.owner = absl::StrCat(i);
+    waiters.emplace_back(stage, host, ScriptedClient::Options{.machine = 1})
+        .Send(request);
+  }
+  stage.AwaitWaiters(key, waiters.size());
+  for (uint64_t i = 1; i < renewals.size(); ++i) {
+    holders.emplace_back(stage, host, ScriptedClient::Options{secret + i, 1})
+        .Ask(renewals[i]);
+  }
+  stage.Demand(waiters.front().IsConnected() && !waiters.back().IsConnected(),
+               "the latest waiter makes room");
+  auto renewal = renewals.begin();
+  for (ScriptedClient& holder : holders) {
+    renewal->operation = LocalOperation::kRelease;
+    holder.Ask(*renewal++);
+  }
+}
+
 }  // namespace
 
 void ExceedShares(Stage& stage) {
@@ -121,6 +165,8 @@ void ExceedShares(Stage& stage) {
   FloodWith(stage, host, "client_renewals", move, Outcome::kNotHeld);
   LockBesideOwnWaiters(stage, host, key);
   OpenTooManyConnections(stage, host, MakeAcquire(key));
+  stage.AwaitWaiters(key, 0);
+  FailOverToAFullAgent(stage, host, key);
   stage.AwaitWaiters(key, 0);
   holder.Ask(About(kRelease, key, token));
 }

@@ -13,7 +13,9 @@ mutants(
                 "death_waits_for_the_promise",
                 "leave_does_not_wait",
                 "leave_ignores_the_embedder",
+                "full_agent_closes_a_holder",
                 "open_connection_taken_for_life",
+                "silent_waiter_stays",
             ],
             "//engine/agent:custodian_requests.cc": [
                 "waiters_shut_out_their_holder",

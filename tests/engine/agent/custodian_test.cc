@@ -146,6 +146,29 @@ TEST_F(CustodianTest, AClosedConnectionProvesNothing) {
   }
 }
 
+TEST_F(CustodianTest, AWatchEndsAfterAMinuteOfSilence) {
+  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  const uint64_t id = Send(
+      kOwn,
+      {.operation = kWatch, .lock = {.key = "key", .wait = absl::Hours(1)}});
+  for (int i = 0; i < 59; ++i) Pass(absl::Seconds(1));
+  EXPECT_FALSE(replies_.contains(id));
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(OutcomeOf(id), Outcome::kUnavailable);
+  EXPECT_EQ(custodian_.output().withdrawals.size(), 1);
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(custodian_.NextDeadline().fast, FastInstant::Never());
+}
+
+TEST_F(CustodianTest, ItsOwnStallIsNoSilenceOfAClient) {
+  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  const uint64_t id = Ask(kOwn, "key");
+  Pass(2 * kLease);
+  custodian_.OnHeard(now_, kOwn, /*greets=*/true);
+  Pass(absl::Seconds(1));
+  EXPECT_FALSE(replies_.contains(id));
+}
+
 TEST_F(CustodianTest, ALockThatCannotMoveStaysBoundToItsClosedConnection) {
   Start({}, 0);
   Hold();
