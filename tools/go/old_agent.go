@@ -111,7 +111,7 @@ func (o *oldAgent) serve(ctx context.Context, route string, body *wire.Body) *wi
 	switch route {
 	case "hello":
 		return o.exchange(ctx, "status", body)
-	case "cancel":
+	case "cancel", "withdraw":
 		return wire.OK()
 	case "detach":
 		return wire.Failure(http.StatusBadRequest, "invalid", "this agent cannot detach a lock; upgrade it")

@@ -8,7 +8,7 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-// A watch that its caller has left counts against the agent's limit for so long.
+// An agent before 0.11.0 counts a watch that its caller has left for so long.
 const watchPoll = "10s"
 
 // LockInfo describes one holder of a lock.

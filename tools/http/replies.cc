@@ -194,7 +194,8 @@ void AddResult(Json& body, const RequestSummary& request,
       if (reply.greeting != nullptr) return AddGreeting(body, *reply.greeting);
       if (reply.status.has_value()) body.update(StatusToJson(*reply.status));
       return;
-    default:  // kSetValue and kKeep have no result, and the others no route
+    default:  // kSetValue, kKeep and kWithdraw have no result, and the others
+              // no route
       return;
   }
 }

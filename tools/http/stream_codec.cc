@@ -88,7 +88,9 @@ void StreamCodec::TakeLine(absl::string_view line, ClientCodec::Step& step) {
         step);
   }
   std::variant<LocalRequest, HttpResponse> result =
-      ToLocalRequest(route->get_ref<const std::string&>(), *body);
+      *route == "withdraw"
+          ? ToWithdrawal(*body)
+          : ToLocalRequest(route->get_ref<const std::string&>(), *body);
   if (const auto* const refusal = std::get_if<HttpResponse>(&result)) {
     return AppendLine(id, *refusal, step);
   }
@@ -96,11 +98,32 @@ void StreamCodec::TakeLine(absl::string_view line, ClientCodec::Step& step) {
       step.concurrent.emplace_back(std::get<LocalRequest>(std::move(result)));
   request.id = ++last_id_;
   open_.try_emplace(request.id, OpenRequest{*id, RequestSummary::Of(request)});
+  if (request.operation == LocalOperation::kWatch) watches_[*id] = request.id;
+}
+
+std::variant<LocalRequest, HttpResponse> StreamCodec::ToWithdrawal(
+    const Json& body) const {
+  const auto id = body.find("id");
+  if (body.size() != 1 || id == body.end() || !id->is_number_unsigned()) {
+    return InvalidRequest(
+        HttpStatus::kBadRequest,
+        R"("withdraw" needs the id of a request for events, as in {"id": 7})");
+  }
+  const auto watch = watches_.find(id->get<uint64_t>());
+  // It may have been answered meanwhile.
+  if (watch == watches_.end())
+    return ToHttpResponse({.operation = LocalOperation::kWithdraw},
+                          {{.answer = {.outcome = Outcome::kOk}}});
+  return LocalRequest{.operation = LocalOperation::kWithdraw,
+                      .withdrawn = watch->second};
 }
 
 void StreamCodec::Reply(const LocalReply& reply, ClientCodec::Step& step) {
   const auto open = open_.extract(reply.id);
   CHECK(!open.empty()) << "request " << reply.id << " is not open";
+  const auto watch = watches_.find(open.mapped().id);
+  if (watch != watches_.end() && watch->second == reply.id)
+    watches_.erase(watch);
   AppendLine(open.mapped().id, ToHttpResponse(open.mapped().summary, reply),
              step);
 }

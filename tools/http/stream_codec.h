@@ -4,10 +4,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <variant>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/string_view.h"
 #include "io/local/client_codec.h"
+#include "tools/http/json_body.h"
 #include "tools/http/replies.h"
 
 namespace cachalot::tools {
@@ -31,11 +33,14 @@ class StreamCodec {
   };
 
   void TakeLine(absl::string_view line, ClientCodec::Step& step);
+  std::variant<LocalRequest, HttpResponse> ToWithdrawal(const Json& body) const;
 
   std::string line_;          // so far
   bool is_skipping_ = false;  // the rest of a line that was refused
   uint64_t last_id_ = 0;
   absl::flat_hash_map<uint64_t, OpenRequest> open_;  // by LocalRequest::id
+  absl::flat_hash_map<uint64_t, uint64_t>
+      watches_;  // those ids, by the client's
 };
 
 }  // namespace cachalot::tools

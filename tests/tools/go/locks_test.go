@@ -2,6 +2,7 @@ package tests
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -95,6 +96,30 @@ func TestAWaitEnds(t *testing.T) {
 		expectError(t, lock.Err(), cachalot.ErrReleased)
 		must(t, c.local(t, 0).Lock("job", time.Minute))
 	})
+}
+
+func TestACancelledWatchFreesItsPlace(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	watches := func() int {
+		var status struct{ Limits map[string]struct{ Used int } }
+		must(t, json.Unmarshal([]byte(cli(t, "status", "--json", "--agent", c.agents[0].socket)), &status))
+		return status.Limits["client_watches"].Used
+	}
+	client := c.local(t, 0)
+	watcher, err := client.Watch(bounded(t), "quiet", nil)
+	must(t, err)
+	ctx, cancel := context.WithCancel(bounded(t))
+	ended := make(chan error)
+	go func() {
+		_, err := watcher.Next(ctx)
+		ended <- err
+	}()
+	await(t, "the watch", func() bool { return watches() == 1 })
+	cancel()
+	expectError(t, receive(t, ended), context.Canceled)
+	must(t, client.Lock("follows the withdrawal", time.Minute))
+	expect(t, watches(), 0)
 }
 
 func TestModesPermitsAndDeadlocks(t *testing.T) {

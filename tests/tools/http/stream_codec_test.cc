@@ -53,12 +53,32 @@ TEST_F(StreamCodecTest, AnswersRequestsInAnyOrder) {
                   .is_greeting);
 }
 
+TEST_F(StreamCodecTest, WithdrawsAWatchUntilItIsAnswered) {
+  constexpr char kWithdraw[] = R"({"id":8,"route":"withdraw","body":{"id":7}})"
+                               "\n";
+  LocalReply reply = OkReply();
+  reply.id =
+      codec_
+          ->Receive(R"({"id":7,"route":"events","body":{"key":"a","wait":9}})"
+                    "\n")
+          .concurrent.at(0)
+          .id;
+  const LocalRequest withdrawal = codec_->Receive(kWithdraw).concurrent.at(0);
+  EXPECT_EQ(withdrawal.operation, LocalOperation::kWithdraw);
+  EXPECT_EQ(withdrawal.withdrawn, reply.id);
+  codec_->Reply(reply);
+  const ClientCodec::Step late = codec_->Receive(kWithdraw);
+  EXPECT_TRUE(late.concurrent.empty());
+  EXPECT_THAT(late.bytes, StartsWith(R"({"id":8,"status":200,)"));
+}
+
 TEST_F(StreamCodecTest, GoesOnAfterABadRequestThatHasAnId) {
   for (const auto& [line, status] : {
            std::pair<std::string, int>{
                R"({"id":4,"route":"acquire","body":{}})", 400},
            {R"({"id":4,"route":"unlock","body":{}})", 404},
            {R"({"id":4,"route":"hello"})", 400},
+           {R"({"id":4,"route":"withdraw","body":{"id":"7"}})", 400},
            {R"({"id":4,"route":"hello","body":{},"more":1})", 400},
            {R"( { "id": 4, oops)", 400},
            {R"({"id":4,)" + std::string(3 * kStreamLineBytesMax, ' '), 413},

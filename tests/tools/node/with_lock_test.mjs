@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, mkdtempSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, get } from "node:http";
 import process from "node:process";
+import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { connect, LockLostError } from "cachalot";
@@ -45,6 +46,23 @@ check("a signal cancels the wait", (a, b) => a.withLock("cancel", {}, async () =
   await assert.rejects(waiting, { code: "cancelled" });
   assert.equal((await events.next()).value.kind, "gave-up");
 }));
+
+check("a cancelled watch frees its place at the agent", async (a) => {
+  const watches = async () => {
+    const request = get({ socketPath: process.env.CACHALOT_AGENT, path: "/v1/status" });
+    return (await json((await once(request, "response"))[0])).limits.client_watches.used;
+  };
+  while (await watches() > 0) await a.get("quiet");
+  const cancel = new AbortController();
+  const events = a.watch("quiet", { signal: cancel.signal });
+  await events.next();
+  const next = events.next();
+  while (await watches() === 0) await a.get("quiet");
+  cancel.abort();
+  await assert.rejects(next, { code: "cancelled" });
+  await a.get("quiet"); // follows the withdrawal
+  assert.equal(await watches(), 0);
+});
 
 check("a revocation aborts the signal, and its reason is escaped", async (a, b) => {
   await assert.rejects(a.withLock("revoke", {}, async (lock) => {

@@ -152,6 +152,20 @@ class Locks(ClientTest):
         self.assertEqual(events[1], ("value-set", "w/a", held.token, "hub", "me", b"v", ""))
         self.assertEqual(list(self.cluster.watch("w/a", cursor=cursor, wait=0.02)), events)
 
+    def test_a_cancelled_watch_frees_its_place(self):
+        def watches():
+            return self.agent.ask("status")["limits"]["client_watches"]["used"]
+
+        with cachalot.connect(self.agent.socket) as client:
+            await_true("earlier watches to end", lambda: watches() == 0)
+            cancel = threading.Event()
+            event = in_background(next, client.watch(self.key, cancel=cancel))
+            await_true("the watch", lambda: watches() == 1)
+            cancel.set()
+            self.assertRaises(cachalot.Cancelled, event.result, PATIENCE_S)
+            client.get(self.key)  # follows the withdrawal
+            self.assertEqual(watches(), 0)
+
     def test_an_election_is_shared_with_the_command(self):
         election = self.cluster.election("boss", label="python")
         leaders = election.observe()

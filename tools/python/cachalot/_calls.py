@@ -46,6 +46,7 @@ class Call:
         # Where a copy is open, and when the latest copy was sent.
         self.link: Optional[Link] = None
         self.sent_at = NEVER
+        self.sent_as = 0
         # An earlier copy may have had an effect.
         self.is_in_doubt = False
         self.refusal: Optional[Reply] = None
@@ -93,6 +94,8 @@ class Calls:
         del self.open[call]
         self._timers.cancel(call.deadline)
         self._timers.cancel(call.pause)
+        if call.route == "events" and call.link is not None:
+            call.link.ask("withdraw", {"id": call.sent_as}, lambda reply: None)
         call.is_in_doubt |= call.has_effect and call.link is not None
         call.link = None
         if call.is_in_doubt and reply.outcome not in call.decisive:
@@ -141,7 +144,9 @@ class Calls:
         body = call.prepare(link)
         if body is not None:
             call.link, call.sent_at = link, self._timers.now
-            link.ask(call.route, body, lambda reply: self._on_reply(call, link, reply))
+            call.sent_as = link.ask(
+                call.route, body, lambda reply: self._on_reply(call, link, reply)
+            )
         elif call in self.open:
             self._send_after(call, _UNPREPARED_PAUSE)
 

@@ -46,10 +46,11 @@ class Link:
         self.unready_since = NEVER
         self.numbers = itertools.count(1)
 
-    def ask(self, route: str, body: Json, on_reply: Handler) -> None:
+    def ask(self, route: str, body: Json, on_reply: Handler) -> int:
         number = next(self.numbers)
         self.pending[number] = on_reply
         self.outbox.append({"id": number, "route": route, "body": body})
+        return number
 
 
 class Needs:

@@ -154,6 +154,9 @@ class FakeAgent:
                 self._end(claim, "released") if claim.token else self._give_up(claim, "withdrawn")
         return _ok()
 
+    def _on_withdraw(self, body: Json, respond: Respond) -> Reply:
+        return _ok()
+
     def _on_renew(self, body: Json, respond: Respond) -> Reply:
         claim = self._find(body)
         if claim.revocation is not None:

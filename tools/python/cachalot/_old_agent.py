@@ -80,6 +80,8 @@ class OldAgent:
             elif route == "cancel":
                 self._withdraw(body["idempotency_key"])
                 on_reply(OK)
+            elif route == "withdraw":
+                on_reply(OK)
             elif route == "detach":
                 text = "this agent cannot detach a lock; upgrade it"
                 on_reply(Reply(400, {"outcome": "invalid", "text": text}))

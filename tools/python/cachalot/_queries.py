@@ -18,7 +18,7 @@ from cachalot._wire import CLOSED, Json, read_bytes, text_field, to_duration
 
 T = TypeVar("T")
 
-# A watch that its caller has left counts against the agent's limit for so long.
+# An agent before 0.11.0 counts a watch that its caller has left for so long.
 _POLL_SECONDS = 10.0
 
 

@@ -60,6 +60,7 @@ func (a *Agent) serve(route string, body *wire.Body, respond holder.Handler) *wi
 		return a.acquire(body, respond)
 	case "cancel":
 		a.cancel(key, body.IdempotencyKey)
+	case "withdraw":
 	case "renew-many":
 		for _, each := range body.Locks {
 			renewal := wire.Body{Claim: wire.Claim{Name: each.Name}, TTL: each.TTL}

@@ -36,6 +36,7 @@ type Call struct {
 
 	number          int64 // zero unless it is open
 	link            *Link // where a copy is open
+	sentAs          int64 // the id of that copy
 	sentAt          time.Duration
 	wasSent         bool
 	isInDoubt       bool // an earlier copy may have had an effect
@@ -84,6 +85,9 @@ func (c *Calls) Finish(call *Call, reply *wire.Reply) {
 	delete(c.open, call)
 	c.timers.Stop(&call.deadline)
 	c.timers.Stop(&call.pause)
+	if call.Route == "events" && call.link != nil {
+		call.link.ask("withdraw", &wire.Body{ID: call.sentAs}, func(*wire.Reply) {})
+	}
 	call.isInDoubt = call.isInDoubt || call.HasEffect && call.link != nil
 	call.number, call.link = 0, nil
 	if !reply.IsOK() {
@@ -167,6 +171,7 @@ func (c *Calls) send(call *Call, link *Link) {
 	if call.Prepare == nil || call.Prepare(link, body) {
 		call.link, call.sentAt, call.wasSent = link, c.timers.Now, true
 		link.ask(call.Route, body, func(reply *wire.Reply) { c.onReply(call, link, reply) })
+		call.sentAs = link.lastID
 	} else if call.number != 0 {
 		c.sendAfter(call, unpreparedPause)
 	}

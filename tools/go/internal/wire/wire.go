@@ -121,6 +121,7 @@ type Body struct {
 	AfterToken     int64     `json:"after_token,string,omitempty"`
 	Cursor         string    `json:"cursor,omitempty"`
 	NewSecret      string    `json:"new_secret,omitempty"`
+	ID             int64     `json:"id,omitempty"` // of the request to withdraw
 }
 
 // BodyOf returns a body that names a lock.

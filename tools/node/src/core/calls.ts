@@ -24,6 +24,8 @@ export interface Call extends Request {
   readonly startedAt: number;
   sentAt: number;
   link?: Link;
+  /** The id of the attempt that is open on `link`. */
+  sentAs?: number;
   retryAt: number;
   failures: number;
   /** An attempt may have taken effect. */
@@ -62,6 +64,9 @@ export class Calls {
   fail(call: Call, code: ErrorCode, text: string): void {
     if (!this.open.delete(call)) return;
     if (call.link) call.doubtful = true;
+    if (call.link && call.route === "events") {
+      this.links.send(call.link, "withdraw", { id: call.sentAs }, () => undefined);
+    }
     const unknown = call.doubtful && call.kind !== "read";
     call.done(new CachalotError(code, text, unknown ? "unknown" : "refused"));
   }
@@ -93,7 +98,7 @@ export class Calls {
     if (!body) return;
     call.link = link;
     call.sentAt = this.now();
-    this.links.send(link, call.route, body, (reply) => this.answer(call, reply));
+    call.sentAs = this.links.send(link, call.route, body, (reply) => this.answer(call, reply));
   }
 
   private answer(call: Call, reply: Reply): void {

@@ -46,10 +46,11 @@ export class Links {
     return { secret: this.secret, first_caller: this.first?.caller };
   }
 
-  send(link: Link, route: string, body: Body, onReply: (reply: Reply) => void): void {
+  send(link: Link, route: string, body: Body, onReply: (reply: Reply) => void): number {
     const id = ++this.lastRequest;
     link.pending.set(id, onReply);
     this.sends.push({ link: link.id, id, route, body });
+    return id;
   }
 
   connected(id: number): void {
