@@ -3,9 +3,22 @@
 #include <algorithm>
 #include <variant>
 
+#include "engine/agent/access.h"
+#include "engine/base/checksum.h"
 #include "engine/node/node.h"
 
 namespace cachalot::sim {
+
+namespace {
+
+std::string DenyToRestricted(const Need& need) {
+  const AccessRule rule = {.who = {"restricted"},
+                           .rights = {Right::kAcquire, Right::kForce},
+                           .keys = {kUnrestrictedPrefix, true}};
+  return rule.Allows({rule.who.text}, need) ? "" : "access denied";
+}
+
+}  // namespace
 
 void Agent::Receive(const World& world, Incoming&& incoming) {
   inbox_.push_back(std::move(incoming));
@@ -141,9 +154,22 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
     reply.greeting.Make() = Greet(world);
     return custodian_.replies().push_back({id, std::move(reply)});
   }
+  if (client->identity.principal == kRestrictedPrincipal) {
+    if (std::string denial = FindDenial(request, DenyToRestricted);
+        !denial.empty()) {
+      return custodian_.replies().push_back(
+          {id,
+           {.id = request.id,
+            .answer = {.outcome = Outcome::kInvalid, .text = std::move(denial)},
+            .is_denied = true}});
+    }
+  }
   // The real driver takes a digest of the caller's name and the secret.
-  const uint64_t holder = IsPortable(request) ? ~request.secret : 0;
-  const uint64_t new_holder = ~request.new_secret;
+  const uint64_t name = request.first_caller.empty()
+                            ? ~uint64_t{0}
+                            : Checksum(request.first_caller);
+  const uint64_t holder = IsPortable(request) ? name ^ request.secret : 0;
+  const uint64_t new_holder = name ^ request.new_secret;
   custodian_.OnRequest(now, id,
                        ToClientRequest(std::move(request), holder, new_holder));
 }

@@ -17,6 +17,11 @@
 
 namespace cachalot::sim {
 
+// The access rules of each agent allow this principal only keys with this
+// prefix, and any other principal everything.
+inline constexpr uint64_t kRestrictedPrincipal = 3;
+inline constexpr char kUnrestrictedPrefix[] = "open-";
+
 // Drives the Custodian of one process, as io/local does with sockets.
 class Agent {
  public:

@@ -133,16 +133,14 @@ ApplicationId ClientWorld::Launch(const ApplicationOptions& options) {
   return last_application_;
 }
 
-ConnectionId ClientWorld::Connect(const World& world, HostId host,
-                                  ClientIdentity identity, bool has_lifeline,
-                                  std::function<void(AgentReply&&)> on_reply) {
-  last_application_ = last_application_.Next();
+ConnectionId ClientWorld::Connect(const World& world, Connections::Ends ends,
+                                  ClientIdentity identity,
+                                  std::function<void(Replied&&)> on_reply) {
+  ends.application = last_application_ = last_application_.Next();
   identity.caller = last_application_.value();
   identity.process = identity.is_remote() ? 0 : identity.caller;
   identities_.push_back(identity);
-  const ConnectionId id = connections_.Open(
-      world.now(),
-      {last_application_, LinkId(), host, !identity.is_remote(), has_lifeline});
+  const ConnectionId id = connections_.Open(world.now(), ends);
   bare_connections_[id] = std::move(on_reply);
   return id;
 }
@@ -248,7 +246,7 @@ void ClientWorld::Deliver(const World& world,
   const Connections::Ends& ends = connections_.ends(id);
   if (delivery.to == Side::kClient && bare_connections_.contains(id)) {
     if (auto* const replied = std::get_if<Replied>(&delivery.what))
-      bare_connections_.at(id)(std::move(replied->reply));
+      bare_connections_.at(id)(std::move(*replied));
   } else if (delivery.to == Side::kClient) {
     Process& process = processes_.at(ends.application);
     if (std::holds_alternative<Closed>(delivery.what)) {
@@ -260,6 +258,8 @@ void ClientWorld::Deliver(const World& world,
   } else if (std::holds_alternative<Opened>(delivery.what)) {
     Accept(world, id);
   } else {
+    if (const auto* const request = std::get_if<LocalRequest>(&delivery.what))
+      uses_.Note(*request, ends.is_direct);
     agents_.at(ends.host).Receive(world, {id, std::move(delivery.what)});
   }
 }

@@ -13,6 +13,7 @@
 #include "sim/agents/application.h"
 #include "sim/agents/connections.h"
 #include "sim/agents/mishap.h"
+#include "sim/agents/request_uses.h"
 #include "sim/checkers/true_answers.h"
 #include "sim/world/world.h"
 
@@ -69,12 +70,14 @@ class ClientWorld : public Watcher {
   void set_misfortune(Misfortune misfortune) {
     misfortune_ = std::move(misfortune);
   }
-  // A connection of a process without a holder. Its requests go through
-  // connections(), and its replies to `on_reply`.
-  ConnectionId Connect(const World& world, HostId host, ClientIdentity identity,
-                       bool has_lifeline,
-                       std::function<void(AgentReply&&)> on_reply);
+  // A connection of a process without a holder. It sets the application of
+  // `ends`. Requests go through Send(), and replies to `on_reply`.
+  ConnectionId Connect(const World& world, Connections::Ends ends,
+                       ClientIdentity identity,
+                       std::function<void(Replied&&)> on_reply);
+  void Send(const World& world, ConnectionId id, Side to, Arrival&& what);
   Connections& connections() { return connections_; }
+  const RequestUses& uses() const { return uses_; }
   uint64_t connection_count() const { return identities_.size(); }
   // REQUIRES: an agent runs there.
   const Custodian& custodian(HostId host) const {
@@ -99,7 +102,6 @@ class ClientWorld : public Watcher {
 
   void Deliver(const World& world, Connections::Delivery&& delivery);
   void Accept(const World& world, ConnectionId id);
-  void Send(const World& world, ConnectionId id, Side to, Arrival&& what);
   void SendReplies(const World& world, HostId host, Agent& agent);
   void RunApplication(const World& world, ApplicationId id, Process& process);
   void CheckWrites(const World& world, HostId host);
@@ -115,7 +117,8 @@ class ClientWorld : public Watcher {
   std::map<HostId, Agent> agents_;
   std::map<ApplicationId, Process> processes_;
   std::vector<ClientIdentity> identities_;  // by connection
-  std::map<ConnectionId, std::function<void(AgentReply&&)>> bare_connections_;
+  std::map<ConnectionId, std::function<void(Replied&&)>> bare_connections_;
+  RequestUses uses_;
   ApplicationId last_application_;
   RequestId last_embedded_{uint64_t{1} << 40};
   Application::Listener embedded_listener_;

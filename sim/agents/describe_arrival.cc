@@ -3,44 +3,22 @@
 #include <variant>
 
 #include "engine/base/overloaded.h"
+#include "sim/agents/request_uses.h"
 #include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
 
 namespace {
 
-const char* NameOperation(const LocalRequest& request) {
-  using enum LocalOperation;
-  switch (request.operation) {
-    case kAcquire:
-      return "acquire";
-    case kRenew:
-    case kRenewMany:
-      return "renew";
-    case kRelease:
-      return request.token.IsNone() ? "cancel" : "release";
-    case kWithdraw:
-      return "withdraw";
-    case kCheck:
-      return "check";
-    case kSetValue:
-      return "write";
-    case kRevoke:
-      return "revoke";
-    case kStatus:
-      return "greet";
-    default:
-      return "listen";
-  }
-}
-
 // The ids of a holder begin above that of its greetings.
 uint64_t ShortId(uint64_t id) { return id % 1'000'000; }
 
 std::string DescribeRequest(const LocalRequest& request) {
-  std::string text = Say("#", ShortId(request.id), " ", NameOperation(request),
-                         " ", request.lock.key, " ", request.value);
+  std::string text =
+      Say("#", ShortId(request.id), " ", NameOperation(request.operation), " ",
+          request.lock.key, " ", request.value);
   if (!request.token.IsNone()) text += Say(" token ", request.token);
+  text += DescribeOptions(request);
   for (const LeaseRequest& lease : request.leases) {
     text += Say("; ", lease.key, " ", lease.token, " for ", lease.ttl);
   }

@@ -24,15 +24,22 @@ const Application::Held& PickHeld(const Application& application,
 }  // namespace
 
 RandomUsers::RandomUsers(const UserOptions& options, ChoiceSource* choices,
-                         ClientWorld* clients, const Workload* workload)
+                         const World* world, Judge* judge, ClientWorld* clients,
+                         const Workload* workload)
     : options_(options),
       clients_(clients),
       workload_(workload),
-      mishaps_(choices, "mishaps") {
+      mishaps_(choices, "mishaps"),
+      shared_{*world, *judge, *clients} {
   for (const ApplicationOptions& application : options.applications) {
     turns_.Add(RealInstant() + options.pause, users_.size());
     users_.push_back({clients_->Launch(application),
                       Chance(choices, "user", users_.size())});
+  }
+  for (size_t i = 0; i < options.protocol_users; ++i) {
+    protocol_users_.emplace_back(&shared_, Chance(choices, "protocol-user", i));
+    turns_.Add(RealInstant() + options.pause * static_cast<int64_t>(i + 1) / 3,
+               users_.size() + i);
   }
   clients_->set_misfortune([this](const Connections::Ends&) {
     mishaps_.BeginItem();
@@ -44,6 +51,16 @@ RandomUsers::RandomUsers(const UserOptions& options, ChoiceSource* choices,
 
 void RandomUsers::RunNext(const World& world) {
   const size_t number = turns_.TakeNext();
+  if (number >= users_.size()) {
+    ProtocolUser& user = protocol_users_[number - users_.size()];
+    if (!is_stopped_) {
+      user.Act();
+    } else if (user.Finish()) {
+      ++finished_;
+      return;
+    }
+    return turns_.Add(world.now() + options_.pause, number);
+  }
   Chance& chance = users_[number].chance;
   chance.BeginItem();
   // The minimal choice is the longest pause.

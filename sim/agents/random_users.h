@@ -3,10 +3,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <vector>
 
 #include "absl/time/time.h"
 #include "sim/agents/client_world.h"
+#include "sim/agents/protocol_user.h"
 #include "sim/clients/workload.h"
 #include "sim/world/agenda.h"
 #include "sim/world/chance.h"
@@ -26,6 +28,7 @@ struct UserOptions {
   Rate intrudes;  // names another application's grant
   Rate revokes;
   Rate floods;  // asks for more locks than its agent takes
+  size_t protocol_users = 0;
 };
 
 // Uses the applications of a ClientWorld at random. They contend for the keys
@@ -34,12 +37,15 @@ class RandomUsers {
  public:
   // The pointers outlive this object.
   RandomUsers(const UserOptions& options, ChoiceSource* choices,
-              ClientWorld* clients, const Workload* workload);
+              const World* world, Judge* judge, ClientWorld* clients,
+              const Workload* workload);
 
   RealInstant NextDue() const { return turns_.NextDue(); }
   void RunNext(const World& world);
   // From now on they release their locks and acquire none.
   void Stop() { is_stopped_ = true; }
+  // After Stop(): whether each ProtocolUser has had all its answers.
+  bool has_answers() const { return finished_ == protocol_users_.size(); }
 
  private:
   struct User {
@@ -60,7 +66,10 @@ class RandomUsers {
   bool is_stopped_ = false;
   uint64_t last_key_ = 0;
   std::vector<User> users_;
-  Agenda<size_t> turns_;
+  ProtocolUser::Shared shared_;
+  std::deque<ProtocolUser> protocol_users_;
+  size_t finished_ = 0;   // of these
+  Agenda<size_t> turns_;  // of `users_`, and then of `protocol_users_`
 };
 
 }  // namespace cachalot::sim

@@ -13,11 +13,14 @@ ScriptedClient::ScriptedClient(Stage& stage, HostId host,
                                const Options& options)
     : stage_(stage), host_(host), secret_(options.secret) {
   connection_ = stage.clients().Connect(
-      stage.world(), host,
+      stage.world(),
+      {.host = host,
+       .is_direct = options.machine == 0,
+       .has_lifeline = options.has_lifeline},
       {.principal = options.machine == 0 ? 1U : 2U, .machine = options.machine},
-      options.has_lifeline, [this](AgentReply&& reply) {
-        const uint64_t id = reply.id;
-        stage_.Demand(replies_.emplace(id, std::move(reply)).second,
+      [this](Replied&& replied) {
+        const uint64_t id = replied.reply.id;
+        stage_.Demand(replies_.emplace(id, std::move(replied.reply)).second,
                       "a request has one reply");
       });
 }

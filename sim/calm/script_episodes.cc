@@ -316,6 +316,21 @@ void PassALock(Stage& stage) {
       .Ask(About(kRelease, key, token));
 }
 
+// These change nothing in a cluster that is upgraded and in service.
+void GiveOrders(Stage& stage) {
+  using enum LocalOperation;
+  const HostId host = stage.ListHosts().front();
+  if (!SharesGrants(stage, host)) return;
+  for (const uint64_t machine : {0U, 1U}) {
+    ScriptedClient administrator(stage, host, {.machine = machine});
+    for (const LocalOperation order :
+         {kRaiseTokens, kEndQuarantine, kFinalizeUpgrade})
+      administrator.Expect(
+          administrator.Send({.operation = order, .token = FencingToken(1)}),
+          Outcome::kOk, kHandoverMax);
+  }
+}
+
 void RenewInABatch(Stage& stage) {
   const std::string key = stage.Key();
   ScriptedClient holder(stage, stage.ListHosts().front(), {MakeSecret(stage)});
@@ -361,6 +376,7 @@ std::vector<Episode> ListScriptEpisodes() {
           {"move", MoveByRenewing},
           {"helper's writes", WriteBesideAHelper},
           {"ticket", PassALock},
+          {"orders", GiveOrders},
           {"batch", RenewInABatch}};
 }
 

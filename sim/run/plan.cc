@@ -501,6 +501,7 @@ void DrawAgents(Plan& plan, ChoiceSource* choices) {
     options.long_leases = Rate::Percent(40);
     plan.agents.has_embedders =
         Chance(choices, "plan-embedders").Happens(Rate::Percent(50));
+    options.protocol_users = 3 * Chance(choices, "plan-protocol").Below(2);
   }
   // Sessions end often, and grants outlive them.
   if (chance.Happens(Rate::Percent(60))) {

@@ -71,7 +71,7 @@ class Runner {
         judge_(plan.judge),
         workload_(plan.workload, choices),
         clients_(plan.agents, choices, &judge_, &workload_),
-        users_(plan.users, choices, &clients_, &workload_),
+        users_(plan.users, choices, &world_, &judge_, &clients_, &workload_),
         nemesis_(plan.nemesis, choices, RealInstant() + plan.quiet),
         lineage_(&judge_, plan.judge.clocks_in_bound),
         causes_(&judge_),
@@ -220,6 +220,7 @@ RunResult Runner::Run() {
   result.simulated = world_.now() - RealInstant();
   result.hash = world_.hash();
   result.grants = judge_.grants();
+  result.uses = clients_.uses();
   result.portable = judge_.counters().portable;
   if (result.grants < kGrantsMin) {
     result.vacuity =
@@ -482,7 +483,9 @@ void Runner::DemandCleanUp() {
         began + CleanUpMax() +
         (with_late_copies ? limits::ValidityMax() : absl::ZeroDuration());
     while (judge_.violations().empty()) {
-      const std::string left = clients_.FindLeftover(world_, with_late_copies);
+      const std::string left =
+          users_.has_answers() ? clients_.FindLeftover(world_, with_late_copies)
+                               : "a request has no answer";
       if (left.empty()) break;
       if (world_.now() >= deadline) JudgeClients("in a healed world, " + left);
       Wait(absl::Milliseconds(500));

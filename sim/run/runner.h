@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "sim/agents/request_uses.h"
 #include "sim/clients/history.h"
 #include "sim/clients/resource.h"
 #include "sim/judge/judge.h"
@@ -31,6 +32,7 @@ struct RunResult {
   uint64_t hash = 0;
   uint64_t grants = 0;
   PortableCounters portable;
+  RequestUses uses;
   History history;  // of all clients
   ResourceCounters resources;
   uint64_t committed = 0;

@@ -68,6 +68,8 @@ nlohmann::json ToJson(const RunResult& result) {
           {"events", result.steps},
           {"simulated_ns", absl::ToInt64Nanoseconds(result.simulated)},
           {"hash", result.hash},
+          {"direct_uses", result.uses.direct},
+          {"proxied_uses", result.uses.proxied},
           {"faults", ToJson(result.faults)}};
 }
 
@@ -192,6 +194,8 @@ void Campaign::Take(const std::string& line) {
   result_.simulated_ns += report["simulated_ns"].get<int64_t>();
   result_.hashes[seed] = report["hash"].get<uint64_t>();
   AddFromJson(report["faults"], &result_.faults);
+  result_.uses.Add({report["direct_uses"].get<uint64_t>(),
+                    report["proxied_uses"].get<uint64_t>()});
   const auto reason = report["reason"].get<std::string>();
   if (!reason.empty()) {
     PrintFailure(seed, reason);
@@ -286,6 +290,8 @@ std::vector<std::string> FindCoverageGaps(const CampaignResult& result) {
     gaps.push_back(absl::StrCat("fault \"", sim::FaultName(fault),
                                 "\" never reached a node"));
   }
+  for (const std::string& use : result.uses.ListUnused())
+    gaps.push_back("no client used " + use);
   const auto check = [&](const SeedReasons& seeds, uint64_t percent_max,
                          const char* what) {
     if (seeds.size() * 100 <= result.seeds * percent_max) return;

@@ -49,6 +49,7 @@ struct CampaignResult {
   double wall_s = 0;
   absl::btree_map<uint64_t, uint64_t> hashes;  // by seed
   sim::FaultCounts faults;
+  sim::RequestUses uses;
 
   // A hash of all runs. Does not depend on the number of processes.
   uint64_t Hash() const;
@@ -59,8 +60,9 @@ struct CampaignResult {
 CampaignResult RunCampaign(const CampaignOptions& options);
 
 // Why the sweep proves less than it seems to, one line for each reason: a kind
-// of fault that no node noticed, or too many excused or vacuous runs. Empty for
-// small sweeps, about which nothing can be said.
+// of fault that no node noticed, a request that no client made, or too many
+// excused or vacuous runs. Empty for small sweeps, about which nothing can be
+// said.
 std::vector<std::string> FindCoverageGaps(const CampaignResult& result);
 
 // Prints how often each kind of fault was attempted, applied and observed.
