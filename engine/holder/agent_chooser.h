@@ -94,6 +94,11 @@ class AgentChooser {
   // Null if there is none.
   const Link* active() const { return Find(active_); }
   const Link* Find(LinkId id) const;
+  // Its agent has yet to join a cluster, which may not be the holder's.
+  bool MayBeForeign(const Link& link) const {
+    return pin_.is_known() && link.greeting.has_value() &&
+           link.greeting->cluster.IsNone();
+  }
   // LocalRequest::first_caller for `link`.
   std::string FirstCaller(const Link& link) const;
   // Whether each agent has been tried, and none is in use.

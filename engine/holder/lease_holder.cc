@@ -206,7 +206,9 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
   const FastInstant last = std::min(call.answer_by, call.give_up_at);
   const Link* const link = chooser_.active();
   if (link == nullptr) return SetTimer(call_timers_, number, call.due, last);
-  if (AwaitsRenewal(call)) {
+  // Another cluster would answer that the lock is not held, which is final.
+  if (AwaitsRenewal(call) ||
+      (call.is_clean_up() && chooser_.MayBeForeign(*link))) {
     return SetTimer(call_timers_, number, call.due,
                     std::min(now + kRetryPause, last));
   }

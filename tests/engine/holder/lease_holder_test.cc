@@ -260,6 +260,19 @@ TEST_F(LeaseHolderTest, AReleaseDoesNotMoveBeforeItsClusterIsKnown) {
   EXPECT_EQ(agent(), 1);
 }
 
+TEST_F(LeaseHolderTest, AReleaseWaitsUntilItsAgentHasJoinedTheCluster) {
+  Hold();
+  down_ = {1};
+  const ClusterId cluster = std::exchange(greetings_[0].cluster, {});
+  Disconnect();
+  Submit(2, ReleaseRequest{"key", token_});
+  Pass(absl::Seconds(1));
+  EXPECT_EQ(Count(kRelease), 0);
+  greetings_[0].cluster = cluster;
+  Pass(absl::Milliseconds(150));
+  EXPECT_EQ(Count(kRelease), 1);
+}
+
 TEST_F(LeaseHolderTest, AnAgentThatIsNotUsedDoesNotChooseTheCluster) {
   greetings_[0].cluster = ClusterId();
   greetings_[1].cluster = ClusterId{0, 2};
