@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "engine/base/check.h"
+#include "engine/base/in_place.h"
 
 namespace cachalot {
 
@@ -46,7 +47,9 @@ RequestId CallTable::Add(NodeCall&& added, Request&& body) {
     return request;
   }
   if (lane != nullptr) lane->Open(caller);
-  output_.submissions.push_back({request, std::move(body)});
+  output_.submissions.emplace_back(InPlace([&] {
+    return RequestSubmitted{request, std::move(body)};
+  }));
   return request;
 }
 
@@ -139,7 +142,7 @@ FastInstant CallTable::NextDeadline() const {
 }
 
 const NodeCall* CallTable::Find(RequestId request) const {
-  const auto found = calls_.find(request);
+  const auto found = FindOldestFirst(calls_, request);
   return found == calls_.end() ? nullptr : &found->second;
 }
 

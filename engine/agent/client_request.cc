@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/base/checksum.h"
+#include "engine/base/in_place.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -58,12 +59,16 @@ What WhatOf(LocalRequest& request) {
   using enum LocalOperation;
   std::string& key = request.lock.key;
   const auto of_grant = [&](auto what) {
-    return GrantRequest{std::move(key), request.token,
-                        std::move(request.lock.owner), std::move(what)};
+    return What(std::in_place_type<GrantRequest>, InPlace([&] {
+                  return GrantRequest{std::move(key), request.token,
+                                      std::move(request.lock.owner),
+                                      std::move(what)};
+                }));
   };
   switch (request.operation) {
     case kAcquire:
-      return ToAcquire(request);
+      return What(std::in_place_type<AcquireLock>,
+                  InPlace([&] { return ToAcquire(request); }));
     case kRelease:
       if (request.token.IsNone() && HasAttempt(request)) {
         return CancelAcquire{std::move(key), AttemptOf(request)};
@@ -127,7 +132,10 @@ ClientRequest EmbeddedAcquire(RequestId id, AcquireRequest&& lock,
       .max_hold = max_hold.value_or(absl::InfiniteDuration()),
       .renewer = max_hold.has_value() ? Renewer::kMember : Renewer::kHolder,
       .hears_revocation = true};
-  return {.id = id.value(), .what = AcquireLock{std::move(lock), terms}};
+  return {.id = id.value(),
+          .what = What(std::in_place_type<AcquireLock>, InPlace([&] {
+                         return AcquireLock{std::move(lock), terms};
+                       }))};
 }
 
 bool IsClientRequest(const LocalRequest& request) {

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 
@@ -26,18 +27,18 @@ class FairShare {
   // May exceed the capacity, for what must not be refused.
   void Take(uint64_t caller, size_t units = 1) {
     used_ += units;
-    by_caller_[caller] += units;
+    Own(caller) += units;
   }
   // REQUIRES: `caller` has taken them.
   void Give(uint64_t caller, size_t units = 1) {
     used_ -= units;
-    const auto own = by_caller_.find(caller);
-    if ((own->second -= units) == 0) by_caller_.erase(own);
+    Own(caller) -= units;
   }
 
   size_t UsedBy(uint64_t caller) const {
-    const auto own = by_caller_.find(caller);
-    return own == by_caller_.end() ? 0 : own->second;
+    if (caller == last_.first) return last_.second;
+    const auto own = others_.find(caller);
+    return own == others_.end() ? 0 : own->second;
   }
   size_t used() const { return used_; }
   size_t capacity() const { return capacity_; }
@@ -49,9 +50,20 @@ class FairShare {
   static constexpr size_t kReservedPart = 8;
   static constexpr size_t kFreePart = 16;
 
+  size_t& Own(uint64_t caller) {
+    if (caller != last_.first) {
+      if (last_.second > 0) others_.insert(last_);
+      const auto own = others_.extract(caller);
+      last_ = {caller, own.empty() ? 0 : own.mapped()};
+    }
+    return last_.second;
+  }
+
   size_t capacity_;
   size_t used_ = 0;
-  absl::flat_hash_map<uint64_t, size_t> by_caller_;  // never walked
+  // What each caller uses. Requests come in runs of one caller.
+  std::pair<uint64_t, size_t> last_;
+  absl::flat_hash_map<uint64_t, size_t> others_;  // never walked
 };
 
 }  // namespace cachalot

@@ -62,8 +62,8 @@ using RecyclingMap =
 
 // map.find(), which is fast for the first entry: most end in the order in which
 // they began.
-template <typename Key, typename Value>
-auto FindOldestFirst(RecyclingMap<Key, Value>& map, const Key& key) {
+template <typename Map>
+auto FindOldestFirst(Map& map, const typename Map::key_type& key) {
   const auto first = map.begin();
   return first != map.end() && first->first == key ? first : map.find(key);
 }

@@ -36,11 +36,6 @@ ForkGuard::~ForkGuard() {
   if (mark_ != nullptr) munmap(mark_, PageSize());
 }
 
-bool ForkGuard::IsForked() const {
-  if (mark_ == nullptr) return getpid() != process_;
-  return mark_->load(std::memory_order_relaxed) == 0;
-}
-
 absl::Status ForkedError() {
   return absl::FailedPreconditionError(
       "this member belongs to the parent process and cannot be used after "

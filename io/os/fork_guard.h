@@ -2,6 +2,7 @@
 #define IO_OS_FORK_GUARD_H_
 
 #include <sys/types.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <memory>
@@ -24,7 +25,10 @@ class ForkGuard {
   ForkGuard& operator=(const ForkGuard&) = delete;
 
   // Costs one load, unless the kernel is older than 4.14.
-  bool IsForked() const;
+  bool IsForked() const {
+    return mark_ != nullptr ? mark_->load(std::memory_order_relaxed) == 0
+                            : getpid() != process_;
+  }
 
  private:
   const pid_t process_;

@@ -90,6 +90,9 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
   if (const auto* acquire = std::get_if<AcquireRequest>(&submitted.body)) {
     return LogWaiting(log, *acquire);
   }
+  const bool is_release =
+      std::holds_alternative<ReleaseRequest>(submitted.body);
+  if (is_release && !Logs(log, LogEvent::kLockReleased)) return;
   const NodeCall& call = *custodian_.FindCall(submitted.request);
   if (const auto* revoke = std::get_if<RevokeRequest>(&submitted.body)) {
     const ClientConnection* const caller =
@@ -100,7 +103,7 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
         *revoke,
         absl::StrCat(call.connection == kEmbedder ? "this process" : name)};
   }
-  if (!std::holds_alternative<ReleaseRequest>(submitted.body)) return;
+  if (!is_release) return;
   if (call.key.empty()) return;  // it has expired, or another agent has it
   if (call.terms.client.is_embedder) return;  // it logs its own notices
   LogBelief(log, call.key, call.owner, call.token, Belief::kLost,
