@@ -9,6 +9,7 @@ room(
     exclude = [
         "embedded_member.cc",
         "failing_sync.cc",
+        "hanging_log.cc",
         "odd_machine.cc",
     ],
     deps = [
@@ -55,6 +56,19 @@ cc_binary(
     name = "failing_sync.so",
     testonly = True,
     srcs = ["failing_sync.cc"],
+    linkshared = True,
+)
+
+room(
+    name = "hanging_log",
+    srcs = ["hanging_log.cc"],
+    hdrs = [],
+)
+
+cc_binary(
+    name = "hanging_log.so",
+    testonly = True,
+    srcs = [":hanging_log_srcs"],
     linkshared = True,
 )
 
@@ -143,6 +157,7 @@ sh_test(
     name = "job_test",
     srcs = ["job_test.py"],
     data = [
+        ":hanging_log.so",
         "//tests/released:survey.py",
         "//tests/runner:needs",
         "//tools:cachalot",

@@ -17,6 +17,7 @@ from tests.released.survey import PATIENCE_S, Agent, await_true  # noqa: E402
 from tests.runner.needs import skip_without  # noqa: E402
 
 PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
+HANGING_LOG = os.path.abspath("tests/e2e/hanging_log.so")
 
 # Closes what it has inherited, ignores SIGTERM, and writes its pid until its folder is removed.
 WORKER = """#!/bin/bash
@@ -74,7 +75,8 @@ class Job:
         self.process = test.start(
             [command, self.name, *operands, "--agent", test.agent.socket, "--owner", "db1"]
             + ["--grace", "100ms", *flags, "--", "sh", "-c", WRAPPERS[wrapper]]
-            + [test.folder / "worker", self.file]
+            + [test.folder / "worker", self.file],
+            test.launcher,
         )
 
     def await_start(self):
@@ -85,6 +87,8 @@ class Job:
 
 class JobTest(unittest.TestCase):
     """The jobs use `agent`. The next holders use `hub`, which is the only voter."""
+
+    launcher = ()
 
     def setUp(self):
         # The path of a socket must be short.
@@ -161,6 +165,15 @@ class MatrixTest(JobTest):
             harm_agent=signal.SIGSTOP,
             start_jobs=lambda: [Job(self, "run", "timeout", number=n) for n in range(count)],
         )
+
+    def test_the_agent_hangs_and_so_does_the_log(self):
+        def start_jobs():
+            self.launcher = ["env", f"LD_PRELOAD={HANGING_LOG}", "ASAN_OPTIONS=verify_asan_link_order=0"]
+            jobs = [Job(self, command, "sh") for command in COMMANDS]
+            self.launcher = ()
+            return jobs
+
+        self.check(harm_agent=signal.SIGSTOP, start_jobs=start_jobs)
 
     def test_the_agent_and_run_are_killed(self):
         self.check(lambda job: job.process.kill(), signal.SIGKILL)

@@ -199,6 +199,7 @@ class Command {
   FileDescriptor doorbell_;
   pid_t pid_ = 0;                        // of the command
   std::optional<ForkedChild> watchdog_;  // nothing: it has ended
+  StreamThread streams_;  // of whichever process runs the Watchdog
   std::optional<Watchdog> own_watchdog_;
 };
 
@@ -253,22 +254,25 @@ void Command::BecomeWatchdog(FileDescriptor doorbell) {
   setpgid(command->pid(), command->pid());  // whichever of the two is first
   state_->command = command->pid();
   prctl(PR_SET_NAME, "cachalot-watch");
-  RedirectToNull(STDIN_FILENO);
-  RedirectToNull(STDOUT_FILENO);
-  CloseInherited();
+  streams_.Post([] {
+    RedirectToNull(STDIN_FILENO);
+    RedirectToNull(STDOUT_FILENO);
+    CloseInherited();
+  });
   const auto ring = [&doorbell] {
     static_cast<void>(write(doorbell.get(), "", 1) < 0);
   };
   ring();
 
-  Watchdog watchdog(WatchdogOptions(), state_, std::move(job), &lock_);
+  Watchdog watchdog(WatchdogOptions(), state_, std::move(job), &lock_,
+                    &streams_);
   while (true) {
     Drain(signal_fd_.get());
     // A pipe without a reader has POLLERR.
     pollfd run = {.fd = doorbell.get(), .events = 0, .revents = 0};
     if (poll(&run, 1, 0) > 0) {
       doorbell.Close();
-      RedirectToNull(STDERR_FILENO);
+      streams_.Post([] { RedirectToNull(STDERR_FILENO); });
       watchdog.KillCommand();
     }
     watchdog.Turn();
@@ -398,7 +402,8 @@ void Command::CheckWatchdog() {
                          .raw = state_->end_raw}
         .Until();
   });
-  own_watchdog_.emplace(std::move(options), state_, descendants_, &lock_);
+  own_watchdog_.emplace(std::move(options), state_, descendants_, &lock_,
+                        &streams_);
 }
 
 void Command::OnStopped(int signal) {

@@ -1,7 +1,6 @@
 #include "tools/cli/run/watchdog.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
@@ -35,6 +34,7 @@ constexpr absl::Duration LeftoverPatience() { return absl::Milliseconds(200); }
 // device.
 constexpr absl::Duration KillPatience() { return absl::Seconds(2); }
 constexpr absl::Duration KillInterval() { return absl::Milliseconds(5); }
+constexpr absl::Duration MessagePatience() { return absl::Milliseconds(500); }
 constexpr absl::Duration ReleaseTimeout() { return absl::Seconds(2); }
 constexpr absl::Duration LostReleaseTimeout() {
   return absl::Milliseconds(200);
@@ -48,24 +48,15 @@ bool HasPassed(const std::optional<BeliefInstant>& instant) {
   return instant.has_value() && instant->Until() <= absl::ZeroDuration();
 }
 
-// Said only if standard error takes it at once: nothing may hold up a signal.
-void SayAtOnce(absl::string_view text) {
-  std::string line = absl::StrCat(kProgram, ": ", text);
-  line.resize(std::min<size_t>(line.size(), PIPE_BUF - 1));
-  line += '\n';
-  pollfd fd = {.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
-  if (poll(&fd, 1, 0) <= 0 || fd.revents != POLLOUT) return;
-  static_cast<void>(write(STDERR_FILENO, line.data(), line.size()) < 0);
-}
-
 }  // namespace
 
 Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
-                   CommandLock* lock)
+                   CommandLock* lock, StreamThread* streams)
     : options_(std::move(options)),
       state_(state),
       job_(std::move(job)),
       lock_(lock),
+      streams_(streams),
       timer_(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)) {
   CHECK(timer_.is_open()) << errno;
 }
@@ -86,12 +77,17 @@ void Watchdog::Turn() {
   if (had_killed || HasPassed(kill_at_)) Kill();
   if (HasPassed(over_at_) && !state_->is_over) {
     const std::string key = Escape(options_.key);
-    SayAtOnce(state_->has_killed
-                  ? absl::StrCat("SIGKILL has not ended all processes under ",
-                                 key, "; they may belong to another user")
-                  : absl::StrCat("the command has exited; ", key,
-                                 " is held until the processes that it started "
-                                 "exit (--leftovers end stops them)"));
+    streams_->Say(
+        state_->has_killed
+            ? absl::StrCat("SIGKILL has not ended all processes under ", key,
+                           "; they may belong to another user")
+            : absl::StrCat("the command has exited; ", key,
+                           " is held until the processes that it started "
+                           "exit (--leftovers end stops them)"));
+    // So that the message precedes the exit of `run`.
+    streams_->Flush(state_->has_killed
+                        ? MessagePatience()
+                        : std::min(MessagePatience(), TimeLeft() / 4));
     state_->is_over = true;
   }
 }
@@ -178,7 +174,7 @@ void Watchdog::Guard() {
   }
   if (!must_kill || state_->has_killed) return;
   state_->is_lost = true;
-  Kill();  // first, because a write to a file can block
+  Kill();
   SayLost("sending SIGKILL to the command");
 }
 
@@ -223,9 +219,10 @@ void Watchdog::Finish() {
   } else if (lock_->Release(ReleaseTimeout()).outcome != Outcome::kOk &&
              is_late) {
     state_->is_lost = true;
-    SayAtOnce(absl::StrCat(Escape(options_.key),
-                           " was lost before the command ended"));
+    streams_->Say(absl::StrCat(Escape(options_.key),
+                               " was lost before the command ended"));
   }
+  streams_->Flush(MessagePatience());
   state_->is_finished = true;
   state_->is_over = true;
 }
@@ -248,7 +245,7 @@ void Watchdog::SayLost(absl::string_view action) const {
   const bool is_gone =
       loss.has_value() || options_.on_lost == OnLost::kWarn ||
       (!cause.has_value() && TimeLeft() <= absl::ZeroDuration());
-  SayAtOnce(absl::StrCat(
+  streams_->Say(absl::StrCat(
       is_gone ? "lost " : "about to lose ", Escape(options_.key), ": ",
       cause.has_value() ? Escape(cause->text)
                         : "no agent confirmed the lock in time",

@@ -19,6 +19,7 @@
 #include "tools/cli/client/command_lock.h"
 #include "tools/cli/run/belief_instant.h"
 #include "tools/cli/run/process_tree.h"
+#include "tools/cli/run/stream_thread.h"
 
 namespace cachalot::tools {
 
@@ -89,9 +90,9 @@ class Watchdog {
     bool is_lost_if_killed = false;
   };
 
-  // `state` and `lock` are not owned.
-  Watchdog(Options options, JobState* state, ProcessTree job,
-           CommandLock* lock);
+  // The pointers are not owned.
+  Watchdog(Options options, JobState* state, ProcessTree job, CommandLock* lock,
+           StreamThread* streams);
 
   // Reaps children, asks the agent and signals the job, as far as that is due.
   void Turn();
@@ -119,6 +120,7 @@ class Watchdog {
   JobState* const state_;
   const ProcessTree job_;
   CommandLock* const lock_;
+  StreamThread* const streams_;
   const FileDescriptor timer_;
   std::optional<BeliefInstant> kill_at_;
   // When `run` stops waiting for the remaining processes.
