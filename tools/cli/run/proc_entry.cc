@@ -88,7 +88,18 @@ std::vector<ProcEntry> ProcEntry::Children() const {
   return children;
 }
 
+void ProcEntry::Pin() {
+  FileDescriptor directory = OpenDirectory();
+  if (directory.is_open())
+    pinned_ = std::make_shared<const FileDescriptor>(std::move(directory));
+}
+
 void ProcEntry::Signal(int signal) const {
+  if (pinned_ != nullptr && (syscall(SYS_pidfd_send_signal, pinned_->get(),
+                                     signal, nullptr, 0) == 0 ||
+                             errno == ESRCH)) {
+    return;
+  }
   const FileDescriptor directory = OpenDirectory();
   if (hidden_ == nullptr && !directory.is_open()) return;
   const int fd = hidden_ != nullptr ? hidden_->get() : directory.get();

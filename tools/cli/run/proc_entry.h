@@ -34,6 +34,9 @@ class ProcEntry {
   // hidepid hides, but their own children cannot be listed. The kernel may omit
   // a child while this process reaps another (proc(5)).
   std::vector<ProcEntry> Children() const;
+  // Keeps a descriptor of the process open, so that Signal() takes one system
+  // call.
+  void Pin();
   void Signal(int signal) const;
 
  private:
@@ -51,6 +54,7 @@ class ProcEntry {
   // has a pidfd instead.
   uint64_t start_time_ = 0;
   std::shared_ptr<const FileDescriptor> hidden_;
+  std::shared_ptr<const FileDescriptor> pinned_;
 };
 
 }  // namespace cachalot::tools

@@ -1,6 +1,7 @@
 #include "tools/cli/run/process_tree.h"
 
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 
 #include <csignal>
@@ -31,23 +32,40 @@ bool ProcessTree::IsEmpty() const {
   return outsiders_.empty() ? !HasChildren() : Descendants().empty();
 }
 
-void ProcessTree::Terminate(std::optional<ProcessId> group) const {
+void ProcessTree::Survey(absl::FunctionRef<bool(size_t)> is_late) {
+  rlimit limit = {};
+  getrlimit(RLIMIT_NOFILE, &limit);
+  surveyed_.clear();
+  size_t count = 0;
+  surveyed_ = Descendants([&](ProcEntry& process) {
+    if (++count < limit.rlim_cur / 2) process.Pin();
+    return !is_late(count);
+  });
+}
+
+void ProcessTree::Terminate(std::optional<ProcessId> group,
+                            absl::FunctionRef<bool(size_t)> is_late) {
   // Listed first, so that what a signal handler starts can do its clean-up.
-  const std::vector<ProcEntry> processes = Descendants();
+  Survey(is_late);
   for (const int signal : {SIGTERM, SIGCONT}) {
     if (group.has_value()) group->SignalGroup(signal);
-    for (const ProcEntry& process : processes) {
+    for (const ProcEntry& process : surveyed_) {
       if (group.has_value() && process.group() == group->number()) continue;
       process.Signal(signal);
     }
   }
 }
 
-void ProcessTree::Kill(std::optional<ProcessId> group) const {
+void ProcessTree::Kill(std::optional<ProcessId> group) {
   // All are stopped first, so that no script starts its next command, and the
   // tree keeps its shape while it is listed.
   if (group.has_value()) group->SignalGroup(SIGSTOP);
-  const std::vector<ProcEntry> processes = Descendants(/*stops=*/true);
+  for (const ProcEntry& process : surveyed_) process.Signal(SIGSTOP);
+  surveyed_.clear();
+  const std::vector<ProcEntry> processes = Descendants([](ProcEntry& process) {
+    process.Signal(SIGSTOP);
+    return true;
+  });
   // Children die first, because a parent may be the watchdog that holds a lock
   // for them.
   for (size_t i = processes.size(); i > 0; --i) {
@@ -56,7 +74,8 @@ void ProcessTree::Kill(std::optional<ProcessId> group) const {
   if (group.has_value()) group->SignalGroup(SIGKILL);
 }
 
-std::vector<ProcEntry> ProcessTree::Descendants(bool stops) const {
+std::vector<ProcEntry> ProcessTree::Descendants(
+    absl::FunctionRef<bool(ProcEntry&)> visit) const {
   const std::optional<ProcEntry> self = ProcEntry::Self();
   if (!self.has_value()) return {};
   std::map<pid_t, std::vector<ProcEntry>> by_parent;
@@ -67,6 +86,7 @@ std::vector<ProcEntry> ProcessTree::Descendants(bool stops) const {
   }
   std::vector<ProcEntry> found;
   std::set<pid_t> seen;
+  bool goes_on = true;
   const auto add_children = [&](const ProcEntry& parent) {
     const std::vector<ProcEntry> children =
         lists_children_ ? parent.Children() : by_parent[parent.pid()];
@@ -76,15 +96,14 @@ std::vector<ProcEntry> ProcessTree::Descendants(bool stops) const {
       };
       if (absl::c_any_of(outsiders_, is_same)) continue;
       if (!seen.insert(child.pid()).second) continue;
-      if (stops) child.Signal(SIGSTOP);
-      found.push_back(child);
+      goes_on = goes_on && visit(found.emplace_back(child));
     }
   };
   // The second pass finds the orphans that were adopted during the first.
   size_t next = 0;
-  for (int pass = 0; pass < 2; ++pass) {
+  for (int pass = 0; pass < 2 && goes_on; ++pass) {
     add_children(*self);
-    while (next < found.size()) add_children(found[next++]);
+    while (next < found.size() && goes_on) add_children(found[next++]);
   }
   return found;
 }

@@ -1,16 +1,18 @@
 #ifndef TOOLS_CLI_RUN_PROCESS_TREE_H_
 #define TOOLS_CLI_RUN_PROCESS_TREE_H_
 
+#include <cstddef>
 #include <optional>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "io/os/process_id.h"
 #include "tools/cli/run/proc_entry.h"
 
 namespace cachalot::tools {
 
 // The descendants of this process, in whatever process group or session they
-// are. They are found through /proc. Only for a process with one thread.
+// are. They are found through /proc. No other thread may fork or reap.
 //
 // `group` is a process group that has only descendants in it. It is
 // signalled first, and even if /proc is not mounted.
@@ -25,19 +27,28 @@ class ProcessTree {
 
   // A child that has not been reaped still counts.
   bool IsEmpty() const;
-  // Sends SIGTERM and SIGCONT to each process once.
-  void Terminate(std::optional<ProcessId> group) const;
+  // Lists the processes, so that Kill() can stop them at once: while they run,
+  // they compete with this process for the processor. `is_late` gets the number
+  // found so far, and ends the search by returning true.
+  void Survey(absl::FunctionRef<bool(size_t)> is_late);
+  size_t surveyed() const { return surveyed_.size(); }
+  // Survey(), and then SIGTERM and SIGCONT to each process once.
+  void Terminate(
+      std::optional<ProcessId> group,
+      absl::FunctionRef<bool(size_t)> is_late = [](size_t) { return false; });
   // Sends SIGKILL. It can miss a process that is being forked or whose parent
   // is hidden, so the caller must repeat it until the tree is empty.
-  void Kill(std::optional<ProcessId> group) const;
+  void Kill(std::optional<ProcessId> group);
 
  private:
-  // Parents come before their children. With `stops`, each receives SIGSTOP
-  // before its children are listed.
-  std::vector<ProcEntry> Descendants(bool stops = false) const;
+  // Parents come before their children. `visit` gets each before its children
+  // are listed, and returns whether to go on.
+  std::vector<ProcEntry> Descendants(absl::FunctionRef<bool(ProcEntry&)> visit =
+                                         [](ProcEntry&) { return true; }) const;
 
   bool lists_children_;
   std::vector<ProcEntry> outsiders_;
+  std::vector<ProcEntry> surveyed_;
 };
 
 }  // namespace cachalot::tools

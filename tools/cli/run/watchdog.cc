@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <sys/resource.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -26,6 +27,11 @@ namespace {
 // lease.
 constexpr absl::Duration MarginMax() { return absl::Milliseconds(250); }
 constexpr int kMarginPart = 8;
+// If a larger job keeps one processor busy, the watchdog may have to wait for a
+// time slice of each process. At most a sixth of the lease is allowed for that.
+constexpr size_t kSmallJob = 8;
+constexpr absl::Duration MarginPerProcess() { return absl::Milliseconds(6); }
+constexpr int kWatchdogNice = -10;
 // In good times a third of a lease is never used up before it is renewed.
 constexpr int kGracePart = 3;
 // Helpers often end just after the command, when they see their pipes close.
@@ -59,6 +65,9 @@ Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
       streams_(streams),
       timer_(timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK)) {
   CHECK(timer_.is_open()) << errno;
+  // Without the privilege it fails, and the margin has to suffice.
+  if (getpriority(PRIO_PROCESS, 0) > kWatchdogNice)
+    setpriority(PRIO_PROCESS, 0, kWatchdogNice);
 }
 
 void Watchdog::Turn() {
@@ -101,6 +110,7 @@ void Watchdog::Wait(std::vector<pollfd> others) {
     if (options_.on_lost == OnLost::kTerminate && !state_->is_lost) {
       left -= Grace();
     }
+    if (!is_in_danger_) left = std::min(left, UntilDanger());
     if (kill_at_.has_value()) left = std::min(left, kill_at_->Until());
     if (over_at_.has_value() && !state_->is_over) {
       left = std::min(left, over_at_->Until());
@@ -147,6 +157,16 @@ void Watchdog::Guard() {
     return;
   }
   const bool is_taken = loss.has_value() || lock_->revocation().has_value();
+  // A third of the lease is left, so the job is measured while there is time
+  // for that.
+  const bool was_in_danger =
+      std::exchange(is_in_danger_, UntilDanger() <= absl::ZeroDuration());
+  const bool is_measured_by_terminate =
+      options_.on_lost == OnLost::kTerminate && TimeLeft() <= Grace();
+  if (is_in_danger_ && !was_in_danger && !state_->has_killed &&
+      options_.on_lost != OnLost::kWarn && !is_measured_by_terminate) {
+    job_.Survey([this](size_t count) { return IsLate(count); });
+  }
   const absl::Duration left = TimeLeft();
   bool must_kill = left <= absl::ZeroDuration();
   switch (options_.on_lost) {
@@ -166,7 +186,7 @@ void Watchdog::Guard() {
       Terminate();
       // It was taken away: the grace counts from now.
       if (is_taken) KillAfter(Grace());
-      must_kill = HasPassed(kill_at_);
+      must_kill = HasPassed(kill_at_) || TimeLeft() <= absl::ZeroDuration();
       break;
     case OnLost::kKill:
       must_kill |= is_taken;
@@ -189,7 +209,8 @@ void Watchdog::HandleLeftovers() {
 
 void Watchdog::Terminate() {
   if (!state_->has_terminated.exchange(true)) {
-    job_.Terminate(state_->LiveCommand());
+    job_.Terminate(state_->LiveCommand(),
+                   [this](size_t count) { return IsLate(count); });
   }
 }
 
@@ -227,8 +248,16 @@ void Watchdog::Finish() {
   state_->is_over = true;
 }
 
-absl::Duration Watchdog::TimeLeft() const {
-  return lock_->Left() - std::min(MarginMax(), lock_->span() / kMarginPart);
+absl::Duration Watchdog::TimeLeft(size_t processes) const {
+  const absl::Duration span = lock_->span();
+  const auto crowd =
+      static_cast<int64_t>(std::max(processes, kSmallJob) - kSmallJob);
+  return lock_->Left() - std::min(MarginMax(), span / kMarginPart) -
+         std::min(MarginPerProcess() * crowd, span / kGracePart / 2);
+}
+
+absl::Duration Watchdog::UntilDanger() const {
+  return TimeLeft(0) - lock_->span() / kGracePart;
 }
 
 absl::Duration Watchdog::Grace() const {

@@ -112,16 +112,22 @@ class Watchdog {
   void Finish();
 
   // Until SIGKILL is due, if the lock is not confirmed again.
-  absl::Duration TimeLeft() const;
+  absl::Duration TimeLeft() const { return TimeLeft(job_.surveyed()); }
+  absl::Duration TimeLeft(size_t processes) const;
+  bool IsLate(size_t processes) const {
+    return !state_->is_disarmed && TimeLeft(processes) <= absl::ZeroDuration();
+  }
+  absl::Duration UntilDanger() const;
   absl::Duration Grace() const;
   void SayLost(absl::string_view action) const;
 
   Options options_;
   JobState* const state_;
-  const ProcessTree job_;
+  ProcessTree job_;
   CommandLock* const lock_;
   StreamThread* const streams_;
   const FileDescriptor timer_;
+  bool is_in_danger_ = false;  // UntilDanger() has passed
   std::optional<BeliefInstant> kill_at_;
   // When `run` stops waiting for the remaining processes.
   std::optional<BeliefInstant> over_at_;

@@ -108,7 +108,7 @@ TEST(ProcessTreeTest, KillsAllSessionsButNoEarlierChild) {
   for (const bool lists_children : {ProcEntry::CanListChildren(), false}) {
     const auto killed = [&] {
       ForkedChild outsider = ForkedChild::Start(Idle).value();
-      const ProcessTree tree(lists_children);
+      ProcessTree tree(lists_children);
       Spawn([] { Spawn([] { Spawn(); }); });
       tree.Kill(std::nullopt);
       const int count = CountEndedBy(SIGKILL, tree);
@@ -122,7 +122,7 @@ TEST(ProcessTreeTest, KillsAllSessionsButNoEarlierChild) {
 TEST(ProcessTreeTest, TheCostDoesNotGrowWithTheHostsOtherProcesses) {
   SKIP_WITHOUT("io-accounting");
   const auto reads = [] {
-    const ProcessTree tree;
+    ProcessTree tree;
     Spawn([] { Spawn(); });
     const int before = ReadCalls();
     tree.Kill(std::nullopt);
@@ -145,7 +145,7 @@ TEST(ProcessTreeTest, TheCostDoesNotGrowWithTheHostsOtherProcesses) {
 #if !defined(__SANITIZE_THREAD__)
 TEST(ProcessTreeTest, FindsTheChildrenOfEveryThread) {
   const auto terminated = [] {
-    const ProcessTree tree;
+    ProcessTree tree;
     Spawn([] {
       std::array<int, 2> spawned = {};
       CHECK(pipe(spawned.data()) == 0);
@@ -166,7 +166,7 @@ TEST(ProcessTreeTest, FindsTheChildrenOfEveryThread) {
 TEST(ProcessTreeTest, TerminatesAProcessThatProcHides) {
   SKIP_WITHOUT("user-namespaces");
   const auto terminated = [] {
-    const ProcessTree tree;
+    ProcessTree tree;
     Spawn([] { Spawn(Hide); });
     tree.Terminate(std::nullopt);
     return CountEndedBy(SIGTERM, tree);
@@ -177,7 +177,7 @@ TEST(ProcessTreeTest, TerminatesAProcessThatProcHides) {
 TEST(ProcessTreeTest, KillsTheDescendantsOfAHiddenProcess) {
   SKIP_WITHOUT("user-namespaces");
   const auto killed = [] {
-    const ProcessTree tree;
+    ProcessTree tree;
     Spawn([] {
       Hide();
       Spawn([] { Spawn(); });
