@@ -165,6 +165,21 @@ sh_test(
 )
 
 sh_test(
+    name = "cgroup_test",
+    srcs = ["cgroup_test.py"],
+    data = [
+        "job_test.py",
+        "//tests/released:survey.py",
+        "//tests/runner:needs",
+        "//tools:cachalot",
+    ],
+    tags = [
+        "manual",
+        "no-sandbox",
+    ],
+)
+
+sh_test(
     name = "operations_test",
     srcs = ["operations_test.py"],
     data = [

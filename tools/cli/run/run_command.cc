@@ -163,6 +163,7 @@ class Command {
         secret_(secret),
         signals_(signals) {}
   ~Command() {
+    if (pid_ <= 0) cgroup_.Remove();
     if (state_ != nullptr) munmap(state_, sizeof(JobState));
   }
 
@@ -192,6 +193,8 @@ class Command {
   const Terminal terminal_;
   const bool starts_in_foreground_ = terminal_.IsForCommand();
   const ProcessTree descendants_;
+  const JobCgroup cgroup_{JobCgroup::FindDelegated(),
+                          "cachalot-job." + grant_.token.ToString()};
   DeadManSwitch dead_man_switch_;
   JobState* state_ = nullptr;  // in shared memory
   FileDescriptor signal_fd_;
@@ -286,6 +289,7 @@ void Command::BecomeWatchdog(FileDescriptor doorbell) {
 }
 
 void Command::BecomeCommand() {
+  cgroup_.Enter();
   dead_man_switch_.Arm(getpid());
   dead_man_switch_.Close();
   if (starts_in_foreground_) terminal_.GiveTo(getpid());
@@ -311,7 +315,8 @@ Watchdog::Options Command::WatchdogOptions() const {
           .leftovers = arguments_.leftovers,
           .grace = arguments_.grace,
           .key = arguments_.lock.key,
-          .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration()};
+          .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration(),
+          .cgroup = &cgroup_};
 }
 
 void Command::OpenSignals() {

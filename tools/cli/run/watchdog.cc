@@ -225,6 +225,7 @@ void Watchdog::Kill() {
   if (!state_->has_killed.exchange(true) || !over_at_.has_value()) {
     over_at_ = BeliefInstant::Now() + KillPatience();
   }
+  options_.cgroup->Kill();
   job_.Kill(state_->LiveCommand());
 }
 
@@ -243,6 +244,7 @@ void Watchdog::Finish() {
     streams_->Say(absl::StrCat(Escape(options_.key),
                                " was lost before the command ended"));
   }
+  options_.cgroup->Remove();
   streams_->Flush(MessagePatience());
   state_->is_finished = true;
   state_->is_over = true;

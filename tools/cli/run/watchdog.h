@@ -18,6 +18,7 @@
 #include "io/os/socket.h"
 #include "tools/cli/client/command_lock.h"
 #include "tools/cli/run/belief_instant.h"
+#include "tools/cli/run/job_cgroup.h"
 #include "tools/cli/run/process_tree.h"
 #include "tools/cli/run/stream_thread.h"
 
@@ -88,6 +89,7 @@ class Watchdog {
     std::string key;
     // If a signal kills the command, the lock counts as lost, not as released.
     bool is_lost_if_killed = false;
+    const JobCgroup* cgroup = nullptr;  // not owned
   };
 
   // The pointers are not owned.
