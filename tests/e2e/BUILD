@@ -10,6 +10,7 @@ room(
         "embedded_member.cc",
         "failing_sync.cc",
         "hanging_log.cc",
+        "no_subreaper.cc",
         "odd_machine.cc",
     ],
     deps = [
@@ -69,6 +70,19 @@ cc_binary(
     name = "hanging_log.so",
     testonly = True,
     srcs = [":hanging_log_srcs"],
+    linkshared = True,
+)
+
+room(
+    name = "no_subreaper",
+    srcs = ["no_subreaper.cc"],
+    hdrs = [],
+)
+
+cc_binary(
+    name = "no_subreaper.so",
+    testonly = True,
+    srcs = [":no_subreaper_srcs"],
     linkshared = True,
 )
 
@@ -158,6 +172,7 @@ sh_test(
     srcs = ["job_test.py"],
     data = [
         ":hanging_log.so",
+        ":no_subreaper.so",
         "//tests/released:survey.py",
         "//tests/runner:needs",
         "//tools:cachalot",

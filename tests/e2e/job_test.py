@@ -18,6 +18,8 @@ from tests.runner.needs import skip_without  # noqa: E402
 
 PROGRAM = os.path.abspath(os.environ.get("CACHALOT_PROGRAM", "tools/cachalot"))
 HANGING_LOG = os.path.abspath("tests/e2e/hanging_log.so")
+NO_SUBREAPER = os.path.abspath("tests/e2e/no_subreaper.so")
+ANY_LINK_ORDER = "ASAN_OPTIONS=verify_asan_link_order=0"
 
 # Closes what it has inherited, ignores SIGTERM, and writes its pid until its folder is removed.
 WORKER = """#!/bin/bash
@@ -168,7 +170,7 @@ class MatrixTest(JobTest):
 
     def test_the_agent_hangs_and_so_does_the_log(self):
         def start_jobs():
-            self.launcher = ["env", f"LD_PRELOAD={HANGING_LOG}", "ASAN_OPTIONS=verify_asan_link_order=0"]
+            self.launcher = ["env", f"LD_PRELOAD={HANGING_LOG}", ANY_LINK_ORDER]
             jobs = [Job(self, command, "sh") for command in COMMANDS]
             self.launcher = ()
             return jobs
@@ -254,6 +256,13 @@ class LeftoversTest(JobTest):
         self.assertEqual(cron.stdout.readline(), b"on\n")
         cron.terminate()
         self.assertEqual(cron.wait(PATIENCE_S), 143)
+
+    def test_run_warns_if_it_cannot_adopt_orphans(self):
+        words = self.hub.command("run", "job", "--", "true")
+        self.assertEqual(subprocess.run(words, capture_output=True, timeout=PATIENCE_S).stderr, b"")
+        words = ["env", f"LD_PRELOAD={NO_SUBREAPER}", ANY_LINK_ORDER, *words]
+        result = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertIn("can outlive the lock", result.stderr)
 
     def test_the_kernel_kills_the_group_if_run_and_its_watchdog_die(self):
         job = Job(self, "run", "sh")

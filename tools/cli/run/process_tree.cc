@@ -28,6 +28,19 @@ ProcessTree::ProcessTree(bool lists_children)
   if (HasChildren()) outsiders_ = Descendants();
 }
 
+std::string ProcessTree::FindWeakness() {
+  int is_subreaper = 0;
+  if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
+      prctl(PR_GET_CHILD_SUBREAPER, &is_subreaper) != 0 || is_subreaper == 0) {
+    return "this system refuses PR_SET_CHILD_SUBREAPER, so a process that "
+           "outlives its parent can outlive the lock";
+  }
+  if (!ProcEntry::Self().has_value())
+    return "/proc is not mounted, so a process in another process group can "
+           "outlive the lock";
+  return "";
+}
+
 bool ProcessTree::IsEmpty() const {
   return outsiders_.empty() ? !HasChildren() : Descendants().empty();
 }

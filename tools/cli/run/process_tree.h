@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -24,6 +25,10 @@ class ProcessTree {
   // With the kernel's lists of children, the cost of each call depends only on
   // the tree. Without them, it must read every process of the host.
   explicit ProcessTree(bool lists_children = ProcEntry::CanListChildren());
+
+  // Why some descendants could escape on this system, for people; empty if none
+  // can.
+  static std::string FindWeakness();
 
   // A child that has not been reaped still counts.
   bool IsEmpty() const;

@@ -460,6 +460,11 @@ int Execute(const std::vector<std::string>& command) {
 int Run(const ClientOptions& options, const RunArguments& arguments) {
   const SignalState signals = SignalState::Take();
   CatchInterrupts();
+  if (const std::string weakness = ProcessTree::FindWeakness();
+      !weakness.empty()) {
+    Complain(absl::StrCat("warning: ", weakness,
+                          "; use fencing, or start no such process"));
+  }
   uint64_t secret = 0;
   CHECK(getentropy(&secret, sizeof secret) == 0) << errno;
   CommandLock lock(options, HolderRole::kJob, secret);
