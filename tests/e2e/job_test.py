@@ -234,6 +234,12 @@ class LeftoversTest(JobTest):
         os.kill(int((self.folder / "file.pid").read_text()), signal.SIGKILL)
         self.assertEqual(self.run_script("true").returncode, 0)
 
+    def test_run_reports_a_release_that_nobody_has_confirmed(self):
+        result = self.run_script(f"kill -STOP {self.hub.process.pid}")
+        self.hub.process.send_signal(signal.SIGCONT)
+        self.assertEqual(result.returncode, 0)
+        self.assertIn("no agent has confirmed the release of job", result.stderr)
+
     def test_run_can_end_them(self):
         result = self.run_script("setsid sleep 600 & echo $!; exit 7", "--leftovers", "end")
         self.assertEqual(result.returncode, 7)

@@ -42,6 +42,8 @@ constexpr absl::Duration KillPatience() { return absl::Seconds(2); }
 constexpr absl::Duration KillInterval() { return absl::Milliseconds(5); }
 constexpr absl::Duration MessagePatience() { return absl::Milliseconds(500); }
 constexpr absl::Duration ReleaseTimeout() { return absl::Seconds(2); }
+// Enough to notice that an agent is cut off, and to use another.
+constexpr absl::Duration FailoverTimeout() { return absl::Seconds(5); }
 constexpr absl::Duration LostReleaseTimeout() {
   return absl::Milliseconds(200);
 }
@@ -238,11 +240,20 @@ void Watchdog::Finish() {
   const int status = state_->wait_status;
   if (state_->is_lost || (WIFSIGNALED(status) && options_.is_lost_if_killed)) {
     lock_->Release(LostReleaseTimeout(), /*is_lost=*/true);
-  } else if (lock_->Release(ReleaseTimeout()).outcome != Outcome::kOk &&
-             is_late) {
-    state_->is_lost = true;
-    streams_->Say(absl::StrCat(Escape(options_.key),
-                               " was lost before the command ended"));
+  } else {
+    const bool may_fail_over =
+        lock_->session().holder().chooser().has_alternatives();
+    const Outcome outcome =
+        lock_->Release(may_fail_over ? FailoverTimeout() : ReleaseTimeout())
+            .outcome;
+    const std::string key = Escape(options_.key);
+    if (outcome != Outcome::kOk && is_late) {
+      state_->is_lost = true;
+      streams_->Say(key + " was lost before the command ended");
+    } else if (outcome == Outcome::kUnknown) {
+      streams_->Say(absl::StrCat("no agent has confirmed the release of ", key,
+                                 "; it may stay held until its lease ends"));
+    }
   }
   options_.cgroup->Remove();
   streams_->Flush(MessagePatience());
