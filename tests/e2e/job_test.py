@@ -240,6 +240,15 @@ class LeftoversTest(JobTest):
         self.assertEqual(result.returncode, 0)
         self.assertIn("no agent has confirmed the release of job", result.stderr)
 
+    def test_a_time_limit_ends_the_whole_job(self):
+        stubborn = "trap '' TERM; setsid sleep 600 & echo $!; "
+        for script, code in [("wait", 124), ('"$0" release job >&2; wait', 124), ("exit 3", 3)]:
+            with self.subTest(script):
+                result = self.run_script(stubborn + script, "--time-limit", "1s", "--grace", "50ms")
+                self.assertEqual(result.returncode, code)
+                self.assertEqual(self.run_script("true", "--time-limit", "1h").returncode, 0)
+                await_true("the job's end", lambda: not is_alive(int(result.stdout)))
+
     def test_run_can_end_them(self):
         result = self.run_script("setsid sleep 600 & echo $!; exit 7", "--leftovers", "end")
         self.assertEqual(result.returncode, 7)

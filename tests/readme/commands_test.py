@@ -268,6 +268,9 @@ def a_scheduled_job_is_managed():
     def await_job(what, holds):
         machine.await_true(what, lambda: any(map(holds, machine.ask("jobs --all")["jobs"])))
 
+    machine.run(script("jobs", "--time-limit"))
+    assert machine.path("backed-up").read_text() == "backup\n"
+
     runner = machine.start(script("jobs", "cachalot cron backup"))
     await_job("a runner", lambda job: job["state"] == "waiting")
     machine.run(script("jobs", "jobs trigger"))

@@ -61,6 +61,7 @@ absl::string_view RunExitCodesHelp() {
          "  75   not acquired: the wait timed out\n"
          "  76   lost: the command was terminated because the lock was lost\n"
          "  77   unavailable: no agent, no cluster, no leader, or overloaded\n"
+         "  124  the command was terminated at its --time-limit\n"
          "  126  the command cannot be executed\n"
          "  127  the command was not found\n";
 }

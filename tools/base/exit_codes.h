@@ -20,6 +20,7 @@ enum class ExitCode {
   kNotAcquired = 75,     // held by another until the wait ended
   kLost = 76,            // the lock was lost
   kUnreachable = 77,     // no agent, no cluster, no leader, too busy
+  kTimedOut = 124,       // of --time-limit, as timeout(1) has it
   kNotExecutable = 126,  // as shells have it
   kNoSuchCommand = 127,
   // 128 + the number of the signal that ended the wait, as shells have it.

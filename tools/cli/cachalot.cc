@@ -231,6 +231,9 @@ void AddRun(CLI::App& app, CommandLine& line) {
               "how long to wait for the lock");
   AddKey(command, run.lock);
   AddWhatToRun(command, run)->required();
+  AddDuration(command, "--time-limit", run.time_limit,
+              "end the job after this time, with SIGTERM and then SIGKILL; 0s "
+              "means never");
   AddDemand(command, run.lock);
   command.callback(
       [&line] { line.run_exit_code = Run(line.client, line.run); });

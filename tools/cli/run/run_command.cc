@@ -196,6 +196,7 @@ class Command {
   const JobCgroup cgroup_{JobCgroup::FindDelegated(),
                           "cachalot-job." + grant_.token.ToString()};
   DeadManSwitch dead_man_switch_;
+  std::optional<BeliefInstant> limit_;
   JobState* state_ = nullptr;  // in shared memory
   FileDescriptor signal_fd_;
   // Readable when the watchdog has news in `state_`.
@@ -223,6 +224,11 @@ absl::Status Command::Start() {
     return absl::UnavailableError("the lease expired before it could start");
   }
   OpenSignals();
+  if (arguments_.time_limit > absl::ZeroDuration()) {
+    // More could overflow.
+    limit_ = BeliefInstant::Now() +
+             std::min(arguments_.time_limit, absl::Hours(1'000'000));
+  }
 
   absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start(
       [&]() -> int { BecomeWatchdog(std::move(write_end)); });
@@ -314,6 +320,7 @@ Watchdog::Options Command::WatchdogOptions() const {
   return {.on_lost = arguments_.on_lost,
           .leftovers = arguments_.leftovers,
           .grace = arguments_.grace,
+          .limit = limit_,
           .key = arguments_.lock.key,
           .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration(),
           .cgroup = &cgroup_};
@@ -363,6 +370,7 @@ int Command::AwaitEnd() {
   const bool was_interrupted = WasInterruptedAtTerminal();
   terminal_.TakeFrom(pid_);
   if (state_->is_lost) return static_cast<int>(ExitCode::kLost);
+  if (state_->is_timed_out) return static_cast<int>(ExitCode::kTimedOut);
   const int status = state_->wait_status;
   if (was_interrupted) EndAsInterrupted(WTERMSIG(status));
   return ExitStatus::FromWaitStatus(status).value;

@@ -19,6 +19,7 @@ struct RunArguments {
   OnLost on_lost = OnLost::kTerminate;
   Leftovers leftovers = Leftovers::kWait;
   absl::Duration grace = absl::Seconds(5);
+  absl::Duration time_limit;  // zero: none
   std::vector<std::string> command;
   // Runs in the command's process and place, with the grant, and returns its
   // exit code. Null: `command` does.

@@ -81,8 +81,9 @@ void Watchdog::Turn() {
     state_->NoteValidity(*lock_);
     Guard();
   }
+  if (HasPassed(options_.limit)) EndAtLimit();
   if (state_->has_command_ended) {
-    if (state_->is_disarmed) return Finish();
+    if (state_->is_disarmed && !state_->is_timed_out) return Finish();
     HandleLeftovers();
   }
   if (had_killed || HasPassed(kill_at_)) Kill();
@@ -107,21 +108,23 @@ void Watchdog::Wait(std::vector<pollfd> others) {
   absl::Duration wait = absl::Hours(1);
   if (state_->has_killed) {
     wait = state_->is_over ? KillPatience() : KillInterval();
-  } else if (!state_->is_disarmed) {
-    absl::Duration left = TimeLeft();
-    if (options_.on_lost == OnLost::kTerminate && !state_->is_lost) {
-      left -= Grace();
+  } else {
+    absl::Duration left = wait;
+    if (!state_->is_disarmed) {
+      left = TimeLeft();
+      if (options_.on_lost == OnLost::kTerminate && !state_->is_lost)
+        left -= Grace();
+      if (!is_in_danger_) left = std::min(left, UntilDanger());
+      wait = std::min(wait, lock_->UntilTurn());
+      lock_->session().AppendPollFds(others);
     }
-    if (!is_in_danger_) left = std::min(left, UntilDanger());
-    if (kill_at_.has_value()) left = std::min(left, kill_at_->Until());
-    if (over_at_.has_value() && !state_->is_over) {
-      left = std::min(left, over_at_->Until());
+    for (const auto& due : {kill_at_, options_.limit,
+                            state_->is_over ? std::nullopt : over_at_}) {
+      if (due.has_value()) left = std::min(left, due->Until());
     }
     // CLOCK_BOOTTIME, by which the timer goes, may be slewed by a tenth: look
     // earlier, and again.
-    wait = std::clamp(std::min(lock_->UntilTurn(), left * 0.9),
-                      absl::Milliseconds(1), wait);
-    lock_->session().AppendPollFds(others);
+    wait = std::max(std::min(wait, left * 0.9), absl::Milliseconds(1));
   }
   const itimerspec time = {.it_interval = {},
                            .it_value = absl::ToTimespec(wait)};
@@ -198,6 +201,20 @@ void Watchdog::Guard() {
   state_->is_lost = true;
   Kill();
   SayLost("sending SIGKILL to the command");
+}
+
+void Watchdog::EndAtLimit() {
+  options_.limit.reset();
+  options_.leftovers = Leftovers::kEnd;
+  if (!state_->has_command_ended) state_->is_timed_out = true;
+  if (!state_->has_terminated) {
+    streams_->Say(absl::StrCat(
+        "the job under ", Escape(options_.key),
+        " has reached its time limit; sending SIGTERM, and SIGKILL in ",
+        Words(options_.grace)));
+  }
+  Terminate();
+  KillAfter(options_.grace);
 }
 
 void Watchdog::HandleLeftovers() {

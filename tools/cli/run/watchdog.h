@@ -64,7 +64,9 @@ struct JobState {
 
   // The lock was lost, or the job was signalled because it was about to be.
   std::atomic<bool> is_lost = false;
-  // The job has released the lock, or has been warned of its loss.
+  std::atomic<bool> is_timed_out =
+      false;  // the command ran until its time limit
+              // The job has released the lock, or has been warned of its loss.
   std::atomic<bool> is_disarmed = false;
   std::atomic<bool> has_terminated = false;
   std::atomic<bool> has_killed = false;
@@ -86,6 +88,7 @@ class Watchdog {
     OnLost on_lost = OnLost::kTerminate;
     Leftovers leftovers = Leftovers::kWait;
     absl::Duration grace;
+    std::optional<BeliefInstant> limit;  // the job is ended then
     std::string key;
     // If a signal kills the command, the lock counts as lost, not as released.
     bool is_lost_if_killed = false;
@@ -107,6 +110,7 @@ class Watchdog {
  private:
   void Reap();
   void Guard();
+  void EndAtLimit();
   void HandleLeftovers();
   void Terminate();
   void KillAfter(absl::Duration grace);
