@@ -192,7 +192,8 @@ void AgentChooser::Activate(Link& link, HolderOutput& out) {
 void AgentChooser::Dismiss(LinkId id, HolderOutput& out) {
   if (links_.at(id).must_stay_open) return;
   links_.erase(id);
-  out.closes.push_back(id);
+  const auto is_it = [id](const OpenLink& open) { return open.link == id; };
+  if (std::erase_if(out.opens, is_it) == 0) out.closes.push_back(id);
 }
 
 void AgentChooser::Abandon() {

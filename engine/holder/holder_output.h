@@ -48,8 +48,8 @@ struct HolderOutput {
   std::vector<AnswerRequest> answers;
   std::vector<LeaseNotice> notices;
   std::vector<SendRequest> sends;
-  std::vector<LinkId> closes;  // the driver reports nothing more of these
-  std::vector<OpenLink> opens;
+  std::vector<LinkId> closes;   // the driver reports nothing more of these
+  std::vector<OpenLink> opens;  // none of them is among `closes`
 };
 
 }  // namespace cachalot

@@ -72,6 +72,15 @@ class AgentChooserTest : public testing::Test {
   bool refuses_ = false;
 };
 
+TEST_F(AgentChooserTest, DoesNotOpenAConnectionThatItHasAlreadyGivenUp) {
+  Reach(Agent(1));
+  needs_.stalled_since = now_ - absl::Minutes(1);
+  chooser_.OnTime(now_, needs_, out_);
+  ASSERT_EQ(out_.opens.size(), 1);
+  needs_.stalled_since = FastInstant::Never();
+  EXPECT_EQ(Run(0), "");
+}
+
 TEST_F(AgentChooserTest, PausesEverLongerBetweenRoundsOfRefusals) {
   Reach(Agent(1));
   Drop();
