@@ -52,7 +52,7 @@ paths:
         `id` is an unsigned integer, and should be the first field. After a line whose
         id it cannot read, the agent responds with `"id":null` and closes the connection.
         A line has at most 256 KiB. Past 16,384 open requests, more are refused with 429.
-                A query's fields have the JSON types of their schemas.
+        A query's fields have the JSON types of their schemas.
         The route `withdraw` exists only on a stream. With the body `{"id":7}` it ends the
         long poll for `events` that has this id, which then gets 503. Agents of 0.10.0
         respond to it with 404.
