@@ -29,6 +29,16 @@ bool Includes(const KeptValues& all, const KeptValues& some) {
   });
 }
 
+// Of two logs of one cluster: whether `log` is more up to date, as in Raft.
+// The backup of an operator does not say where its log ended.
+bool Supersedes(const Backup& log, const Backup& earlier) {
+  const VotingRecord& end = log.memory.votes;
+  const VotingRecord& earlier_end = earlier.memory.votes;
+  return earlier_end.configured_at != LogIndex() &&
+         std::pair(end.last_term, end.configured_at) >
+             std::pair(earlier_end.last_term, earlier_end.configured_at);
+}
+
 }  // namespace
 
 KeptValues ValuesOf(const LockTable& table) {
@@ -38,7 +48,9 @@ KeptValues ValuesOf(const LockTable& table) {
   return values;
 }
 
-void Salvage::TakeLog(const LockTable& table, Memory memory, Backup::Use use) {
+void Salvage::TakeLog(const LockTable& table, Term last_term, Memory memory,
+                      Backup::Use use) {
+  memory.votes = {.last_term = last_term, .configured_at = table.applied()};
   Backup own = {
       .memory = std::move(memory), .values = ValuesOf(table), .use = use};
   if (pending != nullptr) {
@@ -46,8 +58,9 @@ void Salvage::TakeLog(const LockTable& table, Memory memory, Backup::Use use) {
     // has not caught up with the cluster from which they come.
     const bool adds_nothing = Includes(pending->values, own.values);
     const bool has_erased = table.ListValues().size() < table.restore().taken;
-    if (pending->memory.cluster == own.memory.cluster ||
-        (adds_nothing && !has_erased)) {
+    if (pending->memory.cluster == own.memory.cluster
+            ? !Supersedes(own, *pending)
+            : adds_nothing && !has_erased) {
       if (use == Backup::Use::kOrdered) pending->use = use;
       if (!adds_nothing) orphans.push_back(std::move(own));
       return;

@@ -16,8 +16,11 @@ struct Salvage {
   Boxed<Backup> pending;        // offered to the member's next cluster
   std::vector<Backup> orphans;  // left to an operator
 
-  // `table` is the result of the whole log, and `memory` describes its cluster.
-  void TakeLog(const LockTable& table, Memory memory, Backup::Use use);
+  // `table` is the result of the whole log, which ends in `last_term`, and
+  // `memory` describes its cluster. A backup has no voters, so the term and the
+  // index of its VotingRecord are set to the end of the log.
+  void TakeLog(const LockTable& table, Term last_term, Memory memory,
+               Backup::Use use);
   // The cluster of `table` takes no more of the pending values. They become
   // orphans unless it has them all. REQUIRES: some are pending.
   void Settle(const LockTable& table);

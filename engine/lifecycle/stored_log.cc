@@ -95,8 +95,11 @@ absl::StatusOr<StateChange> PrepareStart(const SavedState& saved,
   if (!table.ok()) return table.status();
   const bool has_continued = memory.has_left && memory.remembers_cluster();
   Salvage salvage = {.pending = pending};
+  const Term last_term = saved.entries.empty()
+                             ? saved.snapshot.value_or(Snapshot()).term
+                             : saved.entries.back().term;
   salvage.TakeLog(
-      *table, DescribeStoredLog(saved, memory, *table),
+      *table, last_term, DescribeStoredLog(saved, memory, *table),
       has_continued ? Backup::Use::kOutdated : Backup::Use::kSalvaged);
   start.identity = Identity();
   start.restore = std::move(salvage.pending);

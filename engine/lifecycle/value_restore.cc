@@ -112,6 +112,7 @@ RestoreValues PartOf(const NodeCore& core, const Backup& backup,
 KeptValues ValueRestore::Collect(const NodeCore& core) const {
   Salvage salvage = {.pending = salvage_.pending};
   salvage.TakeLog(core.replica.TableAtEndOf(core.consensus),
+                  core.consensus.log().last_term(),
                   {.cluster = core.identity.cluster}, Backup::Use::kOrdered);
   return std::move(salvage.pending->values);
 }
@@ -122,7 +123,8 @@ void ValueRestore::KeepOwnValues(NodeCore& core, Metadata& metadata,
   const bool had_values = has_values();
   if (!had_values && core.consensus.last_index() == LogIndex()) return;
   salvage_.TakeLog(core.replica.TableAtEndOf(core.consensus),
-                   metadata.ForBackup(core), use);
+                   core.consensus.log().last_term(), metadata.ForBackup(core),
+                   use);
   if (!had_values && !has_values()) return;
   // An old copy that has been in service may have writes that its cluster
   // lacks.

@@ -203,13 +203,34 @@ TEST_F(SalvageTest, ASecondLogReplacesNoPendingValue) {
   for (const ClusterId origin : {ClusterOf(1), ClusterId{7, 7}}) {
     Salvage salvage;
     salvage.pending.Make() = {{.cluster = origin}, {{"first", "value"}}};
-    salvage.TakeLog(cluster_.node(1).table(), {.cluster = ClusterOf(1)},
-                    Backup::Use::kSalvaged);
+    salvage.TakeLog(cluster_.node(1).table(), Term(1),
+                    {.cluster = ClusterOf(1)}, Backup::Use::kSalvaged);
     ASSERT_EQ(salvage.orphans.size(), 1U);
     EXPECT_THAT((std::vector{salvage.pending->values.at(0).first,
                              salvage.orphans[0].values.at(0).first}),
                 testing::UnorderedElementsAre("first", "second"));
   }
+}
+
+TEST_F(SalvageTest, OfTwoLogsOfOneClusterTheLaterOneStaysPending) {
+  StartMembers(1);
+  Store(1, "k", "earlier");
+  const LockTable earlier = cluster_.node(1).table();
+  Store(1, "k", "later");
+  const LockTable later = cluster_.node(1).table();
+  const auto choose = [&](const LockTable& first, Term first_term,
+                          const LockTable& second, Term second_term) {
+    const Memory memory = {.cluster = ClusterOf(1)};
+    Salvage salvage;
+    salvage.TakeLog(first, first_term, memory, Backup::Use::kSalvaged);
+    salvage.TakeLog(second, second_term, memory, Backup::Use::kOrdered);
+    EXPECT_EQ(salvage.orphans.size(), 1U);
+    return salvage.pending->values.at(0).second;
+  };
+  EXPECT_EQ(choose(earlier, Term(1), later, Term(1)), "later");
+  EXPECT_EQ(choose(later, Term(1), earlier, Term(1)), "later");
+  // A later leader has overwritten the end of the longer log.
+  EXPECT_EQ(choose(later, Term(1), earlier, Term(2)), "earlier");
 }
 
 }  // namespace
