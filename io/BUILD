@@ -21,6 +21,7 @@ room(
     visibility = ["//visibility:public"],
     deps = [
         "//engine/base",
+        "//engine/jobs",
         "//engine/types",
         "//io/api",
         "//io/api:version",

@@ -72,7 +72,7 @@ bool MaySendPart(const NodeCore& core, Backup::Use use) {
 
 // The lost cluster may have started every tick until `now`, so the record of a
 // scheduled job moves there. The digits below a millisecond identify the
-// schedule (io/recipes/cron_schedule.h), and stay.
+// schedule (engine/jobs/tick_plan.cc), and stay.
 void SkipPastTicks(absl::Time now, KeptValue& kept) {
   absl::Time tick;
   if (!absl::StartsWith(kept.first, kCronPrefix) ||

@@ -4,6 +4,7 @@ room(
     name = "recipes",
     deps = [
         "//engine/base",
+        "//engine/jobs",
         "//engine/types",
         "//io/api",
         "//io/os",

@@ -8,9 +8,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "engine/jobs/job_status.h"
 #include "engine/types/ids.h"
 #include "io/recipes/cron_schedule.h"
-#include "io/recipes/job_status.h"
 
 namespace cachalot {
 

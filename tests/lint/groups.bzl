@@ -12,6 +12,7 @@ TIDY_GROUPS = {
         "//engine/consensus:consensus",
         "//engine/core:core",
         "//engine/holder:holder",
+        "//engine/jobs:jobs",
         "//engine/legacy:legacy",
         "//engine/lifecycle:lifecycle",
         "//engine/locks:locks",

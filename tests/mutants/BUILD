@@ -676,11 +676,9 @@ mutants(
             "//io/net:transport.cc": ["unfinished_input_uncounted"],
         },
         "//tests/io/recipes:cron_schedule_test": {
-            "//io/recipes:cron_schedule.cc": [
-                "changed_schedule_catches_up",
-                "tick_repeated_in_autumn",
-                "tick_runs_unrecorded",
-            ],
+            "//engine/jobs:cron_schedule.cc": ["tick_repeated_in_autumn"],
+            "//engine/jobs:tick_plan.cc": ["changed_schedule_catches_up"],
+            "//io/recipes:cron_schedule.cc": ["tick_runs_unrecorded"],
         },
         "//tests/io/recipes:fence_guard_test": {
             "//io/recipes:fence_guard.cc": ["fence_without_its_directory"],

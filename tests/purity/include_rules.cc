@@ -16,21 +16,30 @@ namespace {
 
 // Containers, algorithms and words for values: nothing that asks the machine.
 constexpr absl::string_view kStandardInEngine[] = {
-    "algorithm", "array",      "bit",     "compare",
-    "concepts",  "cstddef",    "cstdint", "cstring",
-    "deque",     "functional", "iosfwd",  "initializer_list",
-    "iterator",  "limits",     "map",     "memory",
-    "numeric",   "optional",   "ostream", "set",
-    "sstream",   "string",     "tuple",   "type_traits",
-    "utility",   "variant",    "vector",
+    "algorithm",   "array",      "bit",     "bitset",           "charconv",
+    "compare",     "concepts",   "cstddef", "cstdint",          "cstring",
+    "deque",       "functional", "iosfwd",  "initializer_list", "iterator",
+    "limits",      "map",        "memory",  "numeric",          "optional",
+    "ostream",     "set",        "sstream", "string",           "tuple",
+    "type_traits", "utility",    "variant", "vector",
 };
 
 // absl/time/time.h is arithmetic; absl/time/clock.h asks the machine.
 // absl/hash/ is seeded by addresses and differs from process to process.
 constexpr absl::string_view kAbseilInEngine[] = {
-    "absl/algorithm/",  "absl/base/",    "absl/cleanup/", "absl/container/",
-    "absl/functional/", "absl/memory/",  "absl/meta/",    "absl/numeric/",
-    "absl/status/",     "absl/strings/", "absl/types/",   "absl/time/time.h",
+    "absl/algorithm/",
+    "absl/base/",
+    "absl/cleanup/",
+    "absl/container/",
+    "absl/functional/",
+    "absl/memory/",
+    "absl/meta/",
+    "absl/numeric/",
+    "absl/status/",
+    "absl/strings/",
+    "absl/types/",
+    "absl/time/time.h",
+    "absl/time/civil_time.h",
     "flatbuffers/",
 };
 
@@ -115,6 +124,7 @@ const std::vector<FolderRule>& FolderRules() {
       {"engine/legacy/",
        {"engine/base/", "engine/types/", "engine/agent/", "engine/holder/",
         "engine/legacy/"}},
+      {"engine/jobs/", {"engine/base/", "engine/types/", "engine/jobs/"}},
       {"engine/storage/",
        {"engine/base/", "engine/types/", "engine/wire/", "engine/storage/"}},
       {"engine/wire/", {"engine/base/", "engine/types/", "engine/wire/"}},

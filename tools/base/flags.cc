@@ -11,7 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
-#include "io/os/typed_text.h"
+#include "engine/base/typed_duration.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 

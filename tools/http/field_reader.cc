@@ -12,8 +12,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "engine/base/typed_duration.h"
 #include "io/os/escape.h"
-#include "io/os/typed_text.h"
 #include "tools/base/spelling.h"
 
 namespace cachalot::tools {

@@ -9,11 +9,11 @@ room(
     name = "monitor",
     deps = [
         "//engine/base",
+        "//engine/jobs",
         "//engine/types",
         "//io/api:version",
         "//io/discovery",
         "//io/os",
-        "//io/recipes",
         "//io/telemetry",
         "@libevent//:http",
     ],

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "engine/jobs/job_status.h"
 #include "engine/types/request.h"
-#include "io/recipes/job_status.h"
 
 namespace cachalot::tools {
 

@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "engine/jobs/job_status.h"
 #include "engine/types/limits.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
-#include "io/recipes/job_status.h"
 
 namespace cachalot {
 namespace {

@@ -4,6 +4,7 @@ room(
     name = "client",
     deps = [
         "//engine/holder",
+        "//engine/jobs",
         "//engine/types",
         "//io/api",
         "//io/discovery",

@@ -5,9 +5,9 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
+#include "engine/jobs/job_status.h"
 #include "io/local/client.h"
 #include "io/os/wait_deadline.h"
-#include "io/recipes/job_status.h"
 #include "tools/cli/client/ask.h"
 
 namespace cachalot::tools {

@@ -4,6 +4,7 @@ room(
     name = "commands",
     deps = [
         "//engine/base",
+        "//engine/jobs",
         "//engine/storage",
         "//engine/types",
         "//io/api",

@@ -4,6 +4,7 @@ room(
     name = "run",
     deps = [
         "//engine/base",
+        "//engine/jobs",
         "//engine/types",
         "//io/api",
         "//io/local",

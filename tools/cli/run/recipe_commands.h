@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "io/recipes/cron_schedule.h"
+#include "engine/jobs/cron_schedule.h"
 #include "tools/base/exit_codes.h"
 #include "tools/cli/client/ask.h"
 #include "tools/cli/run/run_command.h"

@@ -1,4 +1,4 @@
-#include "io/recipes/job_status.h"
+#include "engine/jobs/job_status.h"
 
 #include <map>
 #include <utility>
@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "io/os/escape.h"
+#include "engine/jobs/field_text.h"
 
 namespace cachalot {
 namespace {
@@ -16,10 +16,10 @@ constexpr size_t kTextBytesMax = 512;
 
 // The text of a field. Empty: the field is left out.
 std::string ToField(const std::string& text) {
-  const std::string escaped = Escape(text);
+  const std::string escaped = EncodeField(text);
   return escaped.size() <= kTextBytesMax
              ? escaped
-             : Escape(text.substr(0, kTextBytesMax / 4)) + "...";
+             : EncodeField(text.substr(0, kTextBytesMax / 4)) + "...";
 }
 std::string ToField(bool value) { return value ? "yes" : ""; }
 std::string ToField(int number) { return absl::StrCat(number); }
@@ -38,7 +38,7 @@ std::string ToField(const std::optional<Value>& value) {
 
 // False if `text` is malformed.
 bool FromField(absl::string_view text, std::string& value) {
-  value = Unescape(text).value_or(std::string{text});
+  value = DecodeField(text);
   return true;
 }
 bool FromField(absl::string_view text, bool& value) {

@@ -1,5 +1,5 @@
-#ifndef IO_RECIPES_JOB_STATUS_H_
-#define IO_RECIPES_JOB_STATUS_H_
+#ifndef ENGINE_JOBS_JOB_STATUS_H_
+#define ENGINE_JOBS_JOB_STATUS_H_
 
 #include <cstdint>
 #include <optional>
@@ -83,4 +83,4 @@ class JobStore {
 
 }  // namespace cachalot
 
-#endif  // IO_RECIPES_JOB_STATUS_H_
+#endif  // ENGINE_JOBS_JOB_STATUS_H_

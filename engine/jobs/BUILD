@@ -1,0 +1,9 @@
+load("//tools/build:room.bzl", "room")
+
+room(
+    name = "jobs",
+    deps = [
+        "//engine/base",
+        "//engine/types",
+    ],
+)

@@ -1,0 +1,53 @@
+#ifndef ENGINE_JOBS_TICK_PLAN_H_
+#define ENGINE_JOBS_TICK_PLAN_H_
+
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/jobs/cron_schedule.h"
+
+namespace cachalot {
+
+// Which tick of a job is next, given its record: the value of the job's lock,
+// which names the last tick that has begun (README.md, J2).
+class TickPlan {
+ public:
+  // A record that is further ahead is taken for the work of a wrong clock.
+  // cron(8) has the same bound.
+  static constexpr absl::Duration kLeadMax = absl::Hours(3);
+
+  TickPlan(CronSchedule schedule, MissedTicks missed, absl::string_view record);
+
+  // The time from which ticks count, if the record is missing, too far ahead or
+  // of another schedule. It must be recorded before any tick.
+  std::optional<absl::Time> FindRestart(absl::Time now) const;
+  // The tick to record and run. Passes over those that MissedTicks drops.
+  // REQUIRES: no restart is due.
+  std::optional<absl::Time> FindDue(absl::Time now);
+  // Returns the new record.
+  const std::string& Record(absl::Time time);
+  // Passes over the ticks up to `time`, without a record.
+  void SkipTo(absl::Time time);
+
+  const std::string& record() const { return record_; }
+  absl::Time last() const { return last_; }
+  absl::Time next() const { return next_; }
+  bool is_of_other_schedule() const { return is_of_other_schedule_; }
+
+ private:
+  void MoveTo(absl::Time last);
+
+  CronSchedule schedule_;
+  MissedTicks missed_;
+  absl::Duration fingerprint_;
+  std::string record_;
+  bool is_of_other_schedule_ = false;
+  absl::Time last_ = absl::InfiniteFuture();
+  absl::Time next_ = absl::InfiniteFuture();
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_JOBS_TICK_PLAN_H_
