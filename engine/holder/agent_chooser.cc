@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/types/limits.h"
 
@@ -21,6 +22,7 @@ constexpr absl::Duration kDialPatience = absl::Milliseconds(1500);
 // After all agents have been tried. It doubles three times.
 constexpr absl::Duration kDialPause = absl::Milliseconds(50);
 constexpr absl::Duration kUnreadyInterval = absl::Milliseconds(100);
+constexpr char kLacksTheLock[] = "the agent does not have the lock";
 
 }  // namespace
 
@@ -105,6 +107,7 @@ void AgentChooser::NoteGrant(FastInstant now, absl::Duration ttl) {
 
 std::string AgentChooser::FindObjection(FastInstant now, const Link& link,
                                         const Needs& needs) const {
+  if (absl::c_linear_search(passed_, link.member())) return kLacksTheLock;
   if (needs.member != NodeId() && needs.member != link.member()) {
     return "the locks of this client cannot move until all voters are upgraded";
   }
@@ -201,6 +204,16 @@ void AgentChooser::Abandon() {
   active_ = LinkId();
   dial_at_ = FastInstant();
   next_deadline_ = FastInstant();
+}
+
+void AgentChooser::PassOver(FastInstant now, HolderOutput& out) {
+  if (active_ == LinkId()) return;
+  Link& link = links_.at(std::exchange(active_, LinkId()));
+  passed_.push_back(link.member());
+  link.must_stay_open = false;
+  failures_ = 0;
+  NoteFailure(now, link.agent, kLacksTheLock);
+  Dismiss(link.id, out);
 }
 
 absl::Duration AgentChooser::Patience(const Needs& needs) const {

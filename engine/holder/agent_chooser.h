@@ -90,6 +90,9 @@ class AgentChooser {
   FastInstant NextDeadline() const { return next_deadline_; }
   // Forgets all connections without closing them.
   void Abandon();
+  // See LeaseHolder.
+  void PassOver(FastInstant now, HolderOutput& out);
+  void ForgetPassed() { passed_.clear(); }
 
   // Null if there is none.
   const Link* active() const { return Find(active_); }
@@ -136,7 +139,8 @@ class AgentChooser {
   std::map<LinkId, Link> links_;
   LinkId last_link_;
   LinkId active_;
-  NodeId last_member_;  // of `active_`, also after its end
+  NodeId last_member_;          // of `active_`, also after its end
+  std::vector<NodeId> passed_;  // members that lack the lock that is sought
   ClusterPin pin_;
   // When the first leases end that were granted before the cluster was known.
   FastInstant unpinned_leases_end_;

@@ -14,6 +14,8 @@ bool HolderCall::is_withdrawable() const {
 }
 
 bool HolderCall::is_one_off() const {
+  if (const auto* const foreign = as<Foreign>())
+    return foreign->body->operation == LocalOperation::kSetValue;
   const auto* const other = as<Request>();
   if (other == nullptr) return as<Write>() != nullptr;
   return std::holds_alternative<RevokeRequest>(*other) ||

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/agent/protocol.h"
+#include "engine/base/boxed.h"
 #include "engine/types/instant.h"
 #include "engine/types/request.h"
 
@@ -32,9 +34,13 @@ struct HolderCall {
     SetValueRequest body;
     bool is_portable = false;
   };
+  // Names a lock that another process has acquired. It is sent as it is.
+  struct Foreign {
+    Boxed<LocalRequest> body;
+  };
   // Any other Request concerns no lock of the holder.
-  using What =
-      std::variant<Acquire, Cancel, Release, Write, RenewRequest, Request>;
+  using What = std::variant<Acquire, Cancel, Release, Write, RenewRequest,
+                            Foreign, Request>;
 
   What what;
   FastInstant wait_end;  // of an acquire or a watch

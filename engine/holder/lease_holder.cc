@@ -81,6 +81,19 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
   }
 }
 
+void LeaseHolder::SubmitForeign(FastInstant now, RequestId request,
+                                LocalRequest body) {
+  Call::Foreign foreign;
+  foreign.body.Make() = std::move(body);
+  SendCall(now, request, Begin(now, request, std::move(foreign)));
+}
+
+void LeaseHolder::PassOver(FastInstant now) {
+  const size_t closes = out_.closes.size();
+  chooser_.PassOver(now, out_);
+  FollowChooser(now, closes);
+}
+
 void LeaseHolder::Release(FastInstant now, RequestId number,
                           ReleaseRequest&& body, Lease& lease) {
   Call& call =
@@ -223,7 +236,7 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
   if (request.lock.wait > absl::ZeroDuration()) {
     request.lock.wait = std::max(call.wait_end - now, absl::Nanoseconds(1));
   }
-  Sign(*link, request);
+  if (call.as<Call::Foreign>() == nullptr) Sign(*link, request);
   Sent sent = {.number = number, .token = request.token, .at = now};
   call.was_sent = true;
   call.sent_as =
@@ -271,7 +284,8 @@ void LeaseHolder::OnCallDue(FastInstant now, RequestId number) {
 
 // The agent undoes the acquire of a script when its connection ends.
 bool LeaseHolder::IsDoubtful(const Call& call) const {
-  return call.has_effect() && options_.role != HolderRole::kScript;
+  return call.has_effect() && (options_.role != HolderRole::kScript ||
+                               call.as<Call::Acquire>() == nullptr);
 }
 
 bool LeaseHolder::Retry(FastInstant now, const Sent& sent, Call& call,
@@ -305,6 +319,9 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
                               AgentReply&& reply) {
   using enum LocalOperation;
   Answer& answer = reply.answer;
+  Call& call = calls_.at(sent.number);
+  if (call.as<Call::Foreign>() != nullptr)
+    return Finish(now, sent.number, std::move(answer));
   Lease* const lease = FindLease(sent.token);
   if (lease != nullptr && sent.operation == kRenew) {
     if (answer.outcome == Outcome::kOk) lease->ttl = sent.ttl;
@@ -313,7 +330,6 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
              answer.outcome == Outcome::kUnavailable) {
     OnNews(now, *lease, reply);
   }
-  Call& call = calls_.at(sent.number);
   if (Retry(now, sent, call, answer)) return;
   if (answer.outcome == Outcome::kLeaving)
     answer.outcome = Outcome::kUnavailable;

@@ -31,7 +31,7 @@ enum class HolderRole : uint8_t {
   // outage begins. The agent renews them too, for a job that outlives the
   // holder's process.
   kJob,
-  // Nobody does: the holder only acquires them, at one agent.
+  // Nobody does: the holder acquires them, or acts for a script that has.
   kScript,
 };
 
@@ -66,6 +66,12 @@ class LeaseHolder {
   // A ReleaseRequest says that the application has stopped using the lock.
   // REQUIRES: `request` is new, and below 2^63.
   void Submit(FastInstant now, RequestId request, Request&& body);
+  // A renewal, release or write for a lock that another process has acquired.
+  // No refusal is retried: see LockSearch.
+  void SubmitForeign(FastInstant now, RequestId request, LocalRequest body);
+  // Leaves the agent in use, and uses its member no more until ForgetPassed().
+  void PassOver(FastInstant now);
+  void ForgetPassed() { chooser_.ForgetPassed(); }
   void Withdraw(FastInstant now, RequestId request);
   // The application has stopped using all locks. Refuses what is open or comes
   // later.

@@ -15,8 +15,10 @@ uint64_t PendingRequests::Send(const AgentChooser::Link& link,
     sent.key = request.lock.key;
   ++counts_[static_cast<size_t>(sent.purpose)];
   sent_.TryEmplace(id, std::move(sent));
-  const bool is_batched = request.operation == LocalOperation::kRenew ||
-                          request.operation == LocalOperation::kCheck;
+  // The renewal of another process's lock does not bind it.
+  const bool is_batched = request.release_on_disconnect &&
+                          (request.operation == LocalOperation::kRenew ||
+                           request.operation == LocalOperation::kCheck);
   if (!is_batched) {
     request.id = id;
     out.sends.push_back({link.id, std::move(request)});

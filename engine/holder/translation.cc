@@ -102,6 +102,7 @@ LocalRequest ToLocalRequest(const HolderCall& call) {
                 .is_portable = true,
                 .idempotency_key = cancel.acquire.idempotency_key};
           },
+          [](const HolderCall::Foreign& foreign) { return *foreign.body; },
           [](const auto& of_lease) {
             LocalRequest out = ToLocalRequest(of_lease.body);
             out.is_portable = of_lease.is_portable;

@@ -828,6 +828,7 @@ mutants(
                 "unused_agent_chooses_the_cluster",
             ],
             "//engine/holder:lease_holder.cc": ["release_given_up_with_its_answer"],
+            "//engine/holder:lock_search.cc": ["search_ends_at_the_first_agent"],
             "//engine/holder:lease_holder_leases.cc": [
                 "job_renews_rarely",
                 "thin_belief_from_the_reply",

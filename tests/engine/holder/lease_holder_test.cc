@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "engine/holder/lock_search.h"
 #include "engine/legacy/old_agent_adapter.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -754,6 +755,71 @@ TEST_F(LeaseHolderTest, AScriptLeavesItsLockToTheAgent) {
   EXPECT_TRUE(!sent.is_portable && sent.idempotency_key.empty());
   EXPECT_EQ(sent_.size(), 1);
   EXPECT_TRUE(holder_.is_idle());
+}
+
+class LockSearchTest : public LeaseHolderTest {
+ protected:
+  // Each agent answers with its outcome; without one, it does not answer.
+  Outcome Search(LocalRequest request, std::map<size_t, Outcome> outcomes) {
+    holder_ = LeaseHolder({.agents = 2, .role = HolderRole::kScript});
+    Turn();
+    LockSearch search(now_, std::move(request), absl::Seconds(5), holder_);
+    for (int turn = 0; turn < 1000; ++turn) {
+      Turn();
+      for (; answered_ < sent_.size(); ++answered_) {
+        const Seen seen = sent_[answered_];
+        const auto outcome = outcomes.find(agents_.at(seen.link));
+        if (outcome != outcomes.end())
+          Answer(seen, {.answer = {.outcome = outcome->second}});
+      }
+      for (auto& [number, answer] : std::exchange(answers_, {}))
+        search.OnAnswer(std::move(answer));
+      if (const auto result = search.Advance(now_, holder_))
+        return result->outcome;
+      now_ = now_ + absl::Milliseconds(10);
+    }
+    ADD_FAILURE() << "the search does not end";
+    return Outcome::kUnknown;
+  }
+
+  size_t answered_ = 0;
+};
+
+TEST_F(LockSearchTest, ASearchPassesOverAgentsThatLackTheLock) {
+  EXPECT_EQ(Search({.operation = kRenew, .token = token_},
+                   {{0, Outcome::kNotHeld}, {1, Outcome::kOk}}),
+            Outcome::kOk);
+  EXPECT_FALSE(Last(kRenew).request.release_on_disconnect);
+}
+
+TEST_F(LockSearchTest, EachAgentIsAskedOnce) {
+  const FastInstant began = now_;
+  EXPECT_EQ(Search({.operation = kRelease, .token = token_},
+                   {{0, Outcome::kNotHeld}, {1, Outcome::kUnavailable}}),
+            Outcome::kNotHeld);
+  EXPECT_EQ(Count(kRelease), 2U);
+  EXPECT_LT(now_ - began, absl::Seconds(1));
+}
+
+TEST_F(LockSearchTest, AnOwnerIsSoughtAtOneAgent) {
+  EXPECT_EQ(Search({.operation = kRelease},
+                   {{0, Outcome::kNotHeld}, {1, Outcome::kOk}}),
+            Outcome::kNotHeld);
+}
+
+TEST_F(LockSearchTest, TheWriteOfAJobFollowsItsLockUntilTheTimeout) {
+  EXPECT_EQ(
+      Search({.operation = kSetValue, .token = token_, .is_portable = true},
+             {{0, Outcome::kUnavailable}, {1, Outcome::kUnavailable}}),
+      Outcome::kUnavailable);
+  EXPECT_GT(Count(kSetValue), 10U);
+}
+
+TEST_F(LockSearchTest, AWriteWithoutAnAnswerIsUnknownAndNotRepeated) {
+  EXPECT_EQ(
+      Search({.operation = kSetValue, .token = token_}, {{1, Outcome::kOk}}),
+      Outcome::kUnknown);
+  EXPECT_EQ(Count(kSetValue), 1U);
 }
 
 }  // namespace
