@@ -13,6 +13,8 @@ namespace {
 
 // Keeps the status within the limit of a value, even if every byte is escaped.
 constexpr size_t kTextBytesMax = 512;
+// The history leaves room for the texts that another runner may write.
+constexpr size_t kBytesWithHistoryMax = 3072;
 
 // The text of a field. Empty: the field is left out.
 std::string ToField(const std::string& text) {
@@ -78,6 +80,8 @@ void VisitStatusFields(auto& status, const auto& visit) {
   visit("failures", status.failures);
   visit("triggered", status.triggered_at);
   visit("retired", status.retired_at);
+  visit("resumed", status.resumed_at);
+  visit("alert-after", status.alert_after);
 }
 
 void VisitRunFields(const std::string& which, auto& run, const auto& visit) {
@@ -90,6 +94,63 @@ void VisitRunFields(const std::string& which, auto& run, const auto& visit) {
   visit(which + "-duration", run.duration);
 }
 
+std::string NameOfPastRun(size_t place) { return absl::StrCat("run-", place); }
+
+// "START TICK DURATION EXIT-CODE ATTEMPT TRIGGERED HOST", in milliseconds.
+std::string ToLine(const JobRun& run) {
+  return absl::StrCat(
+      absl::ToUnixMillis(run.start), " ", absl::ToUnixMillis(run.tick), " ",
+      run.duration.has_value() ? absl::ToInt64Milliseconds(*run.duration) : -1,
+      " ", run.exit_code, " ", run.attempt, run.is_triggered ? " 1 " : " 0 ",
+      ToField(run.host));
+}
+
+std::optional<JobRun> ParsePastRun(absl::string_view line) {
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(line, absl::MaxSplits(' ', 6));
+  JobRun run;
+  int64_t start = 0;
+  int64_t tick = 0;
+  int64_t duration = 0;
+  if (words.size() != 7 || !absl::SimpleAtoi(words[0], &start) ||
+      !absl::SimpleAtoi(words[1], &tick) ||
+      !absl::SimpleAtoi(words[2], &duration) ||
+      !absl::SimpleAtoi(words[3], &run.exit_code) ||
+      !absl::SimpleAtoi(words[4], &run.attempt) ||
+      !absl::SimpleAtob(words[5], &run.is_triggered)) {
+    return std::nullopt;
+  }
+  run.start = absl::FromUnixMillis(start);
+  run.tick = absl::FromUnixMillis(tick);
+  if (duration >= 0) run.duration = absl::Milliseconds(duration);
+  run.host = DecodeField(words[6]);
+  return run;
+}
+
+// "START DUE RECORD". It counts only while the run of START is the last one.
+std::optional<JobRetry> ParseRetry(absl::string_view line, const JobRun& last) {
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(line, absl::MaxSplits(' ', 2));
+  int64_t due = 0;
+  if (words.size() != 3 || !absl::SimpleAtoi(words[1], &due) ||
+      words[0] != absl::StrCat(absl::ToUnixMillis(last.start))) {
+    return std::nullopt;
+  }
+  return JobRetry{absl::FromUnixMillis(due), DecodeField(words[2])};
+}
+
+// A runner of 0.10.0 replaces the last run, and leaves the history as it is.
+void AddLastRun(JobRun last, std::vector<JobRun>& history) {
+  if (!history.empty() &&
+      absl::ToUnixMillis(history[0].start) == absl::ToUnixMillis(last.start)) {
+    last.attempt = history[0].attempt;
+    history[0] = std::move(last);
+    return;
+  }
+  history.insert(history.begin(), std::move(last));
+  if (history.size() > JobStatus::kHistoryMax) history.pop_back();
+}
+
 }  // namespace
 
 JobStatus JobStatus::Parse(absl::string_view text) {
@@ -99,18 +160,35 @@ JobStatus JobStatus::Parse(absl::string_view text) {
        absl::StrSplit(text, '\n', absl::SkipEmpty())) {
     fields.insert(Field(absl::StrSplit(line, absl::MaxSplits(": ", 1))));
   }
-  const auto take = [&fields](absl::string_view name, auto& value) {
+  const auto take_text = [&fields](absl::string_view name) {
     const auto field = fields.extract(name);
+    return field.empty() ? absl::string_view() : field.mapped();
+  };
+  const auto take = [&take_text](absl::string_view name, auto& value) {
+    const absl::string_view field = take_text(name);
     auto parsed = value;
-    if (!field.empty() && FromField(field.mapped(), parsed)) value = parsed;
+    if (!field.empty() && FromField(field, parsed)) value = parsed;
   };
   JobStatus status;
   VisitStatusFields(status, take);
-  if (fields.contains("current-start")) {
-    VisitRunFields("current", status.current.emplace(), take);
+  for (size_t i = 0; i < kHistoryMax; ++i) {
+    if (std::optional<JobRun> run = ParsePastRun(take_text(NameOfPastRun(i))))
+      status.history.push_back(*std::move(run));
   }
   if (fields.contains("last-start")) {
-    VisitRunFields("last", status.last.emplace(), take);
+    JobRun last;
+    VisitRunFields("last", last, take);
+    AddLastRun(std::move(last), status.history);
+  }
+  const JobRun* const last = status.last();
+  const absl::string_view retry = take_text("retry");
+  if (fields.contains("current-start")) {
+    JobRun& current = status.current.emplace();
+    VisitRunFields("current", current, take);
+    if (last != nullptr && last->tick == current.tick)
+      current.attempt = last->attempt + 1;
+  } else if (last != nullptr) {
+    status.retry = ParseRetry(retry, *last);
   }
   for (const auto& [name, value] : fields) {
     absl::StrAppend(&status.unknown_lines, name, ": ", value, "\n");
@@ -126,20 +204,44 @@ std::string JobStatus::ToString() const {
   };
   VisitStatusFields(*this, add);
   if (current.has_value()) VisitRunFields("current", *current, add);
-  if (last.has_value()) VisitRunFields("last", *last, add);
-  return text + unknown_lines;
+  if (last() != nullptr) VisitRunFields("last", *last(), add);
+  if (last() != nullptr && retry.has_value()) {
+    add("retry",
+        absl::StrCat(absl::ToUnixMillis(last()->start), " ",
+                     absl::ToUnixMillis(retry->due), " ", retry->record));
+  }
+  text += unknown_lines;
+  for (size_t i = 0; i < history.size(); ++i) {
+    const std::string line =
+        absl::StrCat(NameOfPastRun(i), ": ", ToLine(history[i]), "\n");
+    // The first line has the attempt of the last run, which bounds the retries.
+    if (i > 0 && text.size() + line.size() > kBytesWithHistoryMax) break;
+    text += line;
+  }
+  return text;
 }
 
 void JobStatus::EndRun(int exit_code, std::optional<absl::Duration> duration) {
-  last = std::exchange(current, std::nullopt);
-  last->exit_code = exit_code;
-  last->duration = duration;
+  JobRun& run = *history.insert(history.begin(), *std::move(current));
+  current.reset();
+  run.exit_code = exit_code;
+  run.duration = duration;
   ++runs;
   if (exit_code == 0) {
-    last_success = last->start;
+    last_success = run.start;
   } else {
     ++failures;
   }
+  if (history.size() > kHistoryMax) history.pop_back();
+}
+
+void JobStatus::Retire(absl::Time now) {
+  retired_at = retired_at.value_or(now);
+  triggered_at.reset();
+}
+
+void JobStatus::Resume(absl::Time now) {
+  if (std::exchange(retired_at, std::nullopt).has_value()) resumed_at = now;
 }
 
 }  // namespace cachalot

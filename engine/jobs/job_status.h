@@ -1,9 +1,11 @@
 #ifndef ENGINE_JOBS_JOB_STATUS_H_
 #define ENGINE_JOBS_JOB_STATUS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -23,11 +25,13 @@ inline constexpr absl::Duration kJobStatusTtl = absl::Seconds(10);
 struct JobRun {
   // The exit code of a run whose runner has ended or lost the lock before it.
   static constexpr int kInterrupted = -1;
+  static constexpr int kTimedOut = 124;  // as that of timeout(1)
 
   absl::Time tick;
   absl::Time start;
   std::string host;
   bool is_triggered = false;
+  uint32_t attempt = 1;  // higher for a retry
   // Of a run that has ended. The duration of an interrupted one is unknown.
   int exit_code = 0;
   std::optional<absl::Duration> duration;
@@ -35,26 +39,45 @@ struct JobRun {
   friend bool operator==(const JobRun&, const JobRun&) = default;
 };
 
-// What operators see of a scheduled job, and what they have ordered. No
-// guarantee depends on it: ticks are recorded in the job's own lock.
+// The plan to repeat the last run.
+struct JobRetry {
+  absl::Time due;
+  // The job's record at that run. A later tick or a restore changes the record,
+  // which cancels the retry.
+  std::string record;
+
+  friend bool operator==(const JobRetry&, const JobRetry&) = default;
+};
+
+// What operators see of a scheduled job, and what they have ordered. Ticks do
+// not depend on it: they are recorded in the job's own lock.
 //
-// It is stored as lines of "name: value". Lines that this release does not know
-// are kept.
+// It is stored as lines of "name: value". Every release keeps the lines that it
+// does not know (README.md, J7).
 struct JobStatus {
+  static constexpr size_t kHistoryMax = 10;
+
   static JobStatus Parse(absl::string_view text);
   std::string ToString() const;
 
-  // Makes the current run the last one. REQUIRES: there is one.
+  // Moves the current run into the history. REQUIRES: there is one.
   void EndRun(int exit_code, std::optional<absl::Duration> duration);
+  // Null before the first run has ended.
+  const JobRun* last() const { return history.empty() ? nullptr : &history[0]; }
+
+  void Retire(absl::Time now);
+  void Resume(absl::Time now);
 
   // Written by the runner.
   FencingToken token;  // of the runner's lock
   std::string host;
   std::string schedule;
   std::string zone;
+  std::optional<absl::Duration> alert_after;
   std::optional<absl::Time> next_tick;
   std::optional<JobRun> current;
-  std::optional<JobRun> last;
+  std::vector<JobRun> history;  // the latest first
+  std::optional<JobRetry> retry;
   std::optional<absl::Time> last_success;  // when that run started
   uint64_t runs = 0;
   uint64_t failures = 0;
@@ -62,6 +85,7 @@ struct JobStatus {
   // Written by operators. The runner clears the trigger when a run starts.
   std::optional<absl::Time> triggered_at;
   std::optional<absl::Time> retired_at;
+  std::optional<absl::Time> resumed_at;
 
   std::string unknown_lines;
 

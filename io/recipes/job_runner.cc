@@ -168,7 +168,10 @@ JobStatus JobReporter::Merge(JobStatus stored) const {
   JobStatus merged = own_;
   merged.runs += inherited_->runs;
   merged.failures += inherited_->failures;
-  if (!merged.last.has_value()) merged.last = inherited_->last;
+  for (const JobRun& run : inherited_->history) {
+    if (merged.history.size() < JobStatus::kHistoryMax)
+      merged.history.push_back(run);
+  }
   if (!merged.last_success.has_value()) {
     merged.last_success = inherited_->last_success;
   }

@@ -22,12 +22,13 @@ class JobMetrics {
     text_.Begin("cachalot_cron_info", "A scheduled job, in labels.", "gauge");
     for (const JobView* job : jobs_) {
       const JobStatus& status = job->status;
-      text_.Add({{"cron_job", job->name},
-                 {"schedule", status.schedule},
-                 {"time_zone", status.zone},
-                 {"runner_host", status.host},
-                 {"last_host", status.last.value_or(JobRun()).host}},
-                1);
+      text_.Add(
+          {{"cron_job", job->name},
+           {"schedule", status.schedule},
+           {"time_zone", status.zone},
+           {"runner_host", status.host},
+           {"last_host", status.last() == nullptr ? "" : status.last()->host}},
+          1);
     }
   }
 
@@ -45,8 +46,8 @@ class JobMetrics {
   void AddOfLastRun(absl::string_view name, absl::string_view help,
                     auto JobRun::*field) {
     Add(name, help, [field](const JobView& job) {
-      const std::optional<JobRun>& last = job.status.last;
-      return last.has_value() ? std::optional((*last).*field) : std::nullopt;
+      const JobRun* const last = job.status.last();
+      return last != nullptr ? std::optional((*last).*field) : std::nullopt;
     });
   }
 

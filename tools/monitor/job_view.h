@@ -29,7 +29,7 @@ struct JobView {
 
   const char* StateName() const;
   bool has_failed() const {
-    return status.last.has_value() && status.last->exit_code != 0;
+    return status.last() != nullptr && status.last()->exit_code != 0;
   }
 
   std::string name;

@@ -88,7 +88,7 @@ TEST_F(JobRunnerTest, AJobThatHasNeverRunHasNoLastRunAndIsWrittenOnce) {
   RunUntil(50);
   EXPECT_EQ(status().schedule, "@every 1m");
   EXPECT_EQ(status().next_tick, AtSecond(60));
-  EXPECT_FALSE(status().last.has_value());
+  EXPECT_TRUE(status().history.empty());
   EXPECT_EQ(writes_, 1);
 }
 
@@ -97,14 +97,14 @@ TEST_F(JobRunnerTest, ASuccessorGoesOnCountingAndKeepsTheLastRunWhileItRuns) {
   exit_code_ = 3;
   during_run_ = [&] {
     EXPECT_EQ(status().current.value().tick, AtSecond(120));
-    EXPECT_EQ(status().last.value().tick, AtSecond(60));
+    EXPECT_EQ(status().history.at(0).tick, AtSecond(60));
   };
   RunUntil(130);
-  EXPECT_EQ(status().last, (JobRun{.tick = AtSecond(120),
-                                   .start = AtSecond(120),
-                                   .host = "host",
-                                   .exit_code = 3,
-                                   .duration = absl::Seconds(2)}));
+  EXPECT_EQ(status().history.at(0), (JobRun{.tick = AtSecond(120),
+                                            .start = AtSecond(120),
+                                            .host = "host",
+                                            .exit_code = 3,
+                                            .duration = absl::Seconds(2)}));
   EXPECT_EQ(status().last_success, AtSecond(60));
   EXPECT_EQ(status().runs, 2);
   EXPECT_EQ(status().failures, 1);
@@ -115,7 +115,7 @@ TEST_F(JobRunnerTest, ARunThatItsRunnerDidNotSeeEndIsAFailure) {
   RunUntil(70);
   write_error_ = absl::OkStatus();
   RunUntil(80);
-  EXPECT_EQ(status().last.value().exit_code, JobRun::kInterrupted);
+  EXPECT_EQ(status().history.at(0).exit_code, JobRun::kInterrupted);
   EXPECT_EQ(status().failures, 1);
 }
 
@@ -157,7 +157,7 @@ TEST_F(JobRunnerTest, ADeniedStatusIsReportedOnceAndStopsNoTick) {
 TEST_F(JobRunnerTest, ATriggerRunsOnceAndMovesNoTick) {
   stored_ = JobStatus{.triggered_at = now_}.ToString();
   RunUntil(30);
-  EXPECT_TRUE(status().last.value().is_triggered);
+  EXPECT_TRUE(status().history.at(0).is_triggered);
   RunUntil(70);
   EXPECT_THAT(ticks_, ElementsAre(1, 60));
 }
@@ -225,7 +225,7 @@ TEST(JobStatusTest, FitsAValueWhateverItsTexts) {
                             .schedule = text,
                             .zone = text,
                             .current = JobRun{.host = text},
-                            .last = JobRun{.host = text}};
+                            .history = {{.host = text}}};
   EXPECT_LT(status.ToString().size(), limits::kValueBytesMax - 512);
 }
 

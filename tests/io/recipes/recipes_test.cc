@@ -106,8 +106,10 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
         [&] { return runner == bob_.get() && ticks.all().size() > 20; }));
     // Ann may have been cut off while holding the lock of the status.
     const absl::Time latest = ticks.all().back();
-    ASSERT_TRUE(Eventually(
-        [&] { return read_status().last.value_or(JobRun()).tick >= latest; }));
+    ASSERT_TRUE(Eventually([&] {
+      const JobStatus now = read_status();
+      return now.last() != nullptr && now.last()->tick >= latest;
+    }));
   }
   const std::vector<absl::Time> all = ticks.all();
   for (size_t i = 1; i < all.size(); ++i) EXPECT_LT(all[i - 1], all[i]);
@@ -115,7 +117,7 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
   EXPECT_LE(all.back() - all.front(), all.size() * absl::Milliseconds(100));
   const JobStatus status = read_status();
   EXPECT_EQ(status.schedule, "@every 100ms");
-  EXPECT_EQ(status.last.value_or(JobRun()).tick, all.back());
+  EXPECT_EQ(status.history.at(0).tick, all.back());
 }
 
 TEST_F(RecipesTest, ABarrierStaysClosedForWhoReachesNobody) {

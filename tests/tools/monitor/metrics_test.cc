@@ -124,7 +124,7 @@ TEST(MetricsTest, ThePageHasEachOfThem) {
   std::stringstream page;
   page << file.rdbuf();
   const JobView job = {.status = {.next_tick = absl::UnixEpoch(),
-                                  .last = JobRun{.duration = absl::Seconds(1)},
+                                  .history = {{.duration = absl::Seconds(1)}},
                                   .last_success = absl::UnixEpoch()}};
   const std::vector<JobView> jobs = {job};
   std::set<std::string> names = {"cachalot_up"};

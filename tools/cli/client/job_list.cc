@@ -152,7 +152,9 @@ Json JobToJson(const JobView& job) {
   body["next_tick"] = TimeToJson(status.next_tick);
   body["overdue_ms"] = absl::ToInt64Milliseconds(job.overdue);
   body["current_run"] = RunToJson(status.current, /*has_ended=*/false);
-  body["last_run"] = RunToJson(status.last, /*has_ended=*/true);
+  body["last_run"] = RunToJson(
+      status.last() == nullptr ? std::nullopt : std::optional(*status.last()),
+      /*has_ended=*/true);
   body["last_success"] = TimeToJson(status.last_success);
   body["runs"] = status.runs;
   body["failures"] = status.failures;

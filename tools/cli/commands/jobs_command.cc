@@ -36,8 +36,8 @@ std::vector<std::string> RowOf(const JobView& job) {
   if (job.overdue >= absl::Seconds(1)) {
     absl::StrAppend(&row.back(), " (", Words(job.overdue), " ago)");
   }
-  const std::optional<JobRun>& last = status.last;
-  if (!last.has_value()) {
+  const JobRun* const last = status.last();
+  if (last == nullptr) {
     const bool is_known =
         !status.token.IsNone() && job.state != JobView::State::kUnreported;
     row.insert(row.end(), {is_known ? "never" : "-", "-", "-", "-"});
