@@ -165,7 +165,14 @@ uint64_t CronSchedule::Fingerprint() const {
   return Checksum(absl::StrCat(minutes_.to_string(), hours_.to_string(),
                                days_.to_string(), months_.to_string(),
                                weekdays_.to_string(), is_either_day_ ? 1 : 0,
-                               zone_.name()));
+                               zone_name()));
+}
+
+std::string CronSchedule::zone_name() const {
+  std::string name = zone_.name();
+  while (absl::StartsWith(name, "./") || absl::StartsWith(name, "/./"))
+    name.erase(0, 2);
+  return name;
 }
 
 std::vector<absl::Time> CronSchedule::TicksOf(absl::CivilDay day) const {

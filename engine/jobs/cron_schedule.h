@@ -36,6 +36,9 @@ class CronSchedule {
 
   const std::string& text() const { return text_; }
   const absl::TimeZone& zone() const { return zone_; }
+  // Abseil loads the rules of a name once, so new rules are loaded as "./NAME"
+  // or "/./PATH". This is the name without that prefix.
+  std::string zone_name() const;
 
  private:
   using Field = std::bitset<60>;

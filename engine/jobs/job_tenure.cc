@@ -1,0 +1,420 @@
+#include "engine/jobs/job_tenure.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/jobs/host_choice.h"
+#include "engine/types/backup.h"
+
+namespace cachalot {
+namespace {
+
+constexpr absl::Duration kRecordFailurePause = absl::Milliseconds(100);
+constexpr absl::Duration kPauseAfterLoss = absl::Seconds(1);
+// How long the status may delay a tick: once, and again within kLateMemory.
+constexpr absl::Duration kFirstDelayMax = absl::Seconds(1);
+constexpr absl::Duration kFurtherDelayMax = absl::Milliseconds(50);
+constexpr absl::Duration kLateMemory = absl::Seconds(10);
+// How long it may delay the release of the lock.
+constexpr absl::Duration kLastWriteMax = absl::Seconds(1);
+
+bool IsTick(const JobRun& run) { return !run.is_triggered && run.attempt == 1; }
+
+// A later tick replaces a retry, unless each tick matters.
+bool HoldsBackTicks(const JobOptions& job,
+                    const std::optional<absl::Time>& retry_at) {
+  return retry_at.has_value() && job.policy.missed == MissedTicks::kRunAll;
+}
+
+std::string InWords(absl::Time time) {
+  return absl::FormatTime(time, absl::UTCTimeZone());
+}
+
+void Say(const JobTenure::Context& context, const auto&... words) {
+  context.port.out().messages.push_back(
+      {context.job.name, absl::StrCat(words...)});
+}
+
+}  // namespace
+
+JobTenure::JobTenure(const Context& context, const std::string& host,
+                     const Answer& grant)
+    : key_(kCronPrefix + context.job.name),
+      lease_(context.now, key_, grant),
+      plan_(context.job.schedule, context.job.policy.missed,
+            grant.values.empty() ? "" : grant.values.front()),
+      status_(context.job.name, grant.token, host),
+      began_(context.now.fast),
+      claim_late_at_(began_ - kLateMemory),
+      has_changed_schedule_(plan_.is_of_other_schedule()) {
+  Describe(context);
+}
+
+// A record that is being written counts, and so does the run that follows it.
+void JobTenure::Reconfigure(const JobOptions& job) {
+  plan_ = TickPlan(job.schedule, job.policy.missed, plan_.record());
+  if (state_ == State::kConfirming) Enter(State::kIdle);
+}
+
+void JobTenure::Enter(State state, FastInstant due) {
+  state_ = state;
+  due_ = due;
+  request_ = RequestId();
+}
+
+void JobTenure::Advance(const Context& context) {
+  while (Step(context)) {
+  }
+  if (state_ == State::kOver) return;
+  lease_.Advance(context.now, context.job,
+                 is_lock_in_use_ || state_ != State::kIdle, context.port);
+  status_.Advance(context.now.fast, context.port);
+}
+
+FastInstant JobTenure::NextDeadline() const {
+  const bool may_be_cut_off =
+      state_ == State::kRecording || state_ == State::kClaiming;
+  return std::min({due_, stuck_at_, lease_.NextDeadline(),
+                   status_.NextDeadline(),
+                   may_be_cut_off ? stop_by_.value_or(FastInstant::Never())
+                                  : FastInstant::Never()});
+}
+
+bool JobTenure::Step(const Context& context) {
+  const FastInstant now = context.now.fast;
+  if (state_ == State::kOver) return false;
+  if (state_ == State::kEnding) return StepEnding(context);
+  if (lease_.must_end()) {
+    // The driver reports the loss of a lock that is in use.
+    if (!is_lock_in_use_ && !is_running_)
+      Say(context, "lost ", key_, ": ", lease_.DescribeEnd());
+    End(context, {.pause = kPauseAfterLoss});
+    return true;
+  }
+  if (state_ == State::kRunning) {
+    GuardRun(context);
+    return false;
+  }
+  // A tick that is being recorded would be lost, so it counts as running.
+  if (stop_by_.has_value() &&
+      (state_ < State::kRecording || *stop_by_ <= now)) {
+    End(context, {});
+    return true;
+  }
+  if (stuck_at_ <= now) {
+    Resign(context, absl::StrCat("no tick can be recorded",
+                                 obstacle_.empty() ? "" : ": ", obstacle_));
+    return true;
+  }
+  if (state_ == State::kIdle) return StepIdle(context);
+  if (state_ == State::kClaiming) return StepClaiming(context);
+  if (state_ == State::kRecording && due_ <= now) WriteRecord(context);
+  return false;
+}
+
+// --- Choosing a run ----------------------------------------------------------
+
+bool JobTenure::StepIdle(const Context& context) {
+  const auto& [now, job, port] = context;
+  if (has_clock_stepped_) {
+    Resign(context, "the clock of this host was set");
+    return true;
+  }
+  // The status may have a retry.
+  const bool awaits_status = job.policy.retries > 0 && !status_.has_inherited();
+  due_ =
+      std::max(not_before_, awaits_status ? began_ + kFirstDelayMax : began_);
+  if (due_ > now.fast) return false;
+  const std::optional<absl::Time> restart = plan_.FindRestart(now.wall);
+  run_ = restart.has_value() ? std::nullopt : FindDueRun(context);
+  if (restart.has_value() || run_.has_value()) {
+    restart_ = restart.value_or(now.wall);
+    stuck_at_ = std::min(stuck_at_, now.fast + job.policy.ttl);
+    Enter(State::kConfirming);
+    request_ = port.Submit(job.name, GetRequest{.key = key_});
+    return true;
+  }
+  stuck_at_ = FastInstant::Never();
+  Describe(context);
+  may_hand_over_ |= status_.has_inherited() && !has_changed_schedule_;
+  const std::optional<absl::Time> retry_at = FindRetryTime(context);
+  absl::Time next = retry_at.value_or(absl::InfiniteFuture());
+  if (!HoldsBackTicks(job, retry_at))
+    next = std::min(next, plan_.next() + job.delay());
+  due_ = now.fast + (next - now.wall);
+  if (plan_.last() <= now.wall + kClockErrorMax) return false;
+  // This clock may be the wrong one, so a standby gets its turn.
+  due_ = std::min(due_, began_ + job.policy.ttl);
+  if (due_ > now.fast) return false;
+  const absl::Time last =
+      absl::FromUnixSeconds(absl::ToUnixSeconds(plan_.last()));
+  End(context, {.warning = absl::StrCat(
+                    "warning: the last tick of ", key_, " is ", InWords(last),
+                    ", which is ahead of this host's clock; no earlier tick "
+                    "runs, so check the clocks")});
+  return true;
+}
+
+std::optional<JobRun> JobTenure::FindDueRun(const Context& context) {
+  const auto& [now, job, port] = context;
+  const JobStatus& status = status_.status();
+  const std::optional<absl::Time> retry_at = FindRetryTime(context);
+  if (!HoldsBackTicks(job, retry_at)) {
+    if (const auto tick = plan_.FindDue(now.wall - job.delay()))
+      return JobRun{.tick = *tick};
+  }
+  if (retry_at.has_value() && *retry_at <= now.wall) {
+    const JobRun& failed = *status.last();
+    return JobRun{.tick = failed.tick,
+                  .is_triggered = failed.is_triggered,
+                  .attempt = failed.attempt + 1};
+  }
+  if (!status.triggered_at.has_value() || status.retired_at.has_value() ||
+      status_.is_denied()) {
+    return std::nullopt;
+  }
+  return JobRun{.tick = absl::FromUnixMillis(absl::ToUnixMillis(now.wall)),
+                .is_triggered = true};
+}
+
+std::optional<absl::Time> JobTenure::FindRetryTime(const Context& context) {
+  const JobStatus& status = status_.status();
+  if (!status.retry.has_value()) return std::nullopt;
+  const JobPolicy& policy = context.job.policy;
+  if (status.retry->record != plan_.record() ||
+      status.last()->attempt > policy.retries ||
+      status.retired_at.has_value() || status_.is_denied()) {
+    status_.DropRetry();
+    return std::nullopt;
+  }
+  // The clock that has planned it may have been far ahead.
+  const absl::Time now = context.now.wall;
+  const absl::Time due = status.retry->due;
+  return due > now + policy.retry_delay + kClockErrorMax ? now : due;
+}
+
+void JobTenure::Describe(const Context& context) {
+  const JobOptions& job = context.job;
+  const std::optional<absl::Time> restart = plan_.FindRestart(context.now.wall);
+  status_.Describe(
+      job, (restart.has_value() ? job.schedule.After(*restart) : plan_.next()) +
+               job.delay());
+}
+
+// --- Recording and claiming it -----------------------------------------------
+
+bool JobTenure::OnAnswer(const Context& context, RequestId request,
+                         const Answer& answer) {
+  if (request != request_) {
+    return lease_.OnAnswer(request, answer) ||
+           status_.OnAnswer(context.now, request, answer,
+                            lease_.AllowsStart(context.now.fast), context.port);
+  }
+  request_ = RequestId();
+  if (answer.outcome != Outcome::kOk) obstacle_ = answer.text;
+  if (state_ == State::kConfirming) {
+    OnConfirmed(context, answer);
+  } else {
+    OnRecorded(context, answer);
+  }
+  return true;
+}
+
+// A record that is sent without a quorum may commit after the lock is lost, and
+// then its tick never runs. So a read comes first.
+void JobTenure::OnConfirmed(const Context& context, const Answer& lock) {
+  if (lock.outcome != Outcome::kOk) {
+    not_before_ = context.now.fast + kRecordFailurePause;
+    return Enter(State::kIdle);
+  }
+  if (lock.locks.empty() || lock.locks.front().token != lease_.token())
+    return lease_.NoteLost();
+  if (run_.has_value() && may_hand_over_ && status_.has_inherited()) {
+    const JobStatus& status = status_.status();
+    const JobRun* const last = status.last();
+    const bool has_failed_here =
+        last != nullptr && last->exit_code != 0 && last->host == status.host;
+    std::string successor =
+        ChooseSuccessor(context.job, *run_, has_failed_here, lock);
+    if (!successor.empty()) return End(context, {std::move(successor)});
+  }
+  if (run_.has_value() && !IsTick(*run_)) return Claim(context);
+  plan_.Record(run_.has_value() ? run_->tick : restart_);
+  WriteRecord(context);
+}
+
+void JobTenure::WriteRecord(const Context& context) {
+  Enter(State::kRecording);
+  request_ = context.port.Submit(
+      context.job.name,
+      SetValueRequest{key_, lease_.token(), plan_.record(), /*stays=*/true});
+}
+
+void JobTenure::OnRecorded(const Context& context, const Answer& answer) {
+  if (answer.outcome == Outcome::kNotHeld) return lease_.NoteLost();
+  if (answer.outcome == Outcome::kOk) {
+    stuck_at_ = FastInstant::Never();
+    return run_.has_value() ? Claim(context) : Enter(State::kIdle);
+  }
+  due_ = context.now.fast + kRecordFailurePause;
+  if (answer.outcome != Outcome::kBusy) return;
+  due_ = context.now.fast + context.job.policy.ttl / 3;
+  context.port.out().messages.push_back(
+      {context.job.name,
+       absl::StrCat("cannot record a tick in ", key_, ": ", answer.text),
+       answer});
+}
+
+void JobTenure::Claim(const Context& context) {
+  const auto& [now, job, port] = context;
+  stuck_at_ = FastInstant::Never();
+  run_->start = now.wall;
+  run_->host = status_.status().host;
+  Describe(context);
+  status_.BeginClaim(*run_, run_->tick + job.delay());
+  absl::Duration patience = job.policy.ttl;
+  if (IsTick(*run_)) {
+    patience = status_.is_denied()                       ? absl::ZeroDuration()
+               : now.fast - claim_late_at_ < kLateMemory ? kFurtherDelayMax
+                                                         : kFirstDelayMax;
+  } else if (job.policy.missed != MissedTicks::kRunAll) {
+    // It must not hold up a tick.
+    patience = std::min(
+        patience,
+        std::max(plan_.next() + job.delay() - now.wall, kFirstDelayMax));
+  }
+  claim_ends_at_ = now.fast + patience;
+  Enter(State::kClaiming, claim_ends_at_);
+}
+
+// The record keeps a tick from starting twice. For a trigger or a retry only
+// the claim does (README.md, J3).
+bool JobTenure::StepClaiming(const Context& context) {
+  using enum StatusKeeper::Claim;
+  const auto& [now, job, port] = context;
+  const StatusKeeper::Claim claim = status_.claim();
+  const bool is_late = claim == kPending || claim == kWriting;
+  if (is_late && claim_ends_at_ > now.fast) return false;
+  if (claim == kForbidden ||
+      (is_late && (!IsTick(*run_) || status_.Forbids(now.wall)))) {
+    const JobStatus& status = status_.status();
+    if (IsTick(*run_)) {
+      const absl::Time resumed_at = status.retired_at.has_value()
+                                        ? now.wall
+                                        : status.resumed_at.value_or(now.wall);
+      plan_.SkipTo(std::min(resumed_at, now.wall) - job.delay());
+    }
+    status_.EndClaim(/*starts=*/false);
+    if (run_->attempt > 1) status_.DropRetry();
+    Enter(State::kIdle);
+    return true;
+  }
+  if (!lease_.AllowsStart(now.fast)) {
+    due_ = FastInstant::Never();  // a renewal or the loss of the lock ends this
+    return false;
+  }
+  if (is_late && now.fast - claim_late_at_ >= kLateMemory)
+    claim_late_at_ = now.fast;
+  Start(context);
+  return true;
+}
+
+// --- Running -----------------------------------------------------------------
+
+void JobTenure::Start(const Context& context) {
+  status_.EndClaim(/*starts=*/true);
+  is_running_ = is_lock_in_use_ = may_hand_over_ = true;
+  has_changed_schedule_ = false;
+  started_at_ = context.now.fast;
+  is_timed_out_ = false;
+  context.port.out().starts.push_back({context.job.name, lease_.token(),
+                                       run_->tick, run_->attempt,
+                                       run_->is_triggered});
+  Enter(State::kRunning);
+}
+
+void JobTenure::GuardRun(const Context& context) {
+  due_ = FastInstant::Never();
+  const auto end_at = [&](FastInstant at, bool& is_done,
+                          EndProcesses::Cause cause) {
+    if (is_done) return;
+    is_done = at <= context.now.fast;
+    if (is_done) {
+      context.port.out().ends.push_back({context.job.name, cause});
+    } else {
+      due_ = std::min(due_, at);
+    }
+  };
+  const absl::Duration limit = context.job.policy.time_limit;
+  if (limit > absl::ZeroDuration())
+    end_at(started_at_ + limit, is_timed_out_, EndProcesses::Cause::kTimeLimit);
+  if (stop_by_.has_value())
+    end_at(*stop_by_, is_shut_down_, EndProcesses::Cause::kShutdown);
+}
+
+void JobTenure::OnRunEnded(const Context& context, int exit_code,
+                           bool could_start) {
+  const auto& [now, job, port] = context;
+  if (!std::exchange(is_running_, false)) return;
+  const bool is_interrupted = exit_code == JobRun::kInterrupted;
+  if (is_timed_out_ && !is_interrupted) exit_code = JobRun::kTimedOut;
+  // A run that has lost its lock may have been revoked on purpose, and an
+  // interrupted one may have succeeded.
+  std::optional<JobRetry> retry;
+  if (exit_code != 0 && !is_interrupted && state_ == State::kRunning &&
+      run_->attempt <= job.policy.retries) {
+    retry = {now.wall + job.policy.retry_delay, plan_.record()};
+  }
+  if (exit_code != 0 && !is_interrupted) {
+    Say(context, "tick ", InWords(run_->tick),
+        is_timed_out_
+            ? ": the run has reached its time limit"
+            : absl::StrCat(": the command exited with code ", exit_code),
+        retry.has_value()
+            ? absl::StrCat("; retry ", run_->attempt, " of ",
+                           job.policy.retries, " follows in ",
+                           absl::FormatDuration(job.policy.retry_delay))
+            : "");
+  }
+  status_.EndRun(
+      exit_code,
+      is_interrupted ? std::nullopt : std::optional(now.fast - started_at_),
+      std::move(retry));
+  if (state_ != State::kRunning) return;
+  Enter(State::kIdle);
+  if (!could_start) Resign(context, "the run could not be started");
+}
+
+// --- Giving up the lock ------------------------------------------------------
+
+void JobTenure::Resign(const Context& context, absl::string_view why) {
+  const absl::Duration pause = context.job.policy.ttl;
+  Say(context, why, "; leaving ", key_, " to other hosts for ",
+      absl::FormatDuration(pause));
+  End(context, {.pause = pause});
+}
+
+void JobTenure::End(const Context& context, Ending ending) {
+  if (state_ == State::kClaiming) status_.EndClaim(/*starts=*/false);
+  ending_ = std::move(ending);
+  stuck_at_ = FastInstant::Never();
+  Enter(State::kEnding);
+  if (!is_lock_in_use_ || lease_.must_end()) return;
+  context.port.out().ends.push_back(
+      {context.job.name, stop_by_.has_value()
+                             ? EndProcesses::Cause::kExit
+                             : EndProcesses::Cause::kHandOver});
+}
+
+bool JobTenure::StepEnding(const Context& context) {
+  if (is_lock_in_use_) return false;
+  const FastInstant now = context.now.fast;
+  if (due_ == FastInstant::Never()) due_ = now + kLastWriteMax;
+  if (!status_.is_written() && due_ > now) return false;
+  status_.Close(context.port);
+  Enter(State::kOver);
+  return true;
+}
+
+}  // namespace cachalot

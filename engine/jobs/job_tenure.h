@@ -1,0 +1,129 @@
+#ifndef ENGINE_JOBS_JOB_TENURE_H_
+#define ENGINE_JOBS_JOB_TENURE_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/jobs/job_lease.h"
+#include "engine/jobs/job_options.h"
+#include "engine/jobs/job_port.h"
+#include "engine/jobs/status_keeper.h"
+#include "engine/jobs/tick_plan.h"
+
+namespace cachalot {
+
+// One runner's time as the holder of a job's lock: it decides which runs start,
+// and when the lock is given up.
+class JobTenure {
+ public:
+  // What all calls need. The references outlive the call.
+  struct Context {
+    const JobTime& now;
+    const JobOptions& job;
+    JobPort& port;
+  };
+
+  // How the tenure ends.
+  struct Ending {
+    std::string successor;  // ReleaseRequest::heir
+    absl::Duration pause;   // before the runner asks for the lock again
+    std::string warning;    // that the next tenure may repeat
+  };
+
+  JobTenure(const Context& context, const std::string& host,
+            const Answer& grant);
+
+  // Each of these is followed by Advance().
+  void Reconfigure(const JobOptions& job);
+  // No run begins, and the current one ends at `by`. Nothing: the job goes on.
+  void Stop(std::optional<FastInstant> by) { stop_by_ = by; }
+  // False if the answer is to another request.
+  bool OnAnswer(const Context& context, RequestId request,
+                const Answer& answer);
+  void OnNotice(const NotifyHolder& notice) { lease_.OnNotice(notice); }
+  void OnStatusChanged(std::optional<absl::string_view> text) {
+    status_.NoteChange(text);
+  }
+  void OnRunEnded(const Context& context, int exit_code, bool could_start);
+  void OnClockStepped() { has_clock_stepped_ = true; }
+  void OnLockUnused() { is_lock_in_use_ = false; }
+
+  void Advance(const Context& context);
+  FastInstant NextDeadline() const;
+
+  FencingToken token() const { return lease_.token(); }
+  bool is_running() const { return is_running_; }
+  // Set when the lock is to be released. The tenure then does nothing more.
+  const Ending* ending() const {
+    return state_ == State::kOver ? &ending_ : nullptr;
+  }
+
+ private:
+  enum class State : uint8_t {
+    kIdle,        // until a run or a new record is due
+    kConfirming,  // it reads the lock, which shows a quorum and the standbys
+    kRecording,   // it writes the record
+    kClaiming,    // it enters the run into the status
+    kRunning,
+    kEnding,  // it waits for the job's processes, and for the status
+    kOver,
+  };
+
+  // Each returns whether the state has changed.
+  bool Step(const Context& context);
+  bool StepIdle(const Context& context);
+  bool StepClaiming(const Context& context);
+  bool StepEnding(const Context& context);
+
+  std::optional<JobRun> FindDueRun(const Context& context);
+  std::optional<absl::Time> FindRetryTime(const Context& context);
+  void OnConfirmed(const Context& context, const Answer& lock);
+  void OnRecorded(const Context& context, const Answer& answer);
+  void WriteRecord(const Context& context);
+  void Claim(const Context& context);
+  void Start(const Context& context);
+  void GuardRun(const Context& context);
+  void End(const Context& context, Ending ending);
+  void Resign(const Context& context, absl::string_view why);
+  void Describe(const Context& context);
+  void Enter(State state, FastInstant due = FastInstant::Never());
+
+  std::string key_;
+  JobLease lease_;
+  TickPlan plan_;
+  StatusKeeper status_;
+  FastInstant began_;
+  bool has_clock_stepped_ = false;
+  std::optional<FastInstant> stop_by_;
+
+  State state_ = State::kIdle;
+  FastInstant due_;    // of the state
+  RequestId request_;  // that the state awaits
+  // From kConfirming on. Without a run, `restart_` is recorded.
+  std::optional<JobRun> run_;
+  absl::Time restart_;
+  // The runner resigns unless the record is written by then.
+  FastInstant stuck_at_ = FastInstant::Never();
+  std::string obstacle_;
+  FastInstant not_before_;  // after a failed request
+  FastInstant claim_ends_at_;
+  FastInstant claim_late_at_;  // when a tick last started without its claim
+  FastInstant started_at_;     // of the run
+  bool is_running_ = false;    // it can outlast kRunning if the lock is lost
+  bool is_timed_out_ = false;
+  bool is_shut_down_ = false;
+  bool is_lock_in_use_ = false;  // by processes of the job
+
+  // A runner keeps a run that is due when it gets the lock, so that no run is
+  // handed over in a circle. It also keeps the first of a changed schedule.
+  bool may_hand_over_ = false;
+  bool has_changed_schedule_ = false;
+  Ending ending_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_JOBS_JOB_TENURE_H_

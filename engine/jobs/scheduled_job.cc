@@ -1,0 +1,203 @@
+#include "engine/jobs/scheduled_job.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/jobs/tick_plan.h"
+#include "engine/types/backup.h"
+#include "engine/types/limits.h"
+
+namespace cachalot {
+namespace {
+
+constexpr absl::Duration kAcquireFailurePause = absl::Seconds(2);
+constexpr absl::Duration kAcquireDenialPause = absl::Minutes(1);
+// Long enough to notice that an agent is silent, and to use another.
+constexpr absl::Duration kReleaseWaitMax = absl::Seconds(5);
+// A new runner has rewritten the record by the first inspection.
+constexpr absl::Duration kFirstInspection = absl::Seconds(2);
+constexpr absl::Duration kInspectionInterval = absl::Minutes(1);
+
+}  // namespace
+
+ScheduledJob::ScheduledJob(JobOptions options, std::string host)
+    : options_(std::move(options)), host_(std::move(host)) {
+  ApplyDefaults();
+}
+
+void ScheduledJob::ApplyDefaults() {
+  JobPolicy& policy = options_.policy;
+  // No agent confirms more, and a standby should wait no longer for a runner
+  // that has died. A lease above the limit stays, so that it is refused.
+  if (policy.ttl <= limits::TtlMax())
+    policy.ttl = std::min(policy.ttl, limits::ValidityMax());
+  if (policy.owner.empty() && policy.moves())
+    policy.owner = host_.substr(0, limits::kOwnerBytesMax);
+}
+
+std::string ScheduledJob::key() const { return kCronPrefix + options_.name; }
+
+void ScheduledJob::Reconfigure(JobOptions options, JobPort& port) {
+  const std::string owner = options_.policy.owner;
+  options_ = std::move(options);
+  ApplyDefaults();
+  stop_by_.reset();
+  if (state_ == State::kStandby && options_.policy.owner != owner)
+    port.out().withdrawals.push_back(request_);
+  if (state_ == State::kPaused) due_ = FastInstant();
+  if (!tenure_.has_value()) return;
+  tenure_->Reconfigure(options_);
+  tenure_->Stop(std::nullopt);
+}
+
+void ScheduledJob::Stop(FastInstant by, JobPort& port) {
+  stop_by_ = std::min(by, stop_by_.value_or(by));
+  if (tenure_.has_value()) tenure_->Stop(stop_by_);
+  LeaveQueue(port);
+}
+
+void ScheduledJob::LeaveQueue(JobPort& port) {
+  if (state_ != State::kStandby) return;
+  port.out().withdrawals.push_back(std::exchange(request_, {}));
+  state_ = State::kPaused;
+  due_ = FastInstant();
+}
+
+bool ScheduledJob::OnAnswer(const JobTime& now, RequestId request,
+                            const Answer& answer, JobPort& port) {
+  if (request == inspection_) {
+    CompareSchedules(answer, port);
+  } else if (request != request_) {
+    return tenure_.has_value() &&
+           tenure_->OnAnswer({now, options_, port}, request, answer);
+  } else if (state_ == State::kStandby) {
+    OnAcquired(now, answer, port);
+  } else if (state_ == State::kReleasing) {
+    due_ = now.fast;
+  }
+  return true;
+}
+
+void ScheduledJob::OnAcquired(const JobTime& now, const Answer& answer,
+                              JobPort& port) {
+  if (answer.outcome == Outcome::kOk) {
+    state_ = State::kRunner;
+    tenure_.emplace(JobTenure::Context{now, options_, port}, host_, answer);
+    return;
+  }
+  state_ = State::kPaused;
+  due_ = now.fast;
+  if (answer.outcome == Outcome::kTimedOut ||
+      answer.outcome == Outcome::kWithdrawn) {
+    return;
+  }
+  due_ =
+      now.fast + (answer.outcome == Outcome::kInvalid ? kAcquireDenialPause
+                                                      : kAcquireFailurePause);
+  Warn(
+      {options_.name,
+       absl::StrCat("cannot acquire ", key(), ": ", OutcomeName(answer.outcome),
+                    answer.text.empty() ? "" : ": ", answer.text),
+       answer},
+      port);
+}
+
+void ScheduledJob::CompareSchedules(const Answer& lock, JobPort& port) {
+  if (state_ != State::kStandby || lock.outcome != Outcome::kOk ||
+      lock.values.empty() || lock.locks.empty() ||
+      lock.locks.front().token.IsNone() ||
+      !TickPlan(options_.schedule, options_.policy.missed, lock.values.front())
+           .is_of_other_schedule()) {
+    return;
+  }
+  Warn({options_.name,
+        absl::StrCat(
+            "warning: the runner of ", key(),
+            " has another schedule or time zone than \"",
+            options_.schedule.text(),
+            "\"; compare with `cachalot jobs`, and correct one of them")},
+       port);
+}
+
+void ScheduledJob::Warn(JobMessage message, JobPort& port) {
+  if (std::exchange(last_warning_, message.text) != message.text)
+    port.out().messages.push_back(std::move(message));
+}
+
+void ScheduledJob::OnNotice(const NotifyHolder& notice) {
+  if (tenure_.has_value()) tenure_->OnNotice(notice);
+}
+
+void ScheduledJob::OnStatusChanged(std::optional<absl::string_view> text) {
+  if (tenure_.has_value()) tenure_->OnStatusChanged(text);
+}
+
+void ScheduledJob::OnRunEnded(const JobTime& now, int exit_code,
+                              bool could_start, JobPort& port) {
+  is_running_ = false;
+  if (tenure_.has_value())
+    tenure_->OnRunEnded({now, options_, port}, exit_code, could_start);
+}
+
+void ScheduledJob::OnLockUnused() {
+  if (tenure_.has_value()) tenure_->OnLockUnused();
+}
+
+// A clock that has been set may be wrong, and a tick from the future would stop
+// the job on all hosts. So the others get the job for one lease.
+void ScheduledJob::CheckClock(const JobTime& now, JobPort& port) {
+  const absl::Duration offset =
+      now.wall - absl::FromUnixNanos(now.fast.nanoseconds());
+  const absl::Duration step =
+      offset - std::exchange(clock_offset_, offset).value_or(offset);
+  if (absl::AbsDuration(step) <= kClockErrorMax) return;
+  stays_out_until_ = now.fast + options_.policy.ttl;
+  if (tenure_.has_value()) tenure_->OnClockStepped();
+  LeaveQueue(port);
+}
+
+void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
+  CheckClock(now, port);
+  const JobPolicy& policy = options_.policy;
+  if (tenure_.has_value()) {
+    tenure_->Advance({now, options_, port});
+    is_running_ = tenure_->is_running();
+    const JobTenure::Ending* const ending = tenure_->ending();
+    if (ending == nullptr) return;
+    if (!ending->warning.empty()) Warn({options_.name, ending->warning}, port);
+    request_ =
+        port.Submit(options_.name,
+                    ReleaseRequest{key(), tenure_->token(), ending->successor});
+    state_ = State::kReleasing;
+    due_ = now.fast + kReleaseWaitMax;
+    pause_ = ending->pause;
+    tenure_.reset();
+  }
+  if (state_ == State::kReleasing && due_ <= now.fast) {
+    state_ = State::kPaused;
+    due_ = now.fast + pause_;
+  }
+  if (NextDeadline() > now.fast) return;
+  if (state_ == State::kStandby) {
+    inspection_ = port.Submit(options_.name, GetRequest{.key = key()});
+    due_ = now.fast + kInspectionInterval;
+    return;
+  }
+  request_ =
+      port.Submit(options_.name, AcquireRequest{.key = key(),
+                                                .ttl = policy.ttl,
+                                                .wait = limits::WaitMax(),
+                                                .owner = policy.owner});
+  state_ = State::kStandby;
+  due_ = now.fast + kFirstInspection;
+}
+
+FastInstant ScheduledJob::NextDeadline() const {
+  if (tenure_.has_value()) return tenure_->NextDeadline();
+  if (state_ != State::kPaused) return due_;
+  if (stop_by_.has_value() || is_running_) return FastInstant::Never();
+  return std::max(due_, stays_out_until_);
+}
+
+}  // namespace cachalot

@@ -1,0 +1,76 @@
+#ifndef ENGINE_JOBS_SCHEDULED_JOB_H_
+#define ENGINE_JOBS_SCHEDULED_JOB_H_
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "engine/jobs/job_options.h"
+#include "engine/jobs/job_port.h"
+#include "engine/jobs/job_tenure.h"
+
+namespace cachalot {
+
+// One job in one process: it waits for the job's lock, has a JobTenure while it
+// holds the lock, and releases it.
+class ScheduledJob {
+ public:
+  ScheduledJob(JobOptions options, std::string host);
+
+  // Each of these is followed by Advance().
+  void Reconfigure(JobOptions options, JobPort& port);
+  // The job ends when its current run has, which is ended at `by`.
+  void Stop(FastInstant by, JobPort& port);
+  // False if the answer is no longer awaited.
+  bool OnAnswer(const JobTime& now, RequestId request, const Answer& answer,
+                JobPort& port);
+  void OnNotice(const NotifyHolder& notice);
+  void OnStatusChanged(std::optional<absl::string_view> text);
+  void OnRunEnded(const JobTime& now, int exit_code, bool could_start,
+                  JobPort& port);
+  void OnLockUnused();
+
+  void Advance(const JobTime& now, JobPort& port);
+  FastInstant NextDeadline() const;
+
+  bool has_lock() const { return tenure_.has_value(); }
+  bool has_ended() const {
+    return stop_by_.has_value() && state_ == State::kPaused && !is_running_;
+  }
+
+ private:
+  enum class State : uint8_t {
+    kPaused,  // until `due_`
+    kStandby,
+    kRunner,
+    kReleasing,
+  };
+
+  void ApplyDefaults();
+  void OnAcquired(const JobTime& now, const Answer& answer, JobPort& port);
+  void CheckClock(const JobTime& now, JobPort& port);
+  void LeaveQueue(JobPort& port);
+  void CompareSchedules(const Answer& lock, JobPort& port);
+  // Unless it repeats the last warning.
+  void Warn(JobMessage message, JobPort& port);
+  std::string key() const;
+
+  JobOptions options_;
+  std::string host_;
+  std::optional<FastInstant> stop_by_;
+  State state_ = State::kPaused;
+  FastInstant due_;
+  RequestId request_;     // the acquire or the release
+  RequestId inspection_;  // with which a standby reads the record
+  std::optional<JobTenure> tenure_;
+  absl::Duration pause_;     // after the release
+  bool is_running_ = false;  // also without the lock, if the driver allows that
+  std::optional<absl::Duration> clock_offset_;  // of the wall clock
+  FastInstant stays_out_until_;                 // after a step of that clock
+  std::string last_warning_;
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_JOBS_SCHEDULED_JOB_H_

@@ -1,0 +1,166 @@
+#include "engine/jobs/scheduler.h"
+
+#include <algorithm>
+#include <set>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "engine/jobs/job_status.h"
+#include "engine/types/backup.h"
+
+namespace cachalot {
+namespace {
+
+constexpr absl::Duration kWatchWait = absl::Seconds(30);
+// Gathers the events of a busy cluster.
+constexpr absl::Duration kWatchPause = absl::Milliseconds(100);
+constexpr absl::Duration kWatchDenialPause = absl::Minutes(1);
+constexpr absl::Duration kPollInterval = absl::Seconds(1);
+
+}  // namespace
+
+void Scheduler::ForEachJob(const JobTime& now, const auto& tell) {
+  for (auto next = jobs_.begin(); next != jobs_.end();) {
+    const auto job = next++;
+    tell(job->first, job->second.job);
+    Settle(now, job);
+  }
+}
+
+void Scheduler::Configure(const JobTime& now, std::vector<JobOptions> jobs) {
+  if (is_stopped_) return;
+  std::set<std::string> names;
+  for (JobOptions& options : jobs) {
+    const std::string& name = *names.insert(options.name).first;
+    if (const auto known = jobs_.find(name); known != jobs_.end()) {
+      known->second.job.Reconfigure(std::move(options), port_);
+    } else {
+      jobs_.emplace(name, Entry{ScheduledJob(std::move(options), host_)});
+    }
+  }
+  ForEachJob(now, [&](const std::string& name, ScheduledJob& job) {
+    if (!names.contains(name)) job.Stop(FastInstant::Never(), port_);
+  });
+}
+
+void Scheduler::Stop(const JobTime& now, absl::Duration drain) {
+  is_stopped_ = true;
+  ForEachJob(now, [&](const std::string& /*name*/, ScheduledJob& job) {
+    job.Stop(now.fast + drain, port_);
+  });
+}
+
+void Scheduler::Settle(const JobTime& now, Jobs::iterator job) {
+  auto& [name, entry] = *job;
+  entry.job.Advance(now, port_);
+  locks_ -= std::exchange(entry.has_lock, entry.job.has_lock()) ? 1U : 0U;
+  locks_ += entry.has_lock ? 1U : 0U;
+  const FastInstant due = entry.job.NextDeadline();
+  if (due != entry.due) {
+    timers_.erase({std::exchange(entry.due, due), name});
+    if (due != FastInstant::Never()) timers_.emplace(due, name);
+  }
+  if (entry.job.has_ended()) jobs_.erase(job);
+  KeepWatching(now.fast);
+}
+
+void Scheduler::OnAnswer(const JobTime& now, RequestId request,
+                         const Answer& answer) {
+  const JobPort::Asker asker = port_.Take(request);
+  if (request == watch_) return OnEvents(now, answer);
+  const auto job = jobs_.find(asker.job);
+  if (job != jobs_.end() &&
+      job->second.job.OnAnswer(now, request, answer, port_)) {
+    return Settle(now, job);
+  }
+  // The grant has crossed its withdrawal.
+  if (answer.outcome == Outcome::kOk && !asker.acquired_key.empty())
+    port_.Submit(asker.job, ReleaseRequest{asker.acquired_key, answer.token});
+}
+
+void Scheduler::OnNotice(const JobTime& now, const NotifyHolder& notice) {
+  const auto job = jobs_.find(absl::StripPrefix(notice.key, kCronPrefix));
+  if (job == jobs_.end()) return;
+  job->second.job.OnNotice(notice);
+  Settle(now, job);
+}
+
+void Scheduler::OnRunEnded(const JobTime& now, absl::string_view job,
+                           int exit_code, bool could_start) {
+  const auto found = jobs_.find(job);
+  if (found == jobs_.end()) return;
+  found->second.job.OnRunEnded(now, exit_code, could_start, port_);
+  Settle(now, found);
+}
+
+void Scheduler::OnLockUnused(const JobTime& now, absl::string_view job) {
+  const auto found = jobs_.find(job);
+  if (found == jobs_.end()) return;
+  found->second.job.OnLockUnused();
+  Settle(now, found);
+}
+
+void Scheduler::OnTime(const JobTime& now) {
+  while (!timers_.empty() && timers_.begin()->first <= now.fast)
+    Settle(now, jobs_.find(timers_.begin()->second));
+  if (poll_at_ <= now.fast) {
+    poll_at_ =
+        watch_at_ > now.fast ? now.fast + kPollInterval : FastInstant::Never();
+    ForEachJob(now, [](const std::string& /*name*/, ScheduledJob& job) {
+      job.OnStatusChanged(std::nullopt);
+    });
+  }
+  KeepWatching(now.fast);
+}
+
+FastInstant Scheduler::NextDeadline() const {
+  FastInstant next =
+      timers_.empty() ? FastInstant::Never() : timers_.begin()->first;
+  if (locks_ > 0 && watch_ == RequestId()) next = std::min(next, watch_at_);
+  return std::min(next, poll_at_);
+}
+
+// A single job may lack the right to other keys.
+void Scheduler::KeepWatching(FastInstant now) {
+  const bool is_prefix = jobs_.size() > 1;
+  const std::string key =
+      locks_ == 0 ? ""
+      : is_prefix
+          ? kCronPrefix
+          : absl::StrCat(kCronPrefix, jobs_.begin()->first, kJobStatusSuffix);
+  if (key != watched_.key) {
+    watched_ = {.key = key, .is_prefix = is_prefix, .wait = kWatchWait};
+    if (watch_ != RequestId())
+      port_.out().withdrawals.push_back(std::exchange(watch_, {}));
+  }
+  if (locks_ > 0 && watch_ == RequestId() && watch_at_ <= now)
+    watch_ = port_.Submit("", watched_);
+}
+
+void Scheduler::OnEvents(const JobTime& now, const Answer& answer) {
+  watch_ = RequestId();
+  if (answer.outcome != Outcome::kOk) {
+    watch_at_ =
+        now.fast + (answer.outcome == Outcome::kInvalid ? kWatchDenialPause
+                                                        : kPollInterval);
+    poll_at_ = std::min(poll_at_, now.fast + kPollInterval);
+    return;
+  }
+  watch_at_ = now.fast + kWatchPause;
+  watched_.from = answer.news.next;
+  if (answer.news.missed)
+    poll_at_ = std::min(poll_at_, now.fast + kPollInterval / 2);
+  for (const LockEvent& event : answer.news.events) {
+    absl::string_view name = absl::StripPrefix(event.key, kCronPrefix);
+    if (event.kind != LockEvent::Kind::kValueSet ||
+        !absl::ConsumeSuffix(&name, kJobStatusSuffix)) {
+      continue;
+    }
+    const auto job = jobs_.find(name);
+    if (job == jobs_.end()) continue;
+    job->second.job.OnStatusChanged(event.text);
+    Settle(now, job);
+  }
+}
+
+}  // namespace cachalot

@@ -1,0 +1,221 @@
+#include "engine/jobs/status_keeper.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/types/backup.h"
+
+namespace cachalot {
+namespace {
+
+constexpr absl::Duration kStatusWait = absl::Seconds(5);
+constexpr absl::Duration kStatusFailurePause = absl::Milliseconds(250);
+// An operator may add the missing rule.
+constexpr absl::Duration kStatusDenialPause = absl::Minutes(1);
+
+JobStatus StatusIn(const Answer& answer) {
+  return JobStatus::Parse(answer.values.empty() ? "" : answer.values.front());
+}
+
+}  // namespace
+
+StatusKeeper::StatusKeeper(const std::string& job, FencingToken token,
+                           std::string host)
+    : job_(job),
+      key_(absl::StrCat(kCronPrefix, job, kJobStatusSuffix)),
+      own_{.token = token, .host = std::move(host)} {}
+
+// --- The runner's part -------------------------------------------------------
+
+void StatusKeeper::Describe(const JobOptions& job, absl::Time next_tick) {
+  const auto set = [this](auto& field, auto value) {
+    if (field == value) return;
+    field = std::move(value);
+    ++version_;
+  };
+  set(own_.schedule, job.schedule.text());
+  set(own_.zone, job.schedule.zone_name());
+  set(own_.next_tick, std::optional(next_tick));
+  set(own_.alert_after, job.policy.alert_after > absl::ZeroDuration()
+                            ? std::optional(job.policy.alert_after)
+                            : std::nullopt);
+}
+
+void StatusKeeper::BeginClaim(const JobRun& run, absl::Time due) {
+  claim_ = Claim::kPending;
+  claimed_ = run;
+  claimed_due_ = due;
+  ++version_;
+}
+
+// The operator's clock may be far ahead, and must not stop the job.
+bool StatusKeeper::Forbids(absl::Time now) const {
+  const absl::Time resumed_at = own_.resumed_at.value_or(absl::InfinitePast());
+  const bool is_tick = !claimed_.is_triggered && claimed_.attempt == 1;
+  return own_.retired_at.has_value() ||
+         (is_tick && claimed_due_ <= resumed_at &&
+          resumed_at <= now + kClockErrorMax);
+}
+
+void StatusKeeper::DecideClaim(absl::Time now) {
+  const bool lacks_trigger = claim_ == Claim::kPending &&
+                             claimed_.is_triggered && claimed_.attempt == 1 &&
+                             !own_.triggered_at.has_value();
+  if (lacks_trigger || Forbids(now)) {
+    claim_ = Claim::kForbidden;
+    own_.current.reset();
+    return;
+  }
+  claim_ = Claim::kWriting;
+  own_.current = claimed_;
+  own_.retry.reset();
+  // Any run that starts after a trigger satisfies it.
+  if (own_.triggered_at.has_value())
+    satisfied_trigger_ = std::exchange(own_.triggered_at, std::nullopt);
+}
+
+void StatusKeeper::EndClaim(bool starts) {
+  const Claim claim = std::exchange(claim_, Claim::kNone);
+  if (claim == (starts ? Claim::kConfirmed : Claim::kForbidden)) return;
+  own_.current = starts ? std::optional(claimed_) : std::nullopt;
+  if (starts) {
+    own_.retry.reset();
+  } else {
+    satisfied_trigger_.reset();
+  }
+  ++version_;
+}
+
+void StatusKeeper::EndRun(int exit_code, std::optional<absl::Duration> duration,
+                          std::optional<JobRetry> retry) {
+  own_.EndRun(exit_code, duration);
+  own_.retry = std::move(retry);
+  ++version_;
+}
+
+void StatusKeeper::DropRetry() {
+  if (std::exchange(own_.retry, std::nullopt).has_value()) ++version_;
+}
+
+// --- The stored status -------------------------------------------------------
+
+void StatusKeeper::NoteChange(std::optional<absl::string_view> text) {
+  is_stale_ |= text != text_;
+}
+
+void StatusKeeper::Advance(FastInstant now, JobPort& port) {
+  if (NextDeadline() > now) return;
+  is_stale_ = false;
+  if (written_ == version_) {
+    state_ = State::kReading;
+    request_ = port.Submit(job_, GetRequest{.key = key_});
+  } else {
+    state_ = State::kLocking;
+    request_ = port.Submit(
+        job_,
+        AcquireRequest{.key = key_, .ttl = kJobStatusTtl, .wait = kStatusWait});
+  }
+}
+
+FastInstant StatusKeeper::NextDeadline() const {
+  return state_ == State::kIdle && (is_stale_ || written_ != version_)
+             ? not_before_
+             : FastInstant::Never();
+}
+
+bool StatusKeeper::OnAnswer(const JobTime& now, RequestId request,
+                            const Answer& answer, bool has_lock,
+                            JobPort& port) {
+  if (request != request_) return false;
+  const State state = std::exchange(state_, State::kIdle);
+  if (answer.outcome != Outcome::kOk) {
+    Fail(now.fast, answer, port);
+  } else if (state == State::kReading) {
+    OnRead(StatusIn(answer), port);
+  } else if (state == State::kLocking) {
+    status_token_ = answer.token;
+    OnLocked(now, StatusIn(answer), has_lock, port);
+  } else {
+    written_ = writing_;
+    is_denied_ = false;
+    if (claim_ == Claim::kWriting) claim_ = Claim::kConfirmed;
+  }
+  if (state_ == State::kIdle) Unlock(port);
+  return true;
+}
+
+// An operator may have erased the status, or a former runner written it late.
+void StatusKeeper::OnRead(JobStatus&& stored, JobPort& port) {
+  TakeOrders(stored, port);
+  if (stored.ToString() != JobStatus::Parse(own_.ToString()).ToString())
+    ++version_;
+}
+
+void StatusKeeper::OnLocked(const JobTime& now, JobStatus&& stored,
+                            bool has_lock, JobPort& port) {
+  // A successor has the job. But a runner that has just got the job's lock is
+  // the latest, whatever a restore or a person has stored.
+  if (stored.token > own_.token && (!has_lock || written_ != 0)) {
+    not_before_ = now.fast + kStatusFailurePause;
+    return;
+  }
+  if (!std::exchange(has_inherited_, true)) Inherit(stored);
+  TakeOrders(stored, port);
+  if (claim_ == Claim::kPending || claim_ == Claim::kWriting)
+    DecideClaim(now.wall);
+  state_ = State::kWriting;
+  writing_ = version_;
+  text_ = own_.ToString();
+  request_ = port.Submit(
+      job_, SetValueRequest{key_, status_token_, text_, /*stays=*/true});
+}
+
+void StatusKeeper::Inherit(JobStatus stored) {
+  if (stored.current.has_value())
+    stored.EndRun(JobRun::kInterrupted, std::nullopt);
+  if (own_.runs == 0 && !own_.current.has_value()) own_.retry = stored.retry;
+  own_.runs += stored.runs;
+  own_.failures += stored.failures;
+  if (!own_.last_success.has_value()) own_.last_success = stored.last_success;
+  std::vector<JobRun>& history = own_.history;
+  history.insert(history.end(), stored.history.begin(), stored.history.end());
+  history.resize(std::min(history.size(), JobStatus::kHistoryMax));
+}
+
+void StatusKeeper::TakeOrders(const JobStatus& stored, JobPort& port) {
+  if (stored.retired_at.has_value() && !own_.retired_at.has_value()) {
+    port.out().messages.push_back(
+        {job_,
+         "the job is retired, and does not run until `cachalot jobs resume`"});
+  }
+  own_.triggered_at = stored.triggered_at == satisfied_trigger_
+                          ? std::nullopt
+                          : stored.triggered_at;
+  own_.retired_at = stored.retired_at;
+  own_.resumed_at = stored.resumed_at;
+  own_.unknown_lines = stored.unknown_lines;
+}
+
+void StatusKeeper::Fail(FastInstant now, const Answer& answer, JobPort& port) {
+  is_stale_ = true;
+  const bool is_denial = answer.outcome == Outcome::kInvalid;
+  not_before_ = now + (is_denial ? kStatusDenialPause : kStatusFailurePause);
+  if (!is_denial || std::exchange(is_denied_, true)) return;
+  port.out().messages.push_back(
+      {job_, absl::StrCat("the job runs, but `cachalot jobs` cannot show, "
+                          "trigger or retire it: ",
+                          answer.text)});
+}
+
+void StatusKeeper::Unlock(JobPort& port) {
+  if (status_token_.IsNone()) return;
+  port.Submit(job_, ReleaseRequest{key_, std::exchange(status_token_, {})});
+}
+
+void StatusKeeper::Close(JobPort& port) {
+  if (state_ == State::kLocking) port.out().withdrawals.push_back(request_);
+  Unlock(port);
+}
+
+}  // namespace cachalot
