@@ -147,6 +147,11 @@ void Application::SendRaw(const World& world, LocalRequest request) {
   due_ = world.now();
 }
 
+void Application::Run(const World& world, Program* program) {
+  program_ = program;
+  due_ = std::max(world.now(), paused_until_);
+}
+
 // --- Its driver --------------------------------------------------------------
 
 void Application::Receive(const World& world, LinkId link, HostId host,
@@ -172,12 +177,14 @@ void Application::RunTurn(const World& world) {
     Hear(world);
   }
   RunTimers(world);
+  if (program_ != nullptr) program_->RunTurn();
   adapter_.OnTime(Read(world), holder_);
   Hear(world);
   NoteCancellations();
   for (const auto& [link, request] : holder_.output().sends)
     NoteStrayRelease(witnesses_, holder_.chooser().Find(link), request);
   due_ = When(adapter_.NextDeadline(holder_));
+  if (program_ != nullptr) due_ = std::min(due_, program_->due());
   for (const auto& [token, held] : held_) {
     due_ = std::min({due_, held.renew_at, held.stop_at, held.belief.until});
   }

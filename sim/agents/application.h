@@ -56,6 +56,15 @@ class Application {
     RealInstant stop_at = RealInstant::Never();
   };
 
+  // Code with timers that runs in the application's process.
+  class Program {
+   public:
+    virtual ~Program() = default;
+    // May call Submit() and Withdraw().
+    virtual void RunTurn() = 0;
+    virtual RealInstant due() const = 0;
+  };
+
   Application(ApplicationId id, ApplicationOptions options,
               const Witnesses& witnesses);
 
@@ -77,6 +86,8 @@ class Application {
   void TakeOver(const World& world);
   using Listener = std::function<void(const Notice&)>;
   void set_listener(Listener listener) { listener_ = std::move(listener); }
+  // Not owned. Its next turn is due at once.
+  void Run(const World& world, Program* program);
 
   // --- Its driver ------------------------------------------------------------
 
@@ -141,6 +152,7 @@ class Application {
   ApplicationOptions options_;
   Witnesses witnesses_;
   Listener listener_;
+  Program* program_ = nullptr;
   LeaseHolder holder_;
   OldAgentAdapter adapter_;
   std::vector<Incoming> inbox_;

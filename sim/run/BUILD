@@ -17,6 +17,7 @@ room(
         "//sim/calm",
         "//sim/clients",
         "//sim/checkers",
+        "//sim/jobs",
         "//sim/judge",
         "//sim/model",
         "//sim/world",

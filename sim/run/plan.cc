@@ -662,6 +662,13 @@ Plan Plan::ForCalmTrial(ChoiceSource* choices, CalmWorld world) {
   return plan;
 }
 
+Plan Plan::ForJobTrial(ChoiceSource* choices) {
+  Plan plan = ForCalmTrial(choices, CalmWorld::kLocks);
+  plan.calm.reset();
+  plan.has_job_trial = true;
+  return plan;
+}
+
 Plan Plan::Draw(ChoiceSource* choices) {
   if (Chance wide(choices, "plan-wide-area"); wide.Happens(Rate::Percent(3))) {
     Plan plan = ForTrial(WideAreaTrial::Draw(wide));
@@ -673,8 +680,10 @@ Plan Plan::Draw(ChoiceSource* choices) {
     plan.seed = choices->seed();
     return plan;
   }
-  if (Chance calm(choices, "plan-calm-trial"); calm.Happens(Rate::Percent(15)))
+  Chance calm(choices, "plan-calm-trial");
+  if (calm.Happens(Rate::Percent(15)))
     return ForCalmTrial(choices, DrawCalmWorld(calm));
+  if (calm.Happens(Rate::Percent(5))) return ForJobTrial(choices);
   Plan plan;
   plan.seed = choices->seed();
   Chance chance(choices, "plan-run");
@@ -753,6 +762,7 @@ std::string Plan::Describe() const {
       trial.has_value() ? ", " + trial->Describe() : "",
       mistakes.has_value() ? ", whose operator makes mistakes" : "",
       calm.has_value() ? ", in a calm trial" : "",
+      has_job_trial ? ", in a job trial" : "",
       latecomers.empty() ? "" : ", some of which join later",
       hosts.back().is_worker ? ", some of which are workers" : "",
       absl::c_any_of(hosts, [](const auto& host) { return host.is_old; })

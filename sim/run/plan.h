@@ -73,12 +73,14 @@ struct Plan {
   std::optional<WideAreaTrial::Options> trial;
   std::optional<MistakeTrial::Options> mistakes;  // in place of the faults, too
   std::optional<CalmWorld> calm;                  // the same
+  bool has_job_trial = false;                     // the same
 
   static Plan Draw(ChoiceSource* choices);
   static Plan ForTrial(const WideAreaTrial::Options& trial);
   static Plan ForMistakes(const MistakeTrial::Options& mistakes);
   static Plan ForCalmTrial(ChoiceSource* choices,
                            CalmWorld world = CalmWorld::kLocks);
+  static Plan ForJobTrial(ChoiceSource* choices);
   // The plan in one line, for a person.
   std::string Describe() const;
 };

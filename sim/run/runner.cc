@@ -25,6 +25,7 @@
 #include "sim/clients/relay.h"
 #include "sim/clients/value_ledger.h"
 #include "sim/clients/workload.h"
+#include "sim/jobs/job_trial.h"
 #include "sim/judge/exact_leases.h"
 #include "sim/judge/lineage.h"
 #include "sim/judge/placement.h"
@@ -169,17 +170,18 @@ class Runner {
 
 RunResult Runner::Run() {
   StartHosts();
+  const auto wait = [this](absl::Duration time) { Wait(time); };
   if (trial_.has_value()) trial_->Run();
   if (plan_.calm.has_value()) {
-    world_.AddWatcher(
-        &stage_.emplace(world_, judge_, clients_, Chance(choices_, "calm"),
-                        [this](absl::Duration time) { Wait(time); }));
+    world_.AddWatcher(&stage_.emplace(world_, judge_, clients_,
+                                      Chance(choices_, "calm"), wait));
     RunCalmTrial(*plan_.calm, *stage_);
   }
+  if (plan_.has_job_trial)
+    JobTrial(world_, judge_, clients_, choices_, wait).Run();
   if (plan_.mistakes.has_value()) {
     MistakeTrial(*plan_.mistakes, choices_,
-                 {world_, judge_, ledger_, operator_,
-                  [this](absl::Duration time) { Wait(time); },
+                 {world_, judge_, ledger_, operator_, wait,
                   [this] { DemandProgress(); }})
         .Run();
   }
@@ -375,6 +377,7 @@ void Runner::Heal() {
   }
   workload_.Stop();
   users_.Stop();
+  jobs_.Stop(world_);
   clients_.Heal();
 }
 

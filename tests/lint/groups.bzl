@@ -36,6 +36,7 @@ TIDY_GROUPS = {
         "//sim/calm:calm",
         "//sim/checkers:checkers",
         "//sim/clients:clients",
+        "//sim/jobs:jobs",
         "//sim/judge:judge",
         "//sim/model:model",
         "//sim/run:run",

@@ -106,6 +106,12 @@ mutants(
                 "retry_draws_a_new_key",
             ],
             "//engine/holder:lease_holder_leases.cc": ["holder_releases_when_told"],
+            "//engine/jobs:job_tenure.cc": [
+                "job_moves_beside_its_leftovers",
+                "scheduler_records_no_tick",
+            ],
+            "//engine/jobs:scheduled_job.cc": ["stepped_clock_is_trusted"],
+            "//engine/jobs:status_keeper.cc": ["resume_runs_retired_ticks"],
             "//engine/lifecycle:departure.cc": [
                 "last_leavers_wait_for_somebody_to_stay",
                 "last_voter_leaves_at_its_timeout",
@@ -847,6 +853,14 @@ mutants(
             "//engine/consensus:voters.cc": [
                 "unsteady_zone_takes_votes",
                 "zone_keeps_a_majority",
+            ],
+        },
+        "//tests/engine/jobs:scheduler_test": {
+            "//engine/jobs:job_tenure.cc": [
+                "retry_survives_a_restore",
+                "runner_behind_the_record_stays",
+                "stuck_runner_keeps_the_lock",
+                "trigger_runs_unclaimed",
             ],
         },
         "//tests/engine/node:leader_placement_test": {

@@ -146,9 +146,12 @@ const std::vector<FolderRule>& FolderRules() {
       {"sim/calm/",
        {"engine/", "sim/world/", "sim/checkers/", "sim/judge/", "sim/agents/",
         "sim/calm/"}},
+      {"sim/jobs/",
+       {"engine/", "sim/world/", "sim/checkers/", "sim/judge/", "sim/agents/",
+        "sim/jobs/"}},
       {"sim/run/",
        {"engine/", "sim/world/", "sim/checkers/", "sim/judge/", "sim/clients/",
-        "sim/agents/", "sim/calm/", "sim/run/"}},
+        "sim/agents/", "sim/calm/", "sim/jobs/", "sim/run/"}},
       {"sim/report/",
        {"engine/", "sim/world/", "sim/judge/", "sim/clients/", "sim/run/",
         "sim/report/"}},
@@ -229,7 +232,8 @@ constexpr absl::string_view kRoomsInOrder[] = {
     "io/local/",         "io/thin/",
     "io/api/",           "io/recipes/",
     "tools/cli/client/", "tools/cli/commands/",
-    "tools/cli/run/",    "tools/cli/agent/",
+    "tools/cli/run/",    "tools/cli/cron/",
+    "tools/cli/agent/",
 };
 
 // The place of a file's room in kRoomsInOrder, if it is listed.

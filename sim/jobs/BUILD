@@ -1,0 +1,13 @@
+load("//tools/build:room.bzl", "room")
+
+room(
+    name = "jobs",
+    deps = [
+        "//engine/jobs",
+        "//engine/types",
+        "//sim/agents",
+        "//sim/checkers",
+        "//sim/judge",
+        "//sim/world",
+    ],
+)

@@ -1,0 +1,41 @@
+#include "sim/jobs/job_judge.h"
+
+#include "absl/strings/str_cat.h"
+
+namespace cachalot::sim {
+
+Complaint JobJudge::Check(const SimulatedRun& run, const JobPolicy& policy) {
+  const StartRun& order = run.order;
+  const auto complain = [&order](const char* what) {
+    return absl::StrCat("attempt ", order.attempt, " of tick ",
+                        absl::ToUnixMillis(order.tick), " of ", order.job, " ",
+                        what);
+  };
+  if (run.valid_until <= run.start)
+    return complain("starts without a valid lock");
+  if (order.attempt > 1 + policy.retries)
+    return complain("exceeds the retries");
+  int64_t triggers_left = triggers_[order.job];
+  bool follows_failure = false;
+  for (const SimulatedRun& earlier : runs_[order.job]) {
+    if (earlier.CommandEnd() > run.start)
+      return complain("overlaps another run");
+    if (earlier.order.token != order.token && earlier.End() > run.start)
+      return complain("starts beside processes of an earlier holder");
+    if (earlier.order.is_triggered && earlier.order.attempt == 1)
+      --triggers_left;
+    const bool is_same_tick = earlier.order.tick == order.tick &&
+                              earlier.order.is_triggered == order.is_triggered;
+    if (is_same_tick && earlier.order.attempt == order.attempt)
+      return complain("starts twice");
+    follows_failure = is_same_tick && earlier.HasFailed() &&
+                      earlier.order.attempt + 1 == order.attempt;
+  }
+  if (order.attempt > 1 && !follows_failure)
+    return complain("does not follow the failure of its previous attempt");
+  if (order.is_triggered && order.attempt == 1 && triggers_left <= 0)
+    return complain("starts without a trigger");
+  return std::nullopt;
+}
+
+}  // namespace cachalot::sim

@@ -1,0 +1,56 @@
+#ifndef SIM_JOBS_JOB_JUDGE_H_
+#define SIM_JOBS_JOB_JUDGE_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "engine/jobs/job_options.h"
+#include "engine/jobs/job_port.h"
+#include "sim/checkers/complaint.h"
+#include "sim/world/instant.h"
+
+namespace cachalot::sim {
+
+// The processes of one run. A watchdog ends them at `valid_until`.
+struct SimulatedRun {
+  RealInstant CommandEnd() const { return std::min(command_end, valid_until); }
+  RealInstant End() const { return std::min(end, valid_until); }
+  bool HasFailed() const { return exit_code != 0 || valid_until < command_end; }
+
+  StartRun order;
+  std::string host;
+  RealInstant start;
+  RealInstant command_end;
+  RealInstant end;  // of its leftovers, too
+  RealInstant valid_until;
+  int exit_code = 0;
+};
+
+// Checks each run against the earlier ones of its job (engine/jobs/README.md,
+// J1 to J3).
+class JobJudge {
+ public:
+  using Runs = std::deque<SimulatedRun>;
+
+  Complaint Check(const SimulatedRun& run, const JobPolicy& policy);
+  // The reference stays valid.
+  SimulatedRun& Add(const SimulatedRun& run) {
+    return runs_[run.order.job].emplace_back(run);
+  }
+  void NoteTrigger(const std::string& job) { ++triggers_[job]; }
+
+  // In the order of their starts.
+  const Runs& RunsOf(const std::string& job) { return runs_[job]; }
+
+ private:
+  std::map<std::string, Runs> runs_;
+  std::map<std::string, int64_t> triggers_;
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_JOBS_JOB_JUDGE_H_

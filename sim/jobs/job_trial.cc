@@ -1,0 +1,407 @@
+#include "sim/jobs/job_trial.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "engine/types/backup.h"
+
+namespace cachalot::sim {
+namespace {
+
+constexpr absl::Duration kLookInterval = absl::Milliseconds(100);
+constexpr absl::Duration kPromptBound = absl::Milliseconds(300);
+constexpr absl::Duration kFailoverBound = absl::Seconds(3);
+constexpr absl::Duration kSkewMax = absl::Milliseconds(20);
+// Only a trigger runs it.
+constexpr char kManualJob[] = "manual";
+
+CronSchedule Every(absl::Duration interval) {
+  return CronSchedule::Parse("@every " + absl::FormatDuration(interval))
+      .value();
+}
+
+std::string StatusKey(const std::string& job) {
+  return absl::StrCat(kCronPrefix, job, kJobStatusSuffix);
+}
+
+std::vector<HostId> ListHosts(const World& world) {
+  std::vector<HostId> hosts;
+  for (const HostId host : world.hosts()) hosts.push_back(host);
+  return hosts;
+}
+
+}  // namespace
+
+JobTrial::JobTrial(World& world, Judge& judge, ClientWorld& clients,
+                   ChoiceSource* choices,
+                   std::function<void(absl::Duration)> wait)
+    : world_(world),
+      judge_(judge),
+      clients_(clients),
+      choices_(choices),
+      wait_(std::move(wait)),
+      chance_(choices, "job-trial") {}
+
+void JobTrial::Run() {
+  wait_(absl::Seconds(10));  // the cluster has all its voters
+  operator_ = clients_.Launch({.agents = ListHosts(world_)});
+  clients_.Find(operator_)->set_listener([this](const Notice& notice) {
+    if (const auto* const answered = std::get_if<AnswerRequest>(&notice.what))
+      answer_ = answered->answer;
+  });
+  DrawJobs();
+  runners_.resize(2 + chance_.Below(2));
+  for (size_t place = 0; place < runners_.size(); ++place) StartRunner(place);
+  RunWithoutFaults();
+  habits_.duration.tail = Rate::Percent(20);
+  habits_.duration.tail_max = absl::Seconds(4);
+  std::vector<void (JobTrial::*)()> episodes = {
+      &JobTrial::GiveOrders,     &JobTrial::FailAnAgent, &JobTrial::FailAnAgent,
+      &JobTrial::SlowDownLinks,  &JobTrial::FailARunner, &JobTrial::SetAClock,
+      &JobTrial::RestartARunner, &JobTrial::Reload,      &JobTrial::Revoke,
+      &JobTrial::RunStorm};
+  chance_.Shuffle(episodes);
+  episodes.resize(4);
+  for (const auto episode : episodes) {
+    chance_.BeginItem();
+    if (!has_failed()) (this->*episode)();
+  }
+  StopAll();
+  runners_.clear();
+  clients_.Kill(world_, operator_);
+}
+
+void JobTrial::DrawJobs() {
+  ttl_ = chance_.Pick(std::vector{JobPolicy().ttl, absl::Seconds(8)});
+  for (uint64_t i = 1 + chance_.Below(2); i > 0; --i) {
+    chance_.BeginItem();
+    const absl::Duration interval = absl::Seconds(1 + chance_.Below(2));
+    JobPolicy policy = {
+        .missed = static_cast<MissedTicks>(chance_.Below(3)),
+        .ttl = ttl_,
+        .retries = static_cast<uint32_t>(chance_.Below(3)),
+        .retry_delay =
+            chance_.Between(absl::Milliseconds(80), absl::Milliseconds(200)),
+        .spreads_over_hosts = chance_.Happens(Rate::Percent(40))};
+    if (chance_.Happens(Rate::Percent(40)))
+      policy.time_limit = absl::Seconds(1);
+    if (chance_.Happens(Rate::Percent(30))) policy.spread = absl::Seconds(1);
+    jobs_.push_back(
+        {{absl::StrCat("job", i), Every(interval), policy}, interval});
+  }
+}
+
+void JobTrial::StartRunner(size_t place) {
+  Chance chance(choices_, "job-runner", ++started_runners_);
+  ApplicationOptions options = {
+      .clock = Clock(chance.Between(int64_t{0}, int64_t{1} << 50),
+                     chance.Around0(-100, 100)),
+      .agents = ListHosts(world_)};
+  chance.Shuffle(options.agents);
+  if (chance.Happens(Rate::Percent(50))) options.home = options.agents.front();
+  runners_[place].reset();
+  runners_[place] = std::make_unique<RunnerProcess>(
+      RunnerProcess::Shared{world_, judge_, clients_, runs_, habits_},
+      absl::StrCat("host", place), options,
+      Chance(choices_, "job-runs", started_runners_));
+  runners_[place]->SetClockError(
+      chance.Between(absl::ZeroDuration(), kSkewMax));
+  ConfigureRunner(place);
+}
+
+void JobTrial::ConfigureRunner(size_t place) {
+  std::vector<JobOptions> jobs = {
+      {kManualJob, CronSchedule::Parse("0 0 1 7 *").value(), {.ttl = ttl_}}};
+  for (const Job& job : jobs_) jobs.push_back(job.options);
+  runners_[place]->Configure(jobs);
+}
+
+// --- Without faults ----------------------------------------------------------
+
+void JobTrial::RunWithoutFaults() {
+  wait_(absl::Seconds(1));
+  const absl::Time from = WallAt(world_.now());
+  wait_(absl::Seconds(8));
+  for (const Job& job : jobs_) {
+    for (absl::Time tick = job.options.schedule.After(from);
+         tick < from + absl::Seconds(6); tick += job.interval) {
+      DemandTick(job, tick);
+    }
+  }
+}
+
+void JobTrial::DemandTick(const Job& job, absl::Time tick) {
+  const JobPolicy& policy = job.options.policy;
+  absl::Time due = tick + job.options.delay();
+  const SimulatedRun* last = nullptr;
+  for (const SimulatedRun& run : runs_.RunsOf(job.options.name)) {
+    if (run.order.tick != tick) continue;
+    const absl::Duration delay = WallAt(run.start) - due;
+    Demand(-2 * kSkewMax <= delay && delay <= kPromptBound,
+           "a run starts when it is due");
+    Demand(last == nullptr || last->host != run.host,
+           "a retry runs on another host");
+    due = WallAt(run.CommandEnd()) + policy.retry_delay;
+    last = &run;
+  }
+  Demand(last != nullptr, "each tick runs");
+  Demand(last == nullptr || !last->HasFailed() ||
+             last->order.attempt > policy.retries,
+         "a failed run is retried");
+}
+
+void JobTrial::GiveOrders() {
+  const size_t manual_runs = runs_.RunsOf(kManualJob).size();
+  runs_.NoteTrigger(kManualJob);
+  Order(kManualJob, [this](JobStatus& status) {
+    status.triggered_at = WallAt(world_.now());
+  });
+  Await("a triggered job starts", absl::Seconds(1),
+        [&] { return runs_.RunsOf(kManualJob).size() > manual_runs; });
+
+  const Job& job = jobs_.front();
+  const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
+  Order(job.options.name,
+        [this](JobStatus& status) { status.Retire(WallAt(world_.now())); });
+  const size_t count = runs.size();
+  // The ticks of the retirement stay unrun if no runner sees them pass.
+  const bool stops_runners = chance_.Happens(Rate::Percent(50));
+  if (stops_runners) StopAll();
+  wait_(absl::Seconds(5));
+  Demand(runs.size() == count, "a retired job does not run");
+  const absl::Time resumed_at = WallAt(world_.now());
+  Order(job.options.name,
+        [&](JobStatus& status) { status.Resume(resumed_at); });
+  for (size_t i = 0; stops_runners && i < runners_.size(); ++i) StartRunner(i);
+  if (!Await("a resumed job runs", job.interval + kFailoverBound,
+             [&] { return runs.size() > count; })) {
+    return;
+  }
+  Demand(runs[count].order.attempt > 1 ||
+             runs[count].order.tick + job.options.delay() > resumed_at,
+         "no tick of the retirement runs");
+}
+
+// --- Faults ------------------------------------------------------------------
+
+void JobTrial::FailAnAgent() {
+  const HostId host = chance_.Pick(ListHosts(world_));
+  const absl::Duration time = absl::Seconds(8);
+  const uint64_t fault = chance_.Below(3);
+  if (fault == 0) {
+    world_.Pause(host);
+    Observe("an agent is silent", time, kFailoverBound);
+    world_.Resume(host);
+  } else if (fault == 1) {
+    world_.Crash(host);
+    Observe("an agent has crashed", time, kFailoverBound);
+    world_.Start(host);
+  } else {
+    world_.network().Partition(world_.now(), {HostAddress(host)});
+    Observe("an agent is cut off", time, absl::Seconds(5));
+    world_.network().Partition(world_.now(), {});
+  }
+  // The cluster tolerates another failure after this.
+  Observe("an agent is back", absl::Seconds(12), kFailoverBound);
+}
+
+void JobTrial::SlowDownLinks() {
+  const NetworkOptions fast = world_.network().options();
+  NetworkOptions slow = fast;
+  slow.delay = {absl::Milliseconds(20), absl::Milliseconds(100)};
+  world_.network().set_options(slow);
+  clients_.connections().set_latency(
+      {absl::Milliseconds(50), absl::Milliseconds(150)});
+  Observe("all links are slow", absl::Seconds(15), absl::Seconds(6));
+  world_.network().set_options(fast);
+  clients_.connections().set_latency(ClientWorldOptions().latency);
+  Observe("the links are fast again", absl::Seconds(3), absl::Seconds(6));
+}
+
+void JobTrial::FailARunner() {
+  const size_t place = chance_.Below(runners_.size());
+  const absl::Duration time = LongBound() + absl::Seconds(4);
+  if (chance_.Happens(Rate::Percent(50))) {
+    runners_[place]->Pause(time);
+    Observe("a runner is stopped", time, LongBound());
+  } else {
+    runners_[place].reset();
+    Observe("a runner is killed", time, LongBound());
+    StartRunner(place);
+  }
+  wait_(kFailoverBound);
+}
+
+// A clock that stays ahead for longer than a lease stops the job (J4).
+void JobTrial::SetAClock() {
+  RunnerProcess& runner = *runners_[chance_.Below(runners_.size())];
+  const absl::Duration step = chance_.Between(absl::Minutes(1), absl::Hours(2));
+  if (chance_.Happens(Rate::Percent(50))) {
+    runner.SetClockError(step);
+    Observe("a clock is ahead", ttl_ / 2, LongBound());
+  } else {
+    runner.SetClockError(-step);
+    Observe("a clock is behind", LongBound() + absl::Seconds(4), LongBound());
+  }
+  runner.SetClockError(absl::ZeroDuration());
+  Recover();
+}
+
+void JobTrial::RestartARunner() {
+  const size_t place = chance_.Below(runners_.size());
+  const absl::Duration drain = absl::Seconds(chance_.Below(3));
+  runners_[place]->Stop(drain);
+  Await("a runner ends after its drain", drain + kPromptBound,
+        [&] { return runners_[place]->has_ended(); });
+  Observe("a runner has drained", absl::Seconds(6), kFailoverBound);
+  StartRunner(place);
+}
+
+void JobTrial::Reload() {
+  Job& job = jobs_.front();
+  job.interval = absl::Seconds(3) - job.interval;
+  job.options.schedule = Every(job.interval);
+  for (size_t place = 0; place < runners_.size(); ++place) {
+    if (chance_.Happens(Rate::Percent(50))) runners_[place]->Configure({});
+    wait_(chance_.Between(absl::ZeroDuration(), absl::Seconds(2)));
+    ConfigureRunner(place);
+  }
+  Observe("the jobs are reloaded", absl::Seconds(6), kFailoverBound);
+}
+
+void JobTrial::Revoke() {
+  Ask(RevokeRequest{.key = kCronPrefix + jobs_.front().options.name,
+                    .reason = "simulated"});
+  Observe("a lock is revoked", absl::Seconds(6), kFailoverBound);
+}
+
+// Only the judge of the runs watches.
+void JobTrial::RunStorm() {
+  Chance mishaps(choices_, "job-mishaps");
+  clients_.set_misfortune([&mishaps](const Connections::Ends& /*ends*/) {
+    mishaps.BeginItem();
+    if (!mishaps.Happens(Rate::Percent(2))) return Mishap::kNone;
+    return static_cast<Mishap>(
+        1 + mishaps.Below(static_cast<uint64_t>(kLastConnectionMishap)));
+  });
+  for (int round = 0; round < 15 && !has_failed(); ++round) {
+    chance_.BeginItem();
+    const size_t place = chance_.Below(runners_.size());
+    const HostId host = chance_.Pick(ListHosts(world_));
+    const uint64_t fault = chance_.Below(5);
+    if (fault == 0) StartRunner(place);
+    if (fault == 1)
+      runners_[place]->Pause(
+          chance_.Between(absl::ZeroDuration(), ttl_ * 3 / 2));
+    if (fault == 2) world_.Pause(host);
+    if (fault == 3)
+      runners_[place]->SetClockError(
+          chance_.Between(-absl::Seconds(2), absl::Seconds(2)));
+    if (fault == 4) {
+      const std::string& job = chance_.Pick(jobs_).options.name;
+      runs_.NoteTrigger(job);
+      Order(job, [this](JobStatus& status) {
+        status.triggered_at = WallAt(world_.now());
+      });
+    }
+    wait_(chance_.Between(absl::ZeroDuration(), absl::Seconds(3)));
+    if (fault == 2) world_.Resume(host);
+  }
+  clients_.set_misfortune(nullptr);
+  for (const auto& runner : runners_)
+    runner->SetClockError(absl::ZeroDuration());
+  wait_(ttl_ * 3 / 2);
+  Recover();
+}
+
+void JobTrial::Recover() {
+  Observe("the faults have ended", LongBound() + absl::Seconds(3), LongBound());
+}
+
+void JobTrial::StopAll() {
+  for (const auto& runner : runners_) runner->Stop(absl::Seconds(5));
+  if (!Await("all runners end", absl::Seconds(8), [this] {
+        return absl::c_all_of(
+            runners_, [](const auto& runner) { return runner->has_ended(); });
+      })) {
+    return;
+  }
+  for (const Job& job : jobs_) {
+    const Answer stored = Ask(GetRequest{.key = StatusKey(job.options.name)});
+    const JobStatus status =
+        JobStatus::Parse(stored.values.empty() ? "" : stored.values.front());
+    const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
+    const JobRun* const last = status.last();
+    Demand(last != nullptr && !status.current.has_value() && !runs.empty() &&
+               last->tick == runs.back().order.tick &&
+               last->host == runs.back().host &&
+               last->attempt == runs.back().order.attempt &&
+               (last->exit_code != 0) == runs.back().HasFailed(),
+           "the status shows the last run");
+  }
+}
+
+// --- Tools -------------------------------------------------------------------
+
+void JobTrial::Observe(absl::string_view fault, absl::Duration time,
+                       absl::Duration bound) {
+  world_.NoteIntervention(fault);
+  const RealInstant began = world_.now();
+  while (!has_failed() && world_.now() < began + time) {
+    wait_(kLookInterval);
+    for (const Job& job : jobs_) {
+      const JobJudge::Runs& runs = runs_.RunsOf(job.options.name);
+      const RealInstant busy_until =
+          runs.empty() ? began : std::max(began, runs.back().CommandEnd());
+      if (world_.now() <= busy_until + job.interval + bound) continue;
+      Demand(false,
+             absl::StrCat("a tick of ", job.options.name, " starts within ",
+                          absl::FormatDuration(bound), " when ", fault));
+    }
+  }
+}
+
+bool JobTrial::Await(absl::string_view claim, absl::Duration within,
+                     absl::FunctionRef<bool()> is_true) {
+  const RealInstant deadline = world_.now() + within;
+  while (!has_failed() && !is_true() && world_.now() < deadline)
+    wait_(absl::Milliseconds(5));
+  Demand(is_true(), claim);
+  return !has_failed();
+}
+
+void JobTrial::Demand(bool is_true, absl::string_view claim) {
+  if (is_true || has_failed()) return;
+  judge_.Complain(world_, HostId(1),
+                  absl::StrCat("in a job trial, it is false that ", claim));
+}
+
+void JobTrial::Order(const std::string& job,
+                     absl::FunctionRef<void(JobStatus&)> change) {
+  const std::string key = StatusKey(job);
+  const Answer grant = Ask(AcquireRequest{
+      .key = key, .ttl = kJobStatusTtl, .wait = 2 * kJobStatusTtl});
+  if (grant.outcome != Outcome::kOk) return;
+  JobStatus status =
+      JobStatus::Parse(grant.values.empty() ? "" : grant.values.front());
+  change(status);
+  Ask(SetValueRequest{key, grant.token, status.ToString(), /*stays=*/true});
+  Ask(ReleaseRequest{key, grant.token});
+}
+
+Answer JobTrial::Ask(Request request) {
+  answer_.reset();
+  clients_.Find(operator_)->Submit(world_, std::move(request));
+  Await("an operator gets an answer", absl::Minutes(1),
+        [this] { return answer_.has_value(); });
+  return answer_.value_or(Answer());
+}
+
+absl::Time JobTrial::WallAt(RealInstant at) const {
+  return world_.wall_time() + RunnerProcess::kWallLead + (at - world_.now());
+}
+
+}  // namespace cachalot::sim

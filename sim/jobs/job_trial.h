@@ -1,0 +1,86 @@
+#ifndef SIM_JOBS_JOB_TRIAL_H_
+#define SIM_JOBS_JOB_TRIAL_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "engine/jobs/job_status.h"
+#include "sim/jobs/job_judge.h"
+#include "sim/jobs/runner_process.h"
+
+namespace cachalot::sim {
+
+// Runs scheduled jobs in a world of agents under faults, and demands the bounds
+// of README.md. After the first violation it does nothing.
+class JobTrial {
+ public:
+  // The references outlive the trial. `wait` runs the world.
+  JobTrial(World& world, Judge& judge, ClientWorld& clients,
+           ChoiceSource* choices, std::function<void(absl::Duration)> wait);
+
+  void Run();
+
+ private:
+  struct Job {
+    JobOptions options;
+    absl::Duration interval;
+  };
+
+  void DrawJobs();
+  void StartRunner(size_t place);
+  void ConfigureRunner(size_t place);
+  void RunWithoutFaults();
+  void DemandTick(const Job& job, absl::Time tick);
+  void GiveOrders();
+  void FailAnAgent();
+  void SlowDownLinks();
+  void FailARunner();
+  void SetAClock();
+  void RestartARunner();
+  void Reload();
+  void Revoke();
+  void RunStorm();
+  void StopAll();
+
+  // Runs the world for `time`. No job may stay idle for `bound` after a tick.
+  void Observe(absl::string_view fault, absl::Duration time,
+               absl::Duration bound);
+  void Recover();
+  bool Await(absl::string_view claim, absl::Duration within,
+             absl::FunctionRef<bool()> is_true);
+  void Demand(bool is_true, absl::string_view claim);
+  // As `cachalot jobs` does.
+  void Order(const std::string& job,
+             absl::FunctionRef<void(JobStatus&)> change);
+  Answer Ask(Request request);
+  absl::Time WallAt(RealInstant at) const;
+  absl::Duration LongBound() const { return 2 * ttl_ + absl::Seconds(3); }
+  bool has_failed() const { return !judge_.violations().empty(); }
+
+  World& world_;
+  Judge& judge_;
+  ClientWorld& clients_;
+  ChoiceSource* const choices_;
+  const std::function<void(absl::Duration)> wait_;
+  Chance chance_;
+  JobJudge runs_;
+  RunHabits habits_;
+  absl::Duration ttl_;
+  std::vector<Job> jobs_;
+  std::vector<std::unique_ptr<RunnerProcess>> runners_;
+  uint64_t started_runners_ = 0;
+  ApplicationId operator_;
+  std::optional<Answer> answer_;  // for the operator
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_JOBS_JOB_TRIAL_H_

@@ -1,0 +1,88 @@
+#ifndef SIM_JOBS_RUNNER_PROCESS_H_
+#define SIM_JOBS_RUNNER_PROCESS_H_
+
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "engine/jobs/scheduler.h"
+#include "sim/agents/client_world.h"
+#include "sim/jobs/job_judge.h"
+#include "sim/world/chance.h"
+
+namespace cachalot::sim {
+
+// How the runs of a trial behave.
+struct RunHabits {
+  Delay duration = {absl::Milliseconds(1), absl::Milliseconds(30)};
+  Rate fails = Rate::Percent(30);
+  Rate leaves_processes = Rate::Percent(15);
+};
+
+// One `cachalot crontab`: the real Scheduler over the real LeaseHolder.
+class RunnerProcess : private Application::Program {
+ public:
+  // How long processes take to end when they are told to.
+  static constexpr absl::Duration kGrace = absl::Milliseconds(50);
+  // So that no clock is set to before 1970.
+  static constexpr absl::Duration kWallLead = absl::Hours(240);
+
+  // All outlive the process.
+  struct Shared {
+    const World& world;
+    Judge& judge;
+    ClientWorld& clients;
+    JobJudge& jobs;
+    const RunHabits& habits;
+  };
+
+  RunnerProcess(const Shared& shared, std::string host,
+                const ApplicationOptions& options, Chance chance);
+  // SIGKILL. The watchdogs end its runs before the agent learns of that.
+  ~RunnerProcess() override;
+  RunnerProcess(const RunnerProcess&) = delete;
+  RunnerProcess& operator=(const RunnerProcess&) = delete;
+
+  void Configure(const std::vector<JobOptions>& jobs);
+  void Stop(absl::Duration drain);
+  void Pause(absl::Duration time);
+  void SetClockError(absl::Duration error) { clock_error_ = error; }
+  bool has_ended() const { return scheduler_.has_ended(); }
+
+ private:
+  struct Live {
+    SimulatedRun* run = nullptr;
+    bool is_reported = false;
+    bool is_told_to_end = false;
+  };
+
+  void RunTurn() override;
+  RealInstant due() const override;
+  void Hear(const Notice& notice);
+  void CarryOut();
+  void Start(const StartRun& order);
+  void End(Live& live);
+  void ReportEnds();
+  void Wake();
+  JobTime Now() const;
+  RealInstant When(FastInstant instant) const;
+
+  const Shared shared_;
+  const std::string host_;
+  const Clock clock_;
+  const ApplicationId id_;
+  Chance chance_;
+  Scheduler scheduler_;
+  absl::Duration clock_error_;
+  std::map<std::string, JobPolicy> policies_;
+  std::map<RequestId, RequestId> requests_;  // the scheduler's, by the holder's
+  std::map<FencingToken, RealInstant> valid_until_;
+  std::vector<Live> live_;
+  bool has_news_ = false;
+};
+
+}  // namespace cachalot::sim
+
+#endif  // SIM_JOBS_RUNNER_PROCESS_H_
