@@ -1,106 +1,118 @@
 #include "io/recipes/cron.h"
 
-#include <condition_variable>
-#include <mutex>
 #include <string>
+#include <utility>
+#include <variant>
 
-#include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "engine/types/backup.h"
-#include "io/recipes/job_runner.h"
+#include "engine/jobs/job_status.h"
+#include "engine/jobs/scheduler.h"
+#include "io/os/clock.h"
+#include "io/recipes/coordinator_requests.h"
+#include "io/recipes/host_name.h"
 
 namespace cachalot {
 namespace {
 
-// By the steady clock, or until `stop` trips.
-void Sleep(absl::Duration duration, const std::stop_token& stop) {
-  std::mutex mutex;
-  std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(
-      lock, stop, absl::ToChronoNanoseconds(duration), [] { return false; });
-}
-
-class MemberJobStore : public JobStore {
+// The driver of a Scheduler with one job, which it runs in the calling thread.
+class CronDriver {
  public:
-  MemberJobStore(Coordinator* coordinator, absl::string_view job_key)
-      : coordinator_(*coordinator),
-        key_(absl::StrCat(job_key, kJobStatusSuffix)) {}
+  using Job = absl::FunctionRef<absl::Status(const CronRun&)>;
 
-  // The coordinator bounds all but the wait for the lock by its own timeout.
-  absl::StatusOr<JobStatus> Read(absl::Duration /*patience*/) override {
-    const absl::StatusOr<LockState> state = coordinator_.Get(key_);
-    if (!state.ok()) return state.status();
-    return JobStatus::Parse(state->value);
-  }
+  CronDriver(Coordinator* coordinator, Job job)
+      : requests_(coordinator, &clock_), job_(job) {}
 
-  absl::Status Update(absl::Duration patience,
-                      absl::FunctionRef<void(JobStatus&)> change) override {
-    absl::StatusOr<HeldLock> lock =
-        coordinator_.Lock(key_, kJobStatusTtl, {.wait = patience});
-    if (!lock.ok()) return lock.status();
-    JobStatus status = JobStatus::Parse(lock->value());
-    change(status);
-    return lock->SetValue(status.ToString(), {.stays = true});
+  absl::Status Run(JobOptions options, const std::stop_token& stop) {
+    const std::stop_callback wake(stop, [this] { requests_.Wake(); });
+    scheduler_.Configure(Now(), {std::move(options)});
+    while (true) {
+      if (stop.stop_requested() || !error_.ok())
+        scheduler_.Stop(Now(), absl::InfiniteDuration());
+      scheduler_.OnTime(Now());
+      if (CarryOut()) continue;
+      if (scheduler_.has_ended()) return error_;
+      for (const auto& event :
+           requests_.Wait(scheduler_.NextDeadline() - Now().fast)) {
+        if (const auto* const answered = std::get_if<AnswerRequest>(&event)) {
+          scheduler_.OnAnswer(Now(), answered->request, answered->answer);
+        } else {
+          scheduler_.OnNotice(Now(), std::get<NotifyHolder>(event));
+        }
+      }
+    }
   }
 
  private:
-  Coordinator& coordinator_;
-  const std::string key_;
+  JobTime Now() { return {clock_.Read().fast, absl::Now()}; }
+
+  // Returns whether the scheduler has more to do at once.
+  bool CarryOut() {
+    SchedulerOutput out = std::exchange(scheduler_.output(), {});
+    for (auto& [request, body] : out.requests)
+      requests_.Submit(request, std::move(body));
+    for (const RequestId request : out.withdrawals) requests_.Withdraw(request);
+    for (const JobMessage& message : out.messages) {
+      if (!message.refusal.has_value()) continue;
+      const absl::Status why = ToStatus(*message.refusal);
+      if (!absl::IsUnknown(why) && !absl::IsUnavailable(why))
+        error_.Update(why);
+    }
+    for (const StartRun& run : out.starts) {
+      scheduler_.OnRunEnded(Now(), run.job, Execute(run));
+      scheduler_.OnLockUnused(Now(), run.job);
+    }
+    return !out.starts.empty() || !out.messages.empty();
+  }
+
+  int Execute(const StartRun& run) {
+    const HeldLock* const lock = requests_.Find(run.token);
+    if (lock == nullptr || lock->state() == Belief::kLost)
+      return JobRun::kInterrupted;
+    const absl::Status result = job_({run.tick, run.attempt, *lock});
+    if (lock->state() == Belief::kLost) return JobRun::kInterrupted;
+    return result.ok() ? 0 : 1;
+  }
+
+  Clock clock_;
+  CoordinatorRequests requests_;
+  const Job job_;
+  Scheduler scheduler_{NameOfThisHost()};
+  absl::Status error_;
 };
 
 }  // namespace
+
+absl::Status RunCronJob(Coordinator& coordinator, absl::string_view name,
+                        const CronSchedule& schedule,
+                        absl::FunctionRef<absl::Status(const CronRun&)> job,
+                        const CronOptions& options) {
+  if (options.stop.stop_requested()) return absl::OkStatus();
+  // In a callback, no answer could arrive.
+  absl::Status usable = coordinator.Connect(absl::ZeroDuration());
+  if (absl::IsFailedPrecondition(usable)) return usable;
+  return CronDriver(&coordinator, job)
+      .Run({std::string(name),
+            schedule,
+            {.missed = options.missed,
+             .ttl = options.ttl,
+             .retries = options.retries,
+             .retry_delay = options.retry_delay,
+             .alert_after = options.alert_after,
+             .spread = options.spread,
+             .spreads_over_hosts = options.spread_hosts}},
+           options.stop);
+}
 
 absl::Status RunCron(
     Coordinator& coordinator, absl::string_view name,
     const CronSchedule& schedule,
     absl::FunctionRef<void(absl::Time tick, const HeldLock& lock)> job,
     const CronOptions& options) {
-  const std::stop_token& stop = options.stop;
-  while (!stop.stop_requested()) {
-    absl::StatusOr<HeldLock> lock =
-        coordinator.Lock(absl::StrCat(kCronPrefix, name), options.ttl,
-                         {.stop = stop, .renew = true});
-    if (!lock.ok()) {
-      const absl::Status& why = lock.status();
-      if (absl::IsCancelled(why) || absl::IsUnknown(why) ||
-          absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why)) {
-        continue;
-      }
-      return why;
-    }
-    // Once it has tripped the lock is given up, or each job would end at once.
-    const std::stop_token in_danger = lock->stop_token();
-    const auto pause = [&](absl::Duration duration) {
-      Sleep(duration, stop);
-      return !stop.stop_requested() && !in_danger.stop_requested();
-    };
-    const auto record = [&](const std::string& value) {
-      // See TickRunner::record.
-      absl::Status written = coordinator.Verify(lock->key(), lock->token());
-      if (!written.ok()) return written;
-      do {
-        written = lock->SetValue(value, {.stays = true});
-      } while (absl::IsUnknown(written) && !stop.stop_requested());
-      return written;
-    };
-    const auto run = [&](absl::Time tick, absl::FunctionRef<void(int)> ended) {
-      if (lock->state() != Belief::kLost) job(tick, *lock);
-      ended(lock->state() == Belief::kLost ? JobRun::kInterrupted : 0);
-    };
-    MemberJobStore store(&coordinator, lock->key());
-    const absl::Status ended = RunJob(schedule, options.missed, lock->value(),
-                                      {.token = lock->token(),
-                                       .host = NameOfThisHost(),
-                                       .store = &store,
-                                       .now = absl::Now,
-                                       .pause = pause,
-                                       .record = record,
-                                       .run = run,
-                                       .warn = [](absl::string_view) {}});
-    if (absl::IsResourceExhausted(ended)) return ended;
-  }
-  return absl::OkStatus();
+  const auto run = [job](const CronRun& due) {
+    job(due.tick, due.lock);
+    return absl::OkStatus();
+  };
+  return RunCronJob(coordinator, name, schedule, run, options);
 }
 
 }  // namespace cachalot

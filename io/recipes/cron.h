@@ -1,6 +1,7 @@
 #ifndef IO_RECIPES_CRON_H_
 #define IO_RECIPES_CRON_H_
 
+#include <cstdint>
 #include <stop_token>
 
 #include "absl/functional/function_ref.h"
@@ -19,6 +20,19 @@ struct CronOptions {
   TimeSpan ttl =
       absl::Seconds(15);  // how soon another takes over from the dead
   std::stop_token stop;
+  // As the options of `cachalot cron` (tools/docs/scheduled-jobs.md). Only the
+  // runs of RunCronJob() can fail.
+  uint32_t retries = 0;
+  TimeSpan retry_delay = absl::Seconds(10);
+  TimeSpan alert_after = absl::ZeroDuration();
+  TimeSpan spread = absl::ZeroDuration();
+  bool spread_hosts = false;
+};
+
+struct CronRun {
+  absl::Time tick;
+  uint32_t attempt = 1;  // higher for a retry
+  const HeldLock& lock;
 };
 
 // Of all processes that call this with one name, one runs `job` at each tick:
@@ -37,6 +51,12 @@ absl::Status RunCron(
     const CronSchedule& schedule,
     absl::FunctionRef<void(absl::Time tick, const HeldLock& lock)> job,
     const CronOptions& options = {});
+
+// The same for a job that can fail. An error counts as exit code 1.
+absl::Status RunCronJob(Coordinator& coordinator, absl::string_view name,
+                        const CronSchedule& schedule,
+                        absl::FunctionRef<absl::Status(const CronRun&)> job,
+                        const CronOptions& options = {});
 
 }  // namespace cachalot
 

@@ -4,6 +4,7 @@ room(
     name = "clients",
     deps = [
         "//engine/client",
+        "//engine/jobs",
         "//engine/node",
         "//engine/types",
         "//sim/checkers",

@@ -4,12 +4,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/node/node.h"
-#include "engine/types/backup.h"
 
 namespace cachalot::sim {
 namespace {
 
-constexpr absl::Duration kTickInterval = absl::Milliseconds(100);
 constexpr uint64_t kQueueLength = 4;
 
 std::string ItemKey(uint64_t item) { return absl::StrCat("queue/", item); }
@@ -25,18 +23,18 @@ void JobClient::Begin(World& world) {
   const HostId host(1 + chance_.Below(world.host_count()));
   if (world.node(host) == nullptr || !world.node(host)->client().has_session())
     return;
-  write_ = {.key = absl::StrCat(kCronPrefix, "job")};
-  if (chance_.Happens(Rate::Percent(60))) {
-    const bool adds = added_ - finished_ < kQueueLength;
-    write_.item = adds ? ++added_ : ++finished_;
-    write_.key = ItemKey(write_.item);
-    if (adds) write_.value = ItemValue(write_.item);
-  }
+  cron_.Turn(world, host);
+  if (!chance_.Happens(Rate::Percent(60))) return;
+  const bool adds = added_ - finished_ < kQueueLength;
+  write_ = {.item = adds ? ++added_ : ++finished_};
+  write_.key = ItemKey(write_.item);
+  if (adds) write_.value = ItemValue(write_.item);
   write_.request = world.Submit(
       host, AcquireRequest{.key = write_.key, .ttl = absl::Seconds(1)});
 }
 
 void JobClient::Hear(World& world, const Notice& notice) {
+  cron_.Hear(world, notice);
   const auto* told = std::get_if<AnswerRequest>(&notice.what);
   if (told == nullptr || told->request != write_.request ||
       told->answer.outcome != Outcome::kOk ||
@@ -48,31 +46,14 @@ void JobClient::Hear(World& world, const Notice& notice) {
     return;
   }
   write_.token = told->answer.token;
-  if (write_.item == 0) ChooseTick(world.wall_time(), told->answer.values);
   write_.request = world.Submit(
       notice.host,
       SetValueRequest{write_.key, write_.token, write_.value, /*stays=*/true});
 }
 
-void JobClient::ChooseTick(absl::Time now,
-                           const std::vector<std::string>& values) {
-  absl::Time last = now;
-  if (!values.empty())
-    absl::ParseTime(absl::RFC3339_full, values[0], &last, nullptr);
-  const absl::Time next = absl::UnixEpoch() +
-                          absl::Floor(last - absl::UnixEpoch(), kTickInterval) +
-                          kTickInterval;
-  if (next <= now) write_.tick = next;
-  write_.value =
-      absl::FormatTime(write_.tick.value_or(last), absl::UTCTimeZone());
-}
-
 void JobClient::NoteWritten(const World& world, HostId host) {
-  if (write_.tick.has_value() && !ticks_.insert(*write_.tick).second) {
-    judge_.Complain(world, host, Say("the tick ", write_.value, " runs twice"));
-  }
   const ClusterId cluster = world.node(host)->identity().cluster;
-  if (write_.item == 0 || cluster.IsNone()) return;
+  if (cluster.IsNone()) return;
   const LogIndex index = judge_.committed(cluster);
   for (const HostId other : world.hosts()) {
     const Node* node = world.node(other);

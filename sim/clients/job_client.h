@@ -3,23 +3,20 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/time/time.h"
+#include "sim/clients/embedded_cron.h"
 #include "sim/judge/judge.h"
 #include "sim/world/chance.h"
 #include "sim/world/world.h"
 
 namespace cachalot::sim {
 
-// A client whose state must outlive its cluster: it runs a scheduled job, as
-// `cachalot cron --missed all` does, and adds and finishes the items of a
-// queue. It judges that no tick runs twice, and that a successor has the queue
-// as the recovered or backed-up member had it.
+// A client whose state must outlive its cluster: it runs an EmbeddedCron,
+// and adds and finishes the items of a queue. It judges that a successor has
+// the queue as the recovered or backed-up member had it.
 class JobClient : public Watcher {
  public:
   // By number: whether the item is in the queue.
@@ -27,11 +24,12 @@ class JobClient : public Watcher {
 
   // The arguments outlive this object.
   JobClient(ChoiceSource* choices, Judge* judge)
-      : chance_(choices, "jobs"), judge_(*judge) {}
+      : chance_(choices, "jobs"), judge_(*judge), cron_(judge) {}
 
   // Begins the next write. One that is under way is abandoned.
   void Begin(World& world);
   void Hear(World& world, const Notice& notice);
+  void Stop(World& world) { cron_.Stop(world); }
 
   // The acknowledged writes that are in the log of `node`.
   Items FindKnownItems(const Node& node) const;
@@ -42,6 +40,9 @@ class JobClient : public Watcher {
   }
 
   void Started(const World& world, HostId host) override;
+  void Stopping(const World& /*world*/, HostId host) override {
+    cron_.NoteExit(host);
+  }
   void Observed(const World& world, HostId host,
                 const Observation& observation) override;
   void Stepped(const World& world, HostId host, const Event& event,
@@ -51,10 +52,9 @@ class JobClient : public Watcher {
   struct Write {
     RequestId request;
     std::string key;
-    uint64_t item = 0;  // zero: it is the job's record
+    uint64_t item = 0;
     std::string value;
     FencingToken token;
-    std::optional<absl::Time> tick;  // runs once it is recorded
   };
   struct Acknowledged {
     ClusterId cluster;
@@ -68,15 +68,14 @@ class JobClient : public Watcher {
     ClusterId cluster;  // once it is bootstrapped
   };
 
-  void ChooseTick(absl::Time now, const std::vector<std::string>& values);
   void NoteWritten(const World& world, HostId host);
 
   Chance chance_;
   Judge& judge_;
+  EmbeddedCron cron_;
   Write write_;
   uint64_t added_ = 0;     // items, whether or not the writes succeeded
   uint64_t finished_ = 0;  // the same
-  std::set<absl::Time> ticks_;
   std::vector<Acknowledged> acknowledged_;
   std::map<HostId, Expected> expected_;
 };

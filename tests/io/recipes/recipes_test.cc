@@ -97,6 +97,11 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
     const absl::StatusOr<LockState> state = bob_->Get("cron/job#status");
     return JobStatus::Parse(state.ok() ? state->value : "");
   };
+  const auto read_last_tick = [&] {
+    const JobStatus status = read_status();
+    return status.last() == nullptr ? absl::InfinitePast()
+                                    : status.last()->tick;
+  };
   {
     const std::jthread first(run, ann_.get());
     ASSERT_TRUE(Eventually([&] { return ticks.all().size() > 2; }));
@@ -106,10 +111,7 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
         [&] { return runner == bob_.get() && ticks.all().size() > 20; }));
     // Ann may have been cut off while holding the lock of the status.
     const absl::Time latest = ticks.all().back();
-    ASSERT_TRUE(Eventually([&] {
-      const JobStatus now = read_status();
-      return now.last() != nullptr && now.last()->tick >= latest;
-    }));
+    ASSERT_TRUE(Eventually([&] { return read_last_tick() >= latest; }));
   }
   const std::vector<absl::Time> all = ticks.all();
   for (size_t i = 1; i < all.size(); ++i) EXPECT_LT(all[i - 1], all[i]);
@@ -117,7 +119,45 @@ TEST_F(RecipesTest, EachTickRunsOnceThoughItsRunnerIsCutOff) {
   EXPECT_LE(all.back() - all.front(), all.size() * absl::Milliseconds(100));
   const JobStatus status = read_status();
   EXPECT_EQ(status.schedule, "@every 100ms");
-  EXPECT_EQ(status.history.at(0).tick, all.back());
+  EXPECT_EQ(read_last_tick(), all.back());
+}
+
+TEST_F(RecipesTest, AFailedRunIsRetriedByTheOtherMember) {
+  AwaitVoters();
+  const CronSchedule schedule = CronSchedule::Parse("@every 1s").value();
+  Seen<std::tuple<absl::Time, uint32_t, Coordinator*>> runs;
+  std::atomic<bool> may_fail = false;
+  const auto run = [&](std::stop_token stop, Coordinator* member) {
+    const auto job = [&](const CronRun& due) {
+      if (!may_fail) return absl::OkStatus();
+      runs.Add({due.tick, due.attempt, member});
+      return due.attempt == 1 ? absl::InternalError("") : absl::OkStatus();
+    };
+    EXPECT_TRUE(RunCronJob(*member, "job", schedule, job,
+                           {.missed = MissedTicks::kRunAll,
+                            .stop = stop,
+                            .retries = 1,
+                            .retry_delay = Moment()})
+                    .ok());
+  };
+  const std::jthread first(run, ann_.get());
+  const std::jthread second(run, bob_.get());
+  ASSERT_TRUE(Eventually([&] {
+    return eve_->Get("cron/job").value_or(LockState()).waiters.size() == 1;
+  }));
+  may_fail = true;
+  ASSERT_TRUE(Eventually([&] { return runs.all().size() >= 2; }));
+  const auto all = runs.all();
+  Coordinator* const other =
+      get<2>(all[0]) == ann_.get() ? bob_.get() : ann_.get();
+  EXPECT_EQ(all[1], std::tuple(get<0>(all[0]), 2U, other));
+}
+
+TEST_F(RecipesTest, CronReturnsWhyItsLockIsRefused) {
+  const CronSchedule schedule = CronSchedule::Parse("@daily").value();
+  const auto job = [](absl::Time, const HeldLock&) {};
+  EXPECT_TRUE(absl::IsInvalidArgument(
+      RunCron(*ann_, "job", schedule, job, {.ttl = absl::Milliseconds(1)})));
 }
 
 TEST_F(RecipesTest, ABarrierStaysClosedForWhoReachesNobody) {

@@ -1,0 +1,72 @@
+#include "sim/clients/embedded_cron.h"
+
+#include <utility>
+#include <variant>
+
+#include "absl/algorithm/container.h"
+
+namespace cachalot::sim {
+
+JobTime EmbeddedCron::Now(const World& world) const {
+  return {world.Read(host_).fast, world.wall_time()};
+}
+
+void EmbeddedCron::Turn(World& world, HostId host) {
+  if (!scheduler_.has_value()) {
+    host_ = host;
+    // Turns are half a second apart.
+    scheduler_.emplace(HostName(host))
+        .Configure(
+            Now(world),
+            {{"job",
+              CronSchedule::Parse("@every 500ms").value(),
+              {.missed = MissedTicks::kRunAll, .ttl = absl::Seconds(4)}}});
+  }
+  CarryOut(world);
+}
+
+void EmbeddedCron::Hear(World& world, const Notice& notice) {
+  if (!scheduler_.has_value() || notice.host != host_) return;
+  if (const auto* const answered = std::get_if<AnswerRequest>(&notice.what)) {
+    const auto request = requests_.extract(answered->request);
+    if (request.empty()) return;
+    scheduler_->OnAnswer(Now(world), request.mapped(), answered->answer);
+  } else if (const auto* const change =
+                 std::get_if<NotifyHolder>(&notice.what)) {
+    scheduler_->OnNotice(Now(world), *change);
+  }
+  CarryOut(world);
+}
+
+void EmbeddedCron::Stop(World& world) {
+  if (!scheduler_.has_value()) return;
+  scheduler_->Stop(Now(world), absl::ZeroDuration());
+  CarryOut(world);
+}
+
+void EmbeddedCron::NoteExit(HostId host) {
+  if (host != host_) return;
+  scheduler_.reset();
+  requests_.clear();
+}
+
+void EmbeddedCron::CarryOut(World& world) {
+  scheduler_->OnTime(Now(world));
+  for (const StartRun& run : std::exchange(scheduler_->output().starts, {})) {
+    if (!ticks_.insert(run.tick).second)
+      judge_.Complain(
+          world, host_,
+          Say("the tick ", absl::ToUnixMillis(run.tick), " runs twice"));
+    scheduler_->OnRunEnded(Now(world), run.job, 0);
+    scheduler_->OnLockUnused(Now(world), run.job);
+  }
+  SchedulerOutput out = std::exchange(scheduler_->output(), {});
+  for (auto& [request, body] : out.requests)
+    requests_[world.Submit(host_, std::move(body))] = request;
+  for (const auto& [sent_as, request] : requests_) {
+    if (absl::c_linear_search(out.withdrawals, request))
+      world.Withdraw(host_, sent_as);
+  }
+}
+
+}  // namespace cachalot::sim
