@@ -556,21 +556,21 @@ TEST_F(OneAgentTest, OnlyWhatMayHaveHappenedIsUnknown) {
   }
   // It hangs on the connection, which is gone.
   EXPECT_EQ(Ask({"try", "other", "--timeout", "100ms"}).exit_status.value, 4);
+  // An agent that has not answered the greeting is sent no release.
   EXPECT_EQ(Ask({"release", "silent", "--token", token, "--timeout", "100ms"})
                 .exit_status.value,
-            5);
+            4);
   cluster_->ProcessOf(0).Signal(SIGCONT);
-  for (const char* key : {"silent", "other"}) {
-    std::string locks;
-    EXPECT_TRUE(
-        Eventually("the lock to be free", Patience(),
-                   [&] {
-                     locks = Ask({"locks", "--json", "--prefix", key}).output;
-                     return locks.find("\"locks\":[]") != std::string::npos;
-                   })
-            .ok())
-        << locks;
-  }
+  std::string locks;
+  EXPECT_TRUE(
+      Eventually("the lock to be free", Patience(),
+                 [&] {
+                   locks = Ask({"locks", "--json", "--prefix", "other"}).output;
+                   return locks.find("\"locks\":[]") != std::string::npos;
+                 })
+          .ok())
+      << locks;
+  EXPECT_EQ(Ask({"release", "silent", "--token", token}).exit_status.value, 0);
 }
 
 TEST_F(OneAgentTest, ATakenPortIsNamed) {

@@ -3,6 +3,7 @@ load("//tools/build:room.bzl", "room")
 room(
     name = "client",
     deps = [
+        "//engine/base",
         "//engine/holder",
         "//engine/jobs",
         "//engine/types",
@@ -10,10 +11,10 @@ room(
         "//io/discovery",
         "//io/local",
         "//io/os",
-        "//io/recipes",
         "//io/secure",
         "//io/service",
         "//io/telemetry",
+        "//io/recipes",
         "//io/thin",
         "//tools/base",
         "//tools/monitor",

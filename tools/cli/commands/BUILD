@@ -4,6 +4,7 @@ room(
     name = "commands",
     deps = [
         "//engine/base",
+        "//engine/holder",
         "//engine/jobs",
         "//engine/storage",
         "//engine/types",

@@ -14,6 +14,7 @@
 #include "io/os/wait_deadline.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
+#include "tools/cli/client/command_session.h"
 #include "tools/cli/client/lock_json.h"
 #include "tools/replay/replay_command.h"
 
@@ -192,34 +193,20 @@ ExitCode Follow(
     absl::FunctionRef<std::optional<ExitCode>(const LockEvents&)> take) {
   const std::string doing =
       absl::StrCat("cannot watch ", Escape(arguments.key));
-  size_t place = 0;
-  auto client =
-      ConnectToAgent(options, WaitDeadline::After(options.timeout), &place);
-  if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
-  LocalRequest request = {.operation = LocalOperation::kWatch,
-                          .lock = {.key = arguments.key, .wait = WatchRound()},
-                          .is_prefix = arguments.prefix};
+  CommandSession session(options, HolderRole::kScript);
+  WatchRequest request = {.key = arguments.key,
+                          .is_prefix = arguments.prefix,
+                          .wait = WatchRound()};
   bool is_waiting = false;
   while (true) {
-    const absl::StatusOr<LocalReply> reply =
-        (*client)->Call(request, request.lock.wait + options.timeout);
-    const bool is_gone =
-        !reply.ok() || reply->answer.outcome == Outcome::kLeaving;
-    if (is_gone && Reconnect(options, *client, place, WaitDeadline::Never()))
-      continue;
-    if (!reply.ok()) {
-      return Refuse(options, doing,
-                    NoAnswer(absl::UnavailableError(reply.status().message())));
-    }
-    const Answer& answer = reply->answer;
+    const Answer answer = session.Ask(request);
+    if (session.is_cut_off()) return Refuse(options, doing, answer);
     const bool was_waiting =
         std::exchange(is_waiting, answer.outcome == Outcome::kUnavailable);
     if (is_waiting) {
       if (!was_waiting) {
         Complain(absl::StrCat("waiting: ", Escape(answer.text)));
       }
-      if (AgentsOf(options).size() > 1)
-        Reconnect(options, *client, place, WaitDeadline::Never());
       continue;
     }
     if (answer.outcome != Outcome::kOk) return Refuse(options, doing, answer);

@@ -27,6 +27,7 @@
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/command_lock.h"
+#include "tools/cli/client/command_session.h"
 #include "tools/cli/client/lock_json.h"
 
 namespace cachalot::tools {
@@ -230,13 +231,13 @@ ExitCode Renew(const ClientOptions& options, const LockArguments& arguments) {
   const absl::StatusOr<Proof> proof = FindProof(arguments, "renew");
   if (!proof.ok()) return Fail(kProgram, proof.status());
   const Asked asked =
-      AskOrRefuse(options,
-                  {.operation = LocalOperation::kRenew,
-                   .lock = {.key = arguments.key,
-                            .ttl = arguments.ttl,
-                            .owner = proof->owner},
-                   .token = proof->token},
-                  absl::StrCat("cannot renew ", Escape(arguments.key)));
+      ActOnLock(options,
+                {.operation = LocalOperation::kRenew,
+                 .lock = {.key = arguments.key,
+                          .ttl = arguments.ttl,
+                          .owner = proof->owner},
+                 .token = proof->token},
+                absl::StrCat("cannot renew ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   return Finish(
       WriteDone(options, "renewed", arguments, asked.reply->answer.token));
@@ -248,13 +249,13 @@ ExitCode Release(const ClientOptions& options, const LockArguments& arguments) {
   uint64_t secret = 0;
   if (!absl::SimpleAtoi(Environment(kJobSecretVariable), &secret)) secret = 0;
   const Asked asked =
-      AskOrRefuse(options,
-                  {.operation = LocalOperation::kRelease,
-                   .lock = {.key = arguments.key, .owner = proof->owner},
-                   .token = proof->token,
-                   .member = arguments.heir,
-                   .secret = secret},
-                  absl::StrCat("cannot release ", Escape(arguments.key)));
+      ActOnLock(options,
+                {.operation = LocalOperation::kRelease,
+                 .lock = {.key = arguments.key, .owner = proof->owner},
+                 .token = proof->token,
+                 .member = arguments.heir,
+                 .secret = secret},
+                absl::StrCat("cannot release ", Escape(arguments.key)));
   if (!asked.reply.has_value()) return asked.exit_code;
   const FencingToken heirs = asked.reply->answer.token;
   if (!arguments.heir.empty() && heirs.IsNone()) {
@@ -271,7 +272,7 @@ ExitCode SetValue(const ClientOptions& options, const LockArguments& arguments,
   const absl::StatusOr<Proof> proof =
       FindProof(arguments, "set the value of", /*is_for_any_key=*/true);
   if (!proof.ok()) return Fail(kProgram, proof.status());
-  const Asked asked = AskOrRefuse(
+  const Asked asked = ActOnLock(
       options,
       {.operation = LocalOperation::kSetValue,
        .lock = {.key = arguments.key, .owner = proof->owner},
