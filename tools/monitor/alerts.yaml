@@ -93,6 +93,12 @@ groups:
         annotations:
           summary: "The scheduled job {{ $labels.cron_job }} has missed a tick"
           action: "`cachalot jobs` shows whether it has no runner or is still running. If it is obsolete, run `cachalot jobs retire NAME`."
+      - alert: CachalotJobOverrunning
+        expr: min by (job, cron_job) (cachalot_cron_overrun_seconds) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A run of the scheduled job {{ $labels.cron_job }} takes longer than expected"
+          action: "`cachalot jobs` names its host. If it hangs, end it there, and give the job a --time-limit. If it is normal, set --alert-after."
       - alert: CachalotJobsUnreadable
         expr: max by (job) (cachalot_cron_up) == 0
         for: 10m

@@ -60,18 +60,25 @@ class JobMetrics {
 
 }  // namespace
 
-std::string FormatJobMetrics(const std::vector<JobView>* jobs) {
+std::string FormatJobMetrics(const std::vector<JobView>* jobs, bool has_more) {
   using enum JobView::State;
   MetricsText head;
   head.Gauge("cachalot_cron_up", "1 if the scheduled jobs can be read.",
              jobs != nullptr);
   if (jobs == nullptr) return head.text();
+  head.Gauge("cachalot_cron_truncated",
+             "1 if there are more scheduled jobs than are reported.", has_more);
   JobMetrics metrics(*jobs);
   metrics.AddInfo();
   metrics.Add("cachalot_cron_has_runner", "1 if a process has the job's lock.",
               [](const JobView& job) { return job.state != kNoRunner; });
   metrics.Add("cachalot_cron_running", "1 while the job runs.",
               [](const JobView& job) { return job.state == kRunning; });
+  metrics.Add("cachalot_cron_running_seconds", "Age of the current run, or 0.",
+              [](const JobView& job) { return job.running_for; });
+  metrics.Add("cachalot_cron_overrun_seconds",
+              "Time by which the current run exceeds its expected duration.",
+              [](const JobView& job) { return job.overrun; });
   metrics.Add("cachalot_cron_next_tick_time_seconds",
               "Unix time of the first tick that has not started.",
               [](const JobView& job) { return job.status.next_tick; });

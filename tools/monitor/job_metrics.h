@@ -11,7 +11,8 @@ namespace cachalot::tools {
 // The metrics of scheduled jobs, to follow those of FormatMetrics(). Retired
 // jobs have none, so no alert fires for them. `jobs` is null if they cannot be
 // read.
-std::string FormatJobMetrics(const std::vector<JobView>* jobs);
+std::string FormatJobMetrics(const std::vector<JobView>* jobs,
+                             bool has_more = false);
 
 }  // namespace cachalot::tools
 

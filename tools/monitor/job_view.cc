@@ -7,6 +7,20 @@
 
 namespace cachalot::tools {
 
+namespace {
+
+absl::Duration ExpectedDurationMax(const JobStatus& status) {
+  if (status.alert_after.has_value()) return *status.alert_after;
+  std::optional<absl::Duration> longest;
+  for (const JobRun& run : status.history) {
+    if (run.exit_code == 0) longest = std::max(longest, run.duration);
+  }
+  return longest.has_value() ? 2 * *longest + absl::Minutes(10)
+                             : absl::Hours(24);
+}
+
+}  // namespace
+
 JobView JobView::Of(std::string name, const LockInfo& lock, JobStatus status,
                     absl::Time now) {
   JobView job = {.name = std::move(name)};
@@ -26,6 +40,13 @@ JobView JobView::Of(std::string name, const LockInfo& lock, JobStatus status,
   }
   if (job.state == State::kRetired || job.state == State::kUnreported) {
     status.next_tick.reset();
+    status.retry.reset();
+  }
+  if (status.current.has_value()) {
+    job.running_for =
+        std::max(now - status.current->start, absl::ZeroDuration());
+    job.overrun = std::max(job.running_for - ExpectedDurationMax(status),
+                           absl::ZeroDuration());
   }
   job.overdue =
       std::max(now - status.next_tick.value_or(now), absl::ZeroDuration());

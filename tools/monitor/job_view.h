@@ -37,6 +37,9 @@ struct JobView {
   // Without what is out of date: the host of a runner that has gone, for one.
   JobStatus status;
   absl::Duration overdue;  // since a tick was due that has not started
+  // Of the current run: its age, and how much that exceeds what is expected.
+  absl::Duration running_for;
+  absl::Duration overrun;
 };
 
 }  // namespace cachalot::tools

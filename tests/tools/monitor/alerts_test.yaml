@@ -62,3 +62,21 @@ tests:
             exp_annotations:
               summary: The scheduled job backup has missed a tick
               action: "`cachalot jobs` shows whether it has no runner or is still running. If it is obsolete, run `cachalot jobs retire NAME`."
+
+  - name: a run alerts while it overruns, unless an agent has seen it end
+    interval: 1m
+    input_series:
+      - series: cachalot_cron_overrun_seconds{job="cachalot", instance="cut-off", cron_job="backup"}
+        values: 0x4 60+60x15
+      - series: cachalot_cron_overrun_seconds{job="cachalot", instance="b", cron_job="backup"}
+        values: 0x4 60+60x4 0x10
+    alert_rule_test:
+      - {alertname: CachalotJobOverrunning, eval_time: 4m, exp_alerts: []}
+      - alertname: CachalotJobOverrunning
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: cachalot, cron_job: backup}
+            exp_annotations:
+              summary: A run of the scheduled job backup takes longer than expected
+              action: "`cachalot jobs` names its host. If it hangs, end it there, and give the job a --time-limit. If it is normal, set --alert-after."
+      - {alertname: CachalotJobOverrunning, eval_time: 12m, exp_alerts: []}

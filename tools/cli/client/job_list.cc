@@ -1,10 +1,13 @@
 #include "tools/cli/client/job_list.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
@@ -102,13 +105,14 @@ Json TimeToJson(const std::optional<absl::Time>& time) {
   return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", *time, absl::UTCTimeZone());
 }
 
-Json RunToJson(const std::optional<JobRun>& run, bool has_ended) {
-  if (!run.has_value()) return nullptr;
+Json RunToJson(const JobRun* run, bool has_ended) {
+  if (run == nullptr) return nullptr;
   Json body = Json::object();
   AddText(body, "host", run->host);
   body["tick"] = TimeToJson(run->tick);
   body["start"] = TimeToJson(run->start);
   body["triggered"] = run->is_triggered;
+  body["attempt"] = run->attempt;
   if (!has_ended) return body;
   const bool is_interrupted = run->exit_code == JobRun::kInterrupted;
   body["duration_ms"] = run->duration.has_value()
@@ -141,6 +145,23 @@ absl::StatusOr<JobList> ReadJobs(LocalClient& client, const JobQuery& query,
   return list;
 }
 
+std::vector<const JobView*> ChooseUrgent(const JobList& list,
+                                         absl::string_view filter,
+                                         size_t count) {
+  std::vector<const JobView*> jobs;
+  for (const JobView& job : list.jobs) {
+    if (job.state != JobView::State::kRetired &&
+        absl::StrContains(job.name, filter))
+      jobs.push_back(&job);
+  }
+  absl::c_stable_partition(jobs, [](const JobView* job) {
+    return job->has_failed() || job->overdue >= absl::Minutes(1) ||
+           job->overrun > absl::ZeroDuration();
+  });
+  jobs.resize(std::min(jobs.size(), count));
+  return jobs;
+}
+
 Json JobToJson(const JobView& job) {
   const JobStatus& status = job.status;
   Json body = Json::object();
@@ -151,10 +172,16 @@ Json JobToJson(const JobView& job) {
   AddText(body, "runner_host", status.host);
   body["next_tick"] = TimeToJson(status.next_tick);
   body["overdue_ms"] = absl::ToInt64Milliseconds(job.overdue);
-  body["current_run"] = RunToJson(status.current, /*has_ended=*/false);
-  body["last_run"] = RunToJson(
-      status.last() == nullptr ? std::nullopt : std::optional(*status.last()),
-      /*has_ended=*/true);
+  body["current_run"] =
+      RunToJson(status.current.has_value() ? &*status.current : nullptr,
+                /*has_ended=*/false);
+  body["overrun_ms"] = absl::ToInt64Milliseconds(job.overrun);
+  body["last_run"] = RunToJson(status.last(), /*has_ended=*/true);
+  Json& history = body["history"] = Json::array();
+  for (const JobRun& run : status.history)
+    history.push_back(RunToJson(&run, /*has_ended=*/true));
+  body["next_retry"] =
+      status.retry.has_value() ? TimeToJson(status.retry->due) : Json();
   body["last_success"] = TimeToJson(status.last_success);
   body["runs"] = status.runs;
   body["failures"] = status.failures;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "io/local/client.h"
 #include "io/os/wait_deadline.h"
 #include "tools/base/json_text.h"
@@ -29,6 +30,12 @@ struct JobQuery {
 // have replies outstanding.
 absl::StatusOr<JobList> ReadJobs(LocalClient& client, const JobQuery& query,
                                  const WaitDeadline& deadline);
+
+// At most `count` of the jobs whose names contain `filter`, without retired
+// ones. Those that have failed, are overdue or overrun come first.
+std::vector<const JobView*> ChooseUrgent(const JobList& list,
+                                         absl::string_view filter,
+                                         size_t count);
 
 Json JobToJson(const JobView& job);
 

@@ -6,15 +6,20 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <set>
 #include <tuple>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "engine/jobs/job_status.h"
+#include "engine/types/backup.h"
+#include "engine/types/limits.h"
 #include "io/os/escape.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
@@ -54,6 +59,22 @@ class Keyboard {
   termios before_ = {};
   bool is_open_ = false;
 };
+
+bool IsOfJob(absl::string_view key) {
+  return absl::StartsWith(key, kCronPrefix);
+}
+
+// Held locks come first, and those of scheduled jobs are the last of them.
+int RankOf(const LockInfo& lock) {
+  if (lock.token.IsNone()) return 2;
+  return IsOfJob(lock.key) ? 1 : 0;
+}
+
+// What scheduled jobs do at every tick.
+bool IsRoutine(const LockEvent& event) {
+  return IsOfJob(event.key) && (event.kind == LockEvent::Kind::kValueSet ||
+                                event.key.ends_with(kJobStatusSuffix));
+}
 
 void HideValues(std::vector<LockEvent>& events) {
   for (LockEvent& event : events) {
@@ -96,7 +117,7 @@ std::string Draw(Overview view, size_t rows, size_t columns) {
   const size_t room = rows - view.members.size() - view.events.size();
   view.has_more_locks |= view.locks.size() > room;
   absl::c_stable_sort(view.locks, [](const auto& a, const auto& b) {
-    return a.waiters > b.waiters;
+    return std::pair(RankOf(a), b.waiters) < std::pair(RankOf(b), a.waiters);
   });
   keep(view.locks, room);
   Table members({"MEMBER", "ROLE", "STATE", "ADDRESS"});
@@ -180,14 +201,7 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
   }
   // So it shows something when there is no leader, too.
   const bool is_local = view.status->role != MemberRole::kMember;
-  if (auto reply =
-          Ask({.operation = kListLocks,
-               .list = {.prefix = prefix, .limit = Overview::kLocksMax},
-               .is_local = is_local},
-              view)) {
-    view.locks = std::move(reply->answer.locks);
-    view.has_more_locks = reply->answer.more;
-  }
+  ReadLocks(prefix, is_local, view);
   if (!key.empty()) {
     if (auto reply = Ask({.operation = kGet,
                           .lock = {.key = key},
@@ -201,6 +215,35 @@ Overview OverviewReader::Read(const std::string& prefix, const std::string& key,
   }
   if (view.status->standing.has_leader) ReadEvents(prefix, view);
   return view;
+}
+
+// The keys of scheduled jobs may be thousands, so those after them are listed
+// separately, and come first.
+void OverviewReader::ReadLocks(const std::string& prefix, bool is_local,
+                               Overview& view) {
+  LocalRequest list = {.operation = LocalOperation::kListLocks,
+                       .list = {.prefix = prefix, .limit = Overview::kLocksMax},
+                       .is_local = is_local};
+  std::optional<LocalReply> page = Ask(list, view);
+  if (!page.has_value()) return;
+  std::vector<LockInfo>& locks = view.locks = std::move(page->answer.locks);
+  view.has_more_locks = page->answer.more;
+  if (IsOfJob(prefix)) return;
+  if (view.has_more_locks && !locks.empty() && IsOfJob(locks.back().key)) {
+    list.list.after = kCronPrefix;
+    list.list.after.resize(limits::kKeyBytesMax, '\xff');
+    if (page = Ask(list, view); page.has_value())
+      absl::c_move(page->answer.locks, std::back_inserter(locks));
+  }
+  std::erase_if(locks, [](const LockInfo& lock) {
+    return IsOfJob(lock.key) &&
+           (lock.token.IsNone() || lock.key.ends_with(kJobStatusSuffix));
+  });
+  absl::c_stable_sort(locks, [](const LockInfo& a, const LockInfo& b) {
+    return RankOf(a) < RankOf(b);
+  });
+  view.has_more_locks |= locks.size() > Overview::kLocksMax;
+  locks.resize(std::min(locks.size(), Overview::kLocksMax));
 }
 
 // Looks back over more and more entries, until there are enough events, or the
@@ -222,7 +265,8 @@ void OverviewReader::ReadEvents(const std::string& prefix, Overview& view) {
     const bool is_cut_off = news.next.place.index.value() < end;
     if (news.missed || (is_cut_off && !view.events.empty())) break;
     view.events.assign(news.events.rbegin(), news.events.rend());
-    // A cron job writes at every tick: only the latest write of a key is shown.
+    if (!IsOfJob(prefix)) std::erase_if(view.events, IsRoutine);
+    // Only the latest write of a key is shown.
     std::set<std::string> written;
     std::erase_if(view.events, [&written](const LockEvent& event) {
       return event.kind == LockEvent::Kind::kValueSet &&

@@ -41,6 +41,7 @@ class OverviewReader {
  private:
   // Adds a refusal to the problems.
   std::optional<LocalReply> Ask(LocalRequest request, Overview& view);
+  void ReadLocks(const std::string& prefix, bool is_local, Overview& view);
   void ReadEvents(const std::string& prefix, Overview& view);
 
   const ClientOptions options_;

@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "engine/types/limits.h"
 #include "io/local/client.h"
@@ -92,20 +93,23 @@ class JobWatch {
 
   const absl::StatusOr<JobList>& Look() {
     if (fresh_.has_passed()) {
-      jobs_ = Read();
-      fresh_ = WaitDeadline::After(absl::Seconds(1));
+      const WaitDeadline patience = WaitDeadline::After(AgentPatience());
+      jobs_ = Read(patience);
+      // Thousands of jobs take at most a tenth of the time.
+      const absl::Duration spent =
+          jobs_.ok() ? AgentPatience() - patience.left() : absl::ZeroDuration();
+      fresh_ = WaitDeadline::After(std::max(absl::Seconds(1), 10 * spent));
     }
     return jobs_;
   }
 
  private:
-  absl::StatusOr<JobList> Read() {
+  absl::StatusOr<JobList> Read(const WaitDeadline& deadline) {
     const absl::StatusOr<Findings>& found = agent_.Look();
     if (!found.ok()) return found.status();
     const bool has_table = found->status.role != MemberRole::kMember;
     if (!has_table && !IsReady(found->status))
       return absl::UnavailableError("the agent is not ready");
-    const WaitDeadline deadline = WaitDeadline::After(AgentPatience() / 2);
     const auto client = ConnectToAgent(options_, deadline);
     if (!client.ok()) return client.status();
     return ReadJobs(**client, {.is_local = has_table}, deadline);
@@ -130,7 +134,8 @@ HttpAnswer ShowMetrics(const absl::StatusOr<Findings>& found, JobWatch& jobs) {
       found.ok() ? FormatMetrics(found->status, found->process) : "");
   if (!found.ok()) return answer;
   const absl::StatusOr<JobList>& list = jobs.Look();
-  answer.body += FormatJobMetrics(list.ok() ? &list->jobs : nullptr);
+  answer.body += FormatJobMetrics(list.ok() ? &list->jobs : nullptr,
+                                  list.ok() && list->more);
   return answer;
 }
 
@@ -161,6 +166,15 @@ Json ToJson(const Overview& view, const std::string& key) {
   return body;
 }
 
+void AddJobs(const JobList& list, const std::string& filter, Json& body) {
+  constexpr size_t kShownMax = 50;
+  std::vector<const JobView*> jobs = ChooseUrgent(list, filter, kShownMax + 1);
+  body["more_jobs"] = jobs.size() > kShownMax;
+  jobs.resize(std::min(jobs.size(), kShownMax));
+  for (const JobView* const job : jobs) body["jobs"].push_back(JobToJson(*job));
+  body["now"] = absl::ToUnixMillis(absl::Now());
+}
+
 // The web page. However many look at it, the agent is asked a bounded number of
 // times, and probes do not wait long.
 class Page {
@@ -177,20 +191,24 @@ class Page {
     const std::vector<absl::string_view> parts = absl::StrSplit(path, '.');
     std::string prefix;
     std::string key;
-    if (parts.size() != 3 || !absl::WebSafeBase64Unescape(parts[0], &prefix) ||
+    std::string job;
+    if (parts.size() < 3 || parts.size() > 4 ||
+        (parts.size() == 4 && !absl::WebSafeBase64Unescape(parts[2], &job)) ||
+        !absl::WebSafeBase64Unescape(parts[0], &prefix) ||
         !absl::WebSafeBase64Unescape(parts[1], &key) ||
         std::max(prefix.size(), key.size()) > limits::kKeyBytesMax) {
       return std::nullopt;
     }
     return HttpAnswer{
-        .feed = [this, prefix, key] { return Look(prefix, key); }};
+        .feed = [this, prefix, key, job] { return Look(prefix, key, job); }};
   }
 
  private:
   static constexpr absl::Duration kPatience = absl::Milliseconds(500);
 
   // Empty if others have taken too long in this second.
-  std::string Look(const std::string& prefix, const std::string& key) {
+  std::string Look(const std::string& prefix, const std::string& key,
+                   const std::string& job_filter) {
     if (second_.has_passed()) {
       second_ = WaitDeadline::After(absl::Seconds(1));
       spent_ = absl::ZeroDuration();
@@ -201,7 +219,7 @@ class Page {
     body["jobs"] = Json::array();
     if (body.contains("standing")) {
       const absl::StatusOr<JobList>& list = jobs_.Look();
-      if (list.ok()) body["jobs"] = ListToJson(list->jobs, JobToJson);
+      if (list.ok()) AddJobs(*list, job_filter, body);
     }
     spent_ += kPatience - deadline.left();
     return ToLine(body);

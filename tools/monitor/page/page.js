@@ -1,4 +1,4 @@
-// Shows what live/PREFIX.KEY.json sends each second (tools/cli/commands/monitor_command.cc).
+// Shows what live/PREFIX.KEY.JOB.json sends each second (tools/cli/commands/monitor_command.cc).
 // Keys, owners and names come from anybody: they only ever become text.
 "use strict";
 
@@ -59,6 +59,7 @@ function setText(node, text) {
 }
 
 function fillCell(cell, value) {
+  if (value?.draw) return value.draw(cell);
   if (!value?.href) return setText(cell, value);
   const anchor = cell.firstChild ?? cell.appendChild(document.createElement("a"));
   anchor.href = value.href;
@@ -125,21 +126,55 @@ function showZones(zones) {
   setText(element("zones"), names(false) ? `not tolerated: ${names(false)}` : `tolerated: ${names(true)}`);
 }
 
-function showJobs(all) {
-  const jobs = all.filter((job) => job.state !== "retired");
-  const when = (time) => time && new Date(time).toLocaleString(undefined, {timeZoneName: "short"});
+const TIME = new Intl.DateTimeFormat(undefined, {dateStyle: "short", timeStyle: "long"});
+const when = (time) => time && TIME.format(new Date(time));
+const result = (run) => (run.interrupted ? "interrupted" : run.exit_code);
+
+// A bar for each run, from the start of the oldest until now.
+function drawTimeline(cell, job, now) {
+  const runs = [...(job.current_run ? [job.current_run] : []), ...job.history].reverse();
+  const line = cell.firstChild ?? cell.appendChild(document.createElement("div"));
+  line.className = "timeline";
+  line.hidden = runs.length === 0;
+  line.role = "img";
+  const first = Math.min(...runs.map((run) => Date.parse(run.start)));
+  const percent = (ms) => `${Math.min(100, (100 * ms) / Math.max(1, now - first))}%`;
+  const failures = job.history.filter((run) => run.exit_code !== 0).length;
+  line.ariaLabel = `${failures} of the last ${job.history.length} runs failed`;
+  while (line.children.length > runs.length) line.lastChild.remove();
+  runs.forEach((run, place) => {
+    const bar = line.children[place] ?? line.appendChild(document.createElement("span"));
+    const start = Date.parse(run.start);
+    const isCurrent = run === job.current_run;
+    const duration = isCurrent ? now - start : run.duration_ms ?? 0;
+    bar.className = isCurrent ? "running" : run.exit_code === 0 ? "" : "failed";
+    bar.style.left = percent(start - first);
+    bar.style.width = percent(duration);
+    // Only the bar under the pointer needs its text.
+    bar.onpointerenter = () => {
+      bar.title = `${when(run.start)} on ${run.host}, attempt ${run.attempt}: ${lasting(duration)}, ` +
+                  (isCurrent ? "running" : `exit code ${result(run)}`);
+    };
+  });
+}
+
+function showJobs({jobs, more_jobs: hasMore, now}) {
   const isLate = (job) => job.overdue_ms >= LATE_MS;
-  element("jobs-section").hidden = jobs.length === 0;
+  const latest = (job) => job.current_run ?? job.last_run;
+  const duration = (job) => (job.current_run ? now - Date.parse(job.current_run.start) : job.last_run?.duration_ms ?? null);
+  element("jobs-section").hidden = jobs.length === 0 && !element("job-filter").value;
+  element("more-jobs").hidden = !hasMore;
   fill("jobs", jobs, {
     "Job": (job) => job.name,
     "State": (job) => job.state,
     "Schedule": (job) => job.schedule && `${job.schedule} (${job.time_zone})`,
     "Next tick": (job) => (isLate(job) ? `${lasting(job.overdue_ms)} overdue` : when(job.next_tick)),
-    "Last start": (job) => when(job.last_run?.start) ?? "never",
-    "Host": (job) => job.last_run?.host,
-    "Duration": (job) => (job.last_run?.duration_ms ?? null) === null ? "" : lasting(job.last_run.duration_ms),
-    "Exit code": (job) => (job.last_run?.interrupted ? "interrupted" : job.last_run?.exit_code),
-  }, (job) => isLate(job) || (job.last_run && job.last_run.exit_code !== 0));
+    "Last start": (job) => when(latest(job)?.start) ?? "never",
+    "Host": (job) => latest(job)?.host,
+    "Duration": (job) => (duration(job) === null ? "" : lasting(duration(job))),
+    "Exit code": (job) => (job.current_run || !job.last_run ? "" : result(job.last_run)),
+    "Last runs": (job) => ({draw: (cell) => drawTimeline(cell, job, now)}),
+  }, (job) => isLate(job) || job.overrun_ms > 0 || (job.last_run && job.last_run.exit_code !== 0));
 }
 
 function show(view) {
@@ -158,7 +193,7 @@ function show(view) {
   fill("locks", view.locks, {"Key": link, ...HOLDER, "Waiters": waiters, "Note": remark},
        (lock) => lock.revoked);
   element("more").hidden = !view.more;
-  showJobs(view.jobs);
+  showJobs(view);
   fill("members", view.members, {
     "Name": (member) => member.name,
     "Role": (member) => member.role,
@@ -183,7 +218,8 @@ function expectNews() {
 function listen() {
   stream?.close();
   element("pause").ariaPressed = "false";
-  stream = new EventSource(`live/${encode(element("prefix").value)}.${location.hash.slice(1)}.json`);
+  const [prefix, job] = ["prefix", "job-filter"].map((id) => encode(element(id).value));
+  stream = new EventSource(`live/${prefix}.${location.hash.slice(1)}.${job}.json`);
   stream.onmessage = (message) => {
     expectNews();
     show(JSON.parse(message.data));
@@ -198,14 +234,14 @@ element("pause").onclick = () => {
   clearTimeout(silence);
   showStanding("paused", {});
 };
-element("prefix").oninput = listen;
+element("prefix").oninput = element("job-filter").oninput = listen;
 window.onhashchange = () => {
   storyIsNew = true;
   listen();
 };
 document.onkeydown = (event) => {
   if (event.key === "Escape") location.hash = "";
-  if (event.key === "/" && event.target !== element("prefix")) {
+  if (event.key === "/" && event.target.tagName !== "INPUT") {
     event.preventDefault();
     element("prefix").focus();
   }
