@@ -241,7 +241,7 @@ TEST_F(DurableTest, ATickThatIsDueWithoutAQuorumRunsAfterwards) {
   for (const int i : {1, 2}) cluster_.Kill(i);
   // A busy machine may have missed that moment, and then a tick may be lost.
   const bool is_in_time = absl::Now() < first + absl::Seconds(1);
-  ASSERT_NE(await_line("lose cron/job"), "");
+  ASSERT_NE(await_line("lost cron/job"), "");
   for (const int i : {1, 2}) ASSERT_TRUE(cluster_.Start(i).ok());
   const absl::Time next = tick_in(await_line("tick "));
   EXPECT_TRUE(next == first + absl::Seconds(1) || !is_in_time) << next - first;

@@ -192,9 +192,9 @@ class MatrixTest(JobTest):
                 if stat and stat[1:4] == [str(job.watchdog), str(pid), stat_of(job.watchdog)[3]]:
                     command = pid
             os.killpg(command, signal.SIGKILL)
-            if job.key == job.name and is_alive(job.worker):
-                # What `run` leaves behind keeps the lock. The worker may also be about to die,
-                # so the token keeps the revocation from hitting the successor.
+            if job.key.startswith("cron/") or (job.key == job.name and is_alive(job.worker)):
+                # `cron` goes on, and what `run` leaves behind keeps the lock. The worker may also
+                # be about to die, so the token keeps the revocation from hitting the successor.
                 self.revoke(job, "--token", token)
 
         self.check(harm)

@@ -69,7 +69,8 @@ void RecordedClient::Visit() {
                       .returned = Now(),
                       .loss = LossReason::kExpired,
                       .token = token});
-  if (!random_.Chance(1, 20)) lock.Release(options_.agent.timeout);
+  if (!random_.Chance(1, 20))
+    lock.Release(options_.agent.timeout, /*is_lost=*/false);
 }
 
 FencingToken RecordedClient::Acquire(CommandLock& lock,

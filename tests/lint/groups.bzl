@@ -46,6 +46,7 @@ TIDY_GROUPS = {
         "//tools/benchmark:benchmark",
         "//tools/cli:cachalot_main",
         "//tools/cli/client:client",
+        "//tools/cli/cron:cron",
         "//tools/cli/run:run",
         "//tools/examples:demo_main",
         "//tools/http:http",

@@ -4,6 +4,7 @@ room(
     name = "cachalot_main",
     alwayslink = True,
     deps = [
+        "//engine/jobs",
         "//engine/types",
         "//io/os",
         "//tools/base",
@@ -11,6 +12,7 @@ room(
         "//tools/cli/agent",
         "//tools/cli/client",
         "//tools/cli/commands",
+        "//tools/cli/cron",
         "//tools/cli/run",
         "//tools/install:command_page",
         "//tools/replay",

@@ -27,6 +27,7 @@
 #include "tools/cli/commands/inspect_commands.h"
 #include "tools/cli/commands/lock_commands.h"
 #include "tools/cli/help.h"
+#include "tools/cli/job_flags.h"
 #include "tools/cli/run/hold_lock.h"
 #include "tools/cli/run/recipe_commands.h"
 #include "tools/cli/run/run_command.h"
@@ -191,31 +192,6 @@ void AddForce(CLI::App& release, CommandLine& line) {
   });
 }
 
-// What all commands have that run another. After their other options.
-CLI::Option* AddWhatToRun(CLI::App& command, RunArguments& run) {
-  AddDuration(command, "--ttl", run.lock.ttl,
-              "the duration of the lease, which is renewed automatically");
-  AddOwner(command, run.lock, "a label that other clients see");
-  AddChoice<OnLost>(
-      command, "--on-lost", run.on_lost,
-      {{"term", OnLost::kTerminate},
-       {"kill", OnLost::kKill},
-       {"warn", OnLost::kWarn}},
-      "if the lock is about to be lost: term (SIGTERM, then SIGKILL), kill "
-      "(SIGKILL) or warn (only print a warning) [term]");
-  AddChoice<Leftovers>(
-      command, "--leftovers", run.leftovers,
-      {{"wait", Leftovers::kWait}, {"end", Leftovers::kEnd}},
-      absl::StrCat("processes that outlive the command: wait (they keep the "
-                   "lock until they exit) or end (SIGTERM, then SIGKILL) [",
-                   run.leftovers == Leftovers::kWait ? "wait" : "end", "]"));
-  AddDuration(command, "--grace", run.grace,
-              "the time between SIGTERM and SIGKILL; at most a third of the "
-              "lease if that is expiring");
-  return AddOperand(command, "command", run.command,
-                    "the program and its arguments");
-}
-
 void AddRun(CLI::App& app, CommandLine& line) {
   RunArguments& run = line.run;
   CLI::App& command = AddCommand(
@@ -230,7 +206,8 @@ void AddRun(CLI::App& app, CommandLine& line) {
   AddDuration(command, "--wait", run.lock.wait,
               "how long to wait for the lock");
   AddKey(command, run.lock);
-  AddWhatToRun(command, run)->required();
+  AddSupervision(command, run);
+  AddCommandOperand(command, run)->required();
   AddDuration(command, "--time-limit", run.time_limit,
               "end the job after this time, with SIGTERM and then SIGKILL; 0s "
               "means never");
@@ -239,26 +216,19 @@ void AddRun(CLI::App& app, CommandLine& line) {
       [&line] { line.run_exit_code = Run(line.client, line.run); });
 }
 
-CLI::App& AddRecipe(CLI::App& app, CommandLine& line, const std::string& name,
-                    const std::string& description,
-                    const std::string& example) {
-  CLI::App& command =
-      AddCommand(app, name, description, example, RunExitCodesHelp());
+void AddElect(CLI::App& app, CommandLine& line) {
+  CLI::App& command = AddCommand(
+      app, "elect",
+      "Run a command as the leader of an election\n\nWithout a command, it "
+      "prints the current leader and each change.",
+      "cachalot elect scheduler --value 10.0.0.7:8080 -- ./scheduler\n"
+      "  cachalot elect scheduler",
+      RunExitCodesHelp());
   AddAgentOptions(command, line.client);
   AddOperand(command, "name", line.lead.lock.key,
              "the name that all candidates share")
       ->required()
       ->check(RequireText);
-  return command;
-}
-
-void AddElect(CLI::App& app, CommandLine& line) {
-  CLI::App& command = AddRecipe(
-      app, line, "elect",
-      "Run a command as the leader of an election\n\nWithout a command, it "
-      "prints the current leader and each change.",
-      "cachalot elect scheduler --value 10.0.0.7:8080 -- ./scheduler\n"
-      "  cachalot elect scheduler");
   AddDuration(command, "--wait", line.lead.lock.wait,
               "how long to wait for the leadership");
   CLI::Option* const value =
@@ -267,40 +237,14 @@ void AddElect(CLI::App& app, CommandLine& line) {
   CLI::Option* const json = command.add_flag(
       "--json", line.client.json,
       "without a command: print one line of JSON for each change");
-  value->needs(AddWhatToRun(command, line.lead)->excludes(json));
+  AddSupervision(command, line.lead);
+  value->needs(AddCommandOperand(command, line.lead)->excludes(json));
   command.callback([&line] {
     if (line.lead.command.empty()) {
       line.exit_code = ObserveElection(line.client, line.lead.lock.key);
     } else {
       line.run_exit_code = Elect(line.client, line.lead, line.value);
     }
-  });
-}
-
-void AddCron(CLI::App& app, CommandLine& line) {
-  CLI::App& command = AddRecipe(
-      app, line, "cron",
-      "Run a command on a schedule, on one machine at a time\n\nOf all "
-      "processes with the same NAME, one runs each tick, and the command finds "
-      "its time in CACHALOT_TICK. It continues until a signal ends it. "
-      "`cachalot jobs` shows its runs.",
-      "cachalot cron backup '30 2 * * *' --zone Europe/Berlin -- ./backup");
-  AddOperand(command, "schedule", line.cron.schedule,
-             "five fields as in crontab(5), a nickname such as @daily, or "
-             "'@every 90s'")
-      ->required();
-  AddOption(command, "--zone", "NAME", line.cron.zone,
-            "the time zone of the schedule [UTC]");
-  AddChoice<MissedTicks>(
-      command, "--missed", line.cron.missed,
-      {{"skip", MissedTicks::kSkip},
-       {"once", MissedTicks::kRunOnce},
-       {"all", MissedTicks::kRunAll}},
-      "for ticks that no process could run: skip (unless less than a minute "
-      "old), once (run the latest) or all [once]");
-  AddWhatToRun(command, line.lead)->required();
-  command.callback([&line] {
-    line.run_exit_code = Cron(line.client, line.lead, line.cron);
   });
 }
 
@@ -555,7 +499,7 @@ void AddAdminCommands(CLI::App& app, CommandLine& line) {
 }
 
 constexpr std::pair<const char*, const char*> kCommandGroups[] = {
-    {"Run a program under a lock", "run cron jobs elect"},
+    {"Run a program under a lock", "run cron crontab jobs elect"},
     {"Acquire and release locks", "try lock renew release value verify"},
     {"Inspect", "locks members status why watch top monitor replay journal"},
     {"Operate a cluster",
@@ -572,7 +516,6 @@ int Main(int argc, char** argv) {
   ForkIfInit();
   CommandLine line;
   line.words.assign(argv, argv + argc);
-  line.cron.program = line.words;
   const auto parser =
       NewApp("Distributed locks with leases and fencing tokens.", kProgram);
   CLI::App& app = *parser;
@@ -589,7 +532,7 @@ int Main(int argc, char** argv) {
                        "print the version");
   app.require_subcommand(1);
   AddRun(app, line);
-  AddCron(app, line);
+  AddCronCommands(app, line);
   AddElect(app, line);
   AddLockCommands(app, line);
   AddListCommands(app, line);

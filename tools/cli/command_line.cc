@@ -54,12 +54,13 @@ void AddJobs(CLI::App& app, CommandLine& line) {
   CLI::App& command = AddCommand(
       app, "jobs",
       "List scheduled jobs with their last runs, or trigger or retire one\n\n"
-      "`trigger` runs a job once, now. `retire` stops its runs and its alerts "
-      "until `resume`.",
+      "`history` shows the last ten runs of a job. `trigger` runs it once, "
+      "now. `retire` stops its runs and its alerts until `resume`.",
       "cachalot jobs\n"
       "  cachalot jobs trigger backup");
-  AddWhat(command, jobs.what, {"list", "trigger", "retire", "resume"});
-  AddOperand(command, "name", jobs.name, "the NAME given to `cachalot cron`");
+  AddWhat(command, jobs.what,
+          {"list", "history", "trigger", "retire", "resume"});
+  AddOperand(command, "name", jobs.name, "the name of a job");
   AddAgentOptions(command, line.client);
   command.add_flag("--json", line.client.json,
                    "print the result as one line of JSON");

@@ -23,7 +23,7 @@
 #include "tools/cli/commands/security_commands.h"
 #include "tools/cli/commands/snapshot_command.h"
 #include "tools/cli/commands/upgrade_command.h"
-#include "tools/cli/run/recipe_commands.h"
+#include "tools/cli/cron/cron_commands.h"
 #include "tools/cli/run/run_command.h"
 #include "tools/replay/replay_command.h"
 
@@ -41,7 +41,7 @@ struct CommandLine {
   RunArguments run;
   RunArguments lead = {.lock = {/*default_ttl=*/absl::Seconds(15),
                                 /*default_wait=*/limits::WaitMax()},
-                       .leftovers = Leftovers::kEnd};  // of `elect` and `cron`
+                       .leftovers = Leftovers::kEnd};  // of `elect`
   CronArguments cron;
   JobsArguments jobs;
   InspectArguments inspect;

@@ -14,7 +14,6 @@ room(
         "//io/secure",
         "//io/service",
         "//io/telemetry",
-        "//io/recipes",
         "//io/thin",
         "//tools/base",
         "//tools/monitor",

@@ -22,8 +22,6 @@ namespace cachalot::tools {
 
 namespace {
 
-constexpr absl::Duration kReconnectPause = absl::Milliseconds(50);
-
 std::string HolderInWords(const LockInfo& holder) {
   std::string words = Escape(holder.holder_name);
   if (!holder.owner.empty()) {
@@ -62,16 +60,6 @@ bool IsRead(LocalOperation operation) {
          operation == LocalOperation::kGet ||
          operation == LocalOperation::kVerify ||
          operation == LocalOperation::kStatus;
-}
-
-// Whether another agent of the list may have the lock that `request` names.
-bool MayBeElsewhere(const LocalRequest& request, const Answer& answer) {
-  const bool names_lock = request.operation == LocalOperation::kRenew ||
-                          request.operation == LocalOperation::kRelease ||
-                          request.operation == LocalOperation::kSetValue;
-  return names_lock && !request.token.IsNone() &&
-         (answer.outcome == Outcome::kNotHeld ||
-          answer.outcome == Outcome::kUnavailable);
 }
 
 bool EndsAgent(LocalOperation operation) {
@@ -167,31 +155,9 @@ Agents AgentsOf(const ClientOptions& options) {
 }
 
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
-    const ClientOptions& options, const WaitDeadline& deadline, size_t* place) {
-  size_t first = 0;
+    const ClientOptions& options, const WaitDeadline& deadline) {
   return AgentsOf(options).Connect(
-      {.timeout = deadline.left(), .is_interrupted = Interrupted},
-      place == nullptr ? &first : place);
-}
-
-bool Reconnect(const ClientOptions& options,
-               std::unique_ptr<LocalClient>& client, size_t& place,
-               const WaitDeadline& deadline) {
-  const WaitDeadline patience = WaitDeadline::After(options.timeout);
-  while (!patience.has_passed() && !deadline.has_passed()) {
-    if (!Pause(kReconnectPause)) return false;
-    ++place;
-    auto again = ConnectToAgent(options, patience, &place);
-    if (!again.ok() && !absl::IsUnavailable(again.status())) return false;
-    if (!again.ok()) continue;
-    const absl::StatusOr<LocalReply> reply =
-        (*again)->Call({.operation = LocalOperation::kStatus}, patience.left());
-    if (!reply.ok() || reply->status.value_or(AgentStatus()).is_leaving)
-      continue;
-    client = *std::move(again);
-    return true;
-  }
-  return false;
+      {.timeout = deadline.left(), .is_interrupted = Interrupted});
 }
 
 absl::StatusOr<std::optional<LocalReply>> Await(LocalClient& client,
@@ -241,42 +207,16 @@ Asked AskOrRefuse(const ClientOptions& options, LocalRequest request,
     return Asked{.exit_code = Refuse(options, doing, answer)};
   };
   const WaitDeadline deadline = WaitDeadline::After(options.timeout);
-  size_t place = 0;
   const absl::StatusOr<std::unique_ptr<LocalClient>> client =
-      ConnectToAgent(options, deadline, &place);
+      ConnectToAgent(options, deadline);
   if (!client.ok()) return refuse(NoAnswer(client.status()));
   FileDescriptor process;
   if (EndsAgent(request.operation) && !(*client)->is_remote()) {
     process = FileDescriptor(static_cast<int>(
         syscall(SYS_pidfd_open, (*client)->agent().process, 0)));
   }
-  // The lock of a job may be on its way to another agent.
-  request.is_portable =
-      request.operation == LocalOperation::kSetValue &&
-      !Environment(kJobSecretVariable).empty() &&
-      request.token.ToString() == Environment("CACHALOT_TOKEN");
-  absl::StatusOr<LocalReply> reply = Ask(options, **client, request, deadline);
-  const Agents agents = AgentsOf(options);
-  size_t addresses = 1;
-  for (size_t i = 1; reply.ok() && MayBeElsewhere(request, reply->answer);
-       ++i) {
-    // The watchdog of a job is about to move its lock to one of them.
-    const bool is_moving =
-        request.is_portable && reply->answer.outcome == Outcome::kUnavailable;
-    if (i == agents.size()) addresses = agents.CountAddresses();
-    if (i >= agents.size() * (addresses == 1 ? 1 : addresses + 1) &&
-        (!is_moving || deadline.left() < options.timeout / 2 ||
-         !Pause(kReconnectPause)))
-      break;
-    const auto other = agents.ConnectTo(
-        (place + i) % agents.size(),
-        {.timeout = deadline.left(), .is_interrupted = Interrupted},
-        i / agents.size());
-    if (!other.ok()) continue;
-    absl::StatusOr<LocalReply> again = Ask(options, **other, request, deadline);
-    if (!again.ok() || !MayBeElsewhere(request, again->answer))
-      reply = std::move(again);
-  }
+  absl::StatusOr<LocalReply> reply =
+      Ask(options, **client, std::move(request), deadline);
   if (!reply.ok()) return refuse(NoAnswer(reply.status()));
   if (reply->answer.outcome != Outcome::kOk) return refuse(reply->answer);
   return {.reply = *std::move(reply), .process = std::move(process)};

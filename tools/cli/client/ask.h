@@ -59,19 +59,9 @@ std::string Environment(const char* name);
 ExitCode ExitCodeOf(Outcome outcome);
 
 Agents AgentsOf(const ClientOptions& options);
-// `place`, unless it is null, is that of Agents::Connect().
 // Errors: those of LocalClient::Connect(), with Cancelled on an interrupt.
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectToAgent(
-    const ClientOptions& options, const WaitDeadline& deadline,
-    size_t* place = nullptr);
-
-// Lets a command that waits go on when its agent restarts: replaces `client`,
-// which was connected to the agent at `place`, and prefers the next agent.
-// False if none answers within ClientOptions::timeout or by `deadline`, or on
-// an interrupt.
-bool Reconnect(const ClientOptions& options,
-               std::unique_ptr<LocalClient>& client, size_t& place,
-               const WaitDeadline& deadline);
+    const ClientOptions& options, const WaitDeadline& deadline);
 
 // The reply to `id`; nothing if it has not come by `deadline` or an interrupt
 // came first.

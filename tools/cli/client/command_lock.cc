@@ -9,7 +9,7 @@
 #include "io/telemetry/survival_text.h"
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
-#include "tools/base/words.h"
+#include "tools/cli/client/command_session.h"
 
 namespace cachalot::tools {
 
@@ -25,25 +25,16 @@ constexpr absl::Duration kQuietWait = absl::Seconds(2);
 }  // namespace
 
 Answer CommandLock::Acquire(AcquireRequest request) {
-  auto session = HolderSession::Create(AgentsOf(options_),
-                                       {.role = role_,
-                                        .request_timeout = options_.timeout,
-                                        .answer_margin = options_.timeout,
-                                        .secret = secret_},
-                                       this);
-  if (!session.ok()) return NoAnswer(session.status());
-  session_ = *std::move(session);
   const bool waits = request.wait > absl::ZeroDuration();
   const WaitDeadline wait_end = WaitDeadline::After(request.wait);
-  const absl::Duration patience = options_.timeout + request.wait;
-  const absl::Status connected = session_->Connect(patience, InterruptFd());
-  if (Interrupted()) return NoAnswer(absl::CancelledError("interrupted"));
-  if (absl::IsDeadlineExceeded(connected)) {
-    return {.outcome = Outcome::kUnavailable,
-            .text = absl::StrCat("no answer from the agent within ",
-                                 Words(patience))};
-  }
-  if (!connected.ok()) return NoAnswer(connected);
+  auto session = OpenSession(options_,
+                             {.role = role_,
+                              .request_timeout = options_.timeout,
+                              .answer_margin = options_.timeout,
+                              .secret = secret_},
+                             this, options_.timeout + request.wait);
+  if (!session.ok()) return NoAnswer(session.status());
+  session_ = *std::move(session);
   if (waits) request.wait = std::max(wait_end.left(), absl::Milliseconds(1));
   // No agent promises more, and others should not wait longer for a job that
   // has died with its machine.
@@ -61,9 +52,9 @@ Answer CommandLock::Acquire(AcquireRequest request) {
     return answer;
   }
   token_ = answer.token;
-  valid_until_ = std::max(valid_until_, answer.lease_end);
+  condition_.valid_until = std::max(condition_.valid_until, answer.lease_end);
   if (const Lease* const lease = session_->holder().Find(token_))
-    span_ = lease->span;
+    condition_.span = lease->span;
   return answer;
 }
 
@@ -116,9 +107,7 @@ absl::Duration CommandLock::UntilTurn() {
   return std::max(next - Now(), absl::ZeroDuration());
 }
 
-absl::Duration CommandLock::Left() {
-  return std::min(valid_until_, stop_by_) - Now();
-}
+absl::Duration CommandLock::Left() { return condition_.end() - Now(); }
 
 Answer CommandLock::Release(absl::Duration timeout, bool is_lost) {
   const WaitDeadline deadline = WaitDeadline::After(timeout);
@@ -138,30 +127,12 @@ Answer CommandLock::Release(absl::Duration timeout, bool is_lost) {
 
 void CommandLock::TakeOver(absl::FunctionRef<absl::Duration()> left) {
   const FastInstant before = Now();
-  valid_until_ = before + left();
-  session_->TakeOver(valid_until_);
+  condition_.valid_until = before + left();
+  session_->TakeOver(condition_.valid_until);
 }
 
 void CommandLock::OnAnswer(RequestId request, Answer&& answer) {
   if (request == last_request_) answer_ = std::move(answer);
-}
-
-void CommandLock::OnNotice(const LeaseNotice& notice) {
-  const NotifyHolder& change = notice.change;
-  valid_until_ = std::max(valid_until_, change.lease_end);
-  stop_by_ = notice.stop_by;
-  span_ = notice.span;
-  const Loss why = {.reason = change.reason, .text = notice.words};
-  const bool has_ended = change.belief == Belief::kLost &&
-                         (change.reason == LossReason::kReleased ||
-                          change.reason == LossReason::kClosed);
-  if (notice.is_gone || has_ended) {
-    loss_ = why;
-    if (why.text.empty()) loss_->text = "the agent closed the connection";
-  } else if (change.belief == Belief::kSuspect &&
-             (change.reason != LossReason::kNone || !notice.words.empty())) {
-    revocation_ = why;
-  }
 }
 
 }  // namespace cachalot::tools

@@ -5,24 +5,21 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "engine/holder/lease_holder.h"
 #include "io/thin/holder_session.h"
 #include "tools/cli/client/ask.h"
+#include "tools/cli/client/watched_lock.h"
 
 namespace cachalot::tools {
 
-// The one lock of `lock`, `try`, `run`, `cron` or `elect`, as its LeaseHolder
+// The one lock of `lock`, `try`, `run` or `elect`, as its LeaseHolder
 // knows it.
-class CommandLock : private HolderSession::Listener {
+class CommandLock : public WatchedLock, private HolderSession::Listener {
  public:
-  struct Loss {
-    LossReason reason = LossReason::kNone;
-    std::string text;  // for people
-  };
-
   // `secret`: see LocalRequest. Nothing is asked before Acquire().
   CommandLock(const ClientOptions& options, HolderRole role,
               uint64_t secret = 0)
@@ -34,29 +31,33 @@ class CommandLock : private HolderSession::Listener {
 
   // REQUIRES of all that follows: it was granted.
 
-  // To be turned when its descriptors are ready, and after UntilTurn().
   HolderSession& session() { return *session_; }
-  absl::Duration UntilTurn();
-  // For how long it may be used yet. That grows while all is well, and may
-  // shrink with a revocation.
-  absl::Duration Left();
-  // The longest promise: about as long as a lease.
-  absl::Duration span() const { return span_; }
-  // What an agent has said of its end.
-  const std::optional<Loss>& loss() const { return loss_; }
-  // It is held yet, but must be released in time: an administrator takes it, or
-  // the agent leaves.
-  const std::optional<Loss>& revocation() const { return revocation_; }
 
-  // Waits for the answer for up to `timeout`. kUnknown if none has come.
-  Answer Release(absl::Duration timeout, bool is_lost = false);
+  void Turn() override { session_->Turn(); }
+  absl::Duration UntilTurn() override;
+  void AppendPollFds(std::vector<pollfd>& fds) const override {
+    session_->AppendPollFds(fds);
+  }
+  absl::Duration Left() override;
+  absl::Duration span() const override { return condition_.span; }
+  const std::optional<LockEnd>& loss() const override {
+    return condition_.loss;
+  }
+  const std::optional<LockEnd>& revocation() const override {
+    return condition_.revocation;
+  }
+  bool has_other_agents() const override {
+    return session_->holder().chooser().has_alternatives();
+  }
+  Answer Release(absl::Duration timeout, bool is_lost) override;
+
   // A copy of this object in another process has ended. `left` says how much
   // of its validity is left when it is called.
   void TakeOver(absl::FunctionRef<absl::Duration()> left);
 
  private:
   void OnAnswer(RequestId request, Answer&& answer) override;
-  void OnNotice(const LeaseNotice& notice) override;
+  void OnNotice(const LeaseNotice& notice) override { condition_.Note(notice); }
   Answer AwaitGrant(bool waits);
   // Lets the holder withdraw and release what it has to.
   void CleanUp(absl::Duration timeout);
@@ -70,11 +71,7 @@ class CommandLock : private HolderSession::Listener {
   std::optional<Answer> answer_;  // to `last_request_`
   std::string key_;
   FencingToken token_;
-  FastInstant valid_until_;
-  FastInstant stop_by_ = FastInstant::Never();
-  absl::Duration span_;
-  std::optional<Loss> loss_;
-  std::optional<Loss> revocation_;
+  LockCondition condition_;
 };
 
 }  // namespace cachalot::tools

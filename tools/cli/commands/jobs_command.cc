@@ -12,7 +12,7 @@
 #include "tools/base/output.h"
 #include "tools/base/table.h"
 #include "tools/base/words.h"
-#include "tools/cli/client/agent_job_store.h"
+#include "tools/cli/client/command_session.h"
 #include "tools/cli/client/job_list.h"
 #include "tools/cli/client/lock_json.h"
 
@@ -28,6 +28,20 @@ std::string TimeInWords(const std::optional<absl::Time>& time) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%S %Z", *time, absl::LocalTimeZone());
 }
 
+// The start, host, duration and result of a run that has ended.
+std::vector<std::string> CellsOf(const JobRun& run) {
+  return {TimeInWords(run.start), OrDash(run.host),
+          run.duration.has_value() ? Words(*run.duration) : "-",
+          run.exit_code == JobRun::kInterrupted ? "interrupted"
+                                                : absl::StrCat(run.exit_code)};
+}
+
+std::vector<std::string> CellsOfCurrent(const JobView& job) {
+  const JobRun& run = *job.status.current;
+  return {TimeInWords(run.start), OrDash(run.host), Words(job.running_for),
+          "-"};
+}
+
 std::vector<std::string> RowOf(const JobView& job) {
   const JobStatus& status = job.status;
   std::vector<std::string> row = {Escape(job.name), job.StateName(),
@@ -36,20 +50,35 @@ std::vector<std::string> RowOf(const JobView& job) {
   if (job.overdue >= absl::Seconds(1)) {
     absl::StrAppend(&row.back(), " (", Words(job.overdue), " ago)");
   }
-  const JobRun* const last = status.last();
-  if (last == nullptr) {
-    const bool is_known =
-        !status.token.IsNone() && job.state != JobView::State::kUnreported;
-    row.insert(row.end(), {is_known ? "never" : "-", "-", "-", "-"});
-    return row;
+  const bool is_known =
+      !status.token.IsNone() && job.state != JobView::State::kUnreported;
+  std::vector<std::string> run = {is_known ? "never" : "-", "-", "-", "-"};
+  if (status.current.has_value()) {
+    run = CellsOfCurrent(job);
+  } else if (status.last() != nullptr) {
+    run = CellsOf(*status.last());
   }
-  row.insert(row.end(),
-             {TimeInWords(last->start), OrDash(last->host),
-              last->duration.has_value() ? Words(*last->duration) : "-",
-              last->exit_code == JobRun::kInterrupted
-                  ? "interrupted"
-                  : absl::StrCat(last->exit_code)});
+  row.insert(row.end(), run.begin(), run.end());
   return row;
+}
+
+// The latest first.
+std::string HistoryOf(const JobView& job) {
+  Table table({"TICK", "ATTEMPT", "START", "HOST", "DURATION", "EXIT"});
+  const auto add = [&table](const JobRun& run, std::vector<std::string> cells) {
+    cells.insert(cells.begin(),
+                 {run.is_triggered ? "triggered" : TimeInWords(run.tick),
+                  absl::StrCat(run.attempt)});
+    table.Add(std::move(cells));
+  };
+  const JobStatus& status = job.status;
+  if (status.current.has_value()) add(*status.current, CellsOfCurrent(job));
+  for (const JobRun& run : status.history) add(run, CellsOf(run));
+  return absl::StrCat(table.ToString(),
+                      status.retry.has_value()
+                          ? absl::StrCat("a retry is due at ",
+                                         TimeInWords(status.retry->due), "\n")
+                          : "");
 }
 
 ExitCode PrintJobs(const ClientOptions& options, const JobList& list) {
@@ -96,19 +125,31 @@ absl::StatusOr<JobList> ReadJobToOrder(LocalClient& client,
   }
 }
 
-absl::Status WriteOrder(const ClientOptions& options,
-                        const JobsArguments& arguments) {
-  AgentJobStore store(options, kCronPrefix + arguments.name);
-  return store.Update(options.timeout, [&](JobStatus& status) {
-    if (arguments.what == "trigger") {
-      status.triggered_at = absl::Now();
-    } else if (arguments.what == "retire") {
-      status.retired_at = status.retired_at.value_or(absl::Now());
-      status.triggered_at.reset();
-    } else {
-      status.retired_at.reset();
-    }
-  });
+Answer WriteOrder(const ClientOptions& options,
+                  const JobsArguments& arguments) {
+  const std::string key =
+      absl::StrCat(kCronPrefix, arguments.name, kJobStatusSuffix);
+  CommandSession session(options, HolderRole::kLibrary, DrawSecret());
+  Answer grant = session.Ask(AcquireRequest{
+      .key = key, .ttl = kJobStatusTtl, .wait = options.timeout});
+  if (grant.outcome == Outcome::kTimedOut)
+    grant.outcome = Outcome::kUnavailable;
+  if (grant.outcome != Outcome::kOk) return grant;
+  JobStatus status =
+      JobStatus::Parse(grant.values.empty() ? "" : grant.values.front());
+  if (arguments.what == "trigger") {
+    status.triggered_at = absl::Now();
+  } else if (arguments.what == "retire") {
+    status.Retire(absl::Now());
+  } else {
+    status.Resume(absl::Now());
+  }
+  Answer written = session.Ask(
+      SetValueRequest{key, grant.token, status.ToString(), /*stays=*/true});
+  session.Ask(ReleaseRequest{key, grant.token});
+  if (written.outcome == Outcome::kNotHeld)
+    written.outcome = Outcome::kUnavailable;
+  return written;
 }
 
 absl::string_view DescribeEffect(const std::string& what) {
@@ -125,9 +166,11 @@ absl::string_view DescribeEffect(const std::string& what) {
 ExitCode ManageJobs(const ClientOptions& options,
                     const JobsArguments& arguments) {
   const auto& [what, name, all, local] = arguments;
+  const bool only_reads = what == "list" || what == "history";
   const std::string doing =
       name.empty() ? "cannot list the jobs"
-                   : absl::StrCat("cannot ", what, " the job ", Escape(name));
+                   : absl::StrCat("cannot ", only_reads ? "list" : what,
+                                  " the job ", Escape(name));
   const auto refuse = [&](std::string why) {
     return Refuse(options, doing,
                   {.outcome = Outcome::kRefused, .text = std::move(why)});
@@ -136,14 +179,16 @@ ExitCode ManageJobs(const ClientOptions& options,
   const auto client = ConnectToAgent(options, deadline);
   if (!client.ok()) return Refuse(options, doing, NoAnswer(client.status()));
   absl::StatusOr<JobList> list =
-      what == "list"
+      only_reads
           ? ReadJobs(**client, {.name = name, .is_local = local}, deadline)
           : ReadJobToOrder(**client, name, deadline);
   if (!list.ok()) return Refuse(options, doing, NoAnswer(list.status()));
   if (!name.empty() && list->jobs.empty()) {
     return refuse("there is no such job; see `cachalot jobs --all`");
   }
-  if (what == "list") {
+  if (what == "history" && !options.json)
+    return Finish(WriteOutput(HistoryOf(list->jobs.front())));
+  if (only_reads) {
     std::erase_if(list->jobs, [&arguments](const JobView& job) {
       return job.state == JobView::State::kRetired && !arguments.all &&
              arguments.name.empty();
@@ -152,8 +197,8 @@ ExitCode ManageJobs(const ClientOptions& options,
   }
   std::string obstacle = FindObstacle(what, list->jobs.front().state);
   if (!obstacle.empty()) return refuse(std::move(obstacle));
-  const absl::Status written = WriteOrder(options, arguments);
-  if (!written.ok()) return Refuse(options, doing, NoAnswer(written));
+  const Answer written = WriteOrder(options, arguments);
+  if (written.outcome != Outcome::kOk) return Refuse(options, doing, written);
   if (!options.json) {
     return Finish(
         WriteOutput(absl::StrCat(Escape(name), DescribeEffect(what))));

@@ -9,7 +9,7 @@
 namespace cachalot::tools {
 
 struct JobsArguments {
-  std::string what = "list";  // or "trigger", "retire", "resume"
+  std::string what = "list";  // or "history", "trigger", "retire", "resume"
   std::string name;           // of the job; for "list" it may be empty
   bool all = false;           // list retired jobs too
   bool local = false;

@@ -4,7 +4,7 @@ room(
     name = "run",
     deps = [
         "//engine/base",
-        "//engine/jobs",
+        "//engine/holder",
         "//engine/types",
         "//io/api",
         "//io/local",

@@ -104,7 +104,7 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   const absl::Status written =
       WriteDone(options, "locked", arguments, answer.token);
   if (!written.ok()) {
-    lock.Release(HeldReleaseTimeout());
+    lock.Release(HeldReleaseTimeout(), /*is_lost=*/false);
     return Fail(kProgram, written);
   }
   const End end = AwaitEnd(lock);
@@ -121,7 +121,7 @@ ExitCode Hold(const ClientOptions& options, const LockArguments& arguments) {
   }
   LetNextInterruptEndTheProcess();
   const bool is_late = lock.Left() <= absl::ZeroDuration();
-  const Answer released = lock.Release(HeldReleaseTimeout());
+  const Answer released = lock.Release(HeldReleaseTimeout(), /*is_lost=*/false);
   // After a pause of the machine, in which the agent may have died, too.
   if (released.outcome == Outcome::kNotHeld ||
       (is_late && released.outcome != Outcome::kOk)) {

@@ -42,7 +42,8 @@ std::string ProcessTree::FindWeakness() {
 }
 
 bool ProcessTree::IsEmpty() const {
-  return outsiders_.empty() ? !HasChildren() : Descendants().empty();
+  return outsiders_.empty() && spared_.empty() ? !HasChildren()
+                                               : Descendants().empty();
 }
 
 void ProcessTree::Survey(absl::FunctionRef<bool(size_t)> is_late) {
@@ -107,7 +108,8 @@ std::vector<ProcEntry> ProcessTree::Descendants(
       const auto is_same = [&child](const ProcEntry& other) {
         return other.IsSameAs(child);
       };
-      if (absl::c_any_of(outsiders_, is_same)) continue;
+      if (absl::c_any_of(outsiders_, is_same) || spared_.contains(child.pid()))
+        continue;
       if (!seen.insert(child.pid()).second) continue;
       goes_on = goes_on && visit(found.emplace_back(child));
     }

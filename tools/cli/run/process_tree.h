@@ -3,7 +3,9 @@
 
 #include <cstddef>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -30,6 +32,9 @@ class ProcessTree {
   // can.
   static std::string FindWeakness();
 
+  // These children of this process, and their descendants, are not in the tree.
+  void Spare(std::set<pid_t> children) { spared_ = std::move(children); }
+
   // A child that has not been reaped still counts.
   bool IsEmpty() const;
   // Lists the processes, so that Kill() can stop them at once: while they run,
@@ -53,6 +58,7 @@ class ProcessTree {
 
   bool lists_children_;
   std::vector<ProcEntry> outsiders_;
+  std::set<pid_t> spared_;
   std::vector<ProcEntry> surveyed_;
 };
 

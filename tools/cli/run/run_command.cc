@@ -12,19 +12,16 @@
 #include <unistd.h>
 
 #include <cstdint>
-#include <filesystem>
 #include <iterator>
 #include <memory>
 #include <new>
 #include <optional>
 #include <string>
-#include <system_error>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/types/request.h"
@@ -37,7 +34,10 @@
 #include "tools/base/child_process.h"
 #include "tools/base/exit_codes.h"
 #include "tools/base/interrupt.h"
+#include "tools/cli/client/command_lock.h"
+#include "tools/cli/client/command_session.h"
 #include "tools/cli/run/dead_man_switch.h"
+#include "tools/cli/run/job_process.h"
 #include "tools/cli/run/process_tree.h"
 
 namespace cachalot::tools {
@@ -47,26 +47,6 @@ namespace {
 // What is passed on to the command if it is sent to us, and not ignored.
 constexpr int kForwarded[] = {SIGINT,  SIGTERM, SIGHUP,  SIGQUIT, SIGUSR1,
                               SIGUSR2, SIGCONT, SIGTSTP, SIGWINCH};
-
-// What this process was started with, for the command.
-struct SignalState {
-  sigset_t mask;
-  struct sigaction child;
-
-  static SignalState Take() {
-    SignalState state;
-    CHECK(sigprocmask(SIG_SETMASK, nullptr, &state.mask) == 0);
-    // If SIGCHLD is ignored, nobody learns how a child ended.
-    struct sigaction standard = {};
-    standard.sa_handler = SIG_DFL;
-    CHECK(sigaction(SIGCHLD, &standard, &state.child) == 0);
-    return state;
-  }
-  void Restore() const {
-    sigaction(SIGCHLD, &child, nullptr);
-    sigprocmask(SIG_SETMASK, &mask, nullptr);
-  }
-};
 
 // The terminal that controls this process, and whose turn at it is.
 class Terminal {
@@ -93,13 +73,6 @@ class Terminal {
   const FileDescriptor fd_;
 };
 
-// Lets the program that this process becomes have `fd`, under a number that a
-// script does not use by itself.
-void Inherit(int fd) {
-  constexpr int kNumberMin = 200;
-  if (fcntl(fd, F_DUPFD, kNumberMin) < 0) fcntl(fd, F_SETFD, 0);
-}
-
 // Ends this process as Ctrl+C at the terminal would have, and with it the
 // script, the pipeline or the loop that it is part of. They have seen nothing
 // of it: the command's group had the terminal. Returns if the signal is
@@ -118,36 +91,6 @@ void EndAsInterrupted(int signal) {
   sigaddset(&ended_by, signal);
   sigprocmask(SIG_UNBLOCK, &ended_by, nullptr);
 }
-
-// Closes what this process has inherited besides the standard streams, so that
-// no reader of an inherited pipe waits for it.
-void CloseInherited() {
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry("/proc/self/fd", error), end;
-       !error && entry != end; entry.increment(error)) {
-    int fd = 0;
-    if (absl::SimpleAtoi(entry->path().filename().string(), &fd) &&
-        fd > STDERR_FILENO && fcntl(fd, F_GETFD) == 0) {
-      close(fd);
-    }
-  }
-}
-
-void RedirectToNull(int fd) {
-  const FileDescriptor null(open("/dev/null", O_RDWR | O_CLOEXEC));
-  dup2(null.get(), fd);
-}
-
-// Reads all that a descriptor without blocking has. False at its end.
-bool Drain(int fd) {
-  char buffer[sizeof(signalfd_siginfo)];
-  ssize_t count;
-  while ((count = read(fd, buffer, sizeof buffer)) > 0) {
-  }
-  return count != 0;
-}
-
-pollfd ForInput(int fd) { return {.fd = fd, .events = POLLIN, .revents = 0}; }
 
 // The three processes of `run`. This one has the signals and the terminal. Its
 // child runs the Watchdog, and that one's child becomes the command. If the
@@ -176,7 +119,6 @@ class Command {
   [[noreturn]] void BecomeWatchdog(FileDescriptor doorbell);
   [[noreturn]] void BecomeCommand();
   Watchdog::Options WatchdogOptions() const;
-  void OpenSignals();
   void Forward(int signal);
   void OnSignal(int signal);
   bool WasInterruptedAtTerminal() const;
@@ -223,7 +165,7 @@ absl::Status Command::Start() {
   if (lock_.Left() <= absl::ZeroDuration()) {
     return absl::UnavailableError("the lease expired before it could start");
   }
-  OpenSignals();
+  signal_fd_ = OpenSignals(kForwarded);
   if (arguments_.time_limit > absl::ZeroDuration()) {
     // More could overflow.
     limit_ = BeliefInstant::Now() +
@@ -299,18 +241,7 @@ void Command::BecomeCommand() {
   dead_man_switch_.Arm(getpid());
   dead_man_switch_.Close();
   if (starts_in_foreground_) terminal_.GiveTo(getpid());
-  // With these the job keeps the lock even if `run` and the watchdog die.
-  HolderSession& session = lock_.session();
-  const LocalClient* const client = session.Borrow();
-  if (client != nullptr) Inherit(client->fd());
-  Inherit(session.lifeline());
-  const std::string& key = arguments_.lock.key;
-  // A variable cannot hold a zero byte.
-  const bool has_zero = key.find('\0') != std::string::npos;
-  setenv("CACHALOT_KEY", (has_zero ? Escape(key) : key).c_str(), 1);
-  setenv("CACHALOT_TOKEN", grant_.token.ToString().c_str(), 1);
-  setenv(kJobSecretVariable, absl::StrCat(secret_).c_str(), 1);
-  session.agents().Export(client);
+  PrepareJob(lock_.session(), arguments_.lock.key, grant_.token, secret_);
   signals_.Restore();
   _exit(arguments_.body != nullptr ? arguments_.body(grant_)
                                    : Execute(arguments_.command));
@@ -324,24 +255,6 @@ Watchdog::Options Command::WatchdogOptions() const {
           .key = arguments_.lock.key,
           .is_lost_if_killed = arguments_.lock.delay > absl::ZeroDuration(),
           .cgroup = &cgroup_};
-}
-
-void Command::OpenSignals() {
-  sigset_t read;
-  sigemptyset(&read);
-  sigaddset(&read, SIGCHLD);
-  for (const int signal : kForwarded) {
-    // What is blocked is kept even if it is ignored: leave that alone.
-    struct sigaction action;
-    CHECK(sigaction(signal, nullptr, &action) == 0);
-    if (action.sa_handler != SIG_IGN) sigaddset(&read, signal);
-  }
-  sigset_t blocked = read;
-  sigaddset(&blocked, SIGTTOU);
-  sigaddset(&blocked, SIGTTIN);
-  CHECK(sigprocmask(SIG_BLOCK, &blocked, nullptr) == 0);
-  signal_fd_ = FileDescriptor(signalfd(-1, &read, SFD_CLOEXEC | SFD_NONBLOCK));
-  CHECK(signal_fd_.is_open()) << errno;
 }
 
 int Command::AwaitEnd() {
@@ -378,7 +291,6 @@ int Command::AwaitEnd() {
 
 void Command::OnSignal(int signal) {
   if (signal == SIGCHLD) return CheckWatchdog();
-  if (arguments_.on_signal != nullptr) arguments_.on_signal(signal);
   if (signal == SIGCONT && terminal_.IsForCommand()) GiveTerminal();
   Forward(signal);
   // Otherwise a command that is stopped would sleep through its end.
@@ -451,30 +363,11 @@ void Command::GiveTerminal() { terminal_.GiveTo(pid_); }
 
 }  // namespace
 
-int Execute(const std::vector<std::string>& command) {
-  std::vector<char*> words;
-  for (const std::string& word : command) {
-    words.push_back(const_cast<char*>(word.c_str()));
-  }
-  words.push_back(nullptr);
-  execvp(words[0], words.data());
-  const int error = errno;
-  Complain(SystemError(absl::StrCat("cannot run ", Escape(command[0])), error)
-               .message());
-  return static_cast<int>(error == ENOENT ? ExitCode::kNoSuchCommand
-                                          : ExitCode::kNotExecutable);
-}
-
 int Run(const ClientOptions& options, const RunArguments& arguments) {
   const SignalState signals = SignalState::Take();
   CatchInterrupts();
-  if (const std::string weakness = ProcessTree::FindWeakness();
-      !weakness.empty()) {
-    Complain(absl::StrCat("warning: ", weakness,
-                          "; use fencing, or start no such process"));
-  }
-  uint64_t secret = 0;
-  CHECK(getentropy(&secret, sizeof secret) == 0) << errno;
+  WarnOfWeakness();
+  const uint64_t secret = DrawSecret();
   CommandLock lock(options, HolderRole::kJob, secret);
   const Answer answer = lock.Acquire(ToAcquireRequest(arguments.lock));
   if (answer.outcome != Outcome::kOk) {
@@ -483,7 +376,7 @@ int Run(const ClientOptions& options, const RunArguments& arguments) {
   Command command(arguments, lock, answer, secret, signals);
   const absl::Status started = command.Start();
   if (started.ok()) return command.AwaitEnd();
-  lock.Release(absl::Seconds(2));
+  lock.Release(absl::Seconds(2), /*is_lost=*/false);
   Complain(absl::StrCat("cannot run ", Escape(arguments.command[0]), ": ",
                         started.message()));
   return static_cast<int>(ExitCode::kUnreachable);

@@ -24,9 +24,6 @@ struct RunArguments {
   // Runs in the command's process and place, with the grant, and returns its
   // exit code. Null: `command` does.
   std::function<int(const Answer& grant)> body;
-  // Told of each signal that is sent to this process while that runs. May be
-  // null.
-  std::function<void(int signal)> on_signal;
 };
 
 // The command's exit code, or one of RunExitCodesHelp().
@@ -37,10 +34,6 @@ struct RunArguments {
 // last descendant of the command has ended, and ends them all before belief in
 // the lock ends.
 int Run(const ClientOptions& options, const RunArguments& arguments);
-
-// This process becomes `command`. If it cannot, it says why and returns the
-// exit code 126 or 127.
-int Execute(const std::vector<std::string>& command);
 
 }  // namespace cachalot::tools
 

@@ -51,6 +51,7 @@ StreamThread::~StreamThread() {
 void StreamThread::Post(std::function<void()> task) {
   {
     const std::lock_guard lock(queue_->mutex);
+    if (queue_->tasks.size() == kTasksMax) return;
     queue_->tasks.push_back(std::move(task));
   }
   queue_->has_changed.notify_all();

@@ -1,6 +1,7 @@
 #ifndef TOOLS_CLI_RUN_STREAM_THREAD_H_
 #define TOOLS_CLI_RUN_STREAM_THREAD_H_
 
+#include <cstddef>
 #include <functional>
 #include <memory>
 
@@ -20,7 +21,7 @@ class StreamThread {
   StreamThread& operator=(const StreamThread&) = delete;
 
   // Tasks run in order. The first starts the thread; if that fails, the next
-  // one tries again.
+  // one tries again. A task is dropped while kTasksMax are waiting.
   void Post(std::function<void()> task);
   // A line on standard error. It is dropped if that is a pipe or terminal
   // without room.
@@ -29,6 +30,8 @@ class StreamThread {
   void Flush(absl::Duration patience);
 
  private:
+  static constexpr size_t kTasksMax = 10000;
+
   struct Queue;
 
   // Shared with the thread, which may outlive this object.

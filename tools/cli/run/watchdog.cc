@@ -59,7 +59,7 @@ bool HasPassed(const std::optional<BeliefInstant>& instant) {
 }  // namespace
 
 Watchdog::Watchdog(Options options, JobState* state, ProcessTree job,
-                   CommandLock* lock, StreamThread* streams)
+                   WatchedLock* lock, StreamThread* streams)
     : options_(std::move(options)),
       state_(state),
       job_(std::move(job)),
@@ -77,7 +77,7 @@ void Watchdog::Turn() {
   if (job_.IsEmpty()) return Finish();
   const bool had_killed = state_->has_killed;
   if (!state_->is_disarmed) {
-    lock_->session().Turn();
+    lock_->Turn();
     state_->NoteValidity(*lock_);
     Guard();
   }
@@ -116,7 +116,7 @@ void Watchdog::Wait(std::vector<pollfd> others) {
         left -= Grace();
       if (!is_in_danger_) left = std::min(left, UntilDanger());
       wait = std::min(wait, lock_->UntilTurn());
-      lock_->session().AppendPollFds(others);
+      lock_->AppendPollFds(others);
     }
     for (const auto& due : {kill_at_, options_.limit,
                             state_->is_over ? std::nullopt : over_at_}) {
@@ -155,7 +155,7 @@ void Watchdog::Reap() {
 }
 
 void Watchdog::Guard() {
-  const std::optional<CommandLock::Loss>& loss = lock_->loss();
+  const std::optional<LockEnd>& loss = lock_->loss();
   if (loss.has_value() && loss->reason == LossReason::kReleased) {
     // The agent accepts a release only from the job: LocalRequest::secret.
     state_->is_disarmed = true;
@@ -205,7 +205,6 @@ void Watchdog::Guard() {
 
 void Watchdog::EndAtLimit() {
   options_.limit.reset();
-  options_.leftovers = Leftovers::kEnd;
   if (!state_->has_command_ended) state_->is_timed_out = true;
   if (!state_->has_terminated) {
     streams_->Say(absl::StrCat(
@@ -213,6 +212,11 @@ void Watchdog::EndAtLimit() {
         " has reached its time limit; sending SIGTERM, and SIGKILL in ",
         Words(options_.grace)));
   }
+  End();
+}
+
+void Watchdog::End() {
+  options_.leftovers = Leftovers::kEnd;
   Terminate();
   KillAfter(options_.grace);
 }
@@ -221,7 +225,7 @@ void Watchdog::HandleLeftovers() {
   if (options_.leftovers == Leftovers::kEnd || state_->is_lost) {
     Terminate();
     KillAfter(options_.grace);
-  } else if (!over_at_.has_value()) {
+  } else if (!over_at_.has_value() && options_.announces_leftovers) {
     over_at_ = BeliefInstant::Now() + LeftoverPatience();
   }
 }
@@ -258,11 +262,9 @@ void Watchdog::Finish() {
   if (state_->is_lost || (WIFSIGNALED(status) && options_.is_lost_if_killed)) {
     lock_->Release(LostReleaseTimeout(), /*is_lost=*/true);
   } else {
-    const bool may_fail_over =
-        lock_->session().holder().chooser().has_alternatives();
-    const Outcome outcome =
-        lock_->Release(may_fail_over ? FailoverTimeout() : ReleaseTimeout())
-            .outcome;
+    const absl::Duration timeout =
+        lock_->has_other_agents() ? FailoverTimeout() : ReleaseTimeout();
+    const Outcome outcome = lock_->Release(timeout, /*is_lost=*/false).outcome;
     const std::string key = Escape(options_.key);
     if (outcome != Outcome::kOk && is_late) {
       state_->is_lost = true;
@@ -298,8 +300,8 @@ absl::Duration Watchdog::Grace() const {
 }
 
 void Watchdog::SayLost(absl::string_view action) const {
-  const std::optional<CommandLock::Loss>& loss = lock_->loss();
-  const std::optional<CommandLock::Loss>& cause =
+  const std::optional<LockEnd>& loss = lock_->loss();
+  const std::optional<LockEnd>& cause =
       loss.has_value() ? loss : lock_->revocation();
   const bool is_gone =
       loss.has_value() || options_.on_lost == OnLost::kWarn ||

@@ -16,7 +16,7 @@
 #include "io/local/protocol.h"
 #include "io/os/process_id.h"
 #include "io/os/socket.h"
-#include "tools/cli/client/command_lock.h"
+#include "tools/cli/client/watched_lock.h"
 #include "tools/cli/run/belief_instant.h"
 #include "tools/cli/run/job_cgroup.h"
 #include "tools/cli/run/process_tree.h"
@@ -45,7 +45,7 @@ struct JobState {
     return has_command_ended ? std::nullopt : ProcessId::From(command);
   }
 
-  void NoteValidity(CommandLock& lock) {
+  void NoteValidity(WatchedLock& lock) {
     const BeliefInstant now = BeliefInstant::Now();
     const BeliefInstant end = now + lock.Left();
     end_boottime = end.boottime;
@@ -64,9 +64,9 @@ struct JobState {
 
   // The lock was lost, or the job was signalled because it was about to be.
   std::atomic<bool> is_lost = false;
-  std::atomic<bool> is_timed_out =
-      false;  // the command ran until its time limit
-              // The job has released the lock, or has been warned of its loss.
+  // The command ran until its time limit.
+  std::atomic<bool> is_timed_out = false;
+  // The job has released the lock, or has been warned of its loss.
   std::atomic<bool> is_disarmed = false;
   std::atomic<bool> has_terminated = false;
   std::atomic<bool> has_killed = false;
@@ -92,11 +92,12 @@ class Watchdog {
     std::string key;
     // If a signal kills the command, the lock counts as lost, not as released.
     bool is_lost_if_killed = false;
+    bool announces_leftovers = true;
     const JobCgroup* cgroup = nullptr;  // not owned
   };
 
   // The pointers are not owned.
-  Watchdog(Options options, JobState* state, ProcessTree job, CommandLock* lock,
+  Watchdog(Options options, JobState* state, ProcessTree job, WatchedLock* lock,
            StreamThread* streams);
 
   // Reaps children, asks the agent and signals the job, as far as that is due.
@@ -106,6 +107,8 @@ class Watchdog {
   void Wait(std::vector<pollfd> others);
   // Kills the command, because `run` has died.
   void KillCommand();
+  // SIGTERM for all processes, and SIGKILL when the grace is over.
+  void End();
 
  private:
   void Reap();
@@ -130,7 +133,7 @@ class Watchdog {
   Options options_;
   JobState* const state_;
   ProcessTree job_;
-  CommandLock* const lock_;
+  WatchedLock* const lock_;
   StreamThread* const streams_;
   const FileDescriptor timer_;
   bool is_in_danger_ = false;  // UntilDanger() has passed

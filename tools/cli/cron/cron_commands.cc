@@ -1,0 +1,82 @@
+#include "tools/cli/cron/cron_commands.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/time/clock.h"
+#include "engine/jobs/job_status.h"
+#include "io/os/escape.h"
+#include "io/os/file_bytes.h"
+#include "tools/base/output.h"
+#include "tools/base/table.h"
+#include "tools/cli/cron/job_supervisor.h"
+#include "tools/cli/run/job_process.h"
+
+namespace cachalot::tools {
+namespace {
+
+int RefuseJobs(const absl::Status& status) {
+  for (const absl::string_view line : absl::StrSplit(status.message(), '\n'))
+    Complain(line);
+  return static_cast<int>(ExitCode::kInvalid);
+}
+
+ExitCode PrintNextTicks(const JobSet& set) {
+  for (const std::string& warning : set.warnings) Complain(warning);
+  Table table({"JOB", "SCHEDULE", "ZONE", "NEXT TICK", "SECOND", "THIRD"});
+  const absl::Time now = absl::Now();
+  for (const auto& [name, job] : set.jobs) {
+    const CronSchedule& schedule = job.options.schedule;
+    std::vector<std::string> row = {Escape(name), Escape(schedule.text()),
+                                    Escape(schedule.zone_name())};
+    const absl::Duration delay = job.options.delay();
+    absl::Time tick = now - delay;
+    for (int i = 0; i < 3; ++i) {
+      tick = schedule.After(tick);
+      row.push_back(absl::FormatTime("%Y-%m-%d %H:%M:%S %Z", tick + delay,
+                                     schedule.zone()));
+    }
+    table.Add(std::move(row));
+  }
+  return Finish(WriteOutput(table.ToString()));
+}
+
+}  // namespace
+
+int Cron(const ClientOptions& options, const CronArguments& cron) {
+  JobSet jobs;
+  const absl::Status added = jobs.Add(cron.name, cron.schedule, cron.flags,
+                                      {.words = cron.flags.run.command});
+  if (!added.ok()) return RefuseJobs(added);
+  if (cron.name.ends_with(kJobStatusSuffix)) {
+    Complain(
+        absl::StrCat("warning: a name that ends in ", kJobStatusSuffix,
+                     " is the key of another job's status; rename the job"));
+  }
+  WarnOfWeakness();
+  return JobSupervisor({options, cron.drain}, std::move(jobs)).Run();
+}
+
+int RunCrontab(const ClientOptions& options, const CronArguments& cron,
+               const JobSet::FlagParser& parse_flags) {
+  if (cron.adds_names) {
+    const absl::StatusOr<std::string> text =
+        ReadSmallFile(cron.file, "the crontab");
+    if (!text.ok()) return RefuseJobs(text.status());
+    return static_cast<int>(Finish(WriteOutput(Crontab::AddNames(*text))));
+  }
+  const auto load = [file = cron.file, flags = cron.flags,
+                     parse_flags](JobSet& jobs) {
+    return jobs.AddCrontab(file, flags, parse_flags);
+  };
+  JobSet jobs;
+  if (const absl::Status loaded = load(jobs); !loaded.ok())
+    return RefuseJobs(loaded);
+  if (cron.only_checks) return static_cast<int>(PrintNextTicks(jobs));
+  WarnOfWeakness();
+  return JobSupervisor({options, cron.drain, load}, std::move(jobs)).Run();
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,327 @@
+#include "tools/cli/cron/run_process.h"
+
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <new>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "engine/jobs/job_status.h"
+#include "engine/types/backup.h"
+#include "io/os/file_bytes.h"
+#include "io/os/forked_child.h"
+#include "tools/base/child_process.h"
+#include "tools/cli/run/dead_man_switch.h"
+#include "tools/cli/run/watchdog.h"
+
+namespace cachalot::tools {
+
+// Written once.
+struct SharedLockEnd {
+  void Store(const std::optional<LockEnd>& end) {
+    if (!end.has_value() || is_set) return;
+    reason = end->reason;
+    end->text.copy(text.data(), text.size() - 1);
+    is_set = true;
+  }
+  std::optional<LockEnd> Load() const {
+    if (!is_set) return std::nullopt;
+    return LockEnd{reason, text.data()};
+  }
+
+  std::atomic<bool> is_set = false;
+  LossReason reason = LossReason::kNone;
+  std::array<char, 512> text = {};
+};
+
+struct RunMemory {
+  // Written by the supervisor.
+  std::atomic<int64_t> end_boottime = 0;  // of the lock's validity
+  std::atomic<int64_t> end_raw = 0;
+  std::atomic<int64_t> span = 0;  // nanoseconds
+  SharedLockEnd loss;
+  SharedLockEnd revocation;
+  std::atomic<uint64_t> signals = 0;  // a bit for each that is to be forwarded
+  std::atomic<bool> must_end = false;
+  std::atomic<bool> is_detached = false;
+
+  // Written by the watchdog and the command's process.
+  JobState job;
+  std::atomic<pid_t> proc_pid = 0;
+  std::atomic<bool> was_too_late = false;  // to start the command
+  std::atomic<bool> lacks_process = false;
+  std::atomic<bool> cannot_execute = false;
+};
+
+namespace {
+
+// How often a watchdog looks at its memory when nobody wakes it.
+constexpr absl::Duration kDetachedInterval = absl::Milliseconds(100);
+
+// The supervisor renews and releases the lock.
+class SupervisorsLock : public WatchedLock {
+ public:
+  explicit SupervisorsLock(const RunMemory* memory) : memory_(memory) {}
+
+  void Turn() override {
+    loss_ = memory_->loss.Load();
+    revocation_ = memory_->revocation.Load();
+  }
+  absl::Duration UntilTurn() override {
+    return memory_->is_detached ? kDetachedInterval : absl::InfiniteDuration();
+  }
+  void AppendPollFds(std::vector<pollfd>& /*fds*/) const override {}
+  absl::Duration Left() override {
+    return BeliefInstant{memory_->end_boottime, memory_->end_raw}.Until();
+  }
+  absl::Duration span() const override {
+    return absl::Nanoseconds(memory_->span.load());
+  }
+  const std::optional<LockEnd>& loss() const override { return loss_; }
+  const std::optional<LockEnd>& revocation() const override {
+    return revocation_;
+  }
+  bool has_other_agents() const override { return false; }
+  Answer Release(absl::Duration /*timeout*/, bool /*is_lost*/) override {
+    return {.outcome = Left() > absl::ZeroDuration() ? Outcome::kOk
+                                                     : Outcome::kNotHeld};
+  }
+
+ private:
+  const RunMemory* const memory_;
+  std::optional<LockEnd> loss_;
+  std::optional<LockEnd> revocation_;
+};
+
+void ForwardSignals(RunMemory& memory) {
+  const uint64_t signals = memory.signals.exchange(0);
+  const std::optional<ProcessId> command = memory.job.LiveCommand();
+  if (signals == 0 || !command.has_value()) return;
+  for (int signal = 1; signal < 64; ++signal) {
+    if (((signals >> signal) & 1) != 0) command->SignalGroup(signal);
+  }
+}
+
+// As cron(8) starts a job.
+void EnterCrontabJob(const JobCommand& command) {
+  for (const auto& [name, value] : *command.variables)
+    setenv(name.c_str(), value.c_str(), 1);
+  static_cast<void>(chdir(Environment("HOME").c_str()) < 0);
+  if (command.input.empty()) return RedirectToNull(STDIN_FILENO);
+  const FileDescriptor input(memfd_create("input", MFD_CLOEXEC));
+  const absl::Status written = WriteBytes(input.get(), 0, command.input,
+                                          "cannot pass the job its input");
+  if (!written.ok()) {
+    Complain(written.message());
+    _exit(static_cast<int>(ExitCode::kNotExecutable));
+  }
+  dup2(input.get(), STDIN_FILENO);
+}
+
+}  // namespace
+
+const RunProcess::Result RunProcess::kNoProcess = {
+    .exit_code = static_cast<int>(ExitCode::kNotExecutable),
+    .has_process = false};
+
+std::unique_ptr<RunProcess> RunProcess::Create(
+    StartRun run, std::shared_ptr<const JobCommand> command, uint64_t number) {
+  void* const memory = mmap(nullptr, sizeof(RunMemory), PROT_READ | PROT_WRITE,
+                            MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (memory == MAP_FAILED) return nullptr;
+  return std::unique_ptr<RunProcess>(new RunProcess(
+      std::move(run), std::move(command), number, new (memory) RunMemory));
+}
+
+RunProcess::RunProcess(StartRun run, std::shared_ptr<const JobCommand> command,
+                       uint64_t number, RunMemory* memory)
+    : run_(std::move(run)),
+      tick_(absl::FormatTime(run_.tick, absl::UTCTimeZone())),
+      command_(std::move(command)),
+      number_(number),
+      memory_(memory) {}
+
+RunProcess::~RunProcess() { munmap(memory_, sizeof(RunMemory)); }
+
+// --- In the supervisor -------------------------------------------------------
+
+void RunProcess::NoteLease(const LeaseNotice& notice, HolderSession& session) {
+  const FastInstant former_end = lock_.end();
+  lock_.Note(notice);
+  const BeliefInstant before = BeliefInstant::Now();
+  const BeliefInstant end = before + (lock_.end() - session.ReadClock().fast);
+  memory_->end_boottime = end.boottime;
+  memory_->end_raw = end.raw;
+  memory_->span = absl::ToInt64Nanoseconds(lock_.span);
+  memory_->loss.Store(lock_.loss);
+  memory_->revocation.Store(lock_.revocation);
+  if (lock_.end() < former_end || notice.change.belief != Belief::kHeld) Wake();
+}
+
+void RunProcess::Signal(int signal) {
+  memory_->signals |= uint64_t{1} << signal;
+  Wake();
+}
+
+void RunProcess::End() {
+  memory_->must_end = true;
+  Wake();
+}
+
+void RunProcess::Detach() {
+  memory_->is_detached = true;
+  Wake();
+  watchdog_.reset();
+}
+
+void RunProcess::Wake() const {
+  if (watchdog_.has_value()) watchdog_->Signal(SIGCHLD);
+}
+
+void RunProcess::Start(const Surroundings& surroundings) {
+  const pid_t supervisor = getpid();
+  absl::StatusOr<ForkedChild> watchdog = ForkedChild::Start(
+      [&] { return BecomeWatchdog(surroundings, supervisor); });
+  if (!watchdog.ok()) {
+    memory_->lacks_process = true;
+    memory_->job.is_finished = true;
+    return;
+  }
+  watchdog->Detach();  // the supervisor reaps all its children
+  watchdog_ = ProcessId::From(watchdog->pid());
+}
+
+void RunProcess::NoteReaped() { watchdog_.reset(); }
+
+void RunProcess::NoteProcessesGone(const Surroundings& surroundings) {
+  JobState& job = memory_->job;
+  if (!job.has_command_ended) job.wait_status = SIGKILL;
+  job.is_finished = true;
+  if (!surroundings.cgroup.empty())
+    rmdir(absl::StrCat(surroundings.cgroup, "/", CgroupName()).c_str());
+}
+
+std::optional<RunProcess::Result> RunProcess::TakeResult() {
+  const JobState& job = memory_->job;
+  if ((!job.is_finished && !job.has_command_ended) ||
+      std::exchange(is_result_taken_, true)) {
+    return std::nullopt;
+  }
+  if (memory_->was_too_late) return Result{JobRun::kInterrupted};
+  if (memory_->lacks_process) return kNoProcess;
+  return Result{.exit_code = ExitStatus::FromWaitStatus(job.wait_status).value,
+                .has_executed = !memory_->cannot_execute};
+}
+
+bool RunProcess::is_finished() const { return memory_->job.is_finished; }
+bool RunProcess::is_disarmed() const { return memory_->job.is_disarmed; }
+bool RunProcess::has_lost_lock() const { return memory_->job.is_lost; }
+
+bool RunProcess::is_stuck() const {
+  return memory_->job.is_over && memory_->job.has_killed;
+}
+
+pid_t RunProcess::proc_pid() const {
+  const pid_t pid = memory_->proc_pid;
+  return pid == 0 && watchdog_.has_value() ? watchdog_->number() : pid;
+}
+
+std::string RunProcess::CgroupName() const {
+  return absl::StrCat("cachalot-job.", run_.token.ToString(), ".", number_);
+}
+
+// --- In its children ---------------------------------------------------------
+
+int RunProcess::BecomeWatchdog(const Surroundings& surroundings,
+                               pid_t supervisor) {
+  // No terminal can stop the run, and no signal for a group reaches this
+  // process.
+  setsid();
+  sigset_t all;
+  sigfillset(&all);
+  sigprocmask(SIG_SETMASK, &all, nullptr);
+  prctl(PR_SET_PDEATHSIG, SIGCHLD);
+  prctl(PR_SET_NAME, "cachalot-watch");
+  if (const std::optional<ProcEntry> self = ProcEntry::Self())
+    memory_->proc_pid = self->pid();
+  JobState& state = memory_->job;
+  SupervisorsLock lock(memory_);
+  lock.Turn();
+  if (lock.Left() <= lock.span() / 8 || lock.loss().has_value() ||
+      lock.revocation().has_value() || getppid() != supervisor) {
+    memory_->was_too_late = state.is_finished = true;
+    return 0;
+  }
+  ProcessTree tree;
+  const JobCgroup cgroup(surroundings.cgroup, CgroupName());
+  DeadManSwitch dead_man_switch;
+  absl::StatusOr<ForkedChild> command = SystemError("pipe", errno);
+  if (dead_man_switch.is_open()) {
+    command = ForkedChild::Start([&] {
+      state.command = getpid();
+      setpgid(0, 0);
+      cgroup.Enter();
+      dead_man_switch.Arm(getpid());
+      dead_man_switch.Close();
+      return BecomeCommand(surroundings);
+    });
+  }
+  if (!command.ok()) {
+    cgroup.Remove();
+    memory_->lacks_process = state.is_finished = true;
+    return 0;
+  }
+  command->Detach();  // the Watchdog reaps every process of the run
+  setpgid(command->pid(), command->pid());  // whichever of the two is first
+  state.command = command->pid();
+
+  StreamThread streams;
+  Watchdog watchdog({.on_lost = command_->on_lost,
+                     .grace = command_->grace,
+                     .key = kCronPrefix + run_.job,
+                     .announces_leftovers = false,
+                     .cgroup = &cgroup},
+                    &state, std::move(tree), &lock, &streams);
+  std::optional<ProcessId> parent = ProcessId::From(supervisor);
+  while (true) {
+    Drain(surroundings.signal_fd);
+    if (parent.has_value() && getppid() != supervisor) {
+      parent.reset();
+      streams.Post(LeaveStandardStreams);
+      // Nobody renews the lock any more.
+      if (!memory_->is_detached) {
+        watchdog.KillCommand();
+        memory_->must_end = true;
+      }
+    }
+    ForwardSignals(*memory_);
+    if (memory_->must_end.exchange(false)) watchdog.End();
+    watchdog.Turn();
+    if (state.is_finished) break;
+    if (parent.has_value()) parent->Signal(SIGCHLD);
+    watchdog.Wait({ForInput(surroundings.signal_fd)});
+  }
+  dead_man_switch.Disarm();
+  _exit(0);
+}
+
+int RunProcess::BecomeCommand(const Surroundings& surroundings) {
+  PrepareJob(surroundings.session, kCronPrefix + run_.job, run_.token,
+             surroundings.secret);
+  setenv("CACHALOT_TICK", tick_.c_str(), 1);
+  setenv("CACHALOT_ATTEMPT", absl::StrCat(run_.attempt).c_str(), 1);
+  if (command_->variables != nullptr) EnterCrontabJob(*command_);
+  surroundings.signals.Restore();
+  const int code = Execute(command_->words);
+  memory_->cannot_execute = true;
+  return code;
+}
+
+}  // namespace cachalot::tools

@@ -1,0 +1,169 @@
+#include "tools/cli/cron/run_table.h"
+
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <csignal>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/strip.h"
+#include "engine/types/backup.h"
+
+namespace cachalot::tools {
+namespace {
+
+// A thousand jobs may be due at once, and their locks must be renewed between
+// the forks.
+constexpr int kStartsPerTurnMax = 8;
+constexpr absl::Duration kOrphanInterval = absl::Milliseconds(5);
+constexpr absl::Duration kDetachedPollInterval = absl::Milliseconds(100);
+
+}  // namespace
+
+void RunTable::Add(StartRun run, std::shared_ptr<const JobCommand> command) {
+  const std::string job = run.job;
+  const Lease* const lease = surroundings_.session.holder().Find(run.token);
+  std::unique_ptr<RunProcess> process =
+      RunProcess::Create(std::move(run), std::move(command), ++started_);
+  if (process == nullptr) {
+    is_woken_ = true;
+    events_.results.emplace_back(job, RunProcess::kNoProcess);
+    events_.unused_locks.insert(job);
+    return;
+  }
+  // Without a lease, the watchdog finds that it is too late.
+  if (lease != nullptr)
+    process->NoteLease(lease->Notice(), surroundings_.session);
+  waiting_.push_back(&runs_.emplace(job, Entry{std::move(process)})->second);
+}
+
+void RunTable::NoteLease(const LeaseNotice& notice) {
+  const auto [first, last] = runs_.equal_range(
+      std::string(absl::StripPrefix(notice.change.key, kCronPrefix)));
+  for (auto run = first; run != last; ++run) {
+    RunProcess& process = *run->second.process;
+    if (process.run().token == notice.change.token)
+      process.NoteLease(notice, surroundings_.session);
+  }
+}
+
+void RunTable::End(const EndProcesses& order) {
+  using enum EndProcesses::Cause;
+  const auto [first, last] = runs_.equal_range(order.job);
+  for (auto run = first; run != last; ++run) {
+    RunProcess& process = *run->second.process;
+    const bool is_meant =
+        order.cause == kExit
+            ? process.command().leftovers == Leftovers::kEnd
+            : order.cause == kHandOver || process.has_command();
+    if (is_meant) process.End();
+  }
+}
+
+void RunTable::Signal(int signal) {
+  for (auto& [job, run] : runs_) {
+    if (run.process->has_command()) run.process->Signal(signal);
+  }
+}
+
+void RunTable::Detach() {
+  is_detached_ = true;
+  watchdogs_.clear();
+  for (auto& [job, run] : runs_) run.process->Detach();
+}
+
+RunTable::Events RunTable::Turn() {
+  for (int i = 0; i < kStartsPerTurnMax && !waiting_.empty(); ++i) {
+    Entry& run = *waiting_.front();
+    waiting_.pop_front();
+    run.process->Start(surroundings_);
+    if (const std::optional<ProcessId> watchdog = run.process->watchdog()) {
+      watchdogs_[watchdog->number()] = &run;
+    } else {
+      is_woken_ = true;
+    }
+  }
+  if (!std::exchange(is_woken_, false) && !has_orphans_ && !is_detached_)
+    return {};
+  ReapChildren();
+  if (has_orphans_) KillOrphans();
+  for (auto next = runs_.begin(); next != runs_.end();) {
+    const auto place = next++;
+    auto& [job, run] = *place;
+    RunProcess& process = *run.process;
+    // Read first, so that the result is there when they are true.
+    const bool is_over =
+        process.is_finished() && !process.watchdog().has_value();
+    const bool is_unlocked = process.is_finished() || process.is_disarmed();
+    if (const std::optional<RunProcess::Result> result = process.TakeResult())
+      events_.results.emplace_back(job, *result);
+    if (is_unlocked && std::exchange(run.needs_lock, false)) {
+      events_.unused_locks.insert(job);
+      events_.has_lost_lock |= process.has_lost_lock();
+    }
+    if (is_over) runs_.erase(place);
+  }
+  std::erase_if(events_.unused_locks, [this](const std::string& job) {
+    const auto [first, last] = runs_.equal_range(job);
+    return std::any_of(first, last,
+                       [](const auto& run) { return run.second.needs_lock; });
+  });
+  return std::exchange(events_, {});
+}
+
+void RunTable::ReapChildren() {
+  int status = 0;
+  for (pid_t pid = 0;
+       (pid = waitpid(-1, &status, WNOHANG | WUNTRACED | __WALL)) > 0;) {
+    const auto found = watchdogs_.find(pid);
+    if (found == watchdogs_.end()) continue;
+    Entry& run = *found->second;
+    if (WIFSTOPPED(status)) {
+      // It has to end its run in time, whoever has stopped it.
+      run.process->watchdog()->Signal(SIGCONT);
+      continue;
+    }
+    watchdogs_.erase(found);
+    run.process->NoteReaped();
+    run.is_orphaned = !run.process->is_finished();
+    has_orphans_ |= run.is_orphaned;
+  }
+}
+
+// This process has adopted what a dead watchdog has left.
+void RunTable::KillOrphans() {
+  std::set<pid_t> alive;
+  for (const auto& [pid, run] : watchdogs_)
+    alive.insert(run->process->proc_pid());
+  orphans_.Spare(std::move(alive));
+  if (!orphans_.IsEmpty()) return orphans_.Kill(std::nullopt);
+  has_orphans_ = false;
+  for (auto& [job, run] : runs_) {
+    if (std::exchange(run.is_orphaned, false))
+      run.process->NoteProcessesGone(surroundings_);
+  }
+}
+
+absl::Duration RunTable::UntilTurn() const {
+  if (!waiting_.empty() || is_woken_) return absl::ZeroDuration();
+  if (has_orphans_) return kOrphanInterval;
+  return is_detached_ ? kDetachedPollInterval : absl::InfiniteDuration();
+}
+
+bool RunTable::has_commands() const {
+  return absl::c_any_of(
+      runs_, [](const auto& run) { return run.second.process->has_command(); });
+}
+
+bool RunTable::has_only_lingerers() const {
+  return !runs_.empty() && absl::c_all_of(runs_, [](const auto& entry) {
+    const RunProcess& process = *entry.second.process;
+    return !process.is_finished() &&
+           (process.is_stuck() ||
+            (!process.has_command() && !process.has_lost_lock() &&
+             process.command().leftovers == Leftovers::kWait));
+  });
+}
+
+}  // namespace cachalot::tools
