@@ -7,9 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
-#include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/types/ids.h"
@@ -90,19 +87,6 @@ struct JobStatus {
   std::string unknown_lines;
 
   friend bool operator==(const JobStatus&, const JobStatus&) = default;
-};
-
-// The status of one job in the cluster. `patience` limits each wait.
-// Errors: InvalidArgument (it will never work: the access rules deny it, or the
-// key is too long), and transient ones.
-class JobStore {
- public:
-  virtual ~JobStore() = default;
-
-  virtual absl::StatusOr<JobStatus> Read(absl::Duration patience) = 0;
-  // Reads, changes and writes the status under its lock.
-  virtual absl::Status Update(absl::Duration patience,
-                              absl::FunctionRef<void(JobStatus&)> change) = 0;
 };
 
 }  // namespace cachalot

@@ -89,17 +89,15 @@ std::vector<std::string> SplitAgents(const std::string& list) {
 
 absl::StatusOr<std::unique_ptr<LocalClient>> ConnectOverTls(
     const std::string& name, const CertificateFiles& files,
-    LocalClient::ConnectOptions how, size_t skip) {
+    LocalClient::ConnectOptions how) {
   const auto security = Agents::LoadSecurity(files);
   if (!security.ok()) return security.status();
   auto addresses = Resolve(name, EmptyHost::kThisMachine);
   if (!addresses.ok()) return addresses.status();
-  if (skip > 0) std::sort(addresses->begin(), addresses->end());
   how.timeout /= static_cast<int64_t>(addresses->size());
   absl::StatusOr<std::unique_ptr<LocalClient>> client;
-  for (size_t i = 0; i < addresses->size(); ++i) {
-    client = LocalClient::ConnectRemote(
-        (*addresses)[(skip + i) % addresses->size()], *security, how);
+  for (const Address& address : *addresses) {
+    client = LocalClient::ConnectRemote(address, *security, how);
     if (!absl::IsUnavailable(client.status())) break;
   }
   // To try later does not help.
@@ -150,16 +148,6 @@ CertificateFiles Agents::certificates() const {
 
 bool Agents::IsRemote(size_t place) const { return IsHostPort(names_[place]); }
 
-size_t Agents::CountAddresses() const {
-  size_t most = 1;
-  for (const std::string& name : names_) {
-    if (!IsHostPort(name)) continue;
-    const auto addresses = Resolve(name, EmptyHost::kThisMachine);
-    if (addresses.ok()) most = std::max(most, addresses->size());
-  }
-  return most;
-}
-
 absl::StatusOr<std::shared_ptr<const StreamSecurity>> Agents::LoadSecurity(
     const CertificateFiles& files) {
   if (files.empty()) {
@@ -175,14 +163,14 @@ absl::StatusOr<std::shared_ptr<const StreamSecurity>> Agents::LoadSecurity(
 }
 
 absl::StatusOr<std::unique_ptr<LocalClient>> Agents::ConnectTo(
-    size_t place, LocalClient::ConnectOptions how, size_t skip) const {
+    size_t place, LocalClient::ConnectOptions how) const {
   const std::string& name = names_[place];
   if (IsUrl(name)) {
     return absl::InvalidArgumentError(
         absl::StrCat("the agent ", Escape(name),
                      " is a URL: give HOST:PORT or the path of a socket"));
   }
-  if (IsHostPort(name)) return ConnectOverTls(name, certificates(), how, skip);
+  if (IsHostPort(name)) return ConnectOverTls(name, certificates(), how);
   if (!user_.empty()) {
     if (!trusted_user_.ok()) return trusted_user_.status();
     how.trusted_user = *trusted_user_;
@@ -195,9 +183,7 @@ absl::StatusOr<std::unique_ptr<LocalClient>> Agents::ConnectTo(
 }
 
 absl::StatusOr<std::unique_ptr<LocalClient>> Agents::Connect(
-    const LocalClient::ConnectOptions& how, size_t* place) const {
-  const size_t first = *place % size();
-  *place = first;
+    const LocalClient::ConnectOptions& how) const {
   if (size() == 1) return ConnectTo(0, how);
   LocalClient::ConnectOptions each = how;
   each.timeout =
@@ -207,7 +193,7 @@ absl::StatusOr<std::unique_ptr<LocalClient>> Agents::Connect(
   absl::StatusCode code = absl::StatusCode::kUnavailable;
   std::vector<std::string> problems;
   for (size_t i = 0; i < size() && best_rank < 2; ++i) {
-    auto client = ConnectTo((first + i) % size(), each);
+    auto client = ConnectTo(i, each);
     if (absl::IsCancelled(client.status())) return client;
     if (!client.ok()) {
       if (i == 0 || absl::IsUnavailable(client.status()))
@@ -217,7 +203,6 @@ absl::StatusOr<std::unique_ptr<LocalClient>> Agents::Connect(
                rank > best_rank) {
       best = *std::move(client);
       best_rank = rank;
-      *place = (first + i) % size();
     }
   }
   if (best != nullptr) return best;

@@ -39,22 +39,19 @@ class Agents {
   size_t size() const { return names_.size(); }  // at least one
   const std::string& name(size_t place) const { return names_[place]; }
   bool IsRemote(size_t place) const;
-  // The most addresses that one of its names has now.
-  size_t CountAddresses() const;
   // A directory is replaced by the files that it has now.
   CertificateFiles certificates() const;
   // Errors: InvalidArgument.
   static absl::StatusOr<std::shared_ptr<const StreamSecurity>> LoadSecurity(
       const CertificateFiles& files);
 
-  // Of several addresses, it tries the first `skip` last.
   // Errors: those of LocalClient::Connect(); InvalidArgument for a certificate.
   absl::StatusOr<std::unique_ptr<LocalClient>> ConnectTo(
-      size_t place, LocalClient::ConnectOptions how, size_t skip = 0) const;
-  // To the first that can take locks, beginning at `*place`; failing that, to
-  // one that answers or accepts. Sets `*place` to it. Errors: as above.
+      size_t place, LocalClient::ConnectOptions how) const;
+  // To the first that can take locks; failing that, to one that answers or
+  // accepts. Errors: as above.
   absl::StatusOr<std::unique_ptr<LocalClient>> Connect(
-      const LocalClient::ConnectOptions& how, size_t* place) const;
+      const LocalClient::ConnectOptions& how) const;
 
   // Sets the environment so that a child finds the same agents, wherever it
   // goes. `client` is connected to one of them, or is null.
