@@ -1,0 +1,92 @@
+#include "tools/cli/cron/crontab.h"
+
+#include <string>
+
+#include "absl/strings/str_replace.h"
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+
+namespace cachalot::tools {
+namespace {
+
+Crontab::Job ParseOnlyJob(const std::string& text) {
+  const Crontab crontab = Crontab::Parse(text);
+  EXPECT_TRUE(crontab.problems.empty()) << crontab.problems.at(0).text;
+  EXPECT_EQ(crontab.jobs.size(), 1U);
+  return crontab.jobs.at(0);
+}
+
+TEST(CrontabTest, ReadsAFileAsPeopleKeepIt) {
+  const std::string text =
+      "# m h dom mon dow command\n\n"
+      "  PATH = /usr/bin:/bin\nMAILTO=\"\"\n"
+      "#Cachalot :  backup --retries 2\n"
+      "\t30 2\t* *  mon-fri   A=b backup --all # weekdays \n"
+      "GREETING=' hello '\n"
+      "# cachalot: report\n@daily\treport";
+  for (const char* const line_end : {"\n", "\r\n"}) {
+    const Crontab crontab =
+        Crontab::Parse(absl::StrReplaceAll(text, {{"\n", line_end}}));
+    EXPECT_TRUE(crontab.problems.empty());
+    ASSERT_EQ(crontab.jobs.size(), 2U);
+    const Crontab::Job& backup = crontab.jobs[0];
+    EXPECT_EQ(backup.line, 6U);
+    EXPECT_EQ(backup.name, "backup");
+    EXPECT_THAT(backup.options, testing::ElementsAre("--retries", "2"));
+    EXPECT_EQ(backup.schedule, "30 2 * * mon-fri");
+    EXPECT_EQ(backup.command, "A=b backup --all # weekdays");
+    EXPECT_EQ(*backup.variables,
+              (Variables{{"MAILTO", ""}, {"PATH", "/usr/bin:/bin"}}));
+    EXPECT_EQ(crontab.jobs[1].command, "report");
+    EXPECT_EQ(crontab.jobs[1].variables->at("GREETING"), " hello ");
+  }
+}
+
+TEST(CrontabTest, APercentSignBeginsTheInput) {
+  const Crontab::Job job =
+      ParseOnlyJob(R"x(@daily mail -s "$(date +\%F\n)" joe%Joe,%%100\%)x");
+  EXPECT_EQ(job.command, R"x(mail -s "$(date +%F\n)" joe)x");
+  EXPECT_EQ(job.input, "Joe,\n\n100%\n");
+}
+
+TEST(CrontabTest, AnIntervalMayHaveSeveralWords) {
+  EXPECT_EQ(ParseOnlyJob("@every 90s sleep 1").schedule, "@every 90s");
+  EXPECT_EQ(ParseOnlyJob("@every 5 minutes w").command, "w");
+  EXPECT_EQ(ParseOnlyJob("@every 1h 30m A=1 b").schedule, "@every 1h 30m");
+}
+
+TEST(CrontabTest, TheNameOfADisabledJobDoesNotPassToTheNext) {
+  EXPECT_EQ(ParseOnlyJob("# cachalot: old\n#@daily old\n@daily new\n").name,
+            "");
+}
+
+TEST(CrontabTest, SaysWhatToWriteInstead) {
+  for (const auto& [line, advice] :
+       Variables{{"MAILTO=ops", "MAILTO=\"\""},
+                 {"RANDOM_DELAY=30", "--spread"},
+                 {"@reboot start", "elect"},
+                 {"0 30 2 * * * backup", "seconds"},
+                 {"30 2 * * *", "a schedule and a command"},
+                 {"export A=b", "NAME=VALUE"},
+                 {"@daily a\r@daily b", "plain text"}}) {
+    const Crontab crontab = Crontab::Parse("# first\n" + line);
+    ASSERT_EQ(crontab.problems.size(), 1U) << line;
+    EXPECT_EQ(crontab.problems[0].line, 2U);
+    EXPECT_THAT(crontab.problems[0].text, testing::HasSubstr(advice));
+  }
+}
+
+TEST(CrontabTest, AddsDistinctNamesAndChangesNothingElse) {
+  const std::string named =
+      "# cachalot: backup\r\n@daily b\r\n"
+      "# cachalot: backup-2\r\n@daily cd /srv && nice -n 5 ./backup.sh\r\n"
+      "# cachalot: sync\r\n@hourly A=1 python3 /opt/sync.py";
+  EXPECT_EQ(Crontab::AddNames(
+                absl::StrReplaceAll(named, {{"# cachalot: backup-2\r\n", ""},
+                                            {"# cachalot: sync\r\n", ""}})),
+            named);
+  EXPECT_EQ(Crontab::AddNames(named), named);
+}
+
+}  // namespace
+}  // namespace cachalot::tools
