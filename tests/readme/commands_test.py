@@ -140,8 +140,14 @@ def jobs_survive_a_rolling_restart():
     assert first.path("backed-up").read_text() == "backup\n"
     assert first.run(script("deployment", "docker run")) == "holding the lock\n"
 
+    first.write("old.crontab", block("scheduled-jobs", "CRON_TZ=").text)
+    listing = block("scheduled-jobs", "--add-names")
+    names = [[line.split()[0] for line in table.splitlines() if not line.startswith("$")]
+             for table in (first.run(listing.script()), listing.text)]
+    assert names[0] == names[1], names
     for machine in machines:
-        machine.start(re.search("ExecStart=(.*)", block("deployment", "cachalot cron").text)[1])
+        machine.write("/etc/cachalot/crontab", block("scheduled-jobs", "# cachalot: backup").text)
+        machine.start(re.search("ExecStart=(.*)", block("scheduled-jobs", "[Unit]").text)[1])
     lock = first.await_true("one runner and two waiters", lambda: [
         lock for lock in holders(first).values() if lock["waiters"] == 2])[0]
     for machine in machines:
@@ -271,23 +277,24 @@ def a_scheduled_job_is_managed():
     machine.run(script("jobs", "--time-limit"))
     assert machine.path("backed-up").read_text() == "backup\n"
 
-    runner = machine.start(script("jobs", "cachalot cron backup"))
+    runner = machine.start(script("scheduled-jobs", "cachalot cron backup"))
     await_job("a runner", lambda job: job["state"] == "waiting")
-    machine.run(script("jobs", "jobs trigger"))
+    machine.run(script("scheduled-jobs", "jobs trigger"))
     await_job("a successful run", lambda job: job["last_success"])
     assert machine.path("backed-up").read_text() == "cron/backup\n"
-    listing = block("jobs", "$ cachalot jobs\n")
-    columns = listing.text.splitlines()[1].split()
-    assert machine.run(listing.script()).splitlines()[0].split() == columns
+    for command in ["$ cachalot jobs\n", "$ cachalot jobs history"]:
+        listing = block("scheduled-jobs", command)
+        columns = listing.text.splitlines()[1].split()
+        assert machine.run(listing.script()).splitlines()[0].split() == columns
 
-    machine.run(script("jobs", "jobs retire"))
+    machine.run(script("scheduled-jobs", "jobs retire"))
     assert machine.ask("jobs")["jobs"] == []
-    machine.run(script("jobs", "jobs resume"))
+    machine.run(script("scheduled-jobs", "jobs resume"))
     await_job("the end of the retirement", lambda job: job["state"] == "waiting")
 
     end(runner)
     await_job("the end of the runner", lambda job: job["state"] == "no-runner")
-    machine.run(script("jobs", "#status"))
+    machine.run(script("scheduled-jobs", "#status"))
     assert machine.ask("jobs --all")["jobs"] == []
 
 
