@@ -365,6 +365,7 @@ class BrowserTest(unittest.TestCase):
             self.await_text("jobs", "37")
             runner.terminate()
         self.assertIn("<b>report", self.text("jobs"))
+        self.assertTrue(self.browser.find_elements(By.CSS_SELECTOR, "#jobs .timeline .failed"))
         self.photograph("desk")
         self.press(Keys.ESCAPE)
         eventually(lambda: not self.text("story"))

@@ -47,5 +47,5 @@ sh_test(
 
 exports_files(
     ["browser.py"],
-    visibility = ["//tests/e2e:__pkg__"],
+    visibility = ["//tests:__subpackages__"],
 )
