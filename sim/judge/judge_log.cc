@@ -249,10 +249,10 @@ std::vector<Configuration> Judge::FindBindingVoters(ClusterId id) const {
   return binding;
 }
 
+// A node leads with the last configuration in its log, committed or not.
 std::vector<Configuration> Judge::FindKnownVoters(const World& world,
                                                   ClusterId cluster) const {
-  std::vector<Configuration> known = {
-      clusters_.at(cluster).configurations.last()};
+  std::vector<Configuration> known;
   for (const HostId host : world.hosts()) {
     const Node* const node = world.node(host);
     if (node != nullptr) {
