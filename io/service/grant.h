@@ -133,11 +133,9 @@ class Grant {
   void ExtendLease(FastInstant end) {
     lease_end_.store(std::max(lease_end_.load(), end.nanoseconds()));
   }
-  bool is_release_sent() const { return is_release_sent_; }
   bool is_loss_told() const { return is_loss_told_; }
   // Of a cached grant: by any of its uses.
   bool was_read() const { return was_read_.load(); }
-  bool BeginRelease() { return !std::exchange(is_release_sent_, true); }
   // Takes in what the engine says, and tells the holder.
   void Change(Belief belief, LossReason reason, absl::string_view text = {})
       ABSL_LOCKS_EXCLUDED(mutex_);
@@ -163,7 +161,6 @@ class Grant {
   std::atomic<bool> has_progress_{false};  // since the last renewal
   // Of the driver's thread.
   bool is_loss_told_ = false;
-  bool is_release_sent_ = false;
 
   std::atomic<bool> has_stop_{false};  // stop_ has state
   std::atomic<bool> keeps_values_{false};
