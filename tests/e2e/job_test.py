@@ -235,7 +235,10 @@ class LeftoversTest(JobTest):
         self.assertEqual(self.run_script("true").returncode, 0)
 
     def test_run_reports_a_release_that_nobody_has_confirmed(self):
-        result = self.run_script(f"kill -STOP {self.hub.process.pid}")
+        pid = self.hub.process.pid
+        # The other threads run until one of them has received the signal.
+        runs = f"grep -q '^State:.[RSD]' /proc/{pid}/task/*/status"
+        result = self.run_script(f"kill -STOP {pid}; while {runs}; do sleep 0.01; done")
         self.hub.process.send_signal(signal.SIGCONT)
         self.assertEqual(result.returncode, 0)
         self.assertIn("no agent has confirmed the release of job", result.stderr)
