@@ -23,6 +23,10 @@ class Boxed : public std::unique_ptr<Value> {
     if (*this == nullptr) this->reset(new Value());
     return **this;
   }
+
+  friend bool operator==(const Boxed& a, const Boxed& b) {
+    return a && b ? *a == *b : !a && !b;
+  }
 };
 
 }  // namespace cachalot

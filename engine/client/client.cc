@@ -734,6 +734,7 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
     Answer(request, lost ? Outcome::kNotHeld : reply.outcome);
     if (request != RequestId()) {
       output_.answers.back().answer.token = renew->token;
+      output_.answers.back().answer.shared = reply.shared;
       if (grant != nullptr) {
         output_.answers.back().answer.lease_end = grant->lease_end;
       }

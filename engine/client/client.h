@@ -522,10 +522,9 @@ class Client {
 
   // --- Grants ---------------------------------------------------------------
 
-  // The grants, and when the lease of each is
-  // checked again. The session's end is common to all and in none of the
-  // checks: a process may hold 100,000 locks, and a keep-alive must not touch
-  // each of them.
+  // The grants, and when the lease of each is checked again. The session's end
+  // is common to all and in none of the checks: a process may hold 100,000
+  // locks, and a keep-alive must not touch each of them.
   RecyclingMap<FencingToken, Grant> grants_;
   ChunkedMap<std::pair<FastInstant, FencingToken>, std::monostate> checks_;
   // Whether less than a third of session_ttl is left until session_belief_end_,

@@ -125,6 +125,15 @@ void Client::SubmitRenew(FastInstant now, RequestId request,
   renew.key = body.key;
   renew.token = body.token;
   renew.ttl = body.ttl;
+  renew.shared = body.shared;
+  if (body.shared != nullptr) {
+    // Whether or not the table attaches them, their next use is a move.
+    for (const FencingToken token : body.shared->attach) {
+      const auto found = grants_.find(token);
+      if (found != grants_.end() && found->second.is_portable)
+        Lose(token, LossReason::kMoved);
+    }
+  }
   Begin(now, request, std::move(renew), now + options_.request_timeout);
 }
 

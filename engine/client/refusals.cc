@@ -102,6 +102,13 @@ std::string Check(const AcquireRequest& request) {
 }
 
 std::string Check(const RenewRequest& request) {
+  if (const SharedRenewal* const shared = request.shared.get();
+      shared != nullptr &&
+      (shared->number > SharedRenewal::kNumberMax ||
+       shared->attach.size() > SharedRenewal::kAttachMax ||
+       shared->detach.size() > SharedRenewal::kDetachMax)) {
+    return "the renewal of a shared lease exceeds its limits";
+  }
   const std::string wrong = CheckKey(request.key);
   return wrong.empty() ? CheckTtl(request.ttl) : wrong;
 }

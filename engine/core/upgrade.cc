@@ -12,9 +12,9 @@ namespace cachalot {
 namespace {
 
 // From the lowest bit.
-constexpr std::array kFeatureNames = {"fair-claims", "portable-locks",
-                                      "recovery",    "custody",
-                                      "salvage",     "shared-grants"};
+constexpr std::array kFeatureNames = {
+    "fair-claims", "portable-locks", "recovery",     "custody",
+    "salvage",     "shared-grants",  "shared-leases"};
 static_assert(kAllFeatures == (1U << kFeatureNames.size()) - 1);
 
 bool IsUpgradeHeld(const NodeCore& core) {

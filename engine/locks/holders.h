@@ -50,11 +50,14 @@ struct Holder {
   LogIndex granted_at;  // the entry that made the grant, or last moved it
   // From this cluster time on an Expire that names `token` ends the grant. Set
   // by the grant to its time + ttl; a Renew moves it, never to an earlier time.
+  // Zero while it is attached to a shared lease, which is then its session.
   ClusterTime deadline;
   Claim claim;
   // Why the grant is revoked, so that it can no longer be renewed. Empty: it is
   // not revoked. Set once: the first reason stays.
   SharedBytes revoke_reason;
+
+  bool is_attached() const { return deadline == ClusterTime(); }
 };
 
 // Who holds one lock, in the order of their tokens. Most locks have one holder,

@@ -270,7 +270,7 @@ void Locks::Add(LockSlot slot, Holder&& holder) {
   KeepFrozen(slot);
   Holders& holders = locks_[slot].holders;
   if (holder.claim.parts > 1) parts_[KeyOf(holder.claim)] = {.lock = slot};
-  if (holder.claim.part == 0) deadlines_.Put(DeadlineOf(holder), slot);
+  if (HasDeadline(holder)) deadlines_.Put(DeadlineOf(holder), slot);
   AddAttempt(slot, holder.claim, {.token = holder.token});
   if (holder.claim.is_portable()) ++portable_grants_;
   bytes_ += BytesOf(holder.claim) + holder.revoke_reason.size();
@@ -284,7 +284,7 @@ void Locks::End(LockSlot slot, FencingToken token) {
   Holders& holders = locks_[slot].holders;
   const Holder& holder = *holders.Find(token);
   if (holder.claim.parts > 1) parts_.erase(KeyOf(holder.claim));
-  if (holder.claim.part == 0) deadlines_.Erase(DeadlineOf(holder));
+  if (HasDeadline(holder)) deadlines_.Erase(DeadlineOf(holder));
   RemoveAttempt(slot, holder.claim);
   if (holder.claim.is_portable()) --portable_grants_;
   bytes_ -= BytesOf(holder.claim) + holder.revoke_reason.size();
@@ -303,11 +303,15 @@ void Locks::Shorten(LockSlot slot, FencingToken token, ClusterTime deadline) {
   if (deadline < holder.deadline) SetDeadline(slot, holder, deadline);
 }
 
+void Locks::Attach(LockSlot slot, FencingToken token) {
+  SetDeadline(slot, *locks_[slot].holders.Find(token), ClusterTime());
+}
+
 void Locks::SetDeadline(LockSlot slot, Holder& holder, ClusterTime deadline) {
   KeepFrozen(slot);
-  if (holder.claim.part == 0) deadlines_.Erase(DeadlineOf(holder));
+  if (HasDeadline(holder)) deadlines_.Erase(DeadlineOf(holder));
   holder.deadline = deadline;
-  if (holder.claim.part == 0) deadlines_.Put(DeadlineOf(holder), slot);
+  if (HasDeadline(holder)) deadlines_.Put(DeadlineOf(holder), slot);
 }
 
 void Locks::Revoke(LockSlot slot, FencingToken token,
@@ -566,7 +570,7 @@ void Locks::CheckInvariants() const {
       count(holder->claim);
       found.bytes += BytesOf(holder->claim) + holder->revoke_reason.size();
       if (holder->claim.is_portable()) ++found.portable_grants;
-      if (holder->claim.part > 0) continue;
+      if (!HasDeadline(*holder)) continue;
       CHECK(deadlines_.contains(DeadlineOf(*holder)));
       CHECK(*deadlines_.Find(DeadlineOf(*holder)) == slot);
       CHECK(tokens.insert(holder->token).second);

@@ -225,6 +225,8 @@ class Locks {
   void Extend(LockSlot slot, FencingToken token, ClusterTime deadline);
   // Moves the deadline, never to a later time.
   void Shorten(LockSlot slot, FencingToken token, ClusterTime deadline);
+  // Removes the deadline, until the next Extend().
+  void Attach(LockSlot slot, FencingToken token);
   void Revoke(LockSlot slot, FencingToken token, absl::string_view reason);
   // Gives the grant to `acquire` of `session`, in the entry `index`.
   void Move(LockSlot slot, FencingToken token, SessionSlot session,
@@ -315,6 +317,9 @@ class Locks {
   // Of all locks for which the first waiter of this one waits.
   void MarkUnserved(LockSlot slot, bool is_unserved);
 
+  static bool HasDeadline(const Holder& holder) {
+    return holder.claim.part == 0 && !holder.is_attached();
+  }
   static Deadline DeadlineOf(const Holder& holder) {
     return {holder.deadline, holder.token};
   }
@@ -332,7 +337,7 @@ class Locks {
   uint64_t bytes_ = 0;
   size_t values_ = 0;
   size_t value_bytes_ = 0;
-  // One for each grant, with the lock of its first key.
+  // One for each grant that is not attached, with the lock of its first key.
   ChunkedMap<Deadline, LockSlot> deadlines_;
   Delays delays_;
   // Of claims with several keys. Never walked beyond one claim: slots differ

@@ -70,7 +70,10 @@ LockEvents LockHistory::Read(const WatchRequest& watch, ClusterId cluster,
     const bool is_watched = watch.is_prefix
                                 ? absl::StartsWith(kept.key(), watch.key)
                                 : kept.key() == watch.key;
-    if (!is_watched) continue;
+    if (!is_watched ||
+        (IsAnchor(kept.key()) && !absl::StartsWith(watch.key, kAnchorPrefix))) {
+      continue;
+    }
     if (page.events.size() == limits::kListEventsMax ||
         bytes >= limits::kListEventBytes) {
       page.next.place = kept.place;

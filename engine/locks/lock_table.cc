@@ -196,7 +196,8 @@ void LockTable::Do(const OpenSession& command, Turn& turn) {
     turn.Answer(command.session, Sequence(), decided);
   };
   if (!sessions_.FindOpen(command.session).has_value()) {
-    if (command.session.IsNone() || closed_.Contains(command.session) ||
+    if (command.session.IsNone() || IsSharedLease(command.session) ||
+        closed_.Contains(command.session) ||
         sessions_.Find(command.session).has_value()) {
       turn.Tell(Reply::Kind::kSessionGone, command.session);
       return;
@@ -295,10 +296,21 @@ void LockTable::Do(const Renew& command, Turn& turn) {
     return decide({.outcome = Outcome::kNotHeld});
   }
   const Claim& claim = locks_[*lock].holders.Find(command.token)->claim;
+  Boxed<SharedReport> report;
+  if (command.shared != nullptr) {
+    if (!claim.is_portable() || !IsAnchor(command.key))
+      return decide({.outcome = Outcome::kInvalid});
+    const std::optional<SessionSlot> lease =
+        FindSharedLease(command, turn.time);
+    if (!lease.has_value()) return decide({.outcome = Outcome::kRefused});
+    report = RenewShared(*lease, *session, command, turn);
+  }
   for (const Place& place : locks_.PlacesOf(claim, {*lock})) {
     locks_.Extend(place.lock, command.token, turn.time + command.ttl);
   }
   decide({.outcome = Outcome::kOk, .token = command.token});
+  // No memo keeps it: after a repeated answer, the holder renews again.
+  if (turn.replies != nullptr) turn.replies->back().shared = std::move(report);
   // Its node may have been told before it had handed the grant out.
   if (!locks_[*lock].queue.empty()) TellWanted(*lock, turn);
 }
@@ -327,6 +339,7 @@ void LockTable::Do(const Release& command, Turn& turn) {
          turn);
   if (heir.has_value()) Grant(Dequeue(*heir, freed), turn);
   ServeAfter(command.token, std::move(freed), turn);
+  if (command.needs_custody) EndSharedLease(command.token, turn);
 }
 
 void LockTable::Do(const SetValue& command, Turn& turn) {
@@ -485,6 +498,7 @@ void LockTable::Do(const Revoke& command, Turn& turn) {
                                     : holders.FindCovering(command.token);
   if (holder == nullptr) return decide({.outcome = Outcome::kNotHeld});
   // The answer says when the lock will be free.
+  Detach(*slot, holder->token);
   if (holder->claim.is_portable() &&
       command.ends_within > absl::ZeroDuration()) {
     locks_.Shorten(*slot, holder->token, turn.time + command.ends_within);
@@ -542,7 +556,7 @@ void LockTable::ExpireLock(const Expire::OfLock& part, Turn& turn) {
     return Serve({{*slot}}, turn);
   }
   const Holder* holder = locks_[*slot].holders.Find(part.token);
-  if (holder == nullptr || turn.time < holder->deadline) return;
+  if (holder == nullptr || turn.time < DeadlineOf(*holder)) return;
   if (holder->claim.part > 0) return;  // the first key names a grant
   TellTaken(holder->claim.session, *slot, part.token, turn);
   PassOn(*slot, part.token, LockEvent::Kind::kExpired, turn);
@@ -668,11 +682,16 @@ void LockTable::FreeLocksOf(SessionSlot session, Turn& turn) {
   for (auto next = held.begin(); next != held.end();) {
     const auto [token, lock] = *next;
     ++next;
-    const Claim& claim = locks_[lock].holders.Find(token)->claim;
-    if (claim.is_portable()) continue;
+    const Holder& holder = *locks_[lock].holders.Find(token);
+    const bool is_attached = holder.is_attached();
+    if (holder.claim.is_portable() && !is_attached) continue;
     if (turn.frees == 0) return;
-    turn.frees -= std::min<size_t>(turn.frees, claim.parts);
-    PassOn(lock, token, LockEvent::Kind::kSessionEnded, turn);
+    turn.frees -= std::min<size_t>(turn.frees, holder.claim.parts);
+    if (is_attached) TellTaken(session, lock, token, turn);
+    PassOn(lock, token,
+           is_attached ? LockEvent::Kind::kExpired
+                       : LockEvent::Kind::kSessionEnded,
+           turn);
     next = held.After(token);
   }
   sessions_.Park(session);
@@ -739,6 +758,7 @@ void LockTable::RevokeFrom(LockSlot lock, const Holder& holder,
                            const Revoke& command, Turn& turn) {
   const std::string& reason = command.reason;
   const Places places = locks_.PlacesOf(holder.claim, {lock});
+  Detach(lock, holder.token);
   if (holder.claim.is_portable() &&
       command.ends_within > absl::ZeroDuration()) {
     for (const Place& place : places) {
@@ -757,6 +777,8 @@ void LockTable::RevokeFrom(LockSlot lock, const Holder& holder,
     sessions_.revoked(holder.claim.session).insert(holder.token);
   }
   TellRevoked(places.front().lock, holder.token, turn);
+  const Session& session = sessions_[holder.claim.session];
+  if (session.shared != nullptr) TellKeeper(session, turn);
 }
 
 void LockTable::TellRevoked(LockSlot slot, FencingToken token,

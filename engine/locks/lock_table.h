@@ -73,6 +73,8 @@ namespace cachalot {
 //    later (BeginTerm::frees_per_entry).
 //  - A portable grant does not end with its session. An Acquire of its holder
 //    moves it to another session, with its token, and renews it.
+//  - A portable grant that is attached to a shared lease is renewed and ends
+//    with it.
 //  - A lock that is revoked stays with its holder until the holder releases it,
 //    or its deadline or session ends as usual: the holder may believe in it
 //    until it is told. But it can no longer be renewed. The holder's node is
@@ -319,6 +321,9 @@ class LockTable {
   bool TakeOver(SessionSlot session, const Acquire& command, Turn& turn);
   void MoveGrant(LockSlot lock, FencingToken token, SessionSlot session,
                  const Acquire& command, Turn& turn);
+  // Makes the grant that of `acquire` of `session`. Returns its locks.
+  Places ChangeCustody(LockSlot lock, FencingToken token, SessionSlot session,
+                       Sequence acquire, Turn& turn);
   // Gives the place of the waiter at `first` to its retry. False if they
   // differ.
   bool TakePlace(const Place& first, SessionSlot session,
@@ -388,8 +393,29 @@ class LockTable {
               FencingToken token, Turn& turn,
               absl::string_view text = {}) const;
 
+  // --- Shared leases: lock_table_shared.cc ----------------------------------
+
+  // Opens it if there is none. Nothing if that would exceed a limit.
+  std::optional<SessionSlot> FindSharedLease(const Renew& command,
+                                             ClusterTime time);
+  // Null if a later renewal has taken effect.
+  Boxed<SharedReport> RenewShared(SessionSlot lease, SessionSlot session,
+                                  const Renew& command, Turn& turn);
+  bool MayAttach(SessionSlot lease, SessionSlot session, const Renew& command,
+                 FencingToken token) const;
+  // Gives an attached grant a deadline of its own. Does nothing to another.
+  void Detach(LockSlot lock, FencingToken token);
+  // Its agent has given the anchor back.
+  void EndSharedLease(FencingToken anchor, Turn& turn);
+  // Makes the holder of a shared lease renew it, and so learn what is missing.
+  void TellKeeper(const Session& lease, Turn& turn) const;
+
   // --- What is shown: lock_table_views.cc -----------------------------------
 
+  ClusterTime DeadlineOf(const Holder& holder) const {
+    return holder.is_attached() ? sessions_[holder.claim.session].deadline
+                                : holder.deadline;
+  }
   // When the grant ends for want of keep-alives.
   ClusterTime SessionDeadlineOf(const Holder& holder) const;
   HolderSeen See(const Holder& holder, ClusterTime time) const;

@@ -127,6 +127,11 @@ absl::Status LockTable::AuditHolder(LockSlot slot, const Holder& holder) const {
     return absl::InternalError("a grant that outlives its session");
   }
 
+  if (holder.is_attached() && (session.shared == nullptr || session.is_parked ||
+                               !holder.revoke_reason.empty())) {
+    return absl::InternalError("a grant without a lease");
+  }
+
   const Sequence acquire = holder.claim.acquire;
   if (session.memos.IsForgotten(acquire)) return absl::OkStatus();
   const auto* decided = std::get_if<Decided>(&session.memos.Find(acquire));

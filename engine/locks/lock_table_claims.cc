@@ -383,6 +383,7 @@ Places LockTable::EndGrant(LockSlot lock, FencingToken token,
   sessions_.more_keys(session) -= freed.size() - 1;
   turn.other_work += freed.size() - 1;
   if (!holder.revoke_reason.empty()) sessions_.revoked(session).erase(token);
+  if (holder.is_attached()) sessions_.shared(session).missing.insert(token);
   for (const Place& place : freed) {
     const Holder& part = *locks_[place.lock].holders.Find(token);
     Record(how, place.lock, part.claim, token, turn);
@@ -417,7 +418,7 @@ void LockTable::BeginDelay(LockSlot lock, const Holder& loser,
     // loses it again and again must not keep the queue waiting.
     delay.end = std::max(delay.end, earlier->end);
   } else if (loser.revoke_reason.empty() && !loser.claim.owner.empty()) {
-    delay.node = sessions_[loser.claim.session].id.node;
+    delay.node = sessions_[loser.claim.session].keeper().node;
     delay.owner = loser.claim.owner.ToString();
   }
   locks_.SetDelay(lock, std::move(delay));

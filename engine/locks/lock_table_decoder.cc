@@ -185,6 +185,22 @@ absl::Status LoadMemos(const saved::Session& saved, Memos& memos) {
   return absl::OkStatus();
 }
 
+absl::Status LoadSharedLease(const saved::SharedLease& saved,
+                             Session& session) {
+  if (!session.is_over || !session.grace_used ||
+      session.deadline == ClusterTime() || saved.keeper() == nullptr ||
+      SizeOf(saved.anchor()) > limits::kKeyBytesMax ||
+      !IsAnchor(Load(saved.anchor())) || !IsAligned(saved.missing())) {
+    return Bad("a shared lease beyond the limits");
+  }
+  SharedLease& lease = session.shared.Make();
+  lease.anchor = Load(saved.anchor());
+  lease.keeper = Load(*saved.keeper());
+  for (flatbuffers::uoffset_t i = 0; i < SizeOf(saved.missing()); ++i)
+    lease.missing.insert(LoadToken(saved.missing()->Get(i)->number()));
+  return absl::OkStatus();
+}
+
 // Structs that few of the claims or locks of a page have, in their order.
 template <typename Struct>
 struct Sparse {
@@ -406,7 +422,11 @@ absl::Status LockTableDecoder::LoadSession(const saved::Session& saved) {
       (session.is_parked && !(session.is_over && session.grace_used))) {
     return Bad("a session beyond the limits");
   }
-  const absl::Status status = LoadMemos(saved, session.memos);
+  if (IsSharedLease(session.id) != (saved.shared() != nullptr))
+    return Bad("a session that is mistaken for a shared lease");
+  absl::Status status = LoadMemos(saved, session.memos);
+  if (status.ok() && saved.shared() != nullptr)
+    status = LoadSharedLease(*saved.shared(), session);
   if (!status.ok()) return status;
   if (session.is_over && session.memos.first() != session.memos.end()) {
     return Bad("requests of a session that is over");

@@ -63,14 +63,26 @@ class SessionEncoder {
     const auto name = Add(session.name);
     const auto saved_memos = builder_.CreateVectorOfStructs(memos);
     const auto saved_holders = builder_.CreateVector(holders);
+    const auto shared = session.shared == nullptr ? 0 : Add(*session.shared);
     return saved::CreateSession(
         builder_, &id, name, absl::ToInt64Nanoseconds(session.ttl),
         session.renewal, session.deadline.nanoseconds(), session.grace_used,
         all.first().value(), saved_memos, saved_holders, session.is_over,
-        session.is_parked);
+        session.is_parked, shared);
   }
 
  private:
+  flatbuffers::Offset<saved::SharedLease> Add(const SharedLease& lease) {
+    std::vector<saved::Token> tokens;
+    tokens.reserve(lease.missing.size());
+    for (const FencingToken token : lease.missing)
+      tokens.emplace_back(token.number());
+    const saved::SessionId keeper = Save(lease.keeper);
+    const auto anchor = Add(lease.anchor);
+    const auto missing = builder_.CreateVectorOfStructs(tokens);
+    return saved::CreateSharedLease(builder_, anchor, &keeper, missing);
+  }
+
   flatbuffers::Offset<saved::HolderSeen> Add(const HolderSeen& holder) {
     const saved::SessionId id = Save(holder.session);
     const auto name = Add(holder.name);

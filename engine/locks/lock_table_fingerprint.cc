@@ -102,6 +102,10 @@ class LockTable::Hasher {
       const auto* decided = std::get_if<Decided>(&all.Find(next));
       if (decided != nullptr) Add(next, *decided);
     }
+    if (session.shared == nullptr) return;
+    Add(session.shared->anchor);
+    Add(session.shared->keeper);
+    for (const FencingToken token : session.shared->missing) Add(token);
   }
 
   void Add(Sequence sequence, const Decided& decided) {

@@ -56,9 +56,9 @@ bool LockTable::TakeOver(SessionSlot session, const Acquire& command,
   return true;
 }
 
-void LockTable::MoveGrant(LockSlot lock, FencingToken token,
-                          SessionSlot session, const Acquire& command,
-                          Turn& turn) {
+Places LockTable::ChangeCustody(LockSlot lock, FencingToken token,
+                                SessionSlot session, Sequence acquire,
+                                Turn& turn) {
   const Claim& claim = locks_[lock].holders.Find(token)->claim;
   const SessionSlot from = claim.session;
   Places places = locks_.PlacesOf(claim, {lock});
@@ -66,15 +66,25 @@ void LockTable::MoveGrant(LockSlot lock, FencingToken token,
   // The former answer is not repeated, since it would lack the values.
   sessions_.memos(from).Put(claim.acquire,
                             Decided{.outcome = Outcome::kUnavailable});
-  for (const Place& place : places) {
-    locks_.Move(place.lock, token, session, command.sequence, turn.index);
-    locks_.Pass(place.lock, token, command.portable.holder);
-    locks_.Extend(place.lock, token, turn.time + command.ttl);
-  }
+  for (const Place& place : places)
+    locks_.Move(place.lock, token, session, acquire, turn.index);
   sessions_.held(from).Erase(token);
   sessions_.more_keys(from) -= places.size() - 1;
   sessions_.held(session).Put(token, lock);
   sessions_.more_keys(session) += places.size() - 1;
+  return places;
+}
+
+void LockTable::MoveGrant(LockSlot lock, FencingToken token,
+                          SessionSlot session, const Acquire& command,
+                          Turn& turn) {
+  const SessionSlot from = locks_[lock].holders.Find(token)->claim.session;
+  Detach(lock, token);
+  Places places = ChangeCustody(lock, token, session, command.sequence, turn);
+  for (const Place& place : places) {
+    locks_.Pass(place.lock, token, command.portable.holder);
+    locks_.Extend(place.lock, token, turn.time + command.ttl);
+  }
   Decide(session, command.sequence,
          {.outcome = Outcome::kOk, .token = token, .granted_at = turn.index},
          turn);

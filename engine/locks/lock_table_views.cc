@@ -44,6 +44,8 @@ std::vector<LockInfo> LockTable::List(const ListLocksRequest& request,
   for (; next != by_key.end() && !*more; ++next) {
     if (!absl::StartsWith(next->first, request.prefix)) break;
     const Lock& lock = locks_[next->second];
+    if (IsAnchor(lock.key) && !absl::StartsWith(request.prefix, kAnchorPrefix))
+      continue;
     const bool is_begun = lock.key == request.after;
     if (is_begun && request.after_token.IsNone()) continue;
     const Holder* holder =
@@ -152,17 +154,17 @@ std::vector<LimitUse> LockTable::ListLimits(const SessionId& session) const {
 }
 
 ClusterTime LockTable::SessionDeadlineOf(const Holder& holder) const {
-  return holder.claim.is_portable() ? holder.deadline
+  return holder.claim.is_portable() ? DeadlineOf(holder)
                                     : sessions_[holder.claim.session].deadline;
 }
 
 HolderSeen LockTable::See(const Holder& holder, ClusterTime time) const {
   const Session& session = sessions_[holder.claim.session];
-  return {.session = session.id,
+  return {.session = session.keeper(),
           .name = session.name,
           .owner = holder.claim.owner.ToString(),
           .token = holder.token,
-          .lease_remaining = holder.deadline - time,
+          .lease_remaining = DeadlineOf(holder) - time,
           .session_remaining = SessionDeadlineOf(holder) - time,
           .demand = holder.claim.demand,
           .is_cached = holder.claim.is_cached};
@@ -188,12 +190,12 @@ LockInfo LockTable::Describe(const Lock& lock, const Holder* holder,
   if (holder == nullptr) return info;
   const Session& session = sessions_[holder->claim.session];
   info.token = holder->token;
-  info.holder = session.id;
+  info.holder = session.keeper();
   info.holder_name = session.name;
   info.owner = holder->claim.owner.ToString();
   info.remaining =
-      std::min(holder->deadline, SessionDeadlineOf(*holder)) - time;
-  info.lease_remaining = holder->deadline - time;
+      std::min(DeadlineOf(*holder), SessionDeadlineOf(*holder)) - time;
+  info.lease_remaining = DeadlineOf(*holder) - time;
   info.session_remaining = SessionDeadlineOf(*holder) - time;
   info.revoke_reason = holder->revoke_reason.ToString();
   info.demand = holder->claim.demand;

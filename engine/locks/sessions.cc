@@ -87,6 +87,21 @@ void Sessions::Renew(SessionSlot slot, uint64_t renewal, ClusterTime time) {
   Move(slot, std::max(session.deadline, time + session.ttl));
 }
 
+void Sessions::NoteKeeper(SessionSlot slot, SessionSlot keeper,
+                          uint64_t number) {
+  Session& lease = sessions_[slot];
+  lease.renewal = number;
+  lease.name = sessions_[keeper].name;
+  lease.shared->keeper = sessions_[keeper].id;
+}
+
+void Sessions::SetDeadline(SessionSlot slot, ClusterTime deadline) {
+  Session& lease = sessions_[slot];
+  if (std::exchange(lease.is_parked, false))
+    deadlines_.emplace(lease.deadline, lease.id);
+  Move(slot, deadline);
+}
+
 void Sessions::GiveGrace(ClusterTime time, absl::Duration grace) {
   for (const auto& [id, slot] : by_id_) {
     Session& session = sessions_[slot];

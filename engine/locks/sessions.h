@@ -13,6 +13,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "engine/base/boxed.h"
 #include "engine/base/chunked_map.h"
 #include "engine/locks/memos.h"
 #include "engine/locks/slots.h"
@@ -20,6 +21,15 @@
 #include "engine/types/ids.h"
 
 namespace cachalot {
+
+// What a session has in addition if it is the shared lease of a holder.
+struct SharedLease {
+  std::string anchor;  // its key
+  SessionId keeper;    // that has last renewed it
+  // Grants that are no longer attached, or were refused, until the holder
+  // detaches them.
+  absl::btree_set<FencingToken> missing;
+};
 
 // One session: a node with its leases, locks and remembered requests.
 struct Session {
@@ -53,6 +63,14 @@ struct Session {
   // Those of them that an administrator has revoked.
   absl::btree_set<FencingToken> revoked;
   Memos memos;
+  // A shared lease is never open. Its `name` is that of its keeper, and
+  // `renewal` is the last SharedRenewal::number.
+  Boxed<SharedLease> shared;
+
+  // The session that is shown for its grants.
+  const SessionId& keeper() const {
+    return shared == nullptr ? id : shared->keeper;
+  }
 };
 
 // All sessions that are open or hold locks, found by id and by deadline.
@@ -77,6 +95,7 @@ class Sessions {
   absl::btree_set<FencingToken>& revoked(SessionSlot slot) {
     return sessions_[slot].revoked;
   }
+  SharedLease& shared(SessionSlot slot) { return *sessions_[slot].shared; }
   // How many there are of `node`; counts no further than `limit`.
   size_t CountOf(NodeId node, size_t limit) const;
   // The latest deadline of those of `node`; nothing if there is none.
@@ -95,6 +114,9 @@ class Sessions {
   // Renews the session at `time`. Without effect unless `renewal` is above the
   // last one.
   void Renew(SessionSlot slot, uint64_t renewal, ClusterTime time);
+  // These two are for a shared lease.
+  void NoteKeeper(SessionSlot slot, SessionSlot keeper, uint64_t number);
+  void SetDeadline(SessionSlot slot, ClusterTime deadline);
   // See BeginTerm. To extend a deadline is always safe
   // (engine/client/README.md, lemma 2); once per renewal, so that frequent
   // changes of the leader do not keep the sessions of the dead alive.

@@ -52,7 +52,9 @@ void Remember(std::vector<NodeId>& asked, NodeId id) {
 
 // As how many replies one counts in a frame.
 size_t WeightOf(const Reply& reply) {
-  return 1 +
+  const size_t missing =
+      reply.shared == nullptr ? 0 : reply.shared->missing.size();
+  return 1 + missing / (limits::kKeyBytesMax / limits::kReasonBytesMax) +
          reply.values.size() * (limits::kValueBytesMax / limits::kKeyBytesMax);
 }
 
@@ -125,40 +127,44 @@ void AdaptToFeatures(const NodeCore& core, LockCommand& command) {
   const bool has_custody = (configuration.features & kFeatureCustody) != 0;
   const bool shares_grants =
       (configuration.features & kFeatureSharedGrants) != 0;
-  std::visit(Overloaded{[&](Acquire& acquire) {
-                          acquire.is_fair = (configuration.features &
-                                             kFeatureFairClaims) != 0;
-                          if (!acquire.is_fair) acquire.client = SharedBytes();
-                          acquire.keeps_place =
-                              has_custody && acquire.portable.attempt != 0;
-                          if (!shares_grants)
-                            acquire.portable.former_holder = 0;
-                        },
-                        [&](Release& release) {
-                          release.needs_custody &= has_custody;
-                          if (!has_custody) release.attempt = 0;
-                        },
-                        [&](SetValue& set) {
-                          if (!has_custody) set.number = 0;
-                          set.is_per_holder = set.number != 0 && shares_grants;
-                        },
-                        [&](Withdraw& withdraw) {
-                          if (!has_custody) withdraw.former_session = 0;
-                        },
-                        [&](RestoreValues& restore) {
-                          if (restore.needs_quarantine &&
-                              (configuration.features & kFeatureSalvage) == 0)
-                            restore = {};
-                        },
-                        [&](Revoke& revoke) {
-                          revoke.ends_within =
-                              has_custody && !HasUnboundedPromises(core)
-                                  ? std::min(configuration.session_ttl_max,
-                                             limits::ValidityMax())
-                                  : absl::ZeroDuration();
-                        },
-                        [](auto&) {}},
-             command);
+  std::visit(
+      Overloaded{[&](Acquire& acquire) {
+                   acquire.is_fair =
+                       (configuration.features & kFeatureFairClaims) != 0;
+                   if (!acquire.is_fair) acquire.client = SharedBytes();
+                   acquire.keeps_place =
+                       has_custody && acquire.portable.attempt != 0;
+                   if (!shares_grants) acquire.portable.former_holder = 0;
+                 },
+                 [&](Renew& renew) {
+                   if ((configuration.features & kFeatureSharedLeases) == 0)
+                     renew.shared.reset();
+                 },
+                 [&](Release& release) {
+                   release.needs_custody &= has_custody;
+                   if (!has_custody) release.attempt = 0;
+                 },
+                 [&](SetValue& set) {
+                   if (!has_custody) set.number = 0;
+                   set.is_per_holder = set.number != 0 && shares_grants;
+                 },
+                 [&](Withdraw& withdraw) {
+                   if (!has_custody) withdraw.former_session = 0;
+                 },
+                 [&](RestoreValues& restore) {
+                   if (restore.needs_quarantine &&
+                       (configuration.features & kFeatureSalvage) == 0)
+                     restore = {};
+                 },
+                 [&](Revoke& revoke) {
+                   revoke.ends_within =
+                       has_custody && !HasUnboundedPromises(core)
+                           ? std::min(configuration.session_ttl_max,
+                                      limits::ValidityMax())
+                           : absl::ZeroDuration();
+                 },
+                 [](auto&) {}},
+      command);
 }
 
 bool NeedsRecoveryFeature(const LockCommand& command) {
@@ -299,7 +305,7 @@ void RequestRouter::Deliver(NodeCore& core, std::vector<Reply> replies) {
     if (reply.session.node == core.id()) {
       unanswered_since_ = SlowInstant::Never();
       core.client.Receive(core.now.fast, reply);
-    } else {
+    } else if (!IsSharedLease(reply.session)) {
       std::vector<Reply>& gathered = replies_[reply.session.node].replies;
       if (gathered.empty())
         gathered.reserve(std::min(replies.size(), kRepliesReserved));

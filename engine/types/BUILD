@@ -24,6 +24,7 @@ room(
         "lock_event.h",
         "portable.h",
         "request.h",
+        "shared_lease.h",
     ],
     deps = [
         ":types",

@@ -101,6 +101,7 @@ struct Renew {
   FencingToken token;
   absl::Duration ttl;
   absl::Duration promise;  // as in Acquire
+  Boxed<SharedRenewal> shared;
 
   friend bool operator==(const Renew&, const Renew&) = default;
 };
@@ -303,7 +304,8 @@ struct Reply {
     kMustRelease,  // `token` of `key` is revoked, because of `text`: to be
                    // released by the session
     kQuarantined,  // no session may open yet; `session_remaining`: for how long
-    kWanted,       // another wants `key`, which `token` holds as a cached lock
+    kWanted,       // another wants `key`, which `token` holds as a cached lock;
+                   // or it is an anchor, and an attached grant is revoked
   };
   Kind kind = Kind::kAnswered;
   SessionId session;
@@ -341,6 +343,7 @@ struct Reply {
   // adds them to the reply of the table.
   uint32_t features = 0;
   absl::Duration validity_max;  // the same, of Configuration::validity_max
+  Boxed<SharedReport> shared;   // with the first answer to a Renew::shared
 
   friend bool operator==(const Reply&, const Reply&) = default;
 };

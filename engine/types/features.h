@@ -22,13 +22,16 @@ inline constexpr uint32_t kFeatureCustody = 8;
 inline constexpr uint32_t kFeatureSalvage = 16;
 // The log may have SetValue::is_per_holder and Portable::former_holder.
 inline constexpr uint32_t kFeatureSharedGrants = 32;
+// The log may have Renew::shared, and a snapshot shared leases.
+inline constexpr uint32_t kFeatureSharedLeases = 64;
 
 inline constexpr uint32_t kFeaturesOfRelease091 =
     kFeatureFairClaims | kFeaturePortableGrants;
 inline constexpr uint32_t kFeaturesOfRelease0100 =
     kFeaturesOfRelease091 | kFeatureRecovery | kFeatureCustody;
 inline constexpr uint32_t kAllFeatures =
-    kFeaturesOfRelease0100 | kFeatureSalvage | kFeatureSharedGrants;
+    kFeaturesOfRelease0100 | kFeatureSalvage | kFeatureSharedGrants |
+    kFeatureSharedLeases;
 
 // While this key has a value, no upgrade is finalized automatically. The hold
 // is a value because older releases store values, too.

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "engine/base/boxed.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/types/demand.h"
 #include "engine/types/features.h"
@@ -17,6 +18,7 @@
 #include "engine/types/lock_event.h"
 #include "engine/types/member.h"
 #include "engine/types/portable.h"
+#include "engine/types/shared_lease.h"
 
 namespace cachalot {
 
@@ -72,6 +74,10 @@ struct RenewRequest {
   std::string key;
   FencingToken token;
   absl::Duration ttl;
+  // The caller will repeat it until it releases the lock, whatever becomes of
+  // its work. So a LeaseHolder may attach the lock to a shared lease.
+  bool is_routine = false;
+  Boxed<SharedRenewal> shared;  // if the lock is an anchor
 };
 
 // Gives up the lock that `token` names. Belief in it ends before the release
@@ -344,6 +350,9 @@ struct Answer {
   std::vector<std::string> values;
   LockEvents news;           // of WatchRequest and GetRequest
   bool is_portable = false;  // of a grant
+  // Of RenewRequest::shared. Null if the first answer was lost, or the renewal
+  // was overtaken.
+  Boxed<SharedReport> shared;
 };
 
 // How much of one limit (engine/types/limits.h) is used.

@@ -307,6 +307,37 @@ Forward FromTable(Reader& reader, const wire::Forward& forward) {
                                  limits::kRequestsPerSessionMax, "reads")};
 }
 
+Offset<wire::MissingGrant> ToTable(Writer& writer,
+                                   const SharedReport::Missing& missing) {
+  const auto reason = writer.Text(missing.revoke_reason);
+  return wire::CreateMissingGrant(writer.builder(), missing.token.number(),
+                                  reason);
+}
+
+SharedReport::Missing FromTable(Reader& reader,
+                                const wire::MissingGrant& missing) {
+  return {
+      reader.Token(missing.token()),
+      reader.Text(missing.revoke_reason(), limits::kReasonBytesMax, "reason")};
+}
+
+[[gnu::noinline]] Offset<wire::SharedReport> ToTable(
+    Writer& writer, const SharedReport& report) {
+  const auto missing = writer.Tables(report.missing);
+  return wire::CreateSharedReport(writer.builder(), report.is_renewed, missing,
+                                  report.size);
+}
+
+[[gnu::noinline]] Boxed<SharedReport> FromTable(
+    Reader& reader, const wire::SharedReport& table) {
+  Boxed<SharedReport> report;
+  report.Make() = {
+      table.is_renewed(),
+      reader.Tables(table.missing(), SharedReport::kMissingMax, "missing"),
+      table.size()};
+  return report;
+}
+
 [[gnu::flatten]] Offset<wire::Reply> ToTable(Writer& writer,
                                              const Reply& reply) {
   const auto key = writer.Bytes(reply.key);
@@ -314,6 +345,8 @@ Forward FromTable(Reader& reader, const wire::Forward& forward) {
   const auto owner = writer.Text(reply.owner);
   const auto text = writer.Text(reply.text);
   const auto values = writer.Tables(reply.values);
+  const auto shared =
+      reply.shared == nullptr ? 0 : ToTable(writer, *reply.shared);
   return wire::CreateReply(
       writer.builder(), UnlessNone(reply.session, ToWire(reply.session)),
       reply.sequence.value(), reply.renewal, reply.token.number(),
@@ -326,7 +359,7 @@ Forward FromTable(Reader& reader, const wire::Forward& forward) {
       static_cast<wire::Limit>(reply.limit), text,
       UnlessNone(reply.demand, ToWire(reply.demand)), reply.is_cached,
       reply.part, values, reply.features,
-      absl::ToInt64Nanoseconds(reply.validity_max));
+      absl::ToInt64Nanoseconds(reply.validity_max), shared);
 }
 
 [[gnu::flatten]] Reply FromTable(Reader& reader, const wire::Reply& reply) {
@@ -357,7 +390,9 @@ Forward FromTable(Reader& reader, const wire::Forward& forward) {
           reader.Tables(reply.values(), limits::kKeysPerClaimMax, "values"),
       .features = reply.features(),
       .validity_max =
-          reader.UpToTtlMax(reply.validity_max_ns(), "validity_max")};
+          reader.UpToTtlMax(reply.validity_max_ns(), "validity_max"),
+      .shared = reply.shared() == nullptr ? Boxed<SharedReport>()
+                                          : FromTable(reader, *reply.shared())};
 }
 
 Offset<wire::Replies> ToTable(Writer& writer, const Replies& replies) {

@@ -355,7 +355,12 @@ size_t EncodedSizeMax(const LockCommand& command) {
                          : 6)) *
                        sizeof(wire::Token);
           },
-          [&](const Renew& renew) { return with_key(renew); },
+          [&](const Renew& renew) {
+            if (renew.shared == nullptr) return with_key(renew);
+            return with_key(renew) + kTableBytesMax +
+                   (renew.shared->attach.size() + renew.shared->detach.size()) *
+                       sizeof(wire::Token);
+          },
           [&](const Release& release) {
             return with_key(release) + release.heir.size() +
                    rare(release.needs_custody || release.attempt != 0);

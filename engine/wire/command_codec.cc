@@ -44,6 +44,19 @@ KeptValue FromTable(Reader& reader, const wire::KeptValue& kept) {
 
 namespace {
 
+auto WriteTokens(Writer& writer, const std::vector<FencingToken>& tokens) {
+  return writer.Structs(
+      tokens, [](FencingToken token) { return wire::Token(token.number()); });
+}
+
+std::vector<FencingToken> ReadTokens(Reader& reader,
+                                     const Vector<const wire::Token*>* tokens,
+                                     size_t count_max, const char* field) {
+  return reader.Structs(
+      tokens, count_max, field,
+      [&](const wire::Token& token) { return reader.Token(token.number()); });
+}
+
 Offset<wire::OpenSession> ToTable(Writer& writer, const OpenSession& open) {
   const auto name = writer.Text(open.name);
   return wire::CreateOpenSession(
@@ -86,9 +99,7 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
                                                const Acquire& acquire) {
   const auto key = writer.Bytes(acquire.key);
   const auto owner = writer.Text(acquire.owner);
-  const auto holding = writer.Structs(
-      acquire.holding,
-      [](const FencingToken& token) { return wire::Token(token.number()); });
+  const auto holding = WriteTokens(writer, acquire.holding);
   const auto also = writer.Tables(acquire.also);
   const auto client = writer.Text(acquire.client.view());
   return wire::CreateAcquire(
@@ -116,10 +127,7 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
       .owner = reader.Text(acquire.owner(), limits::kOwnerBytesMax, "owner"),
       .demand = ToDemand(reader, acquire.demand()),
       .holding =
-          reader.Structs(acquire.holding(), limits::kHoldingMax, "holding",
-                         [&](const wire::Token& token) {
-                           return reader.Token(token.number());
-                         }),
+          ReadTokens(reader, acquire.holding(), limits::kHoldingMax, "holding"),
       .also =
           reader.Tables(acquire.also(), limits::kKeysPerClaimMax - 1, "also"),
       .delay_ms = acquire.delay_ms(),
@@ -135,13 +143,37 @@ CloseSession FromTable(Reader& reader, const wire::CloseSession& close) {
       .keeps_place = acquire.keeps_place()};
 }
 
+Offset<wire::SharedRenewal> WriteShared(Writer& writer,
+                                        const Boxed<SharedRenewal>& shared) {
+  if (shared == nullptr) return 0;
+  const auto attach = WriteTokens(writer, shared->attach);
+  const auto detach = WriteTokens(writer, shared->detach);
+  return wire::CreateSharedRenewal(writer.builder(), shared->number, attach,
+                                   detach, shared->is_partial);
+}
+
+Boxed<SharedRenewal> ReadShared(Reader& reader,
+                                const wire::SharedRenewal* table) {
+  Boxed<SharedRenewal> shared;
+  if (table == nullptr) return shared;
+  shared.Make() = {
+      .number = reader.UpTo(SharedRenewal::kNumberMax, table->number()),
+      .attach = ReadTokens(reader, table->attach(), SharedRenewal::kAttachMax,
+                           "attach"),
+      .detach = ReadTokens(reader, table->detach(), SharedRenewal::kDetachMax,
+                           "detach"),
+      .is_partial = table->is_partial()};
+  return shared;
+}
+
 Offset<wire::Renew> ToTable(Writer& writer, const Renew& renew) {
+  const auto shared = WriteShared(writer, renew.shared);
   const auto key = writer.Bytes(renew.key);
   return wire::CreateRenew(
       writer.builder(), UnlessNone(renew.session, ToWire(renew.session)),
       renew.sequence.value(), renew.first_outstanding.value(),
       renew.token.number(), absl::ToInt64Nanoseconds(renew.ttl), key,
-      absl::ToInt64Nanoseconds(renew.promise));
+      absl::ToInt64Nanoseconds(renew.promise), shared);
 }
 
 Renew FromTable(Reader& reader, const wire::Renew& renew) {
@@ -152,7 +184,8 @@ Renew FromTable(Reader& reader, const wire::Renew& renew) {
       .key = reader.Key(renew.key()),
       .token = reader.Token(renew.token()),
       .ttl = reader.Ttl(renew.ttl_ns()),
-      .promise = reader.UpToTtlMax(renew.promise_ns(), "promise")};
+      .promise = reader.UpToTtlMax(renew.promise_ns(), "promise"),
+      .shared = ReadShared(reader, renew.shared())};
 }
 
 [[gnu::flatten]] Offset<wire::Release> ToTable(Writer& writer,

@@ -58,6 +58,7 @@ ENGINE_HEADERS = [
     "//engine/types:portable.h",
     "//engine/types:request.h",
     "//engine/types:saved_state.h",
+    "//engine/types:shared_lease.h",
     "//engine/types:survival.h",
 ]
 

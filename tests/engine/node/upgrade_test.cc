@@ -56,7 +56,7 @@ TEST_F(UpgradeTest, TheWaitingPeriodOutlastsRestartsOfTheLeader) {
   for (int i = 0; i < 3; ++i) Install(cluster_.Leader());
   EXPECT_EQ(StateAfter(kSoak / 4), kPending);
   EXPECT_THAT(cluster_.node(2).FindUpgrade().pending,
-              ElementsAre("salvage", "shared-grants"));
+              ElementsAre("salvage", "shared-grants", "shared-leases"));
   EXPECT_EQ(StateAfter(kSoak / 4), kFinal);
 }
 
