@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/algorithm/container.h"
 #include "engine/types/request.h"
 #include "sim/checkers/demands.h"
 
@@ -56,6 +57,13 @@ void GrantOrder::ObserveCommand(const LockCommand& command) {
               .key = release->key,
               .token = release->attempt == 0 ? release->token : FencingToken(),
               .has_heir = !release->heir.empty()});
+  }
+  if (const auto* renew = std::get_if<Renew>(&command);
+      renew != nullptr && renew->shared != nullptr) {
+    asked_.try_emplace({renew->session, renew->sequence},
+                       Asked{.kind = Kind::kRenewShared,
+                             .token = renew->token,
+                             .attach = renew->shared->attach});
   }
   if (const auto* withdraw = std::get_if<Withdraw>(&command)) {
     SessionId asker = withdraw->session;
@@ -124,6 +132,8 @@ Complaint GrantOrder::ObserveAnswer(const Reply& reply) {
       if (is_ok) Free(asked.key, asked.token);
       if (asked.has_heir) heir_ = reply.token;
       return std::nullopt;
+    case Asked::Kind::kRenewShared:
+      return ObserveSharedRenewal(asked, reply);
     case Asked::Kind::kWithdraw: {
       if (!is_ok) return std::nullopt;
       const RequestKey acquire = asked.acquire;
@@ -235,6 +245,37 @@ Complaint GrantOrder::ObserveMove(const RequestKey& request,
   return std::nullopt;
 }
 
+Complaint GrantOrder::ObserveSharedRenewal(const Asked& asked,
+                                           const Reply& reply) {
+  if (reply.shared == nullptr) return std::nullopt;
+  const SessionId lease = SharedLeaseOf(asked.token);
+  for (const FencingToken token : asked.attach) {
+    const auto is_it = [token](const auto& one) { return one.token == token; };
+    if (!reply.shared->is_renewed ||
+        absl::c_any_of(reply.shared->missing, is_it))
+      continue;
+    const auto grant = portable_.find(token);
+    if (grant == portable_.end() || revoked_.contains(token) ||
+        grant->second.asked.portable.holder !=
+            portable_.at(asked.token).asked.portable.holder) {
+      return Say("token ", token, " is attached to the shared lease ",
+                 asked.token, ", which has no right to it");
+    }
+    grant->second.has_moved = true;
+    for (const auto& [key, demand] : grant->second.asked.demands)
+      locks_[key].holders.at(token).request = {lease, Sequence()};
+  }
+  // The member that renews the lease counts as the loser of its grants.
+  for (const auto& [token, grant] : portable_) {
+    if (!grant.asked.has_delay) continue;
+    for (const auto& [key, demand] : grant.asked.demands) {
+      if (locks_[key].holders.at(token).request.first == lease)
+        locks_[key].delayers.insert(reply.session.node);
+    }
+  }
+  return std::nullopt;
+}
+
 Complaint GrantOrder::AddPortable(const Asked& asked) {
   const Portable& portable = asked.portable;
   if (!portable.is_set()) return std::nullopt;
@@ -259,7 +300,10 @@ void GrantOrder::ObserveTaken(const Reply& reply) {
   const bool has_moved = holder != holders.end() &&
                          portable_.contains(reply.token) &&
                          holder->second.request.first != reply.session;
-  if (!has_moved) Free(reply.key, reply.token);
+  if (has_moved) return;
+  // It counts among the locks that the entry frees.
+  if (IsSharedLease(reply.session)) done_ += limits::kKeysPerClaimMax;
+  Free(reply.key, reply.token);
 }
 
 Complaint GrantOrder::AddHolder(const RequestKey& request, const Asked& asked,

@@ -39,7 +39,8 @@ namespace cachalot::sim {
 //  - a session that is over owns nothing but portable grants, waits for nothing
 //    and stays over;
 //  - a grant moves only by a request of its holder that names its token or its
-//    attempt, and an attempt has one grant at a time.
+//    attempt, and an attempt has one grant at a time;
+//  - a shared lease takes only its holder's grants, and no revoked one.
 class GrantOrder {
  public:
   // In the order of the log: the commands of an entry and the replies to them.
@@ -51,7 +52,7 @@ class GrantOrder {
 
   // What a request asked for.
   struct Asked {
-    enum class Kind : uint8_t { kAcquire, kRelease, kWithdraw };
+    enum class Kind : uint8_t { kAcquire, kRelease, kWithdraw, kRenewShared };
     Kind kind = Kind::kAcquire;
     std::string key;
     std::map<std::string, Demand> demands;  // of an acquire, by key
@@ -65,6 +66,7 @@ class GrantOrder {
     bool is_fair = false;                  // of an acquire: its latest copy
     absl::btree_set<std::string> in_turn;  // the queues that it has not passed
     Portable portable;                     // of an acquire
+    std::vector<FencingToken> attach;      // to the anchor `token`
   };
 
   struct Holder {
@@ -109,6 +111,7 @@ class GrantOrder {
   Complaint ObserveGrant(const RequestKey& request, Asked& asked,
                          const FencingToken& token);
   Complaint ObserveMove(const RequestKey& request, const Asked& asked);
+  Complaint ObserveSharedRenewal(const Asked& asked, const Reply& reply);
   Complaint AddPortable(const Asked& asked);
   // The session has been told that it has lost the grant.
   void ObserveTaken(const Reply& reply);

@@ -74,6 +74,8 @@ Complaint LockStories::CheckWatch(const WatchRequest& watch, LogIndex asked,
                         : event.key != watch.key) {
       continue;
     }
+    if (IsAnchor(event.key) && !absl::StartsWith(watch.key, kAnchorPrefix))
+      continue;
     LockEvent next =
         count < told.events.size() ? told.events[count] : LockEvent();
     next.age = event.age;

@@ -33,6 +33,7 @@
 #include "sim/checkers/majority_reports.h"
 #include "sim/checkers/promises.h"
 #include "sim/checkers/session_lengths.h"
+#include "sim/checkers/shared_renewals.h"
 #include "sim/checkers/vote_rules.h"
 #include "sim/model/lock_model.h"
 #include "sim/world/host.h"
@@ -82,6 +83,7 @@ struct PortableCounters {
   uint64_t beliefs = 0;    // grants that holders believed in
   uint64_t moves = 0;      // to another session
   uint64_t adoptions = 0;  // of these, from a session that was over
+  uint64_t shared = 0;     // extensions of a grant by a shared lease
   uint64_t replaced = 0;   // waiters, by a retry
   uint64_t refusals = 0;   // of moves
 
@@ -165,6 +167,8 @@ class Judge : public Watcher {
   // The agent at `host` would promise a portable grant until `end`.
   void NoteAgentPromise(const World& world, HostId host, const std::string& key,
                         FencingToken token, FastInstant end);
+
+  SharedRenewals& shared_renewals() { return shared_renewals_; }
 
   // Adds a violation that the caller found.
   void Complain(const World& world, HostId host, std::string sentence);
@@ -398,6 +402,7 @@ class Judge : public Watcher {
   std::map<NodeId, SavedLog> saved_;  // as far as the nodes were told
   std::map<NodeId, Ending> endings_;
   Endings cluster_endings_;
+  SharedRenewals shared_renewals_;
   Votes votes_;
   VoteRules vote_rules_;
   TokensRise observed_tokens_;

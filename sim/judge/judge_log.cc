@@ -370,6 +370,10 @@ void Judge::ApplyCommands(const Step& step, Cluster& cluster, LogIndex index,
     // The first lease of a token is that of its grant.
     cluster.reads.ObserveGrant(lease.token, cluster.log.last());
   }
+  for (const auto& [anchor, number, tokens] : effects.extensions) {
+    counters_.portable.shared += tokens.size();
+    Check(step, shared_renewals_.CheckExtension(anchor, number, tokens));
+  }
   for (const LockModel::Ended& ended : effects.ended) {
     NoteEnded(step, cluster, ended);
   }

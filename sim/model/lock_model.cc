@@ -71,7 +71,8 @@ const LockModel::Effects& LockModel::Apply(
 void LockModel::Do(const OpenSession& command) {
   const SessionId& id = command.session;
   if (Find(id) == nullptr) {
-    if (id.IsNone() || IsClosed(id) || sessions_.contains(id)) {
+    if (id.IsNone() || IsSharedLease(id) || IsClosed(id) ||
+        sessions_.contains(id)) {
       return Tell(MakeReply(Reply::Kind::kSessionGone, id));
     }
     if (!IsTtl(command.ttl) || command.name.size() > limits::kNameBytesMax) {
@@ -194,10 +195,15 @@ void LockModel::FreeLocksOf(const SessionId& id) {
   Session& session = sessions_.at(id);
   for (const auto& [token, key] : std::map(session.held)) {
     const Claim& claim = FindHeld(id, key, token)->claim;
-    if (claim.holder != 0) continue;  // P1
+    const bool is_attached = session.attached.contains(token);
+    if (claim.holder != 0 && !is_attached) continue;  // P1
     if (frees_left_ == 0) return;
     frees_left_ -= std::min(frees_left_, claim.keys.size());
-    PassOn(key, token, End::kSessionOver);
+    if (is_attached) TellTaken(id, key, token);
+    const Claim ended =
+        EndGrant(key, token, is_attached ? End::kExpired : End::kSessionOver);
+    effects_.ended.back().is_by_holder = session.is_given_back;
+    ServeAfter(ended, token);
   }
   session.is_parked = true;
   DropIfDeserted(id);
@@ -282,13 +288,14 @@ void LockModel::Do(const Renew& command) {
   if (holder == nullptr || !holder->revoke_reason.empty()) {
     return Decide(id, command.sequence, Outcome::kNotHeld);
   }
-  for (const KeyDemand& held : holder->claim.keys) {
-    ClusterTime& deadline =
-        locks_.at(held.key).holders.at(command.token).deadline;
-    deadline = std::max(deadline, time_ + command.ttl);
+  if (command.shared != nullptr) {
+    if (holder->claim.holder == 0 || !IsAnchor(command.key))
+      return Decide(id, command.sequence, Outcome::kInvalid);
+    RenewShared(command, Claim(holder->claim));
+  } else {
+    Extend(holder->claim, command.token, id, command.ttl);
+    Decide(id, command.sequence, Outcome::kOk, command.token);
   }
-  effects_.leases.push_back({id, command.token, command.ttl});
-  Decide(id, command.sequence, Outcome::kOk, command.token);
   if (!locks_.at(command.key).queue.empty()) TellWanted(command.key);
 }
 
@@ -310,6 +317,7 @@ void LockModel::Do(const Release& command) {
       FencingToken(heir.has_value() ? last_token_.number() + token_step_ : 0));
   if (heir.has_value()) Grant(*heir);
   ServeAfter(ended, command.token);
+  EndSharedLease(command);
 }
 
 // Nobody writes enough to try the limits of all values.
@@ -490,6 +498,7 @@ void LockModel::Do(const Revoke& command) {
                             holder.revoke_reason.empty() && frees_left_ > 0;
     if (!is_shown && !is_another) continue;
     if (is_another) --frees_left_;
+    Detach(holder.claim.session, token);
     for (const KeyDemand& held : holder.claim.keys) {
       Holder& part = locks_.at(held.key).holders.at(token);
       shorten(part);
@@ -499,6 +508,12 @@ void LockModel::Do(const Revoke& command) {
       Record(LockEvent::Kind::kRevoked, held, holder.claim, token, reason);
     }
     TellRevoked(holder.claim.keys.front().key, token);
+    if (!IsSharedLease(holder.claim.session)) continue;
+    const Session& lease = sessions_.at(holder.claim.session);
+    Reply wanted = MakeReply(Reply::Kind::kWanted, lease.keeper);
+    wanted.token = FencingToken(holder.claim.session.node.low);
+    wanted.key = lease.anchor;
+    Tell(std::move(wanted));
   }
 }
 
@@ -644,7 +659,7 @@ void LockModel::ShowHolder(FencingToken token, const Holder& holder,
                            Reply& reply) const {
   const Session& session = sessions_.at(holder.claim.session);
   reply.token = token;
-  reply.holder = holder.claim.session;
+  reply.holder = KeeperOf(holder.claim.session);
   reply.holder_name = session.name;
   reply.owner = holder.claim.owner;
   reply.lease_remaining = holder.deadline - time_;

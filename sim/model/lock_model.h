@@ -61,10 +61,18 @@ class LockModel {
     bool is_by_holder = false;  // a release that named Portable::holder
   };
 
+  // The grants that the renewal of a shared lease has extended.
+  struct Extension {
+    FencingToken anchor;
+    uint64_t number = 0;
+    std::vector<FencingToken> tokens;
+  };
+
   // The effects of one entry, in order.
   struct Effects {
     std::vector<Reply> replies;
     std::vector<Lease> leases;
+    std::vector<Extension> extensions;
     std::vector<Ended> ended;
     std::vector<LockEvent> events;  // without ages
     uint64_t sessions_opened = 0;
@@ -188,6 +196,13 @@ class LockModel {
     Sequence first = Sequence(1);
     std::map<Sequence, Reply> decided;
     std::map<Sequence, std::string> waiting;  // the keys
+
+    // Of a shared lease. Its attached grants have a copy of its deadline.
+    std::string anchor;  // the key
+    SessionId keeper;
+    std::set<FencingToken> attached;
+    std::set<FencingToken> missing;
+    bool is_given_back = false;  // in the name of its holder
   };
 
   // The highest session of a node that is over, and when it was closed.
@@ -231,11 +246,31 @@ class LockModel {
   void CancelAttempt(const Release& command);
   void WithdrawFormer(const Withdraw& command);
   void Move(const Acquire& command, FencingToken token);
+  void ChangeCustody(const Claim& before, FencingToken token,
+                     const SessionId& id, Sequence acquire);
+  void Extend(const Claim& claim, FencingToken token, const SessionId& id,
+              absl::Duration ttl);
   // The grant that the release ends; null if there is none.
   const Holder* FindReleased(const Release& release) const;
   ClusterTime SessionDeadlineOf(const Holder& holder) const;
   void TellTaken(const SessionId& id, const std::string& key,
                  FencingToken token);
+
+  // Shared leases: lock_model_shared.cc.
+  // Answers a Renew::shared whose anchor is held.
+  void RenewShared(const Renew& command, const Claim& anchor);
+  bool MayAttach(const Renew& command, const Claim& anchor,
+                 FencingToken token) const;
+  void Attach(const SessionId& from, const SessionId& id, FencingToken token);
+  void Detach(const SessionId& id, FencingToken token);
+  void SetLeaseDeadline(const SessionId& id, ClusterTime deadline);
+  void EndSharedLease(const Release& command);
+  bool IsAttached(const Holder& holder, FencingToken token) const {
+    return sessions_.at(holder.claim.session).attached.contains(token);
+  }
+  SessionId KeeperOf(const SessionId& id) const {
+    return IsSharedLease(id) ? sessions_.at(id).keeper : id;
+  }
 
   // Claims: lock_model_claims.cc.
   Limit FindLockLimit(const Claim& claim) const;

@@ -183,6 +183,7 @@ LockModel::Claim LockModel::EndGrant(const std::string& key, FencingToken token,
   const Claim& claim = holder.claim;
   effects_.ended.push_back({claim.session, key, token, how});
   sessions_.at(claim.session).held.erase(token);
+  Detach(claim.session, token);
   const bool is_own_will = how == End::kReleased || how == End::kWithdrawn;
   for (const KeyDemand& held : claim.keys) {
     Lock& lock = locks_.at(held.key);
@@ -192,7 +193,7 @@ LockModel::Claim LockModel::EndGrant(const std::string& key, FencingToken token,
     lock.delayed_until =
         std::max(lock.delayed_until.value_or(time_), time_ + claim.delay);
     lock.losers.emplace(
-        holder.revoke_reason.empty() ? claim.session.node : NodeId(),
+        holder.revoke_reason.empty() ? KeeperOf(claim.session).node : NodeId(),
         claim.owner);
   }
   DropIfDeserted(claim.session);

@@ -138,23 +138,17 @@ void LockModel::WithdrawFormer(const Withdraw& command) {
   PassOn(command.key, token, End::kWithdrawn);
 }
 
-void LockModel::Move(const Acquire& command, FencingToken token) {
-  const Claim before = locks_.at(command.key).holders.at(token).claim;
-  const SessionId& id = command.session;
-  const bool stays = before.session == id;
+void LockModel::ChangeCustody(const Claim& before, FencingToken token,
+                              const SessionId& id, Sequence acquire) {
   for (const KeyDemand& held : before.keys) {
     Lock& lock = locks_.at(held.key);
     Holder& holder = lock.holders.at(token);
     holder.claim.session = id;
-    holder.claim.acquire = command.sequence;
+    holder.claim.acquire = acquire;
     holder.claim.has_moved = true;
-    if (before.holder != command.portable.holder) {
-      holder.claim.holder = command.portable.holder;
-      holder.claim.attempt = 0;
-    }
     holder.granted_at = index_;
-    holder.deadline = std::max(holder.deadline, time_ + command.ttl);
-    if (!stays && lock.last_write.first == token && lock.last_number == 0) {
+    if (before.session != id && lock.last_write.first == token &&
+        lock.last_number == 0) {
       lock.last_write = {};
     }
   }
@@ -166,8 +160,30 @@ void LockModel::Move(const Acquire& command, FencingToken token) {
     stale.outcome = Outcome::kUnavailable;
   }
   former.held.erase(token);
-  sessions_.at(id).held[token] = command.key;
-  effects_.leases.push_back({id, token, command.ttl});
+  sessions_.at(id).held[token] = before.keys.front().key;
+}
+
+void LockModel::Extend(const Claim& claim, FencingToken token,
+                       const SessionId& id, absl::Duration ttl) {
+  for (const KeyDemand& held : claim.keys) {
+    ClusterTime& deadline = locks_.at(held.key).holders.at(token).deadline;
+    deadline = std::max(deadline, time_ + ttl);
+  }
+  effects_.leases.push_back({id, token, ttl});
+}
+
+void LockModel::Move(const Acquire& command, FencingToken token) {
+  const Claim before = locks_.at(command.key).holders.at(token).claim;
+  const SessionId& id = command.session;
+  const bool stays = before.session == id;
+  Detach(before.session, token);
+  ChangeCustody(before, token, id, command.sequence);
+  Extend(before, token, id, command.ttl);
+  for (const KeyDemand& held : before.keys) {
+    Claim& claim = locks_.at(held.key).holders.at(token).claim;
+    if (claim.holder != command.portable.holder) claim.attempt = 0;
+    claim.holder = command.portable.holder;
+  }
   Reply answer = MakeReply(Reply::Kind::kAnswered, id);
   answer.sequence = command.sequence;
   answer.token = token;
@@ -175,7 +191,7 @@ void LockModel::Move(const Acquire& command, FencingToken token) {
   Decide(std::move(answer));
   if (stays) return;
   ++effects_.moved;
-  if (former.is_over) ++effects_.adopted;
+  if (sessions_.at(before.session).is_over) ++effects_.adopted;
   TellTaken(before.session, command.key, token);
   DropIfDeserted(before.session);
   ServeAfter(before, token);

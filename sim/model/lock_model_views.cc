@@ -44,7 +44,7 @@ std::string LockModel::RevokeReasonOf(absl::string_view key,
 std::vector<LockModel::Holdings> LockModel::sessions() const {
   std::vector<Holdings> all;
   for (const auto& [id, session] : sessions_) {
-    if (session.is_parked) continue;
+    if (session.is_parked || IsSharedLease(id)) continue;
     Holdings& owned = all.emplace_back();
     owned.session = id;
     for (const auto& [token, key] : session.held) {
@@ -87,7 +87,9 @@ Expire LockModel::Due(ClusterTime time, size_t limit) const {
       due.locks.push_back({.key = key});
     }
     for (const auto& [token, holder] : lock.holders) {
-      if (time < holder.deadline || holder.claim.keys[0].key != key) continue;
+      if (time < holder.deadline || holder.claim.keys[0].key != key ||
+          IsAttached(holder, token))
+        continue;
       locks.emplace_back(holder.deadline, token, key);
     }
     if (lock.delayed_until.has_value()) {
@@ -118,6 +120,8 @@ std::vector<LockInfo> LockModel::List(const ListLocksRequest& request,
   for (const auto& [key, lock] : locks_) {
     if (!absl::StartsWith(key, request.prefix)) continue;
     if (key < request.after) continue;
+    if (IsAnchor(key) && !absl::StartsWith(request.prefix, kAnchorPrefix))
+      continue;
     for (LockInfo& info : InfoOf(key, lock, time)) {
       const bool is_read =
           key == request.after &&
@@ -162,7 +166,7 @@ std::vector<LockInfo> LockModel::InfoOf(const std::string& key,
     all.push_back(
         {.key = key,
          .token = token,
-         .holder = holder.claim.session,
+         .holder = KeeperOf(holder.claim.session),
          .holder_name = session.name,
          .owner = holder.claim.owner,
          .remaining =

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "engine/types/limits.h"
+#include "engine/types/shared_lease.h"
 
 namespace cachalot {
 namespace {
@@ -60,6 +61,8 @@ LockCommand CommandGenerator::Next() {
 
 LockCommand CommandGenerator::Fresh() {
   if (clients_.empty()) return MakeOpen();
+  if (shares_leases_ && random_.Chance(1, 2))
+    return random_.Chance(1, 2) ? MakeSharedAcquire() : MakeSharedRenewal();
   // Seldom: nothing has an effect after it.
   if (random_.Chance(1, 1000)) {
     return EndCluster{.successor = {.high = 1, .low = 1},
@@ -269,6 +272,41 @@ LockCommand CommandGenerator::MakeRenew() {
                .key = grant.key,
                .token = grant.token,
                .ttl = AnyTtl()};
+}
+
+LockCommand CommandGenerator::MakeSharedAcquire() {
+  Client& client = AnyClientFor(AnyGrant());
+  Acquire acquire{.session = client.session,
+                  .sequence = NumberFor(client),
+                  .first_outstanding = FirstOutstanding(client),
+                  .key = AnyKey(),
+                  .ttl = absl::Seconds(6)};
+  acquire.portable.holder = random_.Chance(1, 10) ? 2 : 1;
+  if (random_.Chance(1, 3)) {
+    acquire.key = absl::StrCat(kAnchorPrefix, random_.Below(3),
+                               random_.Chance(1, 3) ? " a/" : " ");
+  } else if (random_.Chance(1, 4)) {
+    acquire.also.push_back({AnyKey(), {}});
+  }
+  return acquire;
+}
+
+LockCommand CommandGenerator::MakeSharedRenewal() {
+  Granted anchor = AnyGrant();
+  for (int i = 0; i < 8 && !IsAnchor(anchor.key); ++i) anchor = AnyGrant();
+  Client& client = AnyClientFor(anchor);
+  Renew renew{.session = client.session,
+              .sequence = NumberFor(client),
+              .first_outstanding = FirstOutstanding(client),
+              .key = anchor.key,
+              .token = anchor.token,
+              .ttl = random_.Chance(1, 4) ? AnyTtl() : absl::Seconds(6)};
+  SharedRenewal& shared = renew.shared.Make();
+  shared.number = ++last_shared_renewal_;
+  shared.is_partial = random_.Chance(1, 10);
+  while (random_.Chance(3, 4)) shared.attach.push_back(AnyGrant().token);
+  while (random_.Chance(1, 3)) shared.detach.push_back(AnyGrant().token);
+  return renew;
 }
 
 LockCommand CommandGenerator::MakeRelease() {

@@ -20,7 +20,9 @@ namespace cachalot {
 // former leaders would send them: in few names, so that they meet.
 class CommandGenerator {
  public:
-  explicit CommandGenerator(uint64_t seed) : random_(seed, "commands") {}
+  // `shares_leases`: half of the commands concern shared leases.
+  explicit CommandGenerator(uint64_t seed, bool shares_leases = false)
+      : random_(seed, "commands"), shares_leases_(shares_leases) {}
 
   std::vector<LockCommand> NextEntry();
   // Learns tokens to use, and which sessions are over, as the clients would.
@@ -52,6 +54,9 @@ class CommandGenerator {
   // A retry of a portable Acquire, or a move by token, in any session.
   LockCommand MakeMove();
   LockCommand MakeRenew();
+  // Of an anchor, or of a grant that may be attached to one.
+  LockCommand MakeSharedAcquire();
+  LockCommand MakeSharedRenewal();
   LockCommand MakeRelease();
   LockCommand MakeWithdraw();
   LockCommand MakeExpire();
@@ -72,6 +77,8 @@ class CommandGenerator {
   Granted AnyGrant();
 
   Random random_;
+  const bool shares_leases_;
+  uint64_t last_shared_renewal_ = 0;
   std::map<NodeId, uint64_t> last_session_;
   std::vector<Client> clients_;
   std::vector<Granted> grants_;       // of late

@@ -35,12 +35,15 @@ namespace {
 using sim::LockModel;
 
 constexpr uint64_t kSeeds = 320;
+// Those above kSeeds use shared leases.
+constexpr uint64_t kAllSeeds = kSeeds + 160;
 constexpr uint64_t kEntries = 100;
 
 // One history: what is drawn besides the commands.
 class History {
  public:
-  explicit History(uint64_t seed) : generator(seed), random(seed, "history") {}
+  explicit History(uint64_t seed)
+      : generator(seed, seed > kSeeds), random(seed, "history") {}
 
   // To the next entry.
   void Advance() {
@@ -150,7 +153,8 @@ uint64_t CountHeldTogether(const LockTable& table, ClusterTime time) {
 
 TEST(LockTablePropertyTest, DoesWhatTheModelDoes) {
   Seen seen;
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  uint64_t on_shared_leases = 0;
+  for (uint64_t seed = 1; seed <= kAllSeeds; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     History history(seed);
     LockTable table;
@@ -170,11 +174,19 @@ TEST(LockTablePropertyTest, DoesWhatTheModelDoes) {
       history.generator.Learn(replies);
       table.CheckInvariants();
       ExpectSame(table, model, history);
-      EXPECT_EQ(events.Read(all, {}, history.time).events, effects.events);
+      std::vector<LockEvent> watched = effects.events;
+      std::erase_if(watched,
+                    [](const auto& event) { return IsAnchor(event.key); });
+      EXPECT_EQ(events.Read(all, {}, history.time).events, watched);
+      for (const Reply& reply : replies) {
+        on_shared_leases += reply.shared != nullptr &&
+                            reply.shared->size > reply.shared->missing.size();
+      }
       seen.Add(effects);
       seen.held_together += CountHeldTogether(table, history.time);
     }
   }
+  EXPECT_GT(on_shared_leases, kAllSeeds - kSeeds);
   EXPECT_GT(seen.granted, kSeeds * 16);
   EXPECT_GT(seen.granted_after_wait, kSeeds / 2);
   EXPECT_GT(seen.held_together, kSeeds * 2);
@@ -326,7 +338,7 @@ TEST(LockTablePropertyTest, WhoKeepsLocksWhileHeWaitsIsNeverStuck) {
 }
 
 TEST(LockTablePropertyTest, BytesAndBackChangeNothingThatFollows) {
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+  for (uint64_t seed = 1; seed <= kAllSeeds; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     History history(seed);
     LockTable table;

@@ -87,7 +87,8 @@ LockCommand MessageGenerator::DrawCommand(size_t kind) {
                    .key = DrawKey(),
                    .token = DrawToken(),
                    .ttl = DrawTtl(),
-                   .promise = DrawPromise()};
+                   .promise = DrawPromise(),
+                   .shared = DrawSharedRenewal()};
     case 5:
       return Release{.session = session,
                      .sequence = sequence,
@@ -584,6 +585,30 @@ ReadResult MessageGenerator::DrawReadResult() {
                    DrawCursor()}};
 }
 
+Boxed<SharedRenewal> MessageGenerator::DrawSharedRenewal() {
+  Boxed<SharedRenewal> shared;
+  if (!DrawBool()) return shared;
+  const auto token = [this] { return DrawToken(); };
+  shared.Make() = {.number = DrawOrdinal() & SharedRenewal::kNumberMax,
+                   .attach = DrawList(3, token),
+                   .detach = DrawList(3, token),
+                   .is_partial = DrawBool()};
+  return shared;
+}
+
+Boxed<SharedReport> MessageGenerator::DrawSharedReport() {
+  Boxed<SharedReport> report;
+  if (!DrawBool()) return report;
+  const auto missing = [this] {
+    return SharedReport::Missing{DrawToken(),
+                                 DrawBytes(0, limits::kReasonBytesMax)};
+  };
+  report.Make() = {.is_renewed = DrawBool(),
+                   .missing = DrawList(2, missing),
+                   .size = static_cast<uint32_t>(DrawNumber())};
+  return report;
+}
+
 Reply MessageGenerator::DrawReply() {
   return {.kind = DrawEnum(Reply::Kind::kWanted),
           .session = DrawSession(),
@@ -604,7 +629,8 @@ Reply MessageGenerator::DrawReply() {
           .is_cached = DrawBool(),
           .part = static_cast<uint8_t>(DrawNumber()),
           .values = DrawList(2, [this] { return DrawValue(); }),
-          .features = static_cast<uint32_t>(DrawNumber())};
+          .features = static_cast<uint32_t>(DrawNumber()),
+          .shared = DrawSharedReport()};
 }
 
 }  // namespace cachalot

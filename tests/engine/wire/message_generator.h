@@ -94,6 +94,8 @@ class MessageGenerator {
   LockInfo DrawLockInfo();
   MemberInfo DrawMemberInfo();
   ReadResult DrawReadResult();
+  Boxed<SharedRenewal> DrawSharedRenewal();
+  Boxed<SharedReport> DrawSharedReport();
   Reply DrawReply();
 
  private:

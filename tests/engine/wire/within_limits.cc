@@ -97,8 +97,22 @@ bool Fits(const Read& read) {
       read.what);
 }
 
+bool Fits(const SharedRenewal& renewal) {
+  return renewal.number <= SharedRenewal::kNumberMax &&
+         renewal.attach.size() <= SharedRenewal::kAttachMax &&
+         renewal.detach.size() <= SharedRenewal::kDetachMax;
+}
+
+bool Fits(const SharedReport& report) {
+  return report.missing.size() <= SharedReport::kMissingMax &&
+         absl::c_all_of(report.missing, [](const auto& missing) {
+           return IsReason(missing.revoke_reason);
+         });
+}
+
 bool Fits(const Reply& reply) {
-  return reply.kind <= Reply::Kind::kWanted &&
+  return (reply.shared == nullptr || Fits(*reply.shared)) &&
+         reply.kind <= Reply::Kind::kWanted &&
          reply.limit <= Limit::kValueBytes &&
          reply.values.size() <= limits::kKeysPerClaimMax &&
          IsReason(reply.text) && reply.outcome <= Outcome::kRefused &&
@@ -141,7 +155,8 @@ bool Fits(const LockCommand& command) {
           },
           [](const Renew& renew) {
             return IsKey(renew.key) && IsTtl(renew.ttl) &&
-                   IsSpan(renew.promise);
+                   IsSpan(renew.promise) &&
+                   (renew.shared == nullptr || Fits(*renew.shared));
           },
           [](const Release& release) { return IsKey(release.key); },
           [](const Withdraw& withdraw) { return IsKey(withdraw.key); },
