@@ -28,6 +28,7 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
   switch (request.operation) {
     case kAcquire:
     case kRenew:
+    case kRenewShared:
     case kRelease:
     case kKeep:
     case kCheck:
@@ -41,6 +42,9 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
       for (Need& need : needs) {
         if (need.keys.text == kUpgradeHoldKey)
           need = {Right::kAdminister, {"", true}};
+        // It stands for all locks that can be attached to it.
+        if (const auto scope = ScopeOfAnchor(need.keys.text))
+          need.keys = {std::string(*scope), true};
       }
       return needs;
     }

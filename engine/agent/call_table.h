@@ -57,6 +57,11 @@ struct NodeCall {
   std::optional<absl::Duration> denied_wait;
   bool is_queued = false;      // in its lane
   std::string background_key;  // AcquireLock::background_key
+  struct Shared {
+    SharedRenewal asked;
+    std::vector<FencingToken> refused;  // attachments, by this agent
+  };
+  Boxed<Shared> shared;  // of a renewal, and of the move before it
 
   // How much it takes of ResourceOfCall().
   size_t units() const {

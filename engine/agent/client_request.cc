@@ -77,6 +77,10 @@ What WhatOf(LocalRequest& request) {
           GrantRequest::Release{std::move(request.member), request.is_lost});
     case kRenew:
       return of_grant(GrantRequest::Renew{TermsOf(request)});
+    case kRenewShared:
+      request.shared.Make();
+      return of_grant(
+          GrantRequest::Renew{TermsOf(request), std::move(request.shared)});
     case kCheck:
       return of_grant(GrantRequest::Check());
     case kSetValue:
@@ -125,13 +129,15 @@ What WhatOf(LocalRequest& request) {
 }  // namespace
 
 ClientRequest EmbeddedAcquire(RequestId id, AcquireRequest&& lock,
-                              std::optional<absl::Duration> max_hold) {
+                              std::optional<absl::Duration> max_hold,
+                              bool must_progress) {
   using Renewer = GrantTerms::Renewer;
   const GrantTerms terms = {
       .ttl = lock.ttl,
       .max_hold = max_hold.value_or(absl::InfiniteDuration()),
       .renewer = max_hold.has_value() ? Renewer::kMember : Renewer::kHolder,
-      .hears_revocation = true};
+      .hears_revocation = true,
+      .must_progress = must_progress};
   return {.id = id.value(),
           .what = What(std::in_place_type<AcquireLock>, InPlace([&] {
                          return AcquireLock{std::move(lock), terms};

@@ -37,6 +37,7 @@ struct GrantRequest {
   // Moves a portable grant here. A ttl of zero means that of the grant.
   struct Renew {
     GrantTerms terms;
+    Boxed<SharedRenewal> shared;
   };
   // Asks for a promise.
   struct Check {};
@@ -108,13 +109,16 @@ struct ClientRequest {
 // A request of the embedder, whose id is that of its answer. `max_hold`: the
 // member renews the lock for so long; nothing: the member does not.
 ClientRequest EmbeddedAcquire(RequestId id, AcquireRequest&& lock,
-                              std::optional<absl::Duration> max_hold);
+                              std::optional<absl::Duration> max_hold,
+                              bool must_progress = false);
 
 // Whether it is for the Custodian.
 bool IsClientRequest(const LocalRequest& request);
 // Whether ToClientRequest() needs a holder for it.
 inline bool IsPortable(const LocalRequest& request) {
-  return request.is_portable || request.operation == LocalOperation::kRenewMany;
+  return request.is_portable ||
+         request.operation == LocalOperation::kRenewMany ||
+         request.operation == LocalOperation::kRenewShared;
 }
 // REQUIRES: IsClientRequest(request), and `holder` is not zero exactly if
 // IsPortable(request). `new_holder` is that of LocalRequest::new_secret.

@@ -191,6 +191,17 @@ void Custodian::Move(const Now& now, Call&& call) {
   Begin(std::move(call), std::move(body));
 }
 
+void Custodian::BeginRenewal(const Now& now, Call&& call, Custody& custody) {
+  call.kind = Kind::kRenew;
+  call.key = custody.key;
+  call.owner = custody.owner;
+  call.token = custody.token;
+  call.asked_at = now.fast;
+  RenewRequest body = {custody.key, custody.token, call.terms.ttl};
+  if (call.shared != nullptr) body.shared.Make() = HandToLease(now, call);
+  Begin(std::move(call), std::move(body));
+}
+
 void Custodian::Refresh(const Now& now, Custody& custody, Call&& call) {
   custody.is_refreshing = true;
   call.key = custody.key;
@@ -351,12 +362,14 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
   // The renewal of a new grant waits until its program names it: one that is
   // stopped never reads its answer, and must not keep the lock for ever.
   if (is_move || custody.is_embedded()) KeepRenewed(now, custody);
-  if (terms.holder != 0) {
+  if (call.shared != nullptr) {
+    BeginRenewal(now, std::move(call), custody);
+  } else if (terms.holder != 0) {
     ReplyHeld(now, call.to, std::move(answer), custody);
   } else {
     replies_.Send(call.to, std::move(answer));
   }
-  if (leave_.has_value()) TellOfLeaving(now, custody);
+  if (leave_.has_value()) TellOfLeaving(now, *grants_.Find(token));
 }
 
 void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
@@ -397,6 +410,7 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
     return replies_.Send(call.to, std::move(answer));
   }
   if (custody != nullptr && outcome == Outcome::kOk) {
+    if (call.shared != nullptr) return ReplyShared(now, call, answer, *custody);
     return ReplyHeld(now, call.to, std::move(answer), *custody);
   }
   // It may have moved away, or this member's session may have ended.
@@ -506,7 +520,12 @@ void Custodian::RenewNow(const Now& now, const Custody& custody) {
          .key = custody.key,
          .token = custody.token,
          .asked_at = now.fast},
-        RenewRequest{custody.key, custody.token, terms.ttl});
+        RenewRequest{
+            .key = custody.key,
+            .token = custody.token,
+            .ttl = terms.ttl,
+            .is_routine = custody.is_embedded() && !terms.must_progress &&
+                          custody.renew_until == FastInstant::Never()});
 }
 
 NotifyHolder& Custodian::NotifyEmbedder(const Custody& custody, Belief belief,
@@ -551,6 +570,9 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
     --client->named;
   shares_[Resource::kLocks].Give(custody.terms.client.caller,
                                  custody.terms.keys);
+  if (custody.attached > 0)
+    shares_[Resource::kAttached].Give(custody.terms.client.caller,
+                                      custody.attached);
   CountOwner(custody.owner, -1);
   if (leave_.has_value()) leave_->awaited.erase(token);
   if (custody.is_embedded()) {
@@ -615,6 +637,9 @@ void Custodian::OnNotice(const Now& now, const NotifyHolder& notice) {
       Revoke(now, *custody, notice.reason, notice.text);
     } else if (custody->is_embedded()) {
       for_embedder().emplace_back(notice);
+    } else if (notice.is_wanted) {
+      // The next renewal of this anchor tells its holder of a revocation.
+      board_.Post(now.fast, *custody, LockNotHere());
     }
     return;
   }

@@ -186,7 +186,7 @@ class Custodian {
   void ServeElsewhere(const Asking& asking, GrantRequest&& request);
   bool AdmitAcquire(const Asking& asking, const AcquireLock& request);
   bool AnswerRetry(const Asking& asking, const AcquireLock& request);
-  void Renew(const Asking& asking, const GrantTerms& terms, Custody& custody);
+  void Renew(const Asking& asking, GrantRequest::Renew&& how, Custody& custody);
   void Check(const Asking& asking, Custody& custody);
   void Release(const Asking& asking, GrantRequest::Release&& how,
                Custody& custody);
@@ -211,6 +211,8 @@ class Custodian {
   // Calls.
   void Begin(Call&& call, Request&& body);
   void Move(const Now& now, Call&& call);
+  // Invalidates `custody`.
+  void BeginRenewal(const Now& now, Call&& call, Custody& custody);
   void Refresh(const Now& now, Custody& custody, Call&& call);
   // Tells the client of an acquire that it has failed.
   void Refuse(const Now& now, Call& call, Answer&& answer);
@@ -221,6 +223,13 @@ class Custodian {
                  Answer&& answer);
   void OnRenewed(const Now& now, Call&& call, Answer&& answer);
   void OnRead(const Now& now, Call&& call, Answer&& answer);
+
+  // Shared leases: custodian_shared.cc.
+  // Gives up the custody of the grants that may be attached, and returns the
+  // renewal without the others.
+  SharedRenewal HandToLease(const Now& now, Call& call);
+  void ReplyShared(const Now& now, const Call& call, const Answer& answer,
+                   Custody& anchor);
 
   // Grants.
   void ReplyHeld(const Now& now, const ReplyTo& to, Answer&& answer,

@@ -136,6 +136,12 @@ bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
   if (leave_.has_value()) {
     return refuse(Outcome::kLeaving, "this member is leaving the cluster");
   }
+  if (IsAnchor(request.lock.key) &&
+      (features_.value_or(0) & kFeatureSharedLeases) == 0) {
+    return refuse(Outcome::kInvalid,
+                  "a shared lease needs a ready agent, and that the upgrade to "
+                  "0.11.0 is finalized");
+  }
   for (const FencingToken token : request.lock.holding) {
     const Custody* const held = FindFor(asking, token);
     if (held == nullptr ? !asking.claimant.is_trusted
@@ -348,21 +354,22 @@ void Custodian::Serve(const Asking& asking, GrantRequest&& request) {
     if (!custody.is_portable()) return replies_.Send(asking.to, LockNotHeld());
     grants_.Claim(custody);
   }
-  std::visit(
-      Overloaded{
-          [&](GrantRequest::Renew& how) { Renew(asking, how.terms, custody); },
-          [&](GrantRequest::Check) { Check(asking, custody); },
-          [&](GrantRequest::Release& how) {
-            Release(asking, std::move(how), custody);
-          },
-          [&](GrantRequest::Write& write) {
-            Write(asking, std::move(request.key), std::move(write), custody);
-          },
-          [&](GrantRequest::Unbind) { Unbind(asking, custody); },
-          [&](GrantRequest::AwaitLoss wait) {
-            AwaitLoss(asking, wait.or_revocation, custody);
-          }},
-      request.what);
+  std::visit(Overloaded{[&](GrantRequest::Renew& how) {
+                          Renew(asking, std::move(how), custody);
+                        },
+                        [&](GrantRequest::Check) { Check(asking, custody); },
+                        [&](GrantRequest::Release& how) {
+                          Release(asking, std::move(how), custody);
+                        },
+                        [&](GrantRequest::Write& write) {
+                          Write(asking, std::move(request.key),
+                                std::move(write), custody);
+                        },
+                        [&](GrantRequest::Unbind) { Unbind(asking, custody); },
+                        [&](GrantRequest::AwaitLoss wait) {
+                          AwaitLoss(asking, wait.or_revocation, custody);
+                        }},
+             request.what);
 }
 
 // The lock table decides whether a portable lock is the caller's.
@@ -378,6 +385,8 @@ void Custodian::ServeElsewhere(const Asking& asking, GrantRequest&& request) {
                           call.key = std::move(request.key);
                           call.owner = std::move(request.owner);
                           call.token = request.token;
+                          if (how.shared != nullptr)
+                            call.shared.Make().asked = std::move(*how.shared);
                           Move(asking.now, std::move(call));
                         },
                         [&](GrantRequest::Check) { locate(); },
@@ -399,8 +408,14 @@ void Custodian::ServeElsewhere(const Asking& asking, GrantRequest&& request) {
              request.what);
 }
 
-void Custodian::Renew(const Asking& asking, const GrantTerms& terms,
+void Custodian::Renew(const Asking& asking, GrantRequest::Renew&& how,
                       Custody& custody) {
+  const GrantTerms& terms = how.terms;
+  if (how.shared != nullptr &&
+      (!custody.is_portable() ||
+       custody.terms.holder != asking.claimant.holder)) {
+    return replies_.Send(asking.to, LockNotHeld());
+  }
   if (custody.is_revoked()) {
     return replies_.Send(asking.to, LockRevoked(custody, Outcome::kNotHeld));
   }
@@ -429,11 +444,8 @@ void Custodian::Renew(const Asking& asking, const GrantTerms& terms,
     }
     KeepRenewed(asking.now, custody);
   }
-  call.key = custody.key;
-  call.owner = custody.owner;
-  call.token = custody.token;
-  RenewRequest body = {custody.key, custody.token, call.terms.ttl};
-  Begin(std::move(call), std::move(body));
+  if (how.shared != nullptr) call.shared.Make().asked = std::move(*how.shared);
+  BeginRenewal(asking.now, std::move(call), custody);
 }
 
 // A lock that cannot move stays with a holder that comes back in time.

@@ -47,6 +47,7 @@ struct Custody {
   bool is_refreshing = false;  // a Call::Kind::kRefresh is open
   // The embedder has made progress since the last renewal by the member.
   bool has_progress = false;
+  uint32_t attached = 0;  // of an anchor: SharedReport::size
   ConnectionId named_by;  // the last connection that has renewed it
   ConnectionId bound_to;  // may be none
   // Of a grant that is not portable, for a retry of its acquire.

@@ -57,6 +57,8 @@ struct GrantTerms {
   Renewer renewer = Renewer::kHolder;
   // The holder is notified of a revocation, and may use the lock until then.
   bool hears_revocation = false;
+  // The embedder may answer RenewalDue without progress.
+  bool must_progress = false;
 
   bool is_portable() const { return scope == Scope::kPortable; }
 };

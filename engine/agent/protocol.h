@@ -62,12 +62,21 @@ enum class LocalOperation : uint8_t {
   // this `secret`, or without one on this connection.
   kAwaitNotices,
   kFinalizeUpgrade,  // needs an agent whose status names its release
+  // A portable kRenew of an anchor with LocalRequest::shared. Needs
+  // Greeting::scopes. AgentReply::leases has the locks that are missing, as
+  // notices, and `belief` holds for all others. If that is zero, only the
+  // detachments have taken effect.
+  kRenewShared,
 };
 
 // Greeting::version of this release. Earlier releases send no greeting.
 inline constexpr uint32_t kAgentProtocolVersion = 1;
 
 inline constexpr size_t kLeasesPerRequestMax = 256;
+inline constexpr size_t kReportsPerReplyMax =
+    SharedReport::kMissingMax + SharedRenewal::kAttachMax;
+inline constexpr size_t kScopesMax = 16;
+inline constexpr size_t kScopeBytesMax = 256;
 
 // One lock of a kRenewMany.
 struct LeaseRequest {
@@ -159,6 +168,7 @@ struct LocalRequest {
   // A portable kRenew: if not zero, the lock passes from `secret` to this one,
   // in one operation of the cluster. For HTTP.
   uint64_t new_secret = 0;
+  Boxed<SharedRenewal> shared;  // kRenewShared
 };
 
 // What a client needs to choose an agent.
@@ -172,6 +182,9 @@ struct Greeting {
   bool has_session = false;  // false too while the agent leaves
   std::string caller;        // the name under which the agent knows the client
   std::string outage;        // if the quorum is lost: the details, for people
+  // The prefixes under which the client may acquire every key, and so have a
+  // shared lease.
+  std::vector<std::string> scopes;
 
   bool is_ready() const {
     return !cluster.IsNone() && has_leader && has_session;

@@ -17,7 +17,7 @@ constexpr char kRaiseDescriptors[] =
     "(LimitNOFILE, ulimit -n)";
 constexpr char kRetryLater[] = "retry when some have been answered";
 
-constexpr std::array<ResourceWords, 8> kResourceWords = {{
+constexpr std::array<ResourceWords, 9> kResourceWords = {{
     {"local_connections", "local connections", kRaiseDescriptors},
     {"remote_connections", "remote connections", kRaiseDescriptors},
     {"client_acquires", "pending acquires", kRetryLater},
@@ -26,6 +26,7 @@ constexpr std::array<ResourceWords, 8> kResourceWords = {{
     {"client_renewals", "pending renewals, writes and releases", kRetryLater},
     {"client_reads", "pending reads", kRetryLater},
     {"client_tries", "acquires that may not wait", kRetryLater},
+    {"client_attached_locks", "locks on shared leases", "use another agent"},
 }};
 
 }  // namespace
@@ -38,7 +39,8 @@ Shares::Shares(const AgentLimits& limits)
               FairShare(limits.watches),
               FairShare(limits.upkeep),
               FairShare(limits.reads),
-              FairShare(limits.tries())} {}
+              FairShare(limits.tries()),
+              FairShare(limits.attached)} {}
 
 std::string Shares::Explain(Resource resource, uint64_t caller) const {
   const FairShare& share = shares_[static_cast<size_t>(resource)];

@@ -33,6 +33,8 @@ struct AgentLimits {
   size_t upkeep_open = 2048;
   size_t reads_open = 768;
   size_t locks_per_owner = limits::kLocksPerSessionMax;
+  // Locks on the shared leases whose anchors are here. They are not in `locks`.
+  size_t attached = limits::kLocksMax / 4;
 
   // Acquires past their caller's share, which may not wait.
   constexpr size_t tries() const { return std::max<size_t>(acquires / 28, 1); }
@@ -52,6 +54,7 @@ enum class Resource : uint8_t {
   kUpkeep,
   kReads,
   kTries,
+  kAttached,
 };
 
 // Each bounded resource of an agent, divided among its callers.
@@ -71,7 +74,7 @@ class Shares {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
-  std::array<FairShare, 8> shares_;
+  std::array<FairShare, 9> shares_;
 };
 
 }  // namespace cachalot

@@ -194,6 +194,20 @@ std::vector<std::string> AccessRules::Warnings() const {
   return warnings;
 }
 
+std::vector<std::string> AccessRules::ListScopes(const Caller& caller) const {
+  std::vector<std::string> scopes;
+  for (const Rule& rule : rules_) {
+    if (rule.keys.is_prefix && rule.keys.text.size() <= kScopeBytesMax &&
+        scopes.size() < kScopesMax &&
+        rule.Allows(caller.names, {Right::kAcquire, rule.keys})) {
+      scopes.push_back(rule.keys.text);
+    }
+  }
+  // A client takes the first that fits, so the widest comes first.
+  std::sort(scopes.begin(), scopes.end());
+  return scopes;
+}
+
 absl::StatusOr<int> AccessRules::Check(const Caller& caller,
                                        const Need& need) const {
   for (const Rule& rule : rules_) {

@@ -53,6 +53,8 @@ class AccessRules {
   // The line of the first rule that allows it.
   // Errors: PermissionDenied, with the rule that is missing.
   absl::StatusOr<int> Check(const Caller& caller, const Need& need) const;
+  // Greeting::scopes.
+  std::vector<std::string> ListScopes(const Caller& caller) const;
 
  private:
   struct Rule : AccessRule {

@@ -212,6 +212,7 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
   if (request.is_greeting) {
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     (reply.greeting.Make() = server_->greeting()).caller = caller_.name();
+    reply.greeting->scopes = server_->rules().ListScopes(caller_);
     return Reply(std::move(reply));
   }
   if (deferred_.empty()) server_->deferring_.push_back(shared_from_this());

@@ -166,7 +166,7 @@ LocalOperation ToOperation(Reader& reader, local::wire::Operation operation) {
   if (operation == Wire::AcquireWithTerms) return LocalOperation::kAcquire;
   if (operation == Wire::HandOver) return LocalOperation::kRelease;
   return ToEnum(reader, static_cast<uint8_t>(operation),
-                LocalOperation::kFinalizeUpgrade, "operation");
+                LocalOperation::kRenewShared, "operation");
 }
 
 LeaseRequest ToLeaseRequest(Reader& reader,
@@ -199,7 +199,22 @@ Greeting ToGreeting(Reader& reader, const local::wire::Greeting& greeting) {
       .has_leader = greeting.has_leader(),
       .has_session = greeting.has_session(),
       .caller = reader.Text(greeting.caller(), kTextBytesMax, "caller"),
-      .outage = reader.Text(greeting.outage(), kTextBytesMax, "outage")};
+      .outage = reader.Text(greeting.outage(), kTextBytesMax, "outage"),
+      .scopes = reader.Texts(greeting.scopes(), kScopesMax, kScopeBytesMax,
+                             "scopes")};
+}
+
+SharedRenewal ToSharedRenewal(Reader& reader,
+                              const local::wire::SharedRenewal& shared) {
+  const auto to_token = [&](const local::wire::Token& token) {
+    return ToToken(reader, token.number());
+  };
+  return {.number = shared.number(),
+          .attach = reader.Structs(shared.attach(), SharedRenewal::kAttachMax,
+                                   "attach", to_token),
+          .detach = reader.Structs(shared.detach(), SharedRenewal::kDetachMax,
+                                   "detach", to_token),
+          .is_partial = shared.is_partial()};
 }
 
 MemberInfo ToMember(Reader& reader, const local::wire::Member& member) {
@@ -430,6 +445,8 @@ AgentStatus ToStatus(Reader& reader, const local::wire::Status& status) {
   request.write_number = body->write_number();
   request.leases = reader.Tables(body->leases(), kLeasesPerRequestMax, "leases",
                                  ToLeaseRequest);
+  if (body->shared() != nullptr)
+    request.shared.Make() = ToSharedRenewal(reader, *body->shared());
   request.is_greeting = body->is_greeting();
   request.has_lifeline = body->has_lifeline();
   read_text(body->first_caller(), kTextBytesMax, "first caller",
@@ -492,7 +509,7 @@ absl::Status Decode(absl::string_view bytes, LocalReply& reply) {
     reply.loss_text = reader.Text(body->loss_text(), kTextBytesMax, "reason");
   reply.is_denied = body->is_denied();
   reply.orders_writes = body->orders_writes();
-  reply.leases = reader.Tables(body->leases(), kLeasesPerRequestMax, "leases",
+  reply.leases = reader.Tables(body->leases(), kReportsPerReplyMax, "leases",
                                ReadLeaseReport);
   if (body->greeting() != nullptr) {
     reply.greeting.Make() = ToGreeting(reader, *body->greeting());

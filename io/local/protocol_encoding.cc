@@ -134,9 +134,25 @@ Offset<local::wire::LeaseReport> ToWire(Writer& writer,
   const auto cluster_name = writer.Text(greeting.cluster_name);
   const auto caller = writer.Text(greeting.caller);
   const auto outage = writer.Text(greeting.outage);
+  const auto scopes = writer.Texts(greeting.scopes);
   return local::wire::CreateGreeting(
       writer.builder(), greeting.version, &member, member_name, &cluster,
-      cluster_name, greeting.has_leader, greeting.has_session, caller, outage);
+      cluster_name, greeting.has_leader, greeting.has_session, caller, outage,
+      scopes);
+}
+
+auto TokensToWire(Writer& writer, const std::vector<FencingToken>& tokens) {
+  return writer.Structs(tokens, [](FencingToken token) {
+    return local::wire::Token(token.number());
+  });
+}
+
+[[gnu::noinline]] Offset<local::wire::SharedRenewal> ToWire(
+    Writer& writer, const SharedRenewal& shared) {
+  const auto attach = TokensToWire(writer, shared.attach);
+  const auto detach = TokensToWire(writer, shared.detach);
+  return local::wire::CreateSharedRenewal(writer.builder(), shared.number,
+                                          attach, detach, shared.is_partial);
 }
 
 template <typename Item>
@@ -388,7 +404,8 @@ bool IsPlain(const AgentReply& reply) {
     return false;
   }
   const auto& [outcome, token, lease_end, holder, locks, waiters, more, members,
-               text, term, remaining, values, news, is_portable] = answer;
+               text, term, remaining, values, news, is_portable, shared] =
+      answer;
   return outcome == Outcome::kOk && !holder.has_value() && locks.empty() &&
          waiters.empty() && !more && members.empty() && text.empty() &&
          term == Term() && remaining == absl::ZeroDuration() &&
@@ -442,14 +459,14 @@ std::string EncodeLocal(const LocalRequest& request) {
   const auto after = writer.Bytes(request.list.after);
   const auto reason = writer.Text(request.reason);
   const auto member = writer.Text(request.member);
-  const auto holding = writer.Structs(lock.holding, [](FencingToken token) {
-    return local::wire::Token(token.number());
-  });
+  const auto holding = TokensToWire(writer, lock.holding);
   const auto also = ListToWire(writer, lock.also);
   const auto value = writer.Bytes(request.value);
   const auto idempotency_key = writer.Text(request.idempotency_key);
   const auto leases = ListToWire(writer, request.leases);
   const auto first_caller = writer.Text(request.first_caller);
+  const auto shared =
+      request.shared == nullptr ? 0 : ToWire(writer, *request.shared);
   const local::wire::Demand demand = ToWire(lock.demand);
   const local::wire::Cursor from = ToWire(request.from);
   local::wire::RequestBuilder body(writer.builder());
@@ -491,6 +508,7 @@ std::string EncodeLocal(const LocalRequest& request) {
   body.add_is_greeting(request.is_greeting);
   body.add_has_lifeline(request.has_lifeline);
   body.add_first_caller(first_caller);
+  body.add_shared(shared);
   take(Finish(writer, body.Finish()));
 }
 

@@ -273,10 +273,8 @@ void LocalServer::Remove(Connection& connection, bool by_peer) {
 std::string LocalServer::Screen(const Caller& caller, const Address& from,
                                 LocalRequest& request) {
   if (options_.rules == nullptr && remote_ == nullptr) return "";
-  const AccessRules& rules =
-      options_.rules == nullptr ? default_rules_ : *options_.rules;
   return FindDenial(request, [&](const Need& need) -> std::string {
-    const absl::Status status = rules.Check(caller, need).status();
+    const absl::Status status = rules().Check(caller, need).status();
     if (status.ok()) return "";
     ++denied_;
     denials_.WriteOncePerHost(driver_.now().fast, LogEvent::kAccessDenied, from,

@@ -116,6 +116,9 @@ class LocalServer : private EventLoop::Handler,
   // FindDenial() by the rules in force; counts and logs the denials.
   std::string Screen(const Caller& caller, const Address& from,
                      LocalRequest& request);
+  const AccessRules& rules() const {
+    return options_.rules == nullptr ? default_rules_ : *options_.rules;
+  }
   const Greeting& greeting();
   AgentStatus Status();
 

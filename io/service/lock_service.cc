@@ -121,6 +121,7 @@ void LockService::Acquire(RequestId request, AcquireRequest&& body,
   for (FencingToken& token : body.holding) token = cache_.Resolve(token);
   const std::optional<absl::Duration> max_hold =
       terms.renew ? std::optional(terms.max_hold) : std::nullopt;
+  const bool must_progress = terms.must_progress;
   const InPlace acquisition([&] {
     return Acquisition{.key = body.key,
                        .owner = body.owner,
@@ -130,7 +131,7 @@ void LockService::Acquire(RequestId request, AcquireRequest&& body,
                        .done = std::move(done)};
   });
   acquisitions_.TryEmplace(request, acquisition);
-  Submit(EmbeddedAcquire(request, std::move(body), max_hold));
+  Submit(EmbeddedAcquire(request, std::move(body), max_hold, must_progress));
 }
 
 void LockService::Withdraw(RequestId request) {

@@ -152,6 +152,9 @@ void Agent::Handle(const World& world, const Now& now, Incoming&& incoming) {
     custodian_.OnHeard(now, id, /*greets=*/true);
     AgentReply reply = {.id = request.id, .answer = {.outcome = Outcome::kOk}};
     reply.greeting.Make() = Greet(world);
+    reply.greeting->scopes = {client->identity.principal == kRestrictedPrincipal
+                                  ? kUnrestrictedPrefix
+                                  : ""};
     return custodian_.replies().push_back({id, std::move(reply)});
   }
   if (client->identity.principal == kRestrictedPrincipal) {
@@ -227,10 +230,12 @@ void Agent::Submit(World& world) {
 Complaint Agent::FindLeak() const {
   if (!world_numbers_.empty()) return std::nullopt;
   uint64_t keys = 0;
+  uint64_t attached = 0;
   std::set<ConnectionId> bound;
   for (const FencingToken token : custodian_.grants().ListTokens()) {
     const Custody& custody = *custodian_.FindGrant(token);
     keys += custody.terms.keys;
+    attached += custody.attached;
     if (custody.bound_to != ConnectionId()) bound.insert(custody.bound_to);
   }
   for (const ConnectionId id : closed_) {
@@ -241,7 +246,9 @@ Complaint Agent::FindLeak() const {
   for (const LimitUse& use : custodian_.ListLimits()) {
     if (use.name.ends_with("_connections")) {
       descriptors += use.used;
-    } else if (use.used != (use.name == "client_locks" ? keys : 0)) {
+    } else if (use.used != (use.name == "client_locks"            ? keys
+                            : use.name == "client_attached_locks" ? attached
+                                                                  : 0)) {
       return Say("an idle agent with ", keys, " keys counts ", use.used, " ",
                  use.name);
     }

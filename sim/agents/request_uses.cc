@@ -10,7 +10,7 @@ namespace cachalot::sim {
 namespace {
 
 constexpr size_t kOperations =
-    static_cast<size_t>(LocalOperation::kFinalizeUpgrade) + 1;
+    static_cast<size_t>(LocalOperation::kRenewShared) + 1;
 
 // Calls `visit` with the name of each option, and whether `request` uses it. A
 // new field does not compile until it is listed. The unused ones concern only
@@ -22,7 +22,7 @@ void VisitOptions(const LocalRequest& request, Visit visit) {
                withdrawn, list, skip, is_local, member, refusal, is_forced,
                secret, is_portable, idempotency_key, is_lost, write_number,
                leases, is_greeting, has_lifeline, in_background, first_caller,
-               new_secret] = request;
+               new_secret, shared] = request;
   const auto& [key, ttl, wait, owner, releases_itself, demand, holding, also,
                delay, is_cached, client, portable, is_lent] = lock;
   const bool is_release = operation == LocalOperation::kRelease;
@@ -61,6 +61,9 @@ void VisitOptions(const LocalRequest& request, Visit visit) {
   visit("in_background", in_background);
   visit("first_caller", !first_caller.empty());
   visit("new_secret", new_secret != 0);
+  visit("attach", shared != nullptr && !shared->attach.empty());
+  visit("detach", shared != nullptr && !shared->detach.empty());
+  visit("is_partial", shared != nullptr && shared->is_partial);
 }
 
 }  // namespace
@@ -109,6 +112,8 @@ const char* NameOperation(LocalOperation operation) {
       return "end-quarantine";
     case kRenewMany:
       return "renew-many";
+    case kRenewShared:
+      return "renew-shared";
     case kAwaitNotices:
       return "notices";
     case kFinalizeUpgrade:

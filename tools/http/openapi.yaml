@@ -133,6 +133,27 @@ paths:
               schema: {$ref: "#/components/schemas/LeaseResults"}
         4XX: {$ref: "#/components/responses/Refused"}
         5XX: {$ref: "#/components/responses/Unavailable"}
+  /v1/renew-shared:
+    post:
+      operationId: renewShared
+      tags: [locks]
+      summary: Renew a shared lease, and with it any number of locks
+      description: |
+        Renews an anchor, moves it here if necessary, and extends the locks that
+        are attached to it. Section 8 of the client contract has the rules.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/RenewSharedRequest"}
+      responses:
+        "200":
+          description: The detachments have taken effect.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/SharedLease"}
+        4XX: {$ref: "#/components/responses/Refused"}
+        5XX: {$ref: "#/components/responses/Unavailable"}
   /v1/notices:
     post:
       operationId: awaitNotices
@@ -625,6 +646,24 @@ components:
         release_on_disconnect: {$ref: "#/components/schemas/ReleaseOnDisconnect"}
         secret: {$ref: "#/components/schemas/Secret"}
         first_caller: {$ref: "#/components/schemas/FirstCaller"}
+    RenewSharedRequest:
+      type: object
+      additionalProperties: false
+      required: [key, token, secret, number]
+      properties:
+        key: {type: string, description: "The key of the anchor: `cachalot lease NAME SCOPE`.", example: "cachalot lease 7f3a jobs/"}
+        key_base64: {$ref: "#/components/schemas/Base64"}
+        token: {$ref: "#/components/schemas/Token"}
+        secret: {$ref: "#/components/schemas/Secret"}
+        first_caller: {$ref: "#/components/schemas/FirstCaller"}
+        ttl:
+          description: The lease from now. The default is the anchor's ttl.
+          allOf: [{$ref: "#/components/schemas/Duration"}]
+        release_on_disconnect: {$ref: "#/components/schemas/ReleaseOnDisconnect"}
+        number: {type: integer, format: int64, minimum: 1, description: "Rises with each renewal of this anchor, and is below 2^48."}
+        attach: {type: array, maxItems: 512, items: {$ref: "#/components/schemas/Token"}}
+        detach: {type: array, maxItems: 1024, items: {$ref: "#/components/schemas/Token"}}
+        partial: {type: boolean, description: "More detachments follow, so nothing is attached or extended."}
     LeaseToRenew:
       type: object
       additionalProperties: false
@@ -787,6 +826,19 @@ components:
       properties:
         outcome: {$ref: "#/components/schemas/Ok"}
         locks: {type: array, items: {$ref: "#/components/schemas/LeaseReport"}}
+    SharedLease:
+      type: object
+      required: [outcome, valid_ms, missing]
+      properties:
+        outcome: {$ref: "#/components/schemas/Ok"}
+        valid_ms:
+          description: Holds for the anchor, and for each attached lock that is not missing. Zero if nothing was attached or extended.
+          allOf: [{$ref: "#/components/schemas/ValidMs"}]
+        must_release: {$ref: "#/components/schemas/MustRelease"}
+        missing:
+          description: The locks that are not attached. Each has `must_release`, or else must be renewed alone.
+          type: array
+          items: {$ref: "#/components/schemas/LeaseReport"}
     Notices:
       type: object
       required: [outcome, notices]
@@ -913,6 +965,7 @@ components:
         ready: {type: boolean, description: "The agent has a leader and a session, and is not leaving."}
         caller: {type: string, description: "The name under which the agent knows this client, for `first_caller`."}
         caller_base64: {$ref: "#/components/schemas/Base64"}
+        scopes: {type: array, items: {type: string}, description: "The key prefixes for which this client may have a shared lease."}
         text: {type: string, description: Why the cluster has no quorum.}
         text_base64: {$ref: "#/components/schemas/Base64"}
     Status:

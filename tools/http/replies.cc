@@ -136,6 +136,9 @@ void AddGreeting(Json& body, const Greeting& greeting) {
   body["ready"] = greeting.is_ready();
   AddText(body, "caller", greeting.caller);
   if (!greeting.outage.empty()) AddText(body, "text", greeting.outage);
+  for (const std::string& scope : greeting.scopes) {
+    if (IsUtf8(scope)) body["scopes"].push_back(scope);
+  }
 }
 
 // Adds the fields of a reply that is kOk.
@@ -154,6 +157,15 @@ void AddResult(Json& body, const RequestSummary& request,
       Json& list = body[are_notices ? "notices" : "locks"] = Json::array();
       for (const LeaseReport& report : reply.leases) {
         list.push_back(LeaseReportToJson(report, are_notices));
+      }
+      return;
+    }
+    case LocalOperation::kRenewShared: {
+      AddValidity(body, reply);
+      Json& list = body["missing"] = Json::array();
+      for (const LeaseReport& report : reply.leases) {
+        Json& missing = list.emplace_back(LeaseReportToJson(report, false));
+        missing.erase("valid_ms");
       }
       return;
     }
@@ -194,8 +206,8 @@ void AddResult(Json& body, const RequestSummary& request,
       if (reply.greeting != nullptr) return AddGreeting(body, *reply.greeting);
       if (reply.status.has_value()) body.update(StatusToJson(*reply.status));
       return;
-    default:  // kSetValue, kKeep and kWithdraw have no result, and the others
-              // no route
+    // kSetValue, kKeep and kWithdraw have no result, and the others no route.
+    default:
       return;
   }
 }

@@ -215,6 +215,24 @@ void ReadRenewMany(FieldReader& fields, LocalRequest& request) {
   }
 }
 
+void ReadRenewShared(FieldReader& fields, LocalRequest& request) {
+  ReadOwnLock(fields, request);
+  RequireSecret(fields, request);
+  ReadLease(fields, request);
+  if (!request.lock.key.empty() && !IsAnchor(request.lock.key)) {
+    fields.Fail("key", absl::StrCat("is not that of an anchor, which is \"",
+                                    kAnchorPrefix, "NAME SCOPE\""));
+  }
+  SharedRenewal& shared = request.shared.Make();
+  shared.number =
+      fields.Number("number", SharedRenewal::kNumberMax).value_or(0);
+  if (shared.number == 0)
+    fields.Fail("number", "is missing or zero; count the renewals from 1");
+  shared.attach = fields.Tokens("attach", SharedRenewal::kAttachMax);
+  shared.detach = fields.Tokens("detach", SharedRenewal::kDetachMax);
+  shared.is_partial = fields.Boolean("partial").value_or(false);
+}
+
 void ReadAwaitNotices(FieldReader& fields, LocalRequest& request) {
   ReadHolder(fields, request);
   RequireSecret(fields, request);
@@ -307,6 +325,7 @@ constexpr HttpRoute kRoutes[] = {
     {"POST", "/v1/acquire", LocalOperation::kAcquire, ReadAcquire},
     {"POST", "/v1/renew", LocalOperation::kRenew, ReadRenew},
     {"POST", "/v1/renew-many", LocalOperation::kRenewMany, ReadRenewMany},
+    {"POST", "/v1/renew-shared", LocalOperation::kRenewShared, ReadRenewShared},
     {"POST", "/v1/notices", LocalOperation::kAwaitNotices, ReadAwaitNotices},
     {"POST", "/v1/cancel", LocalOperation::kRelease, ReadCancel},
     {"POST", "/v1/check", LocalOperation::kCheck, ReadOwnLock},

@@ -160,6 +160,47 @@ TEST_F(CustodianTest, AWatchEndsAfterAMinuteOfSilence) {
   EXPECT_EQ(custodian_.NextDeadline().fast, FastInstant::Never());
 }
 
+TEST_F(CustodianTest, ASharedLeaseTakesOnlyItsHoldersLocksWithinItsShare) {
+  Start({.attached = 2});
+  std::vector<FencingToken> tokens;
+  for (const char* key : {"own", "another's", "later", "cachalot lease 1 "}) {
+    Ask(kOwn, key, tokens.size() == 1 ? 8 : 7);
+    Grant();
+    tokens.push_back(token_);
+  }
+  // Returns the reply.
+  const auto attach = [&](std::vector<FencingToken> locks, bool is_renewed) {
+    LocalRequest request = {
+        .operation = kRenewShared,
+        .lock = {.key = "cachalot lease 1 ", .ttl = kLease / 3},
+        .token = token_,
+        .release_on_disconnect = true,
+        .secret = 7};
+    request.shared.Make().attach = std::move(locks);
+    const uint64_t id = Send(kOwn, std::move(request));
+    Answer answer = {.outcome = Outcome::kOk};
+    answer.shared.Make() = {.is_renewed = is_renewed, .size = 2};
+    custodian_.OnAnswer(now_, submitted().back().request, std::move(answer));
+    Pass();
+    return replies_.at(id);
+  };
+  const AgentReply first = attach({tokens[0], tokens[1]}, true);
+  EXPECT_EQ(custodian_.FindGrant(tokens[0]), nullptr);
+  EXPECT_NE(custodian_.FindGrant(tokens[1]), nullptr);
+  EXPECT_EQ(first.leases.at(0).token, tokens[1]);
+  EXPECT_GT(first.belief, kLease / 4);
+  EXPECT_LT(first.belief, kLease / 3)
+      << "the anchor lasts longer than its locks";
+  const AgentReply second = attach({tokens[2]}, false);
+  EXPECT_EQ(second.leases.at(0).token, tokens[2]);
+  EXPECT_EQ(second.belief, absl::ZeroDuration());
+}
+
+TEST_F(CustodianTest, AnAnchorNeedsItsFeature) {
+  Start({}, kFeaturesOfRelease0100);
+  EXPECT_EQ(OutcomeOf(Ask(kOwn, "cachalot lease 1 ")), Outcome::kInvalid);
+}
+
 TEST_F(CustodianTest, ItsOwnStallIsNoSilenceOfAClient) {
   custodian_.OnHeard(now_, kOwn, /*greets=*/true);
   const uint64_t id = Ask(kOwn, "key");

@@ -146,6 +146,8 @@ class OpenApiTest : public testing::Test {
   // A request with all documented fields that go together.
   std::string FullRequest(const HttpRoute& route) const {
     Json fields = Example(RequestSchema(route));
+    if (route.operation == LocalOperation::kRenewShared)
+      fields.erase("key_base64");
     if (route.method == "POST") return Post(route.path, fields.dump());
     if (route.operation == LocalOperation::kWatch) {
       for (const char* const name : {"prefix", "prefix_base64", "cursor"})
@@ -199,7 +201,8 @@ class OpenApiTest : public testing::Test {
       reply.greeting.Make() = {.member_name = kBinary,
                                .cluster_name = kBinary,
                                .caller = kBinary,
-                               .outage = kBinary};
+                               .outage = kBinary,
+                               .scopes = {"jobs/"}};
     }
     const Response response = Exchange(FullRequest(route), reply);
     const std::string status = response.status == 200
