@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "engine/agent/protocol.h"
@@ -30,8 +31,18 @@ struct Lease {
     // asked about it.
     kGone,
   };
+  // What it has to do with the SharedLease `shared`.
+  enum class Sharing : uint8_t {
+    kNone,
+    kCandidate,  // it is still renewed alone
+    kAttaching,  // the next shared renewal that succeeds renews it
+    kAttached,
+    kAnchor,  // the application does not know of it
+  };
 
   State state = State::kUnconfirmed;
+  Sharing sharing = Sharing::kNone;
+  uint32_t shared = 0;
   RequestId request;  // of its acquire
   std::string key;
   FencingToken token;
@@ -55,10 +66,17 @@ struct Lease {
   bool must_renew = false;  // the present agent may not have it
   bool is_asking = false;   // a renewal or check is open, or waits for its turn
   FastInstant ask_at = FastInstant::Never();
+  // Calls that need the agent to have it. Some may have ended.
+  std::vector<RequestId> users;
   RequestId last_write;                    // that was sent
   FastInstant due = FastInstant::Never();  // its timer
 
   bool is_handed_out() const { return state != State::kUnconfirmed; }
+  bool is_anchor() const { return sharing == Sharing::kAnchor; }
+  // No agent has it, and none is asked about it alone.
+  bool is_shared() const {
+    return sharing == Sharing::kAttaching || sharing == Sharing::kAttached;
+  }
   bool must_stop() const { return state >= State::kStopping; }
   // From when on the application should start nothing new.
   FastInstant suspect_from() const {

@@ -26,8 +26,6 @@ constexpr size_t kOwnCallsMax = 2048;
 // ends.
 constexpr absl::Duration kListenerWait = absl::Hours(1);
 
-bool IsOwn(RequestId number) { return number.value() >= kFirstOwnCall; }
-
 Answer ClientClosed() {
   return {.outcome = Outcome::kLeaving, .text = "this client is closed"};
 }
@@ -63,9 +61,17 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
             ? ""
             : absl::StrCat(absl::Hex(options_.salt + request.value()))});
   } else if (auto* const renew = std::get_if<RenewRequest>(&body)) {
-    const Lease* const lease = find(renew->token, &renew->key);
+    Lease* const lease = find(renew->token, &renew->key);
     if (lease == nullptr || lease->must_stop())
       return refuse({.outcome = Outcome::kNotHeld});
+    if (!renew->is_routine) {
+      Unshare(now, *lease);
+    } else if (Share(now, *lease, renew->ttl)) {
+      return out_.answers.push_back({request,
+                                     {.outcome = Outcome::kOk,
+                                      .token = lease->token,
+                                      .lease_end = lease->valid_until}});
+    }
     send(Call::What(std::in_place_type<RenewRequest>, std::move(*renew)));
   } else if (auto* const write = std::get_if<SetValueRequest>(&body)) {
     const Lease* const lease = find(write->token, nullptr);
@@ -103,7 +109,7 @@ void LeaseHolder::Release(FastInstant now, RequestId number,
     call.give_up_at =
         std::max({call.answer_by, lease.lease_end, now + lease.ttl});
   } else {
-    ++anchored_;
+    ++immovable_;
   }
   // Validity ends before the release is sent.
   Lose(now, lease, LossReason::kReleased);
@@ -146,6 +152,10 @@ void LeaseHolder::TakeOver(FastInstant now, FastInstant valid_until) {
 
 // --- Calls -------------------------------------------------------------------
 
+bool LeaseHolder::IsOwn(RequestId number) {
+  return number.value() >= kFirstOwnCall;
+}
+
 void LeaseHolder::SetTimer(Timers& timers, RequestId number, FastInstant& due,
                            FastInstant at) {
   if (due != FastInstant::Never()) timers.Erase({due, number});
@@ -167,17 +177,22 @@ HolderCall& LeaseHolder::Begin(FastInstant now, RequestId number,
   return call;
 }
 
-void LeaseHolder::BeginOwn(FastInstant now, Call::What&& what,
-                           FastInstant until) {
+RequestId LeaseHolder::BeginOwn(FastInstant now, Call::What&& what,
+                                FastInstant until) {
   const RequestId number(kFirstOwnCall + ++own_calls_);
   Call& call = Begin(now, number, std::move(what));
   call.answer_by = FastInstant::Never();
   call.give_up_at = until;
   ++own_calls_open_;
   SendCall(now, number, call);
+  return number;
 }
 
 void LeaseHolder::SendGiveBacks(FastInstant now) {
+  for (const FencingToken token : std::exchange(spare_anchors_, {})) {
+    if (Lease* const anchor = FindLease(token))
+      GiveUp(now, *anchor, LossReason::kReleased);
+  }
   while (!give_backs_.empty() && own_calls_open_ < kOwnCallsMax) {
     GiveBack release = std::move(give_backs_.front());
     give_backs_.pop_front();
@@ -216,6 +231,14 @@ bool LeaseHolder::AwaitsRenewal(const Call& call) const {
 }
 
 void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
+  if (const auto* const write = call.as<Call::Write>())
+    NoteUse(now, write->body.token, number);
+  if (const auto* const renew = call.as<RenewRequest>())
+    NoteUse(now, renew->token, number);
+  if (const auto* const acquire = call.as<Call::Acquire>()) {
+    for (const FencingToken token : acquire->lock.holding)
+      NoteUse(now, token, number);
+  }
   const FastInstant last = std::min(call.answer_by, call.give_up_at);
   const Link* const link = chooser_.active();
   if (link == nullptr) return SetTimer(call_timers_, number, call.due, last);
@@ -384,7 +407,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
   }
   if (IsOwn(number)) --own_calls_open_;
   const auto* const release = call.as<Call::Release>();
-  if (release != nullptr && !release->is_portable) --anchored_;
+  if (release != nullptr && !release->is_portable) --immovable_;
   SetTimer(call_timers_, number, call.due, FastInstant::Never());
   calls_.erase(found);
   if (Lease* const lease = FindLease(unconfirmed)) {
@@ -403,7 +426,7 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
 AgentChooser::Needs LeaseHolder::FindNeeds() const {
   return {.is_busy = !is_idle(),
           .has_grants = !leases_.empty(),
-          .member = anchored_ > 0 ? anchor_ : NodeId(),
+          .member = immovable_ > 0 ? immovable_at_ : NodeId(),
           .span = span_min_,
           .stalled_since = stalled_since_};
 }
@@ -430,7 +453,7 @@ void LeaseHolder::NoteHeard(FastInstant now, LinkId link) {
     chooser_.NoteHeard(now, link, /*is_leaving=*/false);
 }
 
-void LeaseHolder::LoseAnchored(FastInstant now) {
+void LeaseHolder::LoseImmovable(FastInstant now) {
   for (auto next = leases_.begin(); next != leases_.end();) {
     Lease& lease = (next++)->second;
     if (!lease.is_portable) Lose(now, lease, LossReason::kClosed);
@@ -487,6 +510,8 @@ void LeaseHolder::Dispatch(FastInstant now, uint64_t id, AgentReply&& reply) {
   }
   Lease* const lease = FindLease(sent->token);
   if (lease == nullptr || lease->request != sent->number) return;
+  if (sent->operation == LocalOperation::kRenewShared)
+    return OnSharedReply(now, *lease, *sent, std::move(reply));
   lease->is_asking = false;
   OnLeaseReply(now, *lease, *sent, reply);
 }
@@ -505,6 +530,7 @@ void LeaseHolder::FollowChooser(FastInstant now, size_t closes_before) {
   askers_.clear();
   for (auto next = leases_.begin(); next != leases_.end();) {
     Lease& lease = (next++)->second;
+    if (lease.is_shared()) continue;
     lease.must_renew = lease.is_portable || link != nullptr;
     lease.is_asking = false;
     lease.ask_at = now;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <utility>
 #include <variant>
@@ -19,6 +20,7 @@
 #include "engine/holder/holder_output.h"
 #include "engine/holder/lease.h"
 #include "engine/holder/pending_requests.h"
+#include "engine/holder/shared_lease.h"
 #include "engine/types/request.h"
 
 namespace cachalot {
@@ -43,6 +45,8 @@ struct HolderOptions {
   absl::Duration answer_margin = absl::Seconds(1);
   uint64_t secret = 0;  // LocalRequest::secret; random, or zero for none
   uint64_t salt = 0;    // random; makes the idempotency keys
+  // So many locks with the same routine renewals get a shared lease.
+  size_t share_from = 16;
 };
 
 // The client's side of the contract with the agents (tools/docs/contract.md):
@@ -90,7 +94,7 @@ class LeaseHolder {
   void Limit(LinkId link, const LinkLimits& limits);
   void NoteHeard(FastInstant now, LinkId link);
   // The locks that cannot move have ended with the connection in use.
-  void LoseAnchored(FastInstant now);
+  void LoseImmovable(FastInstant now);
 
   void OnTime(FastInstant now);
   FastInstant NextDeadline() const;
@@ -115,6 +119,8 @@ class LeaseHolder {
   using Sent = PendingRequests::Sent;
   using Timers = ChunkedMap<std::pair<FastInstant, RequestId>, std::monostate>;
 
+  static constexpr absl::Duration kAskPause = absl::Milliseconds(50);
+
   // A release of the holder's own that waits for its turn.
   struct GiveBack {
     Call::Release call;
@@ -125,7 +131,7 @@ class LeaseHolder {
   void Release(FastInstant now, RequestId number, ReleaseRequest&& body,
                Lease& lease);
   Call& Begin(FastInstant now, RequestId number, Call::What&& what);
-  void BeginOwn(FastInstant now, Call::What&& what, FastInstant until);
+  RequestId BeginOwn(FastInstant now, Call::What&& what, FastInstant until);
   void Sign(const Link& link, LocalRequest& request) const;
   void SendCall(FastInstant now, RequestId number, Call& call);
   bool AwaitsRenewal(const Call& call) const;
@@ -142,6 +148,7 @@ class LeaseHolder {
   void Dispatch(FastInstant now, uint64_t id, AgentReply&& reply);
   void FollowChooser(FastInstant now, size_t closes_before);
   AgentChooser::Needs FindNeeds() const;
+  static bool IsOwn(RequestId number);
   static void SetTimer(Timers& timers, RequestId number, FastInstant& due,
                        FastInstant at);
 
@@ -165,12 +172,33 @@ class LeaseHolder {
   // Compares the lease with `now`, tells the application, and sets its timer.
   // May end it.
   void Review(FastInstant now, Lease& lease);
+  void SetTimer(Lease& lease, FastInstant due);
+  // In the next OnTime().
+  void AskSoon(FastInstant now, Lease& lease);
   void SendUpkeep(FastInstant now, const Link& link);
   void Ask(FastInstant now, const Link& link, Lease& lease);
+  void SendForLease(FastInstant now, const Link& link, const Lease& lease,
+                    LocalRequest&& request);
+  void Notify(const Lease& lease, bool has_moved = false);
   // Ends its validity, and tells the application.
   void Lose(FastInstant now, Lease& lease, LossReason reason);
   // The same, and releases it.
   void GiveUp(FastInstant now, Lease& lease, LossReason reason);
+
+  // Shared leases: lease_holder_shared.cc.
+  // Takes in a routine renewal. False if it must be sent.
+  bool Share(FastInstant now, Lease& lease, absl::Duration ttl);
+  bool Attach(FastInstant now, Lease& lease, HeldSharedLease& shared);
+  void OnAnchorGranted(FastInstant now, Lease& anchor);
+  // Of a lock or an anchor. These three end no lease.
+  void Unshare(FastInstant now, Lease& lease);
+  void RenewAlone(FastInstant now, Lease& lease, HeldSharedLease& shared);
+  void NoteUse(FastInstant now, FencingToken token, RequestId call);
+  void AskShared(FastInstant now, const Link& link, Lease& anchor);
+  void OnSharedReply(FastInstant now, Lease& anchor, const Sent& sent,
+                     AgentReply&& reply);
+  void StopShared(FastInstant now, Lease& anchor, const AgentReply& why,
+                  bool is_gone);
 
   HolderOptions options_;
   bool is_closed_ = false;
@@ -191,10 +219,16 @@ class LeaseHolder {
       lease_timers_;
   std::deque<FencingToken> askers_;  // in the order of their turns
   // The leases and releases that cannot move, and the member that has them.
-  size_t anchored_ = 0;
-  NodeId anchor_;
+  size_t immovable_ = 0;
+  NodeId immovable_at_;
   absl::Duration span_min_ = absl::InfiniteDuration();
   FastInstant stalled_since_ = FastInstant::Never();
+
+  std::map<uint32_t, HeldSharedLease> shared_;
+  // By ttl and scope: the one that takes further locks.
+  std::map<std::pair<absl::Duration, std::string>, uint32_t> shared_numbers_;
+  uint32_t last_shared_ = 0;
+  std::vector<FencingToken> spare_anchors_;  // to be released
 
   HolderOutput out_;
 };

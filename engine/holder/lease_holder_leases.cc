@@ -12,7 +12,6 @@ namespace cachalot {
 
 namespace {
 
-constexpr absl::Duration kAskPause = absl::Milliseconds(50);
 // An agent takes limits::kRequestsPerSessionMax on one connection.
 constexpr size_t kUpkeepMax = limits::kRequestsPerSessionMax / 4;
 
@@ -30,7 +29,8 @@ Lease* LeaseHolder::FindLease(FencingToken token) {
 
 const Lease* LeaseHolder::Find(FencingToken token) const {
   const auto found = leases_.find(token);
-  return found == leases_.end() || !found->second.is_handed_out()
+  return found == leases_.end() || !found->second.is_handed_out() ||
+                 found->second.is_anchor()
              ? nullptr
              : &found->second;
 }
@@ -62,8 +62,8 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   lease.ttl = acquire.lock.ttl;
   lease.lease_end = sent.at + lease.ttl;
   if (!lease.is_portable) {
-    ++anchored_;
-    anchor_ = chooser_.active()->member();
+    ++immovable_;
+    immovable_at_ = chooser_.active()->member();
   }
   const absl::Duration promise = reply.belief;
   // After a wait the promise, counted from the request, is used up.
@@ -114,6 +114,10 @@ void LeaseHolder::HandOut(FastInstant now, Lease& lease, const Sent& sent,
   answer.lease_end = lease.valid_until;
   answer.is_portable = lease.is_portable;
   Finish(now, lease.request, std::move(answer));
+  if (IsOwn(lease.request)) {
+    lease.ask_at = sent.at + Quarter(promise);
+    OnAnchorGranted(now, lease);
+  }
   Review(now, lease);
 }
 
@@ -126,6 +130,7 @@ FastInstant LeaseHolder::NextAsk(FastInstant now, const Lease& lease,
   if (options_.role == HolderRole::kJob) {
     return sent.at + std::min(quarter, kJobRenewalInterval);
   }
+  if (lease.is_anchor()) return sent.at + quarter;
   // Otherwise the agent has promised all of the lease, and tells of its end.
   const absl::Duration rounding =
       (now - sent.at) + (now - sent.at) + kAskPause +
@@ -162,8 +167,14 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
     return Stop(now, lease, reply, /*is_gone=*/false);
   }
   if (is_renewal) {
-    lease.must_renew = false;
+    const bool was_elsewhere = std::exchange(lease.must_renew, false);
     lease.lease_end = std::max(lease.lease_end, sent.at + sent.ttl);
+    for (const RequestId user : lease.users) {
+      const auto call = calls_.find(user);
+      if (was_elsewhere && call != calls_.end() && call->second.sent_as == 0 &&
+          !call->second.awaits_confirmation())
+        SetTimer(call_timers_, user, call->second.due, now);
+    }
   }
   Extend(now, lease, sent, reply.belief);
 }
@@ -184,7 +195,7 @@ void LeaseHolder::Extend(FastInstant now, Lease& lease, const Sent& sent,
   // What has ended stays so.
   if (now < lease.valid_until && lease.valid_until < end) {
     lease.valid_until = end;
-    out_.notices.emplace_back(lease.Notice()).change.lease_moved = true;
+    Notify(lease, /*has_moved=*/true);
   }
   lease.ask_at = NextAsk(now, lease, sent);
   Review(now, lease);
@@ -198,6 +209,7 @@ void LeaseHolder::OnNews(FastInstant now, Lease& lease,
   if (outcome == Outcome::kOk && news.loss != LossReason::kNone) {
     return Stop(now, lease, news, /*is_gone=*/false);
   }
+  if (lease.is_shared()) return;
   lease.must_renew |= lease.is_portable;
   lease.ask_at = std::min(lease.ask_at, now);
   Review(now, lease);
@@ -207,7 +219,10 @@ void LeaseHolder::OnNews(FastInstant now, Lease& lease,
 void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
                        bool is_gone) {
   if (!lease.is_handed_out()) return GiveUp(now, lease, LossReason::kWithdrawn);
+  if (lease.is_anchor()) return StopShared(now, lease, why, is_gone);
   const bool is_news = !lease.must_stop();
+  if (is_news && lease.is_shared())
+    shared_.at(lease.shared).attachments.Detach(lease.token);
   if (is_news) {
     lease.state = Lease::State::kStopping;
     lease.reason =
@@ -220,7 +235,7 @@ void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
   if (lease.valid_until <= now) return GiveUp(now, lease, LossReason::kExpired);
   if (is_gone) lease.state = Lease::State::kGone;
   lease.belief = Belief::kSuspect;
-  out_.notices.push_back(lease.Notice());
+  Notify(lease);
   // One check tells how long the agent stays.
   lease.ask_at = is_news && !is_gone ? now : FastInstant::Never();
   Review(now, lease);
@@ -236,11 +251,11 @@ void LeaseHolder::Review(FastInstant now, Lease& lease) {
                               ? Belief::kSuspect
                               : Belief::kHeld;
     if (std::exchange(lease.belief, belief) != belief) {
-      out_.notices.push_back(lease.Notice());
+      Notify(lease);
     }
     due = belief == Belief::kHeld ? suspect_from : lease.valid_until;
   }
-  if (!lease.is_asking && link_ != LinkId() &&
+  if (!lease.is_asking && !lease.is_shared() && link_ != LinkId() &&
       lease.state != Lease::State::kGone) {
     lease.is_asking = lease.ask_at <= now;
     if (lease.is_asking) {
@@ -249,6 +264,20 @@ void LeaseHolder::Review(FastInstant now, Lease& lease) {
       due = std::min(due, lease.ask_at);
     }
   }
+  SetTimer(lease, due);
+}
+
+void LeaseHolder::AskSoon(FastInstant now, Lease& lease) {
+  lease.ask_at = std::min(lease.ask_at, now);
+  SetTimer(lease, std::min(lease.due, now));
+}
+
+void LeaseHolder::Notify(const Lease& lease, bool has_moved) {
+  if (!lease.is_anchor())
+    out_.notices.emplace_back(lease.Notice()).change.lease_moved = has_moved;
+}
+
+void LeaseHolder::SetTimer(Lease& lease, FastInstant due) {
   if (due == lease.due) return;
   if (lease.due != FastInstant::Never())
     lease_timers_.Erase({lease.due, lease.token});
@@ -265,6 +294,7 @@ void LeaseHolder::SendUpkeep(FastInstant now, const Link& link) {
 }
 
 void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
+  if (lease.is_anchor()) return AskShared(now, link, lease);
   const bool is_held = lease.is_handed_out();
   const bool is_job = options_.role == HolderRole::kJob;
   if (!is_held || is_job)
@@ -280,6 +310,11 @@ void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
         RenewRequest{lease.key, lease.token,
                      std::max(lease.lease_end - now, limits::TtlMin())});
   }
+  SendForLease(now, link, lease, std::move(request));
+}
+
+void LeaseHolder::SendForLease(FastInstant now, const Link& link,
+                               const Lease& lease, LocalRequest&& request) {
   Sign(link, request);
   if (!lease.must_stop()) stalled_since_ = std::min(stalled_since_, now);
   pending_.Send(link, std::move(request),
@@ -295,7 +330,7 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
     if (!lease.must_stop() || reason == LossReason::kReleased)
       lease.reason = reason;
     lease.belief = Belief::kLost;
-    out_.notices.push_back(lease.Notice());
+    Notify(lease);
   } else if (const auto found = calls_.find(lease.request);
              found != calls_.end()) {
     // It asks again, under a key that the release of this grant does not touch.
@@ -306,9 +341,9 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
     call.is_in_doubt = false;
     SetTimer(call_timers_, lease.request, call.due, now);
   }
-  if (!lease.is_portable) --anchored_;
-  if (lease.due != FastInstant::Never())
-    lease_timers_.Erase({lease.due, lease.token});
+  if (!lease.is_portable) --immovable_;
+  Unshare(now, lease);
+  SetTimer(lease, FastInstant::Never());
   leases_.erase(FindOldestFirst(leases_, lease.token));
   if (!leases_.empty()) return;
   span_min_ = absl::InfiniteDuration();
@@ -325,7 +360,7 @@ void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
        .give_up_at = lease.is_portable
                          ? std::max({timeout, lease.lease_end, now + lease.ttl})
                          : timeout});
-  if (!lease.is_portable) ++anchored_;
+  if (!lease.is_portable) ++immovable_;
   Lose(now, lease, reason);
 }
 

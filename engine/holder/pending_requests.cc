@@ -13,6 +13,7 @@ uint64_t PendingRequests::Send(const AgentChooser::Link& link,
   sent.ttl = request.lock.ttl;
   if (request.operation == LocalOperation::kAcquire)
     sent.key = request.lock.key;
+  if (request.shared != nullptr) sent.renewal = request.shared->number;
   ++counts_[static_cast<size_t>(sent.purpose)];
   sent_.TryEmplace(id, std::move(sent));
   // The renewal of another process's lock does not bind it.

@@ -34,7 +34,8 @@ class PendingRequests {
     LinkId link;
     LocalOperation operation = LocalOperation::kStatus;
     absl::Duration ttl;
-    std::string key;  // of an acquire
+    std::string key;       // of an acquire
+    uint64_t renewal = 0;  // SharedRenewal::number
   };
 
   // Fills in `sent`. Returns the id of the request.

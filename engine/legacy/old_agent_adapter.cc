@@ -43,7 +43,7 @@ void OldAgentAdapter::OnReply(FastInstant now, LinkId link, AgentReply&& reply,
 void OldAgentAdapter::OnDisconnected(FastInstant now, LinkId link,
                                      std::string problem, LeaseHolder& holder) {
   if (links_.erase(link) > 0 && IsActive(holder, link))
-    holder.LoseAnchored(now);
+    holder.LoseImmovable(now);
   holder.OnDisconnected(now, link, std::move(problem));
 }
 

@@ -1,6 +1,7 @@
 #include "sim/agents/application.h"
 
 #include <algorithm>
+#include <set>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
@@ -32,6 +33,13 @@ void NoteStrayRelease(const Application::Witnesses& witnesses,
   }
 }
 
+// Most simulated locks are released before a quarter of their lease has passed.
+absl::Duration RenewalInterval(const ApplicationOptions& options,
+                               absl::Duration ttl) {
+  return options.shares_early() ? std::min(ttl / 4, absl::Milliseconds(200))
+                                : ttl / 4;
+}
+
 }  // namespace
 
 Application::Application(ApplicationId id, ApplicationOptions options,
@@ -42,7 +50,8 @@ Application::Application(ApplicationId id, ApplicationOptions options,
       holder_({.agents = options_.has_one_name ? 1 : options_.agents.size(),
                .role = options_.role,
                .secret = id.value(),
-               .salt = id.value() << 32}) {}
+               .salt = id.value() << 32,
+               .share_from = options_.share_from}) {}
 
 FastInstant Application::Read(const World& world) const {
   return FastInstant::FromNanoseconds(options_.clock.At(world.now()));
@@ -181,6 +190,7 @@ void Application::RunTurn(const World& world) {
   adapter_.OnTime(Read(world), holder_);
   Hear(world);
   NoteCancellations();
+  NoteSharedRenewals();
   for (const auto& [link, request] : holder_.output().sends)
     NoteStrayRelease(witnesses_, holder_.chooser().Find(link), request);
   due_ = When(adapter_.NextDeadline(holder_));
@@ -205,6 +215,18 @@ void Application::NoteCancellations() {
   }
 }
 
+void Application::NoteSharedRenewals() {
+  for (const auto& [link, request] : holder_.output().sends) {
+    if (request.shared == nullptr) continue;
+    std::set<FencingToken> wanted;
+    for (const auto& [token, held] : held_) {
+      if (held.stop_at == RealInstant::Never()) wanted.insert(token);
+    }
+    witnesses_.judge->shared_renewals().ObserveSending(
+        request.token, request.shared->number, std::move(wanted));
+  }
+}
+
 void Application::Handle(const World& world, Incoming&& incoming) {
   const FastInstant now = Read(world);
   if (std::holds_alternative<Opened>(incoming.what)) {
@@ -219,6 +241,7 @@ void Application::Handle(const World& world, Incoming&& incoming) {
   auto& [reply, cluster] = std::get<Replied>(incoming.what);
   if (reply.greeting != nullptr && options_.uses_old_protocol) {
     reply.greeting->version = 0;
+    reply.greeting->scopes.clear();
   }
   host_ = incoming.host;
   cluster_ = cluster;
@@ -232,8 +255,9 @@ void Application::RunTimers(const World& world) {
       ++losses_;
       Release(world, token);
     } else if (held.renew_at <= world.now()) {
-      held.renew_at = world.now() + held.ttl / 4;
-      Submit(world, RenewRequest{held.belief.keys[0].key, token, held.ttl});
+      held.renew_at = world.now() + RenewalInterval(options_, held.ttl);
+      Submit(world, RenewRequest{held.belief.keys[0].key, token, held.ttl,
+                                 /*is_routine=*/true});
     }
   }
 }
@@ -293,7 +317,7 @@ void Application::Believe(const World& world, RequestId number,
   held.belief.keys.insert(held.belief.keys.end(), request.also.begin(),
                           request.also.end());
   if (options_.role == HolderRole::kLibrary) {
-    held.renew_at = acquiring.began + request.ttl / 4;
+    held.renew_at = acquiring.began + RenewalInterval(options_, request.ttl);
   }
   witnesses_.judge->NoteHolderBelief(world, host_, held.belief);
   if (witnesses_.workload == nullptr) return;

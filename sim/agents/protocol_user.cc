@@ -103,6 +103,8 @@ void ProtocolUser::Send(LocalRequest request, size_t subject,
 KeyDemand ProtocolUser::DrawKey() {
   const uint64_t number = chance_.Below(5);
   if (number == 4) return {"raw-permits", {.permits = 2, .takes = 1}};
+  if (Toss(20))
+    return {absl::StrCat(kAnchorPrefix, number, Toss() ? " " : " raw-")};
   KeyDemand wanted = {
       absl::StrCat(number < 2 ? kUnrestrictedPrefix : "raw-", number)};
   if (Toss())
@@ -159,7 +161,12 @@ void ProtocolUser::Use(size_t number) {
                                          kCheck, kSetValue, kKeep, kAwaitLoss,
                                          kAwaitRevocation, kRelease, kRelease}),
                 claim.request, grant);
-  if (request.operation == kRenew || request.operation == kRenewMany) {
+  if (IsAnchor(request.lock.key) && request.is_portable && Toss(70)) {
+    request.operation = kRenewShared;
+    request.shared.Make() = DrawSharedRenewal();
+  }
+  if (request.operation == kRenew || request.operation == kRenewMany ||
+      request.operation == kRenewShared) {
     if (!request.is_portable || Toss(80))
       request.lock.ttl = chance_.Draw(kUserTtl);
     request.release_on_disconnect = Toss();
@@ -185,6 +192,19 @@ void ProtocolUser::Use(size_t number) {
     GiveUp(claim);
   }
   Send(std::move(request), number);
+}
+
+// The locks may be anybody's, and the number may be stale.
+SharedRenewal ProtocolUser::DrawSharedRenewal() {
+  SharedRenewal renewal = {
+      .number = last_id_ - chance_.Below(kRecent) + kRecent,
+      .is_partial = Toss(15)};
+  for (int i = 0; i < 4 && !shared_.grants.empty(); ++i) {
+    (Toss(70) ? renewal.attach : renewal.detach)
+        .push_back(
+            shared_.grants[PickRecent(shared_.grants.size(), chance_)].token);
+  }
+  return renewal;
 }
 
 void ProtocolUser::UseTicket() {

@@ -67,6 +67,7 @@ class ProtocolUser {
   KeyDemand DrawKey();
   void Acquire();
   void Use(size_t number);
+  SharedRenewal DrawSharedRenewal();
   void UseTicket();
   void Read();
   void GiveUp(Claim& claim);

@@ -137,6 +137,7 @@ void RandomUsers::Acquire(const World& world, Application& application,
                           Chance& chance) {
   chance.BeginItem();
   AcquireRequest request = {.ttl = chance.Draw(options_.ttl)};
+  if (application.options().shares_early()) request.ttl = options_.ttl.min;
   // Some worlds keep the keys of the workload so busy that few acquires win.
   if (chance.Happens(Rate::Percent(50))) {
     request.key = absl::StrCat("spare-", chance.Below(4));

@@ -457,6 +457,8 @@ ApplicationOptions DrawApplication(const Plan& plan, ChoiceSource* choices,
   if (!options.has_one_name && chance.Happens(Rate::Percent(50))) {
     options.home = options.agents.front();
   }
+  options.share_from =
+      chance.Pick(std::vector<size_t>{options.share_from, 1, 1, 2});
   return options;
 }
 
@@ -471,7 +473,8 @@ void DrawAgents(Plan& plan, ChoiceSource* choices) {
   plan.agents.has_agents = true;
   plan.has_drill = chance.Happens(Rate::Percent(50));
   if (chance.Happens(Rate::Percent(50))) {
-    plan.agents.limits = {.acquires = 32, .locks = 32, .upkeep_open = 8};
+    plan.agents.limits = {
+        .acquires = 32, .locks = 32, .upkeep_open = 8, .attached = 8};
   }
   const absl::Duration promise_max =
       chance.Between(absl::ZeroDuration(), absl::Seconds(15));

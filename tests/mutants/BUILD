@@ -106,6 +106,7 @@ mutants(
                 "retry_draws_a_new_key",
             ],
             "//engine/holder:lease_holder_leases.cc": ["holder_releases_when_told"],
+            "//engine/holder:shared_lease.cc": ["shared_lease_extends_a_released_lock"],
             "//engine/jobs:job_tenure.cc": [
                 "job_moves_beside_its_leftovers",
                 "scheduler_records_no_tick",
@@ -123,6 +124,7 @@ mutants(
                 "recovery_gets_a_head_start",
             ],
             "//engine/lifecycle:token_clock.cc": ["recovery_below_unheard_tokens"],
+            "//engine/locks:lock_table_shared.cc": ["departure_from_a_shared_lease_not_told"],
             "//engine/lifecycle:value_restore.cc": [
                 "only_recovery_keeps_values",
                 "recovery_drops_the_values",
@@ -813,6 +815,7 @@ mutants(
             ],
         },
         "//tests/engine/agent:custodian_test": {
+            "//engine/agent:custodian_shared.cc": ["shared_lease_promised_as_its_anchor"],
             "//engine/agent:custodian.cc": [
                 "clean_up_takes_the_whole_lane",
                 "closed_connection_waits_on",
@@ -833,7 +836,9 @@ mutants(
                 "holder_changes_its_cluster",
                 "unused_agent_chooses_the_cluster",
             ],
-            "//engine/holder:lease_holder.cc": ["release_given_up_with_its_answer"],
+            "//engine/holder:lease_holder.cc": [
+                "release_given_up_with_its_answer",
+            ],
             "//engine/holder:lock_search.cc": ["search_ends_at_the_first_agent"],
             "//engine/holder:lease_holder_leases.cc": [
                 "job_renews_rarely",
@@ -854,6 +859,12 @@ mutants(
                 "unsteady_zone_takes_votes",
                 "zone_keeps_a_majority",
             ],
+        },
+        "//tests/engine/holder:shared_holder_test": {
+            "//engine/holder:lease_holder_shared.cc": ["missing_lock_is_extended"],
+        },
+        "//tests/engine/locks:shared_lease_test": {
+            "//engine/locks:lock_table_shared.cc": ["overtaken_renewal_detaches"],
         },
         "//tests/engine/jobs:scheduler_test": {
             "//engine/jobs:job_tenure.cc": [

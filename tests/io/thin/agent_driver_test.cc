@@ -9,7 +9,9 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
@@ -50,6 +52,33 @@ class AgentDriverTest : public ThreeMembers {
 
   std::unique_ptr<Coordinator> agent_ = StartAgent("a");
 };
+
+TEST_F(AgentDriverTest, ManyLocksShareALeaseAndEachKeepsItsOwnFate) {
+  const auto other = StartAgent("b");
+  const auto client = Client(absl::StrCat(SocketOf("a"), ",", SocketOf("b")));
+  std::vector<HeldLock> locks;
+  for (int i = 0; i < 40; ++i) {
+    locks.push_back(
+        client->Lock(absl::StrCat("key", i), absl::Seconds(4), {.renew = true})
+            .value());
+  }
+  const auto asker = LocalClient::Connect(SocketOf("a")).value();
+  ASSERT_TRUE(Eventually([&] {
+    const LocalReply reply = asker->Call({}, LongWait()).value();
+    return absl::c_any_of(reply.status.value().limits, [](const LimitUse& use) {
+      return use.name == "client_attached_locks" && use.used == 40;
+    });
+  }));
+  ASSERT_TRUE(agent_->Shutdown().ok());
+  EXPECT_TRUE(IsAt("key39", "b"));
+  EXPECT_TRUE(locks[0].SetValue("written").ok());
+  EXPECT_TRUE(locks[1].Release().ok());
+  EXPECT_TRUE(ann_->TryLock("key1", LongTtl()).ok());
+  ASSERT_TRUE(ann_->ForceRelease("key2", "it hangs").ok());
+  EXPECT_TRUE(Eventually([&] { return locks[2].state() == Belief::kLost; }));
+  EXPECT_EQ(locks[2].loss_reason(), LossReason::kRevoked);
+  EXPECT_NE(locks[3].state(), Belief::kLost);
+}
 
 TEST_F(AgentDriverTest, ALockAndAWaitOutliveARestart) {
   const auto client = Client(SocketOf("a"));

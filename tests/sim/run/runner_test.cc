@@ -230,6 +230,7 @@ TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
     all.beliefs += result.portable.beliefs;
     all.moves += result.portable.moves;
     all.adoptions += result.portable.adoptions;
+    all.shared += result.portable.shared;
     all.replaced += result.portable.replaced;
     all.refusals += result.portable.refusals;
   }
@@ -239,6 +240,7 @@ TEST(SeedsTest, ClientsOfAgentsMoveTheirGrants) {
   EXPECT_GT(all.beliefs, 5 * runs);
   EXPECT_GT(all.moves, 8 * runs);
   EXPECT_GT(all.adoptions, 2u);
+  EXPECT_GT(all.shared, 20u);
   EXPECT_GT(all.replaced, runs / 2);
   EXPECT_GT(all.refusals, 5u);
 }
