@@ -233,8 +233,12 @@ bool LeaseHolder::AwaitsRenewal(const Call& call) const {
 void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
   if (const auto* const write = call.as<Call::Write>())
     NoteUse(now, write->body.token, number);
-  if (const auto* const renew = call.as<RenewRequest>())
+  if (const auto* const renew = call.as<RenewRequest>()) {
+    // It would bind the lock to this connection, and nobody would release it.
+    if (FindLease(renew->token) == nullptr)
+      return Finish(now, number, {.outcome = Outcome::kNotHeld});
     NoteUse(now, renew->token, number);
+  }
   if (const auto* const acquire = call.as<Call::Acquire>()) {
     for (const FencingToken token : acquire->lock.holding)
       NoteUse(now, token, number);

@@ -837,6 +837,7 @@ mutants(
                 "unused_agent_chooses_the_cluster",
             ],
             "//engine/holder:lease_holder.cc": [
+                "lost_lock_is_renewed",
                 "release_given_up_with_its_answer",
             ],
             "//engine/holder:lock_search.cc": ["search_ends_at_the_first_agent"],

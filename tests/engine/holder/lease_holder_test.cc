@@ -551,6 +551,18 @@ TEST_F(LeaseHolderTest, ALockThatCannotMoveBindsItToItsAgentUntilTheRelease) {
   }
 }
 
+TEST_F(LeaseHolderTest, TheRenewalOfALostLockIsNotRepeated) {
+  greetings_[0].version = 0;
+  Ask();
+  Grant(Last(kAcquire), kLease, /*is_portable=*/false);
+  Submit(2, RenewRequest{"key", token_, absl::Hours(1)});
+  ASSERT_EQ(Count(kRenew), 1);
+  Disconnect();
+  EXPECT_EQ(told_.belief, Belief::kLost);
+  EXPECT_EQ(Count(kRenew) + Count(kRenewMany), 1);
+  EXPECT_EQ(OutcomeOf(2), Outcome::kNotHeld);
+}
+
 TEST_F(LeaseHolderTest, AnOldAgentIsCheckedAndHasOneListenerForEachLock) {
   greetings_[0].version = 0;
   const AgentReply promise = {.answer = {.outcome = Outcome::kOk},
