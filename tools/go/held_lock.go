@@ -124,7 +124,7 @@ func (l *HeldLock) observeAt(now time.Duration) time.Duration {
 	if l.released != nil || l.lease.IsGone || l.lease.Loss == holder.Released {
 		return 0
 	}
-	return holder.Max(l.lease.ValidUntil-now, 0)
+	return holder.Max(l.lease.ValidUntil()-now, 0)
 }
 
 func (l *HeldLock) onLoss() {
@@ -154,7 +154,7 @@ func (l *HeldLock) onLoss() {
 	if l.lease.Loss == holder.Released {
 		forget()
 	} else {
-		c.driver.holder.Timers.Set(&holder.Timer{}, l.lease.ValidUntil, forget)
+		c.driver.holder.Timers.Set(&holder.Timer{}, l.lease.ValidUntil(), forget)
 	}
 }
 

@@ -85,7 +85,7 @@ func (c *core) describe(wake time.Duration) object {
 		link.Outbox = nil
 	}
 	for key, a := range c.granted {
-		locks[key] = object{"valid_until_ms": milliseconds(a.Lease.ValidUntil), "stop": a.Lease.Loss != 0}
+		locks[key] = object{"valid_until_ms": milliseconds(a.Lease.ValidUntil()), "stop": a.Lease.Loss != 0}
 	}
 	output := object{"wake_ms": nil, "links": links, "sends": sends, "locks": locks}
 	if wake < holder.Never {

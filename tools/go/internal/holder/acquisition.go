@@ -96,11 +96,16 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 
 func (a *Acquisition) prepare(link *Link, body *wire.Body) bool {
 	h := a.holder
+	areHere := true
 	for _, text := range a.Claim.Holding {
 		token, _ := strconv.ParseInt(text, 10, 64)
-		if held := h.Leases.byToken[token]; held != nil && !held.isHere && held.Loss == 0 {
-			return false
+		if held := h.Leases.byToken[token]; held != nil && held.Loss == 0 {
+			h.Leases.shared.noteUse(held, a.call)
+			areHere = areHere && held.isHere
 		}
+	}
+	if !areHere {
+		return false
 	}
 	if !a.call.wasSent || a.who.Secret != "" && link.peer.IsOld {
 		a.cancel()

@@ -63,8 +63,8 @@ type needs struct {
 	isBusy       bool
 	span         time.Duration  // the shortest promise for a lock
 	stalledSince time.Duration  // since when no renewal was confirmed
-	anchored     map[int64]bool // locks that only the member anchor can renew or release
-	anchor       string
+	immovable    map[int64]bool // locks that only that member can renew or release
+	member       string
 	secret       map[int64]bool // locks that have a secret
 
 	// Until then a lock may await its release, although none is held.
@@ -134,7 +134,7 @@ type Chooser struct {
 
 func newChooser(names []string, timers *Timers, onChange func()) *Chooser {
 	return &Chooser{
-		needs:     needs{span: Never, stalledSince: Never, anchored: map[int64]bool{}, secret: map[int64]bool{}},
+		needs:     needs{span: Never, stalledSince: Never, immovable: map[int64]bool{}, secret: map[int64]bool{}},
 		names:     names,
 		timers:    timers,
 		onChange:  onChange,
@@ -273,7 +273,7 @@ func (c *Chooser) failingAt() time.Duration {
 	if link == nil {
 		return -Never
 	}
-	if len(c.needs.anchored) > 0 || len(c.names)*c.addresses == 1 {
+	if len(c.needs.immovable) > 0 || len(c.names)*c.addresses == 1 {
 		return c.silentAt(link)
 	}
 	patience := c.patience()
@@ -290,7 +290,7 @@ func (c *Chooser) objection(link *Link, hello *wire.Reply) string {
 	case !hello.IsOK():
 		return fmt.Sprintf("it answers %d: %s", hello.Status, wire.Printable(hello.Text))
 	case link == c.active:
-	case len(c.needs.anchored) > 0 && hello.ID != c.needs.anchor:
+	case len(c.needs.immovable) > 0 && hello.ID != c.needs.member:
 		return "the locks of this client cannot move until all voters are upgraded"
 	case len(c.needs.secret) > 0 && link.peer.IsOld:
 		return "it cannot take over the locks of a later release; upgrade it"

@@ -45,6 +45,7 @@ func New(config Config) *Holder {
 	h.Leases = Leases{
 		timers: &h.Timers, chooser: h.Chooser, who: &h.who, slack: config.Slack, byToken: map[int64]*Lease{},
 		onExpiry: func(lease *Lease) { h.Release(lease, "", nil) },
+		shared:   &sharedLeases{holder: h, byTerms: map[sharedTerms]*sharedLease{}, open: map[*sharedLease]bool{}},
 	}
 	return h
 }
@@ -69,6 +70,7 @@ func (h *Holder) Flush() time.Duration {
 		h.Calls.refuseAll(refusal)
 	}
 	h.Leases.flush()
+	h.Leases.shared.flush()
 	h.Calls.flush()
 	h.Chooser.needs.isBusy = !h.IsIdle()
 	return Min(h.Chooser.flush(), h.Timers.next())
@@ -87,7 +89,7 @@ func (h *Holder) Begin(call *Call) {
 func (h *Holder) Close() {
 	h.IsClosed = true
 	h.Calls.refuseAll(closed())
-	for _, lease := range h.Leases.inOrder() {
+	for _, lease := range h.Leases.inOrder(func(*Lease) bool { return true }) {
 		h.Leases.Stop(lease, Released, "")
 		h.Release(lease, "", nil)
 	}
@@ -102,10 +104,12 @@ func (h *Holder) Renew(lease *Lease, ttl time.Duration, onDone Handler) *Call {
 	call := &Call{
 		Route: "renew", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: h.Timers.Now + h.timeout,
 		HasEffect: true, decisive: []string{"not-held"},
-		Prepare: func(link *Link, body *wire.Body) bool {
-			body.TTL, body.Binds = wire.Duration(ttl), lease.bindsTo(link)
-			return true
-		},
+	}
+	call.Prepare = func(link *Link, body *wire.Body) bool {
+		h.Leases.shared.leave(lease)
+		h.Leases.shared.noteUse(lease, call)
+		body.TTL, body.Binds = wire.Duration(ttl), lease.bindsTo(link)
+		return true
 	}
 	call.OnDone = func(reply *wire.Reply) {
 		if reply.IsOK() {
@@ -142,6 +146,7 @@ func (h *Holder) Write(lease *Lease, key, value string, stays bool, onDone Handl
 		if lease.Loss != 0 {
 			h.Calls.Finish(call, notHeld(lease))
 		}
+		h.Leases.shared.noteUse(lease, call)
 		return lease.Loss == 0 && lease.isHere
 	}
 	return call
@@ -264,7 +269,7 @@ func (h *Holder) pin(lease *Lease, link *Link) {
 	needs := &h.Chooser.needs
 	needs.firstLeasesEnd = Max(needs.firstLeasesEnd, h.Timers.Now+Min(lease.Terms.TTL, validityMax))
 	if !lease.IsPortable {
-		needs.anchor, needs.anchored[lease.Name.Token] = link.hello.ID, true
+		needs.member, needs.immovable[lease.Name.Token] = link.hello.ID, true
 	}
 	if lease.Who.Secret != "" {
 		needs.secret[lease.Name.Token] = true
@@ -272,7 +277,7 @@ func (h *Holder) pin(lease *Lease, link *Link) {
 }
 
 func (h *Holder) unpin(lease *Lease) {
-	delete(h.Chooser.needs.anchored, lease.Name.Token)
+	delete(h.Chooser.needs.immovable, lease.Name.Token)
 	delete(h.Chooser.needs.secret, lease.Name.Token)
 }
 

@@ -47,16 +47,15 @@ type Lease struct {
 	IsPortable bool
 	Values     []string
 
-	// ValidUntil is never extended after a Loss.
-	ValidUntil time.Duration
-	Loss       Loss
-	LossText   string
+	Loss     Loss
+	LossText string
 	// IsGone says that it has expired, or that an agent has denied that it is held.
 	IsGone bool
 
 	onChange     func() // called when it is confirmed, and when it gets a Loss
 	ordersWrites bool
-	isConfirmed  bool // it has been valid, so the application may have it
+	isConfirmed  bool          // it has been valid, so the application may have it
+	validUntil   time.Duration // without its shared lease
 	margin       time.Duration
 	leaseEnd     time.Duration // that its holder has asked for
 	heldUntil    time.Duration // the end of its minimum hold
@@ -65,10 +64,21 @@ type Lease struct {
 	askAt        time.Duration
 	renewAt      time.Duration
 	timer        Timer
+	shared       *sharedLease // may be nil
+	sharing      sharing
+	users        []*Call // that need the agent to have it; some may have ended
+}
+
+// ValidUntil returns the end of its validity, which is never extended after a Loss.
+func (l *Lease) ValidUntil() time.Duration {
+	if l.sharing == attached {
+		return Max(l.validUntil, l.shared.anchor.validUntil)
+	}
+	return l.validUntil
 }
 
 // StopAt returns when the application is told to stop, unless the lease is extended.
-func (l *Lease) StopAt() time.Duration { return l.ValidUntil - l.margin }
+func (l *Lease) StopAt() time.Duration { return l.ValidUntil() - l.margin }
 
 // bindsTo reports whether the death of this process is to free it.
 func (l *Lease) bindsTo(link *Link) bool { return link.peer.IsLocal && l.Terms.HoldAtLeast == 0 }
@@ -83,6 +93,7 @@ type Leases struct {
 	byToken  map[int64]*Lease
 	due      []*Lease
 	listenAt time.Duration
+	shared   *sharedLeases
 }
 
 // Count returns the number of locks that are kept.
@@ -90,10 +101,12 @@ func (s *Leases) Count() int { return len(s.byToken) }
 
 func (s *Leases) has(lease *Lease) bool { return s.byToken[lease.Name.Token] == lease }
 
-func (s *Leases) inOrder() []*Lease {
-	leases := make([]*Lease, 0, len(s.byToken))
+func (s *Leases) inOrder(isWanted func(*Lease) bool) []*Lease {
+	var leases []*Lease
 	for _, lease := range s.byToken {
-		leases = append(leases, lease)
+		if isWanted(lease) {
+			leases = append(leases, lease)
+		}
 	}
 	sort.Slice(leases, func(i, j int) bool { return leases[i].Name.Token < leases[j].Name.Token })
 	return leases
@@ -120,6 +133,7 @@ func (s *Leases) Remove(lease *Lease) bool {
 		return false
 	}
 	delete(s.byToken, lease.Name.Token)
+	s.shared.leave(lease)
 	s.timers.Stop(&lease.timer)
 	if len(s.byToken) == 0 {
 		s.chooser.needs.span, s.chooser.needs.stalledSince = Never, Never
@@ -131,6 +145,7 @@ func (s *Leases) Remove(lease *Lease) bool {
 func (s *Leases) Stop(lease *Lease, loss Loss, text string) {
 	if lease.Loss == 0 {
 		lease.Loss, lease.LossText = loss, text
+		s.shared.detach(lease)
 		lease.onChange()
 	}
 }
@@ -149,7 +164,10 @@ func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item,
 	case result.Outcome != "ok":
 		lease.isHere, lease.askAt = false, s.timers.Now+askPause
 	case lease.Loss == 0 && (s.timers.Now < lease.StopAt() || !lease.isConfirmed):
-		lease.isHere = lease.isHere || isRenewal
+		if isRenewal && !lease.isHere {
+			lease.isHere = true
+			s.shared.wakeUsers(lease)
+		}
 		s.extend(lease, sentAt, time.Duration(result.ValidMs)*time.Millisecond, isRenewal)
 	}
 	if s.has(lease) {
@@ -161,8 +179,8 @@ func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal b
 	now := s.timers.Now
 	// A promise counts from before its request was sent, less 0.1% for the rates of the clocks.
 	end := Min(sentAt+promise-promise/1000-s.slack, lease.leaseEnd)
-	lease.ValidUntil = Max(lease.ValidUntil, end)
-	quarter := Max((lease.ValidUntil-sentAt)/4, askPause/2)
+	lease.validUntil = Max(lease.validUntil, end)
+	quarter := Max((lease.validUntil-sentAt)/4, askPause/2)
 	if isRenewal {
 		if lease.renewAt = sentAt + quarter; quarter > 4*batchInterval {
 			lease.renewAt -= lease.renewAt % batchInterval
@@ -185,9 +203,9 @@ func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal b
 
 func (s *Leases) review(lease *Lease) {
 	now, due := s.timers.Now, Never
-	if lease.isConfirmed {
+	if lease.isConfirmed && lease.sharing != attached {
 		if due = lease.StopAt(); due <= now {
-			due, lease.IsGone = lease.ValidUntil, lease.IsGone || lease.ValidUntil <= now
+			due, lease.IsGone = lease.validUntil, lease.IsGone || lease.validUntil <= now
 			s.Stop(lease, Expired, "")
 		}
 		if due <= now {
@@ -195,7 +213,7 @@ func (s *Leases) review(lease *Lease) {
 			return
 		}
 	}
-	if lease.Loss == 0 && !lease.isAsking {
+	if lease.Loss == 0 && !lease.isAsking && !lease.isShared() {
 		if lease.isAsking = lease.askAt <= now; lease.isAsking {
 			s.due = append(s.due, lease)
 		} else {
@@ -207,7 +225,8 @@ func (s *Leases) review(lease *Lease) {
 
 func (s *Leases) onLinkChanged() {
 	s.due, s.listenAt, s.chooser.needs.stalledSince = nil, 0, Never
-	for _, lease := range s.inOrder() {
+	s.shared.onLinkChanged()
+	for _, lease := range s.inOrder(func(lease *Lease) bool { return !lease.isShared() }) {
 		lease.isHere, lease.isAsking, lease.askAt = false, false, 0
 		s.review(lease)
 	}
@@ -232,6 +251,9 @@ func (s *Leases) flush() {
 	due := s.due
 	s.due = nil
 	for _, lease := range due {
+		if s.shared.take(lease, link) {
+			continue
+		}
 		entry, isNeeded := s.entry(lease)
 		if !isNeeded {
 			continue
@@ -255,7 +277,7 @@ func (s *Leases) flush() {
 func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	now, terms, entry := s.timers.Now, lease.Terms, wire.Renewal{Name: lease.Name}
 	isDue := now >= lease.renewAt || !lease.isHere
-	isCutShort := lease.leaseEnd-lease.ValidUntil > ttlMin+terms.TTL/100
+	isCutShort := lease.leaseEnd-lease.validUntil > ttlMin+terms.TTL/100
 	switch {
 	case lease.Loss != 0:
 		return entry, false

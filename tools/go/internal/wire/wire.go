@@ -101,10 +101,18 @@ type Renewal struct {
 	TTL string `json:"ttl,omitempty"`
 }
 
+// Changes is what a renew-shared attaches and detaches.
+type Changes struct {
+	Attach    []string `json:"attach,omitempty"`
+	Detach    []string `json:"detach,omitempty"`
+	IsPartial bool     `json:"partial,omitempty"`
+}
+
 // Body has the fields of all requests.
 type Body struct {
 	Claim
 	Who
+	*Changes
 	TTL            string    `json:"ttl,omitempty"`
 	Wait           string    `json:"wait,omitempty"`
 	IdempotencyKey string    `json:"idempotency_key,omitempty"`
@@ -202,6 +210,7 @@ type Reply struct {
 	Values       []string `json:"values"`
 	ValuesBase64 [][]byte `json:"values_base64"`
 	Locks        []Item   `json:"locks"`
+	Missing      *[]Item  `json:"missing"` // pointers keep the common replies small
 	Notices      []Item   `json:"notices"`
 	Waiters      []Item   `json:"waiters"`
 	Events       []Item   `json:"events"`
@@ -210,11 +219,20 @@ type Reply struct {
 	Missed       bool     `json:"missed"`
 	Cursor       string   `json:"cursor"`
 
-	ID          string `json:"id"`
-	Cluster     string `json:"cluster"`
-	ClusterName string `json:"cluster_name"`
-	Ready       bool   `json:"ready"`
-	Caller      string `json:"caller"`
+	ID          string    `json:"id"`
+	Cluster     string    `json:"cluster"`
+	ClusterName string    `json:"cluster_name"`
+	Ready       bool      `json:"ready"`
+	Caller      string    `json:"caller"`
+	Scopes      *[]string `json:"scopes"`
+}
+
+// List returns the items of a list that a Reply may lack.
+func List[T any](items *[]T) []T {
+	if items == nil {
+		return nil
+	}
+	return *items
 }
 
 // Response is one line of a stream.

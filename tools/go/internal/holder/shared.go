@@ -1,0 +1,321 @@
+package holder
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strings"
+	"time"
+
+	"example.com/cachalot/internal/wire"
+)
+
+const (
+	anchorPrefix = "cachalot lease "
+	// So many locks with the same terms get a shared lease.
+	shareFrom = 16
+	// Leaves room in the lock table for the locks that are yet to be detached.
+	locksPerLeaseMax = 3 << 16
+)
+
+// sharing says what a Lease has to do with its sharedLease.
+type sharing int
+
+const (
+	alone     sharing = iota // it is renewed alone, or no longer
+	attaching                // the next shared renewal that succeeds renews it
+	attached
+	anchoring // the application does not know of it
+)
+
+// isShared reports that no agent has it, and that none is asked about it alone.
+func (l *Lease) isShared() bool { return l.sharing == attaching || l.sharing == attached }
+
+type sharedTerms struct {
+	ttl   time.Duration
+	scope string
+}
+
+// sharedLease has the locks that one request can renew.
+type sharedLease struct {
+	sharedTerms
+	locks     map[*Lease]bool // never empty
+	anchor    *Lease          // nil: all locks are renewed alone
+	openAfter time.Duration
+	changes   attachments
+	isDue     bool
+	isAsking  bool
+	isPausing bool // after a failure, until the anchor is due
+}
+
+// sharedLeases is section 8 of contract.md.
+type sharedLeases struct {
+	holder  *Holder
+	byTerms map[sharedTerms]*sharedLease // the one that takes further locks
+	open    map[*sharedLease]bool        // those with an anchor
+	spare   []*Lease                     // anchors to be released
+}
+
+func findScope(link *Link, key string) (string, bool) {
+	for _, scope := range wire.List(link.hello.Scopes) {
+		if strings.HasPrefix(key, scope) {
+			return scope, true
+		}
+	}
+	return "", false
+}
+
+// take is offered each lease that is due. It reports whether it will renew it.
+func (s *sharedLeases) take(lease *Lease, link *Link) bool {
+	h := s.holder
+	if lease.sharing == anchoring {
+		if shared := lease.shared; shared != nil {
+			shared.isDue, shared.isPausing = true, false
+		}
+		return true
+	}
+	terms := lease.Terms
+	if lease.Loss != 0 || !lease.isConfirmed || !lease.isHere || !lease.IsPortable || lease.Who != h.who ||
+		!terms.Renews || terms.HoldAtLeast > 0 || lease.isInUse() || !s.join(lease, link) {
+		return false
+	}
+	shared := lease.shared
+	if shared.anchor == nil {
+		if len(shared.locks) >= shareFrom && shared.openAfter <= h.Timers.Now {
+			s.acquireAnchor(shared)
+		}
+		return false
+	}
+	if shared.anchor.Loss != 0 {
+		return false
+	}
+	lease.sharing, lease.isHere, lease.isAsking = attaching, false, false
+	shared.changes.add(lease.Name.Token)
+	shared.anchor.margin = Max(shared.anchor.margin, lease.margin)
+	return true
+}
+
+func (s *sharedLeases) join(lease *Lease, link *Link) bool {
+	if lease.shared != nil {
+		return true
+	}
+	scope, hasScope := findScope(link, lease.Name.ExactKey())
+	if !hasScope {
+		return false
+	}
+	terms := sharedTerms{lease.Terms.TTL, scope}
+	shared := s.byTerms[terms]
+	if shared == nil || len(shared.locks) >= locksPerLeaseMax {
+		shared = &sharedLease{sharedTerms: terms, locks: map[*Lease]bool{}}
+		s.byTerms[terms] = shared
+	}
+	lease.shared, shared.locks[lease] = shared, true
+	return true
+}
+
+func (s *sharedLeases) acquireAnchor(shared *sharedLease) {
+	h := s.holder
+	h.number++
+	name := sha256.Sum256([]byte(fmt.Sprint("anchor ", h.who.Secret, " ", h.number)))
+	a := &Acquisition{
+		Claim: wire.Claim{Name: wire.NameOf(fmt.Sprintf("%s%.8x %s", anchorPrefix, name, shared.scope), 0)},
+		Terms: Terms{TTL: shared.ttl, Renews: true},
+	}
+	a.OnLoss = func() { s.onAnchorLost(a.Lease) }
+	a.OnDone = func(reply *wire.Reply) {
+		if shared.openAfter = h.Timers.Now + shared.ttl; !reply.IsOK() {
+			return
+		}
+		if a.Lease.sharing = anchoring; len(shared.locks) == 0 {
+			s.spare = append(s.spare, a.Lease)
+			return
+		}
+		shared.anchor, shared.changes, shared.isAsking, shared.isPausing = a.Lease, newAttachments(), false, false
+		a.Lease.shared, s.open[shared] = shared, true
+	}
+	shared.openAfter = Never
+	h.Acquire(a)
+}
+
+// A revoked anchor is released after its locks, so an agent that leaves waits for them.
+func (s *sharedLeases) onAnchorLost(anchor *Lease) {
+	if anchor.Loss != Revoked || anchor.shared == nil {
+		s.dissolve(anchor)
+		return
+	}
+	for lease := range anchor.shared.locks {
+		if lease.isShared() {
+			s.holder.Leases.Stop(lease, Revoked, anchor.LossText)
+		}
+	}
+}
+
+func (s *sharedLeases) dissolve(anchor *Lease) {
+	s.spare = append(s.spare, anchor)
+	shared := anchor.shared
+	if shared == nil {
+		return
+	}
+	for lease := range shared.locks {
+		s.detach(lease)
+	}
+	anchor.shared, shared.anchor = nil, nil
+	delete(s.open, shared)
+}
+
+// detach makes a lease depend on its own renewals again, of which the first
+// moves it back to an agent.
+func (s *sharedLeases) detach(lease *Lease) {
+	if !lease.isShared() {
+		return
+	}
+	leases := &s.holder.Leases
+	lease.validUntil, lease.sharing = lease.ValidUntil(), alone
+	lease.shared.changes.remove(lease.Name.Token)
+	lease.askAt, lease.renewAt = 0, 0
+	if leases.has(lease) {
+		leases.timers.Set(&lease.timer, leases.timers.Now, func() { leases.review(lease) })
+	}
+}
+
+// leave takes a lock or an anchor out of its shared lease.
+func (s *sharedLeases) leave(lease *Lease) {
+	shared := lease.shared
+	if shared == nil {
+		return
+	}
+	if lease.sharing == anchoring {
+		s.dissolve(lease)
+		return
+	}
+	s.detach(lease)
+	lease.shared = nil
+	if delete(shared.locks, lease); len(shared.locks) > 0 {
+		return
+	}
+	if shared.anchor != nil {
+		s.dissolve(shared.anchor)
+	}
+	if s.byTerms[shared.sharedTerms] == shared {
+		delete(s.byTerms, shared.sharedTerms)
+	}
+}
+
+func (l *Lease) isInUse() bool {
+	open := l.users[:0]
+	for _, call := range l.users {
+		if call.number != 0 {
+			open = append(open, call)
+		}
+	}
+	if l.users = open; len(open) == 0 {
+		l.users = nil
+	}
+	return len(open) > 0
+}
+
+// noteUse keeps the lease with an agent for as long as the call is open.
+func (s *sharedLeases) noteUse(lease *Lease, call *Call) {
+	s.detach(lease)
+	lease.isInUse()
+	for _, user := range lease.users {
+		if user == call {
+			return
+		}
+	}
+	lease.users = append(lease.users, call)
+}
+
+func (s *sharedLeases) wakeUsers(lease *Lease) {
+	for _, call := range lease.users {
+		if call.pause.place != 0 {
+			s.holder.Calls.sendAfter(call, 0)
+		}
+	}
+}
+
+func (s *sharedLeases) onLinkChanged() {
+	for shared := range s.open {
+		shared.isAsking = false
+	}
+}
+
+func (s *sharedLeases) flush() {
+	link := s.holder.Chooser.active
+	for shared := range s.open {
+		isWanted := shared.isDue || shared.changes.isUrgent() && !shared.isPausing
+		if link == nil || !isWanted || shared.isAsking || shared.anchor.Loss != 0 {
+			continue
+		}
+		// An agent of an older release has no scopes, and another may have other rules.
+		if _, hasScope := findScope(link, shared.scope); hasScope {
+			s.renew(shared, link)
+		} else {
+			s.dissolve(shared.anchor)
+		}
+	}
+	for len(s.spare) > 0 {
+		anchor := s.spare[0]
+		s.spare = s.spare[1:]
+		s.holder.Release(anchor, "", nil)
+	}
+}
+
+func (s *sharedLeases) renew(shared *sharedLease, link *Link) {
+	anchor, sentAt, chooser := shared.anchor, s.holder.Timers.Now, s.holder.Chooser
+	body := wire.BodyOf(anchor.Name, anchor.Who)
+	body.TTL, body.Binds = wire.Duration(shared.ttl), anchor.bindsTo(link)
+	shared.changes.send(&body)
+	shared.isDue, shared.isAsking = false, true
+	chooser.needs.stalledSince = Min(chooser.needs.stalledSince, sentAt)
+	link.ask("renew-shared", &body, func(reply *wire.Reply) {
+		if link != chooser.active || shared.anchor != anchor || body.Number != shared.changes.number {
+			return
+		}
+		if !reply.IsTransient() {
+			chooser.needs.stalledSince = Never
+		}
+		shared.isAsking, anchor.isAsking = false, false
+		s.onReply(shared, sentAt, reply)
+	})
+}
+
+func (s *sharedLeases) onReply(shared *sharedLease, sentAt time.Duration, reply *wire.Reply) {
+	leases, anchor := &s.holder.Leases, shared.anchor
+	if !reply.IsOK() && !reply.IsTransient() {
+		s.dissolve(anchor)
+		return
+	}
+	now := leases.timers.Now
+	isRenewed := reply.IsOK() && reply.ValidMs > 0 && anchor.Loss == 0 && now < anchor.StopAt()
+	var confirmed tokens
+	if reply.IsOK() {
+		confirmed = shared.changes.confirm(isRenewed)
+	}
+	// First, because the anchor's new validity does not hold for them.
+	all := wire.List(reply.Missing)
+	for i := range all {
+		missing := &all[i]
+		shared.changes.remove(missing.Token)
+		if lease := leases.byToken[missing.Token]; lease != nil && lease.shared == shared && lease.isShared() {
+			if s.detach(lease); missing.MustRelease != nil {
+				leases.onResult(lease, sentAt, missing, false)
+			}
+		}
+	}
+	if shared.anchor != anchor {
+		return
+	}
+	if !isRenewed {
+		shared.isPausing, anchor.askAt = !reply.IsOK() || !shared.changes.isUrgent(), now+askPause
+		leases.review(anchor)
+		return
+	}
+	anchor.leaseEnd = sentAt + shared.ttl
+	leases.onResult(anchor, sentAt, &reply.Item, true)
+	for token := range confirmed {
+		if lease := leases.byToken[token]; lease != nil && lease.sharing == attaching && now < lease.StopAt() {
+			lease.sharing = attached
+			leases.timers.Stop(&lease.timer)
+		}
+	}
+}
