@@ -55,6 +55,7 @@ struct Options {
   std::string via = "all";
   std::string peer;
   bool in_go = false;
+  bool kills_leader = false;
   std::vector<int> clients = {1, 64, 256};
   std::vector<int> locks = {10'000, 50'000, 100'000};
   double seconds = 3;
@@ -470,7 +471,9 @@ absl::Status RunRenewals(const Options& options) {
           MeasureRenewals(*cluster, {.clients = clients,
                                      .locks = locks,
                                      .duration = absl::Seconds(options.seconds),
-                                     .in_go = options.in_go});
+                                     .in_go = options.in_go,
+                                     .kills_leader = options.kills_leader,
+                                     .rate = options.rate});
       if (!figures.ok()) return figures.status();
       const nlohmann::ordered_json line = {
           {"workload", options.workload},
@@ -479,8 +482,10 @@ absl::Status RunRenewals(const Options& options) {
           {"taking_ms", InMilliseconds(figures->taking)},
           {"lost", figures->lost},
           {"elections", figures->elections},
-          {"leader_cores", Rounded(figures->leader_cores, 100)},
-          {"agents_cores", Rounded(figures->agents_cores, 100)}};
+          {"pairs_per_s", std::round(figures->pairs_per_second)},
+          {"leader_bytes_per_s", Rounded(figures->leader_bytes_per_second, 1)},
+          {"leader_cores", Rounded(figures->leader_cores, 1000)},
+          {"agents_cores", Rounded(figures->agents_cores, 1000)}};
       std::printf("%s\n", line.dump(options.json ? -1 : 2).c_str());
     }
   }
@@ -627,6 +632,8 @@ ExitCode Main(int argc, char** argv) {
       ->check(CLI::Range(1, 1'000'000));
   app.add_flag("--go", options.in_go,
                "renewals: Go clients instead of C++ ones");
+  app.add_flag("--kill", options.kills_leader,
+               "renewals: then kill the leader, and hold for another lease");
   app.add_option("--agents", options.agents, "idle, renewals: how many")
       ->check(CLI::Range(3, 500));
   app.add_option("--table", options.table,
@@ -651,7 +658,8 @@ ExitCode Main(int argc, char** argv) {
   app.add_option("--rate", options.rate,
                  "pairs that all clients together begin in a second, also "
                  "while earlier ones wait; times count from when a pair was "
-                 "due. Without it each begins when the last one is done")
+                 "due. Without it each begins when the last one is done. "
+                 "renewals: the load beside the held locks")
       ->check(CLI::Range(0.1, 1e7));
   app.add_option("--seconds", options.seconds, "of each measurement")
       ->check(CLI::Range(0.1, 3600.0));

@@ -15,7 +15,10 @@ struct RenewalFigures {
   // That were kept busy while the locks were held.
   double leader_cores = 0;
   double agents_cores = 0;
-  int64_t elections = 0;
+  // By write(2), so mainly to its journal if it has one.
+  double leader_bytes_per_second = 0;
+  int64_t elections = 0;        // before the kill
+  double pairs_per_second = 0;  // of RenewalOptions::rate
 };
 
 struct RenewalOptions {
@@ -25,9 +28,15 @@ struct RenewalOptions {
   // Go clients use TLS if the agents have certificates. C++ clients use the
   // local sockets.
   bool in_go = false;
+  // After the duration the leader is killed, and the locks are held for another
+  // lease.
+  bool kills_leader = false;
+  // Pairs a second that other clients request during the duration.
+  double rate = 0;
 };
 
-// Lets clients, spread over all agents, hold locks with leases of 30 s.
+// Lets clients, spread over all agents, hold locks with leases of 30 s. The
+// duration begins when each lock has been renewed twice.
 // Errors: those of LoadProgram and of Coordinator::Lock().
 absl::StatusOr<RenewalFigures> MeasureRenewals(AgentCluster& cluster,
                                                const RenewalOptions& options);

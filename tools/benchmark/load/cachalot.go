@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"time"
 
 	"example.com/cachalot"
@@ -28,7 +29,9 @@ func connectToCachalot(addresses []string) pair {
 func hold(addresses []string, clients int, duration time.Duration, count int, output *json.Encoder) {
 	locks, began := make([]*cachalot.HeldLock, count), time.Now()
 	inParallel(clients, func(client int) {
-		cluster := cachalot.NewCoordinator(addresses[client%len(addresses)], nil, nil)
+		first := client % len(addresses)
+		own := append(addresses[first:len(addresses):len(addresses)], addresses[:first]...)
+		cluster := cachalot.NewCoordinator(strings.Join(own, ","), nil, nil)
 		inParallel(acquiresAtOnce, func(worker int) {
 			for i := client + worker*clients; i < count; i += clients * acquiresAtOnce {
 				locks[i] = must(cluster.Acquire(context.Background(), fmt.Sprint("held/", i), lease, nil))
