@@ -1,6 +1,7 @@
 #ifndef ENGINE_RECORD_VALUES_H_
 #define ENGINE_RECORD_VALUES_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -77,12 +78,15 @@ class ValueWriter {
   void operator()(const KeyIndex&) {}  // a copy of the table builds its own
   void operator()(const absl::Cord& value) { sink_.Sized(value); }
   void operator()(absl::Duration value) {
-    const int64_t seconds = absl::ToInt64Seconds(value);
+    // Most are zero, and Abseil's conversions are not inlined.
+    const int64_t seconds =
+        value == absl::ZeroDuration() ? 0 : absl::ToInt64Seconds(value);
     Write(seconds);
-    Write(value == absl::Seconds(seconds)
-              ? 0
-              : absl::ToInt64Nanoseconds((value - absl::Seconds(seconds)) *
-                                         internal::kTicksPerNanosecond));
+    if (value == absl::Seconds(seconds)) return Write(int64_t{0});
+    absl::Duration ticks = value - absl::Seconds(seconds);
+    static_assert(internal::kTicksPerNanosecond == 4);
+    ticks += ticks;
+    Write(absl::ToInt64Nanoseconds(ticks + ticks));
   }
   template <typename Type>
   void operator()(const Type& value) {
@@ -142,8 +146,11 @@ struct StringSink {
 class ValueReader {
  public:
   // `observer` takes the place of each one that was written.
-  explicit ValueReader(ByteReader& bytes, Observer* observer = nullptr)
-      : bytes_(bytes), observer_(observer) {}
+  // `is_packed`: a number of 2 to 8 bytes is a count, and so many of its low
+  // bytes.
+  explicit ValueReader(ByteReader& bytes, Observer* observer = nullptr,
+                       bool is_packed = false)
+      : bytes_(bytes), observer_(observer), is_packed_(is_packed) {}
 
   void operator()(Observer*& value) { value = observer_; }
   void operator()(Outbox&) {}
@@ -174,8 +181,7 @@ class ValueReader {
   template <typename Type>
   void operator()(Type& value) {
     if constexpr (internal::Plain<Type>) {
-      bytes_.Text(sizeof(value))
-          .copy(reinterpret_cast<char*>(&value), sizeof(value));
+      ReadPlain(reinterpret_cast<char*>(&value), sizeof(value));
     } else if constexpr (internal::Chars<Type>) {
       const absl::string_view text = TakeText();
       value.assign(text.begin(), text.end());
@@ -200,6 +206,13 @@ class ValueReader {
   }
 
  private:
+  void ReadPlain(char* value, size_t size) {
+    const bool is_short = is_packed_ && size > 1 && size <= sizeof(uint64_t);
+    const uint64_t stored = is_short ? bytes_.Number(1) : size;
+    if (stored > size) return bytes_.Fail();
+    std::fill_n(value, size, '\0');
+    bytes_.Text(stored).copy(value, size);
+  }
   absl::string_view TakeText() { return bytes_.Text(Take<uint64_t>()); }
 
   template <typename Type>
@@ -231,6 +244,7 @@ class ValueReader {
 
   ByteReader& bytes_;
   Observer* const observer_;
+  const bool is_packed_;
 };
 
 }  // namespace cachalot

@@ -241,9 +241,10 @@ void Driver::EndTurn() {
 
 void Driver::Step(const Event& event) {
   has_stepped_ = true;
-  Actions actions = recorder() == nullptr
-                        ? node_->Step(now_, event, std::move(spare_actions_))
-                        : recorder_->Step(*node_, now_, event);
+  Actions actions =
+      recorder() == nullptr
+          ? node_->Step(now_, event, std::move(spare_actions_))
+          : recorder_->Step(*node_, now_, event, std::move(spare_actions_));
   meter_->Stepped(*node_, event, actions);
   for (Action& action : actions) Perform(std::move(action));
   actions.clear();

@@ -32,6 +32,8 @@ namespace {
 // Each block wakes the writer, which costs the node more than its bytes do.
 constexpr size_t kBlockBytesMax = size_t{2} << 20;
 constexpr size_t kQueueBytesMax = size_t{32} << 20;
+// The steps of a turn are handed over together, to take the mutex once.
+constexpr size_t kBatchBytesMax = size_t{64} << 10;
 // So much of the last steps is lost with kill -9.
 constexpr auto kWriteInterval = std::chrono::milliseconds(200);
 constexpr auto kLastWriteMax = std::chrono::seconds(2);
@@ -63,17 +65,17 @@ class StepRecorder::Writer {
   static void FinishAtFailedCheck(const std::shared_ptr<Writer>& writer);
 
   void Include(const Custodian* custodian) { custodian_ = custodian; }
-  // `append` writes the step's input. Only a step of the `node` can begin a
-  // segment. Returns whether the step is recorded.
-  template <typename Append>
-  bool BeginStep(const Node* node, const Now& now, const Append& append);
-  void EndStep(uint64_t hash);
+  // Returns where to append the step's input. Only a step of the `node` can
+  // begin a segment.
+  std::string& BeginStep(const Node* node, const Now& now);
+  void EndStep(uint64_t hash, bool ends_turn);
   std::string problem() {
     const std::lock_guard lock(mutex_);
     return problem_;
   }
   // Has all written, a step that has not ended too. False if that takes long.
-  bool Finish();
+  // `has_batch`: no other thread is taking steps.
+  bool Finish(bool has_batch);
   void Run();
 
  private:
@@ -88,6 +90,7 @@ class StepRecorder::Writer {
   };
 
   // These are called with the mutex.
+  void HandOverBatch();
   void BeginSegment(const Node& node, uint64_t step);
   bool awaits_checkpoint() const {
     return child_.has_value() || checkpoint_.has_value();
@@ -107,6 +110,10 @@ class StepRecorder::Writer {
   // Of the driver's thread.
   const Custodian* custodian_ = nullptr;
   uint64_t seed_ = 0;  // BlockHead::process
+  std::string batch_;
+  uint64_t batch_steps_ = 0;
+  int64_t wall_offset_ = 0;  // of the batch
+  std::atomic<std::thread::id> driver_thread_;
 
   std::mutex mutex_;  // guards the next group
   std::condition_variable has_changed_;
@@ -119,9 +126,7 @@ class StepRecorder::Writer {
   std::optional<ForkedChild> child_;      // writes the state of segment_
   std::optional<Checkpoint> checkpoint_;  // that state, if no child writes it
   bool is_recording_ = false;
-  bool is_in_step_ = false;
-  bool is_block_due_ = false;
-  bool wants_segment_ = true;
+  std::atomic<bool> wants_segment_ = true;  // also read without the mutex
   bool is_finishing_ = false;
   bool has_finished_ = false;
   std::string problem_;
@@ -143,7 +148,7 @@ void StepRecorder::Writer::FinishAtFailedCheck(
     for (const std::weak_ptr<Writer>& weak : all) {
       const std::shared_ptr<Writer> each = weak.lock();
       if (each == nullptr || each->process_ != getpid()) continue;
-      each->Finish();
+      each->Finish(each->driver_thread_ == std::this_thread::get_id());
       std::fprintf(
           stderr,
           "The steps that led here: cachalot replay %s --last 1m --trace\n",
@@ -152,28 +157,36 @@ void StepRecorder::Writer::FinishAtFailedCheck(
   });
 }
 
-template <typename Append>
-bool StepRecorder::Writer::BeginStep(const Node* node, const Now& now,
-                                     const Append& append) {
-  const std::lock_guard lock(mutex_);
-  const uint64_t step = steps_++;
-  if (is_finishing_) return false;
-  if (wants_segment_ && node != nullptr) BeginSegment(*node, step);
-  if (!is_recording_) return false;
-  if (open_.empty()) {
-    open_ += BlockHead{seed_, step,
-                       absl::GetCurrentTimeNanos() - now.fast.nanoseconds()}
-                 .Encode();
+std::string& StepRecorder::Writer::BeginStep(const Node* node, const Now& now) {
+  if (node != nullptr && wants_segment_) {
+    const std::lock_guard lock(mutex_);
+    HandOverBatch();
+    if (wants_segment_ && !is_finishing_) BeginSegment(*node, steps_);
   }
-  append(open_);
-  return is_in_step_ = true;
+  if (batch_steps_++ == 0) {
+    wall_offset_ = absl::GetCurrentTimeNanos() - now.fast.nanoseconds();
+    driver_thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  }
+  return batch_;
 }
 
-void StepRecorder::Writer::EndStep(uint64_t hash) {
+void StepRecorder::Writer::EndStep(uint64_t hash, bool ends_turn) {
+  AppendResult(hash, batch_);
+  if (!ends_turn && batch_.size() < kBatchBytesMax) return;
   const std::lock_guard lock(mutex_);
-  if (!std::exchange(is_in_step_, false)) return;
-  AppendResult(hash, open_);
-  if (is_block_due_ || open_.size() >= block_bytes_) CloseBlock();
+  HandOverBatch();
+}
+
+void StepRecorder::Writer::HandOverBatch() {
+  if (is_recording_ && !is_finishing_ && !batch_.empty()) {
+    if (open_.empty()) {
+      open_ += BlockHead{seed_, steps_, wall_offset_}.Encode();
+    }
+    open_ += batch_;
+    if (open_.size() >= block_bytes_) CloseBlock();
+  }
+  steps_ += std::exchange(batch_steps_, 0);
+  batch_.clear();
 }
 
 void StepRecorder::Writer::BeginSegment(const Node& node, uint64_t step) {
@@ -195,7 +208,6 @@ void StepRecorder::Writer::BeginSegment(const Node& node, uint64_t step) {
 }
 
 void StepRecorder::Writer::CloseBlock() {
-  is_block_due_ = false;
   if (open_.empty()) return;
   if (queued_bytes_ > kQueueBytesMax ||
       open_.size() > BlockReader::kBlockBytesMax) {
@@ -209,7 +221,7 @@ void StepRecorder::Writer::CloseBlock() {
 }
 
 void StepRecorder::Writer::Fail(const absl::Status& why) {
-  is_recording_ = is_in_step_ = wants_segment_ = false;
+  is_recording_ = wants_segment_ = false;
   open_ = std::string();
   retry_ = WaitDeadline::After(pause_);
   const bool is_news = problem_.empty();
@@ -220,10 +232,10 @@ void StepRecorder::Writer::Fail(const absl::Status& why) {
         [&] { return WithReason("", problem_); });
 }
 
-bool StepRecorder::Writer::Finish() {
+bool StepRecorder::Writer::Finish(bool has_batch) {
   std::unique_lock lock(mutex_);
+  if (has_batch) HandOverBatch();
   is_finishing_ = true;
-  is_in_step_ = false;
   CloseBlock();
   has_changed_.notify_all();
   return has_changed_.wait_for(lock, kLastWriteMax,
@@ -239,8 +251,7 @@ void StepRecorder::Writer::Run() {
   while (!is_finishing_ || !queue_.empty() || awaits_checkpoint()) {
     if (queue_.empty() && has_changed_.wait_for(lock, kWriteInterval) ==
                               std::cv_status::timeout) {
-      is_block_due_ = true;
-      if (!is_in_step_) CloseBlock();
+      CloseBlock();
     }
     if (!queue_.empty()) WriteBlock(lock);
     if (awaits_checkpoint()) CompleteCheckpoint(lock);
@@ -320,18 +331,19 @@ void StepRecorder::AllowFork() {
 }
 
 StepRecorder::~StepRecorder() {
-  if (writer_->Finish()) {
+  if (writer_->Finish(/*has_batch=*/true)) {
     thread_.join();
   } else {
     thread_.detach();
   }
 }
 
-Actions StepRecorder::Step(Node& node, const Now& now, const Event& event) {
-  const bool is_recorded = writer_->BeginStep(
-      &node, now, [&](std::string& bytes) { AppendEvent(now, event, bytes); });
-  Actions actions = node.Step(now, event);
-  if (is_recorded) writer_->EndStep(HashActions(actions));
+Actions StepRecorder::Step(Node& node, const Now& now, const Event& event,
+                           Actions spare) {
+  AppendEvent(now, event, writer_->BeginStep(&node, now));
+  Actions actions = node.Step(now, event, std::move(spare));
+  writer_->EndStep(HashActions(actions),
+                   std::holds_alternative<TurnEnded>(event));
   return actions;
 }
 
@@ -341,9 +353,8 @@ void StepRecorder::Include(const Custodian* custodian) {
 
 void StepRecorder::Call(Custodian& custodian, const Now& now,
                         CustodianCall&& call) {
-  writer_->BeginStep(nullptr, now,
-                     [&](std::string& bytes) { AppendCall(now, call, bytes); });
-  writer_->EndStep(MakeCall(custodian, std::move(call)));
+  AppendCall(now, call, writer_->BeginStep(nullptr, now));
+  writer_->EndStep(MakeCall(custodian, std::move(call)), /*ends_turn=*/false);
 }
 
 std::string StepRecorder::problem() const { return writer_->problem(); }

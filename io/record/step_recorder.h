@@ -34,7 +34,8 @@ class StepRecorder {
   static void AllowFork();
 
   // Node::Step(), recorded.
-  [[nodiscard]] Actions Step(Node& node, const Now& now, const Event& event);
+  [[nodiscard]] Actions Step(Node& node, const Now& now, const Event& event,
+                             Actions spare = {});
   // Before the first step: checkpoints include `custodian`, which outlives the
   // recorder's steps.
   void Include(const Custodian* custodian);

@@ -108,6 +108,30 @@ TEST(ValuesTest, AnEntryWithoutPaddingIsWrittenFieldByField) {
   EXPECT_TRUE(reader.IsDone());
 }
 
+// Each byte costs the compressor time, and a pair takes six such steps.
+TEST(StepsTest, TheStepsOfAnAcquireStayWithinTheirBudget) {
+  const Now now = {SlowInstant::FromNanoseconds(int64_t{1} << 50),
+                   FastInstant::FromNanoseconds(int64_t{1} << 50)};
+  const RequestId id(1'000'000);
+  const AcquireRequest lock = {.key = "service/shard-1",
+                               .ttl = absl::Seconds(30)};
+  std::string bytes;
+  AppendCall(
+      now,
+      CallOf<&Custodian::OnRequest>(
+          internal::Method<&Custodian::OnRequest>(), now, ConnectionId(1),
+          EmbeddedAcquire(id, AcquireRequest(lock), {})),
+      bytes);
+  AppendEvent(now, RequestSubmitted{id, lock}, bytes);
+  AppendCall(now,
+             CallOf<&Custodian::OnAnswer>(
+                 internal::Method<&Custodian::OnAnswer>(), now, id,
+                 Answer{.token = FencingToken(uint64_t{1} << 60),
+                        .lease_end = now.fast}),
+             bytes);
+  EXPECT_LE(bytes.size(), 280);
+}
+
 TEST(StepsTest, DurationsAreExact) {
   for (const absl::Duration wait :
        {absl::Seconds(10) / 3, -absl::Nanoseconds(1) / 4,
