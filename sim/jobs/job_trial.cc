@@ -96,9 +96,9 @@ void JobTrial::DrawJobs() {
 
 void JobTrial::StartRunner(size_t place) {
   Chance chance(choices_, "job-runner", ++started_runners_);
+  const auto rate = chance.Around0(-100, 100);
   ApplicationOptions options = {
-      .clock = Clock(chance.Between(int64_t{0}, int64_t{1} << 50),
-                     chance.Around0(-100, 100)),
+      .clock = Clock(chance.Between(int64_t{0}, int64_t{1} << 50), rate),
       .agents = ListHosts(world_)};
   chance.Shuffle(options.agents);
   if (chance.Happens(Rate::Percent(50))) options.home = options.agents.front();
