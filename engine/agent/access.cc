@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "engine/types/features.h"
 
 namespace cachalot {
@@ -44,7 +45,7 @@ std::vector<Need> NeedsOf(const LocalRequest& request) {
           need = {Right::kAdminister, {"", true}};
         // It stands for all locks that can be attached to it.
         if (const auto scope = ScopeOfAnchor(need.keys.text))
-          need.keys = {std::string(*scope), true};
+          need.keys = {absl::StrCat(*scope), true};
       }
       return needs;
     }

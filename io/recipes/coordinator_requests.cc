@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "engine/base/check.h"
 #include "engine/jobs/job_status.h"
 
@@ -48,7 +49,7 @@ Answer AnswerOf(const absl::Status& status, Outcome precondition) {
       {kResourceExhausted, Outcome::kBusy},
       {kUnavailable, Outcome::kUnavailable},
       {kFailedPrecondition, precondition}};
-  Answer answer = {.text = std::string(status.message())};
+  Answer answer = {.text = absl::StrCat(status.message())};
   for (const auto& [code, outcome] : outcomes) {
     if (code == status.code()) answer.outcome = outcome;
   }
@@ -170,7 +171,7 @@ std::vector<CoordinatorRequests::Event> CoordinatorRequests::Wait(
       waits_.erase(answered->request);
       if (lock.has_value()) {
         answer.token = lock->token();
-        answer.values = {std::string(lock->value())};
+        answer.values = {absl::StrCat(lock->value())};
         Keep(*std::move(lock));
       }
       if (const HeldLock* const held = Find(answer.token))

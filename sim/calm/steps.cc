@@ -8,7 +8,9 @@ namespace cachalot::sim {
 
 Taken Take(Stage& stage, const Caller& caller, const AcquireRequest& request) {
   const Stage::Call call = stage.Submit(caller, request);
-  return {call, request.key, stage.Expect(call, Outcome::kOk)};
+  Taken taken = {call, request.key};
+  taken.grant = stage.Expect(call, Outcome::kOk);
+  return taken;
 }
 
 Taken Take(Stage& stage, const std::string& key) {

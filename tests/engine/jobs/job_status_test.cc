@@ -13,7 +13,7 @@ namespace {
 JobStatus MakeBusyStatus(const std::string& host = "a host") {
   JobStatus status;
   for (int i = 1; i <= 12; ++i) {
-    status.current = JobRun{.tick = absl::FromUnixSeconds(60 * i),
+    status.current = JobRun{.tick = absl::FromUnixSeconds(int64_t{60} * i),
                             .start = absl::FromUnixSeconds(60 * i + 1),
                             .host = host,
                             .is_triggered = i == 5,

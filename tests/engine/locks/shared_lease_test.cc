@@ -203,7 +203,7 @@ TEST_F(SharedLeaseTest, TheAgentsReleaseOfTheAnchorEndsWhatIsAttached) {
 TEST_F(SharedLeaseTest, AnAnchorIsListedOnlyOnRequest) {
   bool more = false;
   EXPECT_THAT(Keys({}, &more), ElementsAre("k/a", "k/b"));
-  EXPECT_THAT(Keys({.prefix = std::string(kAnchorPrefix)}, &more),
+  EXPECT_THAT(Keys({.prefix = absl::StrCat(kAnchorPrefix)}, &more),
               ElementsAre(kAnchor));
 }
 
@@ -215,7 +215,7 @@ TEST_F(SharedLeaseTest, AnAnchorIsWatchedOnlyOnRequest) {
   const LockCommand anchor = Try(kBob, 2, "cachalot lease 2 ");
   table_.Apply(index_.Next().Next(), time_, {&anchor, 1}, &history);
   EXPECT_THAT(history.Read(watch, {}, time_).events, IsEmpty());
-  watch.key = std::string(kAnchorPrefix);
+  watch.key = absl::StrCat(kAnchorPrefix);
   EXPECT_EQ(history.Read(watch, {}, time_).events.size(), 1);
 }
 

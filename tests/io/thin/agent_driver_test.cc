@@ -57,6 +57,7 @@ TEST_F(AgentDriverTest, ManyLocksShareALeaseAndEachKeepsItsOwnFate) {
   const auto other = StartAgent("b");
   const auto client = Client(absl::StrCat(SocketOf("a"), ",", SocketOf("b")));
   std::vector<HeldLock> locks;
+  locks.reserve(40);
   for (int i = 0; i < 40; ++i) {
     locks.push_back(
         client->Lock(absl::StrCat("key", i), absl::Seconds(4), {.renew = true})

@@ -43,8 +43,9 @@ absl::Status CommandSession::Open() {
   if (role_ == HolderRole::kScript) holder.answer_margin = absl::ZeroDuration();
   auto session = OpenSession(options_, holder, this, options_.timeout);
   is_cut_off_ = !session.ok();
-  if (session.ok()) session_ = *std::move(session);
-  return session.status();
+  if (!session.ok()) return session.status();
+  session_ = *std::move(session);
+  return absl::OkStatus();
 }
 
 Answer CommandSession::Ask(Request request) {

@@ -64,8 +64,8 @@ bool ParseVariable(absl::string_view line, std::string& name,
                    std::string& value) {
   const size_t equals = line.find('=');
   if (equals == absl::string_view::npos) return false;
-  name = std::string(Unquote(line.substr(0, equals)));
-  value = std::string(Unquote(line.substr(equals + 1)));
+  name = absl::StrCat(Unquote(line.substr(0, equals)));
+  value = absl::StrCat(Unquote(line.substr(equals + 1)));
   return !name.empty() && name.find_first_of(kBlanks) == std::string::npos;
 }
 
@@ -163,7 +163,7 @@ Crontab Crontab::Parse(absl::string_view text) {
   for (absl::string_view line : absl::StrSplit(text, '\n')) {
     ++number;
     const auto refuse = [&](absl::string_view why) {
-      crontab.problems.push_back({number, std::string(why)});
+      crontab.problems.push_back({number, absl::StrCat(why)});
     };
     std::vector<std::string> words = std::exchange(directive, {});
     line = absl::StripAsciiWhitespace(line);

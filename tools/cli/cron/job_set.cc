@@ -136,7 +136,7 @@ absl::Status JobSet::AddCrontab(const std::string& path,
   for (const Crontab::Job& job : crontab.jobs) {
     const auto refuse = [&](absl::string_view why) {
       if (!why.empty())
-        crontab.problems.push_back({job.line, std::string(why)});
+        crontab.problems.push_back({job.line, absl::StrCat(why)});
       return !why.empty();
     };
     const bool has_name = !job.name.empty();
@@ -152,7 +152,7 @@ absl::Status JobSet::AddCrontab(const std::string& path,
       const absl::Status parsed = parse_flags(job.options, flags);
       if (!parsed.ok())
         crontab.problems.push_back(
-            {job.line - 1, std::string(parsed.message())});
+            {job.line - 1, absl::StrCat(parsed.message())});
     }
     assumes_utc |= !flags.zone.has_value();
     if (refuse(FindProblem(job, flags))) continue;

@@ -48,7 +48,7 @@ absl::StatusOr<absl::TimeZone> LoadZone(const std::string& name) {
 }  // namespace
 
 absl::StatusOr<absl::TimeZone> ZoneTable::Find(const std::string& name) {
-  const absl::StatusOr<absl::TimeZone> zone = LoadZone(name);
+  absl::StatusOr<absl::TimeZone> zone = LoadZone(name);
   if (!zone.ok() || *zone == absl::UTCTimeZone()) return zone;
   const auto [known, is_new] = zones_.try_emplace(zone->name());
   if (is_new) known->second = {*zone, zone->name(), ReadZoneFile(zone->name())};
