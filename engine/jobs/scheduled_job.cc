@@ -18,6 +18,8 @@ constexpr absl::Duration kReleaseWaitMax = absl::Seconds(5);
 // A new runner has rewritten the record by the first inspection.
 constexpr absl::Duration kFirstInspection = absl::Seconds(2);
 constexpr absl::Duration kInspectionInterval = absl::Minutes(1);
+// A standby that noticed an old step only at its grant would delay a failover.
+constexpr absl::Duration kClockCheckInterval = absl::Seconds(1);
 
 }  // namespace
 
@@ -151,6 +153,7 @@ void ScheduledJob::CheckClock(const JobTime& now, JobPort& port) {
       now.wall - absl::FromUnixNanos(now.fast.nanoseconds());
   const absl::Duration step =
       offset - std::exchange(clock_offset_, offset).value_or(offset);
+  clock_checked_at_ = now.fast;
   if (absl::AbsDuration(step) <= kClockErrorMax) return;
   stays_out_until_ = now.fast + options_.policy.ttl;
   if (tenure_.has_value()) tenure_->OnClockStepped();
@@ -195,6 +198,8 @@ void ScheduledJob::Advance(const JobTime& now, JobPort& port) {
 
 FastInstant ScheduledJob::NextDeadline() const {
   if (tenure_.has_value()) return tenure_->NextDeadline();
+  if (state_ == State::kStandby)
+    return std::min(due_, clock_checked_at_ + kClockCheckInterval);
   if (state_ != State::kPaused) return due_;
   if (stop_by_.has_value() || is_running_) return FastInstant::Never();
   return std::max(due_, stays_out_until_);

@@ -874,6 +874,7 @@ mutants(
                 "stuck_runner_keeps_the_lock",
                 "trigger_runs_unclaimed",
             ],
+            "//engine/jobs:scheduled_job.cc": ["standby_notices_a_step_late"],
         },
         "//tests/engine/node:leader_placement_test": {
             "//engine/core:leader_placement.cc": ["leadership_flaps"],

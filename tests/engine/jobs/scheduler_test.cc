@@ -518,6 +518,17 @@ TEST_F(SchedulerTest, AStandbyWhoseClockWasSetDoesNotTakeTheJobAtOnce) {
   EXPECT_THAT(Ticks(), Are(7200));
 }
 
+TEST_F(SchedulerTest, AStandbyWhoseClockWasSetLongAgoTakesTheJobAtOnce) {
+  Host& first = Add();
+  Host& second = Add();
+  RunUntil(10);
+  second.clock_error = absl::Hours(2);
+  RunUntil(50);
+  Stop(first);
+  RunUntil(52);
+  EXPECT_THAT(Ticks(), Are(7200));
+}
+
 TEST_F(SchedulerTest, ARunnerWhoseClockIsBehindTheRecordGivesWay) {
   Stop(Add());
   Host& late = AddHost({});
