@@ -198,8 +198,15 @@ void Membership::Adopt(SlowInstant now, const MemberFact& news,
   const MemberFact* known = list_.Find(news.id);
   const bool is_new = known == nullptr;
   const MemberState was = is_new ? MemberState::kLeft : known->state;
+  const bool has_refuted = !is_new && news.state == MemberState::kAlive &&
+                           news.incarnation > known->incarnation;
   const MemberFact& member = list_.Set(now, news);
 
+  // Its silence during the probe says nothing about its new incarnation (R3).
+  if (has_refuted && probe_.has_value() && probe_->target() == member.id) {
+    probe_at_ = std::max(probe_->end(), now + kSoon);
+    probe_.reset();
+  }
   if (IsPresent(member.state) != (!is_new && IsPresent(was))) {
     NotePresence(now, member);
   }

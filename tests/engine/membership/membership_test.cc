@@ -531,6 +531,21 @@ TEST_F(OneMember, AStallVoidsTheProbeAndDelaysVerdicts) {
   EXPECT_EQ(Belief(2), kFailed);
 }
 
+TEST_F(OneMember, ARefutationVoidsTheProbe) {
+  HearFacts(2, {Fact(2, kAlive)});
+  const auto begins_probe = [&] {
+    return !Only<Ping>(Wait(absl::Milliseconds(1))).empty();
+  };
+  for (int i = 0; i < 2000 && !begins_probe();) ++i;
+  Wait(options_.probe_interval - absl::Milliseconds(10));
+  ASSERT_EQ(Belief(2), kAlive);
+  MemberFact refutation = Fact(2, kAlive);
+  refutation.incarnation = 1;
+  HearFacts(2, {refutation});
+  Wait(absl::Milliseconds(20));
+  EXPECT_EQ(Belief(2), kAlive);
+}
+
 TEST_F(OneMember, ACopyGoesOnByItself) {
   HearFacts(2, {Fact(2, kAlive), Fact(3, kAlive)});
   Membership copy = member_;
