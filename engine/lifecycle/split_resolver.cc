@@ -74,6 +74,15 @@ bool HasSecondMember(const NodeCore& core) {
   });
 }
 
+// A margin of wide steps is half a minute of the clock, and must not put the
+// tokens of the host ahead of it (engine/birth/README.md, B7).
+uint64_t FindMarginStep(const NodeCore& core) {
+  constexpr uint64_t kMinute = 60'000'000'000;
+  const bool has_room = core.table().last_token().number() + kMinute <
+                        core.WallClock(core.now.fast);
+  return has_room ? core.table().token_step() : TokenCounter::kDenseStep;
+}
+
 Merge::Standing FindStanding(const NodeCore& core) {
   const bool is_used = core.table().lock_count() > 0;
   size_t voters = core.consensus.configuration().voters.size();
@@ -85,7 +94,7 @@ Merge::Standing FindStanding(const NodeCore& core) {
           .voters = voters,
           .welcome = core.table().succession().welcome,
           .last_token = core.table().last_token(),
-          .token_step = core.table().token_step(),
+          .token_step = FindMarginStep(core),
           .use = {is_used, static_cast<uint8_t>(1 + std::bit_width(seconds))}};
 }
 

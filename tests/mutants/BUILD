@@ -363,6 +363,9 @@ mutants(
             "//engine/membership:membership_beliefs.cc": ["refuted_member_accused_again"],
             "//engine/membership:membership_probing.cc": ["suspect_is_not_challenged"],
         },
+        "//tests/engine/node:split_resolver_test": {
+            "//engine/lifecycle:split_resolver.cc": ["merge_puts_tokens_ahead"],
+        },
         "//tests/engine/node:refused_leave_test": {
             "//engine/lifecycle:departure.cc": [
                 "absent_member_is_left_behind",

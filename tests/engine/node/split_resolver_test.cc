@@ -1,5 +1,8 @@
 #include "engine/lifecycle/split_resolver.h"
 
+#include <algorithm>
+#include <cstdint>
+
 #include "gtest/gtest.h"
 #include "tests/engine/node/part_test.h"
 
@@ -49,6 +52,17 @@ TEST_F(SplitResolverTest, ALeaderAsksTheOtherCluster) {
   monitor_.NoteLeadership(core_);
   EXPECT_FALSE(MeetLedCluster());
   EXPECT_EQ(TakeSent<MergeQuestion>().at(0).host, kForeign);
+}
+
+TEST_F(SplitResolverTest, AMergeKeepsWideTokensWithinASecondOfTheClock) {
+  Lead();
+  monitor_.NoteLeadership(core_);
+  ASSERT_EQ(core_.table().token_step(), TokenCounter::kStep);
+  MeetLedCluster();
+  const uint64_t highest = std::max(core_.table().last_token().number(),
+                                    core_.WallClock(core_.now.fast));
+  EXPECT_LT(TakeSent<MergeQuestion>().at(0).token_floor.number(),
+            highest + 1'000'000'000);
 }
 
 TEST_F(SplitResolverTest, GivesWayOnlyToAPlausibleAnswerToItsOwnId) {
