@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "engine/holder/lease_holder.h"
+#include "engine/holder/translation.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
