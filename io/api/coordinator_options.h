@@ -182,6 +182,9 @@ struct CoordinatorOptions {
   std::string zone;
   // The zone that should lead; the same on all members. Needs `zone`.
   std::string leader_zone;
+  // While requests follow each other closely, the member's thread polls for the
+  // next one instead of sleeping (tools/docs/performance.md).
+  bool busy_poll = false;
 };
 
 struct LockOptions {

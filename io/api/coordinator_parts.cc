@@ -303,6 +303,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
   DriverOptions driver_options =
       ToDriverOptions(options, *seed, *endpoints, sorted, *std::move(kept));
   driver_options.has_thread = threading == Threading::kOwnThread;
+  driver_options.busy_poll = options.busy_poll;
   driver_options.log = *log;
   driver_options.transport.security = credentials->members;
   if (!options.record_dir.empty()) {

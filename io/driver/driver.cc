@@ -37,6 +37,7 @@ absl::StatusOr<std::unique_ptr<Driver>> Driver::Create(DriverOptions options) {
   absl::StatusOr<std::unique_ptr<EventLoop>> loop = EventLoop::Create();
   if (!loop.ok()) return loop.status();
   driver->loop_ = *std::move(loop);
+  if (options.busy_poll) driver->loop_->AllowPolling();
   driver->tasks_.emplace(driver->loop_.get());
   driver->has_thread_ = options.has_thread;
   driver->log_ = std::move(options.log);

@@ -58,6 +58,7 @@ struct DriverOptions {
   // Whether Start() starts a thread. If not, an embedder's own event loop
   // watches fd() and calls Process().
   bool has_thread = true;
+  bool busy_poll = false;  // see BusyPolling
 };
 
 // Runs one node on this machine, in a thread or in an embedder's event loop.

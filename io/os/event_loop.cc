@@ -1,6 +1,7 @@
 #include "io/os/event_loop.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
 #include <time.h>
@@ -112,11 +113,34 @@ void EventLoop::Wait(absl::Duration timeout) {
     NoteTurn(BootTime());
   }
   std::array<epoll_event, kEventsPerWaitMax> events;
-  const int count = epoll_wait(epoll_.get(), events.data(), kEventsPerWaitMax,
-                               may_sleep ? -1 : 0);
+  const int count = may_sleep && polling_.has_value()
+                        ? PollAndCollect(absl::MakeSpan(events), *polling_)
+                        : Collect(absl::MakeSpan(events), may_sleep);
   awake_since_ = BootTime();
   if (worked_until_ == 0) worked_until_ = ThreadTime();
   for (int i = 0; i < count; ++i) Dispatch(events[static_cast<size_t>(i)]);
+}
+
+int EventLoop::Collect(absl::Span<epoll_event> events, bool may_sleep) const {
+  return epoll_wait(epoll_.get(), events.data(),
+                    static_cast<int>(events.size()), may_sleep ? -1 : 0);
+}
+
+int EventLoop::PollAndCollect(absl::Span<epoll_event> events,
+                              BusyPolling& polling) const {
+  const int64_t begin = BootTime();
+  const int64_t allowance = polling.Allowance(begin);
+  int count = 0;
+  for (int64_t now = begin; count == 0 && now - begin < allowance;) {
+    // The peer for which it waits may need this processor.
+    sched_yield();
+    const int64_t before = std::exchange(now, BootTime());
+    polling.NoteYield(before, now);
+    count = Collect(events, /*may_sleep=*/false);
+  }
+  if (count == 0) count = Collect(events, /*may_sleep=*/true);
+  polling.NoteWait(allowance, BootTime() - begin);
+  return count;
 }
 
 void EventLoop::NoteTurn(int64_t now) {

@@ -5,11 +5,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "absl/types/span.h"
+#include "io/os/busy_polling.h"
 #include "io/os/socket.h"
 
 namespace cachalot {
@@ -46,6 +49,8 @@ class EventLoop {
   // counts time in suspend. Returns also after Wake(), and now and then for no
   // reason.
   void Wait(absl::Duration timeout);
+  // Lets Wait() poll before it sleeps.
+  void AllowPolling() { polling_.emplace(); }
 
   // The longest time from the return of the kernel's wait to the next one, in
   // which whatever became ready had to wait. For the loop's thread.
@@ -82,6 +87,10 @@ class EventLoop {
 
   EventLoop(FileDescriptor epoll, FileDescriptor timer, FileDescriptor waker);
 
+  // Both return as epoll_wait() does.
+  int Collect(absl::Span<epoll_event> events, bool may_sleep) const;
+  int PollAndCollect(absl::Span<epoll_event> events,
+                     BusyPolling& polling) const;
   // The turn that began with the last wait has ended.
   void NoteTurn(int64_t now);
   // Sees to it that the timer fires no later than `timeout` from now.
@@ -92,6 +101,7 @@ class EventLoop {
   const FileDescriptor timer_;
   const FileDescriptor waker_;
   std::vector<Registration> registrations_;  // by file descriptor
+  std::optional<BusyPolling> polling_;
   // When the timer fires, in CLOCK_BOOTTIME; the largest value if it is not
   // armed.
   int64_t armed_for_;

@@ -54,6 +54,25 @@ TEST_F(EventLoopTest, TellsAgainWhatWasNotRead) {
   loop_->Remove(near_.get());
 }
 
+TEST_F(EventLoopTest, ALoopThatPollsMissesNeitherDescriptorsNorItsTimer) {
+  int calls = 0;
+  Callback callback([&](uint32_t) {
+    char byte = 0;
+    calls += static_cast<int>(read(near_.get(), &byte, 1));
+  });
+  loop_->AllowPolling();
+  ASSERT_TRUE(loop_->Add(near_.get(), EPOLLIN, &callback).ok());
+  for (int i = 0; i < 100; ++i) {
+    MakeReadable();
+    loop_->Wait(LongWait());
+  }
+  EXPECT_EQ(calls, 100);
+  const absl::Time start = absl::Now();
+  loop_->Wait(absl::Milliseconds(5));
+  EXPECT_GE(absl::Now() - start, absl::Milliseconds(4));
+  loop_->Remove(near_.get());
+}
+
 TEST_F(EventLoopTest, WaitsNoLongerThanAsked) {
   const absl::Time start = absl::Now();
   loop_->Wait(absl::Milliseconds(5));

@@ -44,6 +44,7 @@ struct AgentOptions {
   MonitorArguments monitor;  // without `http`: none
   bool insecure = false;
   bool fsync = true;
+  bool no_busy_poll = false;
   bool force_bootstrap = false;
   std::string zone;
   std::string leader_zone;

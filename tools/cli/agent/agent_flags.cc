@@ -206,6 +206,9 @@ void AddProtocolFlags(CLI::App& command, AgentOptions& options) {
   AddDuration(command, "--birth-delay", options.birth_delay,
               "how long a founder looks for an existing cluster before it "
               "bootstraps one");
+  command.add_flag(
+      "--no-busy-poll", options.no_busy_poll,
+      "sleep between requests also under load: slower, but saves CPU time");
 
   command.option_defaults()->group("Failure detection");
   AddDuration(command, "--probe-interval", membership.probe_interval,
