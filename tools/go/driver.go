@@ -182,7 +182,7 @@ func (d *driver) call(ctx context.Context, prepare func(onDone holder.Handler) *
 	})
 	return d.await(ctx, replies, func() {
 		if call != nil {
-			d.holder.Calls.Finish(call, d.holder.Calls.Explain(call))
+			d.holder.Calls.GiveUp(call)
 		}
 	})
 }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"strings"
 	"time"
-
-	"example.com/cachalot/internal/holder"
 )
 
 // Leader describes the winner of an election.
@@ -52,7 +50,7 @@ func (e *Election) Leader(ctx context.Context) (*Leader, error) {
 // outages of any length. nil stands for no leader.
 func (e *Election) AwaitChange(ctx context.Context, known *Leader) (*Leader, error) {
 	for {
-		state, problem := e.coordinator.get(ctx, e.key, holder.Never)
+		state, problem := e.coordinator.get(ctx, e.key, true)
 		if problem != nil {
 			return nil, problem.of("observe", e.key)
 		}

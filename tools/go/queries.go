@@ -82,35 +82,33 @@ func toHolders(items []wire.Item) (holders []LockInfo) {
 	return holders
 }
 
-// ask repeats a call for patience, which may be holder.Never.
-func (c *Coordinator) ask(ctx context.Context, call holder.Call, patience time.Duration) (*wire.Reply, *Error) {
+// ask repeats a request for Config.Timeout, or if isEndless until ctx ends.
+func (c *Coordinator) ask(ctx context.Context, route string, body wire.Body, isEndless bool) (*wire.Reply, *Error) {
 	if c.invalid != nil {
 		return nil, c.invalid
 	}
 	return c.driver.call(ctx, func(onDone holder.Handler) *holder.Call {
-		call.AnswerBy, call.OnDone = c.driver.holder.Timers.Now+patience, onDone
-		return &call
+		return c.driver.holder.Query(route, body, isEndless, onDone)
 	})
 }
 
 func (c *Coordinator) read(ctx context.Context, route string, body wire.Body) (*wire.Reply, *Error) {
-	return c.ask(ctx, holder.Call{Route: route, Body: body}, c.config.Timeout)
+	return c.ask(ctx, route, body, false)
 }
 
 func (c *Coordinator) awaitReady(ctx context.Context) *Error {
-	isReady := func(link *holder.Link, _ *wire.Body) bool { return link.IsReady() }
-	_, err := c.ask(ctx, holder.Call{Route: "hello", Prepare: isReady}, c.config.Timeout)
+	_, err := c.read(ctx, "hello", wire.Body{})
 	return err
 }
 
 // Get returns the holders, waiters and value of key.
 func (c *Coordinator) Get(ctx context.Context, key string) (*LockState, error) {
-	state, err := c.get(ctx, key, c.config.Timeout)
+	state, err := c.get(ctx, key, false)
 	return state, err.of("get", key)
 }
 
-func (c *Coordinator) get(ctx context.Context, key string, patience time.Duration) (*LockState, *Error) {
-	reply, err := c.ask(ctx, holder.Call{Route: "lock", Body: wire.BodyOf(wire.NameOf(key, 0), wire.Who{})}, patience)
+func (c *Coordinator) get(ctx context.Context, key string, isEndless bool) (*LockState, *Error) {
+	reply, err := c.ask(ctx, "lock", wire.BodyOf(wire.NameOf(key, 0), wire.Who{}), isEndless)
 	if err != nil {
 		return nil, err
 	}
@@ -164,9 +162,9 @@ func (c *Coordinator) Revoke(ctx context.Context, key string, token Token, reaso
 	// A repetition could hit the next holder, so it first finds an agent that answers.
 	err := c.awaitReady(ctx)
 	if err == nil {
-		call := holder.Call{Route: "revoke", Body: wire.BodyOf(wire.NameOf(key, int64(token)), wire.Who{}), HasEffect: true, IsOnce: true}
-		call.Body.Reason = []byte(reason)
-		_, err = c.ask(ctx, call, c.config.Timeout)
+		body := wire.BodyOf(wire.NameOf(key, int64(token)), wire.Who{})
+		body.Reason = []byte(reason)
+		_, err = c.ask(ctx, "revoke", body, false)
 	}
 	return err.of("revoke", key)
 }
@@ -212,7 +210,7 @@ func (c *Coordinator) Watch(ctx context.Context, key string, options *WatchOptio
 func (w *Watcher) Next(ctx context.Context) (Event, error) {
 	w.body.Wait = watchPoll
 	for len(w.events) == 0 {
-		reply, err := w.coordinator.ask(ctx, holder.Call{Route: "events", Body: w.body, Waits: true}, holder.Never)
+		reply, err := w.coordinator.ask(ctx, "events", w.body, true)
 		if err != nil {
 			return Event{}, err.of("watch", w.key)
 		}

@@ -1,51 +1,141 @@
 """The core adapter of the Python package."""
 
+import itertools
 import json
 import sys
 
+from cachalot._calls import Query
 from cachalot._chooser import Peer
 from cachalot._holder import Acquisition, Holder
-from cachalot._leases import Terms
+from cachalot._leases import Lease, Terms
 from cachalot._timers import NEVER
-from cachalot._wire import Reply
+from cachalot._wire import CLOSED, Reply
 
-holder = Holder(["first", "second"], timeout=10, secret="s" * 32)
-chooser, links, acquisitions = holder.chooser, [], {}
-
-
-def take(event, key=None, link=None, **fields):
-    if event == "acquire":
-        terms, wait = Terms(fields["ttl_ms"] / 1000), fields["wait_ms"] / 1000
-        acquisitions[key] = Acquisition(holder, {"key": key}, terms, wait, id, lambda: None)
-    elif event == "release":
-        acquisitions.pop(key).abandon()
-    elif event == "connected":
-        chooser.on_connected(links[link], Peer())
-    elif event == "closed":
-        chooser.on_disconnected(links[link], "closed")
-    elif event == "reply":
-        chooser.on_reply(links[link], fields["id"], Reply(fields["status"], fields["body"]))
+FEATURES = "plain-http distrust holding hold manual withdraw tickets backlog".split()
+SECRETS = (f"{number:08}" * 4 for number in itertools.count(1))
 
 
-def describe(wake):
-    output = {"wake_ms": None if wake == NEVER else wake * 1000, "links": [], "sends": []}
-    for link in chooser.links:
-        if link not in links:
-            links.append(link)
-        number = links.index(link)
-        output["links"].append({"link": number, "agent": link.agent})
-        output["sends"] += [request | {"link": number} for request in link.outbox]
-        link.outbox = []
-    output["locks"] = {
-        key: {"valid_until_ms": each.lease.valid_until * 1000, "stop": each.lease.loss is not None}
-        for key, each in acquisitions.items()
-        if each.lease is not None and each.lease.is_confirmed
-    }
-    return output
+def outcome_of(reply):
+    if reply.is_unknown:
+        return "unknown"
+    return reply.outcome if reply.outcome in ("ok", "held", "timed-out", "not-held") else "refused"
 
 
-for line in sys.stdin:
-    request = json.loads(line)
-    holder.timers.now = request.pop("now_ms") / 1000
-    take(**request)
-    print(json.dumps(describe(holder.flush())), flush=True)
+class Core:
+    def __init__(self, agents):
+        self.holder = Holder([f"agent{each}" for each in range(agents)], 10, next(SECRETS))
+        self.chooser = self.holder.chooser
+        self.links, self.numbers, self.results, self.watches = [], {}, [], {}
+        # By key: those that the application has not given up, and those that it has got.
+        self.asked, self.granted = {}, {}
+        self.wake = NEVER
+
+    def answer(self, call, more=lambda: {}):
+        def on_done(reply):
+            fields = more() if reply.status == 200 else {"text": reply.text}
+            self.results.append({"call": call, "outcome": outcome_of(reply), **fields})
+
+        return on_done
+
+    def connected(self, link, local=False, old=False, addresses=1):
+        if self.links[link] in self.chooser.links:
+            self.chooser.on_connected(self.links[link], Peer(local, old, addresses))
+
+    def closed(self, link, text="closed", untrusted=False):
+        self.chooser.on_disconnected(self.links[link], text, is_untrusted=untrusted)
+
+    def reply(self, link, id, status, body):
+        if self.links[link] in self.chooser.links:
+            self.chooser.on_reply(self.links[link], id, Reply(status, body))
+
+    def begin(self, call, claim, terms, wait, former=None):
+        key = claim["key"]
+
+        def keep():
+            self.granted[key] = self.asked[key].lease
+            return {}
+
+        on_done = self.answer(call, keep)
+        self.asked[key] = Acquisition(self.holder, claim, terms, wait, on_done, lambda: 0, former)
+
+    def acquire(self, call, key, ttl_ms, wait_ms, holding=None, hold_ms=0, renew=True):
+        claim = {"key": key} | ({"holding": [self.granted[holding].token]} if holding else {})
+        terms = Terms(ttl_ms / 1000, renew, hold_at_least=hold_ms / 1000)
+        self.begin(call, claim, terms, NEVER if wait_ms is None else wait_ms / 1000 or None)
+
+    def adopt(self, call, key, ttl_ms, token, secret):
+        terms = Terms(ttl_ms / 1000)
+        former = Lease({"key": key}, terms, {"secret": secret}, {"token": token, "portable": True})
+        self.begin(call, {"key": key, "holding": [token]}, terms, None, former)
+
+    def release(self, call, key, heir=None):
+        if key not in self.granted:
+            return self.asked.pop(key).abandon()
+        self.holder.release(self.granted.pop(key), self.answer(call), {"heir": heir} if heir else {})
+
+    def renew(self, call, key, ttl_ms):
+        self.holder.renew(self.granted[key], ttl_ms / 1000, self.answer(call))
+
+    def write(self, call, key, value):
+        self.holder.write(self.granted[key], {"key": key, "value": value}, self.answer(call))
+
+    def detach(self, call, key, ttl_ms):
+        lease = self.granted.pop(key)
+        on_done = self.answer(call, lambda: {"secret": lease.who.get("secret", "")})
+        self.holder.detach(lease, ttl_ms / 1000, on_done)
+
+    def get(self, call, key):
+        self.holder.query(Query("lock", {"key": key}), self.answer(call))
+
+    def revoke(self, call, key):
+        self.holder.query(Query("revoke", {"key": key}), self.answer(call))
+
+    def watch(self, call, key):
+        query = Query("events", {"key": key, "wait": "10s"}, NEVER)
+        self.watches[call] = self.holder.query(query, self.answer(call))
+
+    def unwatch(self, call, key=None):
+        self.holder.calls.finish(self.watches.pop(call), CLOSED)
+
+    def close(self):
+        self.holder.close()
+
+    def describe(self):
+        self.wake = self.holder.flush()
+        results, self.results[:] = list(self.results), []
+        output = {"wake_ms": None if self.wake == NEVER else self.wake * 1000, "results": results}
+        output |= {"links": [], "sends": []}
+        for link in self.chooser.links:
+            if link not in self.numbers:
+                self.numbers[link] = len(self.links)
+                self.links.append(link)
+            output["links"].append({"link": self.numbers[link], "agent": link.agent})
+            output["sends"] += [request | {"link": self.numbers[link]} for request in link.outbox]
+            link.outbox = []
+        output["locks"] = {
+            key: {"token": it.token, "valid_until_ms": it.valid_until * 1000, "stop": bool(it.loss)}
+            for key, it in self.granted.items()
+        }
+        return output
+
+
+def main():
+    core = None
+    for line in sys.stdin:
+        request, more = json.loads(line), {}
+        now = request["now_ms"] / 1000
+        if core is not None:
+            # Rounding must not keep it from the instant that it has asked for.
+            now = max(now, core.wake) if request["now_ms"] >= core.wake * 1000 else now
+            core.holder.timers.now = now = max(now, core.holder.timers.now)
+        for event in request["events"]:
+            kind = event.pop("event")
+            if kind == "start":
+                core, more = Core(**event), {"features": FEATURES}
+                core.holder.timers.now = request["now_ms"] / 1000
+            else:
+                getattr(core, kind)(**event)
+        print(json.dumps(core.describe() | more), flush=True)
+
+
+main()

@@ -25,6 +25,15 @@ class Copy(NamedTuple):
     sent_at: float
 
 
+class Query(NamedTuple):
+    """A request that needs no lock."""
+
+    route: str
+    body: Json
+    # For how long it is repeated. None: for the client's timeout.
+    patience: Optional[float] = None
+
+
 class Call:
     """One request with its retries."""
 

@@ -10,7 +10,7 @@ import hashlib
 import itertools
 from typing import Callable, NamedTuple, Optional
 
-from cachalot._calls import Call, Calls, Copy
+from cachalot._calls import Call, Calls, Copy, Query
 from cachalot._chooser import VALIDITY_MAX, Chooser, Handler, Link
 from cachalot._leases import Lease, Leases, Terms
 from cachalot._timers import NEVER, Timer, Timers
@@ -73,6 +73,12 @@ class Holder:
         for timer in self._postponed.values():
             self.timers.cancel(timer)
         self._postponed.clear()
+
+    def query(self, query: Query, on_done: Handler) -> Call:
+        patience = self.timeout if query.patience is None else query.patience
+        call = _Query(query, self.timers.now + patience, on_done)
+        self.begin(call)
+        return call
 
     def renew(self, lease: Lease, ttl: float, on_done: Handler) -> None:
         self.begin(_Renewal(self, lease, ttl, on_done))
@@ -194,6 +200,18 @@ class Holder:
             self.who.setdefault("first_caller", link.hello["caller"])
         self.leases.on_link_changed()
         self.calls.on_link_changed()
+
+
+class _Query(Call):
+    def __init__(self, query: Query, answer_by: float, on_done: Handler) -> None:
+        super().__init__(query.route, query.body, answer_by, on_done)
+        self.waits = query.route == "events"
+        if query.route == "revoke":
+            # A repetition could hit the next holder.
+            self.has_effect, self.is_repeatable = True, False
+
+    def prepare(self, link: Link) -> Optional[Json]:
+        return None if self.route == "hello" and link.unready_since != NEVER else self.body
 
 
 class _Renewal(Call):

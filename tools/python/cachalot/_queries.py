@@ -4,12 +4,11 @@ bodies of their replies, and returns the result, so that threads and tasks can b
 from __future__ import annotations
 
 import time
-from typing import Generator, NamedTuple, Optional, TypeVar, Union
+from typing import Generator, Optional, TypeVar, Union
 
 from cachalot import _results
 from cachalot._arguments import Duration, Text, to_bytes, to_seconds, to_token
-from cachalot._calls import Call
-from cachalot._chooser import Link
+from cachalot._calls import Call, Query
 from cachalot._driver import Driver
 from cachalot._future import Future
 from cachalot._results import Event, Holder, LockState, MemberInfo
@@ -21,20 +20,7 @@ T = TypeVar("T")
 # An agent before 0.11.0 counts a watch that its caller has left for so long.
 _POLL_SECONDS = 10.0
 
-
-class Query(NamedTuple):
-    route: str
-    body: Json
-    # For how long it is repeated. None: for the client's timeout.
-    patience: Optional[float] = None
-
-
 Plan = Generator[Query, Json, T]
-
-
-class _QueryCall(Call):
-    def prepare(self, link: Link) -> Optional[Json]:
-        return None if self.route == "hello" and link.unready_since != NEVER else self.body
 
 
 class Asking:
@@ -44,25 +30,21 @@ class Asking:
         self.future = Future()
         self._driver = driver
         self._query = query
-        self._call = _QueryCall(query.route, query.body, NEVER, self.future.set)
-        self._call.waits = query.route == "events"
-        if query.route == "revoke":
-            # A repetition could hit the next holder.
-            self._call.has_effect, self._call.is_repeatable = True, False
+        self._call: Optional[Call] = None
 
     def begin(self) -> None:
-        holder, patience = self._driver.holder, self._query.patience
-
         def command() -> None:
-            seconds = holder.timeout if patience is None else patience
-            self._call.answer_by = holder.timers.now + seconds
-            holder.begin(self._call)
+            self._call = self._driver.holder.query(self._query, self.future.set)
 
         self._driver.post(command)
 
     def end(self) -> None:
+        def command() -> None:
+            if self._call is not None:
+                self._driver.holder.calls.finish(self._call, CLOSED)
+
         if self.future.reply is None:
-            self._driver.post(lambda: self._driver.holder.calls.finish(self._call, CLOSED))
+            self._driver.post(command)
 
 
 def await_ready(timeout: Optional[Duration]) -> Plan[None]:

@@ -2,7 +2,9 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -10,69 +12,161 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
+const coreFeatures = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease"
+
 type event struct {
 	wire.Response
-	Event, Key string
-	Link       int
-	Now        float64       `json:"now_ms"`
-	TTL        time.Duration `json:"ttl_ms"`
-	Wait       time.Duration `json:"wait_ms"`
+	Event, Key, Text, Holding, Heir, Value, Secret string
+	Agents, Link, Addresses                        int
+	Local, Old, Untrusted                          bool
+	Call                                           any
+	Renew                                          *bool
+	Token                                          int64    `json:",string"`
+	TTL                                            float64  `json:"ttl_ms"`
+	Hold                                           float64  `json:"hold_ms"`
+	Wait                                           *float64 `json:"wait_ms"`
 }
 
 type core struct {
 	*holder.Holder
 	links   []*holder.Link
 	numbers map[*holder.Link]int
-	// By key: those that the application has not given up, and those that it has got.
-	asked, granted map[string]*holder.Acquisition
-}
-
-func serveCore() {
-	config := holder.Config{Agents: []string{"first", "second"}, Timeout: 10 * time.Second,
-		Secret: strings.Repeat("s", 32)}
-	c := core{Holder: holder.New(config), numbers: map[*holder.Link]int{},
-		asked: map[string]*holder.Acquisition{}, granted: map[string]*holder.Acquisition{}}
-	for input := json.NewDecoder(os.Stdin); ; {
-		var e event
-		if input.Decode(&e) != nil {
-			return
-		}
-		c.Timers.Now = time.Duration(e.Now*1e6) + 1
-		c.take(&e)
-		if json.NewEncoder(os.Stdout).Encode(c.describe(c.Flush())) != nil {
-			return
-		}
-	}
-}
-
-func (c *core) take(e *event) {
-	switch e.Event {
-	case "acquire":
-		a := &holder.Acquisition{Claim: wire.Claim{Name: wire.NameOf(e.Key, 0)}, OnLoss: func() {},
-			Terms: holder.Terms{TTL: e.TTL * time.Millisecond, Renews: true}, Wait: e.Wait * time.Millisecond}
-		a.OnDone = func(reply *wire.Reply) {
-			if reply.IsOK() {
-				c.granted[e.Key] = a
-			}
-		}
-		c.asked[e.Key] = a
-		c.Acquire(a)
-	case "release":
-		delete(c.granted, e.Key)
-		c.asked[e.Key].Abandon()
-	case "connected":
-		c.Chooser.OnConnected(c.links[e.Link], holder.Peer{Addresses: 1})
-	case "closed":
-		c.Chooser.OnDisconnected(c.links[e.Link], "closed", "")
-	case "reply":
-		e.Body.Status = e.Status
-		c.Chooser.OnReply(c.links[e.Link], e.ID, e.Body)
-	}
+	results []object
+	watches map[any]*holder.Call
+	// By key: those that the application has asked for, and those that it has got.
+	asked   map[string]*holder.Acquisition
+	granted map[string]*holder.Lease
 }
 
 func milliseconds(instant time.Duration) float64 { return float64(instant) / 1e6 }
 
-func (c *core) describe(wake time.Duration) object {
+func duration(milliseconds float64) time.Duration { return time.Duration(milliseconds*1e6 + 0.5) }
+
+func newCore(agents, number int) *core {
+	config := holder.Config{Timeout: 10 * time.Second, Secret: strings.Repeat(fmt.Sprintf("%08d", number), 4)}
+	for each := 0; each < agents; each++ {
+		config.Agents = append(config.Agents, fmt.Sprint("agent", each))
+	}
+	return &core{Holder: holder.New(config), numbers: map[*holder.Link]int{}, watches: map[any]*holder.Call{},
+		asked: map[string]*holder.Acquisition{}, granted: map[string]*holder.Lease{}}
+}
+
+func serveCore() {
+	c, starts := newCore(0, 0), 0
+	for decoder := json.NewDecoder(os.Stdin); ; {
+		var input struct {
+			Now    float64 `json:"now_ms"`
+			Events []event
+		}
+		if err := decoder.Decode(&input); err != nil {
+			if decoder.More() {
+				panic(err)
+			}
+			return
+		}
+		output := object{}
+		c.Timers.Now = duration(input.Now)
+		for i := range input.Events {
+			if e := &input.Events[i]; e.Event == "start" {
+				starts++
+				c = newCore(e.Agents, starts)
+				c.Timers.Now, output["features"] = duration(input.Now), strings.Fields(coreFeatures)
+			} else {
+				c.take(e)
+			}
+		}
+		if c.describe(output); json.NewEncoder(os.Stdout).Encode(output) != nil {
+			return
+		}
+	}
+}
+
+// answer returns a handler that reports the result. onSuccess may add to it, or be nil.
+func (c *core) answer(e *event, onSuccess func(object)) holder.Handler {
+	return func(reply *wire.Reply) {
+		result := object{"call": e.Call, "outcome": "refused", "text": reply.Text}
+		switch outcome := reply.Outcome; {
+		case reply.IsOK():
+			if result = (object{"call": e.Call, "outcome": "ok"}); onSuccess != nil {
+				onSuccess(result)
+			}
+		case reply.IsUnknown():
+			result["outcome"] = "unknown"
+		case outcome == "held", outcome == "timed-out", outcome == "not-held":
+			result["outcome"] = outcome
+		}
+		c.results = append(c.results, result)
+	}
+}
+
+func (c *core) acquire(e *event, name wire.Name) {
+	a := &holder.Acquisition{Claim: wire.Claim{Name: name}, OnLoss: func() {}, Wait: holder.Never,
+		Terms: holder.Terms{TTL: duration(e.TTL), Renews: e.Renew == nil || *e.Renew, HoldAtLeast: duration(e.Hold)}}
+	if e.Wait != nil {
+		a.Wait = duration(*e.Wait)
+	}
+	if e.Holding != "" {
+		a.Claim.Holding = []string{strconv.FormatInt(c.granted[e.Holding].Name.Token, 10)}
+	}
+	if e.Event == "adopt" {
+		a.Wait, a.Claim.Holding = 0, []string{strconv.FormatInt(e.Token, 10)}
+		a.Predecessor = &holder.Lease{Name: wire.NameOf(e.Key, e.Token), Who: wire.Who{Secret: e.Secret}, Terms: a.Terms, IsPortable: true}
+	}
+	a.OnDone = c.answer(e, func(object) { c.granted[e.Key] = a.Lease })
+	c.asked[e.Key] = a
+	c.Acquire(a)
+}
+
+func (c *core) take(e *event) {
+	name, lease, onDone := wire.NameOf(e.Key, 0), c.granted[e.Key], c.answer(e, nil)
+	body := wire.BodyOf(name, wire.Who{})
+	switch e.Event {
+	case "connected":
+		if link := c.links[e.Link]; !link.IsClosed {
+			c.Chooser.OnConnected(link, holder.Peer{IsLocal: e.Local, IsOld: e.Old, Addresses: e.Addresses})
+		}
+	case "closed":
+		c.Chooser.OnDisconnected(c.links[e.Link], e.Text, map[bool]string{true: "untrusted"}[e.Untrusted])
+	case "reply":
+		e.Body.Status = e.Status
+		c.Chooser.OnReply(c.links[e.Link], e.ID, e.Body)
+	case "acquire", "adopt":
+		c.acquire(e, name)
+	case "release":
+		if delete(c.granted, e.Key); lease == nil {
+			c.asked[e.Key].Abandon()
+		} else {
+			c.Release(lease, e.Heir, onDone)
+		}
+	case "renew":
+		c.Begin(c.Renew(lease, duration(e.TTL), onDone))
+	case "write":
+		c.Begin(c.Write(lease, e.Key, e.Value, false, onDone))
+	case "detach":
+		delete(c.granted, e.Key)
+		c.Detach(lease, duration(e.TTL), c.answer(e, func(result object) { result["secret"] = lease.Who.Secret }))
+	case "get":
+		c.Begin(c.Query("lock", body, false, onDone))
+	case "revoke":
+		c.Begin(c.Query("revoke", body, false, onDone))
+	case "watch":
+		body.Wait = "10s"
+		c.watches[e.Call] = c.Query("events", body, true, onDone)
+		c.Begin(c.watches[e.Call])
+	case "unwatch":
+		c.Calls.GiveUp(c.watches[e.Call])
+	case "close":
+		c.Close()
+	default:
+		panic("unknown event " + e.Event)
+	}
+}
+
+func (c *core) describe(output object) {
+	output["wake_ms"] = nil
+	if wake := c.Flush(); wake < holder.Never {
+		output["wake_ms"] = milliseconds(wake)
+	}
 	links, sends, locks := []object{}, []object{}, object{}
 	for _, link := range c.Chooser.Links {
 		if _, isKnown := c.numbers[link]; !isKnown {
@@ -84,12 +178,10 @@ func (c *core) describe(wake time.Duration) object {
 		}
 		link.Outbox = nil
 	}
-	for key, a := range c.granted {
-		locks[key] = object{"valid_until_ms": milliseconds(a.Lease.ValidUntil()), "stop": a.Lease.Loss != 0}
+	for key, lease := range c.granted {
+		locks[key] = object{"token": strconv.FormatInt(lease.Name.Token, 10),
+			"valid_until_ms": milliseconds(lease.ValidUntil()), "stop": lease.Loss != 0}
 	}
-	output := object{"wake_ms": nil, "links": links, "sends": sends, "locks": locks}
-	if wake < holder.Never {
-		output["wake_ms"] = milliseconds(wake)
-	}
-	return output
+	output["links"], output["sends"], output["locks"] = links, sends, locks
+	output["results"], c.results = append([]object{}, c.results...), nil
 }

@@ -73,7 +73,7 @@ type Calls struct {
 func (c *Calls) begin(call *Call) {
 	c.last++
 	call.number, c.open[call] = c.last, struct{}{}
-	c.timers.Set(&call.deadline, call.AnswerBy, func() { c.Finish(call, c.Explain(call)) })
+	c.timers.Set(&call.deadline, call.AnswerBy, func() { c.GiveUp(call) })
 	c.enqueue(call)
 }
 
@@ -99,6 +99,9 @@ func (c *Calls) Finish(call *Call, reply *wire.Reply) {
 	}
 	call.OnDone(reply)
 }
+
+// GiveUp ends a call with the reason why it has no answer yet.
+func (c *Calls) GiveUp(call *Call) { c.Finish(call, c.Explain(call)) }
 
 // Explain says why a call has no answer yet.
 func (c *Calls) Explain(call *Call) *wire.Reply {

@@ -99,6 +99,19 @@ func (h *Holder) Close() {
 	}
 }
 
+// Query returns a call that needs no lock. If isEndless, it outlasts any outage.
+// A hello waits for an agent that is ready.
+func (h *Holder) Query(route string, body wire.Body, isEndless bool, onDone Handler) *Call {
+	call := &Call{Route: route, Body: body, AnswerBy: h.Timers.Now + h.timeout, OnDone: onDone, Waits: route == "events"}
+	if isEndless {
+		call.AnswerBy = Never
+	}
+	// A repetition could hit the next holder.
+	call.HasEffect, call.IsOnce = route == "revoke", route == "revoke"
+	call.Prepare = func(link *Link, _ *wire.Body) bool { return route != "hello" || link.IsReady() }
+	return call
+}
+
 // Renew returns a call that extends the lease to ttl, which later renewals use too.
 func (h *Holder) Renew(lease *Lease, ttl time.Duration, onDone Handler) *Call {
 	call := &Call{
