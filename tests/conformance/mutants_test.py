@@ -13,7 +13,7 @@ from tests.conformance import suite
 
 # The rule, whether it has virtual time, the file, and the text with its replacement.
 PYTHON = [
-    ("1.1", True, "_leases.py", "lease.end_of(sent_at,", "lease.end_of(now,"),
+    ("1.1", True, "_leases.py", "lease.extend(sent_at,", "lease.extend(now,"),
     ("1.2", True, "_leases.py", "self.stop(lease, EXPIRED, is_gone=True)", "pass"),
     ("2.1", True, "_holder.py", "if self.who is None or (self.who", "if True or (self.who"),
     ("2.4", True, "_holder.py", "max(answer_by, lease_end), finish", "answer_by, finish"),

@@ -235,9 +235,8 @@ class ClientAttempt(Attempt):
         if promise < _loan.PROMISE_MIN or not is_usable(terms, now - copy.sent_at, reply.body):
             loan.pass_on(copy.number, reply)
             return None
-        lease = Lease(claim, terms, holder.who, reply.body)
-        lease.lease_end = copy.sent_at + terms.ttl
-        lease.valid_until = lease.end_of(copy.sent_at, promise)
+        lease = Lease(claim, terms, holder.who, reply.body, copy.sent_at)
+        lease.extend(copy.sent_at, reply.body)
         granted = now, reply, lease
         return None if loan.is_forfeited else lease
 

@@ -223,8 +223,7 @@ class _Renewal(Call):
             if reply.status == 200:
                 lease.lease_end = max(lease.lease_end, self.sent_at + ttl)
             if reply.outcome in self.decisive:
-                leases = holder.leases
-                leases.on_result(lease, self.sent_at, reply.outcome, reply.body, is_renewal=True)
+                holder.leases.on_result(lease, self.sent_at, reply.outcome, reply.body)
             on_done(reply)
 
         body = lease.name | lease.who | {"ttl": to_duration(ttl)}
@@ -257,7 +256,7 @@ class _Write(Call):
 
     def should_retry(self, reply: Reply) -> bool:
         if reply.status == 503:
-            self._holder.leases.on_result(self._lease, 0, reply.outcome, {}, is_renewal=False)
+            self._holder.leases.renew_at_once(self._lease)
         return reply.is_transient
 
 
@@ -350,8 +349,9 @@ class Acquisition:
         self.lease: Optional[Lease] = None
         self.call: Optional[Call] = None
         now = holder.timers.now
+        margin = min(_ANSWER_MARGIN, holder.timeout)
         self.wait_end = None if wait is None else now + wait
-        self.answer_by = now + (holder.timeout if wait is None else wait + _ANSWER_MARGIN)
+        self.answer_by = now + (holder.timeout if wait is None else wait + margin)
         self._on_done: Optional[Handler] = on_done
         self._on_loss = on_loss
         self._predecessor = predecessor
@@ -410,7 +410,7 @@ class Acquisition:
         if reply.status == 200 and link is not None:
             lease, self._known_lease = self._known_lease, None
             if lease is None or lease.token != reply.body["token"]:
-                lease = Lease(self.claim, self.terms, call.who or {}, reply.body)
+                lease = Lease(self.claim, self.terms, call.who or {}, reply.body, call.sent_at)
             self.lease = lease
             lease.on_change = self._on_lease_changed
             holder.pin(lease, link)

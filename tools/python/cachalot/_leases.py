@@ -8,7 +8,7 @@ from typing import Callable, NamedTuple, Optional
 
 from cachalot._chooser import VALIDITY_MAX, Chooser, Link
 from cachalot._timers import NEVER, Timer, Timers
-from cachalot._wire import Json, Reply, read_printable, read_values, to_duration
+from cachalot._wire import Json, Reply, read_bytes, read_printable, read_values, to_duration
 
 EXPIRED = "expired"
 TTL_MIN = 0.1
@@ -20,7 +20,7 @@ _POLL_INTERVAL = 1.0
 # Renewals that are due within this time of each other share a request.
 _BATCH_INTERVAL = 0.25
 _BATCH_LOCKS_MAX = 256
-_BATCH_KEY_CHARACTERS_MAX = 16384
+_BATCH_KEY_BYTES_MAX = 16384
 
 
 class Terms(NamedTuple):
@@ -42,7 +42,9 @@ def is_usable(terms: Terms, waited: float, grant: Json) -> bool:
 class Lease:
     """One grant. Other threads may read `valid_until` and `loss`, and set `has_progressed`."""
 
-    def __init__(self, claim: Json, terms: Terms, who: Json, grant: Json) -> None:
+    def __init__(
+        self, claim: Json, terms: Terms, who: Json, grant: Json, sent_at: float = 0
+    ) -> None:
         self.claim = claim
         self.terms = terms
         # The secret under which it was acquired; empty at an agent of 0.9.1.
@@ -50,7 +52,6 @@ class Lease:
         self.token: str = grant["token"]
         field = "key" if "key" in claim else "key_base64"
         self.name = {field: claim[field], "token": self.token}
-        self.key_size = len(claim[field]) + len(field) + 8
         self.is_portable = bool(grant.get("portable"))
         self.orders_writes = bool(grant.get("orders_writes"))
         self.values = read_values(grant)
@@ -67,16 +68,17 @@ class Lease:
         self.on_change: Callable[[], None] = lambda: None
 
         # The end that its holder has asked for, and the end of its minimum hold.
-        self.lease_end = self.held_until = 0.0
+        self.lease_end, self.held_until = sent_at + terms.ttl, 0.0
         # The present agent has it.
         self.is_here = True
         self.is_asking = False
         self.ask_at = self.renew_at = 0.0
         self.timer: Optional[Timer] = None
 
-    def end_of(self, sent_at: float, promise: float) -> float:
-        """A promise counts from before its request was sent."""
-        return min(sent_at + promise * _CLOCK_RATE_MIN, self.lease_end)
+    def extend(self, sent_at: float, promise: Json) -> None:
+        """The only writer of `valid_until`. A promise counts from before its request was sent."""
+        end = min(sent_at + promise["valid_ms"] / 1000 * _CLOCK_RATE_MIN, self.lease_end)
+        self.valid_until = max(self.valid_until, end)
 
     def binds_to(self, link: Link) -> bool:
         """Whether the death of this process is to free it."""
@@ -93,21 +95,19 @@ class Leases:
         self._needs = chooser.needs
         self._who = who
         self._on_expiry = on_expiry
-        self._due: list[Lease] = []
+        self._due: dict[Lease, None] = {}
         self._listen_at = 0.0
 
     def add(self, lease: Lease, sent_at: float, grant: Json) -> None:
         self.by_token[lease.token] = lease
-        terms = lease.terms
-        lease.lease_end = sent_at + terms.ttl
-        if "must_release" in grant or is_usable(terms, self._timers.now - sent_at, grant):
-            self.on_result(lease, sent_at, "ok", grant, is_renewal=True)
+        if "must_release" in grant or is_usable(lease.terms, self._timers.now - sent_at, grant):
+            self.on_result(lease, sent_at, "ok", grant)
         else:
             self._review(lease)
 
     def remove(self, lease: Lease) -> bool:
         """False if it was removed before."""
-        if self.by_token.get(lease.token) is not lease:
+        if not self._keeps(lease):
             return False
         del self.by_token[lease.token]
         self._timers.cancel(lease.timer)
@@ -123,34 +123,30 @@ class Leases:
             lease.on_change()
 
     def on_result(
-        self, lease: Lease, sent_at: float, outcome: str, result: Json, *, is_renewal: bool
+        self, lease: Lease, sent_at: float, outcome: str, result: Json, *, is_renewal: bool = True
     ) -> None:
-        """Takes in the answer to a renewal or a check, or a notice."""
-        if self.by_token.get(lease.token) is not lease:
-            return
-        now, demand = self._timers.now, result.get("must_release")
-        if demand is not None:
-            words = read_printable(demand, "reason"), read_printable(demand, "text")
-            self.stop(lease, ": ".join(filter(None, words)))
-        elif outcome == "not-held":
-            self.stop(lease, read_printable(result, "text") or "not held", is_gone=True)
-        elif outcome != "ok":
+        """Takes in the answer to a renewal or a check."""
+        now = self._timers.now
+        self._take_loss(lease, outcome, result)
+        if outcome != "ok":
             lease.is_here = False
             lease.ask_at = now + _ASK_PAUSE
         elif lease.loss is None and (now < lease.valid_until or not lease.is_confirmed):
             lease.is_here |= is_renewal
-            self._extend(lease, sent_at, result["valid_ms"] / 1000, is_renewal)
-        if lease.token in self.by_token:
-            self._review(lease)
+            self._extend(lease, sent_at, result, is_renewal)
+        self._review(lease)
+
+    def renew_at_once(self, lease: Lease) -> None:
+        """The present agent does not have it."""
+        lease.is_here = lease.is_asking = False
+        lease.ask_at = 0
+        self._review(lease)
 
     def on_link_changed(self) -> None:
-        self._due.clear()
         self._listen_at = 0
         self._needs.stalled_since = NEVER
         for lease in list(self.by_token.values()):
-            lease.is_here = lease.is_asking = False
-            lease.ask_at = 0
-            self._review(lease)
+            self.renew_at_once(lease)
 
     def flush(self) -> None:
         link = self._chooser.active
@@ -160,23 +156,37 @@ class Leases:
             self._listen_at = NEVER
             on_reply = functools.partial(self._on_notices, link)
             link.ask("notices", self._who | {"wait": "60s"}, on_reply)
+        due, self._due = self._due, {}
+        self._renew(link, [lease for lease in due if lease.loss is None])
+
+    def _keeps(self, lease: Lease) -> bool:
+        return self.by_token.get(lease.token) is lease
+
+    def _take_loss(self, lease: Lease, outcome: str, result: Json) -> bool:
+        if (demand := result.get("must_release")) is not None:
+            words = read_printable(demand, "reason"), read_printable(demand, "text")
+            self.stop(lease, ": ".join(filter(None, words)))
+        elif outcome == "not-held":
+            self.stop(lease, read_printable(result, "text") or "not held", is_gone=True)
+        return lease.loss is not None
+
+    def _renew(self, link: Link, due: list[Lease]) -> None:
         groups = collections.defaultdict(list)
-        due, self._due = self._due, []
         for lease in due:
-            if lease.loss is None and (entry := self._entry(lease)) is not None:
+            if (entry := self._entry(lease)) is not None:
                 groups[bool(lease.who), lease.binds_to(link)].append((lease, entry))
         for group in groups.values():
-            first = size = 0
-            for last, (lease, _) in enumerate(group):
-                size += lease.key_size
-                if last - first == _BATCH_LOCKS_MAX or size > _BATCH_KEY_CHARACTERS_MAX:
+            first = total = 0
+            for last, (_, entry) in enumerate(group):
+                total += (size := len(read_bytes(entry, "key")))
+                if last - first == _BATCH_LOCKS_MAX or total > _BATCH_KEY_BYTES_MAX:
                     self._ask(link, group[first:last])
-                    first, size = last, lease.key_size
+                    first, total = last, size
             self._ask(link, group[first:])
 
-    def _extend(self, lease: Lease, sent_at: float, promise: float, is_renewal: bool) -> None:
+    def _extend(self, lease: Lease, sent_at: float, promise: Json, is_renewal: bool) -> None:
         now = self._timers.now
-        lease.valid_until = max(lease.valid_until, lease.end_of(sent_at, promise))
+        lease.extend(sent_at, promise)
         quarter = max((lease.valid_until - sent_at) / 4, _ASK_PAUSE / 2)
         if is_renewal:
             lease.renew_at = sent_at + quarter
@@ -187,11 +197,13 @@ class Leases:
             poll_at = now + min(quarter, _POLL_INTERVAL)
             lease.ask_at = min(lease.ask_at, poll_at) if lease.renew_at > now else poll_at
         if not lease.is_confirmed and lease.valid_until > now:
-            self._needs.span = min(self._needs.span, promise)
+            self._needs.span = min(self._needs.span, promise["valid_ms"] / 1000)
             lease.is_confirmed = True
             lease.on_change()
 
     def _review(self, lease: Lease) -> None:
+        if not self._keeps(lease):
+            return
         now = self._timers.now
         self._timers.cancel(lease.timer)
         due = lease.valid_until if lease.is_confirmed else NEVER
@@ -201,7 +213,7 @@ class Leases:
         if lease.loss is None and not lease.is_asking:
             if lease.ask_at <= now:
                 lease.is_asking = True
-                self._due.append(lease)
+                self._due[lease] = None
             else:
                 due = min(due, lease.ask_at)
         lease.timer = self._timers.set(due, functools.partial(self._review, lease))
@@ -254,5 +266,5 @@ class Leases:
         self._listen_at = self._timers.now + (0 if reply.status == 200 else _POLL_INTERVAL)
         for notice in reply.body.get("notices", ()):
             lease = self.by_token.get(notice.get("token"))
-            if lease is not None:
-                self.on_result(lease, 0, notice["outcome"], notice, is_renewal=False)
+            if lease is not None and not self._take_loss(lease, notice["outcome"], notice):
+                self.renew_at_once(lease)
