@@ -70,7 +70,8 @@ def main(name, *adapter):
         if adapter:
             return check_manual(name, site, adapter)
         adapter, core, double = CLIENTS[name]
-        broken = suite.run(core, ["core"]) + suite.run(adapter, ["agents", "any"], site)
+        broken = suite.run(core, ["core"]) + suite.run_histories(core, reference=[CPP, "--core"])
+        broken += suite.run(adapter, ["agents", "any"], site)
         broken += suite.run(double, ["any"]) if double else []
         check_manual(name, site, adapter, double)
         return bool(broken)

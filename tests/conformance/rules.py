@@ -6,6 +6,8 @@ import time
 # Shorter than the first lease of a lock, so that its end passes no rule.
 PATIENCE_S = 40
 
+SECOND, MINUTE, HOUR = 1000, 60_000, 3_600_000
+
 Rule = collections.namedtuple("Rule", "name title kind needs check")
 RULES = []
 
@@ -22,6 +24,10 @@ def rule(name, *needs, kind="agents"):
         return check
 
     return register
+
+
+def core_rule(name, *needs):
+    return rule(name, *needs, kind="core")
 
 
 def expect(condition, complaint):

@@ -3,19 +3,30 @@
 import argparse
 import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
+import shlex
 import sys
 import tempfile
 
-from tests.conformance import certificate_rules, contract_rules, feature_rules, time_rules
+from tests.conformance import (
+    answer_rules, certificate_rules, contract_rules, failover_rules, feature_rules, recipe_rules,
+    scale_rules, validity_rules,
+)
 from tests.conformance.agents import Agent, Site, World
+from tests.conformance.core_adapter import CoreAdapter
+from tests.conformance.histories import check_history
 from tests.conformance.rules import RULES, Broken
 from tests.conformance.virtual_world import VirtualWorld
 
-__all__ = ["certificate_rules", "contract_rules", "feature_rules", "time_rules"]
+__all__ = [
+    "answer_rules", "certificate_rules", "contract_rules", "failover_rules", "feature_rules",
+    "recipe_rules", "scale_rules", "validity_rules",
+]
 
-# The rules mostly wait.
+SEEDS = range(1, 61)
+# The rules for processes mostly wait.
 _PARALLEL = 6
 
 
@@ -29,14 +40,11 @@ def open_site(program):
             yield site
 
 
-def check(rule, site, command):
+def check(rule, make_world):
     """How the rule is broken, or None."""
     with contextlib.ExitStack() as stack:
         try:
-            if rule.kind == "core":
-                rule.check(stack.enter_context(VirtualWorld(command)))
-            else:
-                rule.check(World(site, command, stack))
+            rule.check(make_world(stack))
         except Broken as complaint:
             return str(complaint)
         except (LookupError, OSError) as error:
@@ -48,16 +56,15 @@ def features_of(site, command):
         return World(site, command, stack).client().features
 
 
-def run(command, kinds, site=None, prefix=""):
-    """Prints a line for each rule, and returns the broken ones."""
-    features = set() if "core" in kinds else features_of(site, command)
+def rules_of(kinds, prefix=""):
     rules = [rule for rule in RULES if rule.kind in kinds and rule.name.startswith(prefix)]
-    rules.sort(key=lambda rule: rule.name)
+    return sorted(rules, key=lambda rule: rule.name)
+
+
+def _report(rules, features, make_world, parallel):
     chosen = [rule for rule in rules if rule.needs <= features]
-    if not chosen:
-        raise SystemExit(f"no rule of this client begins with {prefix!r}")
-    with concurrent.futures.ThreadPoolExecutor(_PARALLEL) as pool:
-        results = {rule.check: pool.submit(check, rule, site, command) for rule in chosen}
+    with concurrent.futures.ThreadPoolExecutor(parallel) as pool:
+        results = {rule.check: pool.submit(check, rule, make_world) for rule in chosen}
         for rule in rules:
             if rule not in chosen:
                 lacking = ", ".join(rule.needs - features)
@@ -71,17 +78,72 @@ def run(command, kinds, site=None, prefix=""):
     return broken
 
 
+def run(command, kinds, site=None, prefix=""):
+    """Prints a line for each rule, and returns the broken ones."""
+    rules = rules_of(kinds, prefix)
+    if not rules:
+        raise SystemExit(f"no rule begins with {prefix!r}")
+    if "core" not in kinds:
+        features = features_of(site, command)
+        return _report(rules, features, lambda stack: World(site, command, stack), _PARALLEL)
+    with CoreAdapter(command) as adapter:
+        return _report(rules, VirtualWorld(adapter).features, lambda _: VirtualWorld(adapter), 1)
+
+
+def run_histories(command, seeds=SEEDS, reference=None, trace=None):
+    """Prints and returns the complaints."""
+    complaints = []
+    with CoreAdapter(command) as adapter, CoreAdapter(reference) as other:
+        for seed in seeds:
+            if complaint := check_history(adapter, seed, reference and other, trace):
+                print(f"BROKEN  history: {complaint}", flush=True)
+                complaints.append(complaint)
+    print(f"{len(seeds) - len(complaints)} histories kept, {len(complaints)} broken", flush=True)
+    if complaints:
+        print("Replay one with --core --seeds=SEED --trace.")
+    return complaints
+
+
+def _print_step(now_ms, events, output):
+    for kind in ("sends", "results"):
+        events = events + [{kind: each} for each in output[kind]]
+    for event in events:
+        print(f"{now_ms:.3f}", json.dumps(event))
+
+
+def _to_seeds(text):
+    first, _, last = text.partition("..")
+    return range(int(first), int(last or first) + 1)
+
+
+def _run_core(options):
+    broken = [] if options.seeds else run(options.adapter, ["core"], None, options.rule)
+    if not options.rule:
+        trace = _print_step if options.trace else None
+        broken += run_histories(options.adapter, options.seeds or SEEDS, options.reference, trace)
+    return broken
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     mode = parser.add_mutually_exclusive_group(required=True)
     mode.add_argument("--cachalot", metavar="PATH", help="the program, for real agents")
     mode.add_argument("--core", action="store_true", help="the adapter wraps an I/O-free core")
     mode.add_argument("--double", action="store_true", help="the adapter wraps a test double")
-    parser.add_argument("--rule", default="", metavar="PREFIX", help="run only these rules")
+    choice = parser.add_mutually_exclusive_group()
+    choice.add_argument("--rule", default="", metavar="PREFIX", help="run only these rules")
+    choice.add_argument("--seeds", type=_to_seeds, metavar="A[..B]", help="run only these histories")
+    parser.add_argument("--trace", action="store_true", help="print the steps of each history")
+    parser.add_argument(
+        "--reference", type=shlex.split, metavar="COMMAND",
+        help="a core adapter; the client must keep each lock that this one keeps",
+    )
     parser.add_argument("adapter", nargs="+", help="the adapter and its arguments")
     options = parser.parse_args()
-    if not options.cachalot:
-        return bool(run(options.adapter, ["core" if options.core else "any"], None, options.rule))
+    if options.core:
+        return bool(_run_core(options))
+    if options.double:
+        return bool(run(options.adapter, ["any"], None, options.rule))
     with open_site(options.cachalot) as site:
         return bool(run(options.adapter, ["agents", "any"], site, options.rule))
 

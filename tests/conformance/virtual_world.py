@@ -1,183 +1,307 @@
-"""Two agents and a clock, played for a client's I/O-free core. README.md has the protocol."""
+"""A clock, a network and an application around a client's I/O-free core."""
 
+import base64
 import collections
 import heapq
 import itertools
-import json
-import re
-import subprocess
-import threading
+import math
 
-from tests.conformance.rules import PATIENCE_S, Broken, expect
+from tests.conformance.judges import judges_of
+from tests.conformance.rules import expect
+from tests.conformance.virtual_agent import RENEWALS, VirtualAgent
+from tests.conformance.virtual_table import Table
 
-_UNITS_MS = {"ns": 1e-6, "us": 1e-3, "ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000}
-
-Request = collections.namedtuple("Request", "at agent link id route body")
-
-
-def to_ms(duration):
-    if not isinstance(duration, str):
-        return duration * 1000
-    return sum(float(n) * _UNITS_MS[unit] for n, unit in re.findall(r"([\d.]+)([a-z]+)", duration))
+# No agent that works takes longer.
+_PROMPT_MS = 10
 
 
-class VirtualAgent:
-    def __init__(self, number):
-        self.hello = {"outcome": "ok", "name": f"n{number}", "id": f"{number + 1:032x}"}
-        self.hello |= {"cluster": "1" * 32, "cluster_name": "one", "ready": True}
-        self.hello["caller"] = "cert:app"
-        self.is_down = False
-        self.handshake_ms = self.reply_ms = 1
-        # How long an acquire waits. None: for ever.
-        self.grant_ms = 0
-        self.renews = True
+def _decoded(body):
+    """With the text of each `_base64` field under its plain name."""
+    for name in [each for each in body if each.endswith("_base64")]:
+        body[name.removesuffix("_base64")] = base64.b64decode(body.pop(name)).decode()
+    for each in body.get("locks", ()):
+        _decoded(each)
+    return body
+
+
+class Link:
+    def __init__(self, number, agent, now):
+        self.number, self.agent, self.opened_at = number, agent, now
+        self.peer, self.closed_at = None, math.inf
+        self.loses_requests = self.loses_replies = False
+        # The latest hello that the client has got, and its requests without a response.
+        self.hello, self.open = None, {}
+        self.last_arrival = now
+
+    @property
+    def is_closed(self):
+        return self.closed_at != math.inf
+
+
+class Request:
+    def __init__(self, now, link, id, route, body):
+        self.at, self.link, self.agent = now, link, link.agent
+        self.id, self.route, self.body = id, route, _decoded(body)
+        self.status, self.response, self.answered_at = None, {}, math.inf
+        # The attached locks that a shared renewal has extended.
+        self.extended = ()
+
+    def __repr__(self):
+        return f"{self.route} {self.body} to agent {self.agent}"
+
+    def locks(self):
+        """What it names of each lock, with the result for that lock."""
+        if "locks" not in self.body:
+            return [(self.body, self.response)] if "token" in self.body else []
+        return list(zip(self.body["locks"], self.response.get("locks", itertools.repeat({}))))
+
+
+class Call:
+    """What the application has asked for. An acquire also describes its lock."""
+
+    def __init__(self, now, event):
+        self.at, self.event, self.op, self.key = now, event, event["event"], event["key"]
+        self.outcome, self.result, self.ended_at = None, {}, math.inf
+        self.copies = []
+        self.token, self.valid_until = None, -math.inf
+        self.stopped_at = self.released_at = math.inf
+
+    def __repr__(self):
+        return str(self.event)
+
+    @property
+    def is_open(self):
+        return self.outcome is None and self.released_at == math.inf
 
 
 class VirtualWorld:
-    """After each step it checks rule 1.1: no lock is valid for longer than it was promised."""
+    """The judges see each request, response and output, in every rule and history."""
 
-    def __init__(self, command):
-        self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        self._watchdog = threading.Timer(PATIENCE_S, self._process.kill)
-        self._watchdog.start()
+    def __init__(self, adapter, agents=2, is_judged=True):
+        self._adapter, self._is_judged = adapter, is_judged
+        self.trace = None
+        self.start(agents)
+
+    def start(self, agents):
         self.now = 1_000_000
-        self.agents = [VirtualAgent(0), VirtualAgent(1)]
-        self.requests = []
-        self.locks = {}
-        self.links = {}
-        self.silent = set()
-        self.revoked = set()
-        self.promise_max_ms = 59_000
-        self._promised = collections.defaultdict(int)
-        self._tokens = {}
-        self._listeners = []
+        self.table = Table(self)
+        self.agents = [VirtualAgent(self, number) for number in range(agents)]
+        self.requests, self.dials, self.calls = [], [], []
+        # Those that are open; and by key, the acquires, and those whose lock is in use.
+        self.links, self.acquires, self.locks = {}, {}, {}
+        self.closed_at = math.inf
+        # Since when all agents work, if a history knows.
+        self.calm_from, self.delayed_until = math.inf, 0
+        self.wake, self._idle_steps = None, 0
         self._dialed = set()
-        self._wake = None
-        self._queue = []
-        self._order = itertools.count()
+        self._events, self._queue, self._order = [], [], itertools.count()
+        self._asked = collections.defaultdict(list)
+        self._judges = []
+        self.features = set(self.step("start", agents=agents)["features"])
+        self._judges = judges_of(self) if self._is_judged else []
 
-    def __enter__(self):
-        return self
+    # The application.
 
-    def __exit__(self, *_):
-        self._watchdog.cancel()
-        self._process.kill()
-        self._process.communicate()
+    def call(self, op, key, **fields):
+        """The client gets it with the next step."""
+        call = Call(self.now, {"event": op, "call": len(self.calls), "key": key} | fields)
+        self.calls.append(call)
+        self._events.append(call.event)
+        self._asked[op, fields.get("value", key)].append(call)
+        if op in ("acquire", "adopt"):
+            self.acquires[key] = call
+        elif op in ("release", "detach"):
+            self.acquires[key].released_at = self.now
+            if self.locks.pop(key, None) is None:
+                call.released_at = self.now
+        return call
 
-    def sent(self, *routes):
-        return [request for request in self.requests if request.route in routes]
+    def acquire(self, key, ttl_ms, wait_ms=600_000, **options):
+        return self.call("acquire", key, ttl_ms=ttl_ms, wait_ms=wait_ms, **options)
 
-    def renewals(self):
-        return self.sent("renew", "renew-many")
+    def hold(self, key, ttl_ms, **options):
+        call = self.finish(self.acquire(key, ttl_ms, **options), "ok")
+        expect(self.is_usable(key), "the lock was granted, but cannot be used")
+        return call
+
+    def finish(self, call, *outcomes, within_ms=40_000):
+        self.run(within_ms, until=lambda: call.outcome)
+        expect(call.outcome in outcomes, f"{call} got {call.result or 'no answer'}, not {outcomes}")
+        return call
+
+    def unwatch(self, call):
+        call.released_at = self.now
+        self._events.append(call.event | {"event": "unwatch"})
+
+    def close(self):
+        self.closed_at = self.now
+        self.step("close")
 
     def is_usable(self, key):
         lock = self.locks.get(key)
-        return lock is not None and not lock["stop"] and lock["valid_until_ms"] > self.now
+        return lock is not None and self.now < min(lock.valid_until, lock.stopped_at)
 
-    def acquire(self, key, ttl_ms, wait_ms=600_000):
-        self.step("acquire", key=key, ttl_ms=ttl_ms, wait_ms=wait_ms)
-
-    def hold(self, key, ttl_ms):
-        self.acquire(key, ttl_ms)
-        self.run(30_000, until=lambda: key in self.locks)
-        expect(self.is_usable(key), "the lock was not granted")
+    # Failures.
 
     def revoke(self, key):
-        self.revoked.add(key)
-        for request in self._listeners:
-            notice = self._report(key, 0)
-            del notice["valid_ms"]
-            self._reply(request, {"notices": [notice]})
-        self._listeners.clear()
+        for grant in self.table.holders(key):
+            self.table.revoke(grant)
+
+    def links_to(self, *agents):
+        return [link for link in self.links.values() if link.agent in agents]
+
+    def cut(self, *agents):
+        for link in self.links_to(*agents):
+            self._close(link)
 
     def take_down(self, *agents):
         for number in agents:
             self.agents[number].is_down = True
-        for link, agent in list(self.links.items()):
-            if agent in agents and link in self.links:
-                self.step("closed", link=link)
+        self.cut(*agents)
+
+    def silence(self, agent, only_replies=False):
+        for link in self.links_to(agent):
+            link.loses_replies, link.loses_requests = True, not only_replies
+
+    def suspend(self, duration_ms):
+        """The client's machine does nothing, and the responses wait for it."""
+        self.step()
+        self.now += duration_ms
+        self.step()
+
+    # What has happened.
+
+    def sent(self, *routes, since=0):
+        return [each for each in self.requests if each.route in routes and each.at >= since]
+
+    def renewals(self, since=0):
+        return self.sent(*RENEWALS, since=since)
+
+    def routes_to(self, agent):
+        return {each.route for each in self.requests if each.agent == agent}
+
+    # Time.
+
+    def later(self, delay_ms, action):
+        heapq.heappush(self._queue, (self.now + delay_ms, next(self._order), action))
 
     def run(self, duration_ms, until=lambda: False):
         end = self.now + duration_ms
+        if self._events:
+            self.step()
         while not until():
-            wake = end + 1 if self._wake is None else max(self._wake, self.now + 1)
-            due = self._queue[0][0] if self._queue else end + 1
-            if min(wake, due) > end:
-                self.now = end
-                return self.step("time")
-            self.now = max(self.now, min(wake, due))
-            if due <= wake:
+            wake = math.inf if self.wake is None else self.wake
+            self.now = max(self.now, min(wake, self._queue[0][0] if self._queue else end, end))
+            while self._queue and self._queue[0][0] <= self.now:
                 heapq.heappop(self._queue)[2]()
-            else:
-                self.step("time")
+            if self._events or wake <= self.now or end <= self.now:
+                self.step()
+            if end <= self.now:
+                return
 
-    def step(self, event, **fields):
-        line = json.dumps({"now_ms": self.now, "event": event} | fields)
-        try:
-            self._process.stdin.write(line.encode() + b"\n")
-            self._process.stdin.flush()
-            output = json.loads(self._process.stdout.readline())
-        except (OSError, ValueError):
-            raise Broken(f"the adapter has not answered {line}") from None
-        self._wake, self.locks = output["wake_ms"], output["locks"]
-        self.links = {each["link"]: each["agent"] for each in output["links"]}
-        for key, lock in self.locks.items():
-            excess = lock["valid_until_ms"] - self._promised[key]
-            expect(excess <= 0.01, f"rule 1.1: {key} is valid {excess} ms beyond its promise")
-        for link in sorted(self.links.keys() - self._dialed):
-            self._dial(link)
+    def step(self, event=None, **fields):
+        events, self._events = self._events + [{"event": event} | fields] * bool(event), []
+        for link in self.links.values():
+            # The client cannot know that it is dead.
+            if link.loses_replies and all(each.route == "notices" for each in link.open.values()):
+                self.calm_from = max(self.calm_from, self.now)
+        output = self._adapter.ask(self.now, events)
+        if self.trace is not None:
+            self.trace(self.now, events, output)
+        self.wake = output["wake_ms"]
+        self._idle_steps = self._idle_steps + 1 if self.wake and self.wake <= self.now else 0
+        expect(self._idle_steps < 10, "the core leaves undone what is due")
+        for result in output["results"]:
+            call = self.calls[result["call"]]
+            expect(call.outcome is None, f"{call} is answered twice")
+            call.outcome, call.result, call.ended_at = result["outcome"], result, self.now
+            self._tell("on_result", call)
+        for key, state in output["locks"].items():
+            self._note_lock(self.acquires[key], state)
+        wanted = {each["link"]: each["agent"] for each in output["links"]}
         for each in output["sends"]:
-            agent, body = self.links.get(each["link"]), each.get("body", {})
-            self._serve(Request(self.now, agent, each["link"], each["id"], each["route"], body))
+            if each["link"] in self.links:
+                link = self.links[each["link"]]
+                self._send(Request(self.now, link, each["id"], each["route"], each["body"] or {}))
+        for number in self.links.keys() - wanted.keys():
+            self.links.pop(number).closed_at = self.now
+        for number in sorted(wanted.keys() - self._dialed):
+            self._dial(Link(number, wanted[number], self.now))
+        self._tell("on_step")
+        return output
 
-    def _later(self, delay_ms, link, action):
-        def act():
-            if link in self.links and link not in self.silent:
-                action()
+    def _tell(self, hook, *arguments):
+        for judge in self._judges:
+            getattr(judge, hook)(*arguments)
 
-        heapq.heappush(self._queue, (self.now + delay_ms, next(self._order), act))
+    def _note_lock(self, lock, state):
+        expect(lock.outcome == "ok", f"{lock} has a lock, but the outcome {lock.outcome}")
+        self.locks[lock.key], lock.token = lock, state["token"]
+        self._tell("on_lock", lock, state)
+        lock.valid_until = state["valid_until_ms"]
+        if state["stop"]:
+            lock.stopped_at = min(lock.stopped_at, self.now)
+
+    # The network.
+
+    def _cross(self, agent, delay_ms, action):
+        delay_ms = max(delay_ms, agent.frozen_until - self.now)
+        if delay_ms > _PROMPT_MS:
+            self.delayed_until = max(self.delayed_until, self.now + delay_ms)
+            self.calm_from = max(self.calm_from, self.delayed_until)
+        self.later(delay_ms, action)
+
+    def _close(self, link, **fields):
+        self.links.pop(link.number).closed_at = self.now
+        text = f"agent {link.agent} is out of reach"
+        self._events.append({"event": "closed", "link": link.number, "text": text} | fields)
 
     def _dial(self, link):
-        self._dialed.add(link)
-        agent = self.agents[self.links[link]]
-        event = "closed" if agent.is_down else "connected"
-        self._later(agent.handshake_ms, link, lambda: self.step(event, link=link))
+        agent = self.agents[link.agent]
+        self._dialed.add(link.number)
+        self.dials.append(link)
+        self.links[link.number] = link
 
-    def _reply(self, request, body, delay_ms=0):
-        def deliver():
-            for lease in body.get("locks", [body]):
-                if "valid_ms" in lease:
-                    end = request.at + lease["valid_ms"]
-                    self._promised[lease["key"]] = max(self._promised[lease["key"]], end)
-            self.step("reply", link=request.link, id=request.id, status=200, body=body)
+        def connect():
+            if link.is_closed or link.loses_replies:
+                return
+            if agent.is_down or agent.is_untrusted:
+                return self._close(link, untrusted=agent.is_untrusted)
+            link.peer = dict(agent.peer)
+            self._events.append({"event": "connected", "link": link.number} | link.peer)
 
-        body = {"outcome": "ok"} | body
-        self._later(self.agents[request.agent].reply_ms + delay_ms, request.link, deliver)
+        self._cross(agent, agent.handshake_ms, connect)
 
-    def _report(self, key, ttl):
-        token = self._tokens.setdefault(key, str(1_790_000_000_000_000_001 + len(self._tokens)))
-        report = {"outcome": "ok", "key": key, "token": token, "portable": True}
-        report["valid_ms"] = int(min(to_ms(ttl), self.promise_max_ms))
-        if key in self.revoked:
-            report |= {"valid_ms": 0, "must_release": {"reason": "revoked", "text": "conformance"}}
-        return report
-
-    def _serve(self, request):
-        if request.agent is None or request.link in self.silent:
-            return
+    def _send(self, request):
+        link, agent, body = request.link, self.agents[request.agent], request.body
         self.requests.append(request)
-        agent, body = self.agents[request.agent], request.body
-        if request.route == "hello":
-            self._reply(request, agent.hello)
-        elif request.route == "acquire" and agent.grant_ms is not None:
-            grant = self._report(body["key"], body["ttl"]) | {"orders_writes": True}
-            self._reply(request, grant, agent.grant_ms)
-        elif request.route in ("renew", "check") and agent.renews:
-            self._reply(request, self._report(body["key"], body.get("ttl", 1)))
-        elif request.route == "renew-many" and agent.renews:
-            locks = [self._report(each["key"], each.get("ttl", 1)) for each in body["locks"]]
-            self._reply(request, {"locks": locks})
-        elif request.route == "notices":
-            self._listeners.append(request)
-        elif request.route in ("release", "cancel"):
-            self._reply(request, {})
+        ops = {"acquire": ("acquire", "adopt"), "value": ("write",), "lock": ("get",)}
+        for op in ops.get(request.route, (request.route,)):
+            for call in self._asked.get((op, body.get("value", body.get("key"))), ())[-1:]:
+                call.copies.append(request)
+        self._tell("on_request", request)
+        link.open[request.id] = request
+        responses = []
+
+        def respond(*response):
+            if not responses:
+                responses.append(response)
+                self._cross(agent, agent.reply_ms, lambda: self._deliver(request, *response))
+
+        if not link.loses_requests:
+            # Requests keep their order, and may arrive after the client has closed the link.
+            delay_ms = max(agent.request_ms, link.last_arrival - self.now)
+            link.last_arrival = self.now + delay_ms
+            self._cross(agent, delay_ms, lambda: agent.serve(request, respond))
+
+    def _deliver(self, request, status, body):
+        link = request.link
+        if link.is_closed or link.loses_replies:
+            return
+        request.status, request.response, request.answered_at = status, body, self.now
+        link.open.pop(request.id, None)
+        if request.route == "hello" and status == 200:
+            link.hello = body
+        reply = {"link": link.number, "id": request.id, "status": status, "body": body}
+        self._events.append({"event": "reply"} | reply)
+        self._tell("on_response", request)

@@ -1,0 +1,255 @@
+"""Section 2 of the contract, in virtual time. The judges watch each rule, too."""
+
+import itertools
+
+from tests.conformance.judges import TIMEOUT_MS, WEEK_MS
+from tests.conformance.rules import HOUR, MINUTE, SECOND, core_rule, expect
+
+
+def pauses_between(requests):
+    return [round(second.at - first.answered_at) for first, second in itertools.pairwise(requests)]
+
+
+@core_rule("2")
+def a_refusal_after_an_unknown_copy_is_unknown(world):
+    world.start(agents=1)
+    world.hold("held", HOUR)
+    for op, fields in ("acquire", {"ttl_ms": HOUR, "wait_ms": 0}), ("write", {"value": "v"}):
+        world.agents[0].refuse(504, "unknown", ["acquire", "value"])
+        call = world.call(op, "held" if op == "write" else "k", **fields)
+        world.run(10)
+        world.agents[0].refuse(403, "invalid", ["acquire", "value"])
+        world.finish(call, "unknown", within_ms=SECOND)
+
+
+@core_rule("2")
+def a_decided_copy_speaks_for_the_unknown_ones(world):
+    world.start(agents=1)
+    world.table.busy |= {"a", "b"}
+    for key, wait_ms, outcome in ("a", 0, "held"), ("b", SECOND, "timed-out"):
+        world.agents[0].refuse(504, "unknown")
+        call = world.acquire(key, HOUR, wait_ms)
+        world.run(20)
+        world.agents[0].heal()
+        world.finish(call, outcome)
+        world.run(SECOND)
+    expect("b" in [each.body["key"] for each in world.sent("cancel")], "rule 2.2: no cancellation")
+
+
+@core_rule("2")
+def a_read_is_repeated_and_never_unknown(world):
+    world.finish(world.call("get", "a"), "ok")
+    world.silence(0)
+    world.finish(world.call("get", "b"), "ok", within_ms=2100)
+    for agent in world.agents:
+        agent.refuse(504, "unknown")
+    world.finish(world.call("get", "c"), "refused")
+
+
+@core_rule("2.1")
+def a_retry_repeats_its_secret_and_idempotency_key(world):
+    world.table.busy.add("k")
+    lock = world.acquire("k", 30 * SECOND)
+    world.run(SECOND)
+    world.silence(0, only_replies=True)
+    world.table.free("k")
+    grant, = world.table.holders("k")
+    world.take_down(0)
+    world.finish(lock, "ok", within_ms=100)
+    world.run(SECOND)
+    expect(lock.token == grant.token and world.is_usable("k"), "the retry has another grant")
+
+
+@core_rule("2.1")
+def a_wait_for_a_free_lock_needs_no_cancellation(world):
+    world.table.busy.add("busy")
+    world.finish(world.acquire("busy", HOUR, 0), "held", within_ms=20)
+    world.hold("free", HOUR)
+    world.finish(world.call("release", "free"), "ok", within_ms=10)
+    world.run(MINUTE)
+    count = len(world.sent("acquire", "release", "cancel"))
+    expect(count == 3, f"two acquires and a release took {count} requests")
+    expect(world.wake is None, "an idle client wants to be woken")
+
+
+@core_rule("2.1")
+def a_wait_without_an_end_is_repeated_after_a_week(world):
+    world.table.busy.add("k")
+    lock = world.acquire("k", 30 * SECOND, None)
+    world.run(SECOND)
+    world.suspend(WEEK_MS)
+    world.run(5 * SECOND)
+    world.table.free("k")
+    world.finish(lock, "ok", within_ms=SECOND)
+
+
+@core_rule("2.2")
+def a_cancellation_outlasts_an_outage(world):
+    world.table.busy.add("k")
+    world.acquire("k", HOUR)
+    world.run(SECOND)
+    world.silence(0, only_replies=True)
+    world.table.free("k")
+    world.take_down(0, 1)
+    world.call("release", "k")
+    world.run(50 * SECOND)
+    world.agents[1].heal()
+    world.agents[1].refuse(429, "busy")
+    world.run(SECOND)
+    world.agents[1].heal()
+    world.run(SECOND)
+    expect(not world.table.holders("k"), "the acquire was not cancelled")
+
+
+@core_rule("2.2")
+def an_acquire_is_cancelled_if_an_agent_may_not_have_undone_it(world):
+    world.start(agents=1)
+    world.table.busy.add("waited")
+    world.finish(world.acquire("waited", HOUR, SECOND), "timed-out")
+    world.agents[0].refuse(503, "unavailable", ["acquire"])
+    call = world.finish(world.acquire("refused", HOUR, 0), "refused")
+    expect("unavailable" in call.result["text"], f"the error hides the agent's: {call.result}")
+    world.run(SECOND)
+    keys = [each.body["key"] for each in world.sent("cancel")]
+    expect(keys == ["waited", "refused"], f"it has cancelled {keys}")
+
+
+@core_rule("2.2")
+def a_cancellation_is_given_up(world):
+    world.table.busy.add("k")
+    world.acquire("k", MINUTE)
+    world.run(SECOND)
+    world.take_down(0, 1)
+    world.call("release", "k")
+    world.run(65 * SECOND)
+    expect(len(world.dials) < 1000, "it dials without a pause")
+    world.agents[0].heal()
+    world.run(SECOND)
+    expect(not world.sent("cancel"), "it still cancels after a minute")
+
+
+@core_rule("2.3")
+def a_write_is_repeated_under_its_number(world):
+    world.hold("k", MINUTE)
+    world.silence(0, only_replies=True)
+    first = world.call("write", "k", value="first")
+    world.run(10)
+    second = world.call("write", "k", value="second")
+    world.finish(first, "ok", within_ms=2100)
+    world.finish(second, "ok", within_ms=100)
+    expect(world.table.values["k"][0] == "second", "the first write came last")
+
+
+@core_rule("2.3")
+def a_write_without_a_number_is_repeated_only_if_it_was_refused(world):
+    world.start(agents=1)
+    world.table.orders_writes = False
+    world.hold("k", MINUTE)
+    for value, status, outcome in ("a", 503, "ok"), ("b", 504, "unknown"), ("c", 0, "unknown"):
+        world.agents[0].refuse(status or 504, "unavailable", ["value"])
+        write = world.call("write", "k", value=value)
+        world.run(1.5)
+        if not status:
+            world.cut(0)
+        world.agents[0].heal()
+        world.finish(write, outcome, within_ms=200)
+
+
+@core_rule("2.3")
+def a_revocation_that_is_unknown_is_not_repeated(world):
+    world.finish(world.call("revoke", "a"), "ok")
+    world.agents[0].refuse(504, "unknown")
+    world.finish(world.call("revoke", "b"), "unknown", within_ms=10)
+    world.silence(0)
+    world.finish(world.call("revoke", "c"), "unknown", within_ms=3 * SECOND)
+
+
+@core_rule("2.4")
+def a_release_is_retried_while_the_lease_lasts(world):
+    world.hold("k", 5 * MINUTE)
+    world.run(MINUTE)
+    world.take_down(0, 1)
+    release = world.finish(world.call("release", "k"), "unknown")
+    expect(release.ended_at >= release.at + TIMEOUT_MS - 1, "it has not waited for the timeout")
+    world.run(4 * MINUTE)
+    world.agents[1].heal()
+    world.run(SECOND)
+    expect(not world.table.holders("k"), "the release was given up")
+
+
+@core_rule("2.4")
+def a_release_whose_first_copy_has_worked_succeeds(world):
+    world.hold("k", MINUTE)
+    world.silence(0, only_replies=True)
+    world.finish(world.call("release", "k"), "ok", within_ms=2100)
+    world.hold("gone", MINUTE)
+    grant, = world.table.holders("gone")
+    grant.agent = None
+    world.table.lose(grant)
+    world.finish(world.call("release", "gone"), "not-held", within_ms=10)
+
+
+@core_rule("2.4")
+def a_release_names_its_heir(world):
+    world.hold("k", MINUTE)
+    world.finish(world.call("release", "k", heir="next"), "ok", within_ms=10)
+    expect(world.sent("release")[0].body.get("heir") == "next", "the heir is missing")
+
+
+@core_rule("2.6")
+def the_pause_between_retries_doubles(world):
+    world.start(agents=1)
+    world.hold("k", MINUTE)
+    world.agents[0].refuse(503, "unavailable", ["acquire"])
+    world.agents[0].refuse(429, "busy", ["release"])
+    calls = world.acquire("other", MINUTE), world.call("release", "k")
+    world.run(4 * SECOND)
+    for call in calls:
+        pauses = pauses_between(call.copies)[:6]
+        expect(pauses == [50, 100, 200, 400, 800, 800], f"{call} paused for {pauses} ms")
+    world.cut(0)
+    began = world.now
+    world.run(300)
+    copies = [each for each in calls[0].copies if each.at > began]
+    expect(pauses_between(copies)[:2] == [50, 100], "a new connection does not begin anew")
+
+
+@core_rule("2.6")
+def other_failures_are_final(world):
+    for status in 400, 403:
+        world.agents[0].refuse(status, "invalid")
+        call = world.finish(world.acquire(f"k{status}", HOUR), "refused", within_ms=20)
+        expect("it is invalid" in call.result["text"], f"the error hides the cause: {call.result}")
+    world.run(SECOND)
+    expect(len(world.sent("acquire")) == 2, "it was repeated")
+
+
+@core_rule("2.7")
+def a_call_fails_at_the_timeout_and_says_why(world):
+    world.take_down(0, 1)
+    call = world.finish(world.acquire("k", HOUR, 0), "refused")
+    expect(abs(call.ended_at - call.at - TIMEOUT_MS) <= SECOND, "it has not taken the timeout")
+    expect("is out of reach" in call.result["text"], f"the error has no cause: {call.result}")
+    world.agents[0].heal()
+    world.run(SECOND)
+    world.hold("held", HOUR)
+    expect(not world.sent("cancel"), "it cancels an acquire that it has never sent")
+    world.silence(0)
+    world.agents[0].handshake_ms = HOUR
+    call = world.finish(world.call("write", "held", value="v"), "unknown")
+    expect(call.result["text"], "the error has no text")
+    world.take_down(0)
+    call = world.finish(world.call("get", "k"), "refused")
+    expect("agent 0 is out of reach" in call.result["text"], f"no cause: {call.result}")
+
+
+@core_rule("2.7")
+def a_wait_outlasts_an_outage(world):
+    world.table.busy.add("k")
+    lock = world.acquire("k", MINUTE, None)
+    world.run(SECOND)
+    world.take_down(0, 1)
+    world.run(2 * MINUTE)
+    world.table.free("k")
+    world.agents[1].heal()
+    world.finish(lock, "ok", within_ms=SECOND)

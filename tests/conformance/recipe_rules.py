@@ -1,0 +1,161 @@
+"""Section 7 of the contract, in virtual time. The judges watch each rule, too."""
+
+from tests.conformance.rules import HOUR, MINUTE, SECOND, core_rule, expect
+
+_SECRET = "the secret of a ticket"
+
+
+def adopt(world, key="k", ttl_ms=10 * SECOND):
+    old = world.table.plant(key, _SECRET, MINUTE)
+    return old, world.call("adopt", key, ttl_ms=ttl_ms, token=old.token, secret=_SECRET)
+
+
+@core_rule("7.2", "hold")
+def a_release_waits_for_the_end_of_the_hold(world):
+    world.agents[0].peer["local"] = True
+    lock = world.hold("k", MINUTE, hold_ms=5 * SECOND)
+    world.finish(world.call("release", "k"), "ok", within_ms=1)
+    world.run(4900)
+    expect(world.table.holders("k"), "it was released during the hold")
+    world.run(200)
+    expect(not world.table.holders("k"), "it was not released after the hold")
+    lock = world.hold("late", MINUTE, hold_ms=SECOND)
+    world.run(2 * SECOND)
+    world.finish(world.call("release", lock.key), "ok", within_ms=10)
+    world.run(SECOND)
+    expect(not world.table.grants and world.wake is None, "the client has not come to rest")
+
+
+@core_rule("7.2", "hold")
+def the_lease_covers_the_hold_before_the_lock_is_used(world):
+    lock = world.hold("k", 5 * SECOND, hold_ms=HOUR)
+    grant, = world.table.holders("k")
+    expect(grant.lease_end >= lock.at + HOUR, "the lease is shorter than the hold")
+    world.run(20 * SECOND)
+    world.finish(world.call("release", "k"), "ok", within_ms=1)
+    world.run(MINUTE)
+    expect(world.table.holders("k"), "it was released during the hold")
+    expect(not world.renewals(since=world.now - 59 * SECOND), "it is still renewed")
+
+
+@core_rule("7.2", "hold")
+def a_revocation_and_an_heir_end_the_hold(world):
+    for key in "revoked", "handed over":
+        world.hold(key, MINUTE, hold_ms=30 * SECOND)
+    world.revoke("revoked")
+    world.run(10)
+    world.call("release", "revoked")
+    world.call("release", "handed over", heir="next")
+    world.run(10)
+    expect(not world.table.grants, "a lock was not released")
+
+
+@core_rule("7.2", "hold", "close")
+def closing_does_not_end_a_hold(world):
+    for key in "before", "after":
+        world.hold(key, MINUTE, hold_ms=30 * SECOND)
+    world.call("release", "before")
+    world.close()
+    world.call("release", "after")
+    world.run(29 * SECOND)
+    expect(len(world.table.grants) == 2, "a lock was released during its hold")
+
+
+@core_rule("7.3", "tickets")
+def a_detached_lock_is_unbound_and_has_a_new_secret(world):
+    for is_local in False, True:
+        world.start(agents=2)
+        world.agents[0].peer["local"] = is_local
+        secrets = set()
+        for key in "ab":
+            lock = world.hold(key, 10 * SECOND)
+            grant, = world.table.holders(key)
+            call = world.finish(world.call("detach", key, ttl_ms=HOUR), "ok", within_ms=20)
+            expect(grant.secret == call.result["secret"], "the ticket has another secret")
+            expect(not is_local or grant.bound_to is None, "it ends with its process")
+            expect(grant.lease_end >= call.at + HOUR, "it does not last for its ttl")
+            secrets |= {grant.secret, lock.copies[0].body["secret"]}
+        expect(len(secrets) == 3, "a ticket gives power over another lock")
+        began = world.now + 1
+        world.run(MINUTE)
+        expect(len(world.table.grants) == 2 and not world.renewals(began), "it is still kept")
+
+
+@core_rule("7.3", "tickets")
+def a_lock_is_unbound_at_the_agent_that_has_it_last(world):
+    for agent in world.agents:
+        agent.peer["local"] = True
+    world.hold("k", MINUTE)
+    world.run(SECOND)
+    world.agents[0].stalled = ["detach"]
+    call = world.call("detach", "k", ttl_ms=HOUR)
+    world.run(100)
+    world.take_down(0)
+    world.finish(call, "ok", within_ms=SECOND)
+    expect(world.table.holders("k")[0].bound_to is None, "it ends with its process")
+
+
+@core_rule("7.3", "tickets")
+def a_lock_that_cannot_be_detached_is_released(world):
+    for route in "renew", "detach":
+        world.agents[0].peer["local"] = True
+        world.agents[0].heal()
+        world.hold(route, MINUTE)
+        world.agents[0].refuse(403, "invalid", [route])
+        world.finish(world.call("detach", route, ttl_ms=HOUR), "refused", within_ms=20)
+        world.run(100)
+        expect(not world.table.grants, "it stays held")
+    world.agents[0].heal()
+    world.hold("revoked", MINUTE)
+    world.revoke("revoked")
+    world.run(10)
+    world.finish(world.call("detach", "revoked", ttl_ms=HOUR), "not-held", within_ms=20)
+    world.run(100)
+    expect(not world.table.grants, "a revoked lock stays held")
+
+
+@core_rule("7.3", "tickets")
+def an_adoption_replaces_the_grant(world):
+    old, lock = adopt(world)
+    world.finish(lock, "ok", within_ms=30)
+    world.run(30 * SECOND)
+    expect(old.secret != _SECRET, "the ticket still works")
+    tokens = [each.token for each in world.table.holders("k")]
+    expect(tokens == [lock.token] != [old.token] and world.is_usable("k"), f"it holds {tokens}")
+
+
+@core_rule("7.3", "tickets")
+def tickets_work_before_an_upgrade_is_finalized(world):
+    world.table.changes_secrets = False
+    world.finish(adopt(world)[1], "ok", within_ms=30)
+    call = world.finish(world.call("detach", "k", ttl_ms=HOUR), "ok", within_ms=30)
+    grant, = world.table.holders("k")
+    expect(grant.secret == call.result["secret"], "the ticket has another secret")
+
+
+@core_rule("7.3", "tickets")
+def a_ticket_that_is_used_up_is_refused(world):
+    old, lock = adopt(world)
+    old.secret = "the secret of the first to adopt it"
+    world.finish(lock, "not-held", within_ms=30)
+    world.run(SECOND)
+    expect(not world.sent("acquire", "release"), "it goes on without the grant")
+
+
+@core_rule("7.3", "tickets")
+def an_adoption_follows_a_change_of_agents(world):
+    world.agents[0].stalled = ["acquire"]
+    lock = adopt(world)[1]
+    world.run(100)
+    world.take_down(0)
+    world.finish(lock, "ok", within_ms=SECOND)
+    world.run(SECOND)
+    expect(len(world.table.grants) == 1, "the old grant stays held")
+
+
+@core_rule("7.3", "tickets")
+def an_adoption_that_fails_releases_the_old_grant(world):
+    world.agents[0].refuse(403, "invalid", ["acquire"])
+    world.finish(adopt(world)[1], "refused", within_ms=30)
+    world.run(100)
+    expect(not world.table.grants, "no process can release it any more")

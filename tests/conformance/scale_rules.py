@@ -1,0 +1,297 @@
+"""Sections 4, 5 and 8 of the contract, in virtual time. The judges watch each rule, too."""
+
+from tests.conformance.rules import MINUTE, SECOND, core_rule, expect
+from tests.conformance.virtual_table import ANCHOR
+
+
+def hold_many(world, count, ttl_ms=30 * SECOND, prefix="k", **options):
+    keys = [f"{prefix}{number}" for number in range(count)]
+    for key in keys:
+        world.acquire(key, ttl_ms, **options)
+    world.run(100)
+    return keys
+
+
+def expect_usable(world, keys):
+    lost = [key for key in keys if not world.is_usable(key)]
+    expect(not lost, f"{len(lost)} locks were lost, such as {lost[:1]}")
+
+
+def anchors_of(world):
+    return [each for each in world.table.grants.values() if each.key.startswith(ANCHOR)]
+
+
+def share(world, count=20, ttl_ms=10 * SECOND):
+    for agent in world.agents:
+        agent.hello["scopes"] = ["k"]
+    keys = hold_many(world, count, ttl_ms)
+    world.run(ttl_ms)
+    expect_shared(world, keys)
+    return keys
+
+
+def expect_shared(world, keys):
+    alone = [key for key in keys if world.table.holders(key)[0].anchor is None]
+    expect(not alone, f"{len(alone)} locks are on no shared lease, such as {alone[:1]}")
+
+
+@core_rule("4.1", "backlog")
+def waits_leave_room_for_renewals_and_releases(world):
+    world.hold("held", MINUTE)
+    world.table.busy.update(f"k{number}" for number in range(7100))
+    keys = hold_many(world, 7100)
+    count = len(world.sent("acquire"))
+    expect(6900 <= count <= 7001, f"{count} acquires are open")
+    world.finish(world.call("release", "held"), "ok", within_ms=10)
+    for key in keys[:200]:
+        world.call("release", key)
+    world.run(100)
+    expect(world.acquires[keys[-1]].copies, "a wait is held back although there is room")
+
+
+@core_rule("5.2")
+def idle_locks_share_their_requests(world):
+    keys = []
+    for number in range(40):
+        keys.append(f"k{number}")
+        world.acquire(keys[-1], 30 * SECOND)
+    world.run(SECOND)
+    began = world.now
+    world.run(30 * SECOND)
+    expect_usable(world, keys)
+    count = len(world.renewals(since=began))
+    expect(count <= 10 or "job" in world.features and count <= 70, f"{count} renewals in 30 s")
+
+
+@core_rule("5.2")
+def a_batch_has_at_most_256_locks_and_16_kib(world):
+    keys = hold_many(world, 300) + hold_many(world, 40, prefix="ключ" * 120)
+    world.take_down(0)
+    began = world.now
+    world.run(100)
+    count = len(world.renewals(since=began))
+    expect(count <= 8, f"the move took {count} requests")
+    expect(all(each.agent == 1 for each in world.table.grants.values()), "a lock has not moved")
+    expect_usable(world, keys)
+
+
+@core_rule("5.3")
+def a_request_for_notices_follows_the_last_one(world):
+    locks = [world.hold(key, 10 * MINUTE) for key in "abc"]
+    for lock, pause_ms in zip(locks, (10, 10, 70 * SECOND)):
+        world.run(pause_ms)
+        world.revoke(lock.key)
+        world.run(10)
+        expect(not world.is_usable(lock.key), "the application was not told")
+
+
+@core_rule("5.3")
+def a_request_for_notices_that_fails_is_repeated_after_a_pause(world):
+    world.agents[0].refuse(429, "busy", ["notices"])
+    lock = world.hold("k", 10 * MINUTE)
+    world.run(2 * SECOND)
+    expect(len(world.sent("notices")) <= 45, "it does not pause")
+    world.agents[0].heal()
+    world.run(10 * SECOND)
+    world.revoke("k")
+    world.run(10)
+    expect(lock.stopped_at <= world.now, "it no longer listens")
+
+
+@core_rule("5.4", "withdraw")
+def a_poll_that_is_given_up_is_withdrawn(world):
+    watch = world.call("watch", "k")
+    world.run(20 * SECOND)
+    world.take_down(0)
+    world.run(SECOND)
+    world.unwatch(watch)
+    world.run(SECOND)
+    statuses = [each.status for each in world.sent("events")]
+    expect(statuses == [None, 503], f"its polls got {statuses}")
+    world.silence(1)
+    world.call("get", "k")
+    world.run(15 * SECOND)
+    expect(len(world.sent("withdraw")) == 1, "it withdraws what is no poll")
+
+
+@core_rule("8.1", "shared-lease")
+def locks_share_a_lease_by_ttl_and_scope(world):
+    for agent in world.agents:
+        agent.hello["scopes"] = ["a", "b"]
+    groups = [("a", 16, 8000), ("b", 16, 8000), ("ax", 16, 9000), ("ay", 15, 7000), ("c", 16, 8000)]
+    keys = [hold_many(world, count, ttl_ms, prefix) for prefix, count, ttl_ms in groups]
+    world.run(10 * SECOND)
+    for shared in keys[:3]:
+        expect_shared(world, shared)
+    count = sum(each.body["key"].startswith(ANCHOR) for each in world.sent("acquire"))
+    expect(count == 3, f"it has acquired {count} anchors")
+    world.run(20 * SECOND)
+    expect_usable(world, sum(keys, []))
+
+
+@core_rule("8.1", "shared-lease")
+def locks_are_renewed_alone_while_the_anchor_is_refused(world):
+    world.agents[0].hello["scopes"] = ["k"]
+    keys = hold_many(world, 20, 10 * SECOND)
+    world.agents[0].refuse(400, "invalid", ["acquire"])
+    world.run(30 * SECOND)
+    expect(len(world.sent("acquire")) <= 25, "it asks for an anchor at each renewal")
+    world.agents[0].heal()
+    world.run(20 * SECOND)
+    expect_shared(world, keys)
+    expect_usable(world, keys)
+
+
+@core_rule("8.2", "shared-lease")
+def one_request_renews_and_moves_all_locks(world):
+    keys = share(world)
+    world.calm_from, began = 0, world.now
+    world.run(20 * SECOND)
+    world.calm_from = world.now + SECOND
+    world.take_down(0)
+    world.run(20)
+    expect(anchors_of(world)[0].agent == 1, "the anchor has not moved at once")
+    world.run(20 * SECOND)
+    routes = [each.route for each in world.renewals(since=began)]
+    expect(set(routes) == {"renew-shared"} and len(routes) <= 20, f"it has sent {routes}")
+    lists = [each.body.get(name) for each in world.renewals(began) for name in ("attach", "detach")]
+    expect(not any(lists), "rule 8.4: it repeats changes that are confirmed")
+    expect_usable(world, keys)
+
+
+@core_rule("8.2", "shared-lease")
+def an_agent_that_confirms_no_shared_renewal_is_left(world):
+    keys = share(world, ttl_ms=20 * SECOND)
+    world.agents[0].refuse(503, "unavailable", ["renew-shared"])
+    world.run(30 * SECOND)
+    expect_usable(world, keys)
+    expect(len(world.sent("renew-shared")) < 100, "it does not pause")
+
+
+@core_rule("8.3", "shared-lease")
+def more_changes_than_one_request_takes(world):
+    keys = share(world, 1100, 6 * SECOND)
+    for key in keys[:1060]:
+        world.call("release", key)
+    world.run(8 * SECOND)
+    expect_usable(world, keys[1060:])
+    anchor, = anchors_of(world)
+    expect(len(anchor.attached) == 40, f"{len(anchor.attached)} locks are attached")
+
+
+@core_rule("8.4", "shared-lease")
+def changes_are_repeated_until_they_are_confirmed(world):
+    keys = share(world)
+    late = hold_many(world, 2, 10 * SECOND, "k-late")
+    world.call("release", keys.pop())
+    world.agents[0].refuse(503, "unavailable", ["renew-shared"])
+    world.run(3500)
+    world.agents[0].heal()
+    world.run(15 * SECOND)
+    expect_shared(world, keys + late)
+    expect_usable(world, keys + late)
+
+
+@core_rule("8.5", "shared-lease")
+def a_missing_lock_is_not_extended(world):
+    keys = share(world)
+    world.table.lose(*world.table.holders(keys[0]))
+    world.table.holders(keys[1])[0].anchor = None
+    world.run(4 * SECOND)
+    expect(not world.is_usable(keys[0]), "a lock that has ended is used")
+    world.run(15 * SECOND)
+    expect_usable(world, keys[1:])
+    expect_shared(world, keys[1:])
+
+
+@core_rule("8.6", "shared-lease")
+def a_write_takes_its_lock_off_the_lease(world):
+    keys = share(world)
+    world.finish(world.call("write", keys[0], value="a"), "ok", within_ms=80)
+    world.run(10 * SECOND)
+    expect_shared(world, keys)
+    # It stays with the agent for as long as the write is open.
+    world.agents[0].refuse(504, "unknown", ["value"])
+    write = world.call("write", keys[0], value="b")
+    world.run(7 * SECOND)
+    expect(len(write.copies) > 8, "the write was interrupted")
+    expect(world.table.holders(keys[0])[0].anchor is None, "it was attached during the write")
+
+
+@core_rule("8.6", "shared-lease", "holding")
+def an_acquire_takes_the_locks_that_it_holds_off_the_lease(world):
+    keys = share(world)
+    world.finish(world.acquire("next", MINUTE, holding=keys[0]), "ok", within_ms=80)
+
+
+@core_rule("8.6", "shared-lease", "tickets")
+def a_detached_lock_leaves_the_lease(world):
+    keys = share(world)
+    world.finish(world.call("detach", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=80)
+    world.run(11 * SECOND)
+    expect(not world.table.holders(keys[0]), "it is still renewed")
+
+
+@core_rule("8.7", "shared-lease")
+def a_revocation_reaches_an_attached_lock_at_once(world):
+    keys = share(world)
+    world.revoke(keys[0])
+    world.run(100)
+    expect(not world.is_usable(keys[0]), "the application was not told")
+    world.run(15 * SECOND)
+    expect_usable(world, keys[1:])
+
+
+@core_rule("8.7", "shared-lease")
+def a_revoked_anchor_stops_its_locks_and_is_released_last(world):
+    keys = share(world)
+    world.table.revoke(*anchors_of(world))
+    world.run(10)
+    expect(not any(map(world.is_usable, keys)), "the application was not told")
+    for key in keys[1:]:
+        world.call("release", key)
+    world.run(SECOND)
+    expect(anchors_of(world), "the anchor was released before its last lock")
+    world.call("release", keys[0])
+    world.run(100)
+    expect(not world.table.grants, "the anchor was not released")
+
+
+@core_rule("8.8", "shared-lease")
+def locks_outlive_their_shared_lease(world):
+    for end in "lost", "refused", "scope":
+        world.start(agents=2)
+        keys = share(world)
+        anchor, = anchors_of(world)
+        if end == "lost":
+            world.table.lose(anchor)
+        elif end == "refused":
+            world.agents[0].refuse(403, "invalid", ["renew-shared"])
+        else:
+            del world.agents[1].hello["scopes"]
+            world.take_down(0)
+        world.run(4 * SECOND)
+        expect(anchor.token not in world.table.grants, f"the anchor was not released ({end})")
+        world.agents[0].refusals = {}
+        world.run(25 * SECOND)
+        expect_usable(world, keys)
+        if end != "scope":
+            expect_shared(world, keys)
+
+
+@core_rule("8.8", "shared-lease")
+def attached_locks_end_with_their_validity(world):
+    keys = share(world)
+    world.take_down(0, 1)
+    world.run(11 * SECOND)
+    world.agents[0].heal()
+    for key in keys:
+        world.call("release", key)
+    world.run(SECOND)
+    keys = hold_many(world, 20, 10 * SECOND, "k-next")
+    world.run(25 * SECOND)
+    expect_shared(world, keys)
+    for key in keys:
+        world.call("release", key)
+    world.run(SECOND)
+    expect(not world.table.grants and world.wake is None, "the client has not come to rest")

@@ -1,0 +1,84 @@
+"""An agent in virtual time. A rule or a history sets its attributes to make it fail."""
+
+import itertools
+
+from tests.conformance.virtual_table import failure, ok, to_ms
+
+RENEWALS = ("renew", "renew-many", "renew-shared", "check")
+# A full agent has room for all other routes.
+SHARED_OUT = ("acquire", "value", "lock", "revoke", "events")
+ROUTES = (*RENEWALS, *SHARED_OUT, "release", "cancel", "detach")
+# After this time an agent gives up a request that its cluster does not answer.
+_STALL_MS = 5000
+
+
+class VirtualAgent:
+    def __init__(self, world, number):
+        self._world = world
+        self.hello = {"name": f"n{number}", "id": f"{number + 1:032x}", "caller": "cert:app"}
+        self.hello |= {"cluster": "1" * 32, "cluster_name": "one"}
+        # What the client learns from the connection.
+        self.peer = {"local": False, "old": False, "addresses": 1}
+        self._notices, self._listener, self._polls = [], None, {}
+        self.heal()
+
+    def heal(self):
+        self.hello["ready"] = True
+        self.is_down = self.is_untrusted = False
+        self.handshake_ms = self.reply_ms = self.request_ms = 1
+        self.frozen_until = 0
+        # The routes that its cluster does not answer, and those with a failure instead.
+        self.stalled, self.refusals = (), {}
+        # Whether a request takes effect in spite of 504.
+        self.applies_unknown = True
+        # Which locks of batches it leaves out.
+        self.omissions = itertools.repeat(False)
+
+    def refuse(self, status, outcome, routes=ROUTES):
+        self.refusals |= dict.fromkeys(routes, failure(status, outcome))
+
+    def omits(self):
+        return next(self.omissions)
+
+    def post(self, notice):
+        self._notices.append(notice)
+        self._answer_listener()
+
+    def serve(self, request, respond):
+        route, refusal = request.route, self.refusals.get(request.route)
+        if route in self.stalled:
+            return self._world.later(_STALL_MS, lambda: respond(*failure(504, "unknown")))
+        if refusal is not None:
+            respond(*refusal)
+            if refusal[0] != 504 or not self.applies_unknown:
+                return None
+        name = "on_" + route.replace("-", "_")
+        method = getattr(self, name, None) or getattr(self._world.table, name)
+        if response := method(request, respond):
+            respond(*response)
+
+    def on_hello(self, request, respond):
+        return ok(**self.hello)
+
+    def on_notices(self, request, respond):
+        def time_out():
+            if self._listener is respond:
+                self._listener = None
+            respond(*ok(notices=[]))
+
+        self._listener = respond
+        self._answer_listener()
+        self._world.later(to_ms(request.body.get("wait", 0)), time_out)
+
+    def on_events(self, request, respond):
+        self._polls[request.link, request.id] = respond
+
+    def on_withdraw(self, request, respond):
+        if poll := self._polls.pop((request.link, request.body["id"]), None):
+            poll(*failure(503, "withdrawn"))
+        return ok()
+
+    def _answer_listener(self):
+        if self._notices and self._listener is not None:
+            self._listener(*ok(notices=self._notices))
+            self._notices, self._listener = [], None
