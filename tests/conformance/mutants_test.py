@@ -15,13 +15,13 @@ from tests.conformance import suite
 PYTHON = [
     ("1.1", True, "_leases.py", "lease.extend(sent_at,", "lease.extend(now,"),
     ("1.2", True, "_leases.py", "self.stop(lease, EXPIRED, is_gone=True)", "pass"),
-    ("2.1", True, "_holder.py", "if self.who is None or (self.who", "if True or (self.who"),
+    ("2.1", True, "_acquisition.py", "if self.who is None or (", "if True or ("),
     ("2.4", True, "_holder.py", "max(answer_by, lease_end), finish", "answer_by, finish"),
     ("3.2", True, "_chooser.py", "link.unready_since + patience, stalled_at", "NEVER"),
     ("3.4", True, "_chooser.py", "and not may_succeed", "and False"),
     ("3.4", True, "_chooser.py", "if is_used and hello", "if hello"),
     ("5.2", True, "_leases.py", "_BATCH_LOCKS_MAX = 256", "_BATCH_LOCKS_MAX = 1"),
-    ("1.7", False, "_holder.py", "{} if link.peer.is_old else holder.who", "{}"),
+    ("1.7", False, "_acquisition.py", "{} if link.peer.is_old else holder.who", "{}"),
     ("2.3", False, "_holder.py", 'body["number"] = next(holder.numbers)', "pass"),
     ("6.2", False, "_tls.py", "if not is_signed:", "if False:"),
 ]

@@ -4,9 +4,10 @@ import itertools
 import json
 import sys
 
+from cachalot._acquisition import Acquisition
 from cachalot._calls import Query
 from cachalot._chooser import Peer
-from cachalot._holder import Acquisition, Holder
+from cachalot._holder import Holder
 from cachalot._leases import Lease, Terms
 from cachalot._timers import NEVER
 from cachalot._wire import CLOSED, Reply
@@ -71,7 +72,8 @@ class Core:
     def release(self, call, key, heir=None):
         if key not in self.granted:
             return self.asked.pop(key).abandon()
-        self.holder.release(self.granted.pop(key), self.answer(call), {"heir": heir} if heir else {})
+        fields = {"heir": heir} if heir else {}
+        self.holder.release(self.granted.pop(key), self.answer(call), fields)
 
     def renew(self, call, key, ttl_ms):
         self.holder.renew(self.granted[key], ttl_ms / 1000, self.answer(call))

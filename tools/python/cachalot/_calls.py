@@ -5,7 +5,7 @@ from __future__ import annotations
 import collections
 from typing import NamedTuple, Optional
 
-from cachalot._chooser import Chooser, Handler, Link
+from cachalot._chooser import Chooser, Handler, Link, ignore
 from cachalot._timers import NEVER, Timer, Timers
 from cachalot._wire import Json, Reply
 
@@ -104,7 +104,7 @@ class Calls:
         self._timers.cancel(call.deadline)
         self._timers.cancel(call.pause)
         if call.route == "events" and call.link is not None:
-            call.link.ask("withdraw", {"id": call.sent_as}, lambda reply: None)
+            call.link.ask("withdraw", {"id": call.sent_as}, ignore)
         call.is_in_doubt |= call.has_effect and call.link is not None
         call.link = None
         if call.is_in_doubt and reply.outcome not in call.decisive:

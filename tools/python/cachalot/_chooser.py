@@ -22,6 +22,10 @@ _UNREADY_INTERVAL = 0.1
 VALIDITY_MAX = 60.0
 
 
+def ignore(reply: Reply) -> None:
+    pass
+
+
 class Peer(NamedTuple):
     """What the driver knows of the other end of a link."""
 

@@ -10,13 +10,14 @@ import weakref
 from typing import Callable, Optional
 
 from cachalot import _arguments, _loan, _watch
+from cachalot._acquisition import Acquisition, Begun, to_acquire
 from cachalot._call import SIGNALS_EVERY_MS, Attempt, Grant, Request, check_cancel
 from cachalot._calls import Copy
 from cachalot._chooser import Handler
 from cachalot._driver import Driver
 from cachalot._errors import Error, LockLost
 from cachalot._future import Future
-from cachalot._holder import RELEASED, Acquisition, Begun, to_acquire
+from cachalot._holder import RELEASED
 from cachalot._leases import EXPIRED, Lease, Terms, is_usable
 from cachalot._library import logger
 from cachalot._timers import NEVER

@@ -1,0 +1,233 @@
+"""An acquire with its retries and its cancellation (contract.md, section 2). No I/O."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Callable, NamedTuple, Optional
+
+from cachalot._calls import Call, Copy
+from cachalot._chooser import VALIDITY_MAX, Handler, Link, ignore
+from cachalot._leases import Lease, Terms
+from cachalot._timers import NEVER, Timer
+from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
+
+if TYPE_CHECKING:
+    from cachalot._holder import Holder
+
+# The longest wait that an agent accepts.
+_WAIT_MAX = 7 * 24 * 3600
+# An agent's answer comes after the end of the wait.
+_ANSWER_MARGIN = 2.0
+# The fields that name an acquire, besides its idempotency key.
+_IDENTITY = ("key", "key_base64", "mode", "permits", "takes", "also")
+
+
+class _Cancellation(Call):
+    is_clean_up = True
+
+    def prepare(self, link: Link) -> Optional[Json]:
+        return None if link.peer.is_old and "secret" in self.body else self.body
+
+
+def to_acquire(
+    link: Link, body: Json, terms: Terms, idempotency_key: str, wait: Optional[float]
+) -> Json:
+    """Completes the body of an acquire."""
+    # If a late copy is granted and its agent fails, the lock lasts for this long.
+    body["ttl"] = to_duration(min(terms.ttl, VALIDITY_MAX))
+    body["idempotency_key"] = idempotency_key
+    if wait is not None:
+        body["wait"] = to_duration(min(max(wait, 0.001), _WAIT_MAX))
+    if link.peer.is_local and not terms.hold_at_least:
+        body["release_on_disconnect"] = True
+    return body
+
+
+class Begun(NamedTuple):
+    """What a caller has done of an acquire itself, and the lease that it uses already."""
+
+    copy: Copy
+    idempotency_key: str
+    lease: Optional[Lease] = None
+
+
+class Acquisition:
+    """An acquire, until the application has its lease. `on_done` then gets OK.
+
+    wait: seconds, or None for a single try.
+    predecessor: a lease that another process has detached. It gets a new secret, so a ticket
+    works only once. It is then replaced by a new grant, whose token fences that process off.
+    """
+
+    def __init__(
+        self,
+        holder: Holder,
+        claim: Json,
+        terms: Terms,
+        wait: Optional[float],
+        on_done: Handler,
+        on_loss: Callable[[], None],
+        predecessor: Optional[Lease] = None,
+        begun: Optional[Begun] = None,
+    ) -> None:
+        self.holder = holder
+        self.claim = claim
+        self.terms = terms
+        self.lease: Optional[Lease] = None
+        self.call: Optional[Call] = None
+        now = holder.timers.now
+        margin = min(_ANSWER_MARGIN, holder.timeout)
+        self.wait_end = None if wait is None else now + wait
+        self.answer_by = now + (holder.timeout if wait is None else wait + margin)
+        self._on_done: Optional[Handler] = on_done
+        self._on_loss = on_loss
+        self._predecessor = predecessor
+        self._has_used_ticket = False
+        self._timer: Optional[Timer] = None
+        self._known_lease = None if begun is None else begun.lease
+        if begun is None:
+            self._ask()
+        else:
+            self.call = _Acquire(self, self._on_answer, begun.idempotency_key)
+            holder.begin(self.call, begun.copy)
+
+    def abandon(self) -> None:
+        """Withdraws the request, or releases its lock."""
+        self._finish(CLOSED)
+        if self.lease is not None:
+            self.holder.release(self.lease)
+
+    def _ask(self) -> None:
+        holder, former = self.holder, self._predecessor
+        if former is None:
+            self._acquire(OK)
+        else:
+            # The new grant must be asked for at the agent that has the old one.
+            call = holder.change_secret(former, None, self.answer_by, self._on_passed)
+            self.call = call or self.call
+        if not holder.chooser.was_reached and self._on_done is not None:
+            self._set_timer(holder.timers.now + holder.timeout, self._fail_unless_reached)
+
+    def _on_passed(self, reply: Optional[Reply]) -> None:
+        former = self._predecessor
+        assert former is not None
+        if reply is None:
+            self.call = Call("renew", former.name | former.who, self.answer_by, self._acquire)
+            return self.holder.begin(self.call)
+        self._has_used_ticket |= reply.status == 200
+        self._acquire(reply)
+
+    def _acquire(self, moved: Reply) -> None:
+        if moved.status != 200:
+            return self._finish(moved)
+        self.call = _Acquire(self, self._on_answer)
+        self.holder.begin(self.call)
+
+    def _set_timer(self, at: float, function: Callable[[], None]) -> None:
+        self.holder.timers.cancel(self._timer)
+        self._timer = self.holder.timers.set(at, function)
+
+    def _fail_unless_reached(self) -> None:
+        if not self.holder.chooser.was_reached and self.call is not None:
+            self.holder.calls.give_up(self.call)
+
+    def _on_answer(self, reply: Reply) -> None:
+        holder, call, link = self.holder, self.call, self.holder.chooser.active
+        assert isinstance(call, _Acquire)
+        if reply.status == 200 and link is not None:
+            lease, self._known_lease = self._known_lease, None
+            if lease is None or lease.token != reply.body["token"]:
+                lease = Lease(self.claim, self.terms, call.who or {}, reply.body, call.sent_at)
+            self.lease = lease
+            lease.on_change = self._on_lease_changed
+            holder.pin(lease, link)
+            holder.leases.add(lease, call.sent_at, reply.body)
+            if self._on_done is not None and self.lease is lease:
+                confirm_by = max(self.answer_by, holder.timers.now + holder.timeout)
+                self._set_timer(confirm_by, self._fail_unconfirmed)
+            return
+        # An agent undoes what it has refused, but may fail before it can.
+        if call.is_in_doubt or call.refusal is not None or reply.outcome == "timed-out":
+            call.cancel()
+        if reply.outcome == "not-held" and self._predecessor is not None:
+            self._ask()
+        elif reply.outcome == "timed-out" and (self.wait_end or 0) - call.sent_at > _WAIT_MAX:
+            self._ask()
+        else:
+            self._finish(reply)
+
+    def _fail_unconfirmed(self) -> None:
+        problem = self.holder.chooser.problem() or "the agent has not confirmed the grant"
+        self._finish(Reply.failure("unavailable", problem, is_unknown=True))
+        self.abandon()
+
+    def _on_lease_changed(self) -> None:
+        lease = self.lease
+        assert lease is not None
+        if lease.loss is None:
+            self._finish(OK)
+            if self._predecessor is not None:
+                self.holder.give_back(self._predecessor)
+        elif lease.is_confirmed:
+            self._on_loss()
+        elif self._on_done is not None:
+            # It has ended before the application could have it.
+            self.lease = None
+            self.holder.timers.cancel(self._timer)
+            self.holder.release(lease)
+            self._ask()
+
+    def _finish(self, reply: Reply) -> None:
+        on_done, self._on_done = self._on_done, None
+        if on_done is None:
+            return
+        self.holder.timers.cancel(self._timer)
+        call, self.call = self.call, None if reply.status == 200 else self.call
+        if call is not None:
+            self.holder.calls.finish(call, reply)
+        # No other process can release it any more.
+        if reply.status != 200 and self._has_used_ticket and self._predecessor is not None:
+            self.holder.give_back(self._predecessor)
+        on_done(reply)
+
+
+class _Acquire(Call):
+    waits = has_effect = True
+    decisive = ("ok", "held", "timed-out", "deadlock")
+
+    def __init__(self, acquisition: Acquisition, on_done: Handler, sent_key: str = "") -> None:
+        super().__init__("acquire", acquisition.claim, acquisition.answer_by, on_done)
+        # Chosen with the first copy, since retries must come from the same holder.
+        self.who: Optional[Json] = acquisition.holder.who if sent_key else None
+        self._holder = acquisition.holder
+        self._terms = acquisition.terms
+        self._wait_end = acquisition.wait_end
+        self._idempotency_key = sent_key
+
+    def prepare(self, link: Link) -> Optional[Json]:
+        holder = self._holder
+        held = map(holder.leases.by_token.get, self.body.get("holding", ()))
+        if any(lease is not None and not lease.is_here and lease.loss is None for lease in held):
+            return None
+        if self.who is None or (self.who and link.peer.is_old):
+            self.cancel()
+            self.who = {} if link.peer.is_old else holder.who
+            self._idempotency_key = holder.draw_idempotency_key()
+        wait = None if self._wait_end is None else self._wait_end - holder.timers.now
+        return to_acquire(link, self.body | self.who, self._terms, self._idempotency_key, wait)
+
+    def cancel(self) -> None:
+        if self.sent_at == NEVER or self.who is None:
+            return
+        identity = {field: self.body[field] for field in _IDENTITY if field in self.body}
+        body = identity | self.who | {"idempotency_key": self._idempotency_key}
+        answer_by = self._holder.timers.now + VALIDITY_MAX
+        self._holder.calls.begin(_Cancellation("cancel", body, answer_by, ignore))
+
+    def on_late_reply(self, link: Link, reply: Reply) -> None:
+        """An agent of 0.9.1 cannot cancel a grant."""
+        if reply.status != 200 or reply.body["token"] in self._holder.leases.by_token:
+            return
+        lease = Lease(self.body, self._terms, {}, reply.body)
+        # The copy that is awaited gets a portable grant too.
+        if link.peer.is_old and not (lease.is_portable and self in self._holder.calls.open):
+            link.ask("release", lease.name, ignore)
