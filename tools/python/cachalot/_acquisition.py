@@ -202,11 +202,14 @@ class _Acquire(Call):
         self._terms = acquisition.terms
         self._wait_end = acquisition.wait_end
         self._idempotency_key = sent_key
+        leases = self._holder.leases
+        self._held = [*filter(None, map(leases.by_token.get, self.body.get("holding", ())))]
+        for lease in self._held:
+            leases.keep_here(lease, self)
 
     def prepare(self, link: Link) -> Optional[Json]:
         holder = self._holder
-        held = map(holder.leases.by_token.get, self.body.get("holding", ()))
-        if any(lease is not None and not lease.is_here and lease.loss is None for lease in held):
+        if any(not lease.is_here and lease.loss is None for lease in self._held):
             return None
         if self.who is None or (self.who and link.peer.is_old):
             self.cancel()

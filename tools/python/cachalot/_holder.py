@@ -12,7 +12,8 @@ from typing import Callable, Optional
 
 from cachalot._calls import Call, Calls, Copy, Query
 from cachalot._chooser import VALIDITY_MAX, Chooser, Handler, Link, ignore
-from cachalot._leases import Lease, Leases
+from cachalot._leases import Lease
+from cachalot._shared import SharingLeases
 from cachalot._timers import NEVER, Timer, Timers
 from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
 
@@ -27,7 +28,7 @@ class Holder:
         self.chooser = Chooser(agents, self.timers, self._on_link_changed)
         self.calls = Calls(self.timers, self.chooser)
         self.who: Json = {"secret": secret}
-        self.leases = Leases(self.timers, self.chooser, self.who, self.release)
+        self.leases = SharingLeases(self)
         # For idempotency keys, which need be unique only under one secret, and for writes.
         self.numbers = itertools.count(1)
         # Of the releases that wait for the end of a minimum hold.
@@ -145,8 +146,7 @@ class Holder:
         if not lease.is_portable or "secret" not in lease.who:
             on_done(None)
             return None
-        seed = f"{self.who['secret']} {next(self.numbers)}"
-        secret = hashlib.sha256(seed.encode()).hexdigest()[:32]
+        secret = self.draw_word()
 
         def on_answer(reply: Reply) -> None:
             if reply.status == 200:
@@ -164,6 +164,11 @@ class Holder:
         self, lease: Lease, on_done: Handler = ignore, heir: Json = {}, sent: Optional[Copy] = None
     ) -> None:
         self.calls.begin(_Release(self, lease, heir, on_done), sent)
+
+    def draw_word(self) -> str:
+        """As random as the secret, which it does not reveal."""
+        seed = f"{self.who['secret']} {next(self.numbers)}"
+        return hashlib.sha256(seed.encode()).hexdigest()[:32]
 
     def draw_idempotency_key(self) -> str:
         """Safe in any thread. Without a secret it must differ from the keys of other clients."""
@@ -219,6 +224,7 @@ class _Renewal(Call):
         body = lease.name | lease.who | {"ttl": to_duration(ttl)}
         super().__init__("renew", body, holder.timers.now + holder.timeout, finish)
         self._lease = lease
+        holder.leases.keep_here(lease, self)
 
     def prepare(self, link: Link) -> Json:
         return self.body | {"release_on_disconnect": self._lease.binds_to(link)}
@@ -236,6 +242,7 @@ class _Write(Call):
         super().__init__("value", body, holder.timers.now + holder.timeout, on_done)
         self._holder = holder
         self._lease = lease
+        holder.leases.keep_here(lease, self)
 
     def prepare(self, link: Link) -> Optional[Json]:
         if self._lease.loss is not None:

@@ -14,7 +14,7 @@ EXPIRED = "expired"
 TTL_MIN = 0.1
 # This machine's clock may run 0.1% slower than the agent's.
 _CLOCK_RATE_MIN = 0.999
-_ASK_PAUSE = 0.05
+ASK_PAUSE = 0.05
 # For a lock of which no notice tells.
 _POLL_INTERVAL = 1.0
 # Renewals that are due within this time of each other share a request.
@@ -71,6 +71,8 @@ class Lease:
         self.lease_end, self.held_until = sent_at + terms.ttl, 0.0
         # The present agent has it.
         self.is_here = True
+        # Until then a call may need that, so it stays off a shared lease.
+        self.alone_until = 0.0
         self.is_asking = False
         self.ask_at = self.renew_at = 0.0
         self.timer: Optional[Timer] = None
@@ -130,7 +132,7 @@ class Leases:
         self._take_loss(lease, outcome, result)
         if outcome != "ok":
             lease.is_here = False
-            lease.ask_at = now + _ASK_PAUSE
+            lease.ask_at = now + ASK_PAUSE
         elif lease.loss is None and (now < lease.valid_until or not lease.is_confirmed):
             lease.is_here |= is_renewal
             self._extend(lease, sent_at, result, is_renewal)
@@ -158,6 +160,8 @@ class Leases:
             link.ask("notices", self._who | {"wait": "60s"}, on_reply)
         due, self._due = self._due, {}
         self._renew(link, [lease for lease in due if lease.loss is None])
+        if self._due:
+            self.flush()
 
     def _keeps(self, lease: Lease) -> bool:
         return self.by_token.get(lease.token) is lease
@@ -187,12 +191,12 @@ class Leases:
     def _extend(self, lease: Lease, sent_at: float, promise: Json, is_renewal: bool) -> None:
         now = self._timers.now
         lease.extend(sent_at, promise)
-        quarter = max((lease.valid_until - sent_at) / 4, _ASK_PAUSE / 2)
+        quarter = max((lease.valid_until - sent_at) / 4, ASK_PAUSE / 2)
         if is_renewal:
             lease.renew_at = sent_at + quarter
             if quarter > 4 * _BATCH_INTERVAL:
                 lease.renew_at -= lease.renew_at % _BATCH_INTERVAL
-        lease.ask_at = max(lease.renew_at, now + _ASK_PAUSE / 2)
+        lease.ask_at = max(lease.renew_at, now + ASK_PAUSE / 2)
         if not lease.who:
             poll_at = now + min(quarter, _POLL_INTERVAL)
             lease.ask_at = min(lease.ask_at, poll_at) if lease.renew_at > now else poll_at

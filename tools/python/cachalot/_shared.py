@@ -1,0 +1,228 @@
+"""Renews many locks with one request (contract.md, section 8). No I/O."""
+
+from __future__ import annotations
+
+import itertools
+from typing import TYPE_CHECKING, Optional
+
+from cachalot._acquisition import Acquisition
+from cachalot._calls import Call
+from cachalot._chooser import Link
+from cachalot._leases import ASK_PAUSE, Lease, Leases, Terms
+from cachalot._timers import NEVER
+from cachalot._wire import Json, Reply, read_text, to_duration
+
+if TYPE_CHECKING:
+    from cachalot._holder import Holder
+
+_SHARE_FROM = 16
+_ATTACH_MAX = 512
+_DETACH_MAX = 1024
+
+
+def _find_scope(link: Link, key: str) -> Optional[str]:
+    return next((each for each in link.hello.get("scopes", ()) if key.startswith(each)), None)
+
+
+class _Group:
+    """The locks that one anchor could renew."""
+
+    def __init__(self, ttl: float, scope: str) -> None:
+        self.ttl = ttl
+        self.scope = scope
+        self.size = 0
+        self.shared: Optional[_Shared] = None
+        self.acquire_at = -NEVER
+
+
+class _Shared:
+    """An anchor and its locks."""
+
+    def __init__(self, group: _Group, anchor: Lease) -> None:
+        self.group = group
+        self.anchor = anchor
+        # By token: those that are attached, or await that.
+        self.locks: dict[str, Lease] = {}
+        # What the cluster has yet to confirm. No token is in both.
+        self.attach: dict[str, Lease] = {}
+        self.detach: dict[str, None] = {}
+        self.numbers = itertools.count(1)
+        self.is_due = False
+        # Where a renewal is open, or has just failed.
+        self.busy_at: Optional[Link] = None
+
+
+class SharingLeases(Leases):
+    """To Leases, an anchor or an attached lock that is due seems to be asked for."""
+
+    def __init__(self, holder: Holder) -> None:
+        super().__init__(holder.timers, holder.chooser, holder.who, holder.release)
+        self._holder = holder
+        self._groups: dict[tuple[float, str], _Group] = {}
+        self._group_of: dict[Lease, _Group] = {}
+        self._anchors: dict[Lease, _Shared] = {}
+        self._shared_of: dict[Lease, _Shared] = {}
+
+    def keep_here(self, lease: Lease, call: Call) -> None:
+        """The call needs an agent that has the lock, for as long as it may be open."""
+        lease.alone_until = max(lease.alone_until, call.answer_by)
+        self._detach(lease)
+
+    def stop(self, lease: Lease, loss: str, *, is_gone: bool = False) -> None:
+        super().stop(lease, loss, is_gone=is_gone)
+        if (shared := self._anchors.get(lease)) is None:
+            if lease in self._shared_of and self._shared_of[lease].anchor.loss is None:
+                self._detach(lease)
+        elif lease.is_gone or not shared.locks:
+            self._dissolve(shared)
+        else:
+            # The anchor is released after them, so an agent that leaves waits for them.
+            for each in shared.locks.values():
+                super().stop(each, loss)
+
+    def remove(self, lease: Lease) -> bool:
+        was_kept = super().remove(lease)
+        self._detach(lease)
+        if (group := self._group_of.pop(lease, None)) is not None:
+            group.size -= 1
+            if not group.size:
+                del self._groups[group.ttl, group.scope]
+            shared = group.shared
+            if shared and (not group.size or (shared.anchor.loss and not shared.locks)):
+                self._dissolve(shared)
+        return was_kept
+
+    def _renew(self, link: Link, due: list[Lease]) -> None:
+        super()._renew(link, [lease for lease in due if not self._share(link, lease)])
+        for shared in list(self._anchors.values()):
+            is_wanted = shared.is_due or shared.attach or len(shared.detach) >= _DETACH_MAX
+            if is_wanted and shared.busy_at is not link and shared.anchor.loss is None:
+                self._renew_shared(link, shared)
+
+    def _share(self, link: Link, lease: Lease) -> bool:
+        """Takes a lease that is due. False if it is to be renewed alone."""
+        if lease in self._anchors:
+            self._anchors[lease].is_due = True
+            return True
+        if lease in self._shared_of:
+            return True
+        group = self._join(link, lease) if self._is_eligible(lease) else None
+        if group is None:
+            return False
+        if group.shared is None:
+            if group.size >= _SHARE_FROM and group.acquire_at <= self._timers.now:
+                self._acquire_anchor(group)
+            return False
+        shared = group.shared
+        if shared.anchor.loss is not None or lease.token in shared.detach:
+            return False
+        shared.locks[lease.token] = shared.attach[lease.token] = lease
+        self._shared_of[lease] = shared
+        return True
+
+    def _is_eligible(self, lease: Lease) -> bool:
+        is_plain = lease.terms == Terms(lease.terms.ttl) and lease.is_portable and bool(lease.who)
+        is_in_use = self._timers.now < lease.alone_until
+        return is_plain and lease.is_confirmed and lease.is_here and not is_in_use
+
+    def _join(self, link: Link, lease: Lease) -> Optional[_Group]:
+        if lease not in self._group_of:
+            if (scope := _find_scope(link, read_text(lease.name, "key"))) is None:
+                return None
+            terms = lease.terms.ttl, scope
+            group = self._group_of[lease] = self._groups.setdefault(terms, _Group(*terms))
+            group.size += 1
+        return self._group_of[lease]
+
+    def _acquire_anchor(self, group: _Group) -> None:
+        def on_done(reply: Reply) -> None:
+            group.acquire_at = self._timers.now + group.ttl
+            if reply.status == 200 and (anchor := acquisition.lease) is not None:
+                group.shared = self._anchors[anchor] = _Shared(group, anchor)
+                if not group.size:
+                    self._dissolve(group.shared)
+
+        group.acquire_at = NEVER
+        claim = {"key": f"cachalot lease {self._holder.draw_word()} {group.scope}"}
+        acquisition: Acquisition = Acquisition(
+            self._holder, claim, Terms(group.ttl), None, on_done, lambda: None
+        )
+
+    def _detach(self, lease: Lease) -> None:
+        if (shared := self._shared_of.pop(lease, None)) is not None:
+            del shared.locks[lease.token]
+            shared.attach.pop(lease.token, None)
+            shared.detach[lease.token] = None
+            self.renew_at_once(lease)
+
+    def _dissolve(self, shared: _Shared) -> None:
+        del self._anchors[shared.anchor]
+        shared.group.shared = None
+        while shared.locks:
+            self._detach(next(reversed(shared.locks.values())))
+        self._holder.release(shared.anchor)
+
+    def _renew_shared(self, link: Link, shared: _Shared) -> None:
+        anchor, sent_at = shared.anchor, self._timers.now
+        # An agent of an older release has no scopes, and another may have other rules.
+        if _find_scope(link, shared.group.scope) is None:
+            return self._dissolve(shared)
+        is_partial = len(shared.detach) > _DETACH_MAX
+        body: Json = anchor.name | anchor.who | {
+            "ttl": to_duration(anchor.terms.ttl),
+            "release_on_disconnect": anchor.binds_to(link),
+            "number": next(shared.numbers),
+            "attach": list(itertools.islice(shared.attach, 0 if is_partial else _ATTACH_MAX)),
+            "detach": list(itertools.islice(shared.detach, _DETACH_MAX)),
+            "partial": is_partial,
+        }
+        was_due, shared.is_due, shared.busy_at = shared.is_due, False, link
+        self._needs.stalled_since = min(self._needs.stalled_since, sent_at)
+
+        def resume() -> None:
+            if shared.busy_at is link:
+                shared.busy_at = None
+
+        def on_reply(reply: Reply) -> None:
+            if link is not self._chooser.active or anchor not in self._anchors:
+                return
+            is_renewed = self._on_shared_reply(shared, body, reply)
+            if is_renewed:
+                self._extend_shared(shared, body["attach"], was_due, sent_at, reply.body)
+            else:
+                shared.is_due |= was_due
+            is_progress = is_renewed or (is_partial and reply.status == 200)
+            self._timers.set(self._timers.now + (0 if is_progress else ASK_PAUSE), resume)
+
+        link.ask("renew-shared", body, on_reply)
+
+    def _on_shared_reply(self, shared: _Shared, request: Json, reply: Reply) -> bool:
+        """Takes in all but the promise. Returns whether there is one."""
+        if not reply.is_transient:
+            self._needs.stalled_since = NEVER
+        for token in request["detach"] if reply.status == 200 else ():
+            del shared.detach[token]
+        for missing in reply.body.get("missing", ()):
+            shared.detach[missing["token"]] = None
+            if (lease := shared.locks.get(missing["token"])) is not None:
+                self._detach(lease)
+                self._take_loss(lease, "ok", missing)
+        if shared.anchor not in self._anchors or self._take_loss(shared.anchor, "ok", reply.body):
+            return False
+        if reply.status != 200 and not reply.is_transient:
+            self._dissolve(shared)
+        return bool(reply.body.get("valid_ms"))
+
+    def _extend_shared(
+        self, shared: _Shared, listed: list[str], was_due: bool, sent_at: float, promise: Json
+    ) -> None:
+        """Between its due times it extends only the new locks, so that these cost no sweep."""
+        new = [shared.attach.pop(token) for token in listed if token in shared.attach]
+        for lease in shared.locks.values() if was_due else new:
+            if lease.token not in shared.attach and self._timers.now < lease.valid_until:
+                lease.lease_end = max(lease.lease_end, sent_at + lease.terms.ttl)
+                lease.extend(sent_at, promise)
+        if was_due:
+            anchor = shared.anchor
+            anchor.is_asking, anchor.lease_end = False, sent_at + anchor.terms.ttl
+            self.on_result(anchor, sent_at, "ok", promise)
