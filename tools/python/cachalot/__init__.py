@@ -26,7 +26,6 @@ import logging
 import os
 import sys
 import threading
-import time
 from types import TracebackType
 from typing import TYPE_CHECKING, Iterable, Optional, Sequence, Type, Union
 
@@ -34,6 +33,7 @@ from cachalot import _arguments, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
 from cachalot._call import PAUSE_MAX, SIGNALS_EVERY_MS, Attempt, Grant, Request
 from cachalot._client import AsyncClient, Client, connect
+from cachalot._clock import Clock
 from cachalot._election import AsyncElection, Election, Leader
 from cachalot._errors import (
     AlreadyHeld,
@@ -170,15 +170,15 @@ class Member(Locker):
     def connect(self, timeout: Optional[Duration] = None) -> None:
         """Waits until locks can be taken. Not needed: lock() waits by itself."""
         seconds = float("inf") if timeout is None else _arguments.to_seconds(timeout)
-        end = time.monotonic() + seconds
+        clock = Clock()
         yields = _watch.uses_gevent()
         while True:
-            left = round(min(SIGNALS_EVERY_MS, max(0, (end - time.monotonic()) * 1000)))
+            left = round(min(SIGNALS_EVERY_MS, max(0, (seconds - clock.read()) * 1000)))
             status = _library.C.cachalot_member_connect(self._open(), 1 if yields else left)
             try:
                 return _library.check(status)
             except NotGrantedInTime as error:
-                if time.monotonic() >= end:
+                if clock.read() >= seconds:
                     raise self._with_warnings(error) from None
             if yields:
                 sys.modules["gevent"].sleep(PAUSE_MAX)

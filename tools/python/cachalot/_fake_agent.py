@@ -15,6 +15,7 @@ from cachalot._wire import Json, Reply, read_bytes, text_field
 Respond = Callable[[Reply], None]
 
 _NAME = "test"
+_tokens = itertools.count(time.time_ns() + 1)
 # The modes beside which each mode may be held.
 _COMPATIBLE = {
     "exclusive": {"null"},
@@ -94,7 +95,6 @@ class FakeAgent:
     def __init__(self, timers: Timers, deliver: Deliver) -> None:
         self._timers = timers
         self._deliver = deliver
-        self._tokens = itertools.count(time.time_ns())
         self._grants: dict[str, _Claim] = {}
         self._holders: dict[bytes, list[_Claim]] = collections.defaultdict(list)
         self._waiters: list[_Claim] = []
@@ -300,7 +300,7 @@ class FakeAgent:
         )
 
     def _grant(self, claim: _Claim) -> None:
-        claim.token = str(next(self._tokens))
+        claim.token = str(next(_tokens))
         self._grants[claim.token] = claim
         for key in claim.demands:
             self._holders[key].append(claim)

@@ -8,7 +8,6 @@ import logging
 import os
 import sys
 import threading
-import time
 import weakref
 from typing import Dict, List, Optional, Protocol, Tuple
 
@@ -112,7 +111,7 @@ class _Process:
 
     def _pass_logs_on(self) -> None:
         while self._pass_logs_on_once():
-            time.sleep(_LOG_INTERVAL)
+            threading.Event().wait(_LOG_INTERVAL)  # Tests replace time.sleep().
 
     def _pass_logs_on_once(self) -> bool:
         with self.mutex:

@@ -3,12 +3,12 @@ bodies of their replies, and returns the result, so that threads and tasks can b
 
 from __future__ import annotations
 
-import time
 from typing import Generator, Optional, TypeVar, Union
 
 from cachalot import _results
 from cachalot._arguments import Duration, Text, to_bytes, to_seconds, to_token
 from cachalot._calls import Call, Query
+from cachalot._clock import Clock
 from cachalot._driver import Driver
 from cachalot._future import Future
 from cachalot._results import Event, Holder, LockState, MemberInfo
@@ -97,18 +97,19 @@ class Feed:
         self.is_over = False
         self._key = to_bytes(key) or b""
         self._subject = text_field("prefix" if prefix else "key", self._key)
-        self._end = NEVER if wait is None else time.monotonic() + to_seconds(wait)
+        self._clock = Clock()
+        self._end = NEVER if wait is None else to_seconds(wait)
 
     def begin(self) -> Plan[None]:
         if self.cursor is None:
             self.cursor = (yield Query("events", self._subject))["cursor"]
 
     def read(self) -> Plan[list[Event]]:
-        left = max(0, self._end - time.monotonic())
+        left = max(0, self._end - self._clock.read())
         position = {"cursor": self.cursor, "wait": to_duration(min(left, _POLL_SECONDS))}
         body = yield Query("events", self._subject | position, left + _POLL_SECONDS)
         self.cursor = body["cursor"]
-        self.is_over = time.monotonic() >= self._end
+        self.is_over = self._clock.read() >= self._end
         if body["missed"]:
             return [Event("missed", self._key.decode(errors="surrogateescape"))]
         return _results.to_events(body)
