@@ -90,13 +90,13 @@ class Locks(ClientTest):
             waiter.result(PATIENCE_S).release()
 
     def test_keys_and_values_may_be_any_bytes(self):
-        key = b"\xff &+=%\n"
+        key = b"\xff\0 &+=%\n"
         with self.cluster.lock("é", also=[key], owner=b"\xfe") as held:
             held.set_value("ü", stays=True)
             held.set_value(b"\0\xff", key=key, stays=True)
             with self.assertRaisesRegex(cachalot.Error, "4096"):
                 held.set_value(b"x" * 4097)
-            [holder] = self.cluster.locks(key[:1])
+            [holder] = self.cluster.locks(key[:2])
             self.assertEqual((os.fsencode(holder.key), os.fsencode(holder.owner)), (key, b"\xfe"))
         self.assertEqual(self.cluster.get(holder.key).value, b"\0\xff")
         with self.cluster.lock("é", also={key: "shared"}) as held:

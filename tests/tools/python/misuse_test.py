@@ -1,6 +1,7 @@
 """No block runs without its lock, and the package needs nothing that only Linux has."""
 
 import asyncio
+import base64
 import concurrent.futures
 import os
 import pickle
@@ -59,6 +60,17 @@ class Blocks(unittest.TestCase):
         self.assertRaisesRegex(TypeError, "after the release", locked(lambda: asyncio.sleep(0)))
         self.assertRaises(TypeError, self.cluster.locked(generate), 1)
         self.assertRaises(TypeError, self.cluster.locked, "k", wiat=1)
+
+    def test_a_malformed_ticket_is_a_value_error(self):
+        texts = ["[" * 50_000, "7", "[]", '{"token":"1"}', '{"key":"k"}', '{"key":"","token":"1"}']
+        texts += ['{"key":"k","token":%s}' % each for each in ("1e999", "1.5", "true", "{}", "0")]
+        for field in ("key", "key_base64", "mode", "also", "owner", "delay", "secret"):
+            for value in ("5", "null", "[[]]", '{"a":1}', '[{"key":[]}]', r'"\ud800"'):
+                texts.append('{"key":"k","token":"1","%s":%s}' % (field, value))
+        tickets = ["cachalot1." + base64.b64encode(each.encode(), b"-_").decode() for each in texts]
+        for ticket in [*tickets, None, b"cachalot1.", "cachalot1.é"]:
+            with self.subTest(repr(ticket)[:80]):
+                self.assertRaisesRegex(ValueError, "not a ticket", self.cluster.adopt, ticket)
 
     def test_text_of_other_clients_is_escaped_in_errors(self):
         held = self.cluster.lock("k", owner=b"a\x1b\n\xff")

@@ -383,7 +383,7 @@ class Lock:
         """Writes up to 4096 bytes for the next holders. stays: also when nobody
         holds the lock or waits any more. Raises LockLost."""
         value = _arguments.to_value(value)
-        self._open().set_value(_arguments.to_bytes(key), value, stays)
+        self._open().set_value(_arguments.to_key(key), value, stays)
         self._written[self._number_of(key)] = value
 
     def made_progress(self) -> None:
@@ -421,7 +421,7 @@ class Lock:
     ) -> None:
         """set_value() without blocking the event loop."""
         value = _arguments.to_value(value)
-        await self._open().set_value_async(_arguments.to_bytes(key), value, stays)
+        await self._open().set_value_async(_arguments.to_key(key), value, stays)
         self._written[self._number_of(key)] = value
 
     async def renew_async(self, ttl: Duration = 30) -> None:
@@ -449,7 +449,7 @@ class Lock:
             self._is_released = self.remaining == 0
 
     def _number_of(self, key: Optional[Text]) -> int:
-        return [*map(_arguments.to_bytes, self._keys)].index(_arguments.to_bytes(key or self.key))
+        return [*map(_arguments.to_key, self._keys)].index(_arguments.to_key(key or self.key))
 
     def _open(self) -> Grant:
         if self._is_released:

@@ -13,13 +13,18 @@ Duration = Union[float, timedelta]  # a number is seconds
 Address = Union[str, Tuple[str, int]]
 
 
-def to_bytes(text: Optional[Text]) -> Optional[bytes]:
+def to_key(text: Optional[Text]) -> Optional[bytes]:
+    """A client's key may have any bytes."""
     if text is None:
         return None
     if not isinstance(text, (str, bytes)):
         raise TypeError(f"expected str or bytes, not {type(text).__name__}: {text!r}")
-    data = text.encode(errors="surrogateescape") if isinstance(text, str) else text
-    if b"\0" in data:
+    return text.encode(errors="surrogateescape") if isinstance(text, str) else text
+
+
+def to_bytes(text: Optional[Text]) -> Optional[bytes]:
+    data = None if text is None else to_key(text)
+    if data and b"\0" in data:
         raise ValueError("a string must not contain a zero byte")
     return data
 

@@ -15,8 +15,8 @@ from cachalot._arguments import Duration, Text
 from cachalot._errors import Cancelled, Error
 
 if TYPE_CHECKING:
-    from cachalot._grant import Ticket
     from cachalot._locker import Locker
+    from cachalot._ticket import Ticket
 
 T = TypeVar("T")
 

@@ -15,9 +15,10 @@ from cachalot._call import Acquisition, Call, Request
 from cachalot._driver import Driver
 from cachalot._election import AsyncElection
 from cachalot._errors import Error, NotGrantedInTime, Unavailable
-from cachalot._grant import ClientAttempt, Ticket, result, result_async
+from cachalot._grant import ClientAttempt, result, result_async
 from cachalot._locker import Decorator, Key, Locker, takes_a_key_and_the_rest_of, takes_all_of
 from cachalot._results import Event, Holder, LockState, MemberInfo
+from cachalot._ticket import Ticket
 
 T = TypeVar("T")
 AgentNames = Union[None, Address, Path, Iterable[Union[Address, Path]]]

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import base64
 import functools
-import json
 import threading
 import weakref
 from typing import Callable, Optional
@@ -20,13 +18,12 @@ from cachalot._future import Future
 from cachalot._holder import RELEASED
 from cachalot._leases import EXPIRED, Lease, Terms, is_usable
 from cachalot._library import logger
+from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
-from cachalot._wire import Json, Reply, read_text, text_field, to_duration
+from cachalot._wire import Json, Reply, text_field, to_duration
 
 _HEIR_BYTES_MAX = 64
 _TTL_MAX = 24 * 3600
-_TICKET_PREFIX = "cachalot1."
-_CLAIM_FIELDS = ("key", "key_base64", "mode", "also", "owner", "owner_base64", "delay")
 
 
 def _body_of(reply: Reply) -> Json:
@@ -50,7 +47,7 @@ async def result_async(driver: Driver, future: Future) -> Json:
 def _to_claim(request: Request) -> Json:
     def demand(key: _arguments.Text, mode: Optional[bytes]) -> Json:
         mode = (mode or b"exclusive").lower()
-        fields = text_field("key", _arguments.to_bytes(key))
+        fields = text_field("key", _arguments.to_key(key))
         return fields if mode == b"exclusive" else fields | {"mode": mode.decode("latin-1")}
 
     claim = demand(request.keys[0], request.mode) | text_field("owner", request.owner)
@@ -70,29 +67,6 @@ def _to_claim(request: Request) -> Json:
 def _borrow(loan: _loan.Loan) -> bool:
     # A borrower blocks its thread, which greenlets share.
     return not _watch.uses_gevent() and loan.borrow()
-
-
-class Ticket:
-    """A detached lock, in the format of contract.md, section 7."""
-
-    def __init__(self, text: str) -> None:
-        try:
-            if not text.strip().startswith(_TICKET_PREFIX):
-                raise ValueError
-            encoded = text.strip()[len(_TICKET_PREFIX):]
-            fields = json.loads(base64.urlsafe_b64decode(encoded + "=" * (-len(encoded) % 4)))
-            self.claim = {name: fields[name] for name in _CLAIM_FIELDS if name in fields}
-            self.who = {name: fields[name] for name in ("secret", "first_caller") if name in fields}
-            self.token = str(_arguments.to_token(fields["token"]))
-            self.keys = [read_text(each, "key") for each in (fields, *fields.get("also", ()))]
-        except (ValueError, LookupError, TypeError, AttributeError):
-            raise ValueError("this is not a ticket; pass the result of detach()") from None
-
-    @staticmethod
-    def of(lease: Lease) -> str:
-        claim = {name: lease.claim[name] for name in _CLAIM_FIELDS if name in lease.claim}
-        fields = json.dumps(claim | lease.who | {"token": lease.token}, separators=(",", ":"))
-        return _TICKET_PREFIX + base64.urlsafe_b64encode(fields.encode()).decode().rstrip("=")
 
 
 class _Job:

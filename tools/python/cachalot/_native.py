@@ -33,6 +33,7 @@ class MemberGrant(Grant):
         C.cachalot_lock_made_progress(self._handle)
 
     def set_value(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
+        key = _arguments.to_bytes(key)
         check(C.cachalot_lock_set_value(self._handle, key, value, len(value), stays), lost=True)
 
     def renew(self, ttl_ms: int) -> None:

@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Generator, Optional, TypeVar, Union
 
 from cachalot import _results
-from cachalot._arguments import Duration, Text, to_bytes, to_seconds, to_token
+from cachalot._arguments import Duration, Text, to_bytes, to_key, to_seconds, to_token
 from cachalot._calls import Call, Query
 from cachalot._clock import Clock
 from cachalot._driver import Driver
@@ -52,11 +52,11 @@ def await_ready(timeout: Optional[Duration]) -> Plan[None]:
 
 
 def verify(key: Text, token: Union[int, str]) -> Plan[None]:
-    yield Query("verify", text_field("key", to_bytes(key)) | {"token": str(to_token(token))})
+    yield Query("verify", text_field("key", to_key(key)) | {"token": str(to_token(token))})
 
 
 def revoke(key: Text, reason: Text, token: Union[None, int, str]) -> Plan[None]:
-    body = text_field("key", to_bytes(key)) | text_field("reason", to_bytes(reason))
+    body = text_field("key", to_key(key)) | text_field("reason", to_bytes(reason))
     if token is not None:
         body["token"] = str(to_token(token))
     # It is sent only once, so it first finds an agent that answers.
@@ -65,7 +65,7 @@ def revoke(key: Text, reason: Text, token: Union[None, int, str]) -> Plan[None]:
 
 
 def get(key: Text, events: bool, patience: Optional[float] = None) -> Plan[LockState]:
-    body = text_field("key", to_bytes(key)) | {"events": bool(events)}
+    body = text_field("key", to_key(key)) | {"events": bool(events)}
     return _results.to_state((yield Query("lock", body, patience)))
 
 
@@ -73,7 +73,7 @@ def locks(prefix: Text) -> Plan[list[Holder]]:
     found: list[Holder] = []
     after: Json = {}
     while True:
-        page = yield Query("locks", text_field("prefix", to_bytes(prefix)) | after)
+        page = yield Query("locks", text_field("prefix", to_key(prefix)) | after)
         found += _results.to_holders(page)
         if not page["more"]:
             return found
@@ -95,7 +95,7 @@ class Feed:
     ) -> None:
         self.cursor = cursor
         self.is_over = False
-        self._key = to_bytes(key) or b""
+        self._key = to_key(key) or b""
         self._subject = text_field("prefix" if prefix else "key", self._key)
         self._clock = Clock()
         self._end = NEVER if wait is None else to_seconds(wait)

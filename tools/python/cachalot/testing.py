@@ -75,7 +75,7 @@ class _Attempt(ClientAttempt):
 
     def _grant(self, lease: Lease, owner: _Owner) -> _Grant:
         grant = _Grant(lease, owner)
-        grant.keys = {_arguments.to_bytes(key) for key in self._request.keys}
+        grant.keys = {_arguments.to_key(key) for key in self._request.keys}
         grant.watch = self._watch
         self.grants.add(grant)
         return grant
@@ -105,7 +105,7 @@ class Cluster(Client, Member):
 
     def lose(self, key: Text, reason: str = "expired") -> None:
         """Makes the holders of `key` lose it. The next waiter gets it, as after a real loss."""
-        name = _arguments.to_bytes(key)
+        name = _arguments.to_key(key)
         grants = [each for each in self._grants.copy() if name in each.keys and each.remaining()]
         if not grants:
             raise Error(f"the lock {key!r} is not held")
