@@ -96,14 +96,17 @@ class World:
         self.key = f"key-{next(_numbers)}-"
         self._command, self._stack = command, stack
 
+    def enter(self, context):
+        return self._stack.enter_context(context)
+
     def agent(self, **options):
-        return self._stack.enter_context(Agent(self.site, **options)).await_portable_grants()
+        return self.enter(Agent(self.site, **options)).await_portable_grants()
 
     def relay(self, agent=None, over_tls=False):
         agent = agent or self.hub
         path = str(self.site.folder / f"relay-{next(_numbers)}.sock")
         relay = Relay(agent.clients) if over_tls else Relay(agent.socket, path)
-        return self._stack.enter_context(relay)
+        return self.enter(relay)
 
     def client(self, *addresses, **files):
         environment = {}
@@ -111,7 +114,7 @@ class World:
             files = self.site.files("app") | files
             environment = {f"CACHALOT_CLIENT_{name}": str(path) for name, path in files.items()}
             environment["CACHALOT_AGENT"] = ",".join(addresses or [self.hub.socket])
-        return self._stack.enter_context(Adapter(self._command, environment))
+        return self.enter(Adapter(self._command, environment))
 
     def expect_kept(self, client, lock, at=None):
         """The lock gets to the agent `at`, and the client has never lost it."""

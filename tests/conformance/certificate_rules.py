@@ -1,56 +1,123 @@
-"""Section 6 of the contract: every client accepts and refuses the same files."""
+"""Section 6 of the contract: every client accepts and refuses the same files.
 
-import contextlib
+The server accepts any client, so only the client's own checks can pass these rules.
+"""
+
 import shutil
-import socket
 import ssl
-import threading
 
-from tests.conformance.rules import await_true, expect, rule
+from tests.conformance.impostor import MEMBER, Certificate, Impostor, join
+from tests.conformance.rules import Broken, await_true, expect, rule
 from tests.released.survey import output_of
 
-_CA_CONFIG = "[ca]\ndefault_ca=it\n[it]\ndatabase={}\ndefault_md=default\n"
+_PAST = "20200101000000Z", "20200201000000Z"
 
 
-def folder_of(world):
-    folder = world.site.folder / world.key
-    with world.site.certifying:
-        return shutil.copytree(world.site.pki, folder)
+class Trial:
+    """An authority with a client and a member."""
 
+    def __init__(self, world, key="ec"):
+        self._world = world
+        self.folder = world.site.folder / world.key
+        self.folder.mkdir()
+        self.root = Certificate(self.folder, key=key)
+        self.client, self.member = self.root.issue("clientAuth"), self.root.issue()
 
-def list_by_openssl(folder, *options):
-    """Without a crlnumber, it has version 1."""
-    (folder / "index").touch()
-    (folder / "config").write_text(_CA_CONFIG.format(folder / "index"))
-    command = ["openssl", "ca", "-config", folder / "config", "-cert", folder / "ca.pem"]
-    output_of(*command, "-keyfile", folder / "ca.key", *options)
-    return folder / "list.pem"
+    def start(self, member=None, host="127.0.0.1", server={}, **files):
+        """With a wait of an hour, so that a client that sees an outage breaks the rule."""
+        usual = {"CERT": self.client.pem, "KEY": self.client.key, "CA": self.root.pem, "CRL": ""}
+        impostor = self._world.enter(Impostor(member or self.member, **server))
+        client = self._world.client(f"{host}:{impostor.port}", **usual | files)
+        return impostor, client.request("k")
 
+    def accepts(self, *member, **details):
+        impostor, request = self.start(*member, **details)
+        await_true("it sends a request", lambda: impostor.requests or request.future.done())
+        if not impostor.requests:
+            raise Broken(f"it refuses {details}: {request.future.result()}")
+        return impostor, request
 
-def expect_accepted(world, **files):
-    client = world.client(world.hub.clients, **files)
-    client.release(client.hold(world.key))
+    def refuses(self, *member, naming="", **details):
+        impostor, request = self.start(*member, **details)
+        await_true("it decides", lambda: impostor.requests or request.future.done())
+        expect(not impostor.requests, f"it has sent a request, with {details}")
+        text = request.result("refused")["text"]
+        expect(str(naming) in text, f"the error does not name {naming}: {text}")
 
-
-def expect_refused(world, address=None, **files):
-    """With a wait of an hour, so that a client that takes it for an outage breaks the rule."""
-    world.client(address or world.hub.clients, **files).request(world.key).result("refused")
+    def copy(self, source, name):
+        (self.folder / name).parent.mkdir(exist_ok=True)
+        return shutil.copy(source, self.folder / name)
 
 
 @rule("6")
 def files_may_have_a_byte_order_mark_and_crlf_and_other_text(world):
-    folder, files = folder_of(world), {}
-    for prefix in (b"\xef\xbb\xbf", b"Subject: an explanation\r\n"):
-        for name, path in world.site.files("app").items():
-            files[name] = folder / f"saved-{path.name}"
-            files[name].write_bytes(prefix + path.read_bytes().replace(b"\n", b"\r\n"))
-            files[name].chmod(0o600)
-        expect_accepted(world, **files)
+    trial = Trial(world)
+    paths = {"CERT": trial.client.pem, "KEY": trial.client.key, "CA": trial.root.pem}
+    paths["CRL"] = trial.root.revoke()
+    for number, prefix in enumerate([b"\xef\xbb\xbf", b"Subject: an explanation\r\n"]):
+        files = {name: trial.copy(path, f"{name}{number}") for name, path in paths.items()}
+        for path in files.values():
+            path.write_bytes(prefix + path.read_bytes().replace(b"\n", b"\r\n"))
+        trial.accepts(**files)
+
+
+@rule("6")
+def keys_may_have_any_usual_form(world):
+    trial = Trial(world)
+    for kind in "ec", "rsa:2048", "ed25519":
+        own = trial.root.issue("clientAuth", key=kind)
+        forms = [own.key]
+        if kind != "ed25519":
+            forms.append(own.key.with_suffix(".traditional"))
+            output_of("openssl", "pkey", "-traditional", "-in", own.key, "-out", forms[1])
+        for key in forms:
+            trial.accepts(CERT=own.pem, KEY=key)
+
+
+@rule("6")
+def a_folder_supplies_the_files_that_are_not_set(world):
+    trial, unset = Trial(world), {"KEY": "", "CA": ""}
+    folder = trial.copy(trial.client.pem, "own/client.pem").parent
+    trial.accepts(CERT=folder)
+    trial.copy(trial.client.key, "own/client.key")
+    trial.copy(trial.root.pem, "own/ca.pem")
+    trial.accepts(CERT=folder, **unset)
+    empty = trial.root.revoke()
+    (folder / "crl.pem").symlink_to("moved")
+    trial.refuses(CERT=folder, **unset, naming="crl.pem")
+    trial.copy(trial.root.revoke(trial.member), "own/moved")
+    trial.refuses(CERT=folder, **unset)
+    trial.accepts(CERT=folder, CRL=empty)
 
 
 @rule("6", "many")
 def replaced_files_serve_the_next_connection(world):
-    folder, relay = folder_of(world), world.relay(over_tls=True)
+    trial = Trial(world)
+    for source, name in (trial.client.pem, "client.pem"), (trial.client.key, "client.key"):
+        key = trial.copy(source, f"own/{name}")
+    trial.copy(trial.root.pem, "own/ca.pem")
+    impostor, request = trial.accepts(CERT=key.parent, KEY="", CA="")
+    # While the files do not belong together, the last good ones serve.
+    trial.copy(trial.member.key, "own/client.key")
+    count = impostor.requests
+    await_true("it dials again", lambda: impostor.requests > count + 2 or request.future.done())
+    expect(not request.future.done(), "it has dropped the last good files")
+    trial.copy(trial.client.key, "own/client.key")
+    trial.copy(trial.root.revoke(trial.member), "own/crl.pem")
+
+    def is_refused():
+        count, handshakes = impostor.requests, len(impostor.names)
+        await_true("it dials", lambda: len(impostor.names) > handshakes + 1 or request.future.done())
+        return impostor.requests == count
+
+    await_true("it honors the new list", is_refused)
+
+
+@rule("6", "many")
+def a_renewed_certificate_serves_the_next_connection(world):
+    with world.site.certifying:
+        folder = shutil.copytree(world.site.pki, world.site.folder / world.key)
+    relay = world.relay(over_tls=True)
     world.site.cert("client", "renewed", folder=folder)
     client = world.client(relay.address, CERT=folder / "app.pem", KEY=folder / "app.key")
     client.release(client.hold(world.key))
@@ -69,71 +136,108 @@ def replaced_files_serve_the_next_connection(world):
 
 @rule("6.1")
 def an_agent_of_another_authority_is_refused(world):
-    other = world.site.folder / world.key
-    world.site.cert("ca", folder=other)
-    world.site.cert("client", "app", folder=other)
-    files = {name: other / path.name for name, path in world.site.files("app").items()}
-    expect_refused(world, **files)
+    trial = Trial(world)
+    trial.refuses(Certificate(trial.folder).issue())
+    trial.refuses(Certificate(trial.folder, name=trial.root.name).issue())
+    trial.refuses(Certificate(trial.folder, usages=MEMBER))
+    # A client is no authority.
+    trial.refuses(trial.client.issue())
 
 
 @rule("6.1")
-def a_revoked_agent_is_refused(world):
-    folder = folder_of(world)
-    world.site.cert("revoke", world.hub.name, folder=folder)
-    expect_refused(world, CRL=folder / "crl.pem")
+def any_authority_in_the_file_may_end_the_chain(world):
+    trial = Trial(world)
+    middle = trial.root.issue(None)
+    trial.accepts(middle.issue())
+    trial.accepts(middle.issue(), CA=middle.pem, server={"shows_chain": False})
+    trial.refuses(CA=middle.pem)
+    trial.accepts(CA=join(Certificate(trial.folder).pem, trial.root.pem))
+
+
+@rule("6.1")
+def another_authority_may_have_signed_the_client(world):
+    trial = Trial(world)
+    own = Certificate(trial.folder).issue("clientAuth")
+    trial.accepts(CERT=own.pem, KEY=own.key, CRL=trial.root.revoke())
+    forged = Certificate(trial.folder, name=trial.root.name).revoke()
+    trial.refuses(CERT=own.pem, KEY=own.key, CRL=forged)
+
+
+@rule("6.1")
+def a_revoked_agent_or_authority_is_refused(world):
+    trial = Trial(world)
+    middle, other = trial.root.issue(None), Certificate(trial.folder)
+    lists = join(other.revoke(), trial.root.revoke(trial.member, middle))
+    authorities = join(other.pem, trial.root.pem)
+    trial.refuses(CRL=lists, CA=authorities)
+    trial.refuses(middle.issue(), CRL=lists, CA=authorities)
+    trial.accepts(trial.root.issue(), CRL=lists, CA=authorities)
+    # A serial number counts only with its issuer.
+    trial.accepts(CRL=other.revoke(trial.member), CA=authorities)
 
 
 @rule("6.1")
 def a_certificate_without_the_usages_of_a_member_is_no_agent(world):
-    folder = folder_of(world)
-    output_of(
-        *"openssl req -x509 -newkey ed25519 -nodes -subj /CN=plain".split(),
-        *["-addext", "basicConstraints=CA:FALSE", "-addext", "extendedKeyUsage=serverAuth"],
-        *["-CA", folder / "ca.pem", "-CAkey", folder / "ca.key"],
-        *["-out", folder / "plain.pem", "-keyout", folder / "plain.key"],
-    )
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(folder / "plain.pem", folder / "plain.key")
-    received = []
+    trial = Trial(world)
+    for usages in "serverAuth", "clientAuth", "":
+        trial.refuses(trial.root.issue(usages))
 
-    def serve():
-        while server.fileno() >= 0:
-            with contextlib.suppress(OSError), server.accept()[0] as connection:
-                received.append(connection.recv(1))
 
-    with context.wrap_socket(socket.create_server(("127.0.0.1", 0)), server_side=True) as server:
-        server.settimeout(1)
-        threading.Thread(target=serve, daemon=True).start()
-        expect_refused(world, "%s:%d" % server.getsockname())
-    expect(not any(received), "it has sent a request")
+@rule("6.1")
+def an_expired_or_weak_certificate_is_refused(world):
+    trial = Trial(world)
+    trial.refuses(trial.root.issue(options=["-startdate", _PAST[0], "-enddate", _PAST[1]]))
+    trial.refuses(trial.root.issue(key="rsa:1024"))
+    trial.accepts(trial.root.issue(key="rsa:2048"))
+
+
+@rule("6.1")
+def tls_before_version_1_3_is_not_used(world):
+    impostor, request = Trial(world).start(server={"version": ssl.TLSVersion.TLSv1_2})
+    await_true("it gives up", lambda: request.future.done() or impostor.attempts > 2)
+    expect(not impostor.requests, "it has sent a request")
 
 
 @rule("6.2")
-def a_list_of_another_authority_is_refused(world):
-    other = world.site.folder / world.key
-    world.site.cert("ca", folder=other)
-    expect_refused(world, CRL=other / "crl.pem")
+def a_list_that_no_trusted_authority_has_signed_is_refused(world):
+    trial = Trial(world)
+    for name in None, trial.root.name:
+        forged = Certificate(trial.folder, name=name).revoke()
+        trial.refuses(CRL=forged, naming=forged)
+    trial.refuses(CRL=join(trial.root.revoke(), forged))
 
 
 @rule("6.2")
 def a_list_of_version_1_that_has_expired_is_honored(world):
-    folder = folder_of(world)
-    dates = ["-crl_lastupdate", "20200101000000Z", "-crl_nextupdate", "20200201000000Z"]
-    make = ["-gencrl", *dates, "-out", folder / "list.pem"]
-    expect_accepted(world, CRL=list_by_openssl(folder, *make))
-    list_by_openssl(folder, "-revoke", folder / f"{world.hub.name}.pem")
-    expect_refused(world, CRL=list_by_openssl(folder, *make))
+    for kind in "ec", "rsa:2048", "ed25519":
+        world.key += "-"
+        trial = Trial(world, kind)
+        dates = ["-crl_lastupdate", _PAST[0], "-crl_nextupdate", _PAST[1]]
+        trial.accepts(CRL=trial.root.revoke(options=dates))
+        trial.refuses(CRL=trial.root.revoke(trial.member, options=dates))
 
 
 @rule("6.3")
 def files_that_cannot_be_used_are_reported_at_once(world):
-    pki = world.site.pki
-    expect_refused(world, CERT=pki / "missing.pem")
-    expect_refused(world, KEY=pki / "ca.key")
-    expect_refused(world, CRL=pki / "ca.pem")
+    trial = Trial(world)
+    cut = trial.copy(trial.root.pem, "cut.pem")
+    cut.write_bytes(cut.read_bytes()[:200])
+    mistakes = [("CERT", trial.folder / "missing.pem"), ("CERT", trial.client.key), ("CA", cut)]
+    mistakes += [("KEY", trial.member.key), ("KEY", trial.root.pem), ("CRL", trial.root.pem)]
+    for name, path in mistakes:
+        trial.refuses(**{name: path}, naming=path.name)
 
 
 @rule("6.3")
 def a_certificate_that_the_agent_refuses_is_reported_at_once(world):
     files = world.site.files("revoked")
-    expect_refused(world, CERT=files["CERT"], KEY=files["KEY"], CRL="")
+    client = world.client(world.hub.clients, CERT=files["CERT"], KEY=files["KEY"], CRL="")
+    client.request(world.key).result("refused")
+
+
+@rule("6.4", "server-name")
+def the_host_is_sent_as_the_server_name(world):
+    trial = Trial(world)
+    for host, name in ("localhost", "localhost"), ("127.0.0.1", None):
+        sent = trial.accepts(host=host)[0].names[0]
+        expect(sent == name, f"for {host}, it has sent the name {sent}")

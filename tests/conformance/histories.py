@@ -212,3 +212,5 @@ def check_history(adapter, seed, reference=None, trace=None):
             _compare(world, reference, seed)
     except Broken as complaint:
         return f"seed {seed}, at {world and world.now} ms: {complaint}"
+    except LookupError as error:
+        return f"seed {seed}: the history could not go on: {error!r}"

@@ -47,7 +47,7 @@ def check(rule, make_world):
             rule.check(make_world(stack))
         except Broken as complaint:
             return str(complaint)
-        except (LookupError, OSError) as error:
+        except (LookupError, OSError, ValueError) as error:
             return f"the rule could not go on: {error!r}"
 
 
