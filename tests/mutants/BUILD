@@ -106,7 +106,6 @@ mutants(
                 "retry_draws_a_new_key",
             ],
             "//engine/holder:lease_holder_leases.cc": ["holder_releases_when_told"],
-            "//engine/holder:shared_lease.cc": ["shared_lease_extends_a_released_lock"],
             "//engine/jobs:job_tenure.cc": [
                 "job_moves_beside_its_leftovers",
                 "scheduler_records_no_tick",
@@ -867,6 +866,7 @@ mutants(
         },
         "//tests/engine/holder:shared_holder_test": {
             "//engine/holder:lease_holder_shared.cc": ["missing_lock_is_extended"],
+            "//engine/holder:shared_lease.cc": ["shared_lease_extends_a_released_lock"],
         },
         "//tests/engine/locks:shared_lease_test": {
             "//engine/locks:lock_table_shared.cc": ["overtaken_renewal_detaches"],
