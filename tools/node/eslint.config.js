@@ -1,6 +1,6 @@
-import typescript from "typescript-eslint";
+const typescript = require("typescript-eslint");
 
-export default typescript.config(
+module.exports = typescript.config(
   ...typescript.configs.recommended,
   { rules: { eqeqeq: "error", "max-len": ["error", 100] } },
   {
@@ -9,7 +9,7 @@ export default typescript.config(
     rules: { "no-undef": "error" },
   },
   {
-    files: ["src/**/*.ts"],
+    files: ["src/**/*.{ts,mts}"],
     languageOptions: { parserOptions: { projectService: true } },
     rules: {
       "@typescript-eslint/no-floating-promises": "error",

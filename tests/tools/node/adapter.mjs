@@ -3,35 +3,45 @@ import { once } from "node:events";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { CachalotError, connect, LockLostError } from "cachalot";
+import { Cluster } from "cachalot/testing";
 
 const FEATURES = [
   "many", "modes", "permits", "keys", "hand-over", "values", "get", "list", "verify", "watch",
-  "revoke", "elections",
+  "revoke", "elections", "hold", "tickets", "server-name",
 ];
 
-const client = connect();
+const isDouble = process.argv.includes("--double");
+const client = isDouble ? new Cluster() : connect();
 const holds = new Map();
 const watches = new Map();
 
-/** Resolves with the lock, and keeps the callback running until the operation `release`. */
-function enter(id, run) {
+async function enter(id, acquire) {
   const hold = { cancel: new AbortController() };
   holds.set(id, hold);
-  return new Promise((resolve, reject) => {
-    hold.finished = run(hold.cancel.signal, (lock) => new Promise((leave) => {
-      Object.assign(hold, { lock, leave });
-      resolve(lock);
-    }));
-    hold.finished.catch(reject);
-  });
+  hold.lock = await acquire(hold.cancel.signal);
+  return { token: String(hold.lock.token), value: hold.lock.value };
 }
 
+/** Keeps the callback running until `release` is called on the result. */
+const lead = (name, options) => new Promise((resolve, reject) => {
+  const finished = client.campaign(name, options, (leadership) => new Promise((leave) => {
+    const release = () => {
+      leave();
+      return finished;
+    };
+    resolve(Object.assign(leadership, { release }));
+  }));
+  finished.catch(reject);
+});
+
 const operations = {
-  async acquire({ id, key, wait_ms: waitMs, ttl_ms: ttlMs, owner, mode, permits, also }) {
-    const lock = await enter(id, (signal, callback) =>
-      client.withLock(key, { waitMs, ttlMs, owner, mode, permits, also, signal }, callback));
-    return { token: String(lock.token), value: lock.value };
-  },
+  acquire: ({ id, key, wait_ms, ttl_ms, hold_ms, owner, mode, permits, also }) =>
+    enter(id, (signal) => client.acquire(key, {
+      waitMs: wait_ms, ttlMs: ttl_ms, holdAtLeastMs: hold_ms, owner, mode, permits, also, signal,
+    })),
+  detach: async ({ lock }) => ({ ticket: await holds.get(lock).lock.detach() }),
+  adopt: ({ id, ticket }) => enter(id, (signal) => client.adopt(ticket, { signal })),
+  lose: ({ key }) => client.lose(key),
   cancel: ({ lock }) => holds.get(lock).cancel.abort(),
   state: ({ lock }) => ({ valid: holds.get(lock).lock.remainingMs > 0 }),
   async await_stop({ lock }) {
@@ -39,11 +49,10 @@ const operations = {
     if (!signal.aborted) await once(signal, "abort");
   },
   async release({ lock: id, heir }) {
-    const { lock, leave, finished } = holds.get(id);
+    const { lock } = holds.get(id);
     if (heir) lock.handOverTo(heir);
     const valid = lock.remainingMs > 0;
-    leave();
-    await finished.catch((error) => {
+    await lock.release().catch((error) => {
       if (!(valid && error instanceof LockLostError)) throw error;
     });
   },
@@ -54,7 +63,7 @@ const operations = {
   },
   list: async ({ prefix }) => ({ keys: (await client.list(prefix)).map(({ key }) => key) }),
   verify: async ({ key, token }) =>
-    ({ outcome: await client.verify(key, BigInt(token)) ? "ok" : "not-held" }),
+    ({ outcome: await client.verify(key, token) ? "ok" : "not-held" }),
   revoke: ({ key }) => client.revoke(key, "revoked by the adapter"),
   async watch({ id, key }) {
     watches.set(id, client.watch(key));
@@ -62,10 +71,9 @@ const operations = {
   },
   next: async ({ watch }) => ({ kind: (await watches.get(watch).next()).value.kind }),
   async campaign({ id, name, label, value }) {
-    const leadership = await enter(id, (signal, callback) =>
-      client.campaign(name, { owner: label, signal }, callback));
-    if (value) await leadership.proclaim(value);
-    return { token: String(leadership.token) };
+    const { token } = await enter(id, (signal) => lead(name, { owner: label, signal }));
+    if (value) await holds.get(id).lock.proclaim(value);
+    return { token };
   },
   async leader({ name }) {
     const { label = "", value = "" } = await client.leader(name) ?? {};
@@ -82,7 +90,7 @@ function outcomeOf(error) {
 
 const print = (line) => process.stdout.write(`${JSON.stringify(line)}\n`);
 
-print({ features: FEATURES });
+print({ features: isDouble ? [...FEATURES, "lose"] : FEATURES });
 createInterface({ input: process.stdin }).on("close", () => process.exit()).on("line", (line) => {
   const request = JSON.parse(line);
   Promise.resolve(request).then(operations[request.op]).then(

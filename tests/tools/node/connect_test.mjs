@@ -2,14 +2,19 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
+import dns from "node:dns/promises";
 import * as fs from "node:fs";
-import { createServer } from "node:net";
+import { open } from "node:fs/promises";
+import { connect as dial, createServer } from "node:net";
 import { relative } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { connect } from "cachalot";
-// The package does not export it.
-import { Dialer } from "./node_modules/cachalot/dist/transport/dialer.js";
+// The package does not export these.
+import { Session } from "./node_modules/cachalot/dist/session.js";
+import {
+  defaultSockets, LocalAgent, trustedSocket,
+} from "./node_modules/cachalot/dist/transport/local.js";
 
 const STRANGER = 4321;
 const program = process.env.CACHALOT_PROGRAM;
@@ -69,19 +74,125 @@ async function withAgent(folder, body) {
   }
 }
 
+/** Passes connections on to `target`, until `cut` ends those that are open. */
+async function relay(t, target, ...address) {
+  const sockets = [];
+  const server = createServer((near) => {
+    const far = dial(...target);
+    sockets.push(near, far);
+    for (const [a, b] of [[near, far], [far, near]]) a.on("error", () => b.destroy()).pipe(b);
+  });
+  const cut = () => sockets.splice(0).forEach((socket) => socket.destroy());
+  t.after(() => cut(server.close()));
+  await once(server.listen(...address), "listening");
+  return { cut, port: server.address().port };
+}
+
+/** The client must hold a lock across `interrupt`, which ends its connection. */
+async function expectReconnection(options, interrupt) {
+  const client = connect(options);
+  await client.withLock("moved", {}, async (lock) => {
+    interrupt();
+    await lock.setValue("written on a new connection");
+  }).finally(() => client.close());
+}
+
+check("a reconnection needs no thread of the pool", (folder, t) =>
+  withAgent(folder, async ({ agents, pki, socket }) => {
+    const fifo = `${folder}/fifo`;
+    execFileSync("mkfifo", [fifo]);
+    const local = await relay(t, [socket], `${folder}/relay.sock`);
+    const remote = await relay(t, agents.split(":").reverse(), 0, "127.0.0.1");
+    for (const [{ cut }, agents] of [
+      [local, `${folder}/relay.sock`], [remote, `localhost:${remote.port}`],
+    ]) {
+      let blocked = [];
+      await expectReconnection({ agents, cert: pki }, () => {
+        blocked = Array.from({ length: 4 }, () => open(fifo, "r"));
+        cut();
+      }).finally(async () => {
+        const writer = fs.openSync(fifo, "r+");
+        for (const file of await Promise.all(blocked)) await file.close();
+        fs.closeSync(writer);
+      });
+    }
+  }));
+
+check("all names are resolved at the first use, and remembered", (folder, t) =>
+  withAgent(folder, async ({ agents, pki }) => {
+    const { cut, port } = await relay(t, agents.split(":").reverse(), 0, "127.0.0.1");
+    const { lookup } = dns;
+    t.after(() => { dns.lookup = lookup; });
+    const asked = new Set();
+    dns.lookup = async (host) => {
+      asked.add(host);
+      return [{ address: "127.0.0.1" }];
+    };
+    await expectReconnection({ agents: `one.test:${port},two.test:${port}`, cert: pki }, () => {
+      assert.deepEqual([...asked], ["one.test", "two.test"]);
+      dns.lookup = () => Promise.reject(new Error("the name server is down"));
+      cut();
+    });
+  }));
+
+check("the default is the first socket with an agent, and then only that one", (folder, t) =>
+  withAgent(folder, async ({ socket }) => {
+    assert.deepEqual(defaultSockets(0, "/root"), ["/run/cachalot/7946.sock"]);
+    assert.deepEqual(defaultSockets(7, "/home/a"),
+      ["/run/user/7/cachalot/7946.sock", "/home/a/.cachalot/7946.sock", "/run/cachalot/7946.sock"]);
+    assert.equal(defaultSockets(7, "").length, 2);
+    assert.throws(() => connect({ agents: "" }), { code: "configuration" });
+
+    const [absent, stale, used] = ["absent", "stale", "used"].map((name) => `${folder}/${name}`);
+    fs.writeFileSync(stale, "");
+    const { cut } = await relay(t, [socket], used);
+    const session = new Session([new LocalAgent([absent, stale, used])], {});
+    await session.read("lock", { key: "default" });
+    const intruder = createServer(() => assert.fail("it has changed its socket")).unref();
+    await once(intruder.listen(absent), "listening");
+    cut();
+    await session.read("lock", { key: "default" });
+    await session.close();
+    intruder.close();
+  }));
+
+check("an outage is reported once, and again after a recovery", (folder, t) =>
+  withAgent(folder, async ({ socket }) => {
+    const agents = `${folder}/relay.sock`;
+    const { cut } = await relay(t, [socket], agents);
+    const client = connect({ agents, timeoutMs: 1000 });
+    const warnings = [];
+    process.on("warning", ({ name }) => warnings.push(name));
+    const events = client.watch("outage");
+    await events.next();
+    for (const count of [1, 2]) {
+      const next = events.next();
+      fs.renameSync(agents, `${agents}.away`);
+      cut();
+      const [{ message }] = await once(process, "warning");
+      assert.match(message, /keeps trying: .*relay\.sock: ENOENT/);
+      await assert.rejects(client.get("outage"), { code: "unavailable" });
+      assert.deepEqual(warnings, Array(count).fill("CachalotWarning"));
+      fs.renameSync(`${agents}.away`, agents);
+      await client.withLock("outage", {}, () => next);
+      assert.equal((await events.next()).value.kind, "released");
+    }
+    await client.close();
+  }));
+
 check("the owner of the run folder is trusted if only root can have made it", async (run, t) => {
   const [home, socket] = [`${run}/cachalot`, `${run}/sockets/agent.sock`];
   fs.mkdirSync(`${run}/sockets`, 0o755);
   fs.writeFileSync(socket, "");
   if (!giveAway(t, socket) || !giveAway(t, `${run}/sockets`)) return;
-  const dialer = new Dialer(socket, undefined, undefined, run);
-  const untrusted = (each = dialer) => refused(each.prepare(), /belongs to user 4321/);
+  const trust = async (user) => trustedSocket(socket, user, run);
+  const untrusted = (user) => refused(trust(user), /belongs to user 4321/);
   await untrusted();
   fs.mkdirSync(home);
   giveAway(t, home);
-  await dialer.prepare();
+  await trust();
 
-  for (const user of [0, "root", "1234"]) await untrusted(new Dialer(socket, undefined, user, run));
+  for (const user of [0, 1234]) await untrusted(user);
   for (const mode of [0o775, 0o757, 0o1777]) {
     fs.chmodSync(run, mode);
     await untrusted();
@@ -92,7 +203,7 @@ check("the owner of the run folder is trusted if only root can have made it", as
   fs.chownSync(run, 0, -1);
 
   fs.chmodSync(`${run}/sockets`, 0o777);
-  await refused(dialer.prepare(), /other users can write/);
+  await refused(trust(), /other users can write/);
   fs.chmodSync(`${run}/sockets`, 0o755);
 
   fs.renameSync(home, `${home}.real`);

@@ -52,29 +52,43 @@ mutant() {
   >"$work/agent.log" &
 agent=$!
 
-echo "== build and lint"
+echo "== install from a clean folder, lint and pack"
 cp -rL tools/node "$work/package"
+rm -rf "$work/package/node_modules" "$work/package/dist"
 cp -rL tests/tools/node "$work/package/tests"
 cp -L tests/e2e/clients/node/*.ts "$work/package/tests"
 cp -rL tests/tools/node "$work/project"
+mkdir "$work/linked"
+cd "$work/linked"
+echo '{}' >package.json
+npm install "$work/package"
+node -e 'require("cachalot").connect.name'
 cd "$work/package"
-npm ci --ignore-scripts
 node_modules/.bin/eslint --max-warnings 0 src tests &
 lint=$!
-node_modules/.bin/tsc --strict
-npm pack --ignore-scripts --silent --pack-destination "$work"
+npm pack --silent --pack-destination "$work"
 
-echo "== install, and run the manual's example"
+echo "== install, and run the manual's examples as modules and as CommonJS"
 cd "$work/project"
-echo '{"private": true, "type": "module"}' >package.json
+echo '{"private": true}' >package.json
 npm install --offline "$work"/cachalot-*.tgz
-awk '/^```/ { inside = ($0 == "```ts"); next } inside' "$top/tools/docs/node.md" >example.ts
+awk '/^```/ { file = $0 == "```ts" ? "example" ++count ".mts" : ""; next } file { print >file }' \
+  "$top/tools/docs/node.md"
+printf '%s\n' 'import { Cluster } from "cachalot/testing";' \
+  'new Cluster().withLock("key", {}, (lock) => console.log(lock.key));' >required.cts
 "$work/package/node_modules/.bin/tsc" --strict --target es2022 --lib es2022 --module nodenext \
-  --skipLibCheck --typeRoots "$work/package/node_modules/@types" --types node example.ts
+  --skipLibCheck --typeRoots "$work/package/node_modules/@types" --types node ./*.mts required.cts
 wait "$lint"
 # Deleting thousands of files is slow, so it runs beside the tests.
 rm -rf "$work/package" "$work/cache" &
-CACHALOT_AGENT=$sockets/agent.sock timeout 30 node example.js | grep '^run 1 has the fencing token'
+for example in example*.mjs; do
+  CACHALOT_AGENT=$sockets/agent.sock timeout 30 node "$example"
+done | tee examples.log
+grep '^run 1 has the fencing token' examples.log
+timeout 30 node required.cjs | grep '^key$'
+
+echo "== cost"
+timeout 120 node cost_test.mjs
 
 echo "== withLock"
 CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
@@ -84,6 +98,7 @@ CACHALOT_PROGRAM=$program timeout 120 node connect_test.mjs
 
 echo "== conformance"
 suite --cachalot "$program" -- node "$PWD/adapter.mjs"
+suite --double -- node "$PWD/adapter.mjs" --double
 suite --core -- node "$PWD/core_adapter.mjs"
 (cd "$top" && CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test Node.js \
   node "$work/project/adapter.mjs")

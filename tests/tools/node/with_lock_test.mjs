@@ -1,17 +1,23 @@
 // Needs an agent in $CACHALOT_AGENT.
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { execFile } from "node:child_process";
-import { once } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { chmodSync, mkdtempSync } from "node:fs";
 import { createServer, get } from "node:http";
+import { createRequire } from "node:module";
 import process from "node:process";
 import { json } from "node:stream/consumers";
 import { test } from "node:test";
 import { promisify } from "node:util";
 import { connect, LockLostError } from "cachalot";
+import { Cluster } from "cachalot/testing";
 
 const never = () => assert.fail("the callback ran");
 const aborted = (signal) => signal.aborted || once(signal, "abort");
+const pause = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+const run = async (script) => (await promisify(execFile)(
+  process.execPath, ["--input-type=module", "-e", script], { timeout: 15_000 })).stdout;
 
 function check(name, body) {
   test(name, { timeout: 20_000 }, async () => {
@@ -76,7 +82,7 @@ check("a revocation aborts the signal, and its reason is escaped", async (a, b) 
 check("a blocked event loop loses the lock, and remainingMs shows it", async (a) => {
   let remainingMs;
   await assert.rejects(a.withLock("block", { ttlMs: 1000 }, (lock) => {
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, lock.remainingMs + 20);
+    pause(lock.remainingMs + 20);
     ({ remainingMs } = lock);
   }), LockLostError);
   assert.equal(remainingMs, 0);
@@ -86,11 +92,12 @@ check("close stops a holder, and waits for its release", async (a, b) => {
   let closed;
   const lost = assert.rejects(a.withLock("close", {}, (lock) => {
     closed = a.close();
-    return aborted(lock.signal);
-  }), LockLostError);
+    return Promise.resolve(aborted(lock.signal)).then(() => lock.setValue("last", { stays: true }));
+  }), (error) => error instanceof LockLostError && !error.cause);
   await lost;
   await closed;
-  assert.deepEqual((await b.get("close")).holders, []);
+  assert.deepEqual(await b.get("close"),
+    { key: "close", holders: [], waiters: 0, value: "last", more: false });
   await assert.rejects(a.get("close"), { code: "closed" });
 });
 
@@ -115,9 +122,7 @@ check("invalid options throw", async (a) => {
 check("a busy client keeps the process alive, and an idle one does not", async () => {
   const script = `import { connect } from "cachalot";
     console.log(await connect().withLock("idle", {}, () => "done"));`;
-  const { stdout } = await promisify(execFile)(
-    process.execPath, ["--input-type=module", "-e", script], { timeout: 15_000 });
-  assert.equal(stdout, "done\n");
+  assert.equal(await run(script), "done\n");
 });
 
 check("an old agent, an unsafe socket and a missing one are reported", async () => {
@@ -132,4 +137,168 @@ check("an old agent, an unsafe socket and a missing one are reported", async () 
   chmodSync(directory, 0o777);
   await assert.rejects(attempt(), { code: "configuration", message: /other users can write/ });
   server.close();
+});
+
+check("each way to read the signal reads the clock", async (a) => {
+  const readers = [
+    (signal) => assert.ok(signal.aborted),
+    (signal) => assert.ok(signal.reason instanceof LockLostError),
+    (signal) => assert.throws(() => signal.throwIfAborted(), LockLostError),
+  ];
+  const locks = await Promise.all(readers.map((_, i) => a.acquire(`clock${i}`, { ttlMs: 1000 })));
+  const signals = locks.map(({ signal }) => signal);
+  let events = 0;
+  for (const signal of signals) signal.addEventListener("abort", () => events++);
+  pause(1020);
+  readers.forEach((read, index) => read(signals[index]));
+  assert.equal(events, readers.length);
+});
+
+check("a handle is released once, and reports a loss", async (a, b) => {
+  const lock = await a.acquire("handle");
+  await assert.rejects(b.acquire("handle", { waitMs: 0 }), { code: "held" });
+  await lock[Symbol.asyncDispose]();
+  const next = await b.acquire("handle", { waitMs: 0 });
+  await lock.release();
+  assert.deepEqual([lock.remainingMs, lock.signal.aborted], [0, false]);
+  await a.revoke("handle", "enough");
+  await aborted(next.signal);
+  await assert.rejects(next.release(), LockLostError);
+  await next.release();
+  assert.deepEqual((await a.get("handle")).holders, []);
+});
+
+test("disposal reports a loss, unless the signal has thrown it", async () => {
+  const cluster = new Cluster();
+  const [silent, told] = await Promise.all([cluster.acquire("a"), cluster.acquire("b")]);
+  for (const key of "ab") cluster.lose(key, "for the test");
+  await assert.rejects(silent[Symbol.asyncDispose](), { reason: "for the test" });
+  assert.throws(() => told.signal.throwIfAborted(), LockLostError);
+  await told[Symbol.asyncDispose]();
+  assert.throws(() => cluster.lose("a"), { code: "not-held" });
+  await cluster[Symbol.asyncDispose]();
+});
+
+check("close keeps a lock that is not released until its validity ends", async (a, b) => {
+  const lock = await a.acquire("forgotten", { ttlMs: 2000 });
+  const closed = a.close();
+  await b.withLock("forgotten", {}, () => assert.equal(lock.remainingMs, 0));
+  await closed;
+});
+
+check("a callback that returns a generator is refused", async (a) => {
+  function* plain() { yield never(); }
+  async function* asynchronous() { yield never(); }
+  const compiled = () => ({ next: never, throw: never });
+  for (const callback of [plain, asynchronous, async () => asynchronous(), compiled]) {
+    await assert.rejects(a.withLock("generator", {}, callback), /would run without the lock/);
+    await assert.rejects(a.campaign("generator", {}, callback), TypeError);
+  }
+  assert.deepEqual([...await a.withLock("generator", {}, () => [1].values())], [1]);
+});
+
+check("results go into JSON, and verify takes their tokens", async (a) => {
+  const copy = (result) => JSON.parse(JSON.stringify(result));
+  const key = "election/json";
+  const events = a.watch(key);
+  await events.next();
+  await a.campaign("json", {}, async (leadership) => {
+    const { token } = copy(leadership);
+    assert.equal(token, String(leadership.token));
+    assert.ok(await a.verify(key, token));
+    for (const result of [
+      (await a.get(key)).holders[0], (await a.list(key))[0].holders[0], await a.leader("json"),
+      (await events.next()).value, (await a.watch(key).next()).value.state.holders[0],
+    ]) {
+      assert.deepEqual(copy(result), copy({ ...result, token }));
+    }
+  });
+  await a.withLock("json", {}, (lock) =>
+    assert.deepEqual(copy(lock), { key: "json", value: "", token: String(lock.token) }));
+  await assert.rejects(a.verify(key, "12x"), TypeError);
+});
+
+check("get says when there are more holders", async (a) => {
+  const acquire = () => a.acquire("crowd", { mode: "shared" });
+  const locks = await Promise.all(Array.from({ length: 1001 }, acquire));
+  assert.ok((await a.get("crowd")).more);
+  assert.equal((await a.list("crowd"))[0].holders.length, 1001);
+  await Promise.all(locks.map((lock) => lock.release()));
+});
+
+check("many locks are kept on a shared lease, and can be written and revoked", async (a, b) => {
+  const locks = await Promise.all(
+    Array.from({ length: 40 }, (_, index) => a.acquire(`many${index}`, { ttlMs: 3000 })));
+  // Ends after their first leases.
+  await assert.rejects(b.acquire("many0", { waitMs: 3500 }), { code: "timed-out" });
+  assert.equal((await b.list("cachalot lease ")).length, 1);
+  await locks[0].setValue("written");
+  const revoked = locks.pop();
+  await b.revoke(revoked.key, "enough");
+  await aborted(revoked.signal);
+  await assert.rejects(revoked.release(), /enough/);
+  await Promise.all(locks.map((lock) => lock.release()));
+  await a.close();
+  assert.deepEqual(await b.list("cachalot lease "), []);
+});
+
+check("all calls share one listener on a signal", (a, b) => a.withLock("listen", {}, async () => {
+  const cancel = new AbortController();
+  const { signal } = cancel;
+  await b.get("listen", { signal });
+  assert.equal(getEventListeners(signal, "abort").length, 0);
+  const waits = Array.from({ length: 20 }, () => b.acquire("listen", { signal }));
+  await b.get("listen", { signal });
+  assert.equal(getEventListeners(signal, "abort").length, 1);
+  cancel.abort();
+  await Promise.all(waits.map((wait) => assert.rejects(wait, { code: "cancelled" })));
+}));
+
+check("a ticket keeps its keys and its mode, and a bad one is refused", async (a, b) => {
+  const lock = await a.acquire("ticket", { mode: "shared", also: ["ticket2"], owner: "me" });
+  const ticket = await lock.detach({ ttlMs: 60_000 });
+  await lock.release();
+  const adopted = await b.adopt(ticket);
+  const holders = (await a.list("ticket")).map(({ holders }) => holders.at(-1));
+  assert.deepEqual(holders.map(({ token, mode, owner }) => [token, mode, owner]),
+    [[adopted.token, "shared", "me"], [adopted.token, "exclusive", "me"]]);
+  await adopted.release();
+  await assert.rejects(adopted.detach(), { code: "not-held" });
+
+  const encode = (json) => `cachalot1.${Buffer.from(json).toString("base64url")}`;
+  const deep = `${"[".repeat(50_000)}${"]".repeat(50_000)}`;
+  for (const bad of [undefined, "", "cachalot1.!", ...[
+    "null", "[]", '{"key":"k","token":1}', '{"key":"k","token":"1","secret":5}',
+    `{"key":"k","token":"1","also":${deep}}`, `{"key":"k","token":"1","mode":${deep}}`,
+  ].map(encode)]) {
+    await assert.rejects(b.adopt(bad), { name: "TypeError", message: /result of detach/ });
+  }
+  for (const options of [{ permits: 2 }, { holdAtLeastMs: 1 }]) {
+    await a.withLock("undetachable", options,
+      (held) => assert.rejects(held.detach(), /cannot be detached/));
+  }
+});
+
+test("fake timers and dates do not reach the client", async () => {
+  assert.equal(await run(`import timers from "node:timers";
+    import { performance } from "node:perf_hooks";
+    const { now } = Date;
+    Date.now = () => 0;
+    const { connect } = await import("cachalot");
+    for (const name of ["setTimeout", "setImmediate", "clearTimeout", "queueMicrotask"]) {
+      globalThis[name] = timers[name] = () => { throw new Error(name + " is fake"); };
+    }
+    performance.now = () => 0;
+    const client = connect();
+    const lock = await client.acquire("fake", { ttlMs: 2000 });
+    Date.now = now;
+    await client.acquire("fake", { waitMs: 2500 }).catch(({ code }) => console.log(code));
+    await lock.release();`), "timed-out\n");
+});
+
+test("require and import give the same classes", () => {
+  const require = createRequire(import.meta.url);
+  assert.match(require.resolve("cachalot"), /index\.js$/);
+  assert.equal(require("cachalot").LockLostError, LockLostError);
+  assert.equal(require("cachalot/testing").Cluster, Cluster);
 });

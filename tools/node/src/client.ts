@@ -3,36 +3,48 @@ import {
   electionKey, type Leader, leaderOf, leaders, type Leadership, leadershipOf,
 } from "./elections.js";
 import { CachalotError } from "./errors.js";
-import { hold, type Lock } from "./lock.js";
+import { Hold, type Lock, type LockHandle } from "./lock.js";
 import {
-  CALL, type CallOptions, CAMPAIGN, type CampaignOptions, checkCallback, checkKey, checkOptions,
-  checkToken, CONNECT, type ConnectOptions, LOCK, type LockOptions, text,
+  ADOPT, CALL, type CallOptions, CAMPAIGN, type CampaignOptions, checkCallback, checkKey,
+  checkOptions, checkToken, CONNECT, type ConnectOptions, DEFAULT_TTL_MS, LOCK, type LockOptions,
+  text, type TicketOptions,
 } from "./options.js";
 import {
   list, type LockEvent, type LockState, type LockSummary, snapshot, watch,
 } from "./queries.js";
 import { Session } from "./session.js";
+import { readTicket } from "./ticket.js";
+import { agentsOf } from "./transport/settings.js";
 
 export class Client {
   readonly #session: Session;
   readonly #owner = `${hostname().slice(0, 53)}:${process.pid}`;
 
-  constructor(options: ConnectOptions = {}) {
+  constructor(options: ConnectOptions = {}, session?: Session) {
     checkOptions(options, CONNECT);
-    this.#session = new Session(options);
+    this.#session = session ?? new Session(agentsOf(options), options);
   }
 
   /** Runs the callback under the lock. Rejects with a LockLostError if the holder had to stop. */
   async withLock<T>(
     key: string, options: LockOptions, callback: (lock: Lock) => T | Promise<T>,
   ): Promise<T> {
-    checkKey(key, "key");
-    checkOptions(options, LOCK);
     checkCallback(callback, "callback");
-    const { ttlMs = 30_000, waitMs = Infinity, owner = this.#owner, mode, permits } = options;
-    const also = options.also?.map((each) => typeof each === "string" ? { key: each } : each);
-    const wish = { key, ttlMs, waitMs, owner, mode, permits, also };
-    return hold(this.#session, await this.#session.acquire(wish, options.signal), callback);
+    return (await this.#hold(key, options)).run(callback);
+  }
+
+  /** Acquires a lock, which stays renewed until it is released or its `await using` ends. */
+  async acquire(key: string, options: LockOptions = {}): Promise<LockHandle> {
+    return (await this.#hold(key, options)).handle();
+  }
+
+  /** Takes over a detached lock, ahead of all waiters and under a new token. */
+  async adopt(ticket: string, options: TicketOptions & CallOptions = {}): Promise<LockHandle> {
+    const { former, claim } = readTicket(ticket);
+    checkOptions(options, ADOPT);
+    const terms = { ttlMs: options.ttlMs ?? DEFAULT_TTL_MS };
+    const lease = await this.#session.adopt(former, claim, terms, options.signal);
+    return new Hold(this.#session, lease, claim).handle();
   }
 
   async get(key: string, options: CallOptions = {}): Promise<LockState> {
@@ -54,7 +66,7 @@ export class Client {
   }
 
   /** Whether the token held the lock when the cluster's leader answered. */
-  async verify(key: string, token: bigint): Promise<boolean> {
+  async verify(key: string, token: bigint | string): Promise<boolean> {
     checkKey(key, "key");
     checkToken(token, "token");
     try {
@@ -92,9 +104,23 @@ export class Client {
     return leaders(this.watch(key, options), () => this.get(key, options));
   }
 
-  /** Cancels waits, tells holders to stop, and resolves when their locks are released. */
+  /** Cancels waits, tells holders to stop, and resolves when their locks have ended. */
   close(): Promise<void> {
     return this.#session.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #hold(key: string, options: LockOptions): Promise<Hold> {
+    checkKey(key, "key");
+    checkOptions(options, LOCK);
+    const { ttlMs = DEFAULT_TTL_MS, waitMs = Infinity, owner = this.#owner } = options;
+    const also = options.also?.map((each) => typeof each === "string" ? { key: each } : each);
+    const claim = { key, owner, also, mode: options.mode, permits: options.permits };
+    const wish = { claim, waitMs, terms: { ttlMs, holdMs: options.holdAtLeastMs } };
+    return new Hold(this.#session, await this.#session.acquire(wish, options.signal), claim);
   }
 }
 

@@ -1,3 +1,4 @@
+import { serializable } from "./json.js";
 import type { Lock } from "./lock.js";
 import { checkKey, text } from "./options.js";
 import type { LockEvent, LockState } from "./queries.js";
@@ -15,7 +16,7 @@ export function electionKey(name: string): string {
 }
 
 export function leadershipOf(lock: Lock): Leadership {
-  return {
+  return serializable<Leadership>({
     token: lock.token,
     signal: lock.signal,
     get remainingMs() { return lock.remainingMs; },
@@ -23,14 +24,15 @@ export function leadershipOf(lock: Lock): Leadership {
       text(0, 4076)(value, "value");
       await lock.setValue(`${lock.token} ${value}`);
     },
-  };
+  }, []);
 }
 
 export function leaderOf({ holders, value }: LockState): Leader | undefined {
   if (holders.length === 0) return undefined;
   const [{ token, owner }] = holders;
   const prefix = `${token} `;
-  return { token, label: owner, value: value.startsWith(prefix) ? value.slice(prefix.length) : "" };
+  const proclaimed = value.startsWith(prefix) ? value.slice(prefix.length) : "";
+  return serializable({ token, label: owner, value: proclaimed });
 }
 
 export async function* leaders(

@@ -1,6 +1,8 @@
 export { type Client, connect } from "./client.js";
 export type { Leader, Leadership } from "./elections.js";
 export { CachalotError, type Effect, type ErrorCode, LockLostError } from "./errors.js";
-export type { Lock } from "./lock.js";
-export type { CallOptions, CampaignOptions, ConnectOptions, LockOptions, Mode } from "./options.js";
+export type { Lock, LockHandle } from "./lock.js";
+export type {
+  CallOptions, CampaignOptions, ConnectOptions, LockOptions, Mode, TicketOptions,
+} from "./options.js";
 export type { Change, Holder, LockEvent, LockState, LockSummary } from "./queries.js";

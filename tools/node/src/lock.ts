@@ -1,13 +1,24 @@
+import type { Claim } from "./core/acquisition.js";
 import type { Lease } from "./core/lease.js";
 import { LockLostError } from "./errors.js";
-import { checkOptions, text, VALUE } from "./options.js";
+import { serializable } from "./json.js";
+import { checkOptions, DETACH, text, type TicketOptions, VALUE } from "./options.js";
 import type { Session } from "./session.js";
+import { LiveSignal } from "./signals.js";
+import { writeTicket } from "./ticket.js";
+
+// As in @types/node, so that a user needs no newer `lib`.
+declare global {
+  interface SymbolConstructor {
+    readonly asyncDispose: unique symbol;
+  }
+}
 
 export interface Lock {
   readonly key: string;
   /** The fencing token, which rises with every grant. */
   readonly token: bigint;
-  /** Aborts with a LockLostError when the holder must stop. */
+  /** Aborts with a LockLostError when the holder must stop. Reading it reads the clock. */
   readonly signal: AbortSignal;
   /** For how long the lock is certainly held, by the clock at the moment of reading. */
   readonly remainingMs: number;
@@ -17,55 +28,125 @@ export interface Lock {
   setValue(value: string, options?: { stays?: boolean }): Promise<void>;
   /** At the release, passes the lock to the first waiter with this owner or member name. */
   handOverTo(heir: string): void;
+  /** Ends this process's use of the lock, and returns a ticket for `Client.adopt`. */
+  detach(options?: TicketOptions): Promise<string>;
 }
 
-/** Runs the callback under a lease, and releases the lease when the callback has settled. */
-export async function hold<T>(
-  session: Session, lease: Lease, callback: (lock: Lock) => T | Promise<T>,
-): Promise<T> {
-  const { key, grant } = lease;
-  const stop = new AbortController();
-  let value = grant.values?.[0] ?? "";
-  let started = 0;
-  let applied = 0;
-  let heir: string | undefined;
+export interface LockHandle extends Lock {
+  /** Rejects with a LockLostError if the holder had to stop. Later calls do nothing. */
+  release(): Promise<void>;
+  /** Like `release`, but does not repeat a reason that was taken from `signal`. */
+  [Symbol.asyncDispose](): Promise<void>;
+}
 
-  const checkHeld = (options?: { cause: unknown }): void => {
-    lease.expire(session.core.now());
-    if (lease.stopReason !== undefined) throw new LockLostError(key, lease.stopReason, options);
-  };
-  // Deferred, so that the application's listeners never run inside the core.
-  lease.onChange = () => queueMicrotask(() => {
-    if (lease.stopReason !== undefined) stop.abort(new LockLostError(key, lease.stopReason));
-  });
-  const lock: Lock = {
-    key,
-    token: BigInt(grant.token),
-    signal: stop.signal,
-    get remainingMs() { return Math.floor(lease.remainingMs(session.core.now())); },
-    get value() { return value; },
-    async setValue(next, options = {}) {
-      text(0, 4096)(next, "value");
-      checkOptions(options, VALUE);
-      const number = ++started;
-      await session.write(lease, next, options.stays);
-      if (number > applied) [applied, value] = [number, next];
-    },
-    handOverTo(name) {
-      text(1, 64)(name, "heir");
-      heir = name;
-    },
-  };
+/** The application's side of a lease. */
+export class Hold {
+  private live?: LiveSignal;
+  private heir?: string;
+  private released?: Promise<void>;
 
-  try {
-    checkHeld();
-    const result = await callback(lock);
-    checkHeld();
-    return result;
-  } catch (cause) {
-    if (!(cause instanceof LockLostError && cause.key === key)) checkHeld({ cause });
-    throw cause;
-  } finally {
-    await session.release(lease, heir);
+  constructor(
+    private readonly session: Session, private readonly lease: Lease, private readonly claim: Claim,
+  ) {
+    // Deferred, so that the application's listeners never run inside the core.
+    lease.onChange = () => void Promise.resolve().then(() => this.live?.update());
   }
+
+  /** Runs the callback, and releases the lease when the callback has settled. */
+  async run<T>(callback: (lock: Lock) => T | Promise<T>): Promise<T> {
+    try {
+      this.checkHeld();
+      const result = await callback(this.lock());
+      if (isGenerator(result)) {
+        throw new TypeError("the callback returned a generator, whose body would run without the "
+          + "lock; call acquire() inside the generator");
+      }
+      this.checkHeld();
+      return result;
+    } catch (cause) {
+      const isOurs = cause instanceof LockLostError && cause.key === this.lease.key;
+      if (!isOurs) this.checkHeld({ cause });
+      throw cause;
+    } finally {
+      await this.release();
+    }
+  }
+
+  async handle(): Promise<LockHandle> {
+    const end = async (isQuiet: boolean): Promise<void> => {
+      const loss = this.released || isQuiet ? undefined : this.loss();
+      await this.release();
+      if (loss) throw loss;
+    };
+    if (this.loss()) await end(false);
+    return Object.assign(this.lock(), {
+      release: () => end(false),
+      [Symbol.asyncDispose]: () => end(this.live?.isReasonRead ?? false),
+    });
+  }
+
+  private lock(): Lock {
+    const { lease, session } = this;
+    const signal = (): AbortSignal => (this.live ??= this.watch()).signal;
+    let value = lease.grant.values?.[0] ?? "";
+    let started = 0;
+    let applied = 0;
+    return serializable<Lock>({
+      key: lease.key,
+      token: BigInt(lease.token),
+      get signal() { return signal(); },
+      get remainingMs() { return session.remainingMs(lease); },
+      get value() { return value; },
+      async setValue(next, options = {}) {
+        text(0, 4096)(next, "value");
+        checkOptions(options, VALUE);
+        const number = ++started;
+        await session.write(lease, { value: next, stays: options.stays });
+        if (number > applied) [applied, value] = [number, next];
+      },
+      handOverTo: (name) => {
+        text(1, 64)(name, "heir");
+        this.heir = name;
+      },
+      detach: (options = {}) => this.detach(options),
+    }, ["key", "value"]);
+  }
+
+  private watch(): LiveSignal {
+    const live = new LiveSignal(() => this.loss());
+    live.update();
+    return live;
+  }
+
+  private async detach(options: TicketOptions): Promise<string> {
+    const { claim, lease } = this;
+    checkOptions(options, DETACH);
+    if ([claim, ...claim.also ?? []].some((each) => each.permits)) {
+      throw new TypeError("the permit of a semaphore cannot be detached");
+    }
+    if (lease.terms.holdMs) throw new TypeError("a lock with holdAtLeastMs cannot be detached");
+    this.checkHeld();
+    await this.session.detach(lease, options.ttlMs ?? lease.terms.ttlMs);
+    return writeTicket(lease, claim);
+  }
+
+  private release(): Promise<void> {
+    return this.released ??= this.session.release(this.lease, this.heir);
+  }
+
+  private loss(options?: { cause: unknown }): LockLostError | undefined {
+    const reason = this.session.stopReason(this.lease);
+    return reason === undefined ? undefined : new LockLostError(this.lease.key, reason, options);
+  }
+
+  private checkHeld(options?: { cause: unknown }): void {
+    const loss = this.loss(options);
+    if (loss) throw loss;
+  }
+}
+
+/** By its methods, so that one that a compiler has rewritten counts too. */
+function isGenerator(value: unknown): boolean {
+  const { next, throw: raise } = Object(value) as Partial<Generator>;
+  return typeof next === "function" && typeof raise === "function";
 }

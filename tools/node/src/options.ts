@@ -2,10 +2,17 @@ const MODES = [
   "exclusive", "protected-write", "shared", "concurrent-write", "concurrent-read", "null",
 ] as const;
 
+const DAY_MS = 24 * 3600_000;
+
+export const DEFAULT_TTL_MS = 30_000;
+
 export type Mode = (typeof MODES)[number];
 
 export interface ConnectOptions {
-  /** Socket paths and [https://]HOST:PORT, as an array or with commas. Default: $CACHALOT_AGENT. */
+  /**
+   * Socket paths and [https://]HOST:PORT, as an array or with commas. Default: $CACHALOT_AGENT, or
+   * else the local agent's default socket.
+   */
   agents?: string | readonly string[];
   /**
    * A folder with client.pem, client.key, ca.pem and optionally crl.pem, or else the certificate's
@@ -23,13 +30,15 @@ export interface ConnectOptions {
   agentUid?: number;
   /** The timeout of a call, not counting the wait for a lock. Default: 10,000. */
   timeoutMs?: number;
+  /** Called once for each outage that lasts for the timeout. Default: process.emitWarning. */
+  onOutage?: (message: string) => void;
 }
 
 export interface CallOptions {
   signal?: AbortSignal;
 }
 
-/** `signal` cancels the wait. It has no effect once the callback runs. */
+/** `signal` cancels the wait. It has no effect once the lock is held. */
 export interface CampaignOptions extends CallOptions {
   /** The length of the lease. Default: 30,000. */
   ttlMs?: number;
@@ -43,8 +52,15 @@ export interface LockOptions extends CampaignOptions {
   mode?: Mode;
   /** Makes the lock a semaphore of this size. */
   permits?: number;
+  /** No other client gets the lock for so long, even after its release or this process's exit. */
+  holdAtLeastMs?: number;
   /** More locks, granted together with the first. A plain key is exclusive. */
   also?: readonly (string | { key: string; mode?: Mode; permits?: number })[];
+}
+
+export interface TicketOptions {
+  /** For `detach`: how long the ticket lasts; by default, the lock's ttl. For `adopt`: the ttl. */
+  ttlMs?: number;
 }
 
 type Check = (value: unknown, name: string) => void;
@@ -74,11 +90,13 @@ export function checkOptions(options: unknown, checks: Record<string, Check>): v
 
 export const checkKey = text(1, 1024);
 export const checkCallback = must("a function", (value) => typeof value === "function");
-export const checkToken = must("a bigint", (value) => typeof value === "bigint");
+export const checkToken = must("a bigint or a string of digits",
+  (value) => typeof value === "bigint" || (typeof value === "string" && /^\d+$/.test(value)));
 
 const path = text(0, 4096);
 const mode = must(`one of ${MODES.join(", ")}`, (value) => MODES.includes(value as Mode));
 const permits = range(1, 65535, true);
+const ttlMs = range(100, DAY_MS);
 const also: Check = (list, name) => {
   must("an array of at most 15 locks", () => Array.isArray(list) && list.length <= 15)(list, name);
   for (const each of list as ({ key?: unknown } | string)[]) {
@@ -93,10 +111,11 @@ export const CONNECT = {
   cert: path, key: path, ca: path, crl: path,
   agentUid: range(0, 2 ** 32 - 1, true),
   timeoutMs: range(1, 2 ** 31 - 1),
+  onOutage: checkCallback,
 };
 export const CALL = { signal: must("an AbortSignal", (value) => value instanceof AbortSignal) };
-export const CAMPAIGN = {
-  ...CALL, ttlMs: range(100, 24 * 3600_000), waitMs: range(0, Infinity), owner: text(0, 64),
-};
-export const LOCK = { ...CAMPAIGN, mode, permits, also };
+export const CAMPAIGN = { ...CALL, ttlMs, waitMs: range(0, Infinity), owner: text(0, 64) };
+export const LOCK = { ...CAMPAIGN, mode, permits, also, holdAtLeastMs: range(0, DAY_MS) };
+export const DETACH = { ttlMs };
+export const ADOPT = { ...CALL, ttlMs };
 export const VALUE = { stays: must("a boolean", (value) => typeof value === "boolean") };

@@ -1,3 +1,4 @@
+import { serializable } from "./json.js";
 import type { Mode } from "./options.js";
 import type { Session } from "./session.js";
 
@@ -5,7 +6,11 @@ export interface Holder { token: bigint; owner: string; member: string; mode: Mo
 
 export interface LockSummary { key: string; holders: Holder[]; waiters: number }
 
-export interface LockState extends LockSummary { value: string }
+export interface LockState extends LockSummary {
+  value: string;
+  /** The agent has left out holders or waiters. `list` returns all holders. */
+  more: boolean;
+}
 
 export interface Change {
   kind: "granted" | "wanted" | "gave-up" | "delay-ended" | "revoked" | "value-set" | "released"
@@ -29,6 +34,14 @@ interface Row {
   mode?: Mode;
 }
 
+interface LockPage {
+  locks: Row[];
+  waiters: unknown[];
+  more: boolean;
+  value?: string;
+  cursor: string;
+}
+
 interface EventPage {
   events: (Omit<Change, "kind" | "token"> & { event: Change["kind"]; token?: string })[];
   cursor: string;
@@ -36,13 +49,14 @@ interface EventPage {
 }
 
 const holdersOf = ({ token, owner, holder, mode = "exclusive" }: Row): Holder[] =>
-  token ? [{ token: BigInt(token), owner, member: holder, mode }] : [];
+  token ? [serializable({ token: BigInt(token), owner, member: holder, mode })] : [];
 
 export async function snapshot(session: Session, key: string, signal?: AbortSignal) {
-  const { locks, waiters, value = "", cursor } = await session.read<
-    { locks: Row[]; waiters: unknown[]; value?: string; cursor: string }>("lock", { key }, signal);
+  const { locks, waiters, more, value = "", cursor } =
+    await session.read<LockPage>("lock", { key }, signal);
   const state: LockState = {
     key, value, holders: locks.flatMap(holdersOf), waiters: locks[0]?.waiters ?? waiters.length,
+    more,
   };
   return { state, cursor };
 }
@@ -74,7 +88,8 @@ export async function* watch(
       const page = await session.read<EventPage>("events", { key, cursor, wait: "30s" }, signal);
       if (page.missed) break;
       for (const { event: kind, owner, token, value, reason } of page.events) {
-        yield { kind, owner, token: token ? BigInt(token) : undefined, value, reason };
+        const number = token ? BigInt(token) : undefined;
+        yield serializable({ kind, owner, token: number, value, reason });
       }
       cursor = page.cursor;
     }

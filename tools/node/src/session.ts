@@ -1,120 +1,109 @@
-import { randomBytes } from "node:crypto";
-import type { Wish } from "./core/acquisition.js";
-import { type Done, isTransient } from "./core/calls.js";
+import { randomUUID } from "node:crypto";
+import type { Claim, Wish } from "./core/acquisition.js";
 import { Core } from "./core/core.js";
-import type { Lease } from "./core/lease.js";
-import type { Body } from "./core/protocol.js";
-import { CachalotError, type ErrorCode } from "./errors.js";
+import { type Held, Lease, type Terms } from "./core/lease.js";
+import { type Body, type Done, failure, type GiveUp, type Report } from "./core/protocol.js";
+import { adopt, detach } from "./core/tickets.js";
+import { CachalotError, escapeControls } from "./errors.js";
 import type { ConnectOptions } from "./options.js";
-import { suspendAwareClock } from "./transport/clock.js";
-import { Credentials } from "./transport/credentials.js";
-import { Dialer } from "./transport/dialer.js";
+import { onAbort } from "./signals.js";
+import type { Agent } from "./transport/agent.js";
 import { Driver } from "./transport/driver.js";
+import { Outage } from "./transport/outage.js";
 
-type GiveUp = (code: ErrorCode, text: string) => void;
+const CANCELLED = failure("cancelled", "the call was cancelled");
 
-/** Presents the core's operations as promises that a signal or `close` can cancel. */
+const warn = (message: string): void => process.emitWarning(message, "CachalotWarning");
+
+/** Presents the core's operations as promises that a signal can cancel. */
 export class Session {
-  readonly core: Core;
+  private readonly core: Core;
   private readonly driver: Driver;
-  private readonly waits = new Set<GiveUp>();
   private closing?: Promise<void>;
 
-  constructor(options: ConnectOptions) {
-    const { env } = process;
-    const credentials = new Credentials({
-      cert: options.cert ?? env.CACHALOT_CLIENT_CERT,
-      key: options.key ?? env.CACHALOT_CLIENT_KEY,
-      ca: options.ca ?? env.CACHALOT_CLIENT_CA,
-      crl: options.crl ?? env.CACHALOT_CLIENT_CRL,
-    });
-    const agents = options.agents ?? env.CACHALOT_AGENT ?? "";
-    const dialers = (typeof agents === "string" ? agents.split(",") : agents)
-      .map((name) => name.trim()).filter(Boolean)
-      .map((name) => new Dialer(name, credentials, options.agentUid ?? env.CACHALOT_AGENT_USER));
-    if (dialers.length === 0) {
-      throw new CachalotError("configuration", "no agent: pass agents or set CACHALOT_AGENT");
-    }
-    this.core = new Core(dialers.length, options.timeoutMs ?? 10_000, suspendAwareClock(),
-      () => randomBytes(16).toString("hex"));
-    this.driver = new Driver(this.core, dialers);
+  constructor(agents: Agent[], { timeoutMs = 10_000, onOutage = warn }: ConnectOptions) {
+    this.core = new Core(agents.map(({ name }) => name), timeoutMs, randomUUID);
+    // Deferred, so that the application never runs inside the driver.
+    const report = (why: string): void => void Promise.resolve(
+      `no agent has served this client for ${timeoutMs} ms, and it keeps trying: ${why}`)
+      .then(escapeControls).then(onOutage);
+    this.driver = new Driver(this.core, agents, new Outage(timeoutMs, report));
   }
 
   acquire(wish: Wish, signal?: AbortSignal): Promise<Lease> {
-    return this.cancellable(signal, (done) => {
-      const acquisition = this.core.acquire(wish, done);
-      return (code, text) => acquisition.giveUp(code, text);
-    });
+    return this.call((done) => this.core.acquire(wish, done), signal);
   }
 
-  /** A read with `wait` is a long poll, and outlasts any outage. */
+  adopt(former: Held, claim: Claim, terms: Terms, signal?: AbortSignal): Promise<Lease> {
+    return this.call((done) => adopt(this.core, former, claim, terms, done), signal);
+  }
+
   read<T>(route: string, body: Body, signal?: AbortSignal): Promise<T> {
-    const { core } = this;
-    const deadline = body.wait ? Infinity : core.now() + core.timeoutMs;
-    return this.cancellable<unknown>(signal, (done) => {
-      const call = core.calls.start({ route, kind: "read", deadline, body: () => body, done });
-      return (code, text) => core.calls.fail(call, code, text);
-    }) as Promise<T>;
+    return this.call((done) => this.core.read(route, body, done), signal);
   }
 
-  /** Not repeated after an unknown outcome, because that could revoke the next holder. */
-  async revoke(key: string, reason: string): Promise<void> {
-    const { calls, now, timeoutMs } = this.core;
-    await this.cancellable(undefined, (done) => {
-      const call = calls.start({
-        route: "revoke", kind: "change", deadline: now() + timeoutMs, done,
-        body: () => ({ key, reason }),
-        retries: (reply) => isTransient(reply) && reply.body.effect === "refused",
-      });
-      return (code, text) => calls.fail(call, code, text);
-    });
+  revoke(key: string, reason: string): Promise<unknown> {
+    return this.call((done) => this.core.revoke(key, reason, done));
   }
 
-  async write(lease: Lease, value: string, stays?: boolean): Promise<void> {
-    if (lease.ended) throw new CachalotError("not-held", `"${lease.key}" is no longer held`);
-    await new Promise((resolve, reject) => {
-      this.core.write(lease, value, stays,
-        (result) => result instanceof CachalotError ? reject(result) : resolve(result));
-      this.driver.wake();
-    });
+  write(lease: Lease, fields: Body): Promise<unknown> {
+    this.stopReason(lease);
+    return this.call((done) => this.core.write(lease, fields, done));
+  }
+
+  detach(lease: Lease, ttlMs: number): Promise<unknown> {
+    return this.call((done) => detach(this.core, lease, ttlMs, done));
   }
 
   /** Waits for at most the timeout. The core goes on trying after that. */
   release(lease: Lease, heir?: string): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, this.core.timeoutMs);
-      this.core.release(lease, heir, () => {
-        clearTimeout(timer);
-        resolve();
-      });
-      this.driver.wake();
-    });
+    return new Promise((resolve) =>
+      this.driver.run(() => this.core.release(lease, heir, () => resolve())));
+  }
+
+  /** Why the holder must stop, by the clock. */
+  stopReason(lease: Lease): string | undefined {
+    const { leases } = this.core;
+    const isLate = this.driver.now() >= lease.stopAt && leases.has(lease);
+    if (isLate) this.driver.run(() => leases.review(lease));
+    return lease.stopReason;
+  }
+
+  remainingMs(lease: Lease): number {
+    if (lease.isGone || !this.core.leases.has(lease)) return 0;
+    return Math.max(0, Math.floor(lease.deadline - this.driver.now()));
+  }
+
+  /** Acts as if an agent had sent this notice. */
+  notify(notice: Report): void {
+    const { leases } = this.core;
+    const lease = leases.byToken.get(notice.token ?? "");
+    if (lease) this.driver.run(() => leases.heed(lease, notice));
   }
 
   close(): Promise<void> {
-    this.closing ??= this.driver.stop();
-    for (const giveUp of this.waits) giveUp("closed", "the client was closed");
-    for (const lease of this.core.keeper.leases) lease.stop("the client was closed");
-    return this.closing;
+    this.driver.run(() => this.core.close());
+    return this.closing ??= this.driver.stop();
   }
 
-  private cancellable<T>(signal: AbortSignal | undefined, start: (done: Done<T>) => GiveUp) {
-    return new Promise<T>((resolve, reject) => {
-      if (this.closing) throw new CachalotError("closed", "the client was closed");
-      if (signal?.aborted) throw new CachalotError("cancelled", "the call was cancelled");
-      const cancel = (): void => {
-        giveUp("cancelled", "the call was cancelled");
-        this.driver.wake();
-      };
-      const giveUp = start((result) => {
-        this.waits.delete(giveUp);
-        signal?.removeEventListener("abort", cancel);
-        if (result instanceof CachalotError) reject(result);
-        else resolve(result);
-      });
-      this.waits.add(giveUp);
-      signal?.addEventListener("abort", cancel);
-      this.driver.wake();
+  private call<T>(
+    start: (done: Done<Lease | Report>) => GiveUp | void, signal?: AbortSignal,
+  ): Promise<T> {
+    const { driver } = this;
+    return new Promise((resolve, reject) => {
+      if (signal?.aborted) throw errorOf(CANCELLED);
+      const unsubscribe = signal && onAbort(signal, () => driver.run(() => giveUp?.(CANCELLED)));
+      driver.calls++;
+      const giveUp = driver.run(() => start((result) => {
+        driver.calls--;
+        unsubscribe?.();
+        if (result instanceof Lease || result.outcome === "ok") resolve(result as T);
+        else reject(errorOf(result));
+      }));
     });
   }
+}
+
+function errorOf({ outcome, text, effect }: Report): CachalotError {
+  return new CachalotError(outcome as CachalotError["code"], text ?? outcome, effect);
 }

@@ -1,105 +1,129 @@
-import { CachalotError, type ErrorCode } from "../errors.js";
-import { type Call, type Done, isTransient } from "./calls.js";
+import type { Call } from "./calls.js";
 import type { Core } from "./core.js";
-import { Lease } from "./lease.js";
-import { type Body, duration, type Grant, type Report } from "./protocol.js";
+import { binds, Lease, type Terms } from "./lease.js";
+import type { Link } from "./link.js";
+import {
+  type Body, type Done, duration, failure, type Grant, PROMISE_MAX_MS, type Reply, type Report,
+  unknown,
+} from "./protocol.js";
+import type { Timer } from "./timers.js";
 
-// An acquire that outruns its cancellation can block the lock for its first lease.
-const MAX_FIRST_TTL_MS = 60_000;
-const MAX_WAIT_MS = 7 * 24 * 3600_000;
+const WAIT_MAX_MS = 7 * 24 * 3600_000;
 
-export interface Wish {
+export interface Claim extends Body {
   key: string;
-  ttlMs: number;
-  waitMs: number;
-  owner?: string;
   mode?: string;
   permits?: number;
   also?: Body[];
 }
 
-/** One acquire, from its first request until the application has a fresh lease or an error. */
+export interface Wish {
+  claim: Claim;
+  terms: Terms;
+  /** Zero or absent: try once. */
+  waitMs?: number;
+  /** For an acquire with `holding`: whether a copy may be sent, and the test of its failures. */
+  isReady?(link: Link, resume: () => void): boolean;
+  retries?(reply: Reply): boolean;
+}
+
+/** Asks for a grant under one idempotency key, and cancels the request if it is given up. */
+export function requestGrant(
+  core: Core, wish: Wish, waitEnd: number, done: (report: Report, sentAt: number) => void,
+): Call {
+  const { calls, timers } = core;
+  const { claim, terms, waitMs } = wish;
+  const idempotency_key = core.random();
+  const call: Call = calls.begin({
+    route: "acquire",
+    lane: waitMs ? "wait" : "prompt",
+    effect: "repeatable",
+    decisive: ["held", "timed-out", "deadlock"],
+    answerBy: waitEnd + core.timeoutMs,
+    retries: wish.retries,
+    body: (link) => wish.isReady?.(link, () => calls.resume(call)) === false ? undefined : {
+      ...claim, ...core.identity, idempotency_key,
+      // A late copy can hold the lock for its first lease.
+      ttl: duration(Math.min(terms.ttlMs, PROMISE_MAX_MS)),
+      wait: waitMs ? duration(Math.min(Math.max(waitEnd - timers.now, 1), WAIT_MAX_MS)) : undefined,
+      release_on_disconnect: binds(terms, link),
+    },
+    done(report, { isInDoubt, refusal, sentAt }) {
+      // An agent undoes what it has refused, but may fail before it can.
+      if (report.outcome !== "ok" && (isInDoubt || refusal || report.outcome === "timed-out")) {
+        const { key, mode, permits, also } = claim;
+        calls.begin({
+          route: "cancel", lane: "clean-up", effect: "none", answerBy: timers.now + PROMISE_MAX_MS,
+          body: () => ({ key, mode, permits, also, idempotency_key, ...core.identity }),
+          done() {},
+        });
+      }
+      done(report, sentAt);
+    },
+  });
+  return call;
+}
+
+/** One acquire, from its first request until the application has a valid lease or a failure. */
 export class Acquisition {
-  /** Set while a grant is too old to use, and waits for its first renewal. */
-  private lease?: Lease;
-  private call: Call;
   private readonly waitEnd: number;
-  confirmBy = Infinity;
+  private call?: Call;
+  /** A grant that awaits its confirmation. */
+  private lease?: Lease;
+  private readonly timer: Timer = { fire: () => this.timeOut() };
 
-  constructor(private core: Core, private wish: Wish, private done: Done<Lease>) {
-    this.waitEnd = core.now() + wish.waitMs;
-    this.call = this.request();
+  constructor(
+    private readonly core: Core,
+    private readonly wish: Wish,
+    private readonly done: Done<Lease | Report>,
+  ) {
+    const { timers } = core;
+    this.waitEnd = timers.now + (wish.waitMs ?? 0);
+    timers.set(this.timer, timers.now + core.timeoutMs);
+    this.ask();
   }
 
-  giveUp(code: ErrorCode, text: string): void {
-    if (!this.lease) return this.core.calls.fail(this.call, code, text);
-    if (!this.core.confirming.has(this)) return;
-    this.discard(this.lease);
-    this.done(new CachalotError(code, text));
-  }
+  readonly giveUp = (report: Report): void => {
+    if (!this.lease) return this.core.calls.finish(this.call as Call, report);
+    this.core.release(this.lease);
+    this.finish(unknown(report));
+  };
 
-  private request(): Call {
-    const { core, wish: { key, mode, permits, also, owner, ttlMs } } = this;
-    const claim = { key, mode, permits, also, idempotency_key: core.random() };
-    return core.calls.start({
-      route: "acquire",
-      kind: "change",
-      deadline: this.waitEnd + core.timeoutMs,
-      body: () => ({
-        ...claim, ...core.links.identity, owner,
-        ttl: duration(Math.min(ttlMs, MAX_FIRST_TTL_MS)),
-        wait: duration(Math.min(this.waitEnd - core.now(), MAX_WAIT_MS)),
-      }),
-      retries: (reply) => {
-        const { outcome } = reply.body;
-        if (outcome === "withdrawn") this.call.doubtful = true;
-        const cutShort = outcome === "timed-out" && this.waitEnd - this.call.sentAt > MAX_WAIT_MS;
-        return cutShort || isTransient(reply);
-      },
-      done: (result) =>
-        result instanceof CachalotError ? this.failed(result, claim) : this.granted(result),
-      late: (grant) => core.release(new Lease(key, ttlMs, grant as Grant)),
+  private ask(): void {
+    this.lease = undefined;
+    this.call = requestGrant(this.core, this.wish, this.waitEnd, (report, sentAt) => {
+      if (report.outcome === "ok") this.onGrant(report as Grant, sentAt);
+      else if (report.outcome === "timed-out" && this.waitEnd - sentAt > WAIT_MAX_MS) this.ask();
+      else this.finish(report);
     });
   }
 
-  private failed(error: CachalotError, claim: Body): void {
-    if (this.call.doubtful || error.code === "timed-out") {
-      this.core.cleanUp("cancel", claim, Infinity);
-    }
-    // A retry that is sent after the end of the wait has no wait, and is answered with `held`.
-    const code = error.code === "held" && this.wish.waitMs > 0 ? "timed-out" : error.code;
-    const settled = code === "held" || code === "timed-out";
-    this.done(settled ? new CachalotError(code, error.message) : error);
-  }
-
-  private granted(grant: Report): void {
-    const { core, wish } = this;
-    const lease = this.lease = new Lease(wish.key, wish.ttlMs, grant as Grant);
-    lease.sentOn = lease.confirmedOn = core.links.current;
-    this.confirmBy = Math.max(this.waitEnd, core.now() + core.timeoutMs);
-    core.keeper.leases.add(lease);
-    core.confirming.add(this);
-    lease.onChange = () => this.review(lease);
-    lease.extend(grant, this.call.sentAt);
-  }
-
-  private review(lease: Lease): void {
-    const now = this.core.now();
-    if (lease.stopReason !== undefined) {
-      if (now >= this.waitEnd) return this.giveUp("not-held", lease.stopReason);
-      this.discard(lease);
-      this.call = this.request();
-    } else if (lease.remainingMs(now) > 2 * lease.periodMs) {
-      this.core.confirming.delete(this);
-      lease.delivered = true;
+  private onGrant(grant: Grant, sentAt: number): void {
+    const { core, core: { chooser: { cluster }, leases, timers }, wish: { claim, terms } } = this;
+    const lease = this.lease = new Lease(claim.key, terms, grant, core.identity, leases.review);
+    if (!grant.portable) cluster.pinned.add(lease.token);
+    const firstLeaseEnd = timers.now + Math.min(terms.ttlMs, PROMISE_MAX_MS);
+    cluster.firstLeasesEnd = Math.max(cluster.firstLeasesEnd, firstLeaseEnd);
+    timers.set(this.timer, Math.max(this.waitEnd, timers.now) + core.timeoutMs);
+    lease.onChange = () => {
       lease.onChange = () => {};
-      this.done(lease);
-    }
+      if (lease.isConfirmed) return this.finish(lease);
+      core.release(lease);
+      this.ask();
+    };
+    leases.add(lease, sentAt);
   }
 
-  private discard(lease: Lease): void {
-    this.lease = undefined;
-    this.core.confirming.delete(this);
-    this.core.release(lease);
+  /** Even a wait without an end reports a list in which no agent has ever answered. */
+  private timeOut(): void {
+    const { problem, wasReached } = this.core.chooser;
+    if (wasReached && !this.lease) return;
+    const text = problem || "the agent has not confirmed the grant";
+    this.giveUp(failure("unavailable", `acquire failed: ${text}`));
+  }
+
+  private finish(result: Lease | Report): void {
+    this.core.timers.clear(this.timer);
+    this.done(result);
   }
 }

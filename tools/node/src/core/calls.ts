@@ -1,116 +1,152 @@
-import { CachalotError, type ErrorCode } from "../errors.js";
-import type { Link, Links } from "./links.js";
-import type { Body, Reply, Report } from "./protocol.js";
+import type { Chooser } from "./chooser.js";
+import type { Link } from "./link.js";
+import {
+  type Body, CLOSED, failure, isTransient, type Reply, type Report, unknown,
+} from "./protocol.js";
+import type { Timer, Timers } from "./timers.js";
 
-// Below the agent's 16,384 open requests, to leave room for renewals and releases.
-const MAX_OPEN = 15_000;
+const RETRY_PAUSE_MS = 50;
 
-export type Done<T> = (result: T | CachalotError) => void;
+/** The calls of a lane are held back while so many requests are open (contract, rule 4.1). */
+const OPEN_MAX = { "clean-up": 12_000, "prompt": 11_000, "wait": 7000 };
+
+type Lane = keyof typeof OPEN_MAX;
 
 export interface Request {
   route: string;
-  /** The body of the next attempt, or undefined to postpone it. */
+  /** The body of the next copy. Without one, the call rests until `Calls.resume`. */
   body(link: Link): Body | undefined;
-  deadline: number;
-  /** A read has no effect. A clean-up goes first, and outlasts a hopeless configuration. */
-  kind: "read" | "change" | "clean-up";
+  answerBy: number;
+  lane: Lane;
+  /** A change that is made `once` is not repeated after a copy that may have taken effect. */
+  effect: "none" | "repeatable" | "once";
+  /** The failures that are true whatever became of earlier copies. */
+  decisive?: readonly string[];
+  /** Sees each failure, and decides whether to repeat the request. */
   retries?(reply: Reply): boolean;
-  done: Done<Report>;
-  /** Receives a success that arrives after the call has ended. */
-  late?(body: Report): void;
+  done(report: Report, call: Call): void;
 }
 
-export interface Call extends Request {
-  readonly startedAt: number;
-  sentAt: number;
-  link?: Link;
-  /** The id of the attempt that is open on `link`. */
-  sentAs?: number;
-  retryAt: number;
-  failures: number;
-  /** An attempt may have taken effect. */
-  doubtful: boolean;
+export class Call {
+  /** The copy that is open. */
+  copy?: { link: Link; id: number };
+  sentAt = 0;
+  /** An earlier copy may have taken effect. */
+  isInDoubt = false;
   refusal?: Report;
-}
+  retries = 0;
+  readonly deadline: Timer;
+  readonly pause: Timer;
 
-export const isTransient = ({ status }: Reply): boolean =>
-  status === 0 || status === 429 || status >= 500;
-
-/** Repeats each request until it has a final answer or its deadline passes. */
-export class Calls {
-  readonly open = new Set<Call>();
-
-  constructor(
-    private readonly links: Links,
-    private readonly now: () => number,
-    private readonly timeoutMs: number,
-  ) {
-    links.onHopeless = () => {
-      for (const call of this.open) {
-        if (call.kind !== "clean-up") this.fail(call, "configuration", links.problem);
-      }
-    };
+  constructor(readonly request: Request, calls: Calls) {
+    this.deadline = { fire: () => calls.finish(this, calls.explain(this)) };
+    this.pause = { fire: () => calls.resume(this) };
   }
 
-  start(request: Request): Call {
-    const call = {
-      ...request, startedAt: this.now(), sentAt: -Infinity, retryAt: 0, failures: 0,
-      doubtful: false,
-    };
+  forgetCopy(isUnknown: boolean): void {
+    if (this.copy && isUnknown && this.request.effect !== "none") this.isInDoubt = true;
+    this.copy = undefined;
+  }
+
+  get isRepeatable(): boolean {
+    return !(this.isInDoubt && this.request.effect === "once");
+  }
+
+  /** A holder that is asked to stop by `close` may still write its last value. */
+  get outlastsClose(): boolean {
+    return this.request.lane === "clean-up" || this.request.route === "value";
+  }
+}
+
+/** Repeats each request until it has one true answer (contract, section 2). */
+export class Calls {
+  readonly open = new Set<Call>();
+  private isClosed = false;
+  private readonly queues: Record<Lane, Set<Call>> =
+    { "clean-up": new Set(), "prompt": new Set(), "wait": new Set() };
+
+  constructor(private readonly timers: Timers, private readonly chooser: Chooser) {}
+
+  begin(request: Request): Call {
+    const call = new Call(request, this);
     this.open.add(call);
+    this.timers.set(call.deadline, request.answerBy);
+    this.resume(call);
+    if (this.isClosed && !call.outlastsClose) this.finish(call, CLOSED);
     return call;
   }
 
-  fail(call: Call, code: ErrorCode, text: string): void {
-    if (!this.open.delete(call)) return;
-    if (call.link) call.doubtful = true;
-    if (call.link && call.route === "events") {
-      this.links.send(call.link, "withdraw", { id: call.sentAs }, () => undefined);
-    }
-    const unknown = call.doubtful && call.kind !== "read";
-    call.done(new CachalotError(code, text, unknown ? "unknown" : "refused"));
+  resume(call: Call): void {
+    if (this.open.has(call)) this.queues[call.request.lane].add(call);
   }
 
-  tick(): number {
-    const now = this.now();
-    const link = this.links.current;
-    let wake = Infinity;
+  /** Answers the call, unless it has been answered. */
+  finish(call: Call, report: Report): void {
+    if (!this.open.delete(call)) return;
+    const { copy, request } = call;
+    this.queues[request.lane].delete(call);
+    this.timers.clear(call.deadline);
+    if (request.route === "events") copy?.link.ask("withdraw", { id: copy.id }, () => {});
+    call.forgetCopy(true);
+    const isUnknown = call.isInDoubt && !request.decisive?.includes(report.outcome);
+    if (report.outcome === "ok") request.done(report, call);
+    else request.done(isUnknown ? unknown(report) : { ...report, effect: "refused" }, call);
+  }
+
+  /** Why the call has no answer yet. */
+  explain({ copy, refusal, request }: Call): Report {
+    const { problem } = this.chooser;
+    const last = problem || copy ? undefined : refusal;
+    return failure(last?.outcome === "busy" ? "busy" : "unavailable",
+      `${request.route} failed: ${last?.text ?? (problem || "the agent did not answer")}`);
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const call of this.open) if (!call.outlastsClose) this.finish(call, CLOSED);
+  }
+
+  distrust(problem: string): void {
     for (const call of this.open) {
-      // Even an endless wait must report an address at which no agent has ever answered.
-      const deadline = this.links.first ? call.deadline
-        : Math.min(call.deadline, call.startedAt + this.timeoutMs);
-      if (now >= deadline) {
-        const refusal = link && !call.link ? call.refusal : undefined;
-        this.fail(call, refusal?.outcome === "busy" ? "busy" : "unavailable",
-          `${call.route} failed: ${refusal?.text ?? this.links.problem}`);
-        continue;
-      }
-      wake = Math.min(wake, deadline);
-      if (call.link || !link) continue;
-      if (now < call.retryAt) wake = Math.min(wake, call.retryAt);
-      else if (call.kind === "clean-up" || link.pending.size < MAX_OPEN) this.send(call, link);
+      if (call.request.lane !== "clean-up") this.finish(call, failure("configuration", problem));
     }
-    return wake;
+  }
+
+  onLinkChanged(): void {
+    for (const call of this.open) {
+      call.forgetCopy(true);
+      call.retries = 0;
+      this.timers.clear(call.pause);
+      if (call.isRepeatable) this.resume(call);
+      else this.finish(call, failure("unavailable", "the connection broke"));
+    }
+  }
+
+  flush(link: Link): void {
+    for (const [lane, queue] of Object.entries(this.queues)) {
+      for (const call of queue) {
+        if (link.pending.size >= OPEN_MAX[lane as Lane]) break;
+        queue.delete(call);
+        this.send(call, link);
+      }
+    }
   }
 
   private send(call: Call, link: Link): void {
-    const body = call.body(link);
+    const body = call.request.body(link);
     if (!body) return;
-    call.link = link;
-    call.sentAt = this.now();
-    call.sentAs = this.links.send(link, call.route, body, (reply) => this.answer(call, reply));
+    const id = link.ask(call.request.route, body, (reply) => this.onReply(call, reply));
+    call.copy = { link, id };
+    call.sentAt = this.timers.now;
   }
 
-  private answer(call: Call, reply: Reply): void {
+  private onReply(call: Call, reply: Reply): void {
     const { status, body } = reply;
-    call.link = undefined;
-    if (status === 200) return this.open.delete(call) ? call.done(body) : call.late?.(body);
-    if (!this.open.has(call)) return;
-    if (body.effect !== "refused") call.doubtful = true;
+    call.forgetCopy(status !== 200 && body.effect !== "refused");
+    const retries = call.request.retries ?? isTransient;
+    if (!retries(reply) || !call.isRepeatable) return this.finish(call, body);
     call.refusal = body;
-    if (!(call.retries ?? isTransient)(reply)) {
-      return this.fail(call, body.outcome as ErrorCode, body.text ?? `status ${status}`);
-    }
-    call.retryAt = status === 0 ? 0 : this.now() + Math.min(50 * 2 ** call.failures++, 500);
+    const pauseMs = RETRY_PAUSE_MS * 2 ** Math.min(call.retries++, 4);
+    this.timers.set(call.pause, this.timers.now + pauseMs);
   }
 }

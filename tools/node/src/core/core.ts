@@ -1,84 +1,154 @@
 import { Acquisition, type Wish } from "./acquisition.js";
-import { type Call, Calls, type Done, isTransient } from "./calls.js";
-import { Keeper } from "./keeper.js";
-import type { Lease } from "./lease.js";
-import { Links } from "./links.js";
-import type { Body, Report } from "./protocol.js";
+import { type Call, Calls, type Request } from "./calls.js";
+import { Chooser } from "./chooser.js";
+import type { Held, Lease } from "./lease.js";
+import { Leases } from "./leases.js";
+import {
+  type Body, type Done, failure, type GiveUp, type Identity, isTransient, OK, type Report, unknown,
+} from "./protocol.js";
+import { SharedLeases } from "./shared.js";
+import { type Timer, Timers } from "./timers.js";
 
-/** The client without I/O. After each input, call `tick` and carry out what `links` asks for. */
+const CLOSING = "the client was closed";
+
+/**
+ * The client's side of tools/docs/contract.md. It does no I/O and reads no clock.
+ *
+ * After each batch of inputs the driver calls `flush`. It then opens and closes connections to
+ * match `chooser.links`, and sends their outboxes.
+ */
 export class Core {
-  readonly links: Links;
+  readonly timers = new Timers();
+  readonly chooser: Chooser;
   readonly calls: Calls;
-  readonly keeper: Keeper;
-  readonly confirming = new Set<Acquisition>();
+  readonly leases = new Leases(this);
+  readonly shared = new SharedLeases(this);
+  readonly identity: Identity;
   private lastWrite = 0;
 
-  constructor(
-    agents: number,
-    readonly timeoutMs: number,
-    readonly now: () => number,
-    readonly random: () => string,
-  ) {
-    this.links = new Links(agents, now, random());
-    this.calls = new Calls(this.links, now, timeoutMs);
-    this.keeper = new Keeper(this.links, now);
-  }
-
-  /** Whether there is work, not counting clean-ups that have outlasted the timeout. */
-  get busy(): boolean {
-    const since = this.now() - this.timeoutMs;
-    return this.keeper.leases.size > 0
-      || [...this.calls.open].some((call) => call.kind !== "clean-up" || call.startedAt > since);
+  constructor(agents: string[], readonly timeoutMs: number, readonly random: () => string) {
+    this.identity = { secret: random() };
+    this.chooser = new Chooser(agents, this.timers, () => this.onLinkChanged(),
+      (problem) => this.calls.distrust(problem));
+    this.calls = new Calls(this.timers, this.chooser);
   }
 
   /** Does what is due, and returns when to be called again. */
-  tick(): number {
-    let wake = Infinity;
-    for (const each of this.confirming) {
-      if (this.now() < each.confirmBy) wake = Math.min(wake, each.confirmBy);
-      else each.giveUp("unavailable", `the grant could not be renewed: ${this.links.problem}`);
-    }
-    wake = Math.min(wake, this.keeper.tick(), this.calls.tick());
-    const needed = this.calls.open.size > 0 || [...this.keeper.leases].some((each) => !each.ended);
-    return Math.min(wake, this.links.tick(needed));
+  flush(): number {
+    const { calls, chooser, leases, timers } = this;
+    do {
+      timers.fire();
+      if (!chooser.active) break;
+      leases.flush(chooser.active);
+      this.shared.flush(chooser.active);
+      calls.flush(chooser.active);
+    } while (timers.next <= timers.now);
+    return Math.min(chooser.flush(calls.open.size + leases.byToken.size > 0), timers.next);
   }
 
-  acquire(wish: Wish, done: Done<Lease>): Acquisition {
-    return new Acquisition(this, wish, done);
+  acquire(wish: Wish, done: Done<Lease | Report>): GiveUp {
+    return new Acquisition(this, wish, done).giveUp;
   }
 
-  release(lease: Lease, heir?: string, done?: () => void): void {
-    const now = this.now();
-    lease.expire(now);
-    const body = { key: lease.key, token: lease.grant.token, heir, lost: lease.ended || undefined };
-    this.keeper.leases.delete(lease);
-    lease.ended = true;
-    this.cleanUp("release", body, now + Math.max(lease.ttlMs, this.timeoutMs), done);
+  /** A read with `wait` is a long poll, and outlasts any outage. */
+  read(route: string, body: Body, done: Done): GiveUp {
+    const poll = body.wait ? { lane: "wait", answerBy: Infinity } as const : {};
+    const call = this.begin({ route, effect: "none", body: () => body, done, ...poll });
+    return (report) => this.calls.finish(call, report);
   }
 
-  write(lease: Lease, value: string, stays: boolean | undefined, done: Done<Report>): void {
-    const { token, orders_writes: ordered } = lease.grant;
-    const number = ordered ? ++this.lastWrite : undefined;
-    const call: Call = this.calls.start({
+  /** A second copy could revoke the next holder. */
+  revoke(key: string, reason: string, done: Done): void {
+    this.begin({ route: "revoke", effect: "once", body: () => ({ key, reason }), done });
+  }
+
+  write(lease: Lease, fields: Body, done: Done): void {
+    const { key, token } = lease;
+    // Only its number keeps a repeated write from overtaking a later one.
+    const number = lease.grant.orders_writes ? ++this.lastWrite : undefined;
+    const lost = failure("not-held", `"${key}" is no longer held`);
+    if (!this.mayWrite(lease)) return done(lost);
+    const call: Call = this.begin({
       route: "value",
-      kind: "change",
-      deadline: this.now() + this.timeoutMs,
-      body: (link) => {
-        if (lease.ended) this.calls.fail(call, "not-held", `"${lease.key}" is no longer held`);
-        if (lease.ended || (lease.renewing && lease.confirmedOn !== link)) return undefined;
-        return { key: lease.key, token, value, stays, number, ...this.links.identity };
+      effect: number ? "repeatable" : "once",
+      body: () => {
+        if (!this.mayWrite(lease)) return void this.calls.finish(call, lost);
+        lease.shared?.detach(lease);
+        if (lease.isHere) return { key, token, number, ...fields, ...this.identity };
+        lease.writes.add(call);
+        return undefined;
       },
       retries: (reply) => {
-        if (reply.status === 503) lease.sentOn = lease.confirmedOn = undefined;
-        return ordered === true && isTransient(reply);
+        if (reply.status === 503) this.leases.fetch(lease);
+        return isTransient(reply);
       },
       done,
     });
   }
 
-  cleanUp(route: string, body: Body, deadline: number, done = (): void => {}): void {
-    this.calls.start({
-      route, deadline, done, kind: "clean-up", body: () => ({ ...body, ...this.links.identity }),
+  /** The application has stopped using the lock. The release outlasts `done` if necessary. */
+  release(lease: Lease, heir?: string, done: Done = () => {}): void {
+    const { chooser, timers } = this;
+    if (!this.leases.has(lease)) return done(failure("not-held", "the lock is no longer held"));
+    this.leases.remove(lease);
+    const lost = (lease.isConfirmed && (lease.isGone || timers.now >= lease.deadline)) || undefined;
+    // A lock that cannot move must not keep the client from other agents for long.
+    const retryMs = lease.grant.portable ? lease.leaseMs(timers.now) : 0;
+    const isRegular = lease.isConfirmed && !heir && !lost && this.isIntact(lease);
+    if (!isRegular || lease.heldUntil <= timers.now) {
+      return this.giveBack(lease, retryMs, { heir, lost }, done);
+    }
+    chooser.cluster.pinned.delete(lease.token);
+    timers.set({ fire: () => this.giveBack(lease, lease.terms.ttlMs) }, lease.heldUntil);
+    done(OK);
+  }
+
+  giveBack(held: Held, retryMs: number, fields: Body = {}, done: Done = () => {}): void {
+    const { calls, timeoutMs, timers } = this;
+    const answer: Done = (report) => {
+      timers.clear(timeout);
+      done(report);
+      done = () => {};
+    };
+    const timeout: Timer = { fire: () => answer(unknown(calls.explain(call))) };
+    timers.set(timeout, timers.now + timeoutMs);
+    const call = calls.begin({
+      route: "release",
+      lane: "clean-up",
+      effect: "repeatable",
+      answerBy: timers.now + Math.max(retryMs, timeoutMs),
+      body: () => ({ key: held.key, token: held.token, ...held.identity, ...fields }),
+      done: (report) => {
+        this.chooser.cluster.pinned.delete(held.token);
+        // An earlier copy has released it.
+        answer(report.outcome === "not-held" && call.isInDoubt ? OK : report);
+      },
     });
+  }
+
+  /** Ends all waits, and tells each holder to stop. */
+  close(): void {
+    this.calls.close();
+    for (const lease of this.leases.byToken.values()) this.leases.stop(lease, CLOSING);
+  }
+
+  private isIntact(lease: Lease): boolean {
+    return (lease.stopReason ?? CLOSING) === CLOSING;
+  }
+
+  private mayWrite(lease: Lease): boolean {
+    return this.leases.has(lease) && this.isIntact(lease);
+  }
+
+  private begin(request: Omit<Request, "lane" | "answerBy">): Call {
+    const answerBy = this.timers.now + this.timeoutMs;
+    return this.calls.begin({ lane: "prompt", answerBy, ...request });
+  }
+
+  private onLinkChanged(): void {
+    this.identity.first_caller ??= this.chooser.active?.hello?.caller;
+    this.leases.onLinkChanged();
+    this.shared.onLinkChanged();
+    this.calls.onLinkChanged();
   }
 }

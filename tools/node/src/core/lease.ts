@@ -1,68 +1,74 @@
-import type { Link } from "./links.js";
-import type { Grant, Report } from "./protocol.js";
+import type { Call } from "./calls.js";
+import type { Link } from "./link.js";
+import type { Grant, Identity } from "./protocol.js";
+import type { SharedLease } from "./shared.js";
+import type { Timer } from "./timers.js";
 
-const CLOCK_ERROR = 0.001;
-const MAX_WARNING_MS = 1000;
-const MIN_RENEWAL_MS = 10;
+// This machine's clock may run 0.1% slower than the agent's.
+const CLOCK_RATE_MIN = 0.999;
+const MARGIN_MAX_MS = 1000;
+
+export interface Terms {
+  ttlMs: number;
+  holdMs?: number;
+}
+
+/** What it takes to renew or release a grant. */
+export interface Held {
+  readonly key: string;
+  readonly token: string;
+  identity: Identity;
+}
+
+/** Whether the end of the connection is to free the lock, as `release_on_disconnect`. */
+export const binds = (terms: Terms, link: Link): true | undefined =>
+  (link.isLocal && !terms.holdMs) || undefined;
 
 /** What the client knows about one grant. */
-export class Lease {
+export class Lease implements Held {
+  readonly token: string;
   deadline = -Infinity;
+  /** When the application is told to stop, unless the lease is extended first. */
   stopAt = -Infinity;
-  renewAt = 0;
-  periodMs = 0;
-  /** The connection of the last renewal that was sent, and of the last that succeeded. */
-  sentOn?: Link;
-  confirmedOn?: Link;
-  /** Whether the application has the lock. Until then, a passed deadline loses nothing. */
-  delivered = false;
-  renewing = true;
-  ended = false;
+  /** It has been valid, so the application may have it. */
+  isConfirmed = false;
+  /** Why the application must stop. The lease is not extended afterwards. */
   stopReason?: string;
+  /** It has expired, or an agent has denied that it is held. */
+  isGone = false;
+  /** The end of the minimum hold. */
+  heldUntil = 0;
+  /** The agent in use has it. */
+  isHere = true;
+  /** When to renew it; Infinity while a renewal is open. */
+  askAt = 0;
+  /** The writes that wait until it is here. */
+  readonly writes = new Set<Call>();
+  shared?: SharedLease;
+  readonly timer: Timer;
+  /** Called when it is confirmed, and when it gets a `stopReason`. */
   onChange = (): void => {};
 
-  constructor(readonly key: string, readonly ttlMs: number, readonly grant: Grant) {}
-
-  remainingMs(now: number): number {
-    return this.ended ? 0 : Math.max(0, this.deadline - now);
+  constructor(
+    readonly key: string, readonly terms: Terms, readonly grant: Grant, public identity: Identity,
+    review: (lease: Lease) => void,
+  ) {
+    this.token = grant.token;
+    this.timer = { fire: () => review(this) };
   }
 
-  extend(report: Report, sentAt: number): void {
-    const validMs = report.valid_ms ?? 0;
-    const deadline = sentAt + validMs * (1 - CLOCK_ERROR);
-    if (deadline > this.deadline) {
-      this.deadline = deadline;
-      this.stopAt = deadline - Math.min(validMs / 10, MAX_WARNING_MS);
-    }
-    this.periodMs = Math.max(validMs / 4, MIN_RENEWAL_MS);
-    this.renewAt = sentAt + this.periodMs;
-    this.heed(report);
-    this.onChange();
+  /** Takes a promise, which counts from before its request was sent. */
+  extend(now: number, sentAt: number, validMs: number): void {
+    if (this.stopReason !== undefined || (this.isConfirmed && now >= this.stopAt)) return;
+    const leaseMs = this.leaseMs(sentAt);
+    const deadline = sentAt + Math.min(validMs * CLOCK_RATE_MIN, leaseMs);
+    if (deadline <= this.deadline) return;
+    this.deadline = deadline;
+    this.stopAt = deadline - Math.min(validMs / 10, leaseMs / 10, MARGIN_MAX_MS);
   }
 
-  heed({ outcome, text, must_release: order }: Report): void {
-    if (outcome === "not-held") this.end(text ?? "it is no longer held");
-    if (order) {
-      this.renewing = false;
-      this.stop(`${order.reason}: ${order.text}`);
-    }
-  }
-
-  expire(now: number): void {
-    if (!this.delivered || this.ended) return;
-    if (now >= this.deadline) this.end("it was not renewed before its deadline");
-    else if (now >= this.stopAt) this.stop("it was not renewed, and its deadline is near");
-  }
-
-  stop(reason: string): void {
-    if (this.stopReason !== undefined) return;
-    this.stopReason = reason;
-    this.onChange();
-  }
-
-  private end(reason: string): void {
-    this.ended = true;
-    this.renewing = false;
-    this.stop(reason);
+  /** The lease to ask for. */
+  leaseMs(now: number): number {
+    return Math.max(this.terms.ttlMs, this.heldUntil - now);
   }
 }

@@ -1,10 +1,13 @@
-import type { ErrorCode } from "../errors.js";
+import type { Effect, ErrorCode } from "../errors.js";
+
+/** No promise lasts longer. */
+export const PROMISE_MAX_MS = 60_000;
 
 export type Body = Record<string, unknown>;
 
 export interface Report {
   outcome: "ok" | ErrorCode;
-  effect?: string;
+  effect?: Effect;
   text?: string;
   token?: string;
   valid_ms?: number;
@@ -13,16 +16,20 @@ export interface Report {
 
 export interface Grant extends Report {
   token: string;
+  valid_ms: number;
   values?: string[];
+  portable?: boolean;
   orders_writes?: boolean;
 }
 
 export interface Hello extends Report {
+  id: string;
   name: string;
   cluster: string;
   cluster_name: string;
   ready: boolean;
   caller: string;
+  scopes?: string[];
 }
 
 export interface Reply {
@@ -30,4 +37,23 @@ export interface Reply {
   body: Report;
 }
 
-export const duration = (ms: number): string => `${Math.max(0, Math.ceil(ms))}ms`;
+export interface Identity { secret?: string; first_caller?: string }
+
+export type Done<T = Report> = (result: T) => void;
+
+/** Ends a call with this failure. */
+export type GiveUp = (failure: Report) => void;
+
+export const OK: Report = { outcome: "ok" };
+
+export const failure = (outcome: ErrorCode, text: string): Report =>
+  ({ outcome, text, effect: "refused" });
+
+export const CLOSED = failure("closed", "the client was closed");
+
+export const unknown = (report: Report): Report => ({ ...report, effect: "unknown" });
+
+export const isTransient = ({ status }: Reply): boolean =>
+  status === 408 || status === 429 || status >= 500;
+
+export const duration = (ms: number): string => `${Math.ceil(ms)}ms`;

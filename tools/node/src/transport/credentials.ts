@@ -3,22 +3,33 @@ import { lstatSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import * as tls from "node:tls";
 import { CachalotError } from "../errors.js";
+import { elements } from "./der.js";
 import { RevocationList } from "./revocations.js";
 
-const SERVER_AUTH = "1.3.6.1.5.5.7.3.1";
-const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
+const EXTENSIONS = 0xa3;
+// Object identifiers in DER.
+const EXTENDED_KEY_USAGE = "551d25";
+const SERVER_AUTH = "2b06010505070301";
+const CLIENT_AUTH = "2b06010505070302";
 // OpenSSL's mark "trusted for serverAuth". Without it, only a root can end a chain.
 const TRUST_MARK = Buffer.from("300c300a06082b06010505070301", "hex");
+const RSA_BITS_MIN = 2048;
+const WEAK_KEY = `an RSA key of less than ${RSA_BITS_MIN} bits`;
 
 export interface Files { cert?: string; key?: string; ca?: string; crl?: string }
 
+interface Settings extends tls.ConnectionOptions {
+  /** Throws unless the peer, whose chain the handshake has verified, is an agent. */
+  check(peer: tls.DetailedPeerCertificate): void;
+}
+
 /** Reads the files for each connection, and keeps the last good ones. */
 export class Credentials {
-  private lastGood?: tls.ConnectionOptions;
+  private lastGood?: Settings;
 
   constructor(private readonly files: Files) {}
 
-  load(): tls.ConnectionOptions {
+  load(): Settings {
     try {
       this.lastGood = readAll(resolveFolder(this.files));
     } catch (error) {
@@ -42,7 +53,7 @@ function resolveFolder(files: Files): Files {
   };
 }
 
-function readAll({ cert, key, ca, crl }: Files): tls.ConnectionOptions {
+function readAll({ cert, key, ca, crl }: Files): Settings {
   if (!cert || !key || !ca) {
     throw new Error("an agent at HOST:PORT needs a folder as cert, or else cert, key and ca"
       + (cert ? `; ${cert} is not a folder` : ""));
@@ -50,6 +61,7 @@ function readAll({ cert, key, ca, crl }: Files): tls.ConnectionOptions {
   const chain = read(cert, "CERTIFICATE", (pem) => new X509Certificate(pem));
   const [privateKey] = read(key, "[A-Z ]*PRIVATE KEY", (pem) => createPrivateKey(pem));
   if (!chain[0].checkPrivateKey(privateKey)) throw new Error(`${key} is not the key of ${cert}`);
+  if (isWeak(chain[0])) throw new Error(`${key} is ${WEAK_KEY}`);
   const authorities = read(ca, "CERTIFICATE", (pem) => new X509Certificate(pem));
   const lists = !crl ? [] : read(crl, "X509 CRL", (pem) =>
     new RevocationList(Buffer.from(pem.replace(/-----.*?-----/g, ""), "base64"), authorities));
@@ -61,7 +73,9 @@ function readAll({ cert, key, ca, crl }: Files): tls.ConnectionOptions {
       ca: authorities.map(asAnchor),
     }),
     rejectUnauthorized: true,
-    checkServerIdentity: (_, peer) => checkAgent(peer as tls.DetailedPeerCertificate, lists),
+    // A certificate names a member, not a host.
+    checkServerIdentity: () => undefined,
+    check: (peer) => checkAgent(peer, lists),
   };
 }
 
@@ -79,22 +93,43 @@ function read<T>(path: string, label: string, parse: (pem: string) => T): T[] {
   }
 }
 
-function asAnchor({ raw }: X509Certificate): string {
-  const lines = Buffer.concat([raw, TRUST_MARK]).toString("base64").replace(/.{1,64}/g, "$&\n");
+function asAnchor(authority: X509Certificate): string {
+  // A root needs no mark, which Bun and Deno cannot read.
+  if (authority.subject === authority.issuer) return authority.toString();
+  const marked = Buffer.concat([authority.raw, TRUST_MARK]);
+  const lines = marked.toString("base64").replace(/.{1,64}/g, "$&\n");
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`;
 }
 
-function checkAgent(peer: tls.DetailedPeerCertificate, lists: RevocationList[]): Error | undefined {
-  if (![SERVER_AUTH, CLIENT_AUTH].every((usage) => peer.ext_key_usage?.includes(usage))) {
-    return new CachalotError("configuration", "the certificate is not that of an agent");
+function isWeak({ publicKey }: X509Certificate): boolean {
+  return (publicKey.asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN;
+}
+
+/** Read here, because Deno does not report them. */
+function extendedKeyUsages(der: Buffer): string[] {
+  const [signed] = elements(elements(der)[0].content);
+  return elements(signed.content).filter(({ tag }) => tag === EXTENSIONS)
+    .flatMap(({ content }) => elements(elements(content)[0].content))
+    .map(({ content }) => elements(content))
+    .filter(([name]) => name.content.toString("hex") === EXTENDED_KEY_USAGE)
+    .flatMap((fields) => elements(elements(fields[fields.length - 1].content)[0].content))
+    .map(({ content }) => content.toString("hex"));
+}
+
+function checkAgent(peer: tls.DetailedPeerCertificate, lists: RevocationList[]): void {
+  const refuse = (text: string): never => { throw new CachalotError("configuration", text); };
+  const usages = extendedKeyUsages(Buffer.from(peer.raw));
+  if (![SERVER_AUTH, CLIENT_AUTH].every((usage) => usages.includes(usage))) {
+    refuse("the certificate is not that of an agent");
   }
   // A set visits what is added during the loop, and a root, its own issuer, only once.
   const chain = new Set([peer]);
   for (const { raw, issuerCertificate } of chain) {
-    if (lists.some((list) => list.revokes(new X509Certificate(raw)))) {
-      return new CachalotError("configuration", "the agent's certificate is revoked");
+    const certificate = new X509Certificate(raw);
+    if (isWeak(certificate)) refuse(`the agent's chain has ${WEAK_KEY}`);
+    if (lists.some((list) => list.revokes(certificate))) {
+      refuse("the agent's certificate is revoked");
     }
     if (issuerCertificate) chain.add(issuerCertificate);
   }
-  return undefined;
 }

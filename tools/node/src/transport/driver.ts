@@ -1,68 +1,100 @@
 import type { Core } from "../core/core.js";
-import type { Dialer } from "./dialer.js";
-import { Stream } from "./stream.js";
+import type { Link } from "../core/link.js";
+import type { Agent, Connection } from "./agent.js";
+import { clearTimeout, setImmediate, setTimeout, suspendAwareClock } from "./clock.js";
+import type { Outage } from "./outage.js";
 
 // Timers stand still during a suspend, so the clock is read at least this often.
-const MAX_SLEEP_MS = 250;
+const SLEEP_MAX_MS = 250;
 
-/** Connects the core to sockets and to one timer, which keeps a busy process alive. */
+/** Connects the core to agents and to one timer, which keeps a busy process alive. */
 export class Driver {
-  private readonly streams = new Map<number, Stream>();
+  /** The number of calls that the application awaits, except for releases. */
+  calls = 0;
+  readonly now = suspendAwareClock();
+  private readonly connections = new Map<Link, Connection>();
   private timer?: NodeJS.Timeout;
-  private scheduled = false;
-  private stopped = false;
+  private isScheduled = false;
+  private isPrepared = false;
+  private isStopped = false;
+  /** Until then, releases and cancellations keep the process alive. */
+  private lingerUntil = 0;
   private onIdle?: () => void;
 
-  constructor(private readonly core: Core, private readonly dialers: Dialer[]) {}
+  constructor(
+    private readonly core: Core, private readonly agents: Agent[], private readonly outage: Outage,
+  ) {}
 
-  /** Lets the core act, once for all inputs of this turn of the event loop. */
-  wake(): void {
-    if (!this.scheduled) setImmediate(() => this.step());
-    this.scheduled = true;
+  /** Gives the core an input. It acts once for all inputs of this turn of the event loop. */
+  run<T>(input: () => T): T {
+    this.core.timers.now = this.now();
+    if (!this.isScheduled) setImmediate(() => this.step());
+    this.isScheduled = true;
+    return input();
   }
 
+  /** Closes the connections when no work is left. */
   async stop(): Promise<void> {
-    await new Promise<void>((resolve) => {
-      this.onIdle = resolve;
-      this.wake();
-    });
-    this.stopped = true;
+    await new Promise<void>((resolve) => this.run(() => { this.onIdle = resolve; }));
+    this.isStopped = true;
     clearTimeout(this.timer);
-    for (const stream of this.streams.values()) stream.close();
+    for (const connection of this.connections.values()) connection.close();
   }
 
   private step(): void {
-    this.scheduled = false;
-    if (this.stopped) return;
-    const { core, core: { links } } = this;
-    const wakeAt = core.tick();
-    for (const [id, stream] of this.streams) {
-      if (links.all.has(id)) continue;
-      stream.close();
-      this.streams.delete(id);
-    }
-    for (const { id, agent } of links.all.values()) {
-      if (!this.streams.has(id)) this.streams.set(id, this.open(id, agent));
-    }
-    for (const send of links.sends.splice(0)) this.streams.get(send.link)?.send(send);
+    this.isScheduled = false;
+    if (this.isStopped) return;
+    const { core } = this;
+    const now = core.timers.now = this.now();
+    const wakeAt = core.flush();
+    this.connect();
+    const isInUse = this.calls > 0 || core.leases.byToken.size > 0;
+    this.lingerUntil = isInUse ? Infinity : Math.min(this.lingerUntil, now + core.timeoutMs);
+    const isBusy = isInUse || (core.calls.open.size > 0 && now < this.lingerUntil);
+    if (isInUse) this.outage.review(now, core.chooser.problem);
+    else this.outage.end();
+    if (!isBusy) this.onIdle?.();
     clearTimeout(this.timer);
-    const { busy } = core;
-    if (!busy) this.onIdle?.();
-    if (!busy && wakeAt === Infinity) return;
-    const sleepMs = Math.max(1, Math.min(Math.ceil(wakeAt - core.now()), MAX_SLEEP_MS));
-    this.timer = setTimeout(() => this.wake(), sleepMs);
-    if (!busy) this.timer.unref();
+    if (!isBusy && wakeAt === Infinity) return;
+    this.timer = setTimeout(() => this.wake(), Math.min(Math.ceil(wakeAt - now), SLEEP_MAX_MS));
+    if (!isBusy) this.timer.unref();
   }
 
-  private open(id: number, agent: number): Stream {
-    const { links } = this.core;
-    const waking = <A extends unknown[]>(input: (id: number, ...rest: A) => void) =>
-      (...rest: A): void => {
-        input.call(links, id, ...rest);
-        this.wake();
-      };
-    return new Stream(this.dialers[agent], {
-      connected: waking(links.connected), reply: waking(links.reply), closed: waking(links.closed),
+  private wake(): void {
+    const { leases, timers } = this.core;
+    const before = timers.now;
+    this.run(() => {
+      // After a pause, holders are stopped before the application's own timers run.
+      if (timers.now > before + 2 * SLEEP_MAX_MS) leases.byToken.forEach(leases.review);
     });
+  }
+
+  private connect(): void {
+    const { links } = this.core.chooser;
+    for (const [link, connection] of this.connections) {
+      if (links.includes(link)) continue;
+      connection.close();
+      this.connections.delete(link);
+    }
+    for (const link of links) {
+      const connection = this.connections.get(link) ?? this.open(link);
+      if (link.outbox.length > 0) connection.send(link.outbox.splice(0));
+    }
+  }
+
+  private open(link: Link): Connection {
+    const { chooser, timers } = this.core;
+    if (!this.isPrepared) for (const agent of this.agents) agent.prepare?.();
+    this.isPrepared = true;
+    const connection = this.agents[link.agent].open({
+      connected: (peer) => this.run(() => chooser.connected(link, peer)),
+      closed: (problem, isUntrusted) => this.run(() => chooser.closed(link, problem, isUntrusted)),
+      reply: (id, reply) => this.run(() => {
+        this.outage.onReply(timers.now, reply);
+        chooser.reply(link, id, reply);
+      }),
+    });
+    this.connections.set(link, connection);
+    return connection;
   }
 }

@@ -1,9 +1,8 @@
 import { constants, verify, type X509Certificate } from "node:crypto";
+import { type Element, elements } from "./der.js";
 
 const INTEGER = 0x02;
 const SEQUENCE = 0x30;
-
-interface Element { tag: number; whole: Buffer; content: Buffer }
 
 /** Parsed here because Node's `crl` option refuses expired lists and authorities without one. */
 export class RevocationList {
@@ -22,7 +21,7 @@ export class RevocationList {
   }
 
   revokes(certificate: X509Certificate): boolean {
-    const [signed] = elements(elements(certificate.raw)[0].content);
+    const [signed] = elements(elements(Buffer.from(certificate.raw))[0].content);
     return this.serials.has(serialOf(signed)) && certificate.verify(this.authority.publicKey);
   }
 }
@@ -42,18 +41,4 @@ function hasSigned({ publicKey: key }: X509Certificate, data: Buffer, signature:
       return false; // The digest or the padding does not suit this type of key.
     }
   }));
-}
-
-function elements(der: Buffer): Element[] {
-  const found = [];
-  for (let at = 0; at < der.length;) {
-    const first = der.readUInt8(at + 1);
-    const extra = first < 0x80 ? 0 : first - 0x80;
-    const start = at + 2 + extra;
-    const end = start + (first < 0x80 ? first : der.readUIntBE(at + 2, extra));
-    if (end > der.length) throw new Error("the revocation list is truncated");
-    found.push({ tag: der[at], whole: der.subarray(at, end), content: der.subarray(start, end) });
-    at = end;
-  }
-  return found;
 }

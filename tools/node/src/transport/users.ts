@@ -1,13 +1,12 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { lstat, stat } from "node:fs/promises";
+import { existsSync, lstatSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { CachalotError } from "../errors.js";
 
 /** The owner of the directory `run`/cachalot if only root can have made it, or else root. */
-export async function defaultAgentUid(run: string): Promise<number> {
+export function defaultAgentUid(run: string): number {
   try {
-    const [parent, directory] = await Promise.all([stat(run), lstat(join(run, "cachalot"))]);
+    const [parent, directory] = [statSync(run), lstatSync(join(run, "cachalot"))];
     const isRoots = parent.uid === 0 && !(parent.mode & 0o022);
     return isRoots && directory.isDirectory() ? directory.uid : 0;
   } catch {

@@ -1,0 +1,55 @@
+// Counts the core's steps, which must not grow with the number of waiters or locks.
+import assert from "node:assert/strict";
+import { Session as Inspector } from "node:inspector";
+import { test } from "node:test";
+
+const inspector = new Inspector();
+inspector.connect();
+inspector.post("Profiler.enable");
+inspector.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
+const { Cluster } = await import("cachalot/testing");
+
+/** The number of blocks that have run since the last call, apart from the heap's logarithm. */
+function takeSteps() {
+  let scripts;
+  inspector.post("Profiler.takePreciseCoverage", (_, { result }) => { scripts = result; });
+  return scripts.filter(({ url }) => /cachalot\/dist\/(?!fake|core\/timers)/.test(url))
+    .flatMap(({ functions }) => functions).flatMap(({ ranges }) => ranges)
+    .reduce((sum, { count }) => sum + count, 0);
+}
+
+const times = (count, call) => Array.from({ length: count }, (_, index) => call(index));
+
+async function stepsOfHandOffs(waiters) {
+  const cluster = new Cluster();
+  let lock = await cluster.acquire("key");
+  const queue = times(waiters, () => cluster.acquire("key"));
+  for (const wait of queue) wait.catch(() => {});
+  await cluster.get("key");
+  takeSteps();
+  for (const wait of queue.slice(0, 200)) [, lock] = await Promise.all([lock.release(), wait]);
+  const steps = takeSteps();
+  await Promise.all([lock.release(), cluster.close()]);
+  return steps;
+}
+
+async function stepsOfPairs(held) {
+  const cluster = new Cluster();
+  const options = { ttlMs: 3600_000 };
+  const locks = await Promise.all(times(held, (index) => cluster.acquire(`${index}`, options)));
+  takeSteps();
+  for (let count = 0; count < 200; count++) await cluster.withLock("key", {}, () => {});
+  const steps = takeSteps();
+  await Promise.all(locks.map((lock) => lock.release()));
+  return steps;
+}
+
+for (const [name, measure, few, many] of [
+  ["a hand-off", stepsOfHandOffs, 500, 5000], ["a pair", stepsOfPairs, 0, 10_000],
+]) {
+  test(`${name} takes as many steps beside ${many} as beside ${few}`, async (t) => {
+    const [small, large] = [await measure(few), await measure(many)];
+    t.diagnostic(`${small} and ${large} steps`);
+    assert.ok(small > 0 && large < 1.5 * small);
+  });
+}

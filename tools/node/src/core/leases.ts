@@ -1,0 +1,175 @@
+import type { Core } from "./core.js";
+import { binds, type Lease } from "./lease.js";
+import type { Link } from "./link.js";
+import { duration, type Report } from "./protocol.js";
+import type { Timer } from "./timers.js";
+
+export const RENEWAL_PAUSE_MS = 50;
+const LISTEN_PAUSE_MS = 250;
+// Renewals that are due within this time of each other share a request.
+const BATCH_INTERVAL_MS = 250;
+const BATCH_LOCKS_MAX = 256;
+const BATCH_BYTES_MAX = 16 * 1024;
+
+export function renewalTime(now: number, sentAt: number, promiseMs: number): number {
+  const dueAt = sentAt + promiseMs / 4;
+  const earlyMs = promiseMs > 16 * BATCH_INTERVAL_MS ? dueAt % BATCH_INTERVAL_MS : 0;
+  return Math.max(dueAt - earlyMs, now + RENEWAL_PAUSE_MS / 2);
+}
+
+/** Keeps locks valid, and knows until when they are (contract, section 1). */
+export class Leases {
+  readonly byToken = new Map<string, Lease>();
+  private readonly due = new Set<Lease>();
+  private mayListen = true;
+  private readonly listenPause: Timer = { fire: () => { this.mayListen = true; } };
+
+  constructor(private readonly core: Core) {}
+
+  has(lease: Lease): boolean {
+    return this.byToken.get(lease.token) === lease;
+  }
+
+  add(lease: Lease, sentAt: number): void {
+    const { grant } = lease;
+    this.byToken.set(lease.token, lease);
+    const isFresh = this.core.timers.now - sentAt <= grant.valid_ms / 4;
+    if (grant.must_release || (isFresh && !lease.terms.holdMs)) this.onResult(lease, grant, sentAt);
+    else this.review(lease);
+  }
+
+  remove(lease: Lease): void {
+    const { chooser, timers } = this.core;
+    this.byToken.delete(lease.token);
+    lease.shared?.leave(lease);
+    this.due.delete(lease);
+    timers.clear(lease.timer);
+    this.resumeWrites(lease);
+    if (this.byToken.size === 0) chooser.shortestPromiseMs = chooser.stalledSince = Infinity;
+  }
+
+  /** Tells the application. The release waits for it, or for the deadline. */
+  stop(lease: Lease, reason: string): void {
+    if (lease.stopReason !== undefined) return;
+    lease.stopReason = reason;
+    lease.shared?.detach(lease);
+    this.due.delete(lease);
+    this.resumeWrites(lease);
+    lease.onChange();
+  }
+
+  /** Takes in what a notice or a renewal says about the end of a lock. */
+  heed(lease: Lease, { outcome, text, must_release: order }: Report): void {
+    if (order) return this.stop(lease, `${order.reason}: ${order.text}`);
+    if (outcome !== "not-held") return;
+    lease.isGone = true;
+    this.stop(lease, text ?? "it is no longer held");
+  }
+
+  /** The agent in use does not have the lock, so a renewal must move it there. */
+  fetch(lease: Lease, at = 0): void {
+    lease.isHere = false;
+    lease.askAt = at;
+    this.core.timers.set(lease.timer, 0);
+  }
+
+  /** Does what is due for a lease, and sets its timer. */
+  readonly review = (lease: Lease): void => {
+    const { timers, timers: { now } } = this.core;
+    if (!this.has(lease)) return;
+    if (lease.isConfirmed && now >= lease.deadline) {
+      this.heed(lease, { outcome: "not-held", text: "it was not renewed before its deadline" });
+      return this.core.release(lease);
+    }
+    const stopAt = lease.isConfirmed ? lease.stopAt : Infinity;
+    if (now >= stopAt) this.stop(lease, "it was not renewed, and its deadline is near");
+    if (lease.stopReason !== undefined) return timers.set(lease.timer, lease.deadline);
+    if (lease.askAt <= now) {
+      lease.askAt = Infinity;
+      this.due.add(lease);
+    }
+    timers.set(lease.timer, Math.min(lease.askAt, stopAt));
+  };
+
+  onLinkChanged(): void {
+    this.mayListen = true;
+    this.core.timers.clear(this.listenPause);
+    this.core.chooser.stalledSince = Infinity;
+    for (const lease of this.byToken.values()) this.fetch(lease);
+  }
+
+  flush(link: Link): void {
+    if (this.mayListen && this.byToken.size > 0) this.listen(link);
+    if (this.due.size === 0) return;
+    const alone = [...this.due].filter((lease) => !this.core.shared.take(lease, link));
+    this.due.clear();
+    for (const binding of [true, undefined]) {
+      let batch: Lease[] = [];
+      let bytes = 0;
+      for (const lease of alone.filter((each) => binds(each.terms, link) === binding)) {
+        const size = Buffer.byteLength(lease.key);
+        if (batch.length === BATCH_LOCKS_MAX || bytes + size > BATCH_BYTES_MAX) {
+          this.renew(link, batch, binding);
+          [batch, bytes] = [[], 0];
+        }
+        batch.push(lease);
+        bytes += size;
+      }
+      if (batch.length > 0) this.renew(link, batch, binding);
+    }
+  }
+
+  private renew(link: Link, batch: Lease[], binding?: boolean): void {
+    const { chooser, identity, timers: { now } } = this.core;
+    const locks = batch.map((lease) => {
+      if (!lease.isConfirmed) lease.heldUntil = now + (lease.terms.holdMs ?? 0);
+      return { key: lease.key, token: lease.token, ttl: duration(lease.leaseMs(now)) };
+    });
+    chooser.stalledSince = Math.min(chooser.stalledSince, now);
+    link.ask("renew-many", { locks, release_on_disconnect: binding, ...identity }, ({ body }) => {
+      batch.forEach((lease, index) => {
+        // A refusal of the batch says nothing about its locks.
+        const result = (body as { locks?: Report[] }).locks?.[index] ?? { outcome: "unavailable" };
+        if (["ok", "not-held"].includes(result.outcome)) chooser.stalledSince = Infinity;
+        if (this.has(lease)) this.onResult(lease, result, now);
+      });
+    });
+  }
+
+  private onResult(lease: Lease, result: Report, sentAt: number): void {
+    const { chooser, timers: { now } } = this.core;
+    const { outcome, valid_ms: validMs = 0 } = result;
+    this.heed(lease, result);
+    if (outcome !== "ok") return this.fetch(lease, now + RENEWAL_PAUSE_MS);
+    lease.isHere = true;
+    lease.askAt = renewalTime(now, sentAt, Math.min(validMs, lease.terms.ttlMs));
+    lease.extend(now, sentAt, validMs);
+    this.resumeWrites(lease);
+    if (!lease.isConfirmed && now < lease.stopAt) {
+      chooser.shortestPromiseMs = Math.min(chooser.shortestPromiseMs, validMs);
+      lease.isConfirmed = true;
+      lease.onChange();
+    }
+    this.review(lease);
+  }
+
+  private resumeWrites(lease: Lease): void {
+    for (const call of lease.writes) this.core.calls.resume(call);
+    lease.writes.clear();
+  }
+
+  private listen(link: Link): void {
+    const { identity, shared, timers } = this.core;
+    this.mayListen = false;
+    link.ask("notices", { wait: "60s", ...identity }, ({ status, body }) => {
+      timers.set(this.listenPause, timers.now + (status === 200 ? 0 : LISTEN_PAUSE_MS));
+      for (const notice of (body as { notices?: Report[] }).notices ?? []) {
+        const lease = this.byToken.get(notice.token ?? "");
+        shared.onNotice(notice);
+        if (!lease) continue;
+        this.heed(lease, notice);
+        if (notice.outcome === "unavailable") this.fetch(lease);
+      }
+    });
+  }
+}

@@ -1,0 +1,52 @@
+import { lookup } from "node:dns/promises";
+import { once } from "node:events";
+import { isIP, type Socket } from "node:net";
+import { connect } from "node:tls";
+import type { Peer } from "../core/link.js";
+import type { Agent, Connection, Listener } from "./agent.js";
+import type { Credentials } from "./credentials.js";
+import { Stream } from "./stream.js";
+
+/** An agent at HOST:PORT, which is dialed at each of its addresses in turn. */
+export class RemoteAgent implements Agent {
+  private addresses?: string[];
+  private lookup?: Promise<string[]>;
+  private attempts = 0;
+
+  constructor(
+    readonly name: string,
+    private readonly host: string,
+    private readonly port: number,
+    private readonly credentials: Credentials,
+  ) {}
+
+  prepare(): void {
+    this.resolve().catch(() => {});
+  }
+
+  open(listener: Listener): Connection {
+    return new Stream((use) => this.dial(use), listener);
+  }
+
+  private async dial(use: (socket: Socket) => Socket): Promise<Peer> {
+    const { host, port } = this;
+    const { check, ...options } = this.credentials.load();
+    // A lookup queues in the thread pool and can fail, so only the first is awaited.
+    this.prepare();
+    const addresses = this.addresses ?? await this.resolve();
+    const socket = connect({
+      ...options, port,
+      host: addresses[this.attempts++ % addresses.length],
+      servername: isIP(host) ? undefined : host.replace(/\.$/, ""),
+    });
+    await once(use(socket.setNoDelay()), "secureConnect");
+    check(socket.getPeerCertificate(true));
+    return { isLocal: false, addresses: addresses.length };
+  }
+
+  private resolve(): Promise<string[]> {
+    return this.lookup ??= lookup(this.host, { all: true })
+      .then((found) => this.addresses = found.map(({ address }) => address))
+      .finally(() => { this.lookup = undefined; });
+  }
+}
