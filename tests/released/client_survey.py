@@ -100,7 +100,7 @@ def typescript_facts(name, source):
 
 
 def node_facts(sources):
-    """What index.ts exports, as a type or also at run time."""
+    """What index.ts and testing.ts export, as a type or also at run time."""
     export = r'^export (type )?\{(.*?)\} from "(.*?)\.js"'
     index = (sources / "index.ts").read_text()
     for only_types, names, module in re.findall(export, index, re.M | re.S):
@@ -109,6 +109,10 @@ def node_facts(sources):
             if not (only_types or only_type):
                 yield f"node {name} at run time"
             yield from typescript_facts(name, (sources / f"{module}.ts").read_text())
+    for file in sources.glob("testing.ts"):
+        for name in re.findall(r"^export \w+ (\w+)", file.read_text(), re.M):
+            yield f"node testing {name}"
+            yield from typescript_facts(name, file.read_text())
 
 
 def api_facts(program, folder):
