@@ -1,0 +1,208 @@
+package cachalot;
+
+import cachalot.core.Core;
+import cachalot.core.Reply;
+import cachalot.core.Terms;
+import cachalot.core.Time;
+import cachalot.io.Connection;
+import cachalot.io.Loop;
+import cachalot.io.Threads;
+import cachalot.json.Fields;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Takes locks through agents. One client serves any number of threads and locks on one connection.
+ *
+ * <pre>{@code
+ * try (Client client = Client.connect(); HeldLock lock = client.acquire("report")) {
+ *   writeReport(lock.token());
+ * }
+ * }</pre>
+ *
+ * <p>A call that fails throws {@link CachalotException}. An interrupt ends the calls that declare
+ * {@link InterruptedException}. The others return within the timeout, and leave the flag set.
+ */
+public final class Client implements AutoCloseable {
+  final Loop loop;
+  final String owner;
+  final LocalQueues queues = new LocalQueues();
+
+  private final long timeout;
+
+  Client(List<Connection.Dialer> agents, String owner, long timeout) {
+    this.owner = owner;
+    this.timeout = timeout;
+    loop = new Loop(agents, timeout);
+  }
+
+  /** Returns a client of {@code CACHALOT_AGENT}, or else of this machine's agent. */
+  public static Client connect() {
+    return builder().connect();
+  }
+
+  /** Returns the settings of {@link #connect}, to be changed. */
+  public static ClientBuilder builder() {
+    return new ClientBuilder(System.getenv());
+  }
+
+  /** Waits for an exclusive lock with a lease of 30 s. */
+  public HeldLock acquire(String key) throws InterruptedException {
+    return acquire(key, LockOptions.defaults());
+  }
+
+  /** Waits for a lock, through any outage. Locks are not reentrant; see {@link #lock}. */
+  public HeldLock acquire(String key, LockOptions options) throws InterruptedException {
+    return Attempt.interruptibly(this, key, options, Time.NEVER).orElseThrow();
+  }
+
+  /** Takes an exclusive lock with a lease of 30 s if it is free. */
+  public Optional<HeldLock> tryAcquire(String key) {
+    return tryAcquire(key, LockOptions.defaults());
+  }
+
+  /** Takes a lock if it is free. */
+  public Optional<HeldLock> tryAcquire(String key, LockOptions options) {
+    return new Attempt(this, key, options, 0).join();
+  }
+
+  /** Waits for a lock for a limited time. In an outage, it fails up to one timeout later. */
+  public Optional<HeldLock> tryAcquire(String key, LockOptions options, Duration wait)
+      throws InterruptedException {
+    return Attempt.interruptibly(this, key, options, Arguments.wait(wait));
+  }
+
+  /** Returns a reentrant view of a lock with a lease of 30 s. */
+  public FencedLock lock(String key) {
+    return lock(key, LockOptions.defaults());
+  }
+
+  /** Returns a reentrant view of an exclusive lock. All views of one key are the same lock. */
+  public FencedLock lock(String key, LockOptions options) {
+    Arguments.require(options.isOneExclusiveKey(),
+        "a reentrant lock is one exclusive key; use acquire() for modes, permits and more keys");
+    return new FencedLock(this, Arguments.key(key), options);
+  }
+
+  /** Takes over the lock of a ticket from {@link HeldLock#detach}, with a lease of 30 s. */
+  public HeldLock adopt(String ticket) {
+    return adopt(ticket, Duration.ofSeconds(30));
+  }
+
+  /** Takes over the lock of a ticket, under a higher token. A ticket works once. */
+  public HeldLock adopt(String ticket, Duration lease) {
+    Ticket parsed = Ticket.parse(ticket);
+    Terms terms = parsed.terms(Arguments.lease(lease));
+    HeldLock lock = new HeldLock(this, terms);
+    loop.post(core -> core.adopt(terms, parsed.fields(), lock.holder()));
+    Reply failure = lock.failure.join();
+    if (failure != null) {
+      throw new CachalotException(lock.key(), failure);
+    }
+    return lock;
+  }
+
+  /** Reads a lock. A free one has no holders. */
+  public LockState get(String key) {
+    Fields state = read(key, "lock", Fields.of("key", Arguments.key(key)));
+    LockSummary summary = LockSummary.of(key, state.objects("locks"));
+    int waiters = Math.max(summary.waiters(), state.objects("waiters").size());
+    return new LockState(summary.holders(), waiters, state.text("value"));
+  }
+
+  /** Lists the locks whose keys have a prefix, and that have holders, waiters or a value. */
+  public List<LockSummary> list(String prefix) {
+    Fields query = Fields.of("prefix", Arguments.text("the prefix", prefix, 0, 1024));
+    Map<String, List<Fields>> entries = new LinkedHashMap<>();
+    Fields after = new Fields();
+    while (after != null) {
+      Fields page = read(prefix, "locks", after.with(query));
+      after = null;
+      for (Fields entry : page.objects("locks")) {
+        entries.computeIfAbsent(entry.text("key"), any -> new ArrayList<>()).add(entry);
+        after = page.flag("more") ? positionOf(entry) : null;
+      }
+    }
+    return entries.entrySet().stream()
+        .map(each -> LockSummary.of(each.getKey(), each.getValue())).toList();
+  }
+
+  private static Fields positionOf(Fields entry) {
+    Fields position = entry.has("key_base64")
+        ? Fields.of("after_base64", entry.text("key_base64")) : Fields.of("after", entry.text("key"));
+    return position.with("after_token", entry.has("token") ? entry.text("token") : null);
+  }
+
+  /** Asks the leader whether a token holds a lock. */
+  public boolean verify(String key, long token) {
+    Fields query = Fields.of("key", Arguments.key(key)).with("token", Long.toString(token));
+    Reply reply = call((core, done) -> core.read("verify", query, done));
+    return !reply.is("not-held") && check(key, reply).isOk();
+  }
+
+  /** Tells the holders of a lock to stop. It is free when they release it, or within a minute. */
+  public void revoke(String key, String reason) {
+    Fields request = Fields.of("key", Arguments.key(key))
+        .with("reason", Arguments.text("the reason", reason, 1, 256));
+    check(key, call((core, done) -> core.revoke(request, done)));
+  }
+
+  /** Returns the events of a lock from now on. */
+  public Watch watch(String key) {
+    return new Watch(this, key, Fields.of("key", Arguments.key(key)));
+  }
+
+  /** Returns the events of all locks whose keys have a prefix, from now on. */
+  public Watch watchPrefix(String prefix) {
+    return new Watch(
+        this, prefix, Fields.of("prefix", Arguments.text("the prefix", prefix, 0, 1024)));
+  }
+
+  /** Returns the election of this name, which candidates in any language can share. */
+  public Election election(String name) {
+    return new Election(this, name);
+  }
+
+  /**
+   * Ends all waits and watches, tells each holder to stop, and waits for their releases for up to
+   * the timeout. A lock that is still in use then is renewed until its holder releases it.
+   */
+  @Override
+  public void close() {
+    if (beginClosing().thenApply(any -> false)
+        .completeOnTimeout(true, timeout, TimeUnit.NANOSECONDS).join()) {
+      Threads.LOG.log(Level.WARNING, "the client is closed, but not all its locks are released");
+    }
+  }
+
+  CompletableFuture<Void> beginClosing() {
+    queues.close();
+    return loop.close();
+  }
+
+  Fields read(String subject, String route, Fields query) {
+    return check(subject, call((core, done) -> core.read(route, query, done))).body();
+  }
+
+  Reply call(BiConsumer<Core, Consumer<Reply>> task) {
+    CompletableFuture<Reply> result = new CompletableFuture<>();
+    loop.post(core -> task.accept(core, result::complete));
+    return result.join();
+  }
+
+  static Reply check(String subject, Reply reply) {
+    if (!reply.isOk()) {
+      throw new CachalotException(subject, reply);
+    }
+    return reply;
+  }
+}

@@ -1,0 +1,62 @@
+package cachalot;
+
+import java.util.Optional;
+
+/** Elects one leader among candidates. The leader holds the key {@code election/NAME}. */
+public final class Election {
+  /**
+   * The winner of an election.
+   *
+   * @param token the fencing token of its term
+   * @param label the label under which it has campaigned
+   * @param value what it has proclaimed, or the empty string
+   */
+  public record Leader(long token, String label, String value) {}
+
+  private final Client client;
+  private final String key;
+
+  Election(Client client, String name) {
+    this.client = client;
+    key = Arguments.key("election/" + Arguments.text("the name", name, 1, 1015));
+  }
+
+  /** Waits until this candidate leads. Releasing the lock resigns. */
+  public HeldLock campaign(String label) throws InterruptedException {
+    return campaign(label, LockOptions.defaults());
+  }
+
+  /** Like {@link #campaign(String)}, with options such as the lease. */
+  public HeldLock campaign(String label, LockOptions options) throws InterruptedException {
+    Arguments.require(options.isOneExclusiveKey(), "a leader holds one exclusive key");
+    return client.acquire(key, options.owner(label));
+  }
+
+  /** Publishes a value, such as the leader's address. */
+  public void proclaim(HeldLock leadership, String value) {
+    Arguments.require(leadership.key().equals(key), "the lock is not " + key);
+    leadership.setValue(leadership.token() + " " + value, false);
+  }
+
+  /** Reads who leads. */
+  public Optional<Leader> leader() {
+    LockState state = client.get(key);
+    return state.holders().stream().findFirst().map(holder -> {
+      String prefix = holder.token() + " ";
+      return new Leader(holder.token(), holder.owner(),
+          state.value().startsWith(prefix) ? state.value().substring(prefix.length()) : "");
+    });
+  }
+
+  /** Waits until the leader or its value differs from a result of {@link #leader}. */
+  public Optional<Leader> awaitChange(Optional<Leader> known) throws InterruptedException {
+    try (Watch watch = client.watch(key)) {
+      Optional<Leader> leader = leader();
+      while (leader.equals(known)) {
+        watch.next();
+        leader = leader();
+      }
+      return leader;
+    }
+  }
+}

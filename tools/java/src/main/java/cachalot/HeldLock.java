@@ -1,0 +1,212 @@
+package cachalot;
+
+import cachalot.core.Holder;
+import cachalot.core.Lease;
+import cachalot.core.Reply;
+import cachalot.core.Terms;
+import cachalot.io.Clock;
+import cachalot.io.Threads;
+import cachalot.json.Fields;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * One grant of a lock, which the client renews until it is released. Any thread may use it. Its
+ * methods return within the client's timeout, and an interrupt does not end them.
+ */
+public final class HeldLock implements AutoCloseable {
+  private static final Reply RELEASED = Reply.refusal("not-held", "the lock was released");
+
+  final Client client;
+  final CompletableFuture<Reply> failure = new CompletableFuture<>();
+  /** Set before {@link #failure} completes with null. */
+  volatile Lease lease;
+
+  private final Terms terms;
+  private final CompletableFuture<Reply> stop = new CompletableFuture<>();
+  private final AtomicBoolean isReleased = new AtomicBoolean();
+  /** Why the lock is lost. Closing the client stops the holder, but loses nothing. */
+  private volatile Reply loss;
+  private volatile CompletableFuture<LockLostException> lost;
+  private volatile String value;
+
+  HeldLock(Client client, Terms terms) {
+    this.client = client;
+    this.terms = terms;
+  }
+
+  Holder holder() {
+    return new Holder() {
+      @Override
+      public void granted(Lease granted) {
+        lease = granted;
+        failure.complete(null);
+      }
+
+      @Override
+      public void failed(Reply cause) {
+        failure.complete(cause);
+      }
+
+      @Override
+      public void stop(Reply cause) {
+        if (cause != Reply.CLOSED) {
+          loss = cause;
+          Threads.log(Level.WARNING, key() + ": " + cause.text(), null);
+        }
+        stop.complete(cause);
+      }
+    };
+  }
+
+  /** Returns the key; the first one, if there are several. */
+  public String key() {
+    return terms.claim().text("key");
+  }
+
+  /** Returns the fencing token. Send it with each write to the protected resource. */
+  public long token() {
+    return Long.parseLong(lease.token());
+  }
+
+  /** Returns whether the application may go on. It reads the clock, and false is final. */
+  public boolean isHeld() {
+    return !remaining().isZero();
+  }
+
+  /** Returns for how long the lock is certainly held, or zero once the holder must stop. */
+  public Duration remaining() {
+    long nanos = isReleased.get() ? 0 : nanosLeft();
+    return stop.isDone() ? Duration.ZERO : Duration.ofNanos(nanos);
+  }
+
+  private long nanosLeft() {
+    long now = Clock.SYSTEM.now();
+    if (now < lease.promise().stopAt()) {
+      return lease.promise().deadline() - now;
+    }
+    // The loop is late, as after a pause of the whole process.
+    if (loss == null && !isReleased.get()) {
+      loss = Reply.EXPIRED;
+      stop.complete(Reply.EXPIRED);
+      client.loop.post(core -> lease.stop(Reply.EXPIRED));
+    }
+    return 0;
+  }
+
+  /** Throws {@link LockLostException} unless {@link #isHeld}. */
+  public void checkHeld() {
+    if (!isHeld()) {
+      throw new LockLostException(key(), stop.getNow(RELEASED));
+    }
+  }
+
+  /**
+   * Returns a future that completes when the holder must stop: shortly before the lock expires, on
+   * a revocation, and when the client is closed. A release does not complete it. Its callbacks do
+   * not run on the thread that renews locks, so they may block.
+   */
+  public CompletableFuture<LockLostException> lost() {
+    if (lost == null) {
+      lost = stop.thenApplyAsync(cause -> new LockLostException(key(), cause), Threads.HELPERS);
+    }
+    return lost;
+  }
+
+  /** Returns the value at the grant, or the latest that this holder has set. */
+  public String value() {
+    return value != null ? value : lease.values().stream().findFirst().orElse("");
+  }
+
+  /**
+   * Sets the lock's value, of up to 4096 bytes. Unless it stays, it ends when the lock has no
+   * holder or waiter.
+   */
+  public void setValue(String text, boolean stays) {
+    Fields fields =
+        Fields.of("value", Arguments.text("the value", text, 0, 4096)).withFlag("stays", stays);
+    checkNotLost();
+    check(client.call((core, done) -> lease.write(fields, reply -> {
+      value = reply.isOk() ? text : value;
+      done.accept(reply);
+    })));
+  }
+
+  /**
+   * Stops renewing the lock, and returns a ticket for {@link Client#adopt} in another process. The
+   * lock lasts for the given lease. If this fails, the lock is released.
+   */
+  public String detach(Duration leaseTime) {
+    long ttl = Arguments.lease(leaseTime);
+    if (terms.hold() > 0 || terms.claim().has("permits")) {
+      throw new IllegalStateException("a permit or a lock with a minimum hold cannot be detached");
+    }
+    checkNotLost();
+    if (isReleased.getAndSet(true)) {
+      throw new LockLostException(key(), RELEASED);
+    }
+    Reply reply = client.call((core, done) -> lease.detach(ttl, done));
+    if (!reply.isOk()) {
+      client.loop.post(core -> lease.release(null, ignored -> {}));
+    }
+    return Ticket.format(terms, lease.token(), check(reply).body());
+  }
+
+  /**
+   * Releases the lock, unless that was done before.
+   *
+   * @throws LockLostException if the lock was lost or revoked before
+   * @throws CachalotException if no agent has confirmed the release; the client keeps trying
+   */
+  public void release() {
+    release(null);
+  }
+
+  private void release(String heir) {
+    nanosLeft();
+    if (!isReleased.getAndSet(true)) {
+      Reply reply = client.call((core, done) -> lease.release(heir, done));
+      if (loss != null) {
+        throw new LockLostException(key(), loss);
+      }
+      check(reply);
+    }
+  }
+
+  /** Like {@link #release}, but passes the lock to the first waiter with this owner or member. */
+  public void handOver(String heir) {
+    release(Arguments.text("the heir", heir, 1, 64));
+  }
+
+  /** Like {@link #release}, but only logs a release that is not confirmed. */
+  @Override
+  public void close() {
+    try {
+      release();
+    } catch (LockLostException e) {
+      throw e;
+    } catch (CachalotException e) {
+      Threads.LOG.log(Level.WARNING, "the release is not confirmed: " + e.getMessage());
+    }
+  }
+
+  void checkNotLost() {
+    if (nanosLeft() == 0 || loss != null || isReleased.get()) {
+      throw new LockLostException(key(), loss == null ? RELEASED : loss);
+    }
+  }
+
+  private Reply check(Reply reply) {
+    if (reply.is("not-held") || reply.is("revoked")) {
+      throw new LockLostException(key(), reply);
+    }
+    return Client.check(key(), reply);
+  }
+
+  @Override
+  public String toString() {
+    return "HeldLock[" + key() + ", token " + lease.token() + "]";
+  }
+}

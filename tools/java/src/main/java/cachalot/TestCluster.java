@@ -1,0 +1,51 @@
+package cachalot;
+
+import cachalot.core.Reply;
+import cachalot.json.Fields;
+import cachalot.memory.MemoryAgent;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * A test double: real clients beside an agent in memory. It has no access rules, and detects no
+ * deadlock.
+ */
+public final class TestCluster implements AutoCloseable {
+  private final MemoryAgent agent = new MemoryAgent();
+  private final List<Client> clients = new CopyOnWriteArrayList<>();
+
+  /** Starts a cluster without locks. */
+  public TestCluster() {}
+
+  /** Returns a new client, which stands for one process. */
+  public Client connect() {
+    Client client = new ClientBuilder(Map.of()).connect(List.of(agent));
+    clients.add(client);
+    return client;
+  }
+
+  /**
+   * Makes the holders of a key lose it. When this returns, they are told to stop.
+   *
+   * @throws IllegalStateException if the key is not held
+   */
+  public void lose(String key) {
+    List<Fields> notices = agent.lose(Arguments.key(key));
+    if (notices.isEmpty()) {
+      throw new IllegalStateException(key + " is not held");
+    }
+    for (Client client : clients) {
+      client.call((core, done) -> {
+        notices.forEach(core::notice);
+        done.accept(Reply.OK);
+      });
+    }
+  }
+
+  /** Closes all clients, without waiting for their holders. */
+  @Override
+  public void close() {
+    clients.forEach(Client::beginClosing);
+  }
+}

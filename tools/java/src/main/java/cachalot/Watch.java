@@ -1,0 +1,89 @@
+package cachalot;
+
+import cachalot.core.Reply;
+import cachalot.core.Time;
+import cachalot.io.Clock;
+import cachalot.json.Fields;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** The events of some locks. It outlasts outages. One thread reads it, and any may close it. */
+public final class Watch implements AutoCloseable {
+  private static final Reply CLOSED = Reply.refusal("closed", "the watch is closed");
+
+  private final Client client;
+  private final String subject;
+  private final Fields query;
+  private final Queue<Event> events = new ArrayDeque<>();
+  private String cursor;
+  private CompletableFuture<Reply> poll;
+  /** Only the loop's thread uses it. */
+  private Runnable withdraw = () -> {};
+  private volatile boolean isClosed;
+
+  Watch(Client client, String subject, Fields query) {
+    this.client = client;
+    this.subject = subject;
+    this.query = query;
+    cursor = client.read(subject, "events", query).text("cursor");
+  }
+
+  /** Waits for the next event. */
+  public Event next() throws InterruptedException {
+    return next(Duration.ofNanos(Time.NEVER)).orElseThrow();
+  }
+
+  /** Waits for the next event for a limited time. */
+  public Optional<Event> next(Duration wait) throws InterruptedException {
+    long end = Clock.SYSTEM.now() + Arguments.wait(wait);
+    while (events.isEmpty()) {
+      if (poll == null) {
+        poll = startPoll();
+      }
+      try {
+        take(poll.get(end - Clock.SYSTEM.now(), TimeUnit.NANOSECONDS));
+      } catch (TimeoutException e) {
+        return Optional.empty();
+      } catch (ExecutionException e) {
+        throw new IllegalStateException(e);
+      }
+    }
+    return Optional.of(events.remove());
+  }
+
+  private CompletableFuture<Reply> startPoll() {
+    CompletableFuture<Reply> result = new CompletableFuture<>();
+    Fields request = Fields.of("cursor", cursor).with(query);
+    client.loop.post(core -> {
+      if (isClosed) {
+        result.complete(CLOSED);
+      } else {
+        withdraw = core.watch(request, result::complete);
+      }
+    });
+    return result;
+  }
+
+  private void take(Reply reply) {
+    poll = null;
+    Fields page = Client.check(subject, reply).body();
+    cursor = page.text("cursor");
+    if (page.flag("missed")) {
+      events.add(new Event("missed", subject, 0, "", ""));
+    }
+    page.objects("events").forEach(event -> events.add(Event.of(event)));
+  }
+
+  /** Ends the watch. A thread that waits for an event gets a {@link CachalotException}. */
+  @Override
+  public void close() {
+    isClosed = true;
+    client.loop.post(core -> withdraw.run());
+  }
+}

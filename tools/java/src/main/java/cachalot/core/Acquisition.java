@@ -1,0 +1,88 @@
+package cachalot.core;
+
+import java.util.List;
+
+/** Gets a grant, and has it confirmed if it came late or has a minimum hold (1.1, 7.2). */
+public final class Acquisition {
+  private final Core core;
+  private final Terms terms;
+  private final long waitEnd;
+  private final List<Lease> holding;
+  private final Holder holder;
+  private final Timers.Timer limit;
+  private Call call;
+  private Lease lease;
+
+  Acquisition(Core core, Terms terms, long wait, List<Lease> holding, Holder holder) {
+    this.core = core;
+    this.terms = terms;
+    this.waitEnd = core.now + wait;
+    this.holding = holding;
+    this.holder = holder;
+    limit = core.timers.create(() -> abort(Reply.refusal("unavailable",
+        "the grant was not confirmed in time: " + core.links.problem())));
+  }
+
+  void start() {
+    if (core.isClosed) {
+      holder.failed(Reply.CLOSED);
+      return;
+    }
+    core.acquisitions.add(this);
+    call = new AcquireCall(core, terms, waitEnd, holding, this::answered);
+    call.start(waitEnd + core.timeout);
+  }
+
+  private void answered(Reply reply) {
+    if (!reply.isOk()) {
+      end();
+      holder.failed(reply);
+      return;
+    }
+    lease = new Lease(core, terms, core.credentials(), reply);
+    lease.onStop = cause -> startAgain();
+    lease.onConfirmation = this::deliver;
+    limit.set(waitEnd + 2 * core.timeout);
+    long length = Promise.of(reply.body(), reply.sentAt(), terms.ttl()).length();
+    if (terms.hold() == 0 && core.now - reply.sentAt() <= length / 4) {
+      lease.renewed(reply.body(), reply);
+    } else if (!lease.stopsAfter(reply.body())) {
+      lease.renew();
+    }
+  }
+
+  private void startAgain() {
+    end();
+    lease.abandon();
+    lease = null;
+    start();
+  }
+
+  private void deliver() {
+    end();
+    lease.onStop = holder::stop;
+    holder.granted(lease);
+  }
+
+  private void end() {
+    core.acquisitions.remove(this);
+    limit.cancel();
+  }
+
+  /** Gives up the acquire. A grant that is on its way to the application is released. */
+  public void cancel() {
+    abort(Reply.refusal("cancelled", "the acquire was given up"));
+  }
+
+  void abort(Reply cause) {
+    if (lease != null) {
+      if (lease.isUnconfirmed()) {
+        holder.failed(Reply.failure(cause.outcome(), cause.text(), true));
+      }
+      end();
+      lease.abandon();
+    } else if (call != null) {
+      call.fail(cause);
+    }
+  }
+}

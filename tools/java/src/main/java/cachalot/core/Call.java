@@ -1,0 +1,135 @@
+package cachalot.core;
+
+import cachalot.json.Fields;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** A request that is repeated, at any agent, until it is decided or its deadline has passed. */
+abstract class Call {
+  final Core core;
+  final Lane lane;
+  /** Whether an earlier copy may have taken effect. */
+  boolean isDoubtful;
+  /** The link on which a copy is unanswered, or null. */
+  Link openOn;
+  long id;
+
+  private final String route;
+  private final Consumer<Reply> done;
+  private final Timers.Timer deadline;
+  private final Timers.Timer pause;
+  private final Backoff pauses = Backoff.ofRequests();
+  private String lastFailure;
+
+  Call(Core core, Lane lane, String route, Consumer<Reply> done) {
+    this.core = core;
+    this.lane = lane;
+    this.route = route;
+    this.done = done;
+    deadline = core.timers.create(() -> fail(timeout()));
+    pause = core.timers.create(this::submit);
+  }
+
+  abstract Fields body(Link link);
+
+  /** The locks that the agent must have renewed before it gets this request (3.3). */
+  List<Lease> locks() {
+    return List.of();
+  }
+
+  /** Whether the response settles all earlier copies too. */
+  boolean decides(Reply reply) {
+    return reply.isOk();
+  }
+
+  boolean repeatsAfter(Reply reply) {
+    return reply.isTransient();
+  }
+
+  boolean mayHaveEffect() {
+    return isDoubtful || openOn != null;
+  }
+
+  /** The response to a copy that was open when the call ended. */
+  void late(Reply reply) {}
+
+  final void start(long until) {
+    core.calls.add(this);
+    deadline.set(until);
+    submit();
+  }
+
+  final void submit() {
+    if (core.calls.contains(this)) {
+      core.backlog.add(this);
+    }
+  }
+
+  final void send(Link link) {
+    for (Lease lease : locks()) {
+      if (!lease.isRenewed()) {
+        fail(lease.whyNotHeld);
+        return;
+      }
+      if (lease.renewedOn != link) {
+        lease.afterRenewal(this);
+        return;
+      }
+    }
+    openOn = link;
+    id = link.send(lane, route, body(link), this::answered);
+  }
+
+  void answered(Reply reply) {
+    openOn = null;
+    if (!core.calls.contains(this)) {
+      late(reply);
+    } else if (decides(reply)) {
+      finish(reply);
+    } else {
+      isDoubtful |= reply.isUnknown();
+      retryOrFail(reply);
+    }
+  }
+
+  private void retryOrFail(Reply reply) {
+    if (!repeatsAfter(reply)) {
+      fail(reply);
+    } else if (reply == Reply.BROKEN) {
+      submit();
+    } else {
+      lastFailure = reply.text();
+      core.host.retrying(route + ": " + lastFailure);
+      pause.set(core.now + pauses.take());
+    }
+  }
+
+  final Reply timeout() {
+    String cause = lastFailure == null || core.links.current == null
+        ? core.links.problem() : lastFailure;
+    return Reply.failure("unavailable", "no answer in time: " + cause, mayHaveEffect());
+  }
+
+  /** Ends the call before it is decided. */
+  final void fail(Reply cause) {
+    finish(Reply.failure(cause.outcome(), cause.text(), mayHaveEffect()));
+  }
+
+  /** Ends the call, unless it is a clean-up. */
+  void abort(Reply cause) {
+    fail(cause);
+  }
+
+  private void finish(Reply result) {
+    if (core.calls.remove(this)) {
+      deadline.cancel();
+      pause.cancel();
+      core.backlog.remove(this);
+      ended(result);
+    }
+  }
+
+  void ended(Reply result) {
+    done.accept(result);
+  }
+}

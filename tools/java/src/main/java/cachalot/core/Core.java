@@ -1,0 +1,144 @@
+package cachalot.core;
+
+import cachalot.json.Fields;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/** One client. Its driver calls {@link #advance}, passes on events, and calls {@link #settle}. */
+public final class Core {
+  final Host host;
+  final long timeout;
+  final Timers timers = new Timers();
+  /** Used only as a sorted set: its earliest entry is the shortest promise. */
+  final Timers promiseLengths = new Timers();
+  final Backlog backlog = new Backlog();
+  final Set<Call> calls = new LinkedHashSet<>();
+  final Set<Acquisition> acquisitions = new LinkedHashSet<>();
+  final Map<String, Lease> leases = new LinkedHashMap<>();
+  final Membership membership = new Membership(this);
+  final Renewals renewals = new Renewals(this);
+  final SharedLeases sharedLeases = new SharedLeases(this);
+  final Notices notices = new Notices(this);
+  final Links links;
+  long now;
+  long writes;
+  boolean isClosed;
+
+  private final String secret;
+
+  public Core(Host host, int agents, long timeout) {
+    this.host = host;
+    this.timeout = timeout;
+    links = new Links(this, agents);
+    secret = host.random();
+  }
+
+  public void advance(long time) {
+    now = time;
+    timers.runUntil(now);
+  }
+
+  /** Does everything that is due, and returns when to advance again. */
+  public long settle() {
+    timers.runUntil(now);
+    Link link = links.current;
+    if (link != null) {
+      while (renewals.sendNext(link) || backlog.sendNext(link)) {
+        timers.runUntil(now);
+      }
+      notices.poll(link);
+    }
+    return Math.min(links.settle(), timers.earliest());
+  }
+
+  public void connected(Link link, boolean isLocal) {
+    links.connected(link, isLocal);
+  }
+
+  /** An untrusted link has failed for a reason that waiting does not cure (6.3). */
+  public void closed(Link link, String text, boolean isUntrusted) {
+    links.closed(link, text, isUntrusted);
+  }
+
+  public void received(Link link, long id, int status, Fields body) {
+    link.receive(id, status, body);
+  }
+
+  public void notice(Fields notice) {
+    notices.deliver(notice);
+  }
+
+  public Acquisition acquire(Terms terms, long wait, List<Lease> holding, Holder holder) {
+    Acquisition acquisition = new Acquisition(this, terms, wait, holding, holder);
+    acquisition.start();
+    return acquisition;
+  }
+
+  public void adopt(Terms terms, Fields ticket, Holder holder) {
+    if (isClosed) {
+      holder.failed(Reply.CLOSED);
+    } else {
+      new Adoption(this, terms, holder).start(ticket);
+    }
+  }
+
+  public void read(String route, Fields query, Consumer<Reply> done) {
+    start(new Read(this, Lane.OTHERS, route, query, done), now + timeout);
+  }
+
+  /** Starts a long poll for events that outlasts outages. The result gives it up. */
+  public Runnable watch(Fields query, Consumer<Reply> done) {
+    Call poll = new Read(this, Lane.WAITS, "events", query.with("wait", "30s"), done);
+    start(poll, Time.NEVER);
+    return () -> poll.fail(Reply.refusal("cancelled", "the watch is closed"));
+  }
+
+  public void revoke(Fields request, Consumer<Reply> done) {
+    start(new Revocation(this, request, done), now + timeout);
+  }
+
+  private void start(Call call, long until) {
+    call.start(until);
+    if (isClosed) {
+      call.fail(Reply.CLOSED);
+    }
+  }
+
+  /** Ends all waits and tells all holders to stop. Their locks are renewed until then (1.3). */
+  public void close() {
+    isClosed = true;
+    List.copyOf(acquisitions).forEach(acquisition -> acquisition.abort(Reply.CLOSED));
+    List.copyOf(calls).stream().filter(call -> call.lane == Lane.WAITS)
+        .forEach(call -> call.fail(Reply.CLOSED));
+    leases.values().stream().filter(lease -> lease.isHeld() && !(lease instanceof Anchor))
+        .forEach(lease -> lease.onStop.accept(Reply.CLOSED));
+  }
+
+  /** Whether the client holds a lock or awaits an answer. */
+  public boolean isBusy() {
+    return !calls.isEmpty() || !leases.isEmpty();
+  }
+
+  /** Whether nothing is left but releases that await the end of a minimum hold. */
+  public boolean isSettled() {
+    return calls.isEmpty() && leases.values().stream().noneMatch(Lease::isInUse);
+  }
+
+  Fields credentials() {
+    return Fields.of("secret", secret).with("first_caller", membership.firstCaller());
+  }
+
+  void moved() {
+    renewals.restartClock();
+    notices.resume();
+    List.copyOf(leases.values()).forEach(Lease::moved);
+  }
+
+  void abortAll(Reply cause) {
+    List.copyOf(calls).forEach(call -> call.abort(cause));
+  }
+}

@@ -1,0 +1,19 @@
+package cachalot.core;
+
+import cachalot.json.Fields;
+
+/** What the core asks of its surroundings. No method may call back into the core. */
+public interface Host {
+  /** Opens a connection, and later reports {@link Core#connected} or {@link Core#closed}. */
+  void dial(Link link);
+
+  void hangUp(Link link);
+
+  void send(Link link, long id, String route, Fields body);
+
+  /** A word of at least 16 characters that cannot be guessed. */
+  String random();
+
+  /** Something has failed, and will be tried again. */
+  void retrying(String cause);
+}

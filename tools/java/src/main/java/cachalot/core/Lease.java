@@ -1,0 +1,300 @@
+package cachalot.core;
+
+import cachalot.json.Fields;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/** One granted lock, from its grant to its release (section 1). */
+public class Lease {
+  static final long RETRY_PAUSE = 50 * Time.MILLISECOND;
+  /** Keeps promises of no length from causing a busy loop. */
+  private static final long SHORTEST_INTERVAL = 10 * Time.MILLISECOND;
+
+  private enum State { UNCONFIRMED, HELD, STOPPING, POSTPONED, GONE }
+
+  final Core core;
+  final Terms terms;
+  final Fields credentials;
+  final boolean isPortable;
+  final boolean ordersWrites;
+  final long firstLeaseEnd;
+  Runnable onConfirmation = () -> {};
+  Consumer<Reply> onStop = cause -> {};
+  Reply whyNotHeld = Reply.refusal("not-held", "the lock was released");
+  /** The link whose agent has the lock, or null. */
+  Link renewedOn;
+  /** The shared lease on which the lock is, or is about to be. */
+  Anchor anchor;
+  SharedLeases.Group group;
+
+  private final Fields grant;
+  private final Timers.Timer renewal;
+  private final Timers.Timer warning;
+  private final Timers.Timer expiry;
+  private final Timers.Timer promiseLength;
+  private final List<Call> blocked = new ArrayList<>();
+  private State state = State.UNCONFIRMED;
+  private long holdEnd;
+  private volatile Promise own = Promise.NONE;
+  private volatile Lease attachedTo;
+
+  Lease(Core core, Terms terms, Fields credentials, Reply reply) {
+    this.core = core;
+    this.terms = terms;
+    this.credentials = credentials;
+    grant = reply.body();
+    isPortable = grant.flag("portable");
+    ordersWrites = grant.flag("orders_writes");
+    firstLeaseEnd = core.now + terms.firstTtl();
+    renewal = core.timers.create(this::due);
+    warning = core.timers.create(() -> stop(Reply.EXPIRED));
+    expiry = core.timers.create(this::expire);
+    promiseLength = core.promiseLengths.create(null);
+    core.leases.put(token(), this);
+    core.membership.granted(this, reply.link());
+  }
+
+  public final String token() {
+    return grant.text("token");
+  }
+
+  /** The values of the lock's keys at the grant. */
+  public final List<String> values() {
+    return grant.texts("values");
+  }
+
+  /** The promise with the latest deadline. Any thread may ask. */
+  public final Promise promise() {
+    Lease shared = attachedTo;
+    Promise inherited = shared == null ? Promise.NONE : shared.own;
+    // A lock that has left its anchor meanwhile must not get the anchor's next promise.
+    return attachedTo == shared ? own.orLater(inherited) : own;
+  }
+
+  final Fields reference() {
+    return terms.key().with("token", token());
+  }
+
+  final Fields request() {
+    return reference().with(credentials);
+  }
+
+  final boolean isUnconfirmed() {
+    return state == State.UNCONFIRMED;
+  }
+
+  final boolean isHeld() {
+    return state == State.HELD;
+  }
+
+  final boolean isRenewed() {
+    return isUnconfirmed() || isHeld();
+  }
+
+  final boolean isInUse() {
+    return isHeld() || state == State.STOPPING;
+  }
+
+  final boolean mayBeHeld() {
+    return core.now < (isUnconfirmed() ? firstLeaseEnd : promise().deadline());
+  }
+
+  final long ttlToRenew() {
+    return isUnconfirmed() ? terms.longestTtl() : terms.ttl();
+  }
+
+  void due() {
+    if (!core.sharedLeases.offer(this)) {
+      renew();
+    }
+  }
+
+  /** Renews the lock alone, and at once. */
+  final void renew() {
+    leaveAnchor();
+    renewal.cancel();
+    if (isRenewed()) {
+      core.renewals.add(this);
+    }
+  }
+
+  final void moved() {
+    if (attachedTo == null) {
+      renew();
+    }
+  }
+
+  final void afterRenewal(Call call) {
+    blocked.add(call);
+    if (!core.renewals.isUnanswered(this)) {
+      renew();
+    }
+  }
+
+  private void unblock() {
+    blocked.forEach(Call::submit);
+    blocked.clear();
+  }
+
+  /** Takes the lock's part of the response to a renewal, or a grant that is fresh. */
+  final void renewed(Fields report, Reply reply) {
+    boolean isOk = report.text("outcome").equals("ok");
+    Promise promise = Promise.of(report, reply.sentAt(), terms.ttl());
+    if (isOk || report.text("outcome").equals("not-held")) {
+      core.renewals.answered(this);
+    }
+    if (isOk) {
+      extend(promise);
+    }
+    if (stopsAfter(report) || !isRenewed()) {
+      return;
+    }
+    if (!isOk) {
+      core.host.retrying("renewal: " + report.text("text"));
+      renewal.set(core.now + RETRY_PAUSE);
+      return;
+    }
+    renewedOn = reply.link();
+    renewal.set(reply.sentAt() + Math.max(promise.length() / 4, SHORTEST_INTERVAL));
+    unblock();
+    if (isUnconfirmed() && core.now < own.stopAt()) {
+      state = State.HELD;
+      holdEnd = core.now + terms.hold();
+      watch();
+      onConfirmation.run();
+    }
+  }
+
+  final void extend(Promise promise) {
+    own = own.orLater(promise);
+    watch();
+  }
+
+  private void watch() {
+    if (isInUse()) {
+      warning.set(own.stopAt());
+      expiry.set(own.deadline());
+      promiseLength.set(own.length());
+    }
+  }
+
+  private void unwatch() {
+    renewal.cancel();
+    warning.cancel();
+    expiry.cancel();
+    promiseLength.cancel();
+  }
+
+  /** From now on, the anchor's promises and timers stand for this lock. */
+  final void attach() {
+    attachedTo = anchor;
+    unwatch();
+  }
+
+  final void awaitAttachment(Anchor shared) {
+    anchor = shared;
+    renewedOn = null;
+    renewal.cancel();
+  }
+
+  private void leaveAnchor() {
+    Anchor left = anchor;
+    if (left != null) {
+      extend(promise());
+      attachedTo = null;
+      anchor = null;
+      left.detach(this);
+    }
+  }
+
+  /** Acts on a revocation or a loss (1.4, 1.9), and returns whether the report has one. */
+  final boolean stopsAfter(Fields report) {
+    if (report.has("must_release")) {
+      stop(Reply.revoked(report));
+    } else if (report.text("outcome").equals("not-held")) {
+      stop(Reply.refusal("not-held", "the lock has ended: " + report.text("text")));
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  /** Ends the renewals. The lock is released by the application, or at its deadline. */
+  public final void stop(Reply cause) {
+    if (state == State.POSTPONED) {
+      abandon();
+    } else if (isRenewed()) {
+      state = State.STOPPING;
+      whyNotHeld = cause;
+      stopRenewing();
+      onStop.accept(cause);
+    }
+  }
+
+  private void stopRenewing() {
+    leaveAnchor();
+    core.renewals.remove(this);
+    unblock();
+  }
+
+  private void expire() {
+    sendRelease(new Fields().withFlag("lost", state == State.STOPPING), ignored -> {});
+  }
+
+  public final void write(Fields value, Consumer<Reply> done) {
+    if (isHeld()) {
+      new Write(this, value, done).start(core.now + core.timeout);
+    } else {
+      done.accept(whyNotHeld);
+    }
+  }
+
+  /** Passes the lock on (7.3). The result has the {@code secret} and {@code first_caller}. */
+  public final void detach(long ttl, Consumer<Reply> done) {
+    if (isHeld()) {
+      retire();
+      new Detachment(this, ttl, done).renew();
+    } else {
+      done.accept(whyNotHeld);
+    }
+  }
+
+  /** The application has stopped using the lock. The heir may be null. */
+  public final void release(String heir, Consumer<Reply> done) {
+    if (!isInUse()) {
+      done.accept(whyNotHeld);
+    } else if (isHeld() && heir == null && core.now < holdEnd) {
+      leave(State.POSTPONED);
+      expiry.set(holdEnd);
+      done.accept(Reply.OK);
+    } else {
+      sendRelease(Fields.of("heir", heir), done);
+    }
+  }
+
+  /** Releases a lock that the application does not have. */
+  final void abandon() {
+    if (state != State.GONE) {
+      sendRelease(new Fields(), ignored -> {});
+    }
+  }
+
+  private void sendRelease(Fields how, Consumer<Reply> done) {
+    new Release(this, how, done).start();
+    retire();
+  }
+
+  /** Forgets the lock without releasing it. */
+  final void retire() {
+    leave(State.GONE);
+    core.leases.remove(token(), this);
+  }
+
+  private void leave(State next) {
+    state = next;
+    stopRenewing();
+    unwatch();
+    core.sharedLeases.remove(this);
+  }
+}

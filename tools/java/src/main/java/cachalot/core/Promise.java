@@ -1,0 +1,21 @@
+package cachalot.core;
+
+import cachalot.json.Fields;
+
+/** One confirmation of a lock's validity (1.1, 1.2). */
+public record Promise(long deadline, long length) {
+  static final Promise NONE = new Promise(Time.LONG_AGO, 0);
+
+  static Promise of(Fields report, long sentAt, long ttl) {
+    long length = Math.min(report.number("valid_ms").longValue() * Time.MILLISECOND, ttl);
+    return new Promise(sentAt + length - length / 1000, length);
+  }
+
+  public long stopAt() {
+    return deadline - Math.min(length / 10, Time.SECOND);
+  }
+
+  Promise orLater(Promise other) {
+    return other.deadline > deadline ? other : this;
+  }
+}

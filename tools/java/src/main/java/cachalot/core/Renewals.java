@@ -1,0 +1,112 @@
+package cachalot.core;
+
+import cachalot.json.Fields;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Sends the renewals that are due in batches (5.2), and notices when they stall (3.2). */
+final class Renewals {
+  private static final int MOST_LOCKS = 256;
+  private static final int MOST_KEY_BYTES = 16 * 1024;
+
+  private final Core core;
+  /** By what the locks of one request must have in common. */
+  private final Map<Kind, Set<Lease>> due = new LinkedHashMap<>();
+  private final Set<Lease> unanswered = new HashSet<>();
+  private long progressAt;
+
+  private record Kind(String secret, boolean hasHold, boolean isAnchor) {
+    Kind(Lease lease) {
+      this(lease.credentials.text("secret"), lease.terms.hold() > 0, lease instanceof Anchor);
+    }
+  }
+
+  Renewals(Core core) {
+    this.core = core;
+  }
+
+  void add(Lease lease) {
+    if (unanswered.isEmpty()) {
+      restartClock();
+    }
+    unanswered.add(lease);
+    due.computeIfAbsent(new Kind(lease), any -> new LinkedHashSet<>()).add(lease);
+  }
+
+  void answered(Lease lease) {
+    if (unanswered.remove(lease)) {
+      restartClock();
+    }
+  }
+
+  void remove(Lease lease) {
+    unanswered.remove(lease);
+  }
+
+  boolean isUnanswered(Lease lease) {
+    return unanswered.contains(lease);
+  }
+
+  void restartClock() {
+    progressAt = core.now;
+  }
+
+  long unansweredSince() {
+    return unanswered.isEmpty() ? Time.NEVER : progressAt;
+  }
+
+  /** Sends one request if the link has room, and returns whether it has. */
+  boolean sendNext(Link link) {
+    if (due.isEmpty() || !link.hasRoom(Lane.RENEWALS)) {
+      return false;
+    }
+    Kind kind = due.keySet().iterator().next();
+    Set<Lease> queue = due.get(kind);
+    List<Lease> batch = takeBatch(queue);
+    if (queue.isEmpty()) {
+      due.remove(kind);
+    }
+    if (kind.isAnchor) {
+      batch.forEach(anchor -> ((Anchor) anchor).send(link));
+    } else if (!batch.isEmpty()) {
+      send(link, batch);
+    }
+    return true;
+  }
+
+  private static List<Lease> takeBatch(Set<Lease> queue) {
+    List<Lease> batch = new ArrayList<>();
+    int bytes = 0;
+    while (!queue.isEmpty() && batch.size() < MOST_LOCKS) {
+      Lease lease = queue.iterator().next();
+      bytes += lease.terms.keyBytes();
+      if (bytes > MOST_KEY_BYTES) {
+        break;
+      }
+      queue.remove(lease);
+      if (lease.isRenewed()) {
+        batch.add(lease);
+      }
+    }
+    return batch;
+  }
+
+  private static void send(Link link, List<Lease> batch) {
+    Lease any = batch.get(0);
+    List<Fields> locks = batch.stream()
+        .map(lease -> lease.reference().with("ttl", Time.format(lease.ttlToRenew()))).toList();
+    Fields body = Fields.of("locks", locks).with(any.credentials)
+        .withFlag("release_on_disconnect", any.terms.isBoundOn(link));
+    link.send(Lane.RENEWALS, "renew-many", body, reply -> {
+      List<Fields> reports = reply.body().objects("locks");
+      for (int i = 0; i < batch.size(); i++) {
+        batch.get(i).renewed(i < reports.size() ? reports.get(i) : reply.body(), reply);
+      }
+    });
+  }
+}

@@ -1,0 +1,58 @@
+package cachalot.io;
+
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** The addresses of one name, which outlast a slow or failing name server (contract 3.7). */
+final class Resolver {
+  private static final long PATIENCE_MS = 50;
+
+  private final Callable<List<InetAddress>> lookUp;
+  private volatile List<InetAddress> known = List.of();
+  private FutureTask<Void> pending;
+  private int turn;
+
+  Resolver(Callable<List<InetAddress>> lookUp) {
+    this.lookUp = lookUp;
+  }
+
+  /** All addresses. Each call begins with the next, in case one of them never answers. */
+  List<InetAddress> next() throws IOException {
+    try {
+      refresh().get(known.isEmpty() ? Long.MAX_VALUE : PATIENCE_MS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      throw new InterruptedIOException();
+    } catch (ExecutionException | TimeoutException e) {
+      if (known.isEmpty()) {
+        throw new IOException("cannot resolve the name: " + e.getCause().getMessage(), e);
+      }
+    }
+    return rotated();
+  }
+
+  private synchronized FutureTask<Void> refresh() {
+    if (pending == null || pending.isDone()) {
+      pending = new FutureTask<>(() -> {
+        known = lookUp.call();
+        return null;
+      });
+      Threads.HELPERS.execute(pending);
+    }
+    return pending;
+  }
+
+  private synchronized List<InetAddress> rotated() {
+    List<InetAddress> addresses = new ArrayList<>(known);
+    Collections.rotate(addresses, turn--);
+    return addresses;
+  }
+}
