@@ -92,7 +92,7 @@ for await (const line of createInterface({ input: process.stdin })) {
     results,
     locks: Object.fromEntries([...leases].map(([key, lease]) => [key, {
       token: lease.token,
-      valid_until_ms: lease.isGone ? Math.min(lease.deadline, now) : lease.deadline,
+      valid_until_ms: lease.deadline,
       stop: lease.stopReason !== undefined,
     }])),
   })}\n`);

@@ -288,7 +288,7 @@ test("fake timers and dates do not reach the client", async () => {
     for (const name of ["setTimeout", "setImmediate", "clearTimeout", "queueMicrotask"]) {
       globalThis[name] = timers[name] = () => { throw new Error(name + " is fake"); };
     }
-    performance.now = () => 0;
+    Object.defineProperty(performance, "now", { value: () => 0 });
     const client = connect();
     const lock = await client.acquire("fake", { ttlMs: 2000 });
     Date.now = now;

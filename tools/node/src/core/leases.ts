@@ -1,7 +1,7 @@
 import type { Core } from "./core.js";
 import { binds, type Lease } from "./lease.js";
 import type { Link } from "./link.js";
-import { duration, type Report } from "./protocol.js";
+import { duration, type Report, stopReasonOf } from "./protocol.js";
 import type { Timer } from "./timers.js";
 
 export const RENEWAL_PAUSE_MS = 50;
@@ -60,7 +60,7 @@ export class Leases {
 
   /** Takes in what a notice or a renewal says about the end of a lock. */
   heed(lease: Lease, { outcome, text, must_release: order }: Report): void {
-    if (order) return this.stop(lease, `${order.reason}: ${order.text}`);
+    if (order) return this.stop(lease, stopReasonOf(order));
     if (outcome !== "not-held") return;
     lease.isGone = true;
     this.stop(lease, text ?? "it is no longer held");

@@ -5,13 +5,15 @@ export const PROMISE_MAX_MS = 60_000;
 
 export type Body = Record<string, unknown>;
 
+export interface Order { reason: string; text: string }
+
 export interface Report {
   outcome: "ok" | ErrorCode;
   effect?: Effect;
   text?: string;
   token?: string;
   valid_ms?: number;
-  must_release?: { reason: string; text: string };
+  must_release?: Order;
 }
 
 export interface Grant extends Report {
@@ -52,6 +54,8 @@ export const failure = (outcome: ErrorCode, text: string): Report =>
 export const CLOSED = failure("closed", "the client was closed");
 
 export const unknown = (report: Report): Report => ({ ...report, effect: "unknown" });
+
+export const stopReasonOf = ({ reason, text }: Order): string => `${reason}: ${text}`;
 
 export const isTransient = ({ status }: Reply): boolean =>
   status === 408 || status === 429 || status >= 500;

@@ -4,7 +4,8 @@ import type { Core } from "./core.js";
 import { binds, type Held, Lease, type Terms } from "./lease.js";
 import type { Link } from "./link.js";
 import {
-  type Body, type Done, duration, failure, type GiveUp, isTransient, PROMISE_MAX_MS, type Report,
+  type Body, type Done, duration, failure, type GiveUp, isTransient, OK, PROMISE_MAX_MS,
+  type Report, stopReasonOf,
 } from "./protocol.js";
 
 // Passes a lock to another process (contract, rule 7.3).
@@ -27,7 +28,8 @@ export function detach(core: Core, lease: Lease, ttlMs: number, done: Done): voi
     let isBound: true | undefined;
     const fields = (link: Link): Body =>
       ({ ttl, release_on_disconnect: isBound = binds(lease.terms, link) });
-    send(core, "renew", lease, fields, answerBy, (renewed) => {
+    send(core, "renew", lease, fields, answerBy, (answer) => {
+      const renewed = unlessRevoked(answer);
       if (renewed.outcome !== "ok" || !isBound) return onUnbound(renewed);
       // `not-held`: the connection has changed since the renewal.
       send(core, "detach", lease, () => ({}), answerBy,
@@ -52,7 +54,8 @@ export function adopt(
   const answerBy = timers.now + core.timeoutMs;
   let renewal: Call = changeSecret(core, former, {}, answerBy, (report) => {
     if (report.outcome !== "ok") return done(report);
-    renewedOn = chooser.active;
+    const isSpent = former.identity.secret !== secret;
+    if (isSpent) renewedOn = chooser.active;
     acquisition = new Acquisition(core, {
       claim: { ...claim, holding: [former.token] },
       terms,
@@ -68,14 +71,13 @@ export function adopt(
       acquisition = undefined;
       calls.finish(renewal, report);
       // With its secret changed, no other process can release it.
-      if (result instanceof Lease || former.identity.secret !== secret) {
-        core.giveBack(former, PROMISE_MAX_MS);
-      }
+      if (result instanceof Lease || isSpent) core.giveBack(former, PROMISE_MAX_MS);
       done(result);
     });
   });
   const moveHere = (resume: () => void): void => {
-    renewal = send(core, "renew", former, () => ({}), Infinity, (report) => {
+    renewal = send(core, "renew", former, () => ({}), Infinity, (answer) => {
+      const report = unlessRevoked(answer);
       renewedOn = chooser.active;
       if (report.outcome === "ok") resume();
       else acquisition?.giveUp(report);
@@ -84,21 +86,18 @@ export function adopt(
   return (report) => acquisition ? acquisition.giveUp(report) : calls.finish(renewal, report);
 }
 
-/** Of several such renewals with the same secret, one succeeds. */
+/** Of several such renewals, one succeeds. A cluster that is too old keeps the secret. */
 function changeSecret(core: Core, held: Held, fields: Body, answerBy: number, done: Done): Call {
-  let secret: string | undefined = core.random();
-  const call = send(core, "renew", held, () => ({ ...fields, new_secret: secret }), answerBy,
-    (report) => {
-      if (report.outcome === "ok" && secret) held.identity = { ...held.identity, secret };
-      done(report);
-    });
-  call.request.retries = (reply) => {
-    if (reply.status !== 400 || !secret) return isTransient(reply);
-    secret = undefined; // The cluster is too old for that.
-    return true;
-  };
-  return call;
+  const secret = core.random();
+  const body = (): Body => ({ ...fields, new_secret: secret });
+  return send(core, "renew", held, body, answerBy, (report) => {
+    if (report.outcome === "ok") held.identity = { ...held.identity, secret };
+    done(report.outcome === "invalid" ? OK : report);
+  });
 }
+
+const unlessRevoked = (report: Report): Report =>
+  report.must_release ? failure("not-held", stopReasonOf(report.must_release)) : report;
 
 function send(
   core: Core, route: string, held: Held, fields: (link: Link) => Body, answerBy: number, done: Done,
