@@ -12,7 +12,8 @@ from cachalot._leases import Lease, Terms
 from cachalot._timers import NEVER
 from cachalot._wire import CLOSED, Reply
 
-FEATURES = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease".split()
+FEATURES = """plain-http distrust holding hold manual withdraw tickets backlog shared-lease
+close""".split()
 SECRETS = (f"{number:08}" * 4 for number in itertools.count(1))
 
 

@@ -214,6 +214,37 @@ class Locks(ClientTest):
             await_waiters(self.cluster, self.key, 0)
         self.assertRaisesRegex(cachalot.Error, "closed", other.get, self.key)
 
+    def test_a_close_releases_a_lock_only_after_its_block(self):
+        other = cachalot.connect(self.agent.socket)
+        entered, told, stopped = (threading.Event() for _ in range(3))
+
+        def work():
+            with other.lock(self.key, HOUR, raise_on_loss=True):
+                try:
+                    entered.set()
+                    await_true("the interruption", lambda: False)
+                finally:
+                    told.set()
+                    stopped.wait(PATIENCE_S)
+
+        worker, plain = in_background(work), other.lock("plain", HOUR)
+        entered.wait(PATIENCE_S)
+        other.close()
+        self.assertTrue(told.wait(PATIENCE_S))
+        self.assertEqual((plain.remaining, self.cluster.locks("plain")), (0, []))
+        self.assertRaises(cachalot.AlreadyHeld, self.cluster.lock, self.key, wait=0)
+        stopped.set()
+        self.assertRaisesRegex(cachalot.LockLost, "closed", worker.result, PATIENCE_S)
+        self.cluster.lock(self.key, wait=5).release()
+        self.assertEqual(self.last_event(), "released")
+
+    def test_a_close_does_not_renew_the_lock_of_a_block_that_goes_on(self):
+        other = cachalot.connect(self.agent.socket)
+        with self.assertLogs("cachalot", "WARNING"), other.lock(self.key, 1) as held:
+            other.close()
+            self.assertEqual(held.remaining, 0)
+            self.assert_becomes_free()
+
     def test_an_interrupt_at_any_moment_leaves_nothing_locked(self):
         def interrupt(number, frame):
             raise InterruptedError

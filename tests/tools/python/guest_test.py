@@ -106,6 +106,48 @@ class GuestTest(unittest.TestCase):
         )
         self.assertEqual(self.agent.run("try", "k").returncode, 1)
 
+    def test_a_member_leaves_only_after_the_block_of_another_thread(self):
+        self.run_program(
+            """
+            import cachalot, threading
+            is_held = threading.Event()
+            def work():
+                try:
+                    with member.lock("k", 600, raise_on_loss=True):
+                        try:
+                            is_held.set()
+                            while True:
+                                time.sleep(0.01)
+                        finally:
+                            words = [os.environ["CACHALOT_PROGRAM"], "try", "k"]
+                            print(subprocess.run(words, capture_output=True).returncode)
+                except cachalot.LockLost as error:
+                    print(error)
+            with join() as member:
+                threading.Thread(target=work).start()
+                is_held.wait()
+            """,
+            "1\nclosed\n",
+        )
+        self.assert_has_left()
+
+    def test_a_member_does_not_leave_under_the_block_of_another_task(self):
+        self.run_program(
+            """
+            import asyncio
+            member = join()
+            async def leave():
+                member.leave()
+            async def main():
+                async with member.lock_async("k", 600) as held:
+                    await asyncio.create_task(leave())
+                    print(held.remaining)
+            asyncio.run(main())
+            """,
+            "0\n",
+        )
+        self.assertEqual(self.agent.run("try", "k").returncode, 1)
+
     def test_the_exit_of_a_forked_child_leaves_the_parent_alone(self):
         said = self.run_program(
             """

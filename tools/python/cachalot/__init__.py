@@ -27,7 +27,7 @@ import os
 import sys
 import threading
 from types import TracebackType
-from typing import TYPE_CHECKING, Iterable, Optional, Sequence, Type, Union
+from typing import TYPE_CHECKING, Callable, Iterable, Optional, Sequence, Type, Union
 
 from cachalot import _arguments, _library, _native, _process, _watch
 from cachalot._arguments import Address, Duration, Path, Text
@@ -194,13 +194,14 @@ class Member(Locker):
 
     def leave(self) -> None:
         """Releases all locks and leaves the cluster. Then only close() is of
-        use."""
-        _library.check(_library.C.cachalot_member_leave(self._open()))
+        use. It first tells other threads that are within a block, and waits for
+        the end of each block or of its lock's validity."""
+        self._end(_library.C.cachalot_member_leave)
 
     def shutdown(self) -> None:
         """The same for the end of the process. With data_dir it keeps its place,
         and the next process with that directory goes on as this member."""
-        _library.check(_library.C.cachalot_member_shutdown(self._open()))
+        self._end(_library.C.cachalot_member_shutdown)
 
     def close(self) -> None:
         """Ends it. Without leave(), others get its locks when its session
@@ -212,10 +213,6 @@ class Member(Locker):
             _library.this_thread.closes = False
 
     @property
-    def _blocks(self) -> dict[int, int]:
-        return self._life.blocks
-
-    @property
     def _is_open(self) -> bool:
         return self._life.handle is not None
 
@@ -223,6 +220,14 @@ class Member(Locker):
         if request.hold_ms:
             raise Error("hold_at_least needs cachalot.connect(); a member's locks end with it")
         return _native.MemberAttempt(self, request, watch)
+
+    def _end(self, leave: Callable[[_library.MemberHandle], int]) -> None:
+        handle = self._open()
+        if self._life.end_blocks():
+            _library.check(leave(handle))
+        else:
+            del handle
+            self.close()
 
     def _open(self) -> _library.MemberHandle:
         handle = self._life.handle
@@ -281,7 +286,7 @@ class Lock:
             self._entries.pop()
         except IndexError:
             raise Error("a Lock serves one block, and this one has been entered") from None
-        self._member._blocks[id(self)] = threading.get_ident()
+        self._handle.enter_block(self._watch)
         try:
             if self._watch is not None:
                 self._watch.begin(lambda: 1 if self._is_released else self.remaining)
@@ -337,7 +342,7 @@ class Lock:
         """Reports a loss. Returns what is to be raised in place of `error`."""
         if self._watch is not None:
             self._watch.end()
-        self._member._blocks.pop(id(self), None)
+        self._handle.leave_block()
         if not self._is_lost():
             return None
         reason = self._loss_reason()

@@ -123,6 +123,14 @@ class Grant(abc.ABC):
     def hand_over(self, heir: Optional[bytes]) -> bool:
         ...
 
+    @abc.abstractmethod
+    def enter_block(self, watch: Optional[_watch.Watch]) -> None:
+        """Until leave_block(), the end of its member or client does not release it."""
+
+    @abc.abstractmethod
+    def leave_block(self) -> None:
+        ...
+
     def detach(self, ttl_ms: int) -> str:
         raise Error("detach() needs cachalot.connect(); a member's locks end with it")
 

@@ -225,14 +225,10 @@ class Client(Locker):
         return events()
 
     def close(self) -> None:
-        """Releases all locks and ends all calls."""
+        """Ends all calls and releases all locks. A lock within a `with` is lost at once, and is
+        released at the end of its block or of its validity; this call does not wait for that."""
         if (driver := self._begin_close()) is not None:
             driver.close().wait(min(self._settings.timeout, _driver.CLOSE_PATIENCE))
-
-    @property
-    def _blocks(self) -> dict[int, int]:
-        driver = self._drivers.get(os.getpid())
-        return {} if driver is None else driver.blocks
 
     @property
     def _is_open(self) -> bool:

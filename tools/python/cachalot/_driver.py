@@ -24,6 +24,7 @@ from cachalot._connection import (
 from cachalot._errors import Error
 from cachalot._future import Future
 from cachalot._holder import Holder
+from cachalot._leases import Lease
 from cachalot._old_agent import OldAgent
 from cachalot._transport import Agent, Dial
 from cachalot._wire import CLOSED, OK, Reply
@@ -66,8 +67,8 @@ class Driver:
         self.clock = Clock()
         self.holder = Holder([each.name for each in agents], timeout, os.urandom(16).hex())
         self.commands: collections.deque[Callable[[], object]] = collections.deque()
-        # The threads that are in the blocks of its locks, by the id() of the lock.
-        self.blocks: dict[int, int] = {}
+        # The locks whose blocks are open, and the threads that have entered them.
+        self.blocks: dict[Lease, int] = {}
         # Set when the thread has ended: the answer to whatever is posted later.
         self.end: Optional[Reply] = None
         self.loan: Optional[_loan.Loan] = None
@@ -75,7 +76,7 @@ class Driver:
         self._agents = agents
         self._wires: dict[Link, Optional[Wire]] = {}
         self._dials: dict[Dial, Link] = {}
-        self._on_idle: list[Future] = []
+        self._closings: list[Future] = []
         self._is_running = self._is_asleep = False
         self._running = _unpatched.allocate_lock()
         self._bell, self._button = _socket_pair()
@@ -120,12 +121,17 @@ class Driver:
         return future.reply or end
 
     def close(self) -> Future:
-        """Releases all locks. The thread ends when that is done, and so does the future."""
+        """Tells all holders, and releases the locks that are not in a block. The future ends
+        when that is done, and the thread with the last lock."""
         future = Future()
 
         def begin() -> None:
             self.holder.close()
-            self._on_idle.append(future)
+            # A block that is entered from now on sees the loss.
+            for lease in list(self.holder.leases.by_token.values()):
+                if lease not in self.blocks:
+                    self.holder.release(lease)
+            self._closings.append(future)
 
         self.post(begin)
         return future
@@ -134,6 +140,7 @@ class Driver:
         # A daemon thread works on until the process ends, so its lock must not pass on yet.
         is_in_use = set(self.blocks.values()) - {threading.get_ident()}
         if self._is_running and self.end is None and not is_in_use and not self.is_inherited:
+            self.blocks.clear()
             self.close().wait(min(self.holder.timeout, CLOSE_PATIENCE))
 
     def close_descriptors(self) -> None:
@@ -162,7 +169,7 @@ class Driver:
         for dial in self._dials:
             dial.cancel()
         self.close_descriptors()
-        for future in self._on_idle:
+        for future in self._closings:
             future.set(OK)
 
     def _turn(self) -> None:
@@ -176,6 +183,8 @@ class Driver:
         self._follow_links()
         if holder.is_idle and holder.is_closed:
             return
+        while self._closings and not holder.calls.open:
+            self._closings.pop().set(OK)
         if (loan := self._offer_loan()) is not None:
             self._lend(loan, deadline)
             deadline = 0
@@ -199,7 +208,8 @@ class Driver:
     def _offer_loan(self) -> Optional[_loan.Loan]:
         """While it keeps locks, the connection is lent only if calls follow each other closely."""
         holder, link = self.holder, self.holder.chooser.active
-        if holder.calls.open or self.commands or not (holder.is_idle or self._was_called):
+        is_wanted = not holder.is_closed and (holder.is_idle or self._was_called)
+        if holder.calls.open or self.commands or not is_wanted:
             return None
         wire = None if link is None else self._wires.get(link)
         if link is None or not isinstance(wire, Stream) or _unpatched.poll is None:

@@ -265,6 +265,12 @@ class ClientGrant(Grant):
     def made_progress(self) -> None:
         self._lease.has_progressed = True
 
+    def enter_block(self, watch: Optional[_watch.Watch]) -> None:
+        self._driver.blocks[self._lease] = threading.get_ident()
+
+    def leave_block(self) -> None:
+        self._driver.blocks.pop(self._lease, None)
+
     def end_use(self) -> None:
         self._driver.post(self._owner.job.end)
 

@@ -55,12 +55,11 @@ class Holder:
             self.calls.begin(call, sent)
 
     def close(self) -> None:
-        """The application has stopped using all locks."""
+        """Refuses calls and tells each holder. The application still releases its locks."""
         self.is_closed = True
         self.calls.refuse_all(CLOSED)
         for lease in list(self.leases.by_token.values()):
             self.leases.stop(lease, "closed")
-            self.release(lease)
         for timer in self._postponed.values():
             self.timers.cancel(timer)
         self._postponed.clear()
@@ -88,7 +87,7 @@ class Holder:
         if not is_regular or lease.held_until <= self.timers.now:
             return self.give_back(lease, on_done, heir, sent)
         self.unpin(lease)
-        if lease.lease_end > lease.held_until:
+        if lease.lease_end > lease.held_until and not self.is_closed:
 
             def end_hold() -> None:
                 del self._postponed[lease.token]

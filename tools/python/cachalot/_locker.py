@@ -57,11 +57,6 @@ def current_lock() -> cachalot.Lock:
 
 
 class Locker:
-    # The threads that are in the blocks of its locks, by the id() of the lock.
-    @property
-    def _blocks(self) -> dict[int, int]:
-        raise NotImplementedError
-
     @property
     def _is_open(self) -> bool:
         raise NotImplementedError

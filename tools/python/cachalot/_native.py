@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ctypes
+import threading
+import weakref
 from typing import Optional
 
 import cachalot
@@ -10,19 +12,32 @@ from cachalot import _arguments, _library, _watch
 from cachalot._call import Attempt, Grant, Request
 from cachalot._errors import Unavailable
 from cachalot._library import C, check
+from cachalot._process import Block, Life
 
 
 class MemberGrant(Grant):
-    def __init__(self, handle: _library.LockHandle) -> None:
+    def __init__(self, handle: _library.LockHandle, life: Life) -> None:
         self._handle = handle
+        self._life = life
         self.token = C.cachalot_lock_token(handle)
 
     def remaining(self) -> float:
-        # An interrupt may have ended the call, and with it the handle.
-        return float(C.cachalot_lock_remaining_ns(self._handle)) / 1e9 if self._handle else 0
+        return 0 if self._life.is_ending else self._validity()
 
     def loss_reason(self) -> str:
-        return str(C.cachalot_lock_loss_reason(self._handle).decode())
+        reason = str(C.cachalot_lock_loss_reason(self._handle).decode())
+        return "closed" if reason == "none" and self._life.is_ending else reason
+
+    def enter_block(self, watch: Optional[_watch.Watch]) -> None:
+        thread, task = threading.get_ident(), _watch.current_task_or_greenlet()
+        self._life.blocks[id(self)] = Block(thread, task, watch, weakref.WeakMethod(self._validity))
+
+    def leave_block(self) -> None:
+        self._life.blocks.pop(id(self), None)
+
+    def _validity(self) -> float:
+        # An interrupt may have ended the call, and with it the handle.
+        return float(C.cachalot_lock_remaining_ns(self._handle)) / 1e9 if self._handle else 0
 
     def value(self, number: int) -> bytes:
         size = ctypes.c_size_t()
@@ -108,4 +123,4 @@ class MemberAttempt(Attempt):
             self._call.end()
 
     def _grant(self, handle: _library.LockHandle) -> MemberGrant:
-        return MemberGrant(handle)
+        return MemberGrant(handle, self._member._life)

@@ -9,11 +9,14 @@ import os
 import sys
 import threading
 import weakref
-from typing import Dict, List, Optional, Protocol, Tuple
+from typing import Callable, Dict, List, NamedTuple, Optional, Protocol, Tuple
 
+from cachalot import _watch
+from cachalot._clock import Clock
 from cachalot._library import C, MemberHandle, logger
 
 _LOG_INTERVAL = 0.1  # seconds
+_BLOCK_POLL_INTERVAL = 0.005
 
 
 class Guest(Protocol):
@@ -27,6 +30,19 @@ def end_at_exit(guest: Guest) -> None:
     _process.add_guest(guest)
 
 
+class Block(NamedTuple):
+    """An open `with` of a member's lock."""
+
+    thread: int
+    task: object
+    watch: Optional[_watch.Watch]
+    validity: weakref.WeakMethod[Callable[[], float]]
+
+
+def _sleep(seconds: float) -> None:
+    threading.Event().wait(seconds)  # Tests replace time.sleep().
+
+
 class Life:
     """A member from its creation to its end."""
 
@@ -34,8 +50,10 @@ class Life:
         # None once it is closed. Calls in other threads have their own reference.
         self.handle: Optional[MemberHandle] = handle
         self.pid = os.getpid()
-        # The threads that are in the blocks of its locks, by the id() of the lock.
-        self.blocks: Dict[int, int] = {}
+        # By the id() of the grant.
+        self.blocks: Dict[int, Block] = {}
+        # Its holders have been told to stop.
+        self.is_ending = False
         # The latest warning of each kind since the member was last ready.
         self.warnings: Dict[str, str] = {}
         _process.add(self)
@@ -65,9 +83,28 @@ class Life:
         if handle is not None:
             handle.leaves = False
 
+    def end_blocks(self) -> bool:
+        """Tells the blocks of others than the caller, and waits until they or their validities have
+        ended. False: one cannot go on meanwhile, because it shares the caller's thread."""
+        self.is_ending = True
+        clock, caller = Clock(), (threading.get_ident(), _watch.current_task_or_greenlet())
+        others = {key: each for key, each in self.blocks.copy().items() if each[:2] != caller}
+        ends = {}
+        for key, block in others.items():
+            if (validity := block.validity()) is not None:
+                ends[key] = validity() + clock.read()
+            if block.watch is not None:
+                block.watch.on_loss()
+        if any(others[key].thread == caller[0] for key in ends):
+            return False
+        for key, end in ends.items():
+            while key in self.blocks and clock.read() < end:
+                _sleep(_BLOCK_POLL_INTERVAL)
+        return True
+
     def end_at_exit(self) -> None:
         # A daemon thread works on until the process ends, so its lock must not pass on yet.
-        is_in_use = bool(set(self.blocks.values()) - {threading.get_ident()})
+        is_in_use = {each.thread for each in self.blocks.copy().values()} - {threading.get_ident()}
         handle = self.handle
         if handle is not None and not is_in_use:
             C.cachalot_member_shutdown(handle)
@@ -111,7 +148,7 @@ class _Process:
 
     def _pass_logs_on(self) -> None:
         while self._pass_logs_on_once():
-            threading.Event().wait(_LOG_INTERVAL)  # Tests replace time.sleep().
+            _sleep(_LOG_INTERVAL)
 
     def _pass_logs_on_once(self) -> bool:
         with self.mutex:

@@ -27,6 +27,10 @@ def current_task() -> Any:
         return None
 
 
+def current_task_or_greenlet() -> object:
+    return sys.modules["gevent"].getcurrent() if uses_gevent() else current_task()
+
+
 def uses_gevent() -> bool:
     """Whether the caller shares its thread with other greenlets of gevent."""
     gevent = sys.modules.get("gevent")
