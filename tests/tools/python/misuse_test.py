@@ -3,9 +3,11 @@
 import asyncio
 import base64
 import concurrent.futures
+import contextlib
 import os
 import pickle
 import signal
+import time
 import unittest
 
 import cachalot
@@ -81,6 +83,114 @@ class Blocks(unittest.TestCase):
         with self.assertRaises(cachalot.LockLost) as loss:
             held.renew()
         self.assertTrue(f"{refusal.exception}{loss.exception}".isprintable())
+
+
+class Wrapper:
+    def __init__(self, inner):
+        self.inner = inner
+
+    def __enter__(self):
+        with contextlib.ExitStack() as stack:
+            stack.enter_context(self.inner)
+            self.stack = stack.pop_all()
+
+    def __exit__(self, *error):
+        return self.stack.__exit__(*error)
+
+
+class Interrupts(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(cachalot.testing.Cluster())
+
+    def lock(self):
+        return self.cluster.lock("k", raise_on_loss=True)
+
+    def hold(self):
+        with self.lock():
+            yield
+
+    async def hold_async(self):
+        async with self.cluster.lock_async("k", raise_on_loss=True):
+            yield
+
+    def lose(self):
+        self.cluster.lose("k")
+        time.sleep(0)
+        self.fail("the block goes on")
+
+    def test_a_block_behind_context_managers_is_interrupted(self):
+        managed = contextlib.contextmanager(self.hold)
+
+        def wrapped():
+            with Wrapper(managed()):
+                self.lose()
+
+        def stacked():
+            with contextlib.ExitStack() as stack:
+                (lambda: stack.enter_context(managed()))()
+                self.lose()
+
+        def stacked_later():
+            stack = contextlib.ExitStack()
+            with stack:
+                stack.enter_context(self.lock())
+                self.lose()
+
+        for block in (wrapped, stacked, stacked_later, managed()(self.lose)):
+            with self.subTest(block.__name__):
+                self.assertRaises(cachalot.LockLost, block)
+
+    def test_a_block_that_changes_its_thread_harms_no_other_work(self):
+        def by_generator():
+            steps = self.hold()
+            next(steps)
+            return lambda: next(steps)
+
+        def by_hand(manager):
+            manager.__enter__()
+            return lambda: manager.__exit__(None, None, None)
+
+        def by_stack():
+            with contextlib.ExitStack() as stack:
+                stack.enter_context(self.lock())
+                return stack.pop_all().close
+
+        def other_work():
+            with self.cluster.lock("other"):
+                time.sleep(0)
+
+        first = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
+        managed = contextlib.contextmanager(self.hold)
+        by_manager = [lambda: by_hand(self.lock()), lambda: by_hand(managed())]
+        for begin in (by_generator, by_stack, *by_manager):
+            with self.assertLogs("cachalot", "WARNING") as logs:
+                end = first.submit(begin).result(PATIENCE_S)
+            self.assertIn("at the end of the block", logs.output[0])
+            self.cluster.lose("k")
+            first.submit(other_work).result(PATIENCE_S)
+            self.assertRaises(cachalot.LockLost, end)
+            first.submit(other_work).result(PATIENCE_S)
+
+    def test_a_task_is_cancelled_only_for_a_block_that_stays_with_it(self):
+        managed = contextlib.asynccontextmanager(self.hold_async)
+
+        async def main():
+            with self.assertRaises(cachalot.LockLost):
+                async with contextlib.AsyncExitStack() as stack:
+                    await stack.enter_async_context(managed())
+                    self.cluster.lose("k")
+                    await asyncio.sleep(PATIENCE_S)
+                    self.fail("the block goes on")
+            steps = self.hold_async()
+            with self.assertLogs("cachalot", "WARNING"):
+                await anext(steps)
+            self.cluster.lose("k")
+            async with self.cluster.lock_async("other"):
+                pass
+            with self.assertRaises(cachalot.LockLost):
+                await anext(steps)
+
+        asyncio.run(main())
 
 
 def adopt(cluster, ticket):

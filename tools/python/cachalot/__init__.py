@@ -347,7 +347,7 @@ class Lock:
             return None
         reason = self._loss_reason()
         self._handle.end_use()
-        if self._watch is None:
+        if self._watch is None or isinstance(error, GeneratorExit):
             _library.logger.warning(
                 "the lock %r was lost before its block ended (%s); another client "
                 "may have held it meanwhile",

@@ -30,7 +30,7 @@ from cachalot._transport import Agent, Dial
 from cachalot._wire import CLOSED, OK, Reply
 
 # The timeout of poll() does not count the time for which the machine is suspended.
-_SLEEP_MAX = 1.0
+_SLEEP_MAX = 0.1
 # For how long close() waits for the releases.
 CLOSE_PATIENCE = 3.0
 _POLLIN, _POLLOUT = 1, 4

@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
 import ctypes
 import sys
 import threading
 from types import FrameType
 from typing import Any, Callable, Optional, Type
 
-from cachalot import _unpatched
+from cachalot import _frames, _unpatched
 from cachalot._errors import LockLost
 from cachalot._library import LOST, logger
 
-# An event loop looks at a lock at least this often, in seconds.
-_POLL_INTERVAL = 0.01
+# An event loop looks at a lock at least this often, in seconds. That of asyncio is also woken.
+_GREENLET_POLL_INTERVAL = 0.01
+_TASK_POLL_INTERVAL = 1.0
+
+_AT_THE_END = "here LockLost is raised at the end of the block, so check `remaining` within it"
 
 # `open`: the watches of the blocks that the thread is in, if they interrupt it.
 _blocks = threading.local()
@@ -79,6 +83,9 @@ class Watch:
         self._mutex = _unpatched.allocate_lock()
         self._thread: Optional[int] = None
         self._has_raised = False
+        # The open blocks of that thread.
+        self._neighbors: list[Watch] = []
+        self._wake_task: Optional[Callable[[], object]] = None
         self._stop_polling: Optional[Callable[[], object]] = None
         self._cancelled_task: Any = None
 
@@ -97,24 +104,33 @@ class Watch:
             if self._thread is not None:
                 self._has_raised = True
                 _raise_in(self._thread, LockLost)
+        if (wake_task := self._wake_task) is not None:
+            with contextlib.suppress(RuntimeError):  # The event loop is closed.
+                wake_task()
 
     def begin(self, remaining: Callable[[], float]) -> None:
         task = current_task()
-        if task is not None:
+        if not _frames.is_confined(sys._getframe(1)):
+            logger.warning(
+                "raise_on_loss cannot interrupt a block that may go on in another thread or task, "
+                "such as one in a generator; " + _AT_THE_END
+            )
+        elif task is not None:
             self._poll_task(task, remaining)
         elif uses_gevent():
             self._poll_greenlet(remaining)
         elif _shares_its_thread(sys._getframe()):
             logger.warning(
-                "raise_on_loss can interrupt threads, asyncio and gevent only; here LockLost "
-                "is raised at the end of the block, so check `remaining` within it"
+                "raise_on_loss can interrupt threads, asyncio and gevent only; " + _AT_THE_END
             )
         else:
-            _blocks.open = [*getattr(_blocks, "open", ()), self]
+            self._neighbors = vars(_blocks).setdefault("open", [])
+            self._neighbors.append(self)
             with self._mutex:
                 self._thread = threading.get_ident()
 
     def end(self) -> None:
+        self._wake_task = None
         if self._stop_polling is not None:
             self._stop_polling()
             self._stop_polling = None
@@ -125,7 +141,8 @@ class Watch:
                         # It may not have arrived yet, and must not arrive later.
                         _raise_in(self._thread, None)
                     self._thread = None
-                _blocks.open = [w for w in getattr(_blocks, "open", ()) if w is not self]
+                if self in self._neighbors:
+                    self._neighbors.remove(self)
                 return
             except LockLost:
                 pass  # It arrived at the last moment.
@@ -138,20 +155,26 @@ class Watch:
         return not hasattr(task, "uncancel") or task.uncancel() == 0
 
     def _poll_task(self, task: Any, remaining: Callable[[], float]) -> None:
+        loop = task.get_loop()
+
         def poll() -> None:
-            left = remaining()
-            if left > 0:
-                timer = task.get_loop().call_later(min(left, _POLL_INTERVAL), poll)
-                self._stop_polling = timer.cancel
-            elif task.cancel():
+            if self._wake_task is None or self._stop_polling is None:
+                return
+            self._stop_polling()
+            if (left := remaining()) > 0:
+                self._stop_polling = loop.call_later(min(left, _TASK_POLL_INTERVAL), poll).cancel
+                return
+            self._wake_task = None
+            if task.cancel():
                 self._cancelled_task = task
 
-        self._stop_polling = task.get_loop().call_soon(poll).cancel
+        self._wake_task = lambda: loop.call_soon_threadsafe(poll)
+        self._stop_polling = loop.call_soon(poll).cancel
 
     def _poll_greenlet(self, remaining: Callable[[], float]) -> None:
         gevent = sys.modules["gevent"]
         holder = gevent.getcurrent()
-        timer = gevent.get_hub().loop.timer(_POLL_INTERVAL, _POLL_INTERVAL)
+        timer = gevent.get_hub().loop.timer(_GREENLET_POLL_INTERVAL, _GREENLET_POLL_INTERVAL)
 
         def poll() -> None:
             if remaining() == 0:
