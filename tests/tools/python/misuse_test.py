@@ -63,6 +63,40 @@ class Blocks(unittest.TestCase):
         self.assertRaises(TypeError, self.cluster.locked(generate), 1)
         self.assertRaises(TypeError, self.cluster.locked, "k", wiat=1)
 
+    def test_the_decorator_refuses_every_deferred_body_when_it_is_called(self):
+        def generate():
+            yield
+
+        async def generate_async():
+            yield
+
+        locked = self.cluster.locked("k")
+        bodies = [generate, generate_async, lambda: asyncio.sleep(0)]
+        bodies += [contextlib.contextmanager(generate)]
+        bodies += [contextlib.asynccontextmanager(generate_async)]
+        for body in bodies:
+
+            async def coroutine():
+                return body()
+
+            for call in (locked(lambda: body()), lambda: asyncio.run(locked(coroutine)())):
+                self.assertRaisesRegex(TypeError, "after the release", call)
+        self.assertEqual(self.cluster.locks(), [])
+
+    def test_the_decorator_warns_of_a_future_that_is_not_done(self):
+        @self.cluster.locked("k")
+        async def spawn():
+            return asyncio.create_task(asyncio.sleep(PATIENCE_S))
+
+        future = concurrent.futures.Future()
+        submit = self.cluster.locked("k")(lambda: future)
+        for call in (submit, lambda: asyncio.run(spawn())):
+            with self.assertLogs("cachalot", "WARNING"):
+                call()
+        future.set_result(None)
+        with self.assertNoLogs("cachalot"):
+            submit()
+
     def test_a_malformed_ticket_is_a_value_error(self):
         texts = ["[" * 50_000, "7", "[]", '{"token":"1"}', '{"key":"k"}', '{"key":"","token":"1"}']
         texts += ['{"key":"k","token":%s}' % each for each in ("1e999", "1.5", "true", "{}", "0")]

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import collections.abc
+import contextlib
 import contextvars
 import functools
+import sys
 import threading
 from typing import (
     TYPE_CHECKING, Any, Callable, Concatenate, Iterable, Mapping, Optional, ParamSpec, TypeVar,
@@ -15,6 +18,7 @@ from cachalot import _watch
 from cachalot._arguments import Duration, Text
 from cachalot._call import Acquisition, Attempt, Call, Request
 from cachalot._errors import Error
+from cachalot._library import logger
 
 if TYPE_CHECKING:
     from cachalot._election import Election
@@ -23,6 +27,14 @@ P = ParamSpec("P")
 R = TypeVar("R")
 F = TypeVar("F", bound=Callable[..., Any])
 Key = Union[Text, Callable[..., Text]]
+
+_DEFERRED = (
+    collections.abc.Generator,
+    collections.abc.AsyncGenerator,
+    collections.abc.Coroutine,
+    contextlib._GeneratorContextManager,
+    contextlib._AsyncGeneratorContextManager,
+)
 
 _current: contextvars.ContextVar[cachalot.Lock] = contextvars.ContextVar("cachalot.current_lock")
 
@@ -149,6 +161,19 @@ class Locker:
         return cachalot.Election(self, name, label, ttl)
 
 
+def _check(function: object, result: Any) -> Any:
+    """The lock ends when the function returns, so its result must not be the work."""
+    if isinstance(result, _DEFERRED):
+        if isinstance(result, collections.abc.Coroutine):
+            result.close()
+        raise TypeError(f"{function!r} returned work that would run after the release")
+    modules = filter(None, map(sys.modules.get, ("asyncio", "concurrent.futures")))
+    is_future = any(isinstance(result, module.Future) for module in modules)
+    if (is_future and not result.done()) or isinstance(result, (map, filter)):
+        logger.warning("%r returned %r, whose work goes on without the lock", function, result)
+    return result
+
+
 class Decorator:
     def __init__(self, locker: Locker, key: Key, ttl: Duration, options: dict[str, Any]) -> None:
         # Mistakes show when the function is defined.
@@ -167,17 +192,11 @@ class Decorator:
         def key_of(arguments: Any, keywords: Any) -> Text:
             return self._key(*arguments, **keywords) if callable(self._key) else self._key
 
-        def check(result: Any) -> Any:
-            if inspect.iscoroutine(result) or inspect.isgenerator(result):
-                result.close()
-                raise TypeError(f"{function!r} returned work that would run after the release")
-            return result
-
         def run(*arguments: Any, **keywords: Any) -> Any:
             with locker.lock(key_of(arguments, keywords), ttl, **options) as held:
                 former = _current.set(held)
                 try:
-                    return check(function(*arguments, **keywords))
+                    return _check(function, function(*arguments, **keywords))
                 finally:
                     _current.reset(former)
 
@@ -185,7 +204,7 @@ class Decorator:
             async with locker.lock_async(key_of(arguments, keywords), ttl, **options) as held:
                 former = _current.set(held)
                 try:
-                    return await function(*arguments, **keywords)
+                    return _check(function, await function(*arguments, **keywords))
                 finally:
                     _current.reset(former)
 
