@@ -5,12 +5,13 @@ metadata:
   name: cachalot-members
 spec:
   clusterIP: None
-  # Founders have to find each other before any of them is ready.
+  # Founders must find each other before they are ready, and Prometheus must find them in an outage.
   publishNotReadyAddresses: true
   selector: {app: cachalot}
   ports:
     - {name: streams, port: 7946, protocol: TCP}
     - {name: datagrams, port: 7946, protocol: UDP}
+    - {name: http, port: 7980}
 ---
 apiVersion: v1
 kind: Service
@@ -22,7 +23,6 @@ spec:
   selector: {app: cachalot}
   ports:
     - {name: clients, port: 7947}
-    - {name: http, port: 7980}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

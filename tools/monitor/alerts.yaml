@@ -9,6 +9,20 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down or not responding"
           action: "Start it. Its log says why it ended."
+      - alert: CachalotNoAgentReady
+        expr: group by (job) (up{job="cachalot"}) unless on (job) cachalot_ready == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No agent is ready to grant locks"
+          action: "Start the agents that are down. On the others, `cachalot status` names the cause."
+      - alert: CachalotNoTargets
+        expr: absent(up{job="cachalot"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus finds no agent, so no other alert can fire"
+          action: "Check that the agents exist, and that the job named cachalot discovers them."
       - alert: CachalotNoLeader
         expr: cachalot_has_leader == 0
         for: 30s

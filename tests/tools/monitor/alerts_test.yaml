@@ -1,6 +1,51 @@
 # For `promtool test rules`. Two agents report each job.
 rule_files: [../../../tools/monitor/alerts.yaml]
 tests:
+  - name: one ready agent is enough, and agents that are down or not ready are an outage
+    interval: 1m
+    input_series:
+      - series: up{job="cachalot", instance="a"}
+        values: 1x4 0x30
+      - series: cachalot_ready{job="cachalot", instance="a"}
+        values: 1x4 stale
+      - series: up{job="cachalot", instance="b"}
+        values: 1x14 0x4 1x15
+      - series: cachalot_ready{job="cachalot", instance="b"}
+        values: 1x9 0x4 stale _x4 1x15
+      - series: cachalot_ready{job="another-cluster", instance="c"}
+        values: 1x35
+    alert_rule_test:
+      - {alertname: CachalotNoAgentReady, eval_time: 10m, exp_alerts: []}
+      - alertname: CachalotNoAgentReady
+        eval_time: 11m
+        exp_alerts: &outage
+          - exp_labels: {severity: critical, job: cachalot}
+            exp_annotations:
+              summary: No agent is ready to grant locks
+              action: "Start the agents that are down. On the others, `cachalot status` names the cause."
+      - {alertname: CachalotNoAgentReady, eval_time: 19m, exp_alerts: *outage}
+      - {alertname: CachalotNoTargets, eval_time: 19m, exp_alerts: []}
+      - {alertname: CachalotNoAgentReady, eval_time: 20m, exp_alerts: []}
+
+  - name: discovery loses one target, and then the last
+    interval: 1m
+    input_series:
+      - series: up{job="cachalot", instance="a"}
+        values: 1x4 stale
+      - series: up{job="cachalot", instance="b"}
+        values: 1x9 stale
+      - series: up{job="node", instance="b"}
+        values: 1x600
+    alert_rule_test:
+      - {alertname: CachalotNoTargets, eval_time: 10m, exp_alerts: []}
+      - alertname: CachalotNoTargets
+        eval_time: 10h
+        exp_alerts:
+          - exp_labels: {severity: critical, job: cachalot}
+            exp_annotations:
+              summary: Prometheus finds no agent, so no other alert can fire
+              action: Check that the agents exist, and that the job named cachalot discovers them.
+
   - name: orphaned values alert until their file is removed, and a rejoining member does not
     interval: 1m
     input_series:
