@@ -31,18 +31,25 @@ x-agent: &agent
   stop_grace_period: 20s
 
 services:
-  # Creates the authority and the certificates on the first start.
+  # Creates the certificates on the first start. The authority's key stays in a volume that no agent mounts.
   certificates:
     <<: *container
     network_mode: none
-    working_dir: /etc/cachalot/pki
+    working_dir: /var/lib/cachalot
     entrypoint: [sh, -ec]
     command:
       - |
-        test -e ca.pem || cachalot cert ca
-        test -e lock3.pem || cachalot cert node lock1 lock2 lock3
-        test -e client.pem || cachalot cert client client
-    volumes: ["pki:/etc/cachalot/pki"]
+        if ! test -e /etc/cachalot/pki/client.pem; then
+          test -e ca.pem || cachalot cert ca
+          cachalot cert node lock1 lock2 lock3
+          cachalot cert client client
+          cp ca.pem crl.pem /etc/cachalot/pki
+          mv lock?.key lock?.pem client.key client.pem /etc/cachalot/pki
+        fi
+        cd /etc/cachalot/pki
+        mkdir -p client
+        cp ca.pem crl.pem client.pem client.key client
+    volumes: ["authority:/var/lib/cachalot", "pki:/etc/cachalot/pki"]
 
   lock1:
     <<: *agent
@@ -69,6 +76,7 @@ services:
     volumes: ["lock3:/var/lib/cachalot", "pki:/etc/cachalot/pki:ro"]
 
 volumes:
+  authority:
   pki:
   lock1:
   lock2:

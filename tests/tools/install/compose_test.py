@@ -84,9 +84,8 @@ class ComposeTest(unittest.TestCase):
 
     def from_the_host(self, agent, command, *words):
         (published,) = SERVICES[agent]["ports"]
-        pki = self.folder / "pki"
         flags = ["--agent", self.address(agent, published.rpartition(":")[2])]
-        flags += ["--cert", pki / "client.pem", "--key", pki / "client.key", "--ca", pki / "ca.pem"]
+        flags += ["--cert", self.folder / "pki/client"]
         words = [PROGRAM, command, *flags, *words]
         return subprocess.check_output(words, text=True, timeout=PATIENCE_S)
 
@@ -103,6 +102,14 @@ class ComposeTest(unittest.TestCase):
         self.up()
         for agent in AGENTS:
             self.assertEqual(self.from_the_host(agent, "value", "job"), "kept")
+
+    def test_neither_the_agents_nor_the_client_get_the_key_of_the_authority(self):
+        self.assertTrue(self.succeeds("certificates"))
+        keys = {str(path.relative_to(self.folder)) for path in self.folder.rglob("*.key")}
+        issued = {f"pki/{name}.key" for name in [*AGENTS, "client", "client/client"]}
+        self.assertEqual(keys - issued, {"authority/ca.key"})
+        for agent in AGENTS:
+            self.assertNotIn("authority", str(SERVICES[agent]["volumes"]))
 
     def test_the_image_gives_each_mount_point_to_its_user(self):
         folders = re.search(r"own=\((.*)\)", pathlib.Path("tools/release/image.sh").read_text())[1]
