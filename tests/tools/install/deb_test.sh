@@ -74,6 +74,10 @@ done
 [[ "$(dpkg-deb --field "${package}" Built-Using)" == *http-parser* ]]
 dpkg-deb --fsys-tarfile "${package}" | tar -xO --wildcards '*/cachalot.service' |
   grep '^RuntimeDirectoryPreserve=yes'
+# The bytes of 0.10.0. Every cluster has edited this file, so after any change,
+# even of a comment, dpkg asks which version to keep and unattended upgrades fail.
+[[ "$(dpkg-deb --fsys-tarfile "${package}" | tar -xO ./etc/cachalot/cachalot.toml | sha256sum)" == \
+  "72e9bfbcbda57ff66c5d6c98a80e5c7dc9ec239cbdf969616a679aa9e4d39618  -" ]]
 
 tests/runner/needs.sh "installing the package" overlay-of-root || exit $(($? != 77))
 export package
