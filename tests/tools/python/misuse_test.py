@@ -97,6 +97,27 @@ class Blocks(unittest.TestCase):
         with self.assertNoLogs("cachalot"):
             submit()
 
+    def test_a_blocking_wait_in_an_event_loop_is_not_silent(self):
+        async def main():
+            async with self.cluster.lock("k"):
+                with self.assertRaisesRegex(cachalot.Deadlock, "lock_async"):
+                    self.cluster.lock("other", also="k", mode="shared")
+                with self.assertLogs("cachalot", "WARNING") as logs:
+                    self.assertRaises(cachalot.NotGrantedInTime, self.cluster.lock, "k", wait=0.5)
+                self.assertIn("blocks the event loop", logs.output[0])
+
+        asyncio.run(main())
+        self.cluster.lock("k", wait=PATIENCE_S).release()
+
+    def test_another_scheduler_gets_a_clear_error_and_changes_nothing(self):
+        held = self.cluster.lock("k")
+        calls = [self.cluster.lock_async("other"), held.set_value_async("v"), held.release_async()]
+        for call in (*calls, cachalot.AsyncClient(self.cluster).revoke("k", "why")):
+            self.assertRaisesRegex(cachalot.Error, "need asyncio", call.send, None)
+        self.assertEqual([(each.key, each.revoked) for each in self.cluster.locks()], [("k", "")])
+        self.assertEqual(self.cluster.get("k").value, b"")
+        held.release()
+
     def test_a_malformed_ticket_is_a_value_error(self):
         texts = ["[" * 50_000, "7", "[]", '{"token":"1"}', '{"key":"k"}', '{"key":"","token":"1"}']
         texts += ['{"key":"k","token":%s}' % each for each in ("1e999", "1.5", "true", "{}", "0")]

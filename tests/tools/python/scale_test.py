@@ -1,11 +1,15 @@
 """What a client costs with many locks and many waiters."""
 
+import asyncio
+import collections
 import signal
 import unittest
+from unittest import mock
 
 import cachalot
-from tests.released.survey import await_true
-from tests.tools.python.agents import Agent, AgentTest
+from cachalot._driver import Driver
+from tests.released.survey import PATIENCE_S, await_true
+from tests.tools.python.agents import Agent, AgentTest, await_waiters, in_background
 
 
 def await_attached(agent, count):
@@ -44,6 +48,55 @@ class SharedLeases(AgentTest):
         cluster.close()
         self.assertEqual(other.locks(), [])
         await_attached(self.agent, 0)
+
+
+class Waiters(AgentTest):
+    def test_a_waiter_sleeps_until_its_result(self):
+        async def task():
+            async with cluster.lock_async(self.key):
+                pass
+
+        def count(driver, future):
+            waits.append(future)
+            return begin_wait(driver, future)
+
+        cluster = self.enterContext(cachalot.connect(self.agent.socket))
+        cluster.lock(self.key, 0.1, hold_at_least=2.5).release()
+        waits, begin_wait = [], Driver._begin_wait
+        with mock.patch.object(Driver, "_begin_wait", count):
+            thread = in_background(lambda: cluster.lock(self.key).release())
+            asyncio.run(task())
+            thread.result(PATIENCE_S)
+        self.assertLessEqual(max(collections.Counter(waits).values()), 3)
+
+    def test_the_failure_of_the_driver_wakes_its_waiters(self):
+        cluster = cachalot.connect(self.agent.socket)
+        with cachalot.connect(self.agent.socket) as other, other.lock(self.key):
+            waiter = in_background(cluster.lock, self.key)
+            await_waiters(other, self.key, 1)
+            with mock.patch("sys.unraisablehook"):
+                cluster._driver().post(lambda: 1 / 0)
+                self.assertRaisesRegex(cachalot.OutcomeUnknown, "failed", waiter.result, 30)
+
+    def test_each_outage_is_reported_once(self):
+        cluster = self.enterContext(cachalot.connect(self.agent.socket, timeout=0.2))
+        cluster.connect(PATIENCE_S)
+        for key in "first", "second":
+            with self.assertLogs("cachalot", "WARNING") as logs:
+                self.agent.freeze()
+                try:
+                    waiters = [in_background(cluster.lock, key, mode="shared") for _ in range(20)]
+                    await_true("the warning", lambda: logs.output)
+                    self.assertRaises(cachalot.Error, cluster.lock, "clock", wait=1)
+                finally:
+                    self.agent.thaw()
+                held = [each.result(PATIENCE_S) for each in waiters]
+            self.assertEqual(len(logs.output), 1, logs.output)
+            self.assertRegex(logs.output[0], f"still waiting for the lock '{key}'.*no answer")
+            for each in held:
+                with each:
+                    pass
+            await_true("all releases", lambda: not cluster._driver().holder.calls.open)
 
 
 if __name__ == "__main__":

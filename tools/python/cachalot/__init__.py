@@ -315,6 +315,7 @@ class Lock:
             raise loss
 
     async def __aenter__(self) -> Lock:
+        _watch.running_loop()
         return self.__enter__()
 
     async def __aexit__(
@@ -426,30 +427,30 @@ class Lock:
     ) -> None:
         """set_value() without blocking the event loop."""
         value = _arguments.to_value(value)
-        await self._open().set_value_async(_arguments.to_key(key), value, stays)
+        await self._open_async().set_value_async(_arguments.to_key(key), value, stays)
         self._written[self._number_of(key)] = value
 
     async def renew_async(self, ttl: Duration = 30) -> None:
         """renew() without blocking the event loop."""
-        await self._open().renew_async(_arguments.to_ms(ttl))
+        await self._open_async().renew_async(_arguments.to_ms(ttl))
 
     async def release_async(self) -> None:
         """release() without blocking the event loop. Cancelling it ends only the wait."""
-        handle = self._open()
+        handle = self._open_async()
         self._is_released = True
         await handle.release_async()
 
     async def hand_over_async(self, heir: str) -> bool:
         """hand_over() without blocking the event loop."""
         try:
-            return await self._open().hand_over_async(_arguments.to_bytes(heir))
+            return await self._open_async().hand_over_async(_arguments.to_bytes(heir))
         finally:
             self._is_released = self.remaining == 0
 
     async def detach_async(self, ttl: Duration = 30) -> str:
         """detach() without blocking the event loop."""
         try:
-            return await self._open().detach_async(_arguments.to_ms(ttl))
+            return await self._open_async().detach_async(_arguments.to_ms(ttl))
         finally:
             self._is_released = self.remaining == 0
 
@@ -460,3 +461,7 @@ class Lock:
         if self._is_released:
             raise LockLost("released")
         return self._handle
+
+    def _open_async(self) -> Grant:
+        _watch.running_loop()
+        return self._open()

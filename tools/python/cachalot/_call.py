@@ -12,7 +12,8 @@ from typing import (
 import cachalot
 from cachalot import _arguments, _watch
 from cachalot._arguments import Duration, Text
-from cachalot._errors import Cancelled, Error
+from cachalot._errors import Cancelled, Deadlock, Error
+from cachalot._library import logger
 
 if TYPE_CHECKING:
     from cachalot._locker import Locker
@@ -22,6 +23,8 @@ T = TypeVar("T")
 
 # Python looks at signals only between two calls into C.
 SIGNALS_EVERY_MS = 100
+# Nothing wakes a greenlet that a child of fork() has inherited.
+_IDLE_POLL_MS = 60_000
 # An event loop must not block in C. It polls, with pauses between these, in seconds.
 PAUSE_MIN = 0.0005
 PAUSE_MAX = 0.02
@@ -32,13 +35,19 @@ def check_cancel(cancel: Optional[threading.Event]) -> None:
         raise Cancelled("cancelled by the caller")
 
 
+def poll_interval_ms(cancel: Optional[threading.Event], *, is_thread: bool = True) -> int:
+    """For a wait that its result wakes. Thousands of them must cost nothing."""
+    must_poll = cancel is not None or (is_thread and _watch.awaits_interrupts())
+    return SIGNALS_EVERY_MS if must_poll else _IDLE_POLL_MS
+
+
 async def in_executor(function: Callable[..., T], *arguments: object) -> T:
     """Runs `function` to its end, even if the task that awaits it is cancelled."""
     import asyncio
 
-    return await asyncio.shield(
-        asyncio.get_running_loop().run_in_executor(None, function, *arguments)
-    )
+    loop = _watch.running_loop()
+    result: T = await asyncio.shield(loop.run_in_executor(None, function, *arguments))
+    return result
 
 
 class Request:
@@ -169,6 +178,14 @@ class Attempt(abc.ABC):
         """Withdraws the request or releases the lock at once, because a traceback may keep
         this object for long."""
 
+    def later_poll_ms(self) -> int:
+        """The timeout of each poll() after the first."""
+        return SIGNALS_EVERY_MS
+
+    def waits_for_this_thread(self) -> bool:
+        """Whether only the end of a block that this thread has entered can end the wait."""
+        return False
+
     def next_pause(self) -> float:
         pause, self._pause = self._pause, min(2 * self._pause, PAUSE_MAX)
         return pause
@@ -192,17 +209,19 @@ class Call:
     def wait(self) -> cachalot.Lock:
         polls = not self._attempt.yields and _watch.uses_gevent()
         try:
-            while True:
-                held = self._poll(0 if polls else SIGNALS_EVERY_MS)
-                if held is not None:
-                    return held
+            if (held := self._poll(0 if polls else SIGNALS_EVERY_MS)) is None:
+                self._check_event_loop()
+            while held is None:
                 if polls:
                     sys.modules["gevent"].sleep(self._attempt.next_pause())
+                held = self._poll(0 if polls else self._attempt.later_poll_ms())
+            return held
         except BaseException:
             self._attempt.abandon()
             raise
 
     async def wait_async(self) -> cachalot.Lock:
+        _watch.running_loop()
         try:
             while True:
                 held = self._poll(0)
@@ -212,6 +231,15 @@ class Call:
         except BaseException:
             self._attempt.abandon()
             raise
+
+    def _check_event_loop(self) -> None:
+        if not _watch.is_in_event_loop():
+            return
+        text = f"lock({self._request.keys[0]!r}) blocks the event loop"
+        advice = "use lock_async() with asyncio, or else a worker thread"
+        if self._attempt.waits_for_this_thread():
+            raise Deadlock(f"{text}, in which the holder of that lock runs; {advice}")
+        logger.warning("%s while it waits; %s", text, advice)
 
     def _poll(self, timeout_ms: int) -> Optional[cachalot.Lock]:
         check_cancel(self._request.cancel)

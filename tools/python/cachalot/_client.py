@@ -165,6 +165,7 @@ class Client(Locker):
         self.close()
 
     async def __aenter__(self) -> AsyncClient:
+        _watch.running_loop()
         return AsyncClient(self)
 
     async def __aexit__(self, *error: object) -> None:
@@ -339,6 +340,7 @@ class AsyncClient:
             await driver.close().wait_async(min(driver.holder.timeout, _driver.CLOSE_PATIENCE))
 
     async def _run(self, plan: _queries.Plan[T]) -> T:
+        _watch.running_loop()
         body: Any = None
         while True:
             try:

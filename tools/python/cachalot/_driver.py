@@ -26,6 +26,7 @@ from cachalot._future import Future
 from cachalot._holder import Holder
 from cachalot._leases import Lease
 from cachalot._old_agent import OldAgent
+from cachalot._outage import Outages
 from cachalot._transport import Agent, Dial
 from cachalot._wire import CLOSED, OK, Reply
 
@@ -77,6 +78,8 @@ class Driver:
         self._wires: dict[Link, Optional[Wire]] = {}
         self._dials: dict[Dial, Link] = {}
         self._closings: list[Future] = []
+        self._awaited: set[Future] = set()
+        self._outages = Outages(self.holder)
         self._is_running = self._is_asleep = False
         self._running = _unpatched.allocate_lock()
         self._bell, self._button = _socket_pair()
@@ -113,12 +116,18 @@ class Driver:
             if not is_raised_here(error):
                 raise
 
-    def take(self, future: Future) -> Optional[Reply]:
+    def wait(self, future: Future, seconds: float) -> Optional[Reply]:
         """The reply of a future, or why it will get none."""
-        end = self.end
-        if future.reply is None and self.is_inherited:
-            raise Error("this call was started by the parent process")
-        return future.reply or end
+        try:
+            return self._begin_wait(future) or future.wait(seconds)
+        finally:
+            self._awaited.discard(future)
+
+    async def wait_async(self, future: Future, seconds: float) -> Optional[Reply]:
+        try:
+            return self._begin_wait(future) or await future.wait_async(seconds)
+        finally:
+            self._awaited.discard(future)
 
     def close(self) -> Future:
         """Tells all holders, and releases the locks that are not in a block. The future ends
@@ -153,6 +162,19 @@ class Driver:
         while self._lifeline:
             os.close(self._lifeline.pop())
 
+    def _begin_wait(self, future: Future) -> Optional[Reply]:
+        # First, so that the thread wakes it if it ends after the next line.
+        self._awaited.add(future)
+        end = self.end
+        if future.reply is None and self.is_inherited:
+            raise Error("this call was started by the parent process")
+        return future.reply or end
+
+    def _finish(self, end: Reply) -> None:
+        self.end = end
+        for future in [*self._closings, *self._awaited.copy()]:
+            future.set(end)
+
     def _run(self) -> None:
         if not self._running.acquire(False):
             return
@@ -163,14 +185,13 @@ class Driver:
                 self._turn()
         except Exception as error:
             # The descriptors stay open, since the locks may be in use until they expire.
-            self.end = Reply.failure("closed", f"the client failed: {error!r}", is_unknown=True)
+            self._finish(Reply.failure("closed", f"the client failed: {error!r}", is_unknown=True))
             raise
         self.end = CLOSED
         for dial in self._dials:
             dial.cancel()
         self.close_descriptors()
-        for future in self._closings:
-            future.set(OK)
+        self._finish(CLOSED)
 
     def _turn(self) -> None:
         holder = self.holder
@@ -180,6 +201,7 @@ class Driver:
         for _ in range(len(self.commands)):
             self.commands.popleft()()
         deadline = holder.flush()
+        self._outages.look()
         self._follow_links()
         if holder.is_idle and holder.is_closed:
             return

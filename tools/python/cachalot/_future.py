@@ -20,6 +20,9 @@ class Future:
         self._gate.acquire()
 
     def set(self, reply: Reply) -> None:
+        """For the driver's thread. The first reply counts."""
+        if self.reply is not None:
+            return
         self.reply = reply
         self._gate.release()
         if self._wake is not None:
@@ -39,9 +42,7 @@ class Future:
         return self.reply
 
     async def wait_async(self, seconds: float) -> Optional[Reply]:
-        import asyncio
-
-        loop = asyncio.get_running_loop()
+        loop = _watch.running_loop()
         woken = loop.create_future()
 
         def end_wait() -> None:

@@ -9,7 +9,7 @@ from typing import Callable, Optional
 
 from cachalot import _arguments, _loan, _watch
 from cachalot._acquisition import Acquisition, Begun, to_acquire
-from cachalot._call import SIGNALS_EVERY_MS, Attempt, Grant, Request, check_cancel
+from cachalot._call import Attempt, Grant, Request, check_cancel, poll_interval_ms
 from cachalot._calls import Copy
 from cachalot._chooser import Handler
 from cachalot._driver import Driver
@@ -17,10 +17,9 @@ from cachalot._errors import Error, LockLost
 from cachalot._future import Future
 from cachalot._holder import RELEASED
 from cachalot._leases import EXPIRED, Lease, Terms, is_usable
-from cachalot._library import logger
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
-from cachalot._wire import Json, Reply, text_field, to_duration
+from cachalot._wire import Json, Reply, read_bytes, text_field, to_duration
 
 _HEIR_BYTES_MAX = 64
 _TTL_MAX = 24 * 3600
@@ -33,13 +32,14 @@ def _body_of(reply: Reply) -> Json:
 
 
 def result(driver: Driver, future: Future, cancel: Optional[threading.Event] = None) -> Json:
-    while (reply := future.wait(SIGNALS_EVERY_MS / 1000) or driver.take(future)) is None:
+    while (reply := driver.wait(future, poll_interval_ms(cancel) / 1000)) is None:
         check_cancel(cancel)
     return _body_of(reply)
 
 
 async def result_async(driver: Driver, future: Future) -> Json:
-    while (reply := await future.wait_async(1) or driver.take(future)) is None:
+    seconds = poll_interval_ms(None, is_thread=False) / 1000
+    while (reply := await driver.wait_async(future, seconds)) is None:
         pass
     return _body_of(reply)
 
@@ -62,6 +62,20 @@ def _to_claim(request: Request) -> Json:
     if request.delay_ms:
         claim["delay"] = to_duration(request.delay_ms / 1000)
     return claim
+
+
+def _stands_in_the_way(lease: Lease, claim: Json) -> bool:
+    """Whether it certainly keeps the claim waiting until its release."""
+    if lease.loss or not lease.terms.renews or lease.terms.must_progress or "holding" in claim:
+        return False
+    return any(
+        read_bytes(held, "key") == read_bytes(wanted, "key")
+        and "exclusive" in (modes := {each.get("mode", "exclusive") for each in (held, wanted)})
+        and "null" not in modes
+        and "permits" not in held | wanted
+        for held in (lease.claim, *lease.claim.get("also", ()))
+        for wanted in (claim, *claim.get("also", ()))
+    )
 
 
 def _borrow(loan: _loan.Loan) -> bool:
@@ -127,7 +141,6 @@ class ClientAttempt(Attempt):
         self._driver = driver
         self._watch = watch
         self._owner: Optional[_Owner] = None
-        self._warn_at = NEVER
 
     def poll(self, timeout_ms: int) -> Optional[Grant]:
         if self._owner is None and (lease := self._start(timeout_ms > 0)) is not None:
@@ -135,9 +148,7 @@ class ClientAttempt(Attempt):
             return self._grant(lease, self._owner)
         assert self._owner is not None
         job = self._owner.job
-        reply = job.granted.wait(timeout_ms / 1000) or self._driver.take(job.granted)
-        if reply is None:
-            self._warn(job.acquisition)
+        if (reply := self._driver.wait(job.granted, timeout_ms / 1000)) is None:
             return None
         _body_of(reply)
         assert job.acquisition is not None and job.acquisition.lease is not None
@@ -149,8 +160,19 @@ class ClientAttempt(Attempt):
 
     async def pause(self) -> None:
         assert self._owner is not None
-        seconds = 1 if self._request.cancel is None else SIGNALS_EVERY_MS / 1000
-        await self._owner.job.granted.wait_async(seconds)
+        seconds = poll_interval_ms(self._request.cancel, is_thread=False) / 1000
+        await self._driver.wait_async(self._owner.job.granted, seconds)
+
+    def later_poll_ms(self) -> int:
+        return poll_interval_ms(self._request.cancel)
+
+    def waits_for_this_thread(self) -> bool:
+        if self._request.wait_ms != 0 or self._request.cancel is not None:
+            return False
+        return any(
+            thread == threading.get_ident() and _stands_in_the_way(lease, self._claim)
+            for lease, thread in self._driver.blocks.copy().items()
+        )
 
     def _grant(self, lease: Lease, owner: _Owner) -> ClientGrant:
         return ClientGrant(lease, owner)
@@ -181,7 +203,6 @@ class ClientAttempt(Attempt):
                 lease = self._acquire_directly(loan, job, wait, begin)
             if lease is not None:
                 return lease
-        self._warn_at = self._driver.clock.read() + holder.timeout
         if job.loan is None:
             self._driver.post(begin)
         return None
@@ -214,17 +235,6 @@ class ClientAttempt(Attempt):
         lease.extend(copy.sent_at, reply.body)
         granted = now, reply, lease
         return None if loan.is_forfeited else lease
-
-    def _warn(self, acquisition: Optional[Acquisition]) -> None:
-        """Once, so that a wait without a limit does not hide an outage."""
-        if self._driver.clock.read() < self._warn_at or acquisition is None:
-            return
-        call, chooser = acquisition.call, self._driver.holder.chooser
-        refusal = call.refusal if call is not None and call.link is None else None
-        problem = chooser.problem() or (refusal and refusal.text)
-        if problem and chooser.was_reached and acquisition.wait_end is not None:
-            self._warn_at = NEVER
-            logger.warning("still waiting for the lock %r: %s", self._request.keys[0], problem)
 
 
 class ClientGrant(Grant):

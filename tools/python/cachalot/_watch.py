@@ -10,7 +10,7 @@ from types import FrameType
 from typing import Any, Callable, Optional, Type
 
 from cachalot import _frames, _unpatched
-from cachalot._errors import LockLost
+from cachalot._errors import Error, LockLost
 from cachalot._library import LOST, logger
 
 # An event loop looks at a lock at least this often, in seconds. That of asyncio is also woken.
@@ -29,6 +29,29 @@ def current_task() -> Any:
         return sys.modules["asyncio"].current_task()
     except (KeyError, RuntimeError):
         return None
+
+
+def running_loop() -> Any:
+    try:
+        return sys.modules["asyncio"].get_running_loop()
+    except (KeyError, RuntimeError):
+        raise Error(
+            "the async methods need asyncio; under trio or another scheduler, "
+            "call the blocking methods in a worker thread"
+        ) from None
+
+
+def is_in_event_loop() -> bool:
+    for module, probe in ("asyncio", "get_running_loop"), ("trio.lowlevel", "current_task"):
+        with contextlib.suppress(KeyError, RuntimeError):
+            return bool(getattr(sys.modules[module], probe)())
+    return False
+
+
+def awaits_interrupts() -> bool:
+    """Whether a signal or a lost lock may raise an exception here, which a wait in C delays."""
+    is_main = threading.get_ident() == threading.main_thread().ident and not uses_gevent()
+    return is_main or bool(getattr(_blocks, "open", ()))
 
 
 def current_task_or_greenlet() -> object:

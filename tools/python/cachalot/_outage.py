@@ -1,0 +1,54 @@
+"""Tells the user once of each outage that a wait would hide (contract.md, rule 2.7)."""
+
+from __future__ import annotations
+
+import contextlib
+
+from cachalot import _unpatched
+from cachalot._calls import Call
+from cachalot._holder import Holder
+from cachalot._library import logger
+from cachalot._timers import NEVER
+from cachalot._wire import read_text
+
+
+class Outages:
+    def __init__(self, holder: Holder) -> None:
+        self._holder = holder
+        self._look_at = 0.0
+        # None: there is no outage. NEVER: it has been reported.
+        self._report_at: float | None = None
+        self._had_problem = False
+
+    def look(self) -> None:
+        """For each turn. It reads the open calls only now and then."""
+        holder, now = self._holder, self._holder.timers.now
+        if not holder.calls.open:
+            self._report_at = None
+        if not holder.calls.open or now < self._look_at:
+            return
+        self._look_at = now + min(holder.timeout / 10, 1)
+        problem = holder.chooser.problem()
+        stuck = [it for it in holder.calls.open if it.waits and (problem or _is_refused(it))]
+        if stuck and self._report_at is None:
+            self._report_at = now + holder.timeout
+        elif stuck and self._report_at is not None and self._report_at <= now:
+            self._report_at = NEVER
+            key = read_text(stuck[0].body, "key") or read_text(stuck[0].body, "prefix")
+            _warn(key, len(stuck) - 1, holder.calls.explain(stuck[0]).text)
+        # A retry that happens to be on its way does not end the outage.
+        elif not stuck and not self._had_problem:
+            self._report_at = None
+        self._had_problem = bool(stuck)
+
+
+def _is_refused(call: Call) -> bool:
+    return call.link is None and call.refusal is not None
+
+
+def _warn(key: str, others: int, problem: str) -> None:
+    """In a thread, because a handler that blocks must not delay renewals."""
+    more = f", as do {others} other calls" if others else ""
+    arguments = "still waiting for the lock %r%s: %s", key, more, problem
+    with contextlib.suppress(RuntimeError):  # No thread can be started.
+        _unpatched.start_thread(logger.warning, arguments)
