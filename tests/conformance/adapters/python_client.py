@@ -9,7 +9,7 @@ import cachalot.testing
 from tests.conformance.adapters.serving import serve
 
 FEATURES = """modes permits keys values get list watch verify revoke hand-over elections hold
-tickets many lifeline plain-http""".split()
+tickets many lifeline plain-http server-name""".split()
 OUTCOMES = {
     cachalot.AlreadyHeld: "held",
     cachalot.NotGrantedInTime: "timed-out",

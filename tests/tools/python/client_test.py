@@ -22,6 +22,19 @@ from tests.released.survey import PATIENCE_S, await_true, free_address
 from tests.tools.python.agents import PROGRAM, AgentTest, await_waiters, in_background, make_folder
 
 HOUR = 3600
+LIST_CONFIG = """
+[ca]
+default_ca = it
+[it]
+database = index
+default_md = default
+default_crl_days = 1
+[point]
+authorityKeyIdentifier = keyid:always, issuer:always
+issuingDistributionPoint = critical, fullname:URI:http://localhost/list, onlyuser:TRUE
+[authorities]
+issuingDistributionPoint = critical, onlyCA:TRUE
+"""
 
 
 class ClientTest(AgentTest):
@@ -446,6 +459,37 @@ class OverTls(AgentTest):
             if name != "crl.pem":
                 (self.copy / name).unlink()
             self.assert_refused(f"No such file.*{name}", cert_file=self.copy)
+
+    def test_a_list_is_verified_whatever_its_scope_its_age_and_its_signature(self):
+        def openssl(words):
+            subprocess.run(["openssl", *words.split()], check=True, capture_output=True)
+
+        def make_authority(name, key):
+            fields = "-subj /CN=x -addext keyUsage=keyCertSign"
+            openssl(f"req -x509 -newkey {key} -nodes {fields} -out {name} -keyout {name}.key")
+
+        def make_list(signer, options):
+            files = f"-config config -cert {signer} -keyfile {signer}.key -out list"
+            openssl(f"ca -gencrl {files} {options}")
+            return self.copy / "list"
+
+        self.enterContext(contextlib.chdir(self.copy))
+        (self.copy / "index").touch()
+        (self.copy / "config").write_text(LIST_CONFIG)
+        expired = "-crl_lastupdate 20200101000000Z -crl_nextupdate 20200201000000Z"
+        for key, options in [
+            ("ed25519", expired),
+            ("ec -pkeyopt ec_paramgen_curve:P-384", "-crlexts point"),
+            ("ed25519", "-crlexts authorities"),
+            ("rsa:2048", "-sigopt rsa_padding_mode:pss"),
+        ]:
+            make_authority("true", key)
+            make_authority("false", key)
+            texts = [(self.copy / name).read_text() for name in ("true", "ca.pem")]
+            (self.copy / "both").write_text("".join(texts))
+            files = {"cert_file": self.copy, "ca_file": "both"}
+            self.lock(**files, crl_file=make_list("true", options))
+            self.assert_refused("not signed", **files, crl_file=make_list("false", options))
 
     def test_only_an_https_url_names_an_agent(self):
         for url in ("https://{}", "HTTPS://{}/"):

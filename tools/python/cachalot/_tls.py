@@ -11,12 +11,9 @@ from typing import Any, NamedTuple, Optional
 from cachalot import _x509
 from cachalot._connection import Connection, Untrusted
 from cachalot._errors import Error
+from cachalot._revocation import is_signed_by
 from cachalot._transport import Agent, Dial
 from cachalot._unpatched import socket, start_thread
-
-# Of X509_verify_cert(3).
-_UNABLE_TO_GET_CRL = 3
-_CRL_SIGNATURE_FAILURE = 8
 
 
 class Files(NamedTuple):
@@ -49,71 +46,31 @@ def _read_pem(path: str, label: str) -> list[bytes]:
     return blocks
 
 
-def _new_context(files: Files, protocol: Any) -> ssl.SSLContext:
-    context = ssl.SSLContext(protocol)
+def _read_trust(files: Files) -> _Trust:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     # The setters of ssl.SSLContext recurse without end once gevent has replaced that class.
     base: Any = vars(ssl)["_SSLContext"]
-    context.check_hostname = False
-    base.minimum_version.__set__(context, ssl.TLSVersion.TLSv1_3)
-    base.verify_mode.__set__(context, ssl.CERT_REQUIRED)
     # A certificate names a member, not a host, and the authority need not be a root.
+    context.check_hostname = False
     base.verify_flags.__set__(context, ssl.VERIFY_X509_PARTIAL_CHAIN)
-    context.load_verify_locations(cadata=b"".join(_read_pem(files.ca, "CERTIFICATE")))
-    context.load_cert_chain(files.cert, files.key, password=b"")
-    return context
-
-
-def _verify_own(files: Files, *, with_lists: bool) -> Any:
-    """Shows the client's certificate to a server in memory, since only a handshake makes the
-    module ssl verify anything. Returns that server."""
-    client = _new_context(files, ssl.PROTOCOL_TLS_CLIENT)
-    server = _new_context(files, ssl.PROTOCOL_TLS_SERVER)
-    base: Any = vars(ssl)["_SSLContext"]
-    base.verify_mode.__set__(client, ssl.CERT_NONE)
-    if with_lists:
-        server.load_verify_locations(files.crl)
-        base.verify_flags.__set__(server, ssl.VERIFY_X509_PARTIAL_CHAIN | ssl.VERIFY_CRL_CHECK_LEAF)
-    up, down = ssl.MemoryBIO(), ssl.MemoryBIO()
-    ends = client.wrap_bio(down, up), server.wrap_bio(up, down, server_side=True)
-    for end in ends * 3:
-        with contextlib.suppress(ssl.SSLWantReadError):
-            end.do_handshake()
-    return ends[1]
-
-
-def _read_revocations(files: Files) -> set[_x509.Serial]:
-    """OpenSSL's own check fails once a list has expired, so it only checks the signature."""
-    lists = _read_pem(files.crl, "X509 CRL")
-    authorities = {_x509.subject_of(each) for each in _read_pem(files.ca, "CERTIFICATE")}
-    is_signed = all(_x509.issuer_of_list(each) in authorities for each in lists)
-    try:
-        _verify_own(files, with_lists=True)
-    except ssl.SSLCertVerificationError as error:
-        own = _x509.serial_of(_read_pem(files.cert, "CERTIFICATE")[0]).issuer
-        is_unusable = error.verify_code == _UNABLE_TO_GET_CRL
-        is_signed &= not (is_unusable and own in map(_x509.issuer_of_list, lists))
-        is_signed &= error.verify_code != _CRL_SIGNATURE_FAILURE
-    if not is_signed:
-        raise ValueError(f"{files.crl} is not signed by an authority in {files.ca}")
-    return {serial for each in lists for serial in _x509.revoked_by(each)}
-
-
-def _read_trust(files: Files) -> _Trust:
-    context = _new_context(files, ssl.PROTOCOL_TLS_CLIENT)
+    base.minimum_version.__set__(context, ssl.TLSVersion.TLSv1_3)
     context.set_alpn_protocols(["http/1.1"])
-    revoked = _read_revocations(files) if files.crl else set()
-    _check_chain(_verify_own(files, with_lists=False), {_x509.CLIENT_AUTH}, revoked)
-    return _Trust(context, revoked)
+    authorities = _read_pem(files.ca, "CERTIFICATE")
+    context.load_verify_locations(cadata=b"".join(authorities))
+    context.load_cert_chain(files.cert, files.key, password=b"")
+    lists = _read_pem(files.crl, "X509 CRL") if files.crl else []
+    if not all(any(is_signed_by(each, signer) for signer in authorities) for each in lists):
+        raise ValueError(f"{files.crl} is not signed by an authority in {files.ca}")
+    return _Trust(context, {serial for each in lists for serial in _x509.revoked_by(each)})
 
 
-def _check_chain(tls: Any, usages: set[bytes], revoked: set[_x509.Serial]) -> None:
+def _check_chain(tls: Any, revoked: set[_x509.Serial]) -> None:
     # Python 3.13 makes this method public.
     pem = "".join(each.public_bytes() for each in tls._sslobj.get_verified_chain())
     chain = _x509.from_pem(pem, "CERTIFICATE")
     # To OpenSSL, a certificate without extended key usages is good for every purpose.
-    if not _x509.usages_of(chain[0]) >= usages:
-        kind = "member's, which has serverAuth and" if len(usages) > 1 else "client's, which has"
-        raise Untrusted(f"its certificate is not a {kind} clientAuth")
+    if not _x509.usages_of(chain[0]) >= {_x509.SERVER_AUTH, _x509.CLIENT_AUTH}:
+        raise Untrusted("its certificate is not a member's, which has serverAuth and clientAuth")
     if any(_x509.serial_of(each) in revoked for each in chain):
         raise Untrusted("its certificate is revoked, or its authority is")
 
@@ -135,16 +92,17 @@ class Credentials:
         except (OSError, ValueError, IndexError) as error:
             # Files that are being replaced may not match for a moment.
             if self._loaded is None:
-                why = getattr(error, "verify_message", error)
-                raise Untrusted(f"the client cannot use {', '.join(paths)}: {why}") from None
+                raise Untrusted(f"the client cannot use {', '.join(paths)}: {error}") from None
         return self._loaded[1]
 
 
 class _TlsConnection(Connection):
-    def __init__(self, stream: Any, context: ssl.SSLContext) -> None:
+    def __init__(self, stream: Any, context: ssl.SSLContext, host: str) -> None:
         super().__init__(stream)
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
-        self.tls = context.wrap_bio(self._incoming, self._outgoing)
+        # The module leaves out an IP address, unless that has a zone.
+        name = host.partition("%")[0].rstrip(".")
+        self.tls = context.wrap_bio(self._incoming, self._outgoing, server_hostname=name)
 
     def shake_hands(self) -> None:
         while True:
@@ -152,8 +110,9 @@ class _TlsConnection(Connection):
                 return self.tls.do_handshake()
             except ssl.SSLWantReadError:
                 pass
-            except ssl.SSLError as error:
-                raise _explain(error) from None
+            except ssl.SSLCertVerificationError as error:
+                why = error.verify_message
+                raise Untrusted(f"its certificate is not accepted: {why}") from None
             finally:
                 super().write(self._outgoing.read())
             self._incoming.write(self._receive())
@@ -175,16 +134,9 @@ class _TlsConnection(Connection):
         except ssl.SSLWantReadError:
             pass
         except ssl.SSLError as error:
-            raise _explain(error) from None
-
-
-def _explain(error: ssl.SSLError) -> OSError:
-    reason = str(error.reason)
-    if isinstance(error, ssl.SSLCertVerificationError):
-        return Untrusted(f"its certificate is not accepted: {error.verify_message}")
-    if "ALERT" in reason and ("CERTIFICATE" in reason or "UNKNOWN_CA" in reason):
-        return Untrusted(f"it refuses the client's certificate: {reason}")
-    return error
+            if "ALERT" not in str(error.reason):
+                raise
+            raise Untrusted(f"it refuses the client's certificate: {error.reason}") from None
 
 
 class RemoteAgent(Agent):
@@ -208,9 +160,9 @@ class RemoteAgent(Agent):
         family, _, _, _, address = dial.address
         stream = dial.open_socket(family, address)
         stream.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        connection = _TlsConnection(stream, trust.context)
+        connection = _TlsConnection(stream, trust.context, self._host)
         connection.shake_hands()
-        _check_chain(connection.tls, {_x509.SERVER_AUTH, _x509.CLIENT_AUTH}, trust.revoked)
+        _check_chain(connection.tls, trust.revoked)
         return connection
 
     def _find_addresses(self) -> list[Any]:
