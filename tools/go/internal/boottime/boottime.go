@@ -8,33 +8,56 @@ import (
 	"time"
 )
 
-var (
-	mutex         sync.Mutex
-	base, latest  time.Duration
-	first, second = readClocks()
+// Each new base counts the time between its two readings twice, as it does the
+// difference between the ticks of coarse clocks. So it is rare, and that time short.
+const (
+	rebaseInterval = time.Second
+	rebaseGapMax   = 100 * time.Microsecond
 )
 
-// Now advances by the larger step of two clocks. It may lag by Granularity.
-func Now() time.Duration {
-	mutex.Lock()
-	defer mutex.Unlock()
-	a, b := readClocks()
-	step := a - first
-	if b-second > step {
-		step = b - second
-	}
-	if base+step > latest {
-		latest = base + step
-	}
-	if step >= stepMin {
-		base, first, second = latest, a, b
-	}
-	return latest
+// Clock advances by the larger step of two clocks.
+type Clock struct {
+	mutex         sync.Mutex
+	read          func() (first, second time.Duration)
+	base, latest  time.Duration
+	first, second time.Duration
 }
 
-// SimulateSuspend advances this clock but not Go's timers. It is for tests.
+// New returns a clock that starts at zero.
+func New(read func() (first, second time.Duration)) *Clock {
+	c := &Clock{read: read}
+	c.first, c.second = read()
+	return c
+}
+
+// Now never falls.
+func (c *Clock) Now() time.Duration {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	first, second := c.read()
+	step := first - c.first
+	if second-c.second > step {
+		step = second - c.second
+	}
+	if c.base+step > c.latest {
+		c.latest = c.base + step
+	}
+	if step >= rebaseInterval {
+		if again, _ := c.read(); again-first <= rebaseGapMax {
+			c.base, c.first, c.second = c.latest, first, second
+		}
+	}
+	return c.latest
+}
+
+var system = New(readClocks)
+
+// Now reads the clock of this machine. It may lag by Granularity.
+func Now() time.Duration { return system.Now() }
+
+// SimulateSuspend advances that clock but not Go's timers. It is for tests.
 func SimulateSuspend(length time.Duration) {
-	mutex.Lock()
-	defer mutex.Unlock()
-	base += length
+	system.mutex.Lock()
+	defer system.mutex.Unlock()
+	system.base += length
 }

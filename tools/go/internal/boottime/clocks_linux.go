@@ -9,10 +9,8 @@ import (
 // Granularity is by how much Now may lag.
 const Granularity = 0
 
+// linux/time.h
 const (
-	stepMin = 0
-
-	// linux/time.h
 	clockMonotonicRaw = 4
 	clockBoottime     = 7
 )

@@ -8,10 +8,6 @@ import "time"
 // the timer interrupt, which comes at least 64 times a second.
 const Granularity = 16 * time.Millisecond
 
-// Coarse clocks tick at different moments, so the larger of two short steps
-// would count the same time twice.
-const stepMin = time.Second
-
 var start = time.Now()
 
 // Go's monotonic clock stands still while macOS sleeps. The wall clock counts
