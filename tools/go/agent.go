@@ -121,7 +121,7 @@ func (a *agent) connect(ctx context.Context, address string) (*connection, error
 	if err != nil {
 		return nil, err
 	}
-	socket, err := loaded.dial(dialing, address)
+	socket, err := loaded.dial(dialing, address, a.host)
 	if err != nil {
 		return nil, err
 	}

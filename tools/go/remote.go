@@ -109,10 +109,7 @@ func loadCredentials(config *Config) (*credentials, error) {
 		return nil, errors.New(text)
 	}
 	c := &credentials{revoked: map[serial]bool{}}
-	chain, err := readPEM(config.CertFile, "CERTIFICATE", x509.ParseCertificate)
-	if err != nil {
-		return nil, err
-	}
+	var err error
 	if c.own, err = readKeyPair(config.CertFile, config.KeyFile); err != nil {
 		return nil, err
 	}
@@ -123,9 +120,6 @@ func loadCredentials(config *Config) (*credentials, error) {
 		if err = c.readRevocations(config); err != nil {
 			return nil, err
 		}
-	}
-	if err = c.verify(chain, x509.ExtKeyUsageClientAuth); err != nil {
-		return nil, fmt.Errorf("the certificate %s cannot be used: %w", config.CertFile, err)
 	}
 	return c, nil
 }
@@ -139,7 +133,11 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	return tls.X509KeyPair(certificates, key)
+	pair, err := tls.X509KeyPair(certificates, key)
+	if err != nil {
+		return pair, fmt.Errorf("%s and %s: %w", certFile, keyFile, err)
+	}
+	return pair, nil
 }
 
 // readRevocations honors a list even after it has expired. It uses the deprecated
@@ -177,11 +175,8 @@ func hasUsage(certificate *x509.Certificate, wanted x509.ExtKeyUsage) bool {
 }
 
 // verify compares no host names: a certificate names a member, and not its host.
-func (c *credentials) verify(presented []*x509.Certificate, usages ...x509.ExtKeyUsage) error {
-	if len(presented) == 0 {
-		return errors.New("it has no certificate")
-	}
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), KeyUsages: usages}
+func (c *credentials) verify(presented []*x509.Certificate) error {
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
 	for _, authority := range c.authorities {
 		options.Roots.AddCert(authority)
 	}
@@ -192,10 +187,8 @@ func (c *credentials) verify(presented []*x509.Certificate, usages ...x509.ExtKe
 	if err != nil {
 		return err
 	}
-	for _, usage := range usages {
-		if !hasUsage(presented[0], usage) {
-			return errors.New("a member's certificate needs serverAuth and clientAuth, and a client's clientAuth")
-		}
+	if !hasUsage(presented[0], x509.ExtKeyUsageServerAuth) || !hasUsage(presented[0], x509.ExtKeyUsageClientAuth) {
+		return errors.New("its certificate is not a member's, which has serverAuth and clientAuth")
 	}
 	for _, chain := range chains {
 		for _, certificate := range chain {
@@ -210,14 +203,15 @@ func (c *credentials) verify(presented []*x509.Certificate, usages ...x509.ExtKe
 	return nil
 }
 
-func (c *credentials) dial(ctx context.Context, address string) (net.Conn, error) {
+func (c *credentials) dial(ctx context.Context, address, host string) (net.Conn, error) {
 	dialer := tls.Dialer{Config: &tls.Config{
 		MinVersion:           tls.VersionTLS13,
+		ServerName:           host,
 		NextProtos:           []string{"http/1.1"},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &c.own, nil },
 		InsecureSkipVerify:   true, // VerifyConnection replaces the default check
 		VerifyConnection: func(state tls.ConnectionState) error {
-			if err := c.verify(state.PeerCertificates, x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth); err != nil {
+			if err := c.verify(state.PeerCertificates); err != nil {
 				return failure(ErrDenied, "it is not trusted: %v", err)
 			}
 			return nil

@@ -301,7 +301,7 @@ func TestCertificatesAreChecked(t *testing.T) {
 	config.CAFile = c.file("ca.pem")
 	refuses(config, cachalot.ErrInvalid, "is not signed")
 	config.CRLFile = ""
-	refuses(config, cachalot.ErrInvalid, "web.pem cannot be used")
+	refuses(config, cachalot.ErrDenied, "refuses our certificate")
 
 	// Only the client gets the list that revokes the agent.
 	copied := &cluster{pki: filepath.Join(t.TempDir(), "pki")}

@@ -37,7 +37,7 @@ type adapter struct {
 
 func main() {
 	features := "modes permits keys values get list watch verify revoke hand-over elections hold " +
-		"tickets many lifeline plain-http"
+		"tickets many lifeline plain-http server-name"
 	a := &adapter{}
 	switch os.Args[len(os.Args)-1] {
 	case "--core":
