@@ -18,7 +18,11 @@ import (
 	"example.com/cachalot/internal/holder"
 )
 
-const defaultTimeout = 10 * time.Second
+const (
+	defaultTimeout = 10 * time.Second
+	// For how long Close waits for the program to release its locks.
+	closePatience = 2 * time.Second
+)
 
 // Config has the settings of a Coordinator. Every field is optional.
 type Config struct {
@@ -47,7 +51,7 @@ type Coordinator struct {
 	driver  *driver
 
 	// Under the driver's mutex.
-	held  map[Token]*HeldLock  // until their contexts end
+	held  map[Token]*HeldLock  // until they are released, or their validity ends
 	byKey map[string]*HeldLock // those that Lock took
 }
 
@@ -147,7 +151,7 @@ func (c *Coordinator) Lock(key string, duration time.Duration) error {
 
 // Held returns the lock that Lock took for key, or nil if it is no longer held.
 func (c *Coordinator) Held(key string) *HeldLock {
-	if lock := c.find(key); lock != nil && lock.Err() == nil {
+	if lock := c.find(key); lock != nil && lock.err() == nil {
 		return lock
 	}
 	return nil
@@ -193,23 +197,26 @@ func (c *Coordinator) GetLocks() (map[string]string, error) {
 	return owners, nil
 }
 
-// Close ends all waits, releases all locks, and closes the connections. It
-// returns the first error of those releases, which go on after Config.Timeout.
+// Close ends all waits and the contexts of all locks, releases the locks, and
+// closes the connections. It returns the first error of those releases, which go
+// on after Config.Timeout.
+//
+// If the program has used a lock's Context, Err or Remaining, work may be under
+// way. That lock is released by its Release, or at the end of its validity. Close
+// waits for that for two seconds at most.
 func (c *Coordinator) Close() error {
 	var releasing []*HeldLock
-	c.driver.do(func() {
+	d := c.driver
+	d.do(func() {
+		d.holder.Close()
 		for _, lock := range c.held {
-			if lock.beginRelease("") {
+			if !lock.isWatched.Load() && lock.beginRelease("") && lock.reason == ErrReleased {
 				releasing = append(releasing, lock)
 			}
 		}
-		c.driver.holder.Close()
 	})
-	timeout := time.NewTimer(c.config.Timeout)
-	defer timeout.Stop()
-	select {
-	case <-c.driver.stopped:
-	case <-timeout.C:
+	if !d.awaitStop(holder.Min(closePatience, c.config.Timeout)) && !d.keepsLocks() {
+		d.awaitStop(c.config.Timeout - closePatience)
 	}
 	for _, lock := range releasing {
 		if err := lock.Release(); err != nil {

@@ -123,6 +123,23 @@ func (d *driver) stop() {
 	}
 }
 
+func (d *driver) awaitStop(limit time.Duration) (isStopped bool) {
+	timeout := time.NewTimer(limit)
+	defer timeout.Stop()
+	select {
+	case <-d.stopped:
+		return true
+	case <-timeout.C:
+		return false
+	}
+}
+
+func (d *driver) keepsLocks() bool {
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	return d.holder.Leases.Count() > 0
+}
+
 // attach needs the mutex.
 func (d *driver) attach(link *holder.Link, c carrier, peer holder.Peer) {
 	if !link.IsClosed {

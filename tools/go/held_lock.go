@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"example.com/cachalot/internal/boottime"
@@ -27,6 +28,7 @@ type HeldLock struct {
 	hasMinimumHold bool
 	ctx            context.Context // ends when reason is set
 	cancel         func(error)
+	isWatched      atomic.Bool // the program will learn of a loss, so Close leaves the release to it
 
 	// Under the driver's mutex.
 	lease    *holder.Lease
@@ -75,7 +77,10 @@ func (l *HeldLock) Values() []string {
 // Context returns a context that ends shortly before the lease could, and when
 // the lock is revoked, lost or released. Pass it to the work that needs the lock.
 // context.Cause returns the same as Err.
-func (l *HeldLock) Context() context.Context { return lockContext{l.ctx, l} }
+func (l *HeldLock) Context() context.Context {
+	l.isWatched.Store(true)
+	return lockContext{l.ctx, l}
+}
 
 // lockContext reads the clock when it is asked, because a timer may be late.
 type lockContext struct {
@@ -97,6 +102,11 @@ func (c lockContext) Err() error {
 // matches ErrNotHeld and, if the cause is known, ErrReleased, ErrExpired or
 // ErrRevoked.
 func (l *HeldLock) Err() error {
+	l.isWatched.Store(true)
+	return l.err()
+}
+
+func (l *HeldLock) err() error {
 	_, reason := l.observe()
 	return reason
 }
@@ -104,6 +114,7 @@ func (l *HeldLock) Err() error {
 // Remaining returns for how long no other client can be granted the lock. After
 // the context has ended, it is the time that is left to stop the work.
 func (l *HeldLock) Remaining() time.Duration {
+	l.isWatched.Store(true)
 	left, _ := l.observe()
 	return left
 }
@@ -130,7 +141,7 @@ func (l *HeldLock) observeAt(now time.Duration) time.Duration {
 func (l *HeldLock) onLoss() {
 	text := wire.Printable(l.lease.LossText)
 	switch l.lease.Loss {
-	case holder.Released:
+	case holder.Released, holder.Closed:
 		l.reason = ErrReleased
 	case holder.Expired:
 		l.reason = ErrExpired
@@ -141,12 +152,9 @@ func (l *HeldLock) onLoss() {
 	}
 	l.cancel(l.reason)
 	c := l.coordinator
-	delete(c.held, l.token)
-	if c.byKey[l.key] != l {
-		return
-	}
-	// Coordinator.Release finds it for as long as it may exclude others.
+	// Close and Coordinator.Release find it for as long as it may exclude others.
 	forget := func() {
+		delete(c.held, l.token)
 		if c.byKey[l.key] == l {
 			delete(c.byKey, l.key)
 		}
@@ -169,7 +177,7 @@ func (l *HeldLock) use(ctx context.Context, prepare func(onDone holder.Handler) 
 		return nil
 	})
 	if err != nil && err.Reason == ErrNotHeld {
-		if reason := l.Err(); reason != nil {
+		if reason := l.err(); reason != nil {
 			err.Reason, err.Detail = reason, ""
 		}
 	}
@@ -185,7 +193,7 @@ func (l *HeldLock) Renew(ctx context.Context, ttl time.Duration) error {
 			return l.coordinator.driver.holder.Renew(l.lease, ttl, onDone)
 		})
 	}
-	if reason := l.Err(); err == nil && reason != nil {
+	if reason := l.err(); err == nil && reason != nil {
 		err = &Error{Reason: reason}
 	}
 	return err.of("renew", l.key)
@@ -235,7 +243,7 @@ func (l *HeldLock) release(heir string) (bool, *Error) {
 	var isReleased bool
 	l.coordinator.driver.do(func() { isReleased = l.beginRelease(heir) })
 	if !isReleased {
-		return false, &Error{Reason: l.Err()}
+		return false, &Error{Reason: l.err()}
 	}
 	if <-l.released; !l.result.IsOK() {
 		return false, toError(l.result)
@@ -255,6 +263,7 @@ func (l *HeldLock) beginRelease(heir string) bool {
 		return false
 	}
 	l.released = make(chan struct{})
+	delete(l.coordinator.held, l.token)
 	h.Release(l.lease, heir, func(reply *wire.Reply) {
 		l.result = reply
 		close(l.released)

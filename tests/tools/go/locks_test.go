@@ -98,6 +98,35 @@ func TestAWaitEnds(t *testing.T) {
 	})
 }
 
+func TestACloseLeavesTheReleaseToTheWorkThatWatchesALock(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	client, other := c.local(t, 0), c.local(t, 0)
+	watched := map[string]*cachalot.HeldLock{}
+	for key, watch := range map[string]func(*cachalot.HeldLock){
+		"context":   func(lock *cachalot.HeldLock) { lock.Context() },
+		"err":       func(lock *cachalot.HeldLock) { must(t, lock.Err()) },
+		"remaining": func(lock *cachalot.HeldLock) { lock.Remaining() },
+	} {
+		watched[key] = acquire(t, client, key, time.Hour, nil)
+		watch(watched[key])
+	}
+	forgotten := acquire(t, client, "forgotten", 4*time.Second, nil).Context()
+	must(t, client.Lock("plain", time.Hour))
+	must(t, client.Renew("plain", time.Hour))
+	must(t, client.Close())
+	receive(t, forgotten.Done())
+	must(t, other.Lock("plain", time.Minute))
+	for key, lock := range watched {
+		expectError(t, lock.Err(), cachalot.ErrReleased)
+		expect(t, lock.Remaining() > 0, true)
+		expectError(t, other.Lock(key, time.Minute), cachalot.ErrHeld)
+		must(t, lock.Release())
+		must(t, other.Lock(key, time.Minute))
+	}
+	acquire(t, other, "forgotten", time.Minute, nil)
+}
+
 func TestACancelledWatchFreesItsPlace(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)

@@ -12,7 +12,7 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-const coreFeatures = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease"
+const coreFeatures = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease close"
 
 type event struct {
 	wire.Response

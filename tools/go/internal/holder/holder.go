@@ -85,13 +85,12 @@ func (h *Holder) Begin(call *Call) {
 	}
 }
 
-// Close refuses all calls. The application has stopped using all locks.
+// Close refuses all calls and tells each holder. The application still releases its locks.
 func (h *Holder) Close() {
 	h.IsClosed = true
 	h.Calls.refuseAll(closed())
 	for _, lease := range h.Leases.inOrder(func(*Lease) bool { return true }) {
-		h.Leases.Stop(lease, Released, "")
-		h.Release(lease, "", nil)
+		h.Leases.Stop(lease, Closed, "")
 	}
 	for lease := range h.postponed {
 		h.Timers.Stop(&lease.timer)
@@ -179,12 +178,12 @@ func (h *Holder) Release(lease *Lease, heir string, onDone Handler) {
 	} else if lease.Loss == 0 {
 		lease.Loss = Released
 	}
-	if lease.Loss != Released || !lease.isConfirmed || heir != "" || lease.heldUntil <= h.Timers.Now {
+	if lease.Loss != Released && lease.Loss != Closed || !lease.isConfirmed || heir != "" || lease.heldUntil <= h.Timers.Now {
 		h.giveBack(lease, heir, onDone)
 		return
 	}
 	h.unpin(lease)
-	if lease.leaseEnd > lease.heldUntil {
+	if lease.leaseEnd > lease.heldUntil && !h.IsClosed {
 		h.postponed[lease] = true
 		h.Timers.Set(&lease.timer, lease.heldUntil, func() {
 			delete(h.postponed, lease)

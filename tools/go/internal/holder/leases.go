@@ -28,6 +28,7 @@ const (
 	Released Loss = iota + 1
 	Expired
 	Revoked
+	Closed   // the holder is closed
 	Disowned // an agent has answered that it is not held
 )
 
