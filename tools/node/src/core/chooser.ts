@@ -27,8 +27,8 @@ export class Chooser {
   wasReached = false;
   readonly cluster = new Cluster();
   shortestPromiseMs = Infinity;
-  /** Since when renewals have been open or failing. */
-  stalledSince = Infinity;
+  /** Since when the renewals of each sender have been open or failing. */
+  readonly stalls = new Map<object, number>();
 
   private search = new Search(0, 0);
   private addresses = 1;
@@ -50,6 +50,10 @@ export class Chooser {
       const problem = isUnready ? active.hello?.text ?? "it is not ready" : problems.get(agent);
       return `${name}: ${problem ?? "no answer"}`;
     }).join("; ");
+  }
+
+  awaitRenewal(sender: object): void {
+    if (!this.stalls.has(sender)) this.stalls.set(sender, this.timers.now);
   }
 
   connected(link: Link, peer: Peer): void {
@@ -125,7 +129,8 @@ export class Chooser {
   private get failingAt(): number {
     const { active, patienceMs, silentAt } = this;
     if (!active || this.cluster.pinned.size > 0 || this.choices === 1) return silentAt;
-    return Math.min(silentAt, active.unreadySince + patienceMs, this.stalledSince + 2 * patienceMs);
+    const stalledAt = Math.min(...this.stalls.values()) + 2 * patienceMs;
+    return Math.min(silentAt, active.unreadySince + patienceMs, stalledAt);
   }
 
   private greet(link: Link): void {
@@ -157,6 +162,7 @@ export class Chooser {
     this.active = link;
     this.links = [link];
     this.wasReached = true;
+    this.stalls.clear();
     this.search = new Search(link.agent + 1, 0);
     this.onChange();
   }

@@ -40,7 +40,7 @@ export class Lease implements Held {
   heldUntil = 0;
   /** The agent in use has it. */
   isHere = true;
-  /** When to renew it; Infinity while a renewal is open. */
+  /** When to renew it; Infinity while that is left to a flush or a shared lease. */
   askAt = 0;
   /** The writes that wait until it is here. */
   readonly writes = new Set<Call>();

@@ -6,6 +6,7 @@ import type { Timer } from "./timers.js";
 
 export const RENEWAL_PAUSE_MS = 50;
 const LISTEN_PAUSE_MS = 250;
+const UNANSWERED_MIN_MS = 1000;
 // Renewals that are due within this time of each other share a request.
 const BATCH_INTERVAL_MS = 250;
 const BATCH_LOCKS_MAX = 256;
@@ -45,7 +46,9 @@ export class Leases {
     this.due.delete(lease);
     timers.clear(lease.timer);
     this.resumeWrites(lease);
-    if (this.byToken.size === 0) chooser.shortestPromiseMs = chooser.stalledSince = Infinity;
+    if (this.byToken.size > 0) return;
+    chooser.shortestPromiseMs = Infinity;
+    chooser.stalls.clear();
   }
 
   /** Tells the application. The release waits for it, or for the deadline. */
@@ -94,7 +97,6 @@ export class Leases {
   onLinkChanged(): void {
     this.mayListen = true;
     this.core.timers.clear(this.listenPause);
-    this.core.chooser.stalledSince = Infinity;
     for (const lease of this.byToken.values()) this.fetch(lease);
   }
 
@@ -123,14 +125,17 @@ export class Leases {
     const { chooser, identity, timers: { now } } = this.core;
     const locks = batch.map((lease) => {
       if (!lease.isConfirmed) lease.heldUntil = now + (lease.terms.holdMs ?? 0);
+      // One request can hang at an agent that answers later ones.
+      lease.askAt = now + Math.max((lease.deadline - now) / 3, UNANSWERED_MIN_MS);
+      this.review(lease);
       return { key: lease.key, token: lease.token, ttl: duration(lease.leaseMs(now)) };
     });
-    chooser.stalledSince = Math.min(chooser.stalledSince, now);
+    chooser.awaitRenewal(this);
     link.ask("renew-many", { locks, release_on_disconnect: binding, ...identity }, ({ body }) => {
       batch.forEach((lease, index) => {
         // A refusal of the batch says nothing about its locks.
         const result = (body as { locks?: Report[] }).locks?.[index] ?? { outcome: "unavailable" };
-        if (["ok", "not-held"].includes(result.outcome)) chooser.stalledSince = Infinity;
+        if (["ok", "not-held"].includes(result.outcome)) chooser.stalls.delete(this);
         if (this.has(lease)) this.onResult(lease, result, now);
       });
     });

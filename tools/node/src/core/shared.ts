@@ -133,13 +133,13 @@ export class SharedLease {
     this.state = "asking";
     this.isWanted = false;
     timers.clear(this.timer);
-    chooser.stalledSince = Math.min(chooser.stalledSince, now);
+    chooser.awaitRenewal(this);
     link.ask("renew-shared", {
       key, token, ...identity, ttl: duration(this.terms.ttlMs), number: ++this.number,
       release_on_disconnect: binds(this.terms, link),
       attach: attach.map((lease) => lease.token), detach, partial,
     }, (reply) => {
-      if (!isTransient(reply)) chooser.stalledSince = Infinity;
+      if (!isTransient(reply)) chooser.stalls.delete(this);
       if (this.state === "ended") return;
       if (reply.status === 200) for (const each of detach) this.detaching.delete(each);
       if (reply.status === 200 && partial && !reply.body.must_release) this.state = "due";
@@ -193,6 +193,7 @@ export class SharedLease {
   private end(): void {
     if (this.state !== "ended") this.onEnd();
     this.state = "ended";
+    this.core.chooser.stalls.delete(this);
     this.core.timers.clear(this.timer);
   }
 }
