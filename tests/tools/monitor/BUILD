@@ -22,3 +22,22 @@ sh_test(
     ],
     tags = SECOND_STAGE,
 )
+
+# Prometheus beside real agents: six minutes.
+sh_test(
+    name = "incidents_test",
+    size = "large",
+    srcs = ["incidents_test.sh"],
+    data = [
+        "incidents_test.py",
+        "monitored_cluster.py",
+        "//tests/released:survey.py",
+        "//tests/runner:needs",
+        "//tools:cachalot",
+        "//tools/monitor:alerts.yaml",
+    ],
+    tags = [
+        "local",
+        "manual",
+    ],
+)
