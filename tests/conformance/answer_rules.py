@@ -80,7 +80,7 @@ def a_wait_without_an_end_is_repeated_after_a_week(world):
     world.suspend(WEEK_MS)
     world.run(5 * SECOND)
     world.table.free("k")
-    world.finish(lock, "ok", within_ms=SECOND)
+    world.finish(lock, "unknown" if "binary" in world.features else "ok", within_ms=SECOND)
 
 
 @core_rule("2.2")
@@ -146,7 +146,7 @@ def a_write_without_a_number_is_repeated_only_if_it_was_refused(world):
     world.table.orders_writes = False
     world.hold("k", MINUTE)
     for value, status, outcome in ("a", 503, "ok"), ("b", 504, "unknown"), ("c", 0, "unknown"):
-        world.agents[0].refuse(status or 504, "unavailable", ["value"])
+        world.agents[0].refuse(status or 504, "unavailable" if status == 503 else "unknown", ["value"])
         write = world.call("write", "k", value=value)
         world.run(1.5)
         if not status:

@@ -1,6 +1,7 @@
 """The process of a client's core adapter. README.md has the protocol."""
 
 import contextlib
+import functools
 import json
 import select
 import subprocess
@@ -24,6 +25,10 @@ class CoreAdapter:
             process.kill()
             with contextlib.suppress(OSError):
                 process.communicate()
+
+    @functools.cached_property
+    def features(self):
+        return set(self.ask(0, [{"event": "start", "agents": 1}])["features"])
 
     def ask(self, now_ms, events):
         if self._process is None:

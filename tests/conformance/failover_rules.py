@@ -374,7 +374,7 @@ def an_agent_that_is_not_used_does_not_choose_the_cluster(world):
 
 @core_rule("3.5")
 def a_lock_moves_under_its_first_caller(world):
-    world.agents[0].hello["caller"] = "user:app"
+    world.agents[0].hello["caller"], world.agents[0].peer["local"] = "user:app", True
     world.hold("k", MINUTE)
     world.take_down(0)
     world.run(SECOND)

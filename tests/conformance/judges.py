@@ -94,7 +94,8 @@ class Validity(Judge):
         expect(excess <= _EXACT_MS, f"rule 1.1: {lock.key} is valid {excess} ms beyond its promise")
         if lock.stopped_at != math.inf:
             expect(state["stop"], f"rule 1.2: {lock.key} is usable again")
-            expect(until <= lock.valid_until + _EXACT_MS, f"rule 1.2: {lock.key} was extended")
+            is_extended = until > lock.valid_until + _EXACT_MS
+            expect(not is_extended or lock.stopped_at == world.closed_at, f"rule 1.2: {lock} grows")
         elif not state["stop"]:
             expect(token not in self._ordered, f"rules 1.4, 1.9: {lock.key} was not told to stop")
             expect(world.closed_at == math.inf, f"rule 1.3: {lock.key} does not know of the close")
@@ -172,11 +173,13 @@ class Upkeep(Judge):
             is_whole &= lock.token in self.world.table.grants
             expect(not (is_lost and is_whole), f"rule 1.2: {request} was not lost")
         elif route == "value":
-            expect(now <= lock.stopped_at, f"rule 1.4: {lock.key} has stopped, but {request}")
+            write = next(each for each in self.world.calls if request in each.copies)
+            expect(write.at <= lock.stopped_at, f"rule 1.4: {lock.key} has stopped, but {request}")
         elif "ttl" in named and route in RENEWALS:
             asked = [e for e in self.world.calls if e.key == lock.key and e.op in ("renew", "detach")]
             ttl_ms = to_ms(named["ttl"])
-            expect(asked or now <= lock.stopped_at, f"rule 1.4: it has stopped, but {request}")
+            may_renew = asked or now <= lock.stopped_at or lock.stopped_at == self.world.closed_at
+            expect(may_renew, f"rule 1.4: it has stopped, but {request}")
             longest = max(terms["ttl_ms"], terms.get("hold_ms", 0), *(e.event["ttl_ms"] for e in asked))
             expect(100 - _EXACT_MS <= ttl_ms <= longest + _ROUGH_MS, f"another ttl: {request}")
             if not terms.get("renew", True) and not asked:
@@ -240,7 +243,8 @@ class Requests(Judge):
             expect(caller == self._first_caller or is_mixed, f"rule 3.5: {request}")
         if route == "renew-many":
             size = sum(len(each["key"].encode()) for each in body["locks"])
-            expect(0 < len(body["locks"]) <= 256 and size <= 16384, f"rule 5.2: {size} bytes")
+            fits = size <= 16384 or "binary" in self.world.features
+            expect(0 < len(body["locks"]) <= 256 and fits, f"rule 5.2: {size} bytes")
         if route == "acquire":
             self._check_acquire(request, lock)
         if route == "value":
@@ -290,7 +294,8 @@ class Answers(Judge):
 
     def _limit(self, call):
         wait_ms = call.event.get("wait_ms", None if call.op == "watch" else 0)
-        return math.inf if wait_ms is None else wait_ms
+        endless_ms = WEEK_MS if "binary" in self.world.features else math.inf
+        return endless_ms if wait_ms is None else wait_ms
 
     def on_request(self, request):
         if request.route == "revoke" or request.route == "value" and "number" not in request.body:

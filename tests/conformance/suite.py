@@ -87,7 +87,7 @@ def run(command, kinds, site=None, prefix=""):
         features = features_of(site, command)
         return _report(rules, features, lambda stack: World(site, command, stack), _PARALLEL)
     with CoreAdapter(command) as adapter:
-        return _report(rules, VirtualWorld(adapter).features, lambda _: VirtualWorld(adapter), 1)
+        return _report(rules, adapter.features, lambda _: VirtualWorld(adapter), 1)
 
 
 def run_histories(command, seeds=SEEDS, reference=None, trace=None):

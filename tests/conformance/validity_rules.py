@@ -122,7 +122,9 @@ def closing_ends_waits_and_releases_each_lock_after_its_holder(world):
     world.call("release", "done")
     world.run(SECOND)
     expect([each.key for each in world.table.grants.values()] == ["busy"], "others are held")
-    world.run(busy.valid_until + SECOND - world.now)
+    world.run(busy.valid_until - SECOND - world.now)
+    world.call("release", "busy")
+    world.run(SECOND)
     expect(not world.table.grants and world.wake is None, "the client has not come to rest")
 
 

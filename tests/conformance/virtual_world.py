@@ -79,7 +79,7 @@ class VirtualWorld:
 
     def __init__(self, adapter, agents=2, is_judged=True):
         self._adapter, self._is_judged = adapter, is_judged
-        self.trace = None
+        self.features, self.trace = adapter.features, None
         self.start(agents)
 
     def start(self, agents):
@@ -96,8 +96,7 @@ class VirtualWorld:
         self._dialed = set()
         self._events, self._queue, self._order = [], [], itertools.count()
         self._asked = collections.defaultdict(list)
-        self._judges = []
-        self.features = set(self.step("start", agents=agents)["features"])
+        self._events.append({"event": "start", "agents": agents})
         self._judges = judges_of(self) if self._is_judged else []
 
     # The application.
@@ -200,6 +199,10 @@ class VirtualWorld:
                 return
 
     def step(self, event=None, **fields):
+        if self._events[1:] and self._events[0]["event"] == "start":
+            others, self._events = self._events[1:], self._events[:1]
+            self.step()
+            self._events = others
         events, self._events = self._events + [{"event": event} | fields] * bool(event), []
         for link in self.links.values():
             # The client cannot know that it is dead.
