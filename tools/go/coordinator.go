@@ -11,6 +11,7 @@ package cachalot
 import (
 	"context"
 	"fmt"
+	"log"
 	"os"
 	"strings"
 	"time"
@@ -41,6 +42,9 @@ type Config struct {
 	// CertFile may be a folder. Its client.pem is then the certificate, and its
 	// client.key, ca.pem and, if it exists, crl.pem serve for those not set.
 	CertFile, KeyFile, CAFile, CRLFile string
+	// Logf reports, once, each outage through which a call has waited for
+	// Timeout. The default is log.Printf.
+	Logf func(format string, arguments ...any)
 }
 
 // Coordinator is a client of a cluster. It is safe for concurrent use, and keeps
@@ -67,7 +71,7 @@ func NewCoordinator(agent string, others []string, config *Config) *Coordinator 
 	}
 	c.invalid = c.use(list)
 	if c.driver == nil {
-		c.driver = newDriver([]string{list}, c.config.Timeout)
+		c.driver = newDriver([]string{list}, &c.config)
 	}
 	return c
 }
@@ -100,7 +104,7 @@ func (c *Coordinator) use(list string) *Error {
 		a.trustedUser, a.credentials, a.lifeline = user, credentials, life
 		names = append(names, a.name)
 	}
-	d := newDriver(names, c.config.Timeout)
+	d := newDriver(names, &c.config)
 	d.open = func(ctx context.Context, link *holder.Link) { go d.serve(ctx, link, agents[link.Agent]) }
 	d.onStop = life.close
 	c.driver = d
@@ -121,6 +125,9 @@ func (c *Config) fillDefaults() {
 	}
 	if c.Timeout <= 0 {
 		c.Timeout = defaultTimeout
+	}
+	if c.Logf == nil {
+		c.Logf = log.Printf
 	}
 	if c.Owner == "" {
 		host, _ := os.Hostname()

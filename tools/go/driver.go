@@ -33,6 +33,8 @@ type route struct {
 type driver struct {
 	mutex   sync.Mutex
 	holder  *holder.Holder
+	now     func() time.Duration
+	outages outages
 	routes  map[*holder.Link]*route
 	open    func(context.Context, *holder.Link)
 	later   []func() // events that arose within a turn
@@ -42,13 +44,14 @@ type driver struct {
 	stopped chan struct{} // closed when the holder is closed and has cleaned up
 }
 
-func newDriver(names []string, timeout time.Duration) *driver {
+func newDriver(names []string, config *Config) *driver {
 	var secret [16]byte
 	if _, err := rand.Read(secret[:]); err != nil {
 		panic("cachalot: no random numbers: " + err.Error())
 	}
-	config := holder.Config{Agents: names, Timeout: timeout, Secret: hex.EncodeToString(secret[:]), Slack: boottime.Granularity}
-	d := &driver{holder: holder.New(config), routes: map[*holder.Link]*route{}, wakeAt: holder.Never, stopped: make(chan struct{})}
+	core := holder.Config{Agents: names, Timeout: config.Timeout, Secret: hex.EncodeToString(secret[:]), Slack: boottime.Granularity}
+	d := &driver{holder: holder.New(core), routes: map[*holder.Link]*route{}, wakeAt: holder.Never, stopped: make(chan struct{})}
+	d.now, d.outages = boottime.Now, outages{timeout: config.Timeout, logf: config.Logf}
 	d.timer = time.AfterFunc(holder.Never, func() { d.do(func() { d.wakeAt = holder.Never }) })
 	d.timer.Stop()
 	return d
@@ -58,7 +61,7 @@ func newDriver(names []string, timeout time.Duration) *driver {
 func (d *driver) do(event func()) {
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	now := boottime.Now()
+	now := d.now()
 	d.holder.Timers.Now = now
 	event()
 	deadline := d.flush()
@@ -70,6 +73,7 @@ func (d *driver) do(event func()) {
 		}
 		deadline = d.flush()
 	}
+	d.outages.look(d.holder)
 	if d.holder.IsIdle() {
 		if d.holder.IsClosed {
 			d.stop()

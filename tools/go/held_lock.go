@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"example.com/cachalot/internal/boottime"
 	"example.com/cachalot/internal/holder"
 	"example.com/cachalot/internal/wire"
 )
@@ -123,7 +122,7 @@ func (l *HeldLock) observe() (time.Duration, error) {
 	d := l.coordinator.driver
 	d.mutex.Lock()
 	defer d.mutex.Unlock()
-	return l.observeAt(boottime.Now()), l.reason
+	return l.observeAt(d.now()), l.reason
 }
 
 // observeAt ends what the clock has ended, and returns the remaining validity.

@@ -2,6 +2,7 @@ package cachalot
 
 import (
 	"context"
+	"time"
 
 	"example.com/cachalot/internal/fake"
 	"example.com/cachalot/internal/holder"
@@ -10,6 +11,7 @@ import (
 
 // TestCluster is a new, empty cluster in this process, for the tests of programs
 // that take locks. Its Coordinator is the real one beside an agent in memory.
+// It runs on the clock of package time, which testing/synctest replaces.
 type TestCluster struct {
 	*Coordinator
 	agent *fakeCarrier
@@ -22,7 +24,9 @@ func (f *fakeCarrier) send(requests []wire.Request) { f.Send(requests) }
 // NewTestCluster returns a TestCluster. config may be nil.
 func NewTestCluster(config *Config) *TestCluster {
 	c := newCoordinator(config)
-	d := newDriver([]string{"the test cluster"}, c.config.Timeout)
+	d := newDriver([]string{"the test cluster"}, &c.config)
+	start := time.Now()
+	d.now = func() time.Duration { return time.Since(start) }
 	var present *holder.Link
 	agent := &fakeCarrier{fake.NewAgent(&d.holder.Timers, func(id int64, reply *wire.Reply) {
 		link := present

@@ -127,6 +127,28 @@ func TestACloseLeavesTheReleaseToTheWorkThatWatchesALock(t *testing.T) {
 	acquire(t, other, "forgotten", time.Minute, nil)
 }
 
+func TestEachOutageIsLoggedOnce(t *testing.T) {
+	t.Parallel()
+	a, lines := startCluster(t, 1).agents[0], make(chan string, 100)
+	logf := func(format string, arguments ...any) { lines <- fmt.Sprintf(format, arguments...) }
+	client := coordinator(t, &cachalot.Config{Timeout: time.Second, Logf: logf}, a.socket)
+	for outage := 0; outage < 2; outage++ {
+		a.end(t, syscall.SIGKILL)
+		var waiters []<-chan result
+		for i := 0; i < 20; i++ {
+			waiters = append(waiters, acquireLater(bounded(t), client, fmt.Sprint("job", outage, i), time.Minute))
+		}
+		line := receive(t, lines)
+		expect(t, strings.Contains(line, "still waiting") && strings.Contains(line, a.socket), true)
+		expectError(t, client.Connect(), cachalot.ErrUnavailable)
+		a.process = start(t, nil, a.words...)
+		for _, waiter := range waiters {
+			granted(t, waiter)
+		}
+		expect(t, len(lines), 0)
+	}
+}
+
 func TestACancelledWatchFreesItsPlace(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1)
