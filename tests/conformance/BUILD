@@ -24,15 +24,25 @@ filegroup(
     ],
     data = [
         ":suite",
-        client,
-    ],
+        "//tests/conformance/adapters/cpp:adapter",
+    ] + client,
     tags = tags,
 ) for name, column, client, tags in [
-    ("commands", "commands", "//tests/conformance/adapters/cpp:adapter", []),
-    ("cpp", "C++", "//tests/conformance/adapters/cpp:adapter", []),
-    ("go", "Go", "//tests/tools/go:programs", ["uninstrumented"]),
-    ("python", "Python", "//tools/python", ["uninstrumented"]),
+    ("commands", "commands", [], []),
+    ("cpp", "C++", [], []),
+    ("go", "Go", ["//tests/tools/go:programs"], ["uninstrumented"]),
+    ("python", "Python", ["//tools/python"], ["uninstrumented"]),
 ]]
+
+sh_test(
+    name = "coverage_test",
+    srcs = ["//tests/tools/python:python_test.sh"],
+    args = ["tests/conformance/coverage_test.py"],
+    data = [
+        ":suite",
+        "//tools/docs:contract.md",
+    ],
+)
 
 sh_test(
     name = "mutants_test",

@@ -53,7 +53,7 @@ def a_retry_repeats_its_secret_and_idempotency_key(world):
     world.run(SECOND)
     world.silence(0, only_replies=True)
     world.table.free("k")
-    grant, = world.table.holders("k")
+    (grant,) = world.table.holders("k")
     world.take_down(0)
     world.finish(lock, "ok", within_ms=100)
     world.run(SECOND)
@@ -146,7 +146,9 @@ def a_write_without_a_number_is_repeated_only_if_it_was_refused(world):
     world.table.orders_writes = False
     world.hold("k", MINUTE)
     for value, status, outcome in ("a", 503, "ok"), ("b", 504, "unknown"), ("c", 0, "unknown"):
-        world.agents[0].refuse(status or 504, "unavailable" if status == 503 else "unknown", ["value"])
+        world.agents[0].refuse(
+            status or 504, "unavailable" if status == 503 else "unknown", ["value"]
+        )
         write = world.call("write", "k", value=value)
         world.run(1.5)
         if not status:
@@ -183,7 +185,7 @@ def a_release_whose_first_copy_has_worked_succeeds(world):
     world.silence(0, only_replies=True)
     world.finish(world.call("release", "k"), "ok", within_ms=2100)
     world.hold("gone", MINUTE)
-    grant, = world.table.holders("gone")
+    (grant,) = world.table.holders("gone")
     grant.agent = None
     world.table.lose(grant)
     world.finish(world.call("release", "gone"), "not-held", within_ms=10)

@@ -107,7 +107,9 @@ def replaced_files_serve_the_next_connection(world):
 
     def is_refused():
         count, handshakes = impostor.requests, len(impostor.names)
-        await_true("it dials", lambda: len(impostor.names) > handshakes + 1 or request.future.done())
+        await_true(
+            "it dials", lambda: len(impostor.names) > handshakes + 1 or request.future.done()
+        )
         return impostor.requests == count
 
     await_true("it honors the new list", is_refused)

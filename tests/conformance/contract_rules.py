@@ -106,6 +106,22 @@ def the_token_and_the_user_do_not_release_a_lock(world):
     expect(world.hub.tokens(world.key) == [lock["token"]], "a stranger has released it")
 
 
+@rule("1.8")
+def a_waiter_that_is_silent_leaves_the_queue_and_one_that_lives_stays(world):
+    rival = world.hub.post("acquire", key=world.key, ttl="1h")
+    relay = world.relay(over_tls=True)
+    living, silent = world.client(), world.client(relay.address)
+    waiter = living.request(world.key, SHORT_MS)
+    world.hub.await_waiters(world.key, 1)
+    silent.request(world.key, SHORT_MS)
+    world.hub.await_waiters(world.key, 2)
+    relay.is_down = True
+    relay.silence()
+    world.hub.await_waiters(world.key, 1)
+    world.hub.post("release", key=world.key, token=rival["token"])
+    waiter.result()
+
+
 @rule("2.1")
 def an_acquire_whose_reply_is_lost_takes_effect_once(world):
     relay = world.relay()
@@ -186,6 +202,14 @@ def a_release_outlasts_an_outage(world):
     await_true("it tries again", lambda: relay.refusals >= 4)
     relay.is_down = False
     expect(world.hub.is_granted(world.key), "the release was given up")
+
+
+@rule("2.5")
+def a_revoked_lock_that_is_never_released_passes_on_after_its_promise(world):
+    client = world.client()
+    lock = client.hold(world.key, SHORT_MS)
+    world.hub.post("revoke", key=world.key, reason="conformance")
+    expect_no_overlap(world, client, lock)
 
 
 @rule("3.1")

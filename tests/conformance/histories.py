@@ -62,7 +62,9 @@ class Faults:
         self._agent.applies_unknown = self._rng.random() < 0.7
 
     def answer_in_part(self):
-        self._agent.omissions = itertools.cycle(self._rng.choice([[True, False], [True] * 4 + [False]]))
+        self._agent.omissions = itertools.cycle(
+            self._rng.choice([[True, False], [True] * 4 + [False]])
+        )
 
 
 _FAULTS = [method for name, method in vars(Faults).items() if not name.startswith("_")]
@@ -100,8 +102,8 @@ class History:
             world.later(rng.uniform(0, _STORM_MS), lambda a=(op, f"c{number}"): world.call(*a))
 
     def play(self):
-        world = self._world
-        world.run(_STORM_MS + 30_000, until=lambda: world.now > 1e6 + _STORM_MS and not self._faults)
+        world, end = self._world, self._world.now + _STORM_MS
+        world.run(_STORM_MS + 30_000, until=lambda: world.now > end and not self._faults)
         world.run(max(world.calm_from - world.now, 0) + 8000)
         for key in world.acquires:
             self._release(key)
@@ -132,14 +134,21 @@ class History:
 
     def _plan_lock(self, key, ttl_ms, at, is_varied):
         world, rng, table = self._world, self._rng, self._world.table
-        use_ms = min(rng.choice([30, 5000, 40_000, 90_000] if is_varied else [25_000, 90_000]), 20 * ttl_ms)
+        use_ms = min(
+            rng.choice([30, 5000, 40_000, 90_000] if is_varied else [25_000, 90_000]), 20 * ttl_ms
+        )
         wait_ms = rng.choice(_WAITS_MS) if is_varied else None
-        options = [("hold", {"hold_ms": rng.choice([ttl_ms // 2, 7000])}), ("manual", {"renew": False})]
+        options = [
+            ("hold", {"hold_ms": rng.choice([ttl_ms // 2, 7000])}),
+            ("manual", {"renew": False}),
+        ]
         feature, option = rng.choice(options + [("", {})] * (4 if is_varied else 40))
         option = option if feature in world.features else {}
         if is_varied and rng.random() < 0.4:
             table.busy.add(key)
-            world.later(min(at + rng.choice([100, 2000, 20_000]), _STORM_MS), lambda: table.free(key))
+            world.later(
+                min(at + rng.choice([100, 2000, 20_000]), _STORM_MS), lambda: table.free(key)
+            )
         world.later(at, lambda: world.acquire(key, ttl_ms, wait_ms, **option))
         world.later(at + use_ms * rng.uniform(0.5, 1), lambda: self._release(key))
         for number in range(rng.choice([0, 0, 1, 4] if is_varied else [0, 0, 0, 1])):
@@ -173,7 +182,9 @@ class History:
 def _last_agent(world, time):
     """That has confirmed a lock by then."""
     routes = ("acquire", *RENEWALS)
-    replies = [each for each in world.sent(*routes) if each.status == 200 and each.answered_at <= time]
+    replies = [
+        each for each in world.sent(*routes) if each.status == 200 and each.answered_at <= time
+    ]
     return max(replies, key=lambda each: each.answered_at, default=None)
 
 
@@ -182,7 +193,7 @@ def _compare(world, reference, seed):
     lost = [
         lock
         for lock in world.acquires.values()
-        if lock.stopped_at != math.inf and not lock.result.get("is_excused")
+        if lock.stopped_at != math.inf and not lock.is_ordered_to_stop
         if lock.event.get("renew", True) and lock.event["ttl_ms"] >= _COMPARED_PROMISE_MIN_MS
     ]
     if not lost:
@@ -198,7 +209,7 @@ def _compare(world, reference, seed):
         is_alike = twin.token and twin.ended_at <= lock.ended_at + 20 and ours and theirs
         is_kept = min(twin.stopped_at, twin.released_at) > lock.valid_until
         is_worse = is_alike and is_kept and ours.agent == theirs.agent
-        expect(not is_worse, f"section 3: {lock} was lost at {lock.stopped_at}; the reference kept it")
+        expect(not is_worse, f"section 3: the reference has kept {lock}, lost at {lock.stopped_at}")
 
 
 def check_history(adapter, seed, reference=None, trace=None):

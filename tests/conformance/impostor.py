@@ -49,7 +49,14 @@ class Certificate:
         path.with_suffix(".config").write_text(_CONFIG.format(path))
 
     def run(self, *words):
-        files = "-config", self._path.with_suffix(".config"), "-cert", self.pem, "-keyfile", self.key
+        files = (
+            "-config",
+            self._path.with_suffix(".config"),
+            "-cert",
+            self.pem,
+            "-keyfile",
+            self.key,
+        )
         output_of("openssl", "ca", *files, *words)
 
     def issue(self, usages=MEMBER, **details):

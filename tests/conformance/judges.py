@@ -104,8 +104,8 @@ class Validity(Judge):
             if self.is_calm(lock.ended_at - _RECOVERY_MS + self._latest[token] / 2):
                 is_fresh = until - world.now >= 0.6 * self._latest[token] - 30
                 expect(is_fresh or not lock.event.get("renew", True), f"rule 3.1: {lock} is stale")
-        elif not {token}.isdisjoint(self._ordered | self._excused) or world.closed_at != math.inf:
-            lock.result["is_excused"] = True
+        elif token in self._ordered or token in self._excused or world.closed_at != math.inf:
+            lock.is_ordered_to_stop = True
         else:
             early = max(lock.valid_until, until) - world.now
             allowed = min(self._longest[token] / 10, 1000) + _ROUGH_MS
@@ -165,10 +165,9 @@ class Upkeep(Judge):
             is_free = lock.released_at <= now or lock.valid_until <= now + _EXACT_MS
             expect(is_free, f"rule 1.3: {lock.key} was released while it was in use and valid")
             is_lost = request.body.get("lost", False)
-            has_expired = lock.valid_until + _EXACT_MS < lock.released_at and lock.key in (
-                self.world.locks if lock.released_at == math.inf else ()
+            expect(
+                is_lost or lock.released_at != math.inf, f"rule 1.2: {request} does not say lost"
             )
-            expect(is_lost or not has_expired, f"rule 1.2: {request} does not say lost")
             is_whole = lock.stopped_at == math.inf and lock.released_at + 1000 < lock.valid_until
             is_whole &= lock.token in self.world.table.grants
             expect(not (is_lost and is_whole), f"rule 1.2: {request} was not lost")
@@ -176,11 +175,15 @@ class Upkeep(Judge):
             write = next(each for each in self.world.calls if request in each.copies)
             expect(write.at <= lock.stopped_at, f"rule 1.4: {lock.key} has stopped, but {request}")
         elif "ttl" in named and route in RENEWALS:
-            asked = [e for e in self.world.calls if e.key == lock.key and e.op in ("renew", "detach")]
+            asked = [
+                e for e in self.world.calls if e.key == lock.key and e.op in ("renew", "detach")
+            ]
             ttl_ms = to_ms(named["ttl"])
             may_renew = asked or now <= lock.stopped_at or lock.stopped_at == self.world.closed_at
             expect(may_renew, f"rule 1.4: it has stopped, but {request}")
-            longest = max(terms["ttl_ms"], terms.get("hold_ms", 0), *(e.event["ttl_ms"] for e in asked))
+            longest = max(
+                terms["ttl_ms"], terms.get("hold_ms", 0), *(e.event["ttl_ms"] for e in asked)
+            )
             expect(100 - _EXACT_MS <= ttl_ms <= longest + _ROUGH_MS, f"another ttl: {request}")
             if not terms.get("renew", True) and not asked:
                 end = lock.ended_at + longest + 100 + _ROUGH_MS
@@ -290,7 +293,7 @@ class Answers(Judge):
 
     def __init__(self, world):
         super().__init__(world)
-        self._open, self._seen = [], 0
+        self._open, self._seen, self._blocked_at = [], 0, {}
 
     def _limit(self, call):
         wait_ms = call.event.get("wait_ms", None if call.op == "watch" else 0)
@@ -329,8 +332,8 @@ class Answers(Judge):
         else:
             expect(not is_doubtful, complaint)
             expect(call.event.get("value") not in self.world.table.written, complaint)
-        if outcome in ("unknown", "refused") and not self._may_fail_now(call):
-            expect(False, f"rule 2.7: {call} has failed early: {call.result} after {answers}")
+        if outcome in ("unknown", "refused"):
+            expect(self._may_fail_now(call), f"rule 2.7: too early in {complaint}")
 
     def _may_fail_now(self, call):
         world, last = self.world, call.copies[-1] if call.copies else None
@@ -356,13 +359,15 @@ class Answers(Judge):
             expect(world.now <= end + _ROUGH_MS, f"rule 2.7: {call} has no answer")
             is_waiting = call.op == "watch" or call.key in world.table.busy
             is_waiting |= call.op == "acquire" and any(
-                not each.is_portable or each.must_release or each.name != copy.body["idempotency_key"]
+                not each.is_portable
+                or each.must_release
+                or each.name != copy.body["idempotency_key"]
                 for each in world.table.holders(call.key)
                 for copy in call.copies[-1:]
             )
             if is_waiting:
-                call.result["free_since"] = world.now
-            is_late = self.is_calm(call.result.get("free_since", call.at))
+                self._blocked_at[call] = world.now
+            is_late = self.is_calm(self._blocked_at.get(call, call.at))
             expect(not is_late, f"section 3: all agents work, but {call} has no answer")
 
 
@@ -441,7 +446,9 @@ class Sharing(Judge):
             expect(is_wanted, f"rule 8.3: {lock} is no longer used, and is not detached")
             is_routine = lock.event.get("renew", True) and not lock.event.get("hold_ms")
             is_alike = abs(to_ms(body.get("ttl", 0)) - lock.event["ttl_ms"]) < _ROUGH_MS
-            is_alike |= any(each.op == "renew" and each.key == lock.key for each in world.calls[-9:])
+            is_alike |= any(
+                each.op == "renew" and each.key == lock.key for each in world.calls[-9:]
+            )
             expect(is_routine and is_alike and lock.key.startswith(scope), f"rule 8.1: {lock}")
 
     def on_response(self, request):

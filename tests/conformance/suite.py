@@ -11,8 +11,14 @@ import sys
 import tempfile
 
 from tests.conformance import (
-    answer_rules, certificate_rules, contract_rules, failover_rules, feature_rules, recipe_rules,
-    scale_rules, validity_rules,
+    answer_rules,
+    certificate_rules,
+    contract_rules,
+    failover_rules,
+    feature_rules,
+    recipe_rules,
+    scale_rules,
+    validity_rules,
 )
 from tests.conformance.agents import Agent, Site, World
 from tests.conformance.core_adapter import CoreAdapter
@@ -21,8 +27,14 @@ from tests.conformance.rules import RULES, Broken
 from tests.conformance.virtual_world import VirtualWorld
 
 __all__ = [
-    "answer_rules", "certificate_rules", "contract_rules", "failover_rules", "feature_rules",
-    "recipe_rules", "scale_rules", "validity_rules",
+    "answer_rules",
+    "certificate_rules",
+    "contract_rules",
+    "failover_rules",
+    "feature_rules",
+    "recipe_rules",
+    "scale_rules",
+    "validity_rules",
 ]
 
 SEEDS = range(1, 61)
@@ -132,10 +144,14 @@ def main():
     mode.add_argument("--double", action="store_true", help="the adapter wraps a test double")
     choice = parser.add_mutually_exclusive_group()
     choice.add_argument("--rule", default="", metavar="PREFIX", help="run only these rules")
-    choice.add_argument("--seeds", type=_to_seeds, metavar="A[..B]", help="run only these histories")
+    choice.add_argument(
+        "--seeds", type=_to_seeds, metavar="A[..B]", help="run only these histories"
+    )
     parser.add_argument("--trace", action="store_true", help="print the steps of each history")
     parser.add_argument(
-        "--reference", type=shlex.split, metavar="COMMAND",
+        "--reference",
+        type=shlex.split,
+        metavar="COMMAND",
         help="a core adapter; the client must keep each lock that this one keeps",
     )
     parser.add_argument("adapter", nargs="+", help="the adapter and its arguments")

@@ -146,7 +146,9 @@ class Table:
         anchor, body = self._find(request, request.body), request.body
         if anchor is None or anchor.must_release:
             return self._renew(request, anchor, None)
-        is_latest, anchor.number = body["number"] > anchor.number, max(anchor.number, body["number"])
+        is_latest, anchor.number = body["number"] > anchor.number, max(
+            anchor.number, body["number"]
+        )
         if is_latest:
             anchor.attached.difference_update(body.get("detach", ()))
         if not is_latest or body.get("partial") or self._world.agents[request.agent].omits():

@@ -65,6 +65,7 @@ class Call:
         self.copies = []
         self.token, self.valid_until = None, -math.inf
         self.stopped_at = self.released_at = math.inf
+        self.is_ordered_to_stop = False
 
     def __repr__(self):
         return str(self.event)

@@ -1,0 +1,53 @@
+"""Each numbered rule of the contract has a check, and the generator of mutants works."""
+
+import pathlib
+import re
+import unittest
+
+from tests.conformance import suite
+from tests.conformance.mutant_sites import sites_of
+
+# It needs a name server that fails, so it is left to the tests of each client.
+UNCHECKED = {"3.7"}
+
+
+def mutants_of(text, suffix):
+    return {
+        " ".join((text[:each.begin] + each.replacement + text[each.end:]).split())
+        for each in sites_of(text, suffix)
+    }
+
+
+class Coverage(unittest.TestCase):
+    def test_each_rule_of_the_contract_is_checked(self):
+        numbered = set()
+        for section in pathlib.Path("tools/docs/contract.md").read_text().split("\n## "):
+            numbered |= {f"{section[0]}.{n}" for n in re.findall(r"^(\d+)\. ", section[2:], re.M)}
+        checked = {rule.name for rule in suite.RULES if re.fullmatch(r"\d\.\d+", rule.name)}
+        self.assertEqual(checked, numbered - UNCHECKED)
+
+    def test_mutants_of_python(self):
+        text = "def f(s):\n    if s.a < 1 and s.b:\n        s.c = min(1, 2)\n"
+        self.assertEqual(mutants_of(text, ".py"), {
+            "def f(s): if True and s.b: s.c = min(1, 2)",
+            "def f(s): if s.a < 1 and True: s.c = min(1, 2)",
+            "def f(s): if s.a <= 1 and s.b: s.c = min(1, 2)",
+            "def f(s): if s.a < 1 and s.b: s.c = max(1, 2)",
+            "def f(s): if s.a < 1 and s.b: pass",
+        })
+
+    def test_mutants_of_languages_with_braces(self):
+        text = 'if (a || b) { // c < d\n  e("f < g");\n  int h = 1;\n}'
+        self.assertEqual(mutants_of(text, ".java"), {
+            'if ( (false && (a))|| b) { // c < d e("f < g"); int h = 1; }',
+            'if (a || (false && (b))) { // c < d e("f < g"); int h = 1; }',
+            'if (a || b) { // c < d if (false) { e("f < g"); } int h = 1; }',
+        })
+        self.assertEqual(mutants_of("if a := b(); a {\n\tc++\n}", ".go"), {
+            "if a := b(); false && (a) { c++ }",
+            "if a := b(); a { if false { c++ } }",
+        })
+
+
+if __name__ == "__main__":
+    unittest.main()
