@@ -20,6 +20,7 @@ from tests.readme.machines import PATIENCE_S, PREFIX, call, network
 
 # Other tests run every `sh` block of these pages.
 ELSEWHERE = {
+    "kubernetes": "tests/tools/install/kubernetes_test.sh",
     "fencing": "//tests/readme:page_test",
     "jobs": "//tests/readme:page_test",
     "quick-start": "//tests/readme:page_test",
