@@ -100,7 +100,8 @@ public final class CoreAdapter implements Host {
     Use use = uses.get(event.text("key"));
     Fields key = event.only("key");
     switch (event.text("event")) {
-      case "connected" -> core.connected(link(event), event.flag("local"));
+      case "connected" ->
+          core.connected(link(event), event.flag("local"), event.number("addresses").intValue());
       case "closed" -> core.closed(link(event), event.text("text"), event.flag("untrusted"));
       case "reply" -> core.received(link(event), event.number("id").longValue(),
           event.number("status").intValue(), event.object("body"));
@@ -200,6 +201,11 @@ public final class CoreAdapter implements Host {
   public void send(Link link, long id, String route, Fields body) {
     sends.add(
         Fields.of("link", links.get(link)).with("id", id).with("route", route).with("body", body));
+  }
+
+  @Override
+  public String name(int agent) {
+    return "agent " + agent;
   }
 
   @Override

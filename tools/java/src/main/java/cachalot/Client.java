@@ -138,7 +138,8 @@ public final class Client implements AutoCloseable {
 
   private static Fields positionOf(Fields entry) {
     Fields position = entry.has("key_base64")
-        ? Fields.of("after_base64", entry.text("key_base64")) : Fields.of("after", entry.text("key"));
+        ? Fields.of("after_base64", entry.text("key_base64"))
+        : Fields.of("after", entry.text("key"));
     return position.with("after_token", entry.has("token") ? entry.text("token") : null);
   }
 

@@ -143,14 +143,11 @@ public final class HeldLock implements AutoCloseable {
     if (terms.hold() > 0 || terms.claim().has("permits")) {
       throw new IllegalStateException("a permit or a lock with a minimum hold cannot be detached");
     }
-    checkNotLost();
+    nanosLeft();
     if (isReleased.getAndSet(true)) {
       throw new LockLostException(key(), RELEASED);
     }
     Reply reply = client.call((core, done) -> lease.detach(ttl, done));
-    if (!reply.isOk()) {
-      client.loop.post(core -> lease.release(null, ignored -> {}));
-    }
     return Ticket.format(terms, lease.token(), check(reply).body());
   }
 

@@ -19,18 +19,22 @@ public final class Acquisition {
     this.waitEnd = core.now + wait;
     this.holding = holding;
     this.holder = holder;
-    limit = core.timers.create(() -> abort(Reply.refusal("unavailable",
-        "the grant was not confirmed in time: " + core.links.problem())));
+    limit = core.timers.create(this::timedOut);
   }
 
   void start() {
-    if (core.isClosed) {
-      holder.failed(Reply.CLOSED);
-      return;
-    }
     core.acquisitions.add(this);
     call = new AcquireCall(core, terms, waitEnd, holding, this::answered);
     call.start(waitEnd + core.timeout);
+    limit.set(core.now + core.timeout);
+  }
+
+  /** A wait outlasts an outage, but not a wrong address (2.7). */
+  private void timedOut() {
+    if (lease != null || !core.membership.hasReachedAgent()) {
+      String what = lease == null ? "no answer" : "the grant was not confirmed";
+      abort(Reply.refusal("unavailable", what + " in time: " + core.links.problem()));
+    }
   }
 
   private void answered(Reply reply) {
@@ -42,8 +46,8 @@ public final class Acquisition {
     lease = new Lease(core, terms, core.credentials(), reply);
     lease.onStop = cause -> startAgain();
     lease.onConfirmation = this::deliver;
-    limit.set(waitEnd + 2 * core.timeout);
-    long length = Promise.of(reply.body(), reply.sentAt(), terms.ttl()).length();
+    limit.set(Math.max(waitEnd, core.now) + core.timeout);
+    long length = Promise.of(reply.body(), reply.sentAt(), terms).length();
     if (terms.hold() == 0 && core.now - reply.sentAt() <= length / 4) {
       lease.renewed(reply.body(), reply);
     } else if (!lease.stopsAfter(reply.body())) {
@@ -52,7 +56,6 @@ public final class Acquisition {
   }
 
   private void startAgain() {
-    end();
     lease.abandon();
     lease = null;
     start();
@@ -81,7 +84,7 @@ public final class Acquisition {
       }
       end();
       lease.abandon();
-    } else if (call != null) {
+    } else {
       call.fail(cause);
     }
   }

@@ -47,7 +47,7 @@ final class Adoption implements Holder {
   @Override
   public void failed(Reply failure) {
     old.abandon();
-    holder.failed(Reply.failure(failure.outcome(), failure.text(), true));
+    holder.failed(failure);
   }
 
   @Override

@@ -79,7 +79,7 @@ final class Anchor extends Lease {
 
   private void answered(Reply reply, List<Lease> attach, List<String> detach, boolean isPartial) {
     Fields report = reply.body();
-    Promise promise = Promise.of(report, reply.sentAt(), terms.ttl());
+    Promise promise = Promise.of(report, reply.sentAt(), terms);
     if (reply.isOk()) {
       detach.forEach(detaching::remove);
       for (Fields missing : report.objects("missing")) {

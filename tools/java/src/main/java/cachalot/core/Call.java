@@ -18,7 +18,7 @@ abstract class Call {
   private final Consumer<Reply> done;
   private final Timers.Timer deadline;
   private final Timers.Timer pause;
-  private final Backoff pauses = Backoff.ofRequests();
+  private Backoff pauses = Backoff.ofRequests();
   private String lastFailure;
 
   Call(Core core, Lane lane, String route, Consumer<Reply> done) {
@@ -26,7 +26,7 @@ abstract class Call {
     this.lane = lane;
     this.route = route;
     this.done = done;
-    deadline = core.timers.create(() -> fail(timeout()));
+    deadline = core.timers.create(() -> fail(Reply.refusal("unavailable", whyUnanswered())));
     pause = core.timers.create(this::submit);
   }
 
@@ -65,6 +65,13 @@ abstract class Call {
     }
   }
 
+  /** The client has a new connection (3.3). */
+  final void moved() {
+    pause.cancel();
+    pauses = Backoff.ofRequests();
+    submit();
+  }
+
   final void send(Link link) {
     for (Lease lease : locks()) {
       if (!lease.isRenewed()) {
@@ -95,19 +102,16 @@ abstract class Call {
   private void retryOrFail(Reply reply) {
     if (!repeatsAfter(reply)) {
       fail(reply);
-    } else if (reply == Reply.BROKEN) {
-      submit();
-    } else {
+    } else if (reply != Reply.BROKEN) {
       lastFailure = reply.text();
       core.host.retrying(route + ": " + lastFailure);
       pause.set(core.now + pauses.take());
     }
   }
 
-  final Reply timeout() {
-    String cause = lastFailure == null || core.links.current == null
-        ? core.links.problem() : lastFailure;
-    return Reply.failure("unavailable", "no answer in time: " + cause, mayHaveEffect());
+  final String whyUnanswered() {
+    return "no answer in time: "
+        + (lastFailure == null || core.links.current == null ? core.links.problem() : lastFailure);
   }
 
   /** Ends the call before it is decided. */

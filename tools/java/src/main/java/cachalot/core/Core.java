@@ -55,8 +55,9 @@ public final class Core {
     return Math.min(links.settle(), timers.earliest());
   }
 
-  public void connected(Link link, boolean isLocal) {
-    links.connected(link, isLocal);
+  /** The link is open. Its agent's name has this many addresses. */
+  public void connected(Link link, boolean isLocal, int addresses) {
+    links.connected(link, isLocal, addresses);
   }
 
   /** An untrusted link has failed for a reason that waiting does not cure (6.3). */
@@ -75,6 +76,9 @@ public final class Core {
   public Acquisition acquire(Terms terms, long wait, List<Lease> holding, Holder holder) {
     Acquisition acquisition = new Acquisition(this, terms, wait, holding, holder);
     acquisition.start();
+    if (isClosed) {
+      acquisition.abort(Reply.CLOSED);
+    }
     return acquisition;
   }
 
@@ -135,6 +139,7 @@ public final class Core {
   void moved() {
     renewals.restartClock();
     notices.resume();
+    calls.forEach(Call::moved);
     List.copyOf(leases.values()).forEach(Lease::moved);
   }
 

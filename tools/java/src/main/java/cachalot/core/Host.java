@@ -11,6 +11,9 @@ public interface Host {
 
   void send(Link link, long id, String route, Fields body);
 
+  /** The address of an agent, for messages. */
+  String name(int agent);
+
   /** A word of at least 16 characters that cannot be guessed. */
   String random();
 

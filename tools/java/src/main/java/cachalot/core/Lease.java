@@ -140,11 +140,11 @@ public class Lease {
   /** Takes the lock's part of the response to a renewal, or a grant that is fresh. */
   final void renewed(Fields report, Reply reply) {
     boolean isOk = report.text("outcome").equals("ok");
-    Promise promise = Promise.of(report, reply.sentAt(), terms.ttl());
+    Promise promise = Promise.of(report, reply.sentAt(), terms);
     if (isOk || report.text("outcome").equals("not-held")) {
       core.renewals.answered(this);
     }
-    if (isOk) {
+    if (isOk && isRenewed()) {
       extend(promise);
     }
     if (stopsAfter(report) || !isRenewed()) {
@@ -256,6 +256,7 @@ public class Lease {
       retire();
       new Detachment(this, ttl, done).renew();
     } else {
+      abandon();
       done.accept(whyNotHeld);
     }
   }

@@ -91,6 +91,10 @@ public final class Link {
     return unreadySince == Time.NEVER;
   }
 
+  boolean isAnswering() {
+    return hello != null && core.now < silentAt();
+  }
+
   boolean isSameMember(Link other) {
     return other.hello != null && hello.text("id").equals(other.hello.text("id"));
   }

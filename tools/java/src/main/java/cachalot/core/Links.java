@@ -1,6 +1,7 @@
 package cachalot.core;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -13,18 +14,21 @@ final class Links {
   Link current;
 
   private final Core core;
-  private final int agents;
+  /** For each agent, how many addresses its name has. */
+  private final int[] addresses;
   /** Oldest first, with {@link #current}. */
   private final List<Link> all = new ArrayList<>();
   private final Map<Integer, String> problems = new TreeMap<>();
   private final Set<Integer> distrusted = new HashSet<>();
   /** Null while the connection is good or not needed. */
   private Search search;
+  private int afterLastUsed;
   private long dialNotBefore = Time.LONG_AGO;
 
   Links(Core core, int agents) {
     this.core = core;
-    this.agents = agents;
+    addresses = new int[agents];
+    Arrays.fill(addresses, 1);
   }
 
   /** Sends the hellos and opens the connections that are due, and returns when the next are. */
@@ -56,12 +60,14 @@ final class Links {
       return Time.LONG_AGO;
     }
     long stalledAt = core.renewals.unansweredSince() + 2 * current.patience();
-    return Math.min(stalledAt, Math.min(current.silentAt(), current.unreadyAt()));
+    long wantsOtherAt =
+        core.membership.isPinned() ? Time.NEVER : Math.min(stalledAt, current.unreadyAt());
+    return Math.min(wantsOtherAt, current.silentAt());
   }
 
   private long search() {
     if (search == null) {
-      search = new Search(core, agents, current == null ? 0 : current.agent + 1);
+      search = new Search(core, addresses, afterLastUsed);
     }
     core.membership.searching();
     return core.now < dialNotBefore ? dialNotBefore : search.advance();
@@ -78,8 +84,9 @@ final class Links {
     return all.stream().filter(link -> link.agent == agent).toList();
   }
 
-  void connected(Link link, boolean isLocal) {
+  void connected(Link link, boolean isLocal, int count) {
     if (all.contains(link)) {
+      addresses[link.agent] = count;
       link.isLocal = isLocal;
       link.greet();
     }
@@ -109,7 +116,7 @@ final class Links {
   }
 
   private boolean isBetter(Link link) {
-    return current == null || current.silentAt() <= core.now
+    return current == null || !current.isAnswering()
         || link.isReady() && !link.isSameMember(current);
   }
 
@@ -122,6 +129,7 @@ final class Links {
       drop(current);
     }
     current = link;
+    afterLastUsed = link.agent + 1;
     core.moved();
   }
 
@@ -143,7 +151,7 @@ final class Links {
     } else {
       distrusted.remove(link.agent);
     }
-    if (current == null && distrusted.size() == agents) {
+    if (current == null && distrusted.size() == addresses.length) {
       distrusted.clear();
       core.abortAll(Reply.refusal("configuration", problem()));
     }
@@ -155,7 +163,12 @@ final class Links {
     link.abort();
   }
 
-  void blame(Link link, String text) {
+  void blameSilence(int agent) {
+    core.host.retrying(
+        problems.computeIfAbsent(agent, any -> core.host.name(agent) + " does not answer"));
+  }
+
+  private void blame(Link link, String text) {
     problems.put(link.agent, text.strip());
     core.host.retrying(text);
   }

@@ -49,7 +49,7 @@ final class Membership {
     return null;
   }
 
-  private boolean isPinned() {
+  boolean isPinned() {
     return core.now < pinnedUntil || pinned.stream().anyMatch(Lease::mayBeHeld);
   }
 
@@ -86,6 +86,10 @@ final class Membership {
 
   void ended(Lease lease) {
     pinned.remove(lease);
+  }
+
+  boolean hasReachedAgent() {
+    return first != null;
   }
 
   String firstCaller() {

@@ -6,8 +6,9 @@ import cachalot.json.Fields;
 public record Promise(long deadline, long length) {
   static final Promise NONE = new Promise(Time.LONG_AGO, 0);
 
-  static Promise of(Fields report, long sentAt, long ttl) {
-    long length = Math.min(report.number("valid_ms").longValue() * Time.MILLISECOND, ttl);
+  static Promise of(Fields report, long sentAt, Terms terms) {
+    long length =
+        Math.min(report.number("valid_ms").longValue() * Time.MILLISECOND, terms.longestTtl());
     return new Promise(sentAt + length - length / 1000, length);
   }
 

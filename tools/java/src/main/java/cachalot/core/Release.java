@@ -13,8 +13,8 @@ final class Release {
   Release(Lease lease, Fields how, Consumer<Reply> done) {
     this.lease = lease;
     this.done = done;
-    call = new CleanUp(lease.core, "release", lease.request().with(how), this::ended);
-    impatience = lease.core.timers.create(() -> answer(call.timeout()));
+    impatience = lease.core.timers.create(this::answerUnknown);
+    call = new CleanUp(lease.core, "release", lease.request().with(how), this::answer);
   }
 
   void start() {
@@ -23,13 +23,14 @@ final class Release {
     call.start(core.now + Math.max(lease.terms.longestTtl(), core.timeout));
   }
 
-  private void ended(Reply result) {
-    lease.core.membership.ended(lease);
-    impatience.cancel();
-    answer(result);
+  /** Even a release that was never sent is not refused, because it may yet be. */
+  private void answerUnknown() {
+    answer(Reply.failure("unavailable", call.whyUnanswered(), true));
   }
 
   private void answer(Reply result) {
+    lease.core.membership.ended(lease);
+    impatience.cancel();
     done.accept(result);
     done = ignored -> {};
   }

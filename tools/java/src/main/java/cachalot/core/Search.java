@@ -12,30 +12,35 @@ final class Search {
   private static final int LINKS_PER_AGENT = 3;
 
   private final Core core;
-  private final int agents;
+  private final int[] addresses;
+  private final int first;
   private final Backoff pauses = new Backoff(50 * Time.MILLISECOND, 400 * Time.MILLISECOND);
   private final Map<Integer, Backoff> handshakeLimits = new HashMap<>();
   private final Set<Link> attempts = new HashSet<>();
-  private int next;
-  private int failures;
+  /** The agents of this round that have had their turn, and the addresses of the next. */
+  private int agentsDone;
+  private int addressesDone;
   private long dialAt = Time.LONG_AGO;
 
-  Search(Core core, int agents, int first) {
+  Search(Core core, int[] addresses, int first) {
     this.core = core;
-    this.agents = agents;
-    this.next = first;
+    this.addresses = addresses;
+    this.first = first;
   }
 
   /** Dials if that is due, and returns when it is due again. */
   long advance() {
-    if (dialAt <= core.now) {
-      dialAt = core.now + HEAD_START;
-      for (int skipped = 0; skipped < agents; skipped++) {
-        int agent = next++ % agents;
-        if (makeRoom(agent)) {
-          attempts.add(core.links.dial(agent));
-          break;
-        }
+    while (dialAt <= core.now) {
+      int agent = (first + agentsDone) % addresses.length;
+      if (++addressesDone >= addresses[agent]) {
+        addressesDone = 0;
+        agentsDone = (agentsDone + 1) % addresses.length;
+      }
+      if (makeRoom(agent)) {
+        attempts.add(core.links.dial(agent));
+        dialAt = core.now + HEAD_START;
+      } else {
+        goOn();
       }
     }
     return dialAt;
@@ -43,7 +48,9 @@ final class Search {
 
   private boolean makeRoom(int agent) {
     List<Link> links = core.links.to(agent);
-    if (links.size() < LINKS_PER_AGENT) {
+    if (links.stream().filter(Link::isAnswering).count() >= addresses[agent]) {
+      return false;
+    } else if (links.size() < LINKS_PER_AGENT) {
       return true;
     }
     Link oldest = links.get(links.get(0) == core.links.current ? 1 : 0);
@@ -55,14 +62,18 @@ final class Search {
     limit.take();
     attempts.remove(oldest);
     core.links.drop(oldest);
-    core.links.blame(oldest, "agent " + (agent + 1) + " of the list does not answer");
+    core.links.blameSilence(agent);
     return true;
   }
 
   /** The link has failed or answered. If the search goes on, that counts as a failure. */
   void ended(Link link) {
     if (attempts.remove(link)) {
-      dialAt = core.now + (++failures % agents == 0 ? pauses.take() : 0);
+      goOn();
     }
+  }
+
+  private void goOn() {
+    dialAt = core.now + (agentsDone == 0 && addressesDone == 0 ? pauses.take() : 0);
   }
 }

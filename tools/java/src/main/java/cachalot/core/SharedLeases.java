@@ -13,6 +13,7 @@ import java.util.Set;
  */
 final class SharedLeases {
   private static final int FEWEST_LOCKS = 16;
+  private static final long ACQUIRE_PAUSE = 10 * Time.SECOND;
 
   private record Kind(long ttl, String scope) {}
 
@@ -35,7 +36,7 @@ final class SharedLeases {
         return anchor.offer(lease);
       }
       if (members.size() >= FEWEST_LOCKS && core.now >= acquireAt) {
-        acquireAt = core.now + core.timeout + Time.MINUTE;
+        acquireAt = Time.NEVER;
         String key = "cachalot lease " + core.host.random() + " " + kind.scope;
         Terms terms = new Terms(Fields.of("key", key), new Fields(), kind.ttl, 0);
         new AcquireCall(core, terms, core.now, List.of(), reply -> acquired(terms, reply))
@@ -45,6 +46,7 @@ final class SharedLeases {
     }
 
     private void acquired(Terms terms, Reply reply) {
+      acquireAt = core.now + ACQUIRE_PAUSE;
       if (reply.isOk()) {
         anchor = new Anchor(core, terms, kind.scope, reply);
         anchor.renewed(reply.body(), reply);

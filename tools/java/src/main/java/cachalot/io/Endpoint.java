@@ -16,6 +16,11 @@ abstract class Endpoint implements Connection.Dialer {
   /** The addresses to try, in this order. There is at least one. */
   abstract List<? extends SocketAddress> addresses() throws IOException;
 
+  /** How many members this entry may stand for. */
+  int members() {
+    return 1;
+  }
+
   /** Checks who has accepted the connection. */
   abstract Transport authenticate(SocketChannel channel) throws IOException;
 

@@ -164,6 +164,11 @@ public final class Loop implements Host {
   }
 
   @Override
+  public String name(int agent) {
+    return agents.get(agent).toString();
+  }
+
+  @Override
   public String random() {
     byte[] bytes = new byte[16];
     secureRandom.nextBytes(bytes);

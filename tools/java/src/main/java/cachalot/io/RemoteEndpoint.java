@@ -42,6 +42,11 @@ public final class RemoteEndpoint extends Endpoint {
   }
 
   @Override
+  int members() {
+    return resolver.count();
+  }
+
+  @Override
   Transport authenticate(SocketChannel channel) throws IOException {
     try {
       files.reload();

@@ -39,6 +39,10 @@ final class Resolver {
     return rotated();
   }
 
+  int count() {
+    return known.size();
+  }
+
   private synchronized FutureTask<Void> refresh() {
     if (pending == null || pending.isDone()) {
       pending = new FutureTask<>(() -> {

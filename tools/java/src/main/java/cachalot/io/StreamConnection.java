@@ -57,7 +57,7 @@ final class StreamConnection implements Connection {
     }
     try {
       key = transport.channel.register(loop.selector, SelectionKey.OP_READ, this);
-      core.connected(link, endpoint instanceof LocalEndpoint);
+      core.connected(link, endpoint instanceof LocalEndpoint, endpoint.members());
     } catch (IOException e) {
       fail(e);
     }
@@ -65,8 +65,8 @@ final class StreamConnection implements Connection {
 
   @Override
   public void send(long id, String route, Fields body) {
-    lines.append("{\"id\":").append(id).append(",\"route\":\"").append(route).append("\",\"body\":");
-    JsonWriter.write(body, lines);
+    lines.append("{\"id\":").append(id).append(",\"route\":\"").append(route);
+    JsonWriter.write(body, lines.append("\",\"body\":"));
     lines.append("}\n");
   }
 
@@ -129,7 +129,8 @@ final class StreamConnection implements Connection {
   }
 
   private String describe(Exception cause) {
-    return endpoint + ": " + (isRefusal(cause) ? "the agent refuses this client's certificate: " : "")
+    return endpoint + ": "
+        + (isRefusal(cause) ? "the agent refuses this client's certificate: " : "")
         + (cause.getMessage() == null ? cause : cause.getMessage());
   }
 

@@ -28,7 +28,7 @@ public final class MemoryAgent implements Connection.Dialer {
 
   @Override
   public Connection dial(Link link, Loop loop) {
-    loop.post(core -> core.connected(link, false));
+    loop.post(core -> core.connected(link, false, 1));
     return new Connection() {
       @Override
       public void send(long id, String route, Fields body) {
@@ -55,8 +55,8 @@ public final class MemoryAgent implements Connection.Dialer {
           .with("cluster_name", NAME).with("caller", NAME).with("ready", true));
       case "acquire" -> acquire(request);
       case "cancel" -> cancel(request);
-      case "renew-many" -> request.succeed(Fields.of("locks",
-          body.objects("locks").stream().map(lock -> renew(lock.with(body.only("secret")))).toList()));
+      case "renew-many" -> request.succeed(Fields.of("locks", body.objects("locks").stream()
+          .map(lock -> renew(lock.with(body.only("secret")))).toList()));
       case "renew" -> {
         Fields report = renew(body);
         request.responder().accept(report.has("effect") ? 409 : 200, report);
@@ -127,7 +127,8 @@ public final class MemoryAgent implements Connection.Dialer {
   }
 
   private void release(Grant grant, LockTable.Entry entry, Fields body) {
-    entry.waiters.stream().filter(each -> body.has("heir") && each.owner().equals(body.text("heir")))
+    entry.waiters.stream()
+        .filter(each -> body.has("heir") && each.owner().equals(body.text("heir")))
         .findFirst().ifPresent(heir -> {
           entry.waiters.remove(heir);
           entry.waiters.add(0, heir);
@@ -143,9 +144,11 @@ public final class MemoryAgent implements Connection.Dialer {
     String key = request.body().text("key");
     List<Grant> holders = table.find(key).holders;
     for (Grant grant : holders) {
-      grant.mustRelease = Fields.of("reason", "revoked").with("text", request.body().text("reason"));
+      grant.mustRelease =
+          Fields.of("reason", "revoked").with("text", request.body().text("reason"));
       table.journal.record("revoked", key, grant, null);
-      table.journal.tell(grant, Fields.of("token", grant.token).with("must_release", grant.mustRelease));
+      table.journal.tell(
+          grant, Fields.of("token", grant.token).with("must_release", grant.mustRelease));
     }
     if (holders.isEmpty()) {
       request.refuse("not-held", NOT_HELD);

@@ -1,6 +1,7 @@
 package cachalot.trust;
 
 import java.security.GeneralSecurityException;
+import java.security.PublicKey;
 import java.security.cert.CRLException;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertStore;
@@ -12,6 +13,7 @@ import java.security.cert.TrustAnchor;
 import java.security.cert.X509CRL;
 import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.RSAKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -48,6 +50,11 @@ public final class AgentTrust {
       throw new CertificateException("the agent's certificate lacks serverAuth or clientAuth");
     }
     for (X509Certificate certificate : chain(presented)) {
+      if (isWeak(certificate.getPublicKey()) || certificate.getSigAlgName().startsWith("SHA1")
+          && !authorities.contains(certificate)) {
+        throw new CertificateException("the certificate of "
+            + certificate.getSubjectX500Principal() + " has a weak key or signature");
+      }
       if (revocations.stream().anyMatch(each ->
           each.list.isRevoked(certificate) && isSignedBy(certificate, each.signer))) {
         throw new CertificateException(
@@ -85,6 +92,10 @@ public final class AgentTrust {
       next = authorities.stream().filter(each -> isSignedBy(issued, each)).findAny().orElse(null);
     }
     return chain;
+  }
+
+  static boolean isWeak(PublicKey key) {
+    return key instanceof RSAKey rsa && rsa.getModulus().bitLength() < 2048;
   }
 
   private static boolean isSignedBy(X509Certificate certificate, X509Certificate authority) {

@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -63,14 +64,15 @@ public final class CertificateFiles {
       file = authorities;
       AgentTrust trust = new AgentTrust(certificates(file));
       file = lists;
-      if (!areListsOptional || file != null && Files.exists(file)) {
+      if (!areListsOptional || file != null && Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
         for (Pem pem : Pem.read(file, "X509 CRL")) {
           trust.add((X509CRL) factory().generateCRL(new ByteArrayInputStream(pem.bytes())));
         }
       }
       return new Credentials(chain, privateKey, trust);
     } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
-      String cause = e instanceof FileSystemException ? "it is missing or unreadable" : e.getMessage();
+      String cause =
+          e instanceof FileSystemException ? "it is missing or unreadable" : e.getMessage();
       throw new UntrustedException("cannot use " + file + ": " + cause);
     }
   }

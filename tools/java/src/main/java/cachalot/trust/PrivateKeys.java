@@ -11,7 +11,6 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.interfaces.ECKey;
-import java.security.interfaces.RSAKey;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.HexFormat;
 
@@ -31,7 +30,7 @@ final class PrivateKeys {
     if (pem.label().contains("ENCRYPTED") || pem.text().contains("ENCRYPTED")) {
       throw new InvalidKeyException("the key has a password");
     }
-    if (certified instanceof RSAKey rsa && rsa.getModulus().bitLength() < 2048) {
+    if (AgentTrust.isWeak(certified)) {
       throw new InvalidKeyException("an RSA key needs at least 2048 bits");
     }
     Signature signature = Signature.getInstance(switch (certified.getAlgorithm()) {
@@ -43,13 +42,15 @@ final class PrivateKeys {
       PrivateKey key = KeyFactory.getInstance(certified.getAlgorithm())
           .generatePrivate(new PKCS8EncodedKeySpec(pkcs8(pem, certified)));
       signature.initSign(key);
+      signature.update(VERSION);
       byte[] proof = signature.sign();
       signature.initVerify(certified);
+      signature.update(VERSION);
       if (signature.verify(proof)) {
         return key;
       }
     } catch (GeneralSecurityException e) {
-      throw new InvalidKeyException("it is not the RSA, ECDSA or Ed25519 key of the certificate", e);
+      throw new InvalidKeyException("it is not the certificate's RSA, ECDSA or Ed25519 key", e);
     }
     throw new InvalidKeyException("the key does not match the certificate");
   }

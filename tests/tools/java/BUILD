@@ -1,0 +1,21 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
+
+# Only the second stage installs a JDK.
+[sh_test(
+    name = part + "_test",
+    size = "large",
+    srcs = ["java_test.sh"],
+    args = [part],
+    data = glob(["**/*.java"]) + data + [
+        "//tools:cachalot",
+        "//tools/docs:java.md",
+        "//tools/java",
+    ],
+    env = {"CACHALOT_PROGRAM": "tools/cachalot"},
+    tags = SECOND_STAGE,
+) for part, data in [
+    ("api", []),
+    ("conformance", ["//tests/conformance:suite"]),
+    ("lint", ["//tools/benchmark:load"]),
+    ("maven", []),
+]]

@@ -1,0 +1,30 @@
+package cachalot;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+
+/** A real agent on a socket in the given directory. */
+final class Agent {
+  private final Path socket;
+  private final Process process;
+
+  Agent(Path directory) throws IOException {
+    socket = directory.resolve("agent.sock");
+    process = new ProcessBuilder(System.getProperty("cachalot.program"), "agent", "--bind",
+        "127.0.0.1:0", "--bootstrap", "--state-dir", "", "--socket", socket.toString())
+        .redirectErrorStream(true).redirectOutput(directory.resolve("log").toFile()).start();
+    try (Client client = builder().timeout(Duration.ofSeconds(50)).connect()) {
+      client.tryAcquire("ready").orElseThrow().release();
+    }
+  }
+
+  ClientBuilder builder() {
+    return new ClientBuilder(Map.of("CACHALOT_AGENT", socket.toString()));
+  }
+
+  void stop() throws InterruptedException {
+    process.destroyForcibly().waitFor();
+  }
+}
