@@ -22,12 +22,13 @@ MYPY = ["env", "MYPYPATH=tools/python", "/usr/bin/python3", "-m", "mypy", "--str
 MYPY += ["--follow-imports=silent", "--explicit-package-bases", "--cache-dir=/dev/null"]
 SHELLCHECK = ["shellcheck"]
 GO_MODULES = ("tools/go/", "tools/benchmark/load/", "tests/tools/go/")
+JAVA_FOLDERS = ("tools/java/", "tools/benchmark/load/", "tests/tools/java/")
 NODE_PACKAGES = ("tools/node/src/", "tests/e2e/clients/node/")
 
 
 def language_of(path):
     by_suffix = {".cc": "c++", ".h": "c++", ".c": "c", ".py": "python", ".sh": "shell", ".go": "go"}
-    by_suffix[".ts"] = "typescript"
+    by_suffix |= {".ts": "typescript", ".java": "java"}
     if path.suffix:
         return by_suffix.get(path.suffix)
     with open(path, "rb") as file:
@@ -94,6 +95,11 @@ class NewFiles(unittest.TestCase):
     def test_typescript_is_in_the_linted_package(self):
         outside = [file for file in new_files("typescript") if not file.startswith(NODE_PACKAGES)]
         self.assertEqual(outside, [], "move these to where node_test checks them")
+
+    def test_java_is_where_checkstyle_looks(self):
+        self.assertIn("tools/benchmark/load/Pairs.java", new_files("java"))
+        outside = [file for file in new_files("java") if not file.startswith(JAVA_FOLDERS)]
+        self.assertEqual(outside, [], "move these to where //tests/tools/java:lint_test looks")
 
     def test_every_language_has_a_linter(self):
         self.assertEqual(new_files("c"), [], "add clang-tidy for C to this test")

@@ -58,8 +58,10 @@ class Sources(ReleasedTest):
             "tools/python/cachalot/__init__.py": '__version__ = "',
             "tools/node/package.json": npm,
             "tools/node/package-lock.json": npm,
+            "tools/java/pom.xml": "<version>",
             "tools/docs/deployment.md": artifact,
             "tools/docs/installation.md": artifact,
+            "tools/docs/java.md": f"(?:{artifact}|<version>)",
             "tools/docs/kubernetes.md": artifact,
             "tools/docs/node.md": artifact,
         }.items():

@@ -141,7 +141,7 @@ lets_sudo_ask_only_at_a_terminal() {
 
 only_the_second_stage_needs_linters_clang_and_a_browser() {
   local package
-  for package in chromium mypy clang; do
+  for package in chromium default-jdk-headless maven mypy clang; do
     without_package "${package}"
     run test //...
     expect "exit code" "${code}" 0

@@ -55,6 +55,7 @@ sh_binary(
         "//tools/install/debian:cachalot.service",
         "//tools/install/debian:cachalot.toml",
         "//tools/http:openapi.yaml",
+        "//tools/java",
         "//tools/monitor:alerts.yaml",
         "//tools/monitor:dashboard.json",
         "//tools/node",

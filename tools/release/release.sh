@@ -60,6 +60,7 @@ build_npm_package() (
 build_archive
 build_wheel
 build_npm_package
+quietly tools/java/build.sh "${built}"
 tools/release/image.sh "${tree}/cachalot" "${notices}" "${version}" "${built}/${name}.oci.tar"
 install -m 644 "${package}" "${built}/cachalot_${version}_${architecture}.deb"
 install -m 644 "${notices}" "${built}"

@@ -32,6 +32,7 @@ use_release() {
     const client = connect();
     await client.withLock("k", {}, async () => {});
     await client.close();'
+  java -cp cachalot.jar Take.java
   kill $!
   wait $!
 }
@@ -42,7 +43,7 @@ tools/release/release.sh --optimized "${release}" && exit 1
 needs="${PWD}/tests/runner/needs.sh"
 cd "${release}"
 sha256sum --check SHA256SUMS
-[[ "$(wc -l < SHA256SUMS)" == 6 ]]
+[[ "$(wc -l < SHA256SUMS)" == 10 ]]
 grep -q Joyent NOTICES
 grep -q '^openssl ' NOTICES
 grep 'lacks /usr/share/doc' NOTICES && exit 1
@@ -61,6 +62,12 @@ archive/cachalot --no-such-flag || (($? == 2))
 /usr/bin/python3 -m pip install --no-index --target python "${release}"/*.whl
 echo '{}' > package.json
 npm install --offline --no-audit "${release}"/*.tgz
+cp "${release}"/*[0-9].jar cachalot.jar
+jar --list --file "${release}"/*-sources.jar | grep -x cachalot/Client.java
+jar --list --file "${release}"/*-javadoc.jar | grep -x cachalot/Client.html
+grep '<artifactId>cachalot<' "${release}"/*.pom
+echo 'class Take { public static void main(String[] arguments) throws Exception {
+  cachalot.Client.connect().acquire("k").release(); } }' > Take.java
 
 "${needs}" "running the image" overlay-of-root || exit $(($? != 77))
 tar -xf "${release}"/*.oci.tar -C image
