@@ -33,6 +33,7 @@ func (l *HeldLock) Detach(ttl time.Duration) (string, error) {
 			d.holder.Detach(l.lease, ttl, onDone)
 			return nil
 		})
+		d.do(func() { l.beginRelease("") }) // in case it was lost before
 	}
 	if err != nil {
 		return "", err.of("detach", l.key)

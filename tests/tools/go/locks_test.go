@@ -390,6 +390,18 @@ func TestTextOfOtherClientsIsEscapedInErrors(t *testing.T) {
 	expect(t, strings.ContainsAny(held.Error()+lock.Err().Error(), "\x1b\n"), false)
 }
 
+func TestARevokedLockThatIsDetachedIsReleased(t *testing.T) {
+	t.Parallel()
+	cluster := cachalot.NewTestCluster(nil)
+	defer cluster.Close()
+	lock := acquire(t, cluster.Coordinator, "job", time.Minute, nil)
+	must(t, cluster.Revoke(bounded(t), "job", 0, "enough"))
+	receive(t, lock.Context().Done())
+	_, err := lock.Detach(time.Minute)
+	expectError(t, err, cachalot.ErrRevoked)
+	must(t, cluster.Lock("job", time.Minute))
+}
+
 func TestAnObserverAwaitsEachLeader(t *testing.T) {
 	t.Parallel()
 	cluster := cachalot.NewTestCluster(nil)

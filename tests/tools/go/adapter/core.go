@@ -143,8 +143,12 @@ func (c *core) take(e *event) {
 	case "write":
 		c.Begin(c.Write(lease, e.Key, e.Value, false, onDone))
 	case "detach":
-		delete(c.granted, e.Key)
-		c.Detach(lease, duration(e.TTL), c.answer(e, func(result object) { result["secret"] = lease.Who.Secret }))
+		if delete(c.granted, e.Key); lease.Loss == 0 {
+			c.Detach(lease, duration(e.TTL), c.answer(e, func(result object) { result["secret"] = lease.Who.Secret }))
+		} else {
+			c.Release(lease, "", nil)
+			onDone(wire.Failure(0, "not-held", ""))
+		}
 	case "get":
 		c.Begin(c.Query("lock", body, false, onDone))
 	case "revoke":

@@ -13,59 +13,38 @@ const (
 
 type tokens map[int64]struct{}
 
-// moveTo moves at most count tokens, and returns them as they are sent.
-func (from tokens) moveTo(to tokens, count int) []string {
-	var moved []string
-	for token := range from {
-		if len(moved) == count {
+// list returns at most count tokens, also as they are sent.
+func (t tokens) list(count int) (listed []int64, texts []string) {
+	for token := range t {
+		if len(listed) == count {
 			break
 		}
-		delete(from, token)
-		to[token] = struct{}{}
-		moved = append(moved, strconv.FormatInt(token, 10))
+		listed, texts = append(listed, token), append(texts, strconv.FormatInt(token, 10))
 	}
-	return moved
+	return listed, texts
 }
 
-// attachments has what the cluster has yet to be told of a shared lease. Each
-// change is repeated until a renewal that has carried it is answered.
+// attachments has the changes of a shared lease that the cluster has yet to
+// confirm. No token is in both sets.
 type attachments struct {
-	number                                 int64
-	attach, detach, attachSent, detachSent tokens
+	number             int64
+	attach, detach     tokens
+	attached, detached []int64 // by the latest renewal
 }
-
-func newAttachments() attachments { return attachments{0, tokens{}, tokens{}, tokens{}, tokens{}} }
-
-func (a *attachments) add(token int64) { a.attach[token] = struct{}{} }
 
 func (a *attachments) remove(token int64) {
 	delete(a.attach, token)
-	delete(a.attachSent, token)
 	a.detach[token] = struct{}{}
 }
 
 // isUrgent reports whether the next renewal should not wait until it is due.
 func (a *attachments) isUrgent() bool { return len(a.attach) > 0 || len(a.detach) >= detachMax }
 
-// send completes the next renewal, which replaces one that is unanswered.
+// send completes the next renewal.
 func (a *attachments) send(body *wire.Body) {
-	a.attachSent.moveTo(a.attach, attachMax)
-	a.detachSent.moveTo(a.detach, detachMax)
 	a.number++
-	body.Number = a.number
-	body.Changes = &wire.Changes{Detach: a.detach.moveTo(a.detachSent, detachMax)}
-	if body.IsPartial = len(a.detach) > 0; !body.IsPartial {
-		body.Attach = a.attach.moveTo(a.attachSent, attachMax)
+	body.Number, body.Changes = a.number, &wire.Changes{IsPartial: len(a.detach) > detachMax}
+	if a.detached, body.Detach = a.detach.list(detachMax); !body.IsPartial {
+		a.attached, body.Attach = a.attach.list(attachMax)
 	}
-}
-
-// confirm takes the answer, and returns the locks that are now attached.
-func (a *attachments) confirm(isRenewed bool) tokens {
-	a.detachSent = tokens{}
-	if !isRenewed {
-		return nil
-	}
-	confirmed := a.attachSent
-	a.attachSent = tokens{}
-	return confirmed
 }

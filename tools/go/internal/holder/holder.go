@@ -145,7 +145,7 @@ func (h *Holder) Write(lease *Lease, key, value string, stays bool, onDone Handl
 		IsOnce: !lease.ordersWrites || lease.Who.Secret == "",
 		onRefusal: func(reply *wire.Reply) {
 			if reply.Status == http.StatusServiceUnavailable {
-				h.Leases.onResult(lease, 0, &reply.Item, false)
+				h.Leases.renewAtOnce(lease)
 			}
 		},
 	}

@@ -151,14 +151,19 @@ func (s *Leases) Stop(lease *Lease, loss Loss, text string) {
 	}
 }
 
+// takeOrder obeys a must_release, which may be nil. It reports whether the lease has a Loss.
+func (s *Leases) takeOrder(lease *Lease, order *wire.MustRelease) bool {
+	if order != nil {
+		s.Stop(lease, Revoked, wire.Join(order.Text, order.TextBase64))
+	}
+	return lease.Loss != 0
+}
+
 // onResult takes in the answer to a renewal or a check, or a notice.
 func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item, isRenewal bool) {
-	if !s.has(lease) {
-		return
-	}
-	switch demand := result.MustRelease; {
-	case demand != nil:
-		s.Stop(lease, Revoked, wire.Join(demand.Text, demand.TextBase64))
+	switch {
+	case result.MustRelease != nil:
+		s.takeOrder(lease, result.MustRelease)
 	case result.Outcome == "not-held":
 		lease.IsGone = true
 		s.Stop(lease, Disowned, result.Text)
@@ -171,9 +176,7 @@ func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item,
 		}
 		s.extend(lease, sentAt, time.Duration(result.ValidMs)*time.Millisecond, isRenewal)
 	}
-	if s.has(lease) {
-		s.review(lease)
-	}
+	s.review(lease)
 }
 
 func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal bool) {
@@ -203,6 +206,9 @@ func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal b
 }
 
 func (s *Leases) review(lease *Lease) {
+	if !s.has(lease) {
+		return
+	}
 	now, due := s.timers.Now, Never
 	if lease.isConfirmed && lease.sharing != attached {
 		if due = lease.StopAt(); due <= now {
@@ -226,11 +232,15 @@ func (s *Leases) review(lease *Lease) {
 
 func (s *Leases) onLinkChanged() {
 	s.due, s.listenAt, s.chooser.needs.stalledSince = nil, 0, Never
-	s.shared.onLinkChanged()
 	for _, lease := range s.inOrder(func(lease *Lease) bool { return !lease.isShared() }) {
-		lease.isHere, lease.isAsking, lease.askAt = false, false, 0
-		s.review(lease)
+		s.renewAtOnce(lease)
 	}
+}
+
+// renewAtOnce is for a lease that the present agent does not have.
+func (s *Leases) renewAtOnce(lease *Lease) {
+	lease.isHere, lease.isAsking, lease.askAt = false, false, 0
+	s.review(lease)
 }
 
 type batch struct {
@@ -337,6 +347,7 @@ func (s *Leases) onNotices(link *Link, reply *wire.Reply) {
 	for i := range reply.Notices {
 		if lease := s.byToken[reply.Notices[i].Token]; lease != nil {
 			s.onResult(lease, 0, &reply.Notices[i], false)
+			s.renewAtOnce(lease)
 		}
 	}
 }

@@ -43,8 +43,8 @@ type sharedLease struct {
 	openAfter time.Duration
 	changes   attachments
 	isDue     bool
-	isAsking  bool
-	isPausing bool // after a failure, until the anchor is due
+	askedAt   *Link // where a renewal is open
+	isPausing bool  // after a failure, until the anchor is due
 }
 
 // sharedLeases is section 8 of contract.md.
@@ -85,11 +85,10 @@ func (s *sharedLeases) take(lease *Lease, link *Link) bool {
 		}
 		return false
 	}
-	if shared.anchor.Loss != 0 {
+	if _, isDetaching := shared.changes.detach[lease.Name.Token]; isDetaching || shared.anchor.Loss != 0 {
 		return false
 	}
-	lease.sharing, lease.isHere, lease.isAsking = attaching, false, false
-	shared.changes.add(lease.Name.Token)
+	lease.sharing, shared.changes.attach[lease.Name.Token] = attaching, struct{}{}
 	shared.anchor.margin = Max(shared.anchor.margin, lease.margin)
 	return true
 }
@@ -129,7 +128,8 @@ func (s *sharedLeases) acquireAnchor(shared *sharedLease) {
 			s.spare = append(s.spare, a.Lease)
 			return
 		}
-		shared.anchor, shared.changes, shared.isAsking, shared.isPausing = a.Lease, newAttachments(), false, false
+		shared.anchor, shared.askedAt, shared.isPausing = a.Lease, nil, false
+		shared.changes = attachments{attach: tokens{}, detach: tokens{}}
 		a.Lease.shared, s.open[shared] = shared, true
 	}
 	shared.openAfter = Never
@@ -171,10 +171,8 @@ func (s *sharedLeases) detach(lease *Lease) {
 	leases := &s.holder.Leases
 	lease.validUntil, lease.sharing = lease.ValidUntil(), alone
 	lease.shared.changes.remove(lease.Name.Token)
-	lease.askAt, lease.renewAt = 0, 0
-	if leases.has(lease) {
-		leases.timers.Set(&lease.timer, leases.timers.Now, func() { leases.review(lease) })
-	}
+	lease.isHere, lease.isAsking, lease.askAt = false, false, 0
+	leases.timers.Set(&lease.timer, leases.timers.Now, func() { leases.review(lease) })
 }
 
 // leave takes a lock or an anchor out of its shared lease.
@@ -233,17 +231,11 @@ func (s *sharedLeases) wakeUsers(lease *Lease) {
 	}
 }
 
-func (s *sharedLeases) onLinkChanged() {
-	for shared := range s.open {
-		shared.isAsking = false
-	}
-}
-
 func (s *sharedLeases) flush() {
 	link := s.holder.Chooser.active
 	for shared := range s.open {
 		isWanted := shared.isDue || shared.changes.isUrgent() && !shared.isPausing
-		if link == nil || !isWanted || shared.isAsking || shared.anchor.Loss != 0 {
+		if link == nil || !isWanted || shared.askedAt == link || shared.anchor.Loss != 0 {
 			continue
 		}
 		// An agent of an older release has no scopes, and another may have other rules.
@@ -265,57 +257,50 @@ func (s *sharedLeases) renew(shared *sharedLease, link *Link) {
 	body := wire.BodyOf(anchor.Name, anchor.Who)
 	body.TTL, body.Binds = wire.Duration(shared.ttl), anchor.bindsTo(link)
 	shared.changes.send(&body)
-	shared.isDue, shared.isAsking = false, true
+	shared.isDue, shared.askedAt = false, link
 	chooser.needs.stalledSince = Min(chooser.needs.stalledSince, sentAt)
 	link.ask("renew-shared", &body, func(reply *wire.Reply) {
-		if link != chooser.active || shared.anchor != anchor || body.Number != shared.changes.number {
+		if link != chooser.active || shared.anchor != anchor {
 			return
 		}
 		if !reply.IsTransient() {
 			chooser.needs.stalledSince = Never
 		}
-		shared.isAsking, anchor.isAsking = false, false
-		s.onReply(shared, sentAt, reply)
+		shared.askedAt, anchor.isAsking = nil, false
+		s.onReply(shared, sentAt, body.IsPartial, reply)
 	})
 }
 
-func (s *sharedLeases) onReply(shared *sharedLease, sentAt time.Duration, reply *wire.Reply) {
-	leases, anchor := &s.holder.Leases, shared.anchor
-	if !reply.IsOK() && !reply.IsTransient() {
-		s.dissolve(anchor)
-		return
-	}
-	now := leases.timers.Now
-	isRenewed := reply.IsOK() && reply.ValidMs > 0 && anchor.Loss == 0 && now < anchor.StopAt()
-	var confirmed tokens
+func (s *sharedLeases) onReply(shared *sharedLease, sentAt time.Duration, isPartial bool, reply *wire.Reply) {
+	leases, anchor, changes := &s.holder.Leases, shared.anchor, &shared.changes
 	if reply.IsOK() {
-		confirmed = shared.changes.confirm(isRenewed)
-	}
-	// First, because the anchor's new validity does not hold for them.
-	all := wire.List(reply.Missing)
-	for i := range all {
-		missing := &all[i]
-		shared.changes.remove(missing.Token)
-		if lease := leases.byToken[missing.Token]; lease != nil && lease.shared == shared && lease.isShared() {
-			if s.detach(lease); missing.MustRelease != nil {
-				leases.onResult(lease, sentAt, missing, false)
-			}
+		for _, token := range changes.detached {
+			delete(changes.detach, token)
 		}
 	}
-	if shared.anchor != anchor {
-		return
+	// First, because the anchor's new validity does not hold for them.
+	for _, missing := range wire.List(reply.Missing) {
+		changes.remove(missing.Token)
+		if lease := leases.byToken[missing.Token]; lease != nil && lease.shared == shared {
+			s.detach(lease)
+			leases.takeOrder(lease, missing.MustRelease)
+		}
 	}
-	if !isRenewed {
-		shared.isPausing, anchor.askAt = !reply.IsOK() || !shared.changes.isUrgent(), now+askPause
+	switch now := leases.timers.Now; {
+	case leases.takeOrder(anchor, reply.MustRelease):
+	case !reply.IsOK() && !reply.IsTransient():
+		s.dissolve(anchor)
+	case reply.ValidMs == 0 || now >= anchor.StopAt():
+		shared.isPausing, anchor.askAt = !reply.IsOK() || !isPartial, now+askPause
 		leases.review(anchor)
-		return
-	}
-	anchor.leaseEnd = sentAt + shared.ttl
-	leases.onResult(anchor, sentAt, &reply.Item, true)
-	for token := range confirmed {
-		if lease := leases.byToken[token]; lease != nil && lease.sharing == attaching && now < lease.StopAt() {
-			lease.sharing = attached
-			leases.timers.Stop(&lease.timer)
+	default:
+		anchor.leaseEnd = sentAt + shared.ttl
+		leases.onResult(anchor, sentAt, &reply.Item, true)
+		for _, token := range changes.attached {
+			if lease := leases.byToken[token]; lease != nil && lease.sharing == attaching && now < lease.StopAt() {
+				lease.sharing = attached
+				delete(changes.attach, token)
+			}
 		}
 	}
 }
