@@ -181,9 +181,8 @@ class Acquisition:
         if on_done is None:
             return
         self.holder.timers.cancel(self._timer)
-        call, self.call = self.call, None if reply.status == 200 else self.call
-        if call is not None:
-            self.holder.calls.finish(call, reply)
+        if self.call is not None:
+            self.holder.calls.finish(self.call, reply)
         # No other process can release it any more.
         if reply.status != 200 and self._has_used_ticket and self._predecessor is not None:
             self.holder.give_back(self._predecessor)

@@ -71,8 +71,8 @@ class Lease:
         self.lease_end, self.held_until = sent_at + terms.ttl, 0.0
         # The present agent has it.
         self.is_here = True
-        # Until then a call may need that, so it stays off a shared lease.
-        self.alone_until = 0.0
+        # The open calls that need that.
+        self.users = 0
         self.is_asking = False
         self.ask_at = self.renew_at = 0.0
         self.timer: Optional[Timer] = None

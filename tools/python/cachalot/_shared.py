@@ -64,8 +64,15 @@ class SharingLeases(Leases):
         self._shared_of: dict[Lease, _Shared] = {}
 
     def keep_here(self, lease: Lease, call: Call) -> None:
-        """The call needs an agent that has the lock, for as long as it may be open."""
-        lease.alone_until = max(lease.alone_until, call.answer_by)
+        """The call needs an agent that has the lock, for as long as it is open."""
+        on_done = call.on_done
+
+        def finish(reply: Reply) -> None:
+            lease.users -= 1
+            on_done(reply)
+
+        lease.users += 1
+        call.on_done = finish
         self._detach(lease)
 
     def stop(self, lease: Lease, loss: str, *, is_gone: bool = False) -> None:
@@ -122,8 +129,7 @@ class SharingLeases(Leases):
 
     def _is_eligible(self, lease: Lease) -> bool:
         is_plain = lease.terms == Terms(lease.terms.ttl) and lease.is_portable and bool(lease.who)
-        is_in_use = self._timers.now < lease.alone_until
-        return is_plain and lease.is_confirmed and lease.is_here and not is_in_use
+        return is_plain and lease.is_confirmed and lease.is_here and not lease.users
 
     def _join(self, link: Link, lease: Lease) -> Optional[_Group]:
         if lease not in self._group_of:
