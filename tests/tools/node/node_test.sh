@@ -104,9 +104,11 @@ suite --core -- node "$PWD/core_adapter.mjs"
   node "$work/project/adapter.mjs")
 
 echo "== mutants"
-mutant 1.1 keeper.js 'lease.extend(report, sentAt)' 'lease.extend(report, now)'
-mutant 1.2 lease.js 'this.stopReason = reason;' ''
-mutant 2.1 acquisition.js '...claim,' '...claim, idempotency_key: core.random(),'
-mutant 2.2 acquisition.js 'this.call.doubtful ||' 'false ||'
-mutant 2.4 core.js 'Math.max(lease.ttlMs, this.timeoutMs)' '500'
-mutant 3.4 links.js 'if (this.isForeign(hello))' 'if (false)'
+mutant 1.1 leases.js 'lease.extend(now, sentAt, validMs)' 'lease.extend(now, now, validMs)'
+mutant 1.2 leases.js 'if (now >= stopAt)' 'if (now >= lease.deadline + 1000)'
+mutant 2.1 acquisition.js '...claim, ...core.identity, idempotency_key,' \
+  '...claim, ...core.identity, idempotency_key: core.random(),'
+mutant 2.2 acquisition.js '(isInDoubt || refusal ||' '(refusal ||'
+mutant 2.4 core.js 'Math.max(retryMs, timeoutMs)' '500'
+mutant 3.4 chooser.js 'if (objection)' 'if (false)'
+mutant 8 shared.js 'this.detaching.add(lease.token);' ''

@@ -1,7 +1,9 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { lstatSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import * as tls from "node:tls";
+import {
+  type ConnectionOptions, createSecureContext, type DetailedPeerCertificate,
+} from "node:tls";
 import { CachalotError } from "../errors.js";
 import { elements } from "./der.js";
 import { RevocationList } from "./revocations.js";
@@ -18,9 +20,9 @@ const WEAK_KEY = `an RSA key of less than ${RSA_BITS_MIN} bits`;
 
 export interface Files { cert?: string; key?: string; ca?: string; crl?: string }
 
-interface Settings extends tls.ConnectionOptions {
+interface Settings extends ConnectionOptions {
   /** Throws unless the peer, whose chain the handshake has verified, is an agent. */
-  check(peer: tls.DetailedPeerCertificate): void;
+  check(peer: DetailedPeerCertificate): void;
 }
 
 /** Reads the files for each connection, and keeps the last good ones. */
@@ -66,7 +68,7 @@ function readAll({ cert, key, ca, crl }: Files): Settings {
   const lists = !crl ? [] : read(crl, "X509 CRL", (pem) =>
     new RevocationList(Buffer.from(pem.replace(/-----.*?-----/g, ""), "base64"), authorities));
   return {
-    secureContext: tls.createSecureContext({
+    secureContext: createSecureContext({
       minVersion: "TLSv1.3",
       cert: chain.join(""),
       key: privateKey.export({ type: "pkcs8", format: "pem" }),
@@ -116,7 +118,7 @@ function extendedKeyUsages(der: Buffer): string[] {
     .map(({ content }) => content.toString("hex"));
 }
 
-function checkAgent(peer: tls.DetailedPeerCertificate, lists: RevocationList[]): void {
+function checkAgent(peer: DetailedPeerCertificate, lists: RevocationList[]): void {
   const refuse = (text: string): never => { throw new CachalotError("configuration", text); };
   const usages = extendedKeyUsages(Buffer.from(peer.raw));
   if (![SERVER_AUTH, CLIENT_AUTH].every((usage) => usages.includes(usage))) {
