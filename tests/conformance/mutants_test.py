@@ -23,7 +23,7 @@ PYTHON = [
     ("5.2", True, "_leases.py", "_BATCH_LOCKS_MAX = 256", "_BATCH_LOCKS_MAX = 1"),
     ("1.7", False, "_acquisition.py", "{} if link.peer.is_old else holder.who", "{}"),
     ("2.3", False, "_holder.py", 'body["number"] = next(holder.numbers)', "pass"),
-    ("6.2", False, "_tls.py", "if not is_signed:", "if False:"),
+    ("6.2", False, "_tls.py", "if not all(any(is_signed_by", "if False and all(any(is_signed_by"),
 ]
 GO = [
     ("1.1", True, "internal/holder/leases.go", "Min(sentAt+promise", "Min(now+promise"),
