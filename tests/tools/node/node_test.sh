@@ -41,7 +41,7 @@ mutant() {
   printf '%s\n' "${source%%"$old"*}$new${source#*"$old"}" >"$file"
   node --check "$file"
   if suite --core --rule "$rule" -- node "$copy/core_adapter.mjs" >"$copy/log" 2>&1 ||
-    ! grep "^BROKEN  *$rule" "$copy/log"; then
+    ! grep -m1 "^BROKEN  *$rule" "$copy/log"; then
     cat "$copy/log"
     echo "rule $rule did not find the mutant '$new' in $2" >&2
     return 1
@@ -105,7 +105,7 @@ suite --core -- node "$PWD/core_adapter.mjs"
 
 echo "== mutants"
 mutant 1.1 leases.js 'lease.extend(now, sentAt, validMs)' 'lease.extend(now, now, validMs)'
-mutant 1.2 leases.js 'if (now >= stopAt)' 'if (now >= lease.deadline + 1000)'
+mutant 1.2 leases.js 'return this.core.release(lease);' 'return;'
 mutant 2.1 acquisition.js '...claim, ...core.identity, idempotency_key,' \
   '...claim, ...core.identity, idempotency_key: core.random(),'
 mutant 2.2 acquisition.js '(isInDoubt || refusal ||' '(refusal ||'

@@ -154,6 +154,13 @@ check("each way to read the signal reads the clock", async (a) => {
   assert.equal(events, readers.length);
 });
 
+check("the signal aborts a tenth of the validity before the deadline", async (a) => {
+  const lock = await a.acquire("margin", { ttlMs: 2000 });
+  pause(lock.remainingMs - 190);
+  assert.ok(lock.signal.aborted);
+  await assert.rejects(lock.release(), LockLostError);
+});
+
 check("a handle is released once, and reports a loss", async (a, b) => {
   const lock = await a.acquire("handle");
   await assert.rejects(b.acquire("handle", { waitMs: 0 }), { code: "held" });
