@@ -7,6 +7,7 @@ import unittest
 from unittest import mock
 
 import cachalot
+from cachalot import _futex
 from cachalot._driver import Driver
 from tests.released.survey import PATIENCE_S, await_true
 from tests.tools.python.agents import Agent, AgentTest, await_waiters, in_background
@@ -68,6 +69,15 @@ class Waiters(AgentTest):
             asyncio.run(task())
             thread.result(PATIENCE_S)
         self.assertLessEqual(max(collections.Counter(waits).values()), 3)
+
+    @mock.patch.object(_futex, "CROWD", 3)
+    def test_many_waiting_threads_get_a_larger_futex_table(self):
+        with cachalot.connect(self.agent.socket) as cluster, cluster.lock(self.key):
+            if _futex.count_slots() <= 0:
+                self.skipTest("this kernel has one table for all processes")
+            for _ in range(4):
+                in_background(cluster.lock, self.key)
+            await_true("more slots", lambda: _futex.count_slots() >= 8192)
 
     def test_the_failure_of_the_driver_wakes_its_waiters(self):
         cluster = cachalot.connect(self.agent.socket)

@@ -15,7 +15,7 @@ import threading
 import weakref
 from typing import Any, Callable, Optional, Union
 
-from cachalot import _loan, _process, _unpatched
+from cachalot import _futex, _loan, _process, _unpatched
 from cachalot._chooser import Link, Peer
 from cachalot._clock import Clock
 from cachalot._connection import (
@@ -118,6 +118,8 @@ class Driver:
 
     def wait(self, future: Future, seconds: float) -> Optional[Reply]:
         """The reply of a future, or why it will get none."""
+        if seconds and len(self._awaited) >= _futex.CROWD:
+            _futex.make_room(self.pid)
         try:
             return self._begin_wait(future) or future.wait(seconds)
         finally:
