@@ -115,15 +115,15 @@ final class ClientTest {
 
   @Test
   void closingEndsWaitsAndFreesALockOnlyAfterItsHolder() throws Exception {
-    HeldLock lock = client.acquire("used");
+    HeldLock lock = client.acquire("used", DEFAULTS.lease(Duration.ofSeconds(3)));
     Task<HeldLock> waiter = Task.start(() -> client.acquire("used"));
     Task.awaitWaiters(other, "used", 1);
     Task<Object> closing = Task.start(Executors.callable(client::close));
     assertEquals(Reason.CLOSED, waiter.failure(CachalotException.class).reason());
     assertEquals(Reason.CLOSED, lock.lost().get().reason());
     assertFalse(lock.isHeld());
-    assertTrue(other.verify("used", lock.token()));
     assertFalse(closing.future().isDone());
+    assertTrue(other.tryAcquire("used", DEFAULTS, Duration.ofSeconds(4)).isEmpty());
     lock.release();
     closing.result();
     other.tryAcquire("used").orElseThrow().release();

@@ -44,12 +44,11 @@ public final class Core {
 
   /** Does everything that is due, and returns when to advance again. */
   public long settle() {
-    timers.runUntil(now);
     Link link = links.current;
+    do {
+      timers.runUntil(now);
+    } while (link != null && (renewals.sendNext(link) || backlog.sendNext(link)));
     if (link != null) {
-      while (renewals.sendNext(link) || backlog.sendNext(link)) {
-        timers.runUntil(now);
-      }
       notices.poll(link);
     }
     return Math.min(links.settle(), timers.earliest());

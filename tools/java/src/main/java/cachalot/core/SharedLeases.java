@@ -65,7 +65,7 @@ final class SharedLeases {
   /** Takes a lock whose renewal is due, and returns whether an anchor will renew it. */
   boolean offer(Lease lease) {
     Link link = core.links.current;
-    if (link == null || !lease.isHeld() || !lease.isPortable || lease.terms.hold() > 0) {
+    if (link == null || !lease.isPortable || lease.terms.hold() > 0) {
       return false;
     }
     if (lease.group == null) {
