@@ -36,8 +36,14 @@ export class LiveSignal {
       const reason = read();
       if (reason) throw reason;
     };
-    this.signal = Object.defineProperties(this.controller.signal, {
-      aborted: { get: () => this.update() !== undefined, configurable: true },
+    const { signal } = this.controller;
+    // The runtime's own state, because Deno's `abort` does nothing if this is true already.
+    const isAborted = (): boolean => {
+      this.update();
+      return Reflect.get(Object.getPrototypeOf(signal), "aborted", signal);
+    };
+    this.signal = Object.defineProperties(signal, {
+      aborted: { get: isAborted, configurable: true },
       reason: { get: read, configurable: true },
       throwIfAborted: { value: throwIfAborted, configurable: true, writable: true },
     });
