@@ -68,6 +68,12 @@ std::string DescribeFailure(X509_STORE_CTX* check, absl::Time now) {
   }
 }
 
+bool LacksAuthority(int error) {
+  return error == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+         error == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+         error == X509_V_ERR_CERT_SIGNATURE_FAILURE;
+}
+
 // The first DNS name, or else the first URI, such as a SPIFFE id.
 std::string AlternativeNameOf(const X509* certificate) {
   auto* const names = static_cast<GENERAL_NAMES*>(
@@ -166,7 +172,10 @@ absl::Status Certificates::LoadOwn(const CertificateFiles& files,
   for (const Owned<X509>& each : chain_) sk_X509_push(others, each.get());
   own_ = Verify(chain_.front().get(), others, role, absl::Now());
   sk_X509_free(others);
-  if (own_.error != 0) return refuse(own_.problem);
+  // A client need not trust its own authority: the agent verifies that.
+  const bool is_for_the_agent =
+      role == CertificateRole::kClient && LacksAuthority(own_.error);
+  if (own_.error != 0 && !is_for_the_agent) return refuse(own_.problem);
   SSL_CTX* const trial = SSL_CTX_new(TLS_method());
   const bool is_usable = ShowIn(trial);
   SSL_CTX_free(trial);

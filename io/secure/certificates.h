@@ -38,7 +38,8 @@ uint64_t IdMarkOf(absl::string_view name);
 class Certificates {
  public:
   // Errors, which name the file: those of io/secure/pem.h; InvalidArgument (the
-  // files do not belong together, or Verify() would refuse the certificate).
+  // files do not belong together, or Verify() would refuse the certificate,
+  // unless it only lacks the authority of a client's).
   static absl::StatusOr<std::shared_ptr<const Certificates>> Load(
       const CertificateFiles& files, CertificateRole role);
 
