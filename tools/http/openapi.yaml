@@ -92,6 +92,13 @@ paths:
               schema: {$ref: "#/components/schemas/Grant"}
         "202":
           description: A `background` request was taken. A notice tells its outcome.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [outcome]
+                properties:
+                  outcome: {type: string, enum: [queued]}
         4XX: {$ref: "#/components/responses/Refused"}
         5XX: {$ref: "#/components/responses/Unavailable"}
   /v1/renew:
@@ -120,6 +127,7 @@ paths:
       summary: Renew or check several leases
       description: |
         Each lock has its own outcome, as `renew` or `check` would answer it.
+        Send keys of at most 16 KiB together, so that the request fits any encoding.
       requestBody:
         required: true
         content:
@@ -580,7 +588,8 @@ components:
     AcquireRequest:
       type: object
       additionalProperties: false
-      required: [key, ttl]
+      required: [ttl]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
@@ -626,7 +635,8 @@ components:
     CancelRequest:
       type: object
       additionalProperties: false
-      required: [key, idempotency_key]
+      required: [idempotency_key]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
@@ -649,7 +659,8 @@ components:
     RenewSharedRequest:
       type: object
       additionalProperties: false
-      required: [key, token, secret, number]
+      required: [token, secret, number]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         key: {type: string, description: "The key of the anchor: `cachalot lease NAME SCOPE`.", example: "cachalot lease 7f3a jobs/"}
         key_base64: {$ref: "#/components/schemas/Base64"}
@@ -667,7 +678,8 @@ components:
     LeaseToRenew:
       type: object
       additionalProperties: false
-      required: [key, token]
+      required: [token]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
@@ -688,7 +700,7 @@ components:
     AdditionalLock:
       type: object
       additionalProperties: false
-      required: [key]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
@@ -698,7 +710,8 @@ components:
     RenewRequest:
       type: object
       additionalProperties: false
-      required: [key, token]
+      required: [token]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         secret: {$ref: "#/components/schemas/Secret"}
         first_caller: {$ref: "#/components/schemas/FirstCaller"}
@@ -715,7 +728,8 @@ components:
     CheckRequest:
       type: object
       additionalProperties: false
-      required: [key, token]
+      required: [token]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
@@ -725,7 +739,8 @@ components:
     LockReference:
       type: object
       additionalProperties: false
-      required: [key, token]
+      required: [token]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}
@@ -733,7 +748,8 @@ components:
     ReleaseRequest:
       type: object
       additionalProperties: false
-      required: [key, token]
+      required: [token]
+      anyOf: [{required: [key]}, {required: [key_base64]}]
       properties:
         secret: {$ref: "#/components/schemas/Secret"}
         first_caller: {$ref: "#/components/schemas/FirstCaller"}
@@ -751,7 +767,8 @@ components:
     SetValueRequest:
       type: object
       additionalProperties: false
-      required: [key, token, value]
+      required: [token]
+      anyOf: [{required: [key, value]}, {required: [key, value_base64]}, {required: [key_base64, value]}, {required: [key_base64, value_base64]}]
       properties:
         secret: {$ref: "#/components/schemas/Secret"}
         first_caller: {$ref: "#/components/schemas/FirstCaller"}
@@ -772,7 +789,7 @@ components:
     RevokeRequest:
       type: object
       additionalProperties: false
-      required: [key, reason]
+      anyOf: [{required: [key, reason]}, {required: [key, reason_base64]}, {required: [key_base64, reason]}, {required: [key_base64, reason_base64]}]
       properties:
         key: {$ref: "#/components/schemas/Key"}
         key_base64: {$ref: "#/components/schemas/Base64"}

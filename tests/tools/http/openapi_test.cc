@@ -265,13 +265,18 @@ TEST_F(OpenApiTest, TheRequiredFieldsAreNecessaryAndSufficient) {
   for (const HttpRoute& route : HttpRoutes()) {
     if (route.method != "POST") continue;
     const Json schema = RequestSchema(route);
+    // The other alternatives are the same fields in base64.
+    Json required = schema.value("required", Json::array());
+    for (const Json& name :
+         schema.value("/anyOf/0/required"_json_pointer, Json::array()))
+      required.push_back(name);
     Json body;
-    for (const std::string name : schema.at("required")) {
+    for (const std::string name : required) {
       body[name] = Example(schema.at("properties").at(name));
     }
     EXPECT_EQ(Accepted(Post(route.path, body.dump())).operation,
               route.operation);
-    for (const std::string name : schema.at("required")) {
+    for (const std::string name : required) {
       Json less = body;
       less.erase(name);
       EXPECT_FALSE(MakeHttpCodec()
