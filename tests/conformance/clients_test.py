@@ -2,7 +2,8 @@
 
     clients_test.py COLUMN [ADAPTER...]
 
-COLUMN is one of tools/docs/clients.md. With an adapter, it checks only that column.
+COLUMN is one of tools/docs/clients.md. With an adapter, which must take --double too, it checks
+only that column.
 """
 
 import contextlib
@@ -68,7 +69,7 @@ def check_manual(name, site, adapter, double=None):
 def main(name, *adapter):
     with suite.open_site(PROGRAM) as site:
         if adapter:
-            return check_manual(name, site, adapter)
+            return check_manual(name, site, adapter, [*adapter, "--double"])
         adapter, core, double = CLIENTS[name]
         broken = suite.run(core, ["core"]) + suite.run_histories(core, reference=[CPP, "--core"])
         broken += suite.run(adapter, ["agents", "any"], site)

@@ -58,7 +58,8 @@ class Faults:
         self._agent.refuse(429, "busy", SHARED_OUT)
 
     def doubt(self):
-        self._agent.refuse(504, "unknown", self._rng.sample(ROUTES, 6))
+        others = self._rng.sample(ROUTES[len(RENEWALS):], 4)
+        self._agent.refuse(504, "unknown", others + self._rng.choice([[], list(RENEWALS)]))
         self._agent.applies_unknown = self._rng.random() < 0.7
 
     def answer_in_part(self):

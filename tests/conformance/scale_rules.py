@@ -257,6 +257,18 @@ def a_revoked_anchor_stops_its_locks_and_is_released_last(world):
     expect(not world.table.grants, "the anchor was not released")
 
 
+@core_rule("8.7", "shared-lease")
+def a_shared_renewal_can_carry_the_revocation_of_its_anchor(world):
+    for outcome in "ok", "not-held":
+        world.start(agents=2)
+        world.table.revoked_outcome, world.agents[0].stalled = outcome, ["notices"]
+        keys = share(world)
+        world.table.revoke(*anchors_of(world))
+        world.run(3 * SECOND)
+        is_left = any(world.is_usable(k) and world.table.holders(k)[0].anchor for k in keys)
+        expect(not is_left, "a lock counts on a shared lease that is revoked")
+
+
 @core_rule("8.8", "shared-lease")
 def locks_outlive_their_shared_lease(world):
     for end in "lost", "refused", "scope":

@@ -145,7 +145,8 @@ class Table:
     def on_renew_shared(self, request, respond):
         anchor, body = self._find(request, request.body), request.body
         if anchor is None or anchor.must_release:
-            return self._renew(request, anchor, None)
+            status, response = self._renew(request, anchor, None)
+            return status, response | ({"valid_ms": 0, "missing": []} if status == 200 else {})
         is_latest, anchor.number = body["number"] > anchor.number, max(
             anchor.number, body["number"]
         )

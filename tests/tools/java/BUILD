@@ -15,7 +15,10 @@ load("//tests:stages.bzl", "SECOND_STAGE")
     tags = SECOND_STAGE,
 ) for part, data in [
     ("api", []),
-    ("conformance", ["//tests/conformance:suite"]),
+    ("conformance", [
+        "//tests/conformance:suite",
+        "//tests/conformance/adapters/cpp:adapter",
+    ]),
     ("lint", ["//tools/benchmark:load"]),
     ("maven", []),
 ]]

@@ -105,7 +105,8 @@ EOF
 test_conformance() {
   local -a run=("${java[@]}" -cp "$jar:$work/classes") suite=(/usr/bin/python3 -m tests.conformance.suite)
   compile "$jar" "$here/adapters"
-  "${suite[@]}" --core -- "${run[@]}" CoreAdapter
+  "${suite[@]}" --core --reference "tests/conformance/adapters/cpp/adapter --core" \
+    -- "${run[@]}" CoreAdapter
   "${suite[@]}" --double -- "${run[@]}" Adapter --double
   "${suite[@]}" --cachalot "$program" -- "${run[@]}" Adapter
   CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test Java "${run[@]}" Adapter

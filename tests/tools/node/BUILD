@@ -6,6 +6,7 @@ sh_test(
     srcs = ["node_test.sh"],
     data = glob(["*.mjs"]) + [
         "//tests/conformance:suite",
+        "//tests/conformance/adapters/cpp:adapter",
         "//tests/e2e/clients:node/counter.ts",
         "//tools/docs:node.md",
         "//tools/node",

@@ -99,7 +99,8 @@ CACHALOT_PROGRAM=$program timeout 120 node connect_test.mjs
 echo "== conformance"
 suite --cachalot "$program" -- node "$PWD/adapter.mjs"
 suite --double -- node "$PWD/adapter.mjs" --double
-suite --core -- node "$PWD/core_adapter.mjs"
+suite --core --reference "tests/conformance/adapters/cpp/adapter --core" \
+  -- node "$PWD/core_adapter.mjs"
 (cd "$top" && CACHALOT_PROGRAM=$program /usr/bin/python3 -m tests.conformance.clients_test Node.js \
   node "$work/project/adapter.mjs")
 

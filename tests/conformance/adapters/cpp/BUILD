@@ -6,6 +6,7 @@ room(
     deps = [
         "//engine/agent",
         "//engine/holder",
+        "//engine/types",
         "//io/api",
         "//io/recipes",
         "//tools/base",
