@@ -49,6 +49,7 @@ filegroup(
     name = "load",
     srcs = glob(["load/*"]) + [
         "//tools/go",
+        "//tools/java",
         "//tools/python",
     ],
     visibility = [

@@ -349,6 +349,12 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithPeer(Options options) {
     if (!secured.ok()) return secured.status();
     return CompareWithEtcd(*secured, options.runs, turn);
   }
+  if (options.peer == "curator") {
+    options.mode = "disk";
+    absl::StatusOr<AgentCluster> on_disks = StartCluster(options);
+    if (!on_disks.ok()) return on_disks.status();
+    return CompareWithCurator(*on_disks, options.runs, turn);
+  }
   options.mode = "memory";
   if (options.peer == "redis-py") {
     absl::StatusOr<AgentCluster> single = StartCluster(options, 1);
@@ -649,8 +655,9 @@ ExitCode Main(int argc, char** argv) {
          "--peer", options.peer,
          "runs a fixed set of workloads in turns with a peer, and prints the "
          "ratios. redlock: three redis-servers; etcd: Go clients, disks and "
-         "TLS; redis-py: Python clients of one server")
-      ->check(CLI::IsMember({"redlock", "etcd", "redis-py"}));
+         "TLS; redis-py: Python clients of one server; curator: Java clients "
+         "and disks, against ZooKeeper")
+      ->check(CLI::IsMember({"redlock", "etcd", "redis-py", "curator"}));
   app.add_option("--clients", options.clients,
                  "how many at a time, each in turn")
       ->delimiter(',')

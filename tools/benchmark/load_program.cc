@@ -63,6 +63,28 @@ absl::StatusOr<LoadProgram> LoadProgram::InGo(const AgentCluster& cluster,
                       "CACHALOT_CLIENT_CA=" + files.ca, program});
 }
 
+absl::StatusOr<LoadProgram> LoadProgram::InJava(const std::string& folder) {
+  const std::string classes = folder + "/classes";
+  std::string path = classes;
+  for (const char* const jar :
+       {"curator-client", "curator-framework", "curator-recipes", "guava",
+        "slf4j-nop", "zookeeper"}) {
+    absl::StrAppend(&path, ":/usr/share/java/", jar, ".jar");
+  }
+  const absl::StatusOr<CommandResult> built = RunCommand(
+      {kEnvProgram, "javac", "-d", classes, "-cp", path, "-sourcepath",
+       "tools/java/src/main/java", "tools/benchmark/load/Pairs.java"},
+      absl::Now() + absl::Minutes(10));
+  if (!built.ok()) return built.status();
+  if (!built->exit_status.ok()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot compile the load; install default-jdk-headless "
+                     "and libcurator-recipes-java\n",
+                     built->output));
+  }
+  return LoadProgram({kEnvProgram, "java", "-cp", path, "Pairs"});
+}
+
 absl::StatusOr<ChildProcess> LoadProgram::Start(
     const std::vector<std::string>& arguments) const {
   std::vector<std::string> command = command_;

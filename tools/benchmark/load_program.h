@@ -24,6 +24,9 @@ class LoadProgram {
   // Errors: FailedPrecondition (with the compiler's output).
   static absl::StatusOr<LoadProgram> InGo(const AgentCluster& cluster,
                                           bool with_etcd);
+  // Compiles it and the Java client into `folder`. It needs a JDK and Debian's
+  // libcurator-recipes-java. Errors: as above.
+  static absl::StatusOr<LoadProgram> InJava(const std::string& folder);
 
   // Errors: those of ChildProcess::Start().
   absl::StatusOr<ChildProcess> Start(

@@ -22,6 +22,7 @@
 #include "tools/benchmark/etcd_cluster.h"
 #include "tools/benchmark/load_program.h"
 #include "tools/benchmark/redlock.h"
+#include "tools/benchmark/zookeeper_cluster.h"
 
 namespace cachalot::tools {
 namespace {
@@ -176,6 +177,27 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithEtcd(
   };
   return RunContests({contest("pairs/s, 256 goroutines", 256, "pairs_per_s"),
                       contest("p50 us, one goroutine", 1, "p50_us")},
+                     turns, duration);
+}
+
+absl::StatusOr<std::vector<ComparedFigure>> CompareWithCurator(
+    AgentCluster& on_disks, int turns, absl::Duration duration) {
+  const auto load = LoadProgram::InJava(on_disks.folder());
+  if (!load.ok()) return load.status();
+  const auto zookeeper = ZooKeeperCluster::Start(on_disks.folder());
+  if (!zookeeper.ok()) return zookeeper.status();
+  const auto leader = ChooseAgents(on_disks, "leader");
+  if (!leader.ok()) return leader.status();
+  const auto contest = [&](const char* name, int clients, const char* figure) {
+    return Contest{
+        name,
+        {.clients = clients},
+        AsProgram(*load, "cachalot", on_disks.SocketOf(leader->front()),
+                  figure),
+        {{"Curator", AsProgram(*load, "curator", zookeeper->leader, figure)}}};
+  };
+  return RunContests({contest("pairs/s, 64 threads", 64, "pairs_per_s"),
+                      contest("p50 us, one thread", 1, "p50_us")},
                      turns, duration);
 }
 

@@ -33,6 +33,12 @@ absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedlock(
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithEtcd(
     AgentCluster& secured, int turns, absl::Duration duration);
 
+// The same with Java clients at the leaders of `on_disks` and of a
+// ZooKeeperCluster, which they use through Curator.
+// Errors: those of ZooKeeperCluster and LoadProgram; Cancelled.
+absl::StatusOr<std::vector<ComparedFigure>> CompareWithCurator(
+    AgentCluster& on_disks, int turns, absl::Duration duration);
+
 // The same with Python clients of one agent and of one Redis, both in memory.
 // Errors: those of StartRedis() and LoadProgram; Cancelled.
 absl::StatusOr<std::vector<ComparedFigure>> CompareWithRedisPy(

@@ -7,6 +7,7 @@ sh_binary(
     data = [
         "load.py",
         "measure.py",
+        "scaling.py",
         "//tests/conformance:suite",
         "//tests/tools/go:programs",
         "//tools/python",
