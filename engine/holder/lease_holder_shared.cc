@@ -170,8 +170,8 @@ void LeaseHolder::OnSharedReply(FastInstant now, Lease& anchor,
   anchor.is_asking = false;
   if (outcome == Outcome::kInvalid || outcome == Outcome::kRefused)
     return GiveUp(now, anchor, LossReason::kReleased);
-  if (outcome != Outcome::kOk || anchor.must_stop() ||
-      anchor.valid_until <= now) {
+  if (outcome != Outcome::kOk || reply.loss != LossReason::kNone ||
+      anchor.must_stop() || anchor.valid_until <= now) {
     return OnLeaseReply(now, anchor, sent, reply);
   }
   stalled_since_ = FastInstant::Never();

@@ -100,6 +100,13 @@ TEST_F(SharedHolderTest, AMissingLockIsNotExtendedButRenewedAlone) {
   EXPECT_THAT(Renewal().detach, ElementsAre(kOne));
 }
 
+TEST_F(SharedHolderTest, ARenewalCanTellOfTheAnchorsRevocation) {
+  Pass(kLease / 4);
+  Answer(Last(kRenewShared),
+         {.answer = {.outcome = Outcome::kOk}, .loss = LossReason::kRevoked});
+  EXPECT_TRUE(holder_.Find(kOne)->must_stop());
+}
+
 TEST_F(SharedHolderTest, ARevokedLockEndsAlone) {
   const FastInstant end = EndOf(kOne);
   Pass(absl::Seconds(1));
