@@ -31,6 +31,12 @@ TEST(BudgetTest, OneClient) {
   EXPECT_LE(costs.bytes, 1750);
 }
 
+// With few clients, each message wakes a process.
+TEST(BudgetTest, SixteenClients) {
+  const CountedCluster::Costs costs = SteadyCosts(16);
+  EXPECT_LE(costs.messages, 1.05);
+}
+
 TEST(BudgetTest, ManyClients) {
   const CountedCluster::Costs costs = SteadyCosts(256);
   EXPECT_LE(costs.allocations, 2.1);
