@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import select
 import socket
 import ssl
 import threading
@@ -81,6 +82,10 @@ def join(*paths):
     return joined
 
 
+def _is_silent(stream):
+    return not stream.pending() and not select.select([stream], [], [], 0.2)[0]
+
+
 class Impostor:
     """It closes each connection after its first byte."""
 
@@ -88,6 +93,7 @@ class Impostor:
         self._context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self._context.set_ciphers("DEFAULT:@SECLEVEL=0")
         self._context.maximum_version = version
+        self._context.set_alpn_protocols(["http/1.1"])
         self._context.sni_callback = lambda _, name, __: self.names.append(name)
         chain = certificate.chain() if shows_chain else certificate.pem
         self._context.load_cert_chain(chain, certificate.key)
@@ -114,4 +120,7 @@ class Impostor:
     def _serve(self, stream):
         with stream, contextlib.suppress(OSError):
             with self._context.wrap_socket(stream, server_side=True) as secured:
+                # The C++ client waits for a byte that says what the port is for.
+                if secured.selected_alpn_protocol() is None and _is_silent(secured):
+                    secured.sendall(b"C")
                 self.requests += len(secured.recv(1))
