@@ -235,7 +235,8 @@ void LeaseHolder::SendCall(FastInstant now, RequestId number, Call& call) {
     NoteUse(now, write->body.token, number);
   if (const auto* const renew = call.as<RenewRequest>()) {
     // It would bind the lock to this connection, and nobody would release it.
-    if (FindLease(renew->token) == nullptr)
+    const Lease* const renewed = FindLease(renew->token);
+    if (renewed == nullptr || renewed->must_stop())
       return Finish(now, number, {.outcome = Outcome::kNotHeld});
     NoteUse(now, renew->token, number);
   }

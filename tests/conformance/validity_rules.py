@@ -140,6 +140,19 @@ def a_renewal_can_carry_the_revocation(world):
         world.run(10 * SECOND)
 
 
+@core_rule("1.4")
+def a_renewal_that_is_open_at_a_revocation_is_not_repeated(world):
+    lock = world.hold("k", 30 * SECOND)
+    world.agents[0].stalled = RENEWALS
+    world.run(10 * SECOND, until=world.renewals)
+    world.revoke("k")
+    await_stop(world, lock, 10)
+    world.take_down(0)
+    world.run(SECOND)
+    locks = [named for each in world.renewals() if each.agent == 1 for named, _ in each.locks()]
+    expect(not any("ttl" in each for each in locks), "it is renewed at the next agent")
+
+
 @core_rule("1.5")
 def a_lock_on_a_socket_is_bound_to_each_connection(world):
     for agent in world.agents:
