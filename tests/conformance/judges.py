@@ -154,7 +154,8 @@ class Upkeep(Judge):
                 self._check(request, named, lock)
 
     def _has_stopped(self, token):
-        return any(e.token == token and e.stopped_at != math.inf for e in self.world.calls)
+        locks = [each for each in self.world.acquires.values() if each.token == token]
+        return any(min(each.stopped_at, each.released_at) != math.inf for each in locks)
 
     def _check(self, request, named, lock):
         now, terms, route = self.world.now, lock.event, request.route

@@ -20,6 +20,8 @@ class VirtualAgent:
         # What the client learns from the connection.
         self.peer = {"local": False, "old": False, "addresses": 1}
         self._notices, self._listener, self._polls = [], None, {}
+        # The requests that wait for its cluster.
+        self._held = {}
         self.heal()
 
     def heal(self):
@@ -33,6 +35,9 @@ class VirtualAgent:
         self.applies_unknown = True
         # Which locks of batches it leaves out.
         self.omissions = itertools.repeat(False)
+        held, self._held = self._held, {}
+        for request, respond in held.items():
+            self.serve(request, respond)
 
     def refuse(self, status, outcome, routes=ROUTES):
         self.refusals |= dict.fromkeys(routes, failure(status, outcome))
@@ -47,7 +52,8 @@ class VirtualAgent:
     def serve(self, request, respond):
         route, refusal = request.route, self.refusals.get(request.route)
         if route in self.stalled:
-            return self._world.later(_STALL_MS, lambda: respond(*failure(504, "unknown")))
+            self._held[request] = respond
+            return self._world.later(_STALL_MS, lambda: self._give_up(request))
         if refusal is not None:
             respond(*refusal)
             if refusal[0] != 504 or not self.applies_unknown:
@@ -77,6 +83,10 @@ class VirtualAgent:
         if poll := self._polls.pop((request.link, request.body["id"]), None):
             poll(*failure(503, "withdrawn"))
         return ok()
+
+    def _give_up(self, request):
+        if request in self._held:
+            self._held.pop(request)(*failure(504, "unknown"))
 
     def _answer_listener(self):
         if self._notices and self._listener is not None:
