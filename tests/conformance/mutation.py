@@ -111,10 +111,13 @@ def _check_core(command, reference):
             features, complaint = adapter.features, None
         except rules.Broken as error:
             return str(error)
+        # Most mutants fail in the first histories, which are quick.
+        for seed in suite.SEEDS[:5]:
+            complaint = complaint or check_history(adapter, seed, reference and other)
         for rule in suite.rules_of(["core"]):
             if not complaint and rule.needs <= features:
                 complaint = suite.check(rule, lambda _: VirtualWorld(adapter))
-        for seed in suite.SEEDS:
+        for seed in suite.SEEDS[5:]:
             complaint = complaint or check_history(adapter, seed, reference and other)
         return complaint
 

@@ -13,6 +13,8 @@ from tests.conformance.virtual_table import Table
 
 # No agent that works takes longer.
 _PROMPT_MS = 10
+# Several times what any rule or history needs.
+_STEPS_AND_REQUESTS_MAX = 40_000
 
 
 def _decoded(body):
@@ -93,7 +95,7 @@ class VirtualWorld:
         self.closed_at = math.inf
         # Since when all agents work, if a history knows.
         self.calm_from, self.delayed_until = math.inf, 0
-        self.wake, self._idle_steps = None, 0
+        self.wake, self._steps, self._idle_steps = None, 0, 0
         self._dialed = set()
         self._events, self._queue, self._order = [], [], itertools.count()
         self._asked = collections.defaultdict(list)
@@ -214,6 +216,9 @@ class VirtualWorld:
             self.trace(self.now, events, output)
         self.wake = output["wake_ms"]
         self._idle_steps = self._idle_steps + 1 if self.wake and self.wake <= self.now else 0
+        self._steps += 1
+        is_bounded = self._steps + len(self.requests) < _STEPS_AND_REQUESTS_MAX
+        expect(is_bounded, "the client never comes to rest")
         expect(self._idle_steps < 10, "the core leaves undone what is due")
         for result in output["results"]:
             call = self.calls[result["call"]]
