@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -71,9 +72,8 @@ final class ClientTest {
           return null;
         }
       }).parked();
-      for (int spins = 0; spins < i; spins++) {
-        Thread.yield();
-      }
+      // The interrupt comes later in each round.
+      LockSupport.parkNanos(i * 5_000L);
       taker.thread().interrupt();
       Optional.ofNullable(taker.result()).ifPresent(HeldLock::release);
       other.tryAcquire("crossed", DEFAULTS, LONG).orElseThrow().release();

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,15 @@ final class SocketTrustTest {
     assertThrows(UntrustedException.class, () -> trust.check(user(name)));
   }
 
+  private static boolean givesAway(Path directory) throws IOException {
+    try {
+      Files.setOwner(directory, user("4242"));
+      return true;
+    } catch (FileSystemException e) {
+      return false;
+    }
+  }
+
   @Test
   void rootTheOwnUserAndTheNamedOneAreTrusted() throws IOException {
     SocketTrust trust = new SocketTrust("4242", run.resolve("cachalot"));
@@ -36,9 +46,8 @@ final class SocketTrustTest {
 
   @Test
   void theOwnerOfTheDirectoryIsTrustedIfOnlyRootCanHaveMadeIt() throws IOException {
-    assumeTrue(Files.getOwner(run).equals(user("root")), "only root can give a directory away");
     Path directory = Files.createDirectory(run.resolve("cachalot"));
-    Files.setOwner(directory, user("4242"));
+    assumeTrue(givesAway(directory), "only root, outside a user namespace, can change an owner");
     SocketTrust trust = new SocketTrust(null, directory);
     trust.check(user("4242"));
     assertRefuses(new SocketTrust("4243", directory), "4242");
