@@ -4,6 +4,7 @@
 #include "absl/strings/string_view.h"
 #include "tests/conformance/adapters/cpp/adapter.h"
 
+// NOLINTNEXTLINE(bugprone-exception-escape): bad input ends the adapter
 int main(int argc, char** argv) {
   using cachalot::HolderRole;
   if (argc == 1) cachalot::conformance::ServeLibrary();
