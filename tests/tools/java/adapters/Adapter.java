@@ -20,13 +20,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 
 /** The adapter of tests/conformance/README.md. With --double, it wraps the test double. */
 public final class Adapter {
   private final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
-  private final Map<Number, Thread> threads = new ConcurrentHashMap<>();
+  /** To start a thread costs the JVM more the more threads it has. */
+  private final Executor pool = Executors.newCachedThreadPool(Adapter::daemon);
+  private final Map<Number, CompletableFuture<Thread>> threads = new ConcurrentHashMap<>();
   private final Map<Number, HeldLock> locks = new ConcurrentHashMap<>();
   private final Map<Number, Watch> watches = new ConcurrentHashMap<>();
   private final TestCluster cluster;
@@ -53,11 +57,19 @@ public final class Adapter {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       Fields request = JsonReader.parse(line);
-      Thread thread = new Thread(null, () -> answer(request), "request", 256 * 1024);
-      thread.setDaemon(true);
+      CompletableFuture<Thread> thread = new CompletableFuture<>();
       threads.put(request.number("id"), thread);
-      thread.start();
+      pool.execute(() -> {
+        thread.complete(Thread.currentThread());
+        answer(request);
+      });
     }
+  }
+
+  private static Thread daemon(Runnable task) {
+    Thread thread = new Thread(null, task, "request", 256 * 1024);
+    thread.setDaemon(true);
+    return thread;
   }
 
   private synchronized Client client() {
@@ -89,8 +101,10 @@ public final class Adapter {
     String key = request.text("key");
     switch (request.text("op")) {
       case "acquire" -> acquire(request, response);
-      case "cancel" ->
-          Optional.ofNullable(threads.get(request.number("lock"))).ifPresent(Thread::interrupt);
+      case "cancel" -> threads.computeIfPresent(request.number("lock"), (id, thread) -> {
+        thread.join().interrupt();
+        return thread;
+      });
       case "state" -> response.with("valid", lock.isHeld());
       case "await_stop" -> lock.lost().join();
       case "release" -> {
