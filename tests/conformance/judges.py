@@ -115,7 +115,9 @@ class Validity(Judge):
 
     def on_result(self, call):
         if call.op in ("acquire", "adopt") and call.outcome == "ok":
-            token = next(e.response["token"] for e in reversed(call.copies) if e.status == 200)
+            tokens = [e.response["token"] for e in call.copies if e.status == 200]
+            expect(tokens, "it reports a success that no agent has answered")
+            token = tokens[-1]
             expect(self._promised[token] > self.world.now, f"rule 1.1: {call} got a stale grant")
 
 
