@@ -315,6 +315,9 @@ def a_lock_moves_from_a_socket_to_a_certificate(world):
 def three_connections_serve_many_locks_and_waits(world):
     relay = world.relay(over_tls=True)
     client = world.client(relay.address)
+    # Attempts beside a slow handshake are the subject of rule 3.6.
+    client.release(client.hold(world.key))
+    relay.most_open = 0
     keys = [f"{world.key}{number}" for number in range(150)]
     locks = [each.result() for each in [client.request(key) for key in keys]]
     waiters = [client.request(key) for key in keys]
