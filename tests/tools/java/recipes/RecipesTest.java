@@ -38,7 +38,7 @@ final class RecipesTest {
     SimpleLock first = lock().orElseThrow();
     assertTrue(lock().isEmpty());
     first.unlock();
-    assertTrue(lock().isPresent());
+    lock().orElseThrow().unlock();
   }
 
   @Test
@@ -50,7 +50,7 @@ final class RecipesTest {
   @Test
   void shedLockTakesLimitsBeyondThoseOfALease() {
     lock(Duration.ofMillis(2), Duration.ZERO).orElseThrow().unlock();
-    assertTrue(lock(Duration.ofDays(7), Duration.ZERO).isPresent());
+    lock(Duration.ofDays(7), Duration.ZERO).orElseThrow().unlock();
   }
 
   @Test
