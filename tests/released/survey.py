@@ -45,14 +45,22 @@ def file_format(path):
 
 
 def free_address():
-    """An address on loopback whose port is free for both TCP and UDP."""
+    """An address on loopback whose port is free for both TCP and UDP.
+
+    The port is left in TIME_WAIT: for a minute the kernel assigns it to no other TCP socket,
+    while a server can bind it with SO_REUSEADDR.
+    """
     for _ in range(100):
-        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
-            tcp.bind(("127.0.0.1", 0))
+        with (
+            socket.create_server(("127.0.0.1", 0)) as tcp,
+            socket.socket(type=socket.SOCK_DGRAM) as udp,
+        ):
             try:
                 udp.bind(tcp.getsockname())
             except OSError:
                 continue
+            with socket.create_connection(tcp.getsockname()):
+                tcp.accept()[0].close()
             return "%s:%d" % tcp.getsockname()
     raise OSError("found no free port on loopback")
 
