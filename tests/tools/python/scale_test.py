@@ -2,7 +2,9 @@
 
 import asyncio
 import collections
+import multiprocessing
 import signal
+import threading
 import unittest
 from unittest import mock
 
@@ -54,21 +56,38 @@ class SharedLeases(AgentTest):
 class Waiters(AgentTest):
     def test_a_waiter_sleeps_until_its_result(self):
         async def task():
-            async with cluster.lock_async(self.key):
+            async with cluster.lock_async(self.key, cancel=cancel):
                 pass
 
-        def count(driver, future):
+        def count(driver, future, *others):
             waits.append(future)
-            return begin_wait(driver, future)
+            return begin_wait(driver, future, *others)
 
         cluster = self.enterContext(cachalot.connect(self.agent.socket))
         cluster.lock(self.key, 0.1, hold_at_least=2.5).release()
-        waits, begin_wait = [], Driver._begin_wait
+        waits, begin_wait, cancel = [], Driver._begin_wait, threading.Event()
         with mock.patch.object(Driver, "_begin_wait", count):
-            thread = in_background(lambda: cluster.lock(self.key).release())
+            thread = in_background(lambda: cluster.lock(self.key, cancel=cancel).release())
             asyncio.run(task())
             thread.result(PATIENCE_S)
         self.assertLessEqual(max(collections.Counter(waits).values()), 3)
+
+    def test_any_event_cancels_a_sleeping_waiter(self):
+        async def task(cancel):
+            await cluster.lock_async(self.key, cancel=cancel)
+
+        with cachalot.connect(self.agent.socket) as cluster, cluster.lock(self.key):
+            for cancel in threading.Event(), multiprocessing.Event():
+                waiters = [
+                    in_background(lambda: cluster.lock(self.key, cancel=cancel)),
+                    in_background(asyncio.run, task(cancel)),
+                    in_background(lambda: list(cluster.watch("other", cancel=cancel))),
+                ]
+                await_waiters(cluster, self.key, 2)
+                cancel.set()
+                for waiter in waiters:
+                    self.assertRaises(cachalot.Cancelled, waiter.result, PATIENCE_S)
+                await_waiters(cluster, self.key, 0)
 
     @mock.patch.object(_futex, "CROWD", 3)
     def test_many_waiting_threads_get_a_larger_futex_table(self):

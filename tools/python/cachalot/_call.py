@@ -13,6 +13,7 @@ import cachalot
 from cachalot import _arguments, _watch
 from cachalot._arguments import Duration, Text
 from cachalot._errors import Cancelled, Deadlock, Error
+from cachalot._future import is_plain_event
 from cachalot._library import logger
 
 if TYPE_CHECKING:
@@ -37,7 +38,8 @@ def check_cancel(cancel: Optional[threading.Event]) -> None:
 
 def poll_interval_ms(cancel: Optional[threading.Event], *, is_thread: bool = True) -> int:
     """For a wait that its result wakes. Thousands of them must cost nothing."""
-    must_poll = cancel is not None or (is_thread and _watch.awaits_interrupts())
+    must_poll = not is_plain_event(cancel) and cancel is not None
+    must_poll |= is_thread and _watch.awaits_interrupts()
     return SIGNALS_EVERY_MS if must_poll else _IDLE_POLL_MS
 
 

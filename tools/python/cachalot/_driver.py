@@ -22,13 +22,13 @@ from cachalot._connection import (
     FAILURES, Connection, Stream, Untrusted, Wire, as_problem, is_raised_here,
 )
 from cachalot._errors import Error
-from cachalot._future import Future
+from cachalot._future import Future, is_plain_event
 from cachalot._holder import Holder
 from cachalot._leases import Lease
 from cachalot._old_agent import OldAgent
 from cachalot._outage import Outages
 from cachalot._transport import Agent, Dial
-from cachalot._wire import CLOSED, OK, Reply
+from cachalot._wire import CANCELLED, CLOSED, OK, Reply
 
 # The timeout of poll() does not count the time for which the machine is suspended.
 _SLEEP_MAX = 0.1
@@ -78,7 +78,9 @@ class Driver:
         self._wires: dict[Link, Optional[Wire]] = {}
         self._dials: dict[Dial, Link] = {}
         self._closings: list[Future] = []
-        self._awaited: set[Future] = set()
+        # With the event that cancels each.
+        self._awaited: dict[Future, Optional[threading.Event]] = {}
+        self._look_for_cancels_at = 0.0
         self._outages = Outages(self.holder)
         self._is_running = self._is_asleep = False
         self._running = _unpatched.allocate_lock()
@@ -116,20 +118,24 @@ class Driver:
             if not is_raised_here(error):
                 raise
 
-    def wait(self, future: Future, seconds: float) -> Optional[Reply]:
+    def wait(
+        self, future: Future, seconds: float, cancel: Optional[threading.Event] = None
+    ) -> Optional[Reply]:
         """The reply of a future, or why it will get none."""
         if seconds and len(self._awaited) >= _futex.CROWD:
             _futex.make_room(self.pid)
         try:
-            return self._begin_wait(future) or future.wait(seconds)
+            return self._begin_wait(future, cancel) or future.wait(seconds)
         finally:
-            self._awaited.discard(future)
+            self._awaited.pop(future, None)
 
-    async def wait_async(self, future: Future, seconds: float) -> Optional[Reply]:
+    async def wait_async(
+        self, future: Future, seconds: float, cancel: Optional[threading.Event] = None
+    ) -> Optional[Reply]:
         try:
-            return self._begin_wait(future) or await future.wait_async(seconds)
+            return self._begin_wait(future, cancel) or await future.wait_async(seconds)
         finally:
-            self._awaited.discard(future)
+            self._awaited.pop(future, None)
 
     def close(self) -> Future:
         """Tells all holders, and releases the locks that are not in a block. The future ends
@@ -164,13 +170,22 @@ class Driver:
         while self._lifeline:
             os.close(self._lifeline.pop())
 
-    def _begin_wait(self, future: Future) -> Optional[Reply]:
+    def _begin_wait(self, future: Future, cancel: Optional[threading.Event]) -> Optional[Reply]:
         # First, so that the thread wakes it if it ends after the next line.
-        self._awaited.add(future)
+        self._awaited[future] = cancel if is_plain_event(cancel) else None
         end = self.end
         if future.reply is None and self.is_inherited:
             raise Error("this call was started by the parent process")
         return future.reply or end
+
+    def _wake_cancelled(self) -> None:
+        """An event cannot wake a thread that waits for something else, so this one polls all."""
+        if self._look_for_cancels_at > self.holder.timers.now:
+            return
+        self._look_for_cancels_at = self.holder.timers.now + _SLEEP_MAX / 2
+        for future, cancel in self._awaited.copy().items():
+            if cancel is not None and cancel.is_set():
+                future.set(CANCELLED)
 
     def _finish(self, end: Reply) -> None:
         self.end = end
@@ -204,6 +219,7 @@ class Driver:
             self.commands.popleft()()
         deadline = holder.flush()
         self._outages.look()
+        self._wake_cancelled()
         self._follow_links()
         if holder.is_idle and holder.is_closed:
             return

@@ -5,10 +5,16 @@ from __future__ import annotations
 import contextlib
 import importlib
 import sys
+import threading
 from typing import Callable, Optional
 
 from cachalot import _unpatched, _watch
 from cachalot._wire import Reply
+
+
+def is_plain_event(cancel: Optional[threading.Event]) -> bool:
+    """Whether the driver may poll it. Another kind of event could block the renewals."""
+    return type(cancel) is threading.Event
 
 
 class Future:

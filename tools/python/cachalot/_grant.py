@@ -32,7 +32,7 @@ def _body_of(reply: Reply) -> Json:
 
 
 def result(driver: Driver, future: Future, cancel: Optional[threading.Event] = None) -> Json:
-    while (reply := driver.wait(future, poll_interval_ms(cancel) / 1000)) is None:
+    while (reply := driver.wait(future, poll_interval_ms(cancel) / 1000, cancel)) is None:
         check_cancel(cancel)
     return _body_of(reply)
 
@@ -147,8 +147,8 @@ class ClientAttempt(Attempt):
             assert self._owner is not None
             return self._grant(lease, self._owner)
         assert self._owner is not None
-        job = self._owner.job
-        if (reply := self._driver.wait(job.granted, timeout_ms / 1000)) is None:
+        job, cancel = self._owner.job, self._request.cancel
+        if (reply := self._driver.wait(job.granted, timeout_ms / 1000, cancel)) is None:
             return None
         _body_of(reply)
         assert job.acquisition is not None and job.acquisition.lease is not None
@@ -161,7 +161,7 @@ class ClientAttempt(Attempt):
     async def pause(self) -> None:
         assert self._owner is not None
         seconds = poll_interval_ms(self._request.cancel, is_thread=False) / 1000
-        await self._driver.wait_async(self._owner.job.granted, seconds)
+        await self._driver.wait_async(self._owner.job.granted, seconds, self._request.cancel)
 
     def later_poll_ms(self) -> int:
         return poll_interval_ms(self._request.cancel)

@@ -15,6 +15,7 @@ _ERRORS: dict[str, type[_errors.Error]] = {
     "timed-out": _errors.NotGrantedInTime,
     "not-held": _errors.LockLost,
     "deadlock": _errors.Deadlock,
+    "cancelled": _errors.Cancelled,
 }
 
 
@@ -90,10 +91,11 @@ class Reply(NamedTuple):
     def error(self) -> _errors.Error:
         if self.is_unknown:
             return _errors.OutcomeUnknown(self.text)
-        if self.is_transient and self.outcome not in ("untrusted", "closed"):
+        if self.is_transient and self.outcome not in ("untrusted", "closed", "cancelled"):
             return _errors.Unavailable(self.text)
         return _ERRORS.get(self.outcome, _errors.Error)(self.text)
 
 
 OK = Reply(200, {"outcome": "ok"})
 CLOSED = Reply.failure("closed", "this client is closed")
+CANCELLED = Reply.failure("cancelled", "cancelled by the caller")
