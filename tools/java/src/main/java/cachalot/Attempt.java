@@ -4,6 +4,7 @@ import cachalot.core.Acquisition;
 import cachalot.core.Lease;
 import cachalot.core.Reply;
 import cachalot.core.Terms;
+import cachalot.io.Crowd;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -31,7 +32,8 @@ final class Attempt {
       throw new InterruptedException();
     }
     Attempt attempt = new Attempt(client, key, options, wait);
-    try {
+    try (Crowd crowd = new Crowd()) {
+      crowd.await(attempt.lock.failure);
       attempt.lock.failure.get();
     } catch (InterruptedException e) {
       client.loop.post(core -> attempt.acquisition.cancel());
@@ -43,7 +45,11 @@ final class Attempt {
   }
 
   Optional<HeldLock> join() {
-    Reply failure = lock.failure.join();
+    Reply failure;
+    try (Crowd crowd = new Crowd()) {
+      crowd.await(lock.failure);
+      failure = lock.failure.join();
+    }
     if (failure == null) {
       return Optional.of(lock);
     } else if (failure.is("held") || failure.is("timed-out")) {
