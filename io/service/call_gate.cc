@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "io/os/futex_table.h"
 #include "io/os/wait_deadline.h"
 
 namespace cachalot {
@@ -62,9 +63,13 @@ absl::Status CallGate::BeginPostedCall() {
 }
 
 void CallGate::CountCaller(int change) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   callers_ += change;
   if (callers_ == 0) has_changed_.notify_all();
+  if (change > 0 && callers_ == kCrowdOfThreads) {
+    lock.unlock();
+    EnlargeFutexTable();
+  }
 }
 
 }  // namespace cachalot

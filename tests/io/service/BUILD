@@ -8,6 +8,7 @@ room_tests(
         "//engine/types",
         "//io/api",
         "//io/driver",
+        "//io/os",
         "//io/service",
         "//tests/io/testing",
     ],
