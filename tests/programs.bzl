@@ -13,6 +13,6 @@ SHARED_PROGRAMS = {
     "engine_parts": _below("engine", "agent base birth client holder jobs locks storage types wire"),
     "io_parts": _below("io", "discovery driver local net os recipes record secure service telemetry thin"),
     "sim_parts": _below("sim", "agents clients explore judge report run world") + ["tests/scenarios"],
-    "tools_parts": _below("tools", "base benchmark cli/agent cli/client cli/cron cli/run examples http install monitor") +
+    "tools_parts": _below("tools", "base benchmark cli/agent cli/cron cli/run examples http install json monitor") +
                    ["tests/readme", "tests/tools"],
 }

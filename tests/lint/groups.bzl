@@ -50,6 +50,7 @@ TIDY_GROUPS = {
         "//tools/cli/run:run",
         "//tools/examples:demo_main",
         "//tools/http:http",
+        "//tools/json:json",
     ],
     "test_helpers": [
         "//tests/engine/budget:counted",

@@ -12,7 +12,7 @@ room(
         "//io/local",
         "//io/os",
         "//tools/base",
-        "//tools/cli/client",
+        "//tools/json",
         "@http_parser",
         "@nlohmann_json//:json",
     ],

@@ -11,10 +11,9 @@
 #include "engine/agent/replies.h"
 #include "io/api/lock_query.h"
 #include "io/os/escape.h"
-#include "tools/cli/client/ask.h"
-#include "tools/cli/client/lock_json.h"
-#include "tools/cli/client/status_json.h"
 #include "tools/http/cursor.h"
+#include "tools/json/lock_json.h"
+#include "tools/json/status_json.h"
 
 namespace cachalot::tools {
 namespace {

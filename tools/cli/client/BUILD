@@ -16,6 +16,7 @@ room(
         "//io/telemetry",
         "//io/thin",
         "//tools/base",
+        "//tools/json",
         "//tools/monitor",
     ],
 )

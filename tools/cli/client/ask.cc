@@ -16,7 +16,7 @@
 #include "tools/base/interrupt.h"
 #include "tools/base/output.h"
 #include "tools/base/words.h"
-#include "tools/cli/client/lock_json.h"
+#include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
 
@@ -104,18 +104,6 @@ void Complain(absl::string_view text) {
 
 ExitCode Finish(const absl::Status& written) {
   return written.ok() ? ExitCode::kOk : Fail(kProgram, written);
-}
-
-void AddTimesLeft(Json& body, const LockInfo& lock) {
-  body["remaining_ms"] = absl::ToInt64Milliseconds(lock.remaining);
-  body["lease_remaining_ms"] = absl::ToInt64Milliseconds(lock.lease_remaining);
-  body["session_remaining_ms"] =
-      absl::ToInt64Milliseconds(lock.session_remaining);
-}
-
-void AddToken(Json& body, const FencingToken& token) {
-  // As text: many readers of JSON keep 53 bits of a number.
-  body["token"] = token.ToString();
 }
 
 std::string Environment(const char* name) {

@@ -50,9 +50,6 @@ void Complain(absl::string_view text);
 // How a command ends that has nothing to do but write its answer.
 ExitCode Finish(const absl::Status& written);
 
-void AddToken(Json& body, const FencingToken& token);
-// The lock's lease, its session's, and the earlier end of the two.
-void AddTimesLeft(Json& body, const LockInfo& lock);
 // Empty if it is not set.
 std::string Environment(const char* name);
 

@@ -18,6 +18,7 @@ room(
         "//io/telemetry",
         "//tools/base",
         "//tools/cli/client",
+        "//tools/json",
         "//tools/monitor",
         "//tools/monitor/page:assets",
         "//tools/replay",

@@ -25,10 +25,10 @@
 #include "tools/base/table.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/ask.h"
-#include "tools/cli/client/lock_json.h"
-#include "tools/cli/client/memory_text.h"
-#include "tools/cli/client/status_json.h"
-#include "tools/cli/client/upgrade_text.h"
+#include "tools/json/lock_json.h"
+#include "tools/json/memory_text.h"
+#include "tools/json/status_json.h"
+#include "tools/json/upgrade_text.h"
 #include "tools/monitor/dropped.h"
 
 namespace cachalot::tools {

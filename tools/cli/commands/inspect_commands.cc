@@ -15,7 +15,7 @@
 #include "tools/base/output.h"
 #include "tools/base/words.h"
 #include "tools/cli/client/command_session.h"
-#include "tools/cli/client/lock_json.h"
+#include "tools/json/lock_json.h"
 #include "tools/replay/replay_command.h"
 
 namespace cachalot::tools {

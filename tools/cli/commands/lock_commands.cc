@@ -28,7 +28,7 @@
 #include "tools/base/words.h"
 #include "tools/cli/client/command_lock.h"
 #include "tools/cli/client/command_session.h"
-#include "tools/cli/client/lock_json.h"
+#include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
 

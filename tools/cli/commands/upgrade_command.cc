@@ -10,7 +10,7 @@
 #include "io/local/protocol.h"
 #include "io/os/wait_deadline.h"
 #include "tools/base/output.h"
-#include "tools/cli/client/upgrade_text.h"
+#include "tools/json/upgrade_text.h"
 
 namespace cachalot::tools {
 namespace {

@@ -14,5 +14,6 @@ room(
         "//tools/base",
         "//tools/cli/client",
         "//tools/cli/commands",
+        "//tools/json",
     ],
 )

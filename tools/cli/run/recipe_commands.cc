@@ -12,6 +12,7 @@
 #include "tools/cli/client/command_session.h"
 #include "tools/cli/commands/inspect_commands.h"
 #include "tools/cli/run/job_process.h"
+#include "tools/json/lock_json.h"
 
 namespace cachalot::tools {
 namespace {

@@ -1,5 +1,5 @@
-#ifndef TOOLS_CLI_CLIENT_UPGRADE_TEXT_H_
-#define TOOLS_CLI_CLIENT_UPGRADE_TEXT_H_
+#ifndef TOOLS_JSON_UPGRADE_TEXT_H_
+#define TOOLS_JSON_UPGRADE_TEXT_H_
 
 #include <string>
 
@@ -16,4 +16,4 @@ Json UpgradeToJson(const UpgradeStatus& upgrade);
 
 }  // namespace cachalot::tools
 
-#endif  // TOOLS_CLI_CLIENT_UPGRADE_TEXT_H_
+#endif  // TOOLS_JSON_UPGRADE_TEXT_H_

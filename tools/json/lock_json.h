@@ -1,5 +1,5 @@
-#ifndef TOOLS_CLI_CLIENT_LOCK_JSON_H_
-#define TOOLS_CLI_CLIENT_LOCK_JSON_H_
+#ifndef TOOLS_JSON_LOCK_JSON_H_
+#define TOOLS_JSON_LOCK_JSON_H_
 
 #include <string>
 #include <vector>
@@ -11,6 +11,10 @@
 #include "tools/base/json_text.h"
 
 namespace cachalot::tools {
+
+void AddToken(Json& body, const FencingToken& token);
+// The lock's lease, its session's, and the earlier end of the two.
+void AddTimesLeft(Json& body, const LockInfo& lock);
 
 // What --json says of locks, events and members, in every command.
 Json LockToJson(const LockInfo& lock);
@@ -32,4 +36,4 @@ Json ListToJson(const std::vector<Item>& items, Json (*to_json)(const Item&)) {
 
 }  // namespace cachalot::tools
 
-#endif  // TOOLS_CLI_CLIENT_LOCK_JSON_H_
+#endif  // TOOLS_JSON_LOCK_JSON_H_

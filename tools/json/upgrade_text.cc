@@ -1,4 +1,4 @@
-#include "tools/cli/client/upgrade_text.h"
+#include "tools/json/upgrade_text.h"
 
 #include <array>
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "tools/cli/client/memory_text.h"
+#include "tools/json/memory_text.h"
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"

@@ -1,5 +1,5 @@
-#ifndef TOOLS_CLI_CLIENT_MEMORY_TEXT_H_
-#define TOOLS_CLI_CLIENT_MEMORY_TEXT_H_
+#ifndef TOOLS_JSON_MEMORY_TEXT_H_
+#define TOOLS_JSON_MEMORY_TEXT_H_
 
 #include <string>
 
@@ -17,4 +17,4 @@ std::string WhatToDo(const AgentStatus& status);
 
 }  // namespace cachalot::tools
 
-#endif  // TOOLS_CLI_CLIENT_MEMORY_TEXT_H_
+#endif  // TOOLS_JSON_MEMORY_TEXT_H_

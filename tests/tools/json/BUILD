@@ -5,6 +5,6 @@ room_tests(
     deps = [
         "//engine/types",
         "//io/telemetry",
-        "//tools/cli/client",
+        "//tools/json",
     ],
 )

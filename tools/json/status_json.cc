@@ -1,4 +1,4 @@
-#include "tools/cli/client/status_json.h"
+#include "tools/json/status_json.h"
 
 #include <algorithm>
 #include <string>
@@ -8,8 +8,8 @@
 #include "engine/types/address.h"
 #include "engine/types/survival.h"
 #include "io/telemetry/survival_text.h"
-#include "tools/cli/client/memory_text.h"
-#include "tools/cli/client/upgrade_text.h"
+#include "tools/json/memory_text.h"
+#include "tools/json/upgrade_text.h"
 #include "tools/monitor/dropped.h"
 
 namespace cachalot::tools {

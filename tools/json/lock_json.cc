@@ -1,8 +1,7 @@
-#include "tools/cli/client/lock_json.h"
+#include "tools/json/lock_json.h"
 
 #include "absl/time/time.h"
 #include "engine/types/demand.h"
-#include "tools/cli/client/ask.h"
 
 namespace cachalot::tools {
 namespace {
@@ -27,6 +26,18 @@ Json HolderToJson(const LockInfo& lock) {
 }
 
 }  // namespace
+
+void AddTimesLeft(Json& body, const LockInfo& lock) {
+  body["remaining_ms"] = absl::ToInt64Milliseconds(lock.remaining);
+  body["lease_remaining_ms"] = absl::ToInt64Milliseconds(lock.lease_remaining);
+  body["session_remaining_ms"] =
+      absl::ToInt64Milliseconds(lock.session_remaining);
+}
+
+void AddToken(Json& body, const FencingToken& token) {
+  // As text: many readers of JSON keep 53 bits of a number.
+  body["token"] = token.ToString();
+}
 
 Json LockToJson(const LockInfo& lock) {
   Json body;

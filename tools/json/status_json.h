@@ -1,5 +1,5 @@
-#ifndef TOOLS_CLI_CLIENT_STATUS_JSON_H_
-#define TOOLS_CLI_CLIENT_STATUS_JSON_H_
+#ifndef TOOLS_JSON_STATUS_JSON_H_
+#define TOOLS_JSON_STATUS_JSON_H_
 
 #include <vector>
 
@@ -20,4 +20,4 @@ std::vector<MemberInfo> MembersToShow(std::vector<MemberInfo> members,
 
 }  // namespace cachalot::tools
 
-#endif  // TOOLS_CLI_CLIENT_STATUS_JSON_H_
+#endif  // TOOLS_JSON_STATUS_JSON_H_
