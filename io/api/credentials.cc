@@ -39,10 +39,12 @@ absl::Status CredentialFiles::Read(Credentials& credentials) {
   stamp_ = Stamp();
   absl::Status status = ReadSecurity(credentials);
   if (paths_.access_file.empty()) return status;
-  absl::StatusOr<AccessRules> rules = AccessRules::Load(paths_.access_file);
+  absl::StatusOr<AccessRules> rules =
+      AccessRules::Load(paths_.access_file, rules_.get());
   status.Update(rules.status());
   if (rules.ok()) {
-    credentials.rules = std::make_shared<const AccessRules>(*std::move(rules));
+    rules_ = std::make_shared<const AccessRules>(*std::move(rules));
+    credentials.rules = rules_;
   }
   return status;
 }
@@ -94,7 +96,7 @@ absl::Status CredentialFiles::Reload() {
 absl::Status CredentialFiles::ReadAgain(bool is_retry) {
   Credentials credentials;
   const absl::Status status = Read(credentials);
-  has_failed_ = !status.ok();
+  problem_ = status;
   use_(std::move(credentials), status);
   if (status.ok()) {
     LogTo(log_.get(), LogEvent::kKeysRead, [] {
@@ -108,6 +110,13 @@ absl::Status CredentialFiles::ReadAgain(bool is_retry) {
     });
   }
   return status;
+}
+
+void CredentialFiles::LookUpNames() {
+  auto rules = std::make_shared<AccessRules>(*rules_);
+  if (!rules->LookUpNames(rules_.get())) return;
+  rules_ = std::move(rules);
+  use_({.rules = rules_}, problem_);
 }
 
 // stat(2) follows links, which Kubernetes exchanges, and inotify(7) does not.
@@ -127,8 +136,9 @@ std::string CredentialFiles::Stamp() const {
 }
 
 void CredentialFiles::Watch() {
-  // A certificate may become valid, and a directory server may come back.
+  // A certificate may become valid.
   constexpr int kLooksPerRetry = 30;
+  constexpr int kLooksPerLookUp = 10;
   std::unique_lock lock(mutex_);
   std::string last = stamp_;
   for (int64_t look = 1; !has_stopped_.wait_for(
@@ -137,8 +147,10 @@ void CredentialFiles::Watch() {
     const std::string stamp = Stamp();
     // Somebody may still be writing.
     if (std::exchange(last, stamp) != stamp) continue;
-    if (stamp != stamp_ || (has_failed_ && look % kLooksPerRetry == 0)) {
+    if (stamp != stamp_ || (!problem_.ok() && look % kLooksPerRetry == 0)) {
       ReadAgain(/*is_retry=*/stamp == stamp_).IgnoreError();
+    } else if (rules_ != nullptr && look % kLooksPerLookUp == 0) {
+      LookUpNames();
     }
   }
 }

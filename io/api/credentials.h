@@ -59,6 +59,8 @@ class CredentialFiles {
   absl::Status ReadSecurity(Credentials& credentials);
   // With the mutex. `is_retry`: a failure is no news.
   absl::Status ReadAgain(bool is_retry);
+  // With the mutex. Users and groups come and go while the file stays.
+  void LookUpNames();
   // Changes when one of the files does; empty if there are none.
   std::string Stamp() const;
   void Watch();
@@ -72,8 +74,9 @@ class CredentialFiles {
   std::mutex mutex_;  // guards the rest
   std::condition_variable has_stopped_;
   bool is_stopping_ = false;
-  std::string stamp_;  // of what was read last
-  bool has_failed_ = false;
+  std::string stamp_;                         // of what was read last
+  absl::Status problem_;                      // of that
+  std::shared_ptr<const AccessRules> rules_;  // those in force; may be null
 };
 
 }  // namespace cachalot

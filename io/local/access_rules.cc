@@ -32,21 +32,8 @@ absl::Status Wrong(absl::string_view word, absl::string_view why) {
       absl::StrCat("\"", Escape(word), "\" ", why));
 }
 
-// Users and groups become numbers, as the kernel names them.
-absl::StatusOr<KeyPattern> ParseWho(absl::string_view word) {
-  const std::pair<std::string, std::string> parts =
-      absl::StrSplit(word, absl::MaxSplits(':', 1));
-  const auto& [kind, name] = parts;
-  const std::optional<KeyPattern> pattern = ParseKeyPattern(word);
-  if (!pattern.has_value() || name.empty() ||
-      (kind != "user" && kind != "group" && kind != "cert")) {
-    return Wrong(word, "is not user:NAME, group:NAME or cert:NAME");
-  }
-  if (kind == "cert" || name == "*") return *pattern;
-  const absl::StatusOr<uid_t> number =
-      kind == "user" ? FindUser(name) : FindGroup(name);
-  if (!number.ok()) return number.status();
-  return KeyPattern{absl::StrCat(kind, ":", *number)};
+std::pair<std::string, std::string> SplitWho(absl::string_view word) {
+  return absl::StrSplit(word, absl::MaxSplits(':', 1));
 }
 
 }  // namespace
@@ -117,8 +104,12 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
         "a rule has three words: the client, its rights, and one key or "
         "prefix, as in \"cert:web-1 acquire,force jobs/*\"");
   }
-  absl::StatusOr<KeyPattern> who = ParseWho(words[0]);
-  if (!who.ok()) return who.status();
+  const auto [kind, name] = SplitWho(words[0]);
+  std::optional<KeyPattern> who = ParseKeyPattern(words[0]);
+  if (!who.has_value() || name.empty() ||
+      (kind != "user" && kind != "group" && kind != "cert")) {
+    return Wrong(words[0], "is not user:NAME, group:NAME or cert:NAME");
+  }
   std::optional<KeyPattern> keys = ParseKeyPattern(words[2]);
   if (!keys.has_value()) {
     return Wrong(words[2],
@@ -126,6 +117,7 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
                  "write one key or prefix in each rule, without quotes");
   }
   Rule rule = {{.who = *std::move(who), .keys = *std::move(keys)}};
+  if (kind != "cert" && name != "*") rule.account = std::string{words[0]};
   rule.has_punctuation = words[0].find_first_of(",\"'") != line.npos ||
                          words[2].find_first_of(",\"'") != line.npos;
   for (const absl::string_view word : absl::StrSplit(words[1], ',')) {
@@ -143,7 +135,8 @@ absl::StatusOr<AccessRules::Rule> AccessRules::ParseRule(
   return rule;
 }
 
-absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text) {
+absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text,
+                                               const AccessRules* former) {
   AccessRules all;
   int number = 0;
   bool has_administrator = false;
@@ -163,26 +156,74 @@ absl::StatusOr<AccessRules> AccessRules::Parse(absl::string_view text) {
     rule->line = number;
     has_administrator |=
         absl::c_linear_search(rule->rights, Right::kAdminister);
+    if (!rule->account.empty()) {
+      all.accounts_.try_emplace(rule->account, Account{.line = number});
+    }
     all.rules_.push_back(*std::move(rule));
   }
+  all.LookUpNames(former);
   if (has_administrator) return all;
   return absl::InvalidArgumentError(
       "these rules lock all administrators out: add one such as \"user:root "
       "administer *\"");
 }
 
-absl::StatusOr<AccessRules> AccessRules::Load(const std::string& path) {
+absl::StatusOr<AccessRules> AccessRules::Load(const std::string& path,
+                                              const AccessRules* former) {
   const absl::StatusOr<std::string> text =
       ReadSmallFile(path, "the access file");
   if (!text.ok()) return text.status();
-  absl::StatusOr<AccessRules> rules = Parse(*text);
+  absl::StatusOr<AccessRules> rules = Parse(*text, former);
   if (rules.ok()) return rules;
   return absl::InvalidArgumentError(
       absl::StrCat("access file ", path, ": ", rules.status().message()));
 }
 
+bool AccessRules::LookUpNames(const AccessRules* former) {
+  bool has_changed = false;
+  for (auto& [who, account] : accounts_) {
+    const auto [kind, name] = SplitWho(who);
+    const absl::StatusOr<uid_t> found =
+        kind == "user" ? FindUser(name) : FindGroup(name);
+    const Account before = account;
+    account.is_unknown = !found.ok();
+    if (found.ok()) {
+      account.number = *found;
+    } else if (former != nullptr && former->accounts_.contains(who)) {
+      account.number = former->accounts_.at(who).number;
+    }
+    has_changed |= account.is_unknown != before.is_unknown ||
+                   account.number != before.number;
+  }
+  // The kernel names callers by number, and no caller has an empty name.
+  for (Rule& rule : rules_) {
+    if (rule.account.empty()) continue;
+    const std::optional<uint32_t> number = accounts_.at(rule.account).number;
+    rule.who = {number.has_value()
+                    ? absl::StrCat(SplitWho(rule.account).first, ":", *number)
+                    : ""};
+  }
+  return has_changed;
+}
+
+std::vector<std::string> AccessRules::DescribeUnknownNames() const {
+  std::vector<std::string> sentences;
+  for (const auto& [who, account] : accounts_) {
+    if (!account.is_unknown) continue;
+    const auto [kind, name] = SplitWho(who);
+    sentences.push_back(absl::StrCat(
+        "line ", account.line, ": unknown ", kind, " \"", Escape(name), "\", ",
+        account.number.has_value()
+            ? absl::StrCat("whose rules still apply to its former id ",
+                           *account.number)
+            : "whose rules allow nothing",
+        "; correct or remove them"));
+  }
+  return sentences;
+}
+
 std::vector<std::string> AccessRules::Warnings() const {
-  std::vector<std::string> warnings;
+  std::vector<std::string> warnings = DescribeUnknownNames();
   for (const Rule& rule : rules_) {
     if (!rule.has_punctuation) continue;
     warnings.push_back(absl::StrCat(

@@ -2,6 +2,7 @@
 #define IO_LOCAL_ACCESS_RULES_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -41,12 +42,22 @@ class AccessRules {
  public:
   // Users of this machine may do everything, others may take and read locks.
   static AccessRules Default();
-  // Looks users and groups up, which may wait for a directory server.
+  // Includes LookUpNames().
   // Errors: InvalidArgument, with the number of the line.
-  static absl::StatusOr<AccessRules> Parse(absl::string_view text);
+  static absl::StatusOr<AccessRules> Parse(absl::string_view text,
+                                           const AccessRules* former = nullptr);
   // Errors: those of Parse() and ReadSmallFile(), with the path.
-  static absl::StatusOr<AccessRules> Load(const std::string& path);
+  static absl::StatusOr<AccessRules> Load(const std::string& path,
+                                          const AccessRules* former = nullptr);
 
+  // Looks users and groups up, which may wait for a directory server. The rule
+  // of an unknown name allows nothing, unless `former` has a number for it: a
+  // directory server that fails must not cost a holder its lock.
+  // Returns whether anything has changed.
+  bool LookUpNames(const AccessRules* former);
+
+  // A sentence for each user or group that was not found.
+  std::vector<std::string> DescribeUnknownNames() const;
   // About rules that are valid, but probably not what was meant.
   std::vector<std::string> Warnings() const;
 
@@ -60,11 +71,18 @@ class AccessRules {
   struct Rule : AccessRule {
     int line = 0;
     bool has_punctuation = false;
+    std::string account;  // a key of accounts_, or empty
+  };
+  struct Account {
+    int line = 0;  // of its first rule
+    bool is_unknown = false;
+    std::optional<uint32_t> number;
   };
 
   static absl::StatusOr<Rule> ParseRule(absl::string_view line);
 
   std::vector<Rule> rules_;
+  std::map<std::string, Account> accounts_;  // by "user:NAME" or "group:NAME"
 };
 
 }  // namespace cachalot

@@ -307,6 +307,9 @@ AgentStatus LocalServer::Status() {
     status.problems.push_back(
         absl::StrCat("refused a request of ", Escape(refusals.last)));
   }
+  for (const std::string& problem : rules().DescribeUnknownNames()) {
+    status.problems.push_back(absl::StrCat("the access file, ", problem));
+  }
   Measures& measures = status.measures;
   measures.denied = denied_;
   measures.clients = static_cast<int64_t>(connections_.size());

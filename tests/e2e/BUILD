@@ -239,4 +239,5 @@ sh_test(
     "crontab_test",
     "dev_agent_test",
     "scheduled_jobs_test",
+    "warnings_test",
 ]]

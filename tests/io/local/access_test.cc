@@ -65,11 +65,26 @@ TEST(AccessRulesTest, CommentsAndEditorsOfWindowsDoNoHarm) {
   EXPECT_FALSE(rules.Check(caller, {Right::kRead, {"#c"}}).ok());
 }
 
+TEST(AccessRulesTest, TheRuleOfAnUnknownNameAllowsNothingAndIsReported) {
+  const AccessRules rules = AccessRules::Parse(
+                                "user:no-such-user administer *\n"
+                                "group:no-such-group read *\n"
+                                "user:no-such-user read *\n"
+                                "user:root read a")
+                                .value();
+  const Caller root = Caller::Of({});
+  EXPECT_TRUE(rules.Check(root, {Right::kRead, {"a"}}).ok());
+  EXPECT_FALSE(rules.Check(root, {Right::kRead, {"b"}}).ok());
+  EXPECT_THAT(
+      rules.DescribeUnknownNames(),
+      testing::ElementsAre(HasSubstr("line 2: unknown group \"no-such-group\""),
+                           HasSubstr("line 1: unknown user \"no-such-user\"")));
+}
+
 TEST(AccessRulesTest, MistakesHaveTheirLines) {
   for (const char* rule :
        {"web read *", "cert:a read", "cert:a write *", "cert:a read a*b",
-        "cert: read *", "cert:a administer a*", "user:no-such-user read *",
-        "cert:a read \\"}) {
+        "cert: read *", "cert:a administer a*", "cert:a read \\"}) {
     EXPECT_THAT(
         AccessRules::Parse(absl::StrCat(kRules, rule)).status().ToString(),
         HasSubstr("line 6"))

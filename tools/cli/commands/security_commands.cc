@@ -128,6 +128,10 @@ void WarnAboutRules(const std::string& file, const AccessRules& rules) {
 ExitCode CheckAccess(const AccessArguments& arguments) {
   const absl::StatusOr<AccessRules> rules = AccessRules::Load(arguments.file);
   if (!rules.ok()) return Print(rules.status());
+  if (const auto unknown = rules->DescribeUnknownNames(); !unknown.empty()) {
+    return Print(absl::InvalidArgumentError(
+        absl::StrCat("access file ", arguments.file, ": ", unknown.front())));
+  }
   WarnAboutRules(arguments.file, *rules);
   if (arguments.who.empty()) return Print("the rules are valid\n");
   const absl::StatusOr<Caller> caller = FindCaller(arguments.who);

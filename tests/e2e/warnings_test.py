@@ -1,0 +1,62 @@
+#!/usr/bin/python3
+"""What will go wrong is reported before it does."""
+
+import os
+import pathlib
+import sys
+import tempfile
+import unittest
+
+sys.path.insert(0, os.getcwd())
+
+from tests.released.survey import Agent, await_true, free_address, output_of, run  # noqa: E402
+from tests.runner.needs import skip_without  # noqa: E402
+
+PROGRAM = os.path.abspath("tools/cachalot")
+
+
+class WarningsTest(unittest.TestCase):
+    def setUp(self):
+        # The path of a socket must be short.
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
+
+    def write(self, name, text):
+        (self.folder / name).write_text(text)
+        (self.folder / name).chmod(0o700)
+        return self.folder / name
+
+    def start(self, *flags, program=PROGRAM):
+        flags = "--state-dir", "", "--bootstrap", *flags
+        agent = self.enterContext(Agent(program, self.folder, "n1", *flags))
+        agent.program = PROGRAM
+        agent.await_grants()
+        return agent
+
+    def problems(self, agent):
+        return " ".join(agent.ask("status")["problems"])
+
+    def test_a_user_who_is_gone_is_reported_and_does_not_prevent_a_start(self):
+        skip_without(self, "user-namespaces")
+        users = self.write("passwd", "departed:x:0:0::/:/bin/false\n")
+        rules = self.write("access", "user:departed acquire,administer *\n")
+        script = f'mount --bind {users} /etc/passwd && exec {PROGRAM} "$@"'
+        program = self.write("own", f"#!/bin/sh\nexec unshare -rm sh -c '{script}' - \"$@\"\n")
+        agent = self.start("--access-file", rules, program=program)
+        self.assertEqual(self.problems(agent), "")
+
+        users.write_text("")
+        await_true("the report", lambda: '"departed"' in self.problems(agent))
+        # It may be a directory server that fails, so a reload changes nothing either.
+        rules.write_text(rules.read_text() + "user:late read *\n")
+        await_true("the reload", lambda: '"late"' in self.problems(agent))
+        self.assertEqual(agent.run("run", "k", "--", "true").returncode, 0)
+
+        agent.end()
+        agent.start()
+        await_true("the start", lambda: "allow nothing" in agent.run("status").stdout)
+        self.assertIn("access denied", agent.run("try", "k").stdout)
+        self.assertEqual(run(PROGRAM, "access", "check", rules).returncode, 2)
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
