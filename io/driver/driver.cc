@@ -335,7 +335,7 @@ std::vector<std::string> Driver::Problems() const {
   if (recorder_ != nullptr) problems.push_back(recorder_->problem());
   std::erase(problems, "");
   const Certificates* const certificates = transport_->certificates();
-  if (certificates != nullptr && certificates->warn_from() <= absl::Now()) {
+  if (certificates != nullptr && certificates->own().warn_from <= absl::Now()) {
     problems.push_back(absl::StrCat(
         "the certificate of this member expires at ",
         absl::FormatTime(certificates->own().end, absl::UTCTimeZone()),

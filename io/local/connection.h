@@ -50,6 +50,8 @@ class LocalServer::Connection
   bool is_peer_the_holder() const { return !is_remote() && !knows_lifelines_; }
   bool is_busy() const { return own_calls_ > 0 || !writer_.empty(); }
   bool is_remote() const { return secure_ != nullptr; }
+  // REQUIRES: is_remote().
+  const SecureStream& secure() const { return *secure_; }
   const Address& from() const { return from_; }
   size_t unread_bytes() const { return writer_.bytes(); }
 

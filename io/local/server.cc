@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "engine/base/check.h"
 #include "engine/types/request.h"
@@ -309,6 +310,9 @@ AgentStatus LocalServer::Status() {
   }
   for (const std::string& problem : rules().DescribeUnknownNames()) {
     status.problems.push_back(absl::StrCat("the access file, ", problem));
+  }
+  if (std::string text = expiring_.Describe(absl::Now()); !text.empty()) {
+    status.problems.push_back(std::move(text));
   }
   Measures& measures = status.measures;
   measures.denied = denied_;

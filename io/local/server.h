@@ -19,6 +19,7 @@
 #include "io/local/access_rules.h"
 #include "io/local/client_codec.h"
 #include "io/local/death_watch.h"
+#include "io/local/expiring_clients.h"
 #include "io/local/path.h"
 #include "io/local/protocol.h"
 #include "io/local/remote_listener.h"
@@ -162,7 +163,8 @@ class LocalServer : private EventLoop::Handler,
   uint64_t refusals_logged_ = 0;
 
   std::unique_ptr<RemoteListener> remote_;  // may be null
-  size_t remote_count_ = 0;                 // of connections_
+  ExpiringClients expiring_;
+  size_t remote_count_ = 0;  // of connections_
   // Whose certificates are checked next; filled anew when it is empty.
   std::vector<std::weak_ptr<Connection>> unchecked_;
   FastInstant check_at_;

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "io/local/connection.h"
 #include "io/local/server.h"
@@ -26,6 +27,12 @@ constexpr size_t kAllUnreadBytesMax = size_t{64} << 20;
 size_t HandshakesMax() {
   return std::clamp<size_t>(ShareDescriptors(DescriptorsMax()).remote / 4, 1,
                             kHandshakesMax);
+}
+
+void NoteIfExpiring(ExpiringClients& clients, const SecureStream& stream) {
+  if (const absl::Time now = absl::Now(); stream.peer_warn_from() <= now) {
+    clients.Note(stream.peer().name, stream.peer_end(), now);
+  }
 }
 
 }  // namespace
@@ -58,6 +65,8 @@ void LocalServer::Welcome(ProvedStream client) {
         absl::StrCat(remote_max_,
                      " clients are connected, which is the limit"));
   }
+  expiring_.NoteRenewed(client.secure->peer().name);
+  NoteIfExpiring(expiring_, *client.secure);
   Caller caller = Caller::OfCertificate(client.secure->peer().name);
   caller.description =
       SharedBytes(absl::StrCat("certificate ", client.secure->peer().name,
@@ -110,7 +119,9 @@ void LocalServer::LookAtRemote(FastInstant now) {
   }
   for (int i = 0; i < kChecksPerTurnMax && !unchecked_.empty(); ++i) {
     if (const auto connection = unchecked_.back().lock()) {
-      connection->CheckTrust();
+      if (connection->CheckTrust()) {
+        NoteIfExpiring(expiring_, connection->secure());
+      }
     }
     unchecked_.pop_back();
   }

@@ -28,6 +28,15 @@ absl::Time ToTime(const ASN1_TIME* time) {
   return absl::FromTM(parts, absl::UTCTimeZone());
 }
 
+// For how long before its end people are told to renew it.
+absl::Duration NoticeOf(const X509* certificate) {
+  constexpr absl::Duration kDay = absl::Hours(24);
+  const absl::Duration life = ToTime(X509_get0_notAfter(certificate)) -
+                              ToTime(X509_get0_notBefore(certificate));
+  // One that lasts less than a day is renewed by a program.
+  return life < kDay ? life / 10 : std::clamp(life / 10, 2 * kDay, 30 * kDay);
+}
+
 std::string InWords(absl::Time time) {
   return absl::FormatTime("%Y-%m-%d %H:%M:%S UTC", time, absl::UTCTimeZone());
 }
@@ -182,12 +191,6 @@ absl::Status Certificates::LoadOwn(const CertificateFiles& files,
   return is_usable ? absl::OkStatus() : refuse("is too weak for TLS");
 }
 
-absl::Time Certificates::warn_from() const {
-  const absl::Duration life =
-      own_.end - ToTime(X509_get0_notBefore(chain_.front().get()));
-  return own_.end - std::min(life / 10, absl::Hours(30 * 24));
-}
-
 // Not by OpenSSL's own check, which wants a fresh list of each authority: a
 // list that nobody has renewed must not stop the cluster.
 bool Certificates::IsRevoked(const STACK_OF(X509) * chain) const {
@@ -215,7 +218,8 @@ Certified Certificates::Verify(X509* certificate, STACK_OF(X509) * others,
   X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check),
                                    kSecurityLevel);
   Certified result = {.name = CommonNameOf(certificate),
-                      .end = absl::InfiniteFuture()};
+                      .end = absl::InfiniteFuture(),
+                      .warn_from = absl::InfiniteFuture()};
   bool is_proved = X509_verify_cert(check) == 1;
   ERR_clear_error();
   const STACK_OF(X509)* const chain = X509_STORE_CTX_get0_chain(check);
@@ -239,8 +243,10 @@ Certified Certificates::Verify(X509* certificate, STACK_OF(X509) * others,
         "first DNS name or URI";
   } else {
     for (int i = 0; i < sk_X509_num(chain); ++i) {
-      result.end = std::min(
-          result.end, ToTime(X509_get0_notAfter(sk_X509_value(chain, i))));
+      const X509* const each = sk_X509_value(chain, i);
+      const absl::Time end = ToTime(X509_get0_notAfter(each));
+      result.end = std::min(result.end, end);
+      result.warn_from = std::min(result.warn_from, end - NoticeOf(each));
     }
   }
   return result;

@@ -22,10 +22,11 @@ enum class CertificateRole { kMember, kClient };
 
 // What a certificate has proved, or why it proves nothing.
 struct Certified {
-  std::string name;     // its common name: 1..limits::kNameBytesMax bytes
-  absl::Time end;       // the earliest of its chain
-  int error = 0;        // X509_V_ERR_..., of which TLS tells the other side
-  std::string problem;  // with `error`: "has expired ..."
+  std::string name;      // its common name: 1..limits::kNameBytesMax bytes
+  absl::Time end;        // the earliest of its chain
+  absl::Time warn_from;  // from then on people are told to renew it
+  int error = 0;         // X509_V_ERR_..., of which TLS tells the other side
+  std::string problem;   // with `error`: "has expired ..."
 };
 
 // Without a common name, its first DNS name. Empty if it has several common
@@ -47,8 +48,6 @@ class Certificates {
   // Our own certificate comes first.
   const std::vector<Owned<X509>>& chain() const { return chain_; }
   EVP_PKEY* key() const { return key_.get(); }
-  // From then on people are told to renew it.
-  absl::Time warn_from() const;
 
   // Path validation (RFC 5280, 6) at `now`. `others` may be null.
   Certified Verify(X509* certificate, STACK_OF(X509) * others,

@@ -272,6 +272,7 @@ int SecureStream::CheckPeer(X509* certificate, STACK_OF(X509) * others) {
   if (peer.error == 0) {
     peer_ = {IdMarkOf(peer.name), peer.name};
     peer_end_ = peer.end;
+    peer_warn_from_ = peer.warn_from;
   } else {
     problem_ = absl::StrCat("the certificate of \"", Escape(peer.name), "\" ",
                             peer.problem);

@@ -83,6 +83,9 @@ class SecureStream {
   // why.
   [[nodiscard]] bool StillTrusts(
       const std::shared_ptr<const StreamSecurity>& present);
+  // Certified::end and Certified::warn_from of the other side.
+  absl::Time peer_end() const { return peer_end_; }
+  absl::Time peer_warn_from() const { return peer_warn_from_; }
   bool IsPeerExpired() const { return absl::Now() > peer_end_; }
   // Whether a new stream would be opened with another key of the ring.
   bool HasOldKey(const StreamSecurity& present) const;
@@ -130,6 +133,7 @@ class SecureStream {
   std::string key_id_;        // of the ring, once it is known
   Speaker peer_;
   absl::Time peer_end_ = absl::InfiniteFuture();
+  absl::Time peer_warn_from_ = absl::InfiniteFuture();
   std::unique_ptr<SSL, void (*)(SSL*)> stream_;
   absl::string_view arrived_;  // during Receive(): what is not read yet
   uint64_t uses_ = 0;          // reads and writes

@@ -57,6 +57,21 @@ class WarningsTest(unittest.TestCase):
         self.assertIn("access denied", agent.run("try", "k").stdout)
         self.assertEqual(run(PROGRAM, "access", "check", rules).returncode, 2)
 
+    def start_with_certificates(self):
+        output_of(PROGRAM, "cert", "ca", "--dir", self.folder)
+        files = output_of(PROGRAM, "cert", "node", "n1", "--dir", self.folder).split()
+        self.clients = free_address()
+        return self.start(*files, "--clients", self.clients)
+
+    def test_a_client_certificate_near_its_end_is_reported_until_it_is_renewed(self):
+        agent = self.start_with_certificates()
+        for days, is_near in ("1", True), ("365", False):
+            issue = "cert", "client", "web-1", "--days", days, "--dir", self.folder
+            files = output_of(PROGRAM, *issue).split()
+            said = output_of(PROGRAM, "status", "--agent", self.clients, *files)
+            self.assertEqual("web-1 at" in said, is_near, said)
+            self.assertEqual("web-1 at" in self.problems(agent), is_near)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
