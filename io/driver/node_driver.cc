@@ -203,6 +203,11 @@ AgentStatus NodeDriver::Status() {
   if (status.survival.lacking_log_count() > 0) {
     status.problems.push_back(DescribeDurability(status.survival));
   }
+  if (std::string missing =
+          DescribeMissingZone(status.survival, node.options().leader_zone);
+      !missing.empty()) {
+    status.problems.push_back(std::move(missing));
+  }
   for (std::string& problem : Problems()) {
     status.problems.push_back(std::move(problem));
   }

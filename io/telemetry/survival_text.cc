@@ -115,6 +115,23 @@ std::string DescribeZones(const Survival& survival) {
   return text;
 }
 
+std::string DescribeMissingZone(const Survival& survival,
+                                const std::string& leader_zone) {
+  std::string known;
+  for (const Survival::Zone& zone : survival.zones) {
+    if (zone.name == leader_zone) return "";
+    absl::StrAppend(&known, known.empty() ? "" : ", ", Escape(zone.name));
+  }
+  if (leader_zone.empty() || known.empty() ||
+      survival.zones.size() >= Survival::kZonesMax) {
+    return "";
+  }
+  return absl::StrCat("no member is in the zone \"", Escape(leader_zone),
+                      "\" of --leader-zone: correct it, or start a member "
+                      "there; the zones are ",
+                      known);
+}
+
 std::string DescribeDurability(const Survival& survival) {
   Survival lacking;
   for (Survival::Voter voter : survival.voters) {

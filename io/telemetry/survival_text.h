@@ -18,6 +18,10 @@ std::string DescribeSurvival(const Survival& survival);
 // "a: 2 votes, loss tolerated; b: 3 votes, loss NOT tolerated".
 std::string DescribeZones(const Survival& survival);
 
+// Empty unless a zone should lead, and no member is known to be in it.
+std::string DescribeMissingZone(const Survival& survival,
+                                const std::string& leader_zone);
+
 // Which voters keep no log although others do, with escaped names; empty if
 // there are none.
 std::string DescribeDurability(const Survival& survival);

@@ -72,6 +72,13 @@ class WarningsTest(unittest.TestCase):
             self.assertEqual("web-1 at" in said, is_near, said)
             self.assertEqual("web-1 at" in self.problems(agent), is_near)
 
+    def test_a_leader_zone_without_a_member_is_reported_until_one_joins(self):
+        agent = self.start("--zone", "west", "--leader-zone", "east")
+        self.assertRegex(self.problems(agent), 'zone "east" of --leader-zone.*are west')
+        flags = "--state-dir", "", "--zone", "east", "--leader-zone", "east"
+        self.enterContext(Agent(PROGRAM, self.folder, "n2", *flags, join=agent))
+        await_true("the end of the report", lambda: not self.problems(agent))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
