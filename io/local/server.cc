@@ -23,6 +23,7 @@
 #include "io/os/descriptors.h"
 #include "io/os/escape.h"
 #include "io/os/unshared.h"
+#include "io/secure/openssl_check.h"
 
 namespace cachalot {
 namespace {
@@ -44,6 +45,7 @@ constexpr size_t kReadBytesMax = size_t{64} << 10;
 
 absl::StatusOr<std::unique_ptr<LocalServer>> LocalServer::Create(
     LocalServerOptions options, LockService* service) {
+  if (absl::Status usable = CheckOpenSsl(); !usable.ok()) return usable;
   absl::StatusOr<FileDescriptor> listener =
       options.path.empty() ? FileDescriptor()
                            : ListenAt(options.path, options.group);

@@ -14,6 +14,7 @@
 #include "engine/storage/bytes.h"
 #include "engine/types/limits.h"
 #include "io/secure/key_ring.h"
+#include "io/secure/openssl_check.h"
 
 namespace cachalot {
 namespace {
@@ -128,6 +129,7 @@ absl::StatusOr<std::shared_ptr<const Certificates>> Certificates::Load(
         "--cert, --key and --ca must be used together: create the files with "
         "`cachalot cert`");
   }
+  if (absl::Status usable = CheckOpenSsl(); !usable.ok()) return usable;
   std::shared_ptr<Certificates> loaded(new Certificates());
   absl::Status status = loaded->LoadTrust(files);
   if (status.ok()) status = loaded->LoadOwn(files, role);

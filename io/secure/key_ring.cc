@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/check.h"
 #include "io/os/file_bytes.h"
+#include "io/secure/openssl_check.h"
 
 namespace cachalot {
 namespace {
@@ -75,6 +76,7 @@ absl::StatusOr<KeyRing> KeyRing::Parse(absl::string_view text) {
 }
 
 absl::StatusOr<KeyRing> KeyRing::Load(const std::string& path) {
+  if (absl::Status usable = CheckOpenSsl(); !usable.ok()) return usable;
   const absl::StatusOr<std::string> text =
       ReadSmallFile(path, "the key file", Secrecy::kSecret);
   if (!text.ok()) return text.status();

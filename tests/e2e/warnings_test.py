@@ -79,6 +79,27 @@ class WarningsTest(unittest.TestCase):
         self.enterContext(Agent(PROGRAM, self.folder, "n2", *flags, join=agent))
         await_true("the end of the report", lambda: not self.problems(agent))
 
+    def test_a_configuration_that_disables_openssl_is_named(self):
+        self.start_with_certificates()
+        files = output_of(PROGRAM, "cert", "client", "web-1", "--dir", self.folder).split()
+        key = self.write("key", output_of(PROGRAM, "key", "generate"))
+        text = "openssl_conf = a\n[a]\nalg_section = b\n[b]\ndefault_properties = provider=none\n"
+        broken = self.write("broken.cnf", text)
+        agent = "agent", "--bind", free_address(), "--socket", self.folder / "n2.sock"
+        for words in (
+            ["cert", "ca", "--dir", self.folder / "other"],
+            ["key", "generate"],
+            ["key", "list", "--key-file", key],
+            ["status", "--agent", self.clients, *files],
+            ["run", "k", "--agent", self.clients, *files, "--", "true"],
+            [*agent, "--dev", "--dev-certs", self.folder / "dev", "--http", free_address()],
+            [*agent, "--bootstrap", "--state-dir", ""],
+            [*agent, "--bootstrap", "--state-dir", "", "--key-file", key],
+        ):
+            result = run("env", f"OPENSSL_CONF={broken}", PROGRAM, *words)
+            self.assertIn(str(broken), result.stderr, words)
+            self.assertGreater(result.returncode, 0, words)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)

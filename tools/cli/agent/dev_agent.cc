@@ -23,6 +23,7 @@
 #include "io/os/escape.h"
 #include "io/os/file_bytes.h"
 #include "io/os/socket.h"
+#include "io/secure/openssl_check.h"
 #include "tools/cli/client/ask.h"
 #include "tools/secure/authority.h"
 #include "tools/secure/secret_files.h"
@@ -193,7 +194,8 @@ absl::Status DevFiles::ChooseSocket(AgentOptions& options) {
 }
 
 absl::Status DevFiles::MakeCertificates(AgentOptions& options) {
-  absl::Status status = MakeDirectory();
+  absl::Status status = CheckOpenSsl();
+  if (status.ok()) status = MakeDirectory();
   const Authority authority(directory_ + "/pki");
   if (status.ok()) status = authority.Create({});
   if (status.ok()) {

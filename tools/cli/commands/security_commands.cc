@@ -16,6 +16,7 @@
 #include "io/local/access_rules.h"
 #include "io/local/path.h"
 #include "io/secure/key_ring.h"
+#include "io/secure/openssl_check.h"
 #include "tools/base/output.h"
 #include "tools/cli/client/ask.h"
 #include "tools/secure/authority.h"
@@ -31,6 +32,7 @@ ExitCode Print(const absl::StatusOr<std::string>& text) {
 }
 
 absl::StatusOr<std::string> Make(const CertArguments& arguments) {
+  if (absl::Status usable = CheckOpenSsl(); !usable.ok()) return usable;
   const Authority authority(arguments.directory);
   const bool is_authority = arguments.what == "ca";
   if (is_authority != arguments.names.empty()) {
@@ -95,6 +97,7 @@ absl::StatusOr<Caller> FindCaller(absl::string_view who) {
 }  // namespace
 
 ExitCode EditKeys(const KeyArguments& arguments) {
+  if (absl::Status usable = CheckOpenSsl(); !usable.ok()) return Print(usable);
   const auto& [what, id, file] = arguments;
   if (what == "generate") {
     const std::string key = KeyRing::MakeKey();
