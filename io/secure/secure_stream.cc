@@ -30,6 +30,10 @@ namespace {
 }
 
 constexpr char kCipherSuite[] = "TLS_AES_128_GCM_SHA256";
+// The policy of an HTTP client may forbid the first.
+constexpr char kCipherSuitesForClients[] =
+    "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:"
+    "TLS_CHACHA20_POLY1305_SHA256";
 constexpr std::array<unsigned char, 2> kCipherSuiteNumber = {0x13, 0x01};
 constexpr std::array<unsigned char, 2> kRenegotiationSignal = {0x00, 0xff};
 // So much is sealed before the socket takes it.
@@ -152,6 +156,10 @@ SecureStream::SecureStream(std::shared_ptr<const StreamSecurity> security,
   SSL_set_bio(stream_.get(), channel, channel);
   SSL_set_app_data(stream_.get(), this);
   if (side == Side::kAccepted) {
+    if (security_->use() == StreamUse::kClients) {
+      CHECK(SSL_set_ciphersuites(stream_.get(), kCipherSuitesForClients) == 1);
+      SSL_set_options(stream_.get(), SSL_OP_CIPHER_SERVER_PREFERENCE);
+    }
     SSL_set_accept_state(stream_.get());
     return;
   }

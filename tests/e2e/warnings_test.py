@@ -100,6 +100,14 @@ class WarningsTest(unittest.TestCase):
             self.assertIn(str(broken), result.stderr, words)
             self.assertGreater(result.returncode, 0, words)
 
+    def test_a_client_may_insist_on_another_cipher_suite(self):
+        self.start_with_certificates()
+        output_of(PROGRAM, "cert", "client", "web-1", "--dir", self.folder)
+        files = "--cert", self.folder / "web-1.pem", "--key", self.folder / "web-1.key"
+        for suite in "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256":
+            curl = "curl", "--insecure", "--noproxy", "*", "--tls13-ciphers", suite, *files
+            self.assertIn('"ready":true', output_of(*curl, f"https://{self.clients}/v1/hello"))
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
