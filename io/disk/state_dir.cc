@@ -70,9 +70,11 @@ absl::Status CheckOwner(const std::string& path, int directory) {
     return DiskError(absl::StrCat("cannot stat ", Escape(path)), errno);
   }
   if (status.st_uid != geteuid() && status.st_uid != 0) {
-    return Unsafe(path, absl::StrCat("it belongs to user ", status.st_uid,
-                                     ", but this process runs as user ",
-                                     geteuid(), "; \"chown\" it"));
+    return Unsafe(
+        path,
+        absl::StrCat("it belongs to user ", status.st_uid,
+                     ", but this process runs as user ", geteuid(),
+                     "; run it as the former, or \"chown\" the directory"));
   }
   if (IsOfVolume(status.st_mode) && status.st_uid == geteuid() &&
       fchmod(directory, S_ISGID | S_IRWXU) == 0) {

@@ -15,10 +15,12 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
+#include "io/local/installation.h"
 #include "io/secure/certificates.h"
 
 namespace cachalot {
@@ -41,7 +43,10 @@ absl::Status ConnectError(const std::string& path, int error_number) {
     case EPERM:
       return absl::PermissionDeniedError(absl::StrCat(
           "no permission to use ", path, ": it belongs to another user's agent",
-          "; ask for membership in its --socket-group"));
+          IsSocketOfService(path)
+              ? "; join its socket-group, by default with \"usermod -aG "
+                "cachalot USER\", and log in again"
+              : "; ask for membership in its --socket-group"));
     default:
       return SystemError(absl::StrCat("connect ", path), error_number);
   }
@@ -50,8 +55,10 @@ absl::Status ConnectError(const std::string& path, int error_number) {
 absl::Status NoAgent(const std::vector<std::string>& paths) {
   return absl::UnavailableError(absl::StrCat(
       "no agent is listening at ", absl::StrJoin(paths, " or "),
-      ": start one, for a trial with \"cachalot agent --dev\", or pass its "
-      "socket with --agent"));
+      absl::c_any_of(paths, IsSocketOfService)
+          ? ": see \"systemctl status cachalot\", and start that service"
+          : ": start one, for a trial with \"cachalot agent --dev\", or pass "
+            "its socket with --agent"));
 }
 
 absl::Status NoRemoteAgent(const std::string& address, int error_number) {

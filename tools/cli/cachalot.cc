@@ -176,7 +176,7 @@ void AddForce(CLI::App& release, CommandLine& line) {
   CLI::Option* const force = release.add_flag(
       "--force", line.force,
       "revoke the lock from its holder, or from the grant of --token; an "
-      "unreachable holder keeps it until its lease or session expires");
+      "unreachable holder keeps it for about a minute at most");
   CLI::Option* const reason =
       AddOption(release, "--reason", "TEXT", line.reason,
                 "with --force: the explanation that the holder receives, "

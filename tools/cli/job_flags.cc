@@ -77,7 +77,8 @@ void AddCron(CLI::App& app, CommandLine& line) {
       app, "cron",
       "Run a command on a schedule, on one machine at a time\n\nOf all "
       "processes with the same NAME, one runs each tick, and the command finds "
-      "its time in CACHALOT_TICK. It continues until a signal ends it. "
+      "its time in CACHALOT_TICK. It continues until a signal ends it, or "
+      "until the command cannot be executed. "
       "`cachalot jobs` shows its runs.",
       "cachalot cron backup '30 2 * * *' --zone Europe/Berlin -- ./backup",
       RunExitCodesHelp());

@@ -9,6 +9,7 @@ export PATH="${PATH}:/usr/sbin:/sbin"
 # Within that copy.
 live() {
   dpkg --install /tmp/old.deb
+  [[ "$(cachalot status 2>&1)" == *"systemctl status cachalot"* ]]
   # What systemd does with the unit.
   install -d -o cachalot -g cachalot /run/cachalot /var/lib/cachalot
   start() {
@@ -20,6 +21,7 @@ live() {
   cachalot run job --wait 20s -- cachalot value job --set kept --stay
   /usr/bin/python3 -c 'import cachalot; cachalot.connect().lock("job").release()'
   setpriv --reuid nobody --regid cachalot --clear-groups cachalot run job -- true
+  [[ "$(setpriv --reuid nobody --regid nogroup --clear-groups cachalot status 2>&1)" == *usermod* ]]
   # Any user could have made the directory now.
   chmod 1777 /run
   cachalot status && exit 1
