@@ -1,12 +1,7 @@
 #include "io/api/coordinator_parts.h"
 
-#include <errno.h>
-#include <sys/random.h>
-
 #include <algorithm>
 #include <cstdint>
-#include <iterator>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -16,8 +11,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "engine/locks/token_counter.h"
+#include "io/api/preparation.h"
 #include "io/discovery/endpoints.h"
-#include "io/discovery/host_port.h"
 #include "io/discovery/local_network.h"
 #include "io/discovery/resolver.h"
 #include "io/discovery/seeds.h"
@@ -32,33 +27,6 @@
 
 namespace cachalot {
 namespace {
-
-absl::StatusOr<uint64_t> DrawSeed() {
-  uint64_t seed = 0;
-  if (getrandom(&seed, sizeof(seed), 0) != sizeof(seed)) {
-    return SystemError("getrandom", errno);
-  }
-  return seed;
-}
-
-// What people would otherwise be told in the words of the engine.
-absl::Status CheckFounding(const CoordinatorOptions& options) {
-  if (options.on_majority_loss == OnMajorityLoss::kRecover &&
-      options.founders.size() < 2) {
-    return absl::InvalidArgumentError(
-        "automatic recovery from a quorum loss requires several named "
-        "founders: set --founders, or use --on-majority-loss wait");
-  }
-  if (!options.seeds.empty() || options.bootstrap_expect > 0 ||
-      options.bootstrap || options.force_bootstrap ||
-      !options.founders.empty()) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(
-      absl::StrCat("no seeds: give the address of a member, or this process's "
-                   "own address (\"",
-                   options.bind, "\") to bootstrap a cluster"));
-}
 
 DriverOptions ToDriverOptions(const CoordinatorOptions& options, uint64_t seed,
                               const Endpoints& endpoints,
@@ -177,44 +145,6 @@ absl::StatusOr<std::unique_ptr<LocalServer>> CreateLocalServer(
   return LocalServer::Create(std::move(local), service);
 }
 
-// Gives the member the name in its certificate, if it has one.
-absl::Status TakeName(const std::string& certified,
-                      CoordinatorOptions& options) {
-  if (options.name.empty()) options.name = certified;
-  if (certified.empty() || options.name == certified) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "the certificate ", options.certificates.cert, " is for ",
-      Escape(certified), ", but --name is ", Escape(options.name)));
-}
-
-// Turns `bootstrap_expect` into `founders`. Counting whoever turns up would let
-// two groups found two clusters, so the seeds must say who the founders are.
-absl::Status NameExpectedFounders(const Address& own,
-                                  const SeedAddresses& seeds,
-                                  CoordinatorOptions& options) {
-  const int expected = options.bootstrap_expect.value_or(0);
-  if (expected == 0 || (expected == 1 && options.founders.empty()))
-    return absl::OkStatus();
-  std::set<std::string> names;
-  if (options.name.empty()) {
-    names.insert(own.ToString());
-    for (const Address& seed : seeds.others) names.insert(seed.ToString());
-  } else {
-    for (const std::string& seed : options.seeds) {
-      names.insert(ParseHostPort(seed).value_or(HostPort()).host);
-    }
-    if (!names.contains(options.name)) names.clear();
-  }
-  if (std::ssize(names) != expected || !options.founders.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--bootstrap-expect ", expected,
-        " does not identify the founders; instead, give each of them a --name "
-        "and the same list, as in --founders n1,n2,n3"));
-  }
-  options.founders.assign(names.begin(), names.end());
-  return absl::OkStatus();
-}
-
 // Hands what was read again to the driver's thread.
 CredentialFiles::Use UseIn(const CoordinatorParts& parts) {
   return [driver = parts.driver, server = parts.local_server.get()](
@@ -259,31 +189,9 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     CoordinatorOptions options, Threading threading) {
   if (!options.agent.empty())
     return CreateClientParts(std::move(options), threading);
-  const absl::Status can_begin = CheckFounding(options);
-  if (!can_begin.ok()) return can_begin;
-  if (options.lookup == nullptr) options.lookup = LookUpHost;
-  const absl::StatusOr<BindAddress> bind =
-      ResolveBind(options.bind, options.lookup);
-  if (!bind.ok()) return bind.status();
-  auto files = std::make_unique<CredentialFiles>(CredentialFiles::Paths{
-      options.key_file, options.certificates, options.access_file});
-  const absl::StatusOr<Credentials> credentials = files->Load();
-  if (!credentials.ok()) return credentials.status();
-  const absl::Status named = TakeName(files->name(), options);
-  if (!named.ok()) return named;
-  const absl::StatusOr<uint64_t> seed = DrawSeed();
-  if (!seed.ok()) return seed.status();
-  absl::StatusOr<std::unique_ptr<SeedWatch>> seeds = SeedWatch::Create(
-      options.seeds, options.lookup, options.seed_timing, *seed);
-  if (!seeds.ok()) return seeds.status();
-  const absl::StatusOr<Endpoints> endpoints = ResolveEndpoints(
-      *bind, options.advertise, (*seeds)->first(), options.lookup);
-  if (!endpoints.ok()) return endpoints.status();
-  const SeedAddresses sorted =
-      SortSeeds((*seeds)->first(), endpoints->own(), SystemNetwork());
-  const absl::Status expected =
-      NameExpectedFounders(endpoints->advertise, sorted, options);
-  if (!expected.ok()) return expected;
+  absl::StatusOr<Preparation> prepared = Prepare(options);
+  if (!prepared.ok()) return prepared.status();
+  auto& [files, credentials, seed, seeds, endpoints, sorted] = *prepared;
   absl::StatusOr<std::shared_ptr<Logger>> log =
       CreateLogger(std::move(options.log), options.log_level, threading);
   if (!log.ok()) return log.status();
@@ -294,18 +202,18 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
                   .cluster = options.cluster,
                   .bootstrap = options.bootstrap,
                   .force_bootstrap = options.force_bootstrap,
-                  .salt = *seed,
+                  .salt = seed,
                   .on_failed_sync = std::move(options.on_failed_sync)},
                  *log);
   if (!kept.ok()) return kept.status();
   const bool remembers_cluster =
       kept->remembers_cluster() && !options.force_bootstrap;
   DriverOptions driver_options =
-      ToDriverOptions(options, *seed, *endpoints, sorted, *std::move(kept));
+      ToDriverOptions(options, seed, endpoints, sorted, *std::move(kept));
   driver_options.has_thread = threading == Threading::kOwnThread;
   driver_options.busy_poll = options.busy_poll;
   driver_options.log = *log;
-  driver_options.transport.security = credentials->members;
+  driver_options.transport.security = credentials.members;
   if (!options.record_dir.empty()) {
     auto recorder =
         StepRecorder::Create({options.record_dir, options.record_bytes}, *log);
@@ -316,8 +224,8 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     }
     driver_options.recorder = *std::move(recorder);
   }
-  LogAddresses(log->get(), *endpoints);
-  WarnIfOpenToAll(log->get(), endpoints->bind, *credentials);
+  LogAddresses(log->get(), endpoints);
+  WarnIfOpenToAll(log->get(), endpoints.bind, credentials);
   absl::StatusOr<std::unique_ptr<Driver>> created =
       Driver::Create(std::move(driver_options));
   if (!created.ok()) return created.status();
@@ -326,7 +234,7 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
   const bool may_found = options.founders.empty() && !is_founder &&
                          !remembers_cluster && options.bootstrap_expect != 0;
   absl::StatusOr<std::unique_ptr<CoordinatorParts>> parts = CreatePartsOver(
-      *std::move(created), *log, std::move(options), *credentials);
+      *std::move(created), *log, std::move(options), credentials);
   if (!parts.ok()) return parts.status();
   LockService* const service = (*parts)->service.get();
   (*parts)->driver = driver;
@@ -337,11 +245,11 @@ absl::StatusOr<std::unique_ptr<CoordinatorParts>> CreateParts(
     return watched;
   }
   (*parts)->credentials = std::move(files);
-  (*parts)->seeds = *std::move(seeds);
+  (*parts)->seeds = std::move(seeds);
   (*parts)->seeds->Serve(
       {.service = service,
        .log = log->get(),
-       .own = {.bind = endpoints->bind, .advertise = service->address()},
+       .own = {.bind = endpoints.bind, .advertise = service->address()},
        .seeds = sorted.others,
        .is_founder = is_founder,
        .may_found = may_found,
