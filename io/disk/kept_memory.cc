@@ -270,24 +270,55 @@ std::function<absl::Status(absl::Span<const StateChange>)> SaveValuesFirst(
   };
 }
 
-}  // namespace
-
-absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
-                                      std::shared_ptr<Logger> log) {
-  KeptMemory kept;
+absl::Status CheckChoice(const MemoryChoice& choice) {
   if (!choice.state_dir.empty() && !choice.data_dir.empty()) {
     return Refuse(
         "both a state directory and a data directory are set: the data "
         "directory also stores the metadata, so omit state_dir (--state-dir)");
   }
+  if (choice.force_bootstrap && choice.state_dir.empty() &&
+      choice.data_dir.empty()) {
+    return Refuse(
+        "force_bootstrap overrides the metadata in a state directory, but "
+        "none is set: omit it, or set the directory");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckBootstrap(const MemoryChoice& choice, const Memory& memory,
+                            const std::string& path) {
+  if (memory.remembers_cluster() && choice.bootstrap &&
+      !choice.force_bootstrap) {
+    return Refuse(absl::StrCat(
+        "bootstrap is only for a cluster's first start, but ", Escape(path),
+        " belongs to cluster ", memory.cluster.ToShortString(),
+        ": omit it to rejoin that cluster; if all its members are permanently "
+        "lost, start once with force_bootstrap instead"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status CheckMemory(const MemoryChoice& choice) {
+  absl::Status status = CheckChoice(choice);
+  const std::string& path =
+      choice.data_dir.empty() ? choice.state_dir : choice.data_dir;
+  if (!status.ok() || path.empty()) return status;
+  const auto memory = StateDir::Check(path, choice.cluster);
+  if (!memory.ok() || !memory->has_value()) return memory.status();
+  if (choice.data_dir.empty()) status = CheckNoLog(path);
+  status.Update(CheckBootstrap(choice, **memory, path));
+  return status;
+}
+
+absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
+                                      std::shared_ptr<Logger> log) {
+  if (absl::Status valid = CheckChoice(choice); !valid.ok()) return valid;
+  KeptMemory kept;
   kept.keeps_log = !choice.data_dir.empty();
   const std::string& path = kept.keeps_log ? choice.data_dir : choice.state_dir;
   if (path.empty()) {
-    if (choice.force_bootstrap) {
-      return Refuse(
-          "force_bootstrap overrides the metadata in a state directory, but "
-          "none is set: omit it, or set the directory");
-    }
     TellWithout(log.get());
     return kept;
   }
@@ -315,15 +346,8 @@ absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
     if (!none.ok()) return none;
   }
   const Memory& memory = *kept.memory;
-  if (memory.remembers_cluster() && choice.bootstrap &&
-      !choice.force_bootstrap) {
-    return Refuse(absl::StrCat(
-        "bootstrap is only for a cluster's first start, but ",
-        Escape(state->path()), " belongs to cluster ",
-        memory.cluster.ToShortString(),
-        ": omit it to rejoin that cluster; if all its members are permanently "
-        "lost, start once with force_bootstrap instead"));
-  }
+  const absl::Status may_start = CheckBootstrap(choice, memory, state->path());
+  if (!may_start.ok()) return may_start;
   TellRead(log.get(), memory, state->path());
   if (memory.remembers_cluster() && choice.force_bootstrap) {
     TellForced(log.get(), memory, state->path());

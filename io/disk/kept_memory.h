@@ -56,6 +56,10 @@ struct KeptMemory {
 absl::StatusOr<KeptMemory> OpenMemory(const MemoryChoice& choice,
                                       std::shared_ptr<Logger> log);
 
+// The errors of OpenMemory() that can be found without the journal. Changes
+// nothing, and works while the directory is in use.
+absl::Status CheckMemory(const MemoryChoice& choice);
+
 }  // namespace cachalot
 
 #endif  // IO_DISK_KEPT_MEMORY_H_

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -64,18 +65,20 @@ absl::Status CheckMode(const std::string& path, mode_t mode) {
                 mode & 07777));
 }
 
+absl::Status CheckUser(const std::string& path, uid_t owner) {
+  if (owner == geteuid() || owner == 0) return absl::OkStatus();
+  return Unsafe(
+      path, absl::StrCat("it belongs to user ", owner,
+                         ", but this process runs as user ", geteuid(),
+                         "; run it as the former, or \"chown\" the directory"));
+}
+
 absl::Status CheckOwner(const std::string& path, int directory) {
   struct stat status;
   if (fstat(directory, &status) != 0) {
     return DiskError(absl::StrCat("cannot stat ", Escape(path)), errno);
   }
-  if (status.st_uid != geteuid() && status.st_uid != 0) {
-    return Unsafe(
-        path,
-        absl::StrCat("it belongs to user ", status.st_uid,
-                     ", but this process runs as user ", geteuid(),
-                     "; run it as the former, or \"chown\" the directory"));
-  }
+  if (absl::Status own = CheckUser(path, status.st_uid); !own.ok()) return own;
   if (IsOfVolume(status.st_mode) && status.st_uid == geteuid() &&
       fchmod(directory, S_ISGID | S_IRWXU) == 0) {
     return absl::OkStatus();
@@ -209,6 +212,33 @@ absl::StatusOr<std::optional<Memory>> StateDir::Inspect(
       !safe.ok() && !IsOfVolume(status.st_mode))
     return safe;
   return ReadMemory(directory.get(), name, cluster_name);
+}
+
+absl::StatusOr<std::optional<Memory>> StateDir::Check(
+    absl::string_view path, absl::string_view cluster_name) {
+  const std::string name(path);
+  struct stat status;
+  const bool exists = lstat(name.c_str(), &status) == 0;
+  absl::Status usable;
+  if (exists) usable = CheckUser(name, status.st_uid);
+  if (usable.ok()) usable = CheckWritable(name);
+  if (!usable.ok()) return usable;
+  if (!exists) return std::nullopt;
+  return Inspect(path, cluster_name);
+}
+
+absl::Status StateDir::CheckWritable(const std::string& path) {
+  // With the dot, a file in the place of a directory is ENOTDIR.
+  for (std::filesystem::path step = path;; step = step.parent_path()) {
+    const std::filesystem::path inside = step / ".";
+    if (faccessat(AT_FDCWD, inside.c_str(), W_OK | X_OK, AT_EACCESS) == 0) {
+      return absl::OkStatus();
+    }
+    if (errno != ENOENT || !step.has_relative_path()) {
+      return DiskError(
+          absl::StrCat("cannot write to the directory ", Escape(path)), errno);
+    }
+  }
 }
 
 absl::Status StateDir::Load() {

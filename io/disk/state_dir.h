@@ -48,6 +48,15 @@ class StateDir {
   static absl::StatusOr<std::optional<Memory>> Inspect(
       absl::string_view path, absl::string_view cluster_name);
 
+  // Like Inspect(), but it also fails where Open() would in this process, other
+  // than for a directory that is in use. The directory need not exist.
+  static absl::StatusOr<std::optional<Memory>> Check(
+      absl::string_view path, absl::string_view cluster_name);
+
+  // Whether this process could make the directory, or write to it.
+  // Errors: those of DiskError().
+  static absl::Status CheckWritable(const std::string& path);
+
   // Makes a directory as Open() does, and none if `path` is there.
   // Errors: those of DiskError().
   static absl::Status MakeDirectory(const std::string& path);

@@ -7,6 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <filesystem>
+
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "io/local/path.h"
@@ -119,6 +121,28 @@ absl::StatusOr<FileDescriptor> ListenAt(const std::string& path,
   }
   CloseInChildren(fd->get());
   return fd;
+}
+
+absl::Status CheckCanListenAt(const std::string& path,
+                              std::optional<gid_t> group) {
+  absl::Status status = ToUnixAddress(path).status();
+  status.Update(CheckSocketFolder(path, std::nullopt));
+  const auto folder = std::filesystem::path(path).parent_path() / ".";
+  if (faccessat(AT_FDCWD, folder.c_str(), W_OK | X_OK, AT_EACCESS) != 0) {
+    status.Update(BindError(path, errno));
+  }
+  struct stat file;
+  if (lstat(path.c_str(), &file) == 0 && !S_ISSOCK(file.st_mode)) {
+    status.Update(absl::AlreadyExistsError(absl::StrCat(
+        "local socket ", path, ": another kind of file is there")));
+  }
+  if (group.has_value() && geteuid() != 0 && getegid() != *group &&
+      group_member(*group) == 0) {
+    status.Update(absl::PermissionDeniedError(
+        absl::StrCat("local socket ", path, ": cannot assign it to group ",
+                     *group, ", of which this user is not a member")));
+  }
+  return status;
 }
 
 ino_t FileAt(const std::string& path) {

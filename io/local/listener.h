@@ -17,6 +17,11 @@ namespace cachalot {
 absl::StatusOr<FileDescriptor> ListenAt(const std::string& path,
                                         std::optional<gid_t> group);
 
+// The errors of ListenAt(), other than for a socket that is in use. Changes
+// nothing.
+absl::Status CheckCanListenAt(const std::string& path,
+                              std::optional<gid_t> group);
+
 // Which file is at `path`; 0: none.
 ino_t FileAt(const std::string& path);
 

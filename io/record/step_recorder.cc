@@ -304,11 +304,14 @@ void StepRecorder::Writer::Retry(std::unique_lock<std::mutex>& lock) {
   wants_segment_ = true;
 }
 
+absl::Status StepRecorder::CheckSize(uint64_t bytes_max) {
+  if (bytes_max >= uint64_t{1} << 20) return absl::OkStatus();
+  return absl::InvalidArgumentError("--record-size must be at least 1 MiB");
+}
+
 absl::StatusOr<std::unique_ptr<StepRecorder>> StepRecorder::Create(
     RecordOptions options, std::shared_ptr<Logger> log) {
-  if (options.bytes_max < uint64_t{1} << 20) {
-    return absl::InvalidArgumentError("--record-size must be at least 1 MiB");
-  }
+  if (absl::Status size = CheckSize(options.bytes_max); !size.ok()) return size;
   const auto writer = std::make_shared<Writer>(options, std::move(log));
   const absl::Status opened = writer->Open();
   if (!opened.ok()) return opened;

@@ -20,6 +20,8 @@ namespace cachalot {
 // README.md says how. For the driver's thread.
 class StepRecorder {
  public:
+  // Of RecordOptions::bytes_max. Errors: InvalidArgument.
+  static absl::Status CheckSize(uint64_t bytes_max);
   // `log` may be null.
   // Errors: InvalidArgument (the size), AlreadyExists (another process uses the
   // directory), ResourceExhausted (no thread), and those of DiskError().

@@ -236,6 +236,7 @@ sh_test(
         "//tools:cachalot",
     ],
 ) for name in [
+    "check_config_test",
     "crontab_test",
     "dev_agent_test",
     "scheduled_jobs_test",

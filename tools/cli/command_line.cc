@@ -12,6 +12,7 @@
 #include "tools/base/flags.h"
 #include "tools/base/output.h"
 #include "tools/cli/agent/agent_flags.h"
+#include "tools/cli/agent/config_check.h"
 #include "tools/cli/agent/dev_agent.h"
 #include "tools/cli/arguments.h"
 #include "tools/cli/client/overview.h"
@@ -281,6 +282,7 @@ void AddAgent(CLI::App& app, CommandLine& line,
   line.config.AddTo(command);
   AddMemberFlags(command, options);
   AddDevFlags(command, options);
+  command.get_option("--check-config")->excludes("--dev");
   AddTrustFlags(command, options);
   AddSightFlags(command, options);
   AddLogFlags(command, options);
@@ -378,6 +380,10 @@ CLI::Option* AddMoment(CLI::App& command, const std::string& flag,
 
 void AddAgent(CLI::App& app, CommandLine& line) {
   AddAgent(app, line, [&line](const CLI::App& command) {
+    if (line.config.is_to_be_checked()) {
+      line.exit_code = CheckConfig(line.agent);
+      return;
+    }
     if (line.config.is_to_be_printed()) {
       absl::Status status = WriteOutput(line.config.Print(command));
       status.Update(CheckValues(line.agent));

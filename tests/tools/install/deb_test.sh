@@ -10,6 +10,11 @@ export PATH="${PATH}:/usr/sbin:/sbin"
 live() {
   dpkg --install /tmp/old.deb
   [[ "$(cachalot status 2>&1)" == *"systemctl status cachalot"* ]]
+  check() { cachalot agent --config /etc/cachalot/cachalot.toml --check-config "$@" 2>&1; }
+  [[ "$(check)" == *"valid for the user cachalot" ]]
+  cachalot key generate --key-file /etc/cachalot/key
+  [[ "$(check --key-file /etc/cachalot/key)" == */etc/cachalot/key*ermission* ]]
+  rm /etc/cachalot/key
   # What systemd does with the unit.
   install -d -o cachalot -g cachalot /run/cachalot /var/lib/cachalot
   start() {
@@ -18,6 +23,7 @@ live() {
     timeout 30 sh -c 'until cachalot members; do sleep 0.1; done'
   }
   start
+  check
   cachalot run job --wait 20s -- cachalot value job --set kept --stay
   /usr/bin/python3 -c 'import cachalot; cachalot.connect().lock("job").release()'
   setpriv --reuid nobody --regid cachalot --clear-groups cachalot run job -- true

@@ -41,8 +41,9 @@ namespace {
 constexpr char kVersionName[] = "config-version";
 
 // What belongs to one start, or to one call.
-constexpr const char* kNotInFiles[] = {"config",    "print-config",    "help",
-                                       "bootstrap", "force-bootstrap", "dev"};
+constexpr const char* kNotInFiles[] = {
+    "config",    "check-config",    "print-config", "help",
+    "bootstrap", "force-bootstrap", "dev"};
 
 std::string NameOf(const CLI::Option& option) {
   return option.get_lnames().empty() ? "" : option.get_lnames().front();
@@ -196,9 +197,13 @@ void ConfigFile::AddTo(CLI::App& command) {
           "session-ttl = \"30s\"")
       ->force_callback()  // also without it
       ->type_name("FILE");
-  command.add_flag(
-      "--print-config", is_to_be_printed_,
-      "check the configuration, print each value with its source, and exit");
+  command.add_flag("--print-config", is_to_be_printed_,
+                   "print each value with its source, and exit");
+  command
+      .add_flag("--check-config", is_to_be_checked_,
+                "check the configuration with its certificates, rules, "
+                "directories and addresses, and exit")
+      ->excludes("--print-config");
 }
 
 void ConfigFile::Take(CLI::Option& option,

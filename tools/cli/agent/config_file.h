@@ -14,13 +14,14 @@ namespace cachalot::tools {
 // The command line counts before the environment, and that before the file.
 class ConfigFile {
  public:
-  // Adds `--config` and `--print-config`. To be called before the options that
-  // may be in the file are added: CLI11 takes them in this order. The command
-  // and this outlive the parsing.
+  // Adds `--config`, `--print-config` and `--check-config`. To be called before
+  // the options that may be in the file are added: CLI11 takes them in this
+  // order. The command and this outlive the parsing.
   void AddTo(CLI::App& command);
 
   // Whether to print what holds, and not to run.
   bool is_to_be_printed() const { return is_to_be_printed_; }
+  bool is_to_be_checked() const { return is_to_be_checked_; }
   // What holds, as such a file: each option that was given, and where; then the
   // defaults of the others, as comments.
   std::string Print(const CLI::App& command) const;
@@ -46,6 +47,7 @@ class ConfigFile {
 
   std::map<const CLI::Option*, std::string> origins_;  // "FILE:LINE", "$NAME"
   bool is_to_be_printed_ = false;
+  bool is_to_be_checked_ = false;
   bool has_file_ = false;
 };
 
