@@ -68,6 +68,13 @@ class DevAgentTest(unittest.TestCase):
         self.assertEqual(self.local("try", "KEY").returncode, 0)
         self.assertEqual(list(self.private.iterdir()), [])
 
+    def test_it_listens_at_the_first_socket_of_the_list_that_is_safe(self):
+        self.private.chmod(0o777)
+        usable = self.socket
+        self.socket = f"/no-such-folder/a.sock,{self.private}/a.sock,{usable}"
+        self.assertIn(f"CACHALOT_AGENT={usable}\n", self.start())
+        self.assertEqual(self.local("run", "k", "--", PROGRAM, "locks").returncode, 0)
+
     def test_one_folder_admits_a_remote_client_after_each_start(self):
         clients = free_address()
         for agent in [clients, f"HTTPS://{clients}/"]:

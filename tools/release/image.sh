@@ -75,8 +75,9 @@ write_layer
 mkdir -p "${layout}/blobs/sha256"
 layer="$(gzip -n < "${work}/layer.tar" | add_blob layer.v1.tar+gzip)"
 config="$(jq -c --arg architecture "$(dpkg --print-architecture)" \
-  --arg content "$(digest_of "${work}/layer.tar")" \
-  '{os: "linux", $architecture, config: ., rootfs: {type: "layers", diff_ids: [$content]}}' \
+  --arg content "$(digest_of "${work}/layer.tar")" --arg version "${version}" \
+  '.Labels["org.opencontainers.image.version"] = $version |
+  {os: "linux", $architecture, config: ., rootfs: {type: "layers", diff_ids: [$content]}}' \
   tools/release/image_config.json | add_blob config.v1+json)"
 manifest="$(jq -c '{schemaVersion: 2, mediaType: "application/vnd.oci.image.manifest.v1+json",
   config: .[0], layers: [.[1]]}' <<< "[${config}, ${layer}]" | add_blob manifest.v1+json)"

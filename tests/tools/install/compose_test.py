@@ -26,8 +26,8 @@ SERVICES = COMPOSE["services"]
 AGENTS = ["lock1", "lock2", "lock3"]
 IMAGE = json.loads(pathlib.Path("tools/release/image_config.json").read_text())
 ENTRYPOINT = IMAGE["Entrypoint"]
-# The agents use neither the search path nor the folder of --dev.
-IMAGE_VARIABLES = dict(each.split("=") for each in IMAGE["Env"] if "AGENT" in each)
+# The agents use neither the search path, nor the folder and the second socket of --dev.
+IMAGE_VARIABLES = dict(each.split(",")[0].split("=") for each in IMAGE["Env"] if "AGENT" in each)
 
 
 class ComposeTest(unittest.TestCase):

@@ -35,6 +35,19 @@ use_release() {
   java -cp cachalot.jar Take.java
   kill $!
   wait $!
+
+  # Each user gets new volumes, as in a new container.
+  for user in 0 1000; do
+    mount -t tmpfs none bundle/rootfs/tmp
+    mount -t tmpfs none bundle/rootfs/certs
+    inside=(env -i "${variables[@]}" "$(command -v unshare)" --root bundle/rootfs
+      --setuid "${user}" --setgid "${user}")
+    "${inside[@]}" "${entry[@]}" > "agent${user}.log" &
+    timeout 60 sh -c "until grep CACHALOT_CLIENT_CERT agent${user}.log; do sleep 0.05; done"
+    "${inside[@]}" cachalot run inside -- cachalot locks
+    kill $!
+    wait $!
+  done
 }
 
 tools/release/release.sh "${release}" && exit 1
@@ -72,5 +85,6 @@ echo 'class Take { public static void main(String[] arguments) throws Exception 
 "${needs}" "running the image" overlay-of-root || exit $(($? != 77))
 tar -xf "${release}"/*.oci.tar -C image
 umoci unpack --image "image:$(umoci list --layout image)" bundle
+jq -e '.annotations["org.opencontainers.image.version"]' bundle/config.json
 export -f use_release
 timeout 300 unshare --mount --net --pid --kill-child --mount-proc bash -euxo pipefail -c use_release

@@ -15,10 +15,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/substitute.h"
 #include "io/discovery/endpoints.h"
 #include "io/discovery/host_port.h"
 #include "io/local/agents.h"
+#include "io/local/listener.h"
 #include "io/local/path.h"
 #include "io/os/escape.h"
 #include "io/os/file_bytes.h"
@@ -179,11 +181,13 @@ absl::Status DevFiles::MakeDirectory() {
 // Where clients with this environment look, if this user can listen there.
 absl::Status DevFiles::ChooseSocket(AgentOptions& options) {
   if (!options.socket.empty()) return absl::OkStatus();
-  const std::filesystem::path named = Environment("CACHALOT_AGENT");
-  const bool is_one_path =
-      named.is_absolute() && !absl::StrContains(named.string(), ',');
-  if (is_one_path && access(named.parent_path().c_str(), W_OK) == 0) {
-    options.socket = named;
+  const std::vector<std::string> named =
+      absl::StrSplit(Environment("CACHALOT_AGENT"), ',');
+  const auto usable = absl::c_find_if(named, [](const std::string& path) {
+    return absl::StartsWith(path, "/") && CheckCanListenAt(path, {}).ok();
+  });
+  if (usable != named.end()) {
+    options.socket = *usable;
   } else if (const uint16_t port = PortIn(options.bind); port != 0) {
     options.socket = LocalSocketPlaces::OfThisUser().Prepare(port).value_or("");
   }
