@@ -145,6 +145,8 @@ filegroup(
     srcs = [
         "built_using.txt",
         "install.sh",
+        "notices.sh",
+        "notices.txt",
         ":NOTICES",
         ":archive",
         ":cachalot-shared.pc",

@@ -1,7 +1,8 @@
 #!/bin/bash
 #
-# notices.sh PACKAGE...: prints the copyright file of each Debian package, and the
-# licences that those files refer to.
+# notices.sh [--debian] PACKAGE...: prints the copyright file of each Debian
+# package, and the licences that those files refer to. --debian leaves out the
+# latter, which every Debian has.
 
 set -euo pipefail
 
@@ -9,6 +10,11 @@ heading() {
   printf '\n%s\n%s\n\n' "$1" "${1//?/=}"
 }
 
+is_for_debian=false
+if [[ "${1:-}" == --debian ]]; then
+  is_for_debian=true
+  shift
+fi
 files=()
 for package in "$@"; do
   file="/usr/share/doc/${package}/copyright"
@@ -22,6 +28,7 @@ for package in "$@"; do
     echo "The machine of this build lacks ${file}. Add the notice of this library before you distribute the build."
   fi
 done
+! "${is_for_debian}" || exit 0
 { grep -ohE '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' /dev/null "${files[@]}" || true; } |
   sort -u | while read -r licence; do
     [[ -r "${licence}" ]] || continue

@@ -64,6 +64,13 @@ sh_test(
     ],
 )
 
+sh_test(
+    name = "lintian_test",
+    srcs = ["lintian_test.sh"],
+    data = ["//tools:deb"],
+    tags = ["manual"],
+)
+
 # The services of compose.yaml, without a container engine.
 sh_test(
     name = "compose_test",

@@ -38,7 +38,8 @@ live() {
   dpkg-deb --raw-extract /tmp/old.deb /tmp/new
   sed -i 's/^Version: .*/&+1/' /tmp/new/DEBIAN/control
   dpkg-deb -Znone --build /tmp/new /tmp/new.deb
-  dpkg --install /tmp/new.deb
+  apt-get install -y --no-install-recommends /tmp/new.deb < /dev/null
+  grep -q edited /etc/cachalot/cachalot.toml
   kill $!
   wait $!
   start
