@@ -1,3 +1,8 @@
+package(default_visibility = [
+    "//tests:__subpackages__",
+    "//tools/install:__pkg__",
+])
+
 # Tests compile, run or check these pages.
 exports_files(
     glob(["*.md"]),
@@ -7,5 +12,12 @@ exports_files(
 filegroup(
     name = "docs",
     srcs = glob(["*.md"]),
-    visibility = ["//tests:__subpackages__"],
+)
+
+filegroup(
+    name = "pictures",
+    srcs = glob([
+        "*.png",
+        "*.svg",
+    ]),
 )

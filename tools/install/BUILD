@@ -141,6 +141,23 @@ genrule(
 ]
 
 filegroup(
+    name = "manual",
+    srcs = [
+        "compose.yaml",
+        "kubernetes.yaml",
+        "manual.sh",
+        "//tools/docs",
+        "//tools/docs:pictures",
+        "//tools/http:openapi.yaml",
+        "//tools/install/debian:cachalot.service",
+        "//tools/install/debian:cachalot.toml",
+        "//tools/monitor:alerts.yaml",
+        "//tools/monitor:dashboard.json",
+    ],
+    visibility = ["//tools/release:__pkg__"],
+)
+
+filegroup(
     name = "files",
     srcs = [
         "built_using.txt",
@@ -155,10 +172,8 @@ filegroup(
         ":cachalotConfigVersion.cmake",
         ":cachalot_files",
         ":libcachalot.so",
+        ":manual",
         "//io/include:headers",
-        "//tools/http:openapi.yaml",
-        "//tools/monitor:alerts.yaml",
-        "//tools/monitor:dashboard.json",
         "//tools/python",
     ],
     visibility = ["//tools/install/debian:__pkg__"],

@@ -38,6 +38,7 @@ build_archive() {
   install -m 644 -t "${tree}" "${notices}" tools/install/cachalot.{1,bash} \
     tools/install/debian/cachalot.{service,toml} tools/http/openapi.yaml \
     tools/monitor/{alerts.yaml,dashboard.json}
+  tools/install/manual.sh "${tree}/manual"
   tar --sort=name --mtime=@1700000000 --numeric-owner --owner=0 --group=0 -C "${work}" -c "${name}" |
     gzip -n > "${built}/${name}.tar.gz"
 }
@@ -63,7 +64,7 @@ build_npm_package
 quietly tools/java/build.sh "${built}"
 tools/release/image.sh "${tree}/cachalot" "${notices}" "${version}" "${built}/${name}.oci.tar"
 install -m 644 "${package}" "${built}/cachalot_${version}_${architecture}.deb"
-install -m 644 "${notices}" "${built}"
+install -m 644 -t "${built}" "${notices}" tools/install/{compose,kubernetes}.yaml
 (cd "${built}" && sha256sum -- * > "${work}/SHA256SUMS")
 mv "${built}"/* "${work}/SHA256SUMS" "${output}"
 

@@ -74,7 +74,7 @@ contents="$(dpkg-deb --contents "${package}")"
 for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot.service \
     usr/{bin/cachalot,include/cachalot/coordinator.h,lib/libcachalot.so.0} \
     usr/share/{man/man1/cachalot.1.gz,bash-completion/completions/cachalot} \
-    usr/share/{cachalot/alerts.yaml,doc/cachalot/copyright}; do
+    usr/share/{cachalot/alerts.yaml,doc/cachalot/{copyright,manual/kubernetes.md$}}; do
   grep -q " root/root .* \./\(usr/\)\?${file}" <<<"${contents}"
 done
 [[ "$(dpkg-deb --field "${package}" Depends)" == *libssl3*libzstd1* ]]

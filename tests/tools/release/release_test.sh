@@ -56,7 +56,8 @@ tools/release/release.sh --optimized "${release}" && exit 1
 needs="${PWD}/tests/runner/needs.sh"
 cd "${release}"
 sha256sum --check SHA256SUMS
-[[ "$(wc -l < SHA256SUMS)" == 10 ]]
+[[ "$(wc -l < SHA256SUMS)" == 12 ]]
+[[ -s compose.yaml && -s kubernetes.yaml ]]
 grep -q Joyent NOTICES
 grep -q '^openssl ' NOTICES
 grep 'lacks /usr/share/doc' NOTICES && exit 1
@@ -64,6 +65,10 @@ grep 'lacks /usr/share/doc' NOTICES && exit 1
 cd "${TEST_TMPDIR}"
 mkdir archive image
 tar -xf "${release}"/*.tar.gz --strip-components=1 -C archive
+# Each link of the manual leads to one of its files.
+grep -q 'kubernetes.md' archive/manual/README.md
+grep -ohP '\]\(\K(?!https?:)[\w./-]+\.\w+(?=[)#])' archive/manual/*.md | sort -u |
+  (cd archive/manual && xargs ls)
 objdump -p archive/cachalot > needs.txt
 grep NEEDED needs.txt | grep -vE 'lib[cm]\.so|ld-linux' && exit 1
 # Later releases of Debian compile calls to later versions of the C library.

@@ -3,8 +3,6 @@
 genrule(
     name = "deb",
     srcs = [
-        "cachalot.service",
-        "cachalot.toml",
         "control",
         "postinst",
         "postrm",
@@ -28,6 +26,6 @@ exports_files(
     ],
     visibility = [
         "//tests/readme:__pkg__",
-        "//tools/release:__pkg__",
+        "//tools/install:__pkg__",
     ],
 )

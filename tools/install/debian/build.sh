@@ -15,7 +15,7 @@ for file in "$@"; do
 done
 cd "${work}/source"
 
-mv tools/install/debian debian
+cp -r tools/install/debian debian
 # debhelper would run an executable configuration file.
 chmod a-x debian/control debian/cachalot.*
 cat >debian/changelog <<TEXT

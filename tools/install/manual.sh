@@ -1,0 +1,14 @@
+#!/bin/bash
+#
+# manual.sh DIR: copies the manual into a folder, with the manifests and other
+# files that it links to. A link to the rest of the source becomes text.
+
+set -euo pipefail
+
+install -D -m 644 -t "$1" tools/docs/*.{md,svg,png} tools/http/openapi.yaml \
+  tools/install/{compose,kubernetes}.yaml tools/install/debian/cachalot.{service,toml} \
+  tools/monitor/{alerts.yaml,dashboard.json}
+# shellcheck disable=SC2016 # the backticks are Markdown
+sed -i -E 's%\]\(\.\./(http|install/debian|install|monitor)/%](%g
+  s%\[([^]]*)\]\(\.\./\.\./([^)#]*)[^)]*\)%\1 (`\2` in the source)%g
+  s%\[([^]]*)\]\(\.\./([^)#]*)[^)]*\)%\1 (`tools/\2` in the source)%g' "$1"/*.md
