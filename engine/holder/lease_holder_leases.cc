@@ -72,7 +72,8 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
   }
   lease.answer.Make() = std::move(reply.answer);
   lease.ask_at = now;
-  SetTimer(call_timers_, sent.number, call.due, now + options_.request_timeout);
+  SetTimer(call_timers_, sent.number, call.due,
+           std::max(call.answer_by, now + options_.request_timeout));
   Review(now, lease);
 }
 
@@ -171,8 +172,9 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
     lease.lease_end = std::max(lease.lease_end, sent.at + sent.ttl);
     for (const RequestId user : lease.users) {
       const auto call = calls_.find(user);
+      // One that has failed here keeps its pause.
       if (was_elsewhere && call != calls_.end() && call->second.sent_as == 0 &&
-          !call->second.awaits_confirmation())
+          call->second.retries == 0 && !call->second.awaits_confirmation())
         SetTimer(call_timers_, user, call->second.due, now);
     }
   }
