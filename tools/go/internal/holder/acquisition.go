@@ -27,6 +27,7 @@ type Acquisition struct {
 
 	holder            *Holder
 	call              *Call
+	held              []*Lease // those of Claim.Holding that this holder keeps
 	waitEnd, answerBy time.Duration
 	timer             Timer
 	hasUsedTicket     bool
@@ -90,31 +91,31 @@ func (a *Acquisition) acquire(moved *wire.Reply) {
 			link.ask("release", &body, ignore)
 		}
 	}
-	a.call = call
+	a.call, a.held = call, nil
+	for _, text := range a.Claim.Holding {
+		token, _ := strconv.ParseInt(text, 10, 64)
+		if lease := a.holder.Leases.byToken[token]; lease != nil {
+			a.held = append(a.held, lease)
+			a.holder.Leases.shared.keepHere(lease, call)
+		}
+	}
 	a.holder.Begin(call)
 }
 
 func (a *Acquisition) prepare(link *Link, body *wire.Body) bool {
 	h := a.holder
-	areHere := true
-	for _, text := range a.Claim.Holding {
-		token, _ := strconv.ParseInt(text, 10, 64)
-		if held := h.Leases.byToken[token]; held != nil && held.Loss == 0 {
-			h.Leases.shared.noteUse(held, a.call)
-			areHere = areHere && held.isHere
+	for _, lease := range a.held {
+		if !lease.isHere && lease.Loss == 0 {
+			return false
 		}
-	}
-	if !areHere {
-		return false
 	}
 	if !a.call.wasSent || a.who.Secret != "" && link.peer.IsOld {
 		a.cancel()
 		if a.who = h.who; link.peer.IsOld {
 			a.who = wire.Who{}
 		}
-		h.number++
 		// Without a secret it must differ from the keys of other clients.
-		a.idempotencyKey = h.who.Secret[:16] + "-" + strconv.FormatInt(h.number, 10)
+		a.idempotencyKey = h.who.Secret[:16] + "-" + strconv.FormatInt(h.drawNumber(), 10)
 	}
 	body.Who, body.IdempotencyKey = a.who, a.idempotencyKey
 	// If a late copy is granted and its agent fails, the lock lasts for this long.
@@ -148,7 +149,7 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 		a.Lease, lease.Name.Token = lease, reply.Token
 		h.pin(lease, h.Chooser.active)
 		h.Leases.add(lease, call.sentAt, &reply.Item)
-		if a.OnDone != nil && a.Lease == lease {
+		if a.OnDone != nil {
 			h.Timers.Set(&a.timer, Max(a.answerBy, h.Timers.Now+h.timeout), a.Abandon)
 		}
 		return
@@ -175,8 +176,6 @@ func (a *Acquisition) onLeaseChanged() {
 	case lease.isConfirmed:
 		a.OnLoss()
 	case a.OnDone != nil: // it has ended before the application could have it
-		a.Lease = nil
-		a.holder.Timers.Stop(&a.timer)
 		a.holder.Release(lease, "", nil)
 		a.ask()
 	}

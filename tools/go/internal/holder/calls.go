@@ -7,10 +7,7 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-const (
-	retryPause      = 50 * time.Millisecond // it doubles four times
-	unpreparedPause = 20 * time.Millisecond
-)
+const retryPause = 50 * time.Millisecond // it doubles four times
 
 // Open requests on a link, beyond which all calls, and those that wait, are held
 // back. The agent refuses any request beyond 16,384, even a renewal.
@@ -26,7 +23,7 @@ type Call struct {
 	Waits     bool // the agent may withhold its answer
 	HasEffect bool
 	IsOnce    bool // it must not be sent again after it may have taken effect
-	// Prepare completes the next copy. False: it cannot be sent yet. May be nil.
+	// Prepare completes the next copy. False: it cannot be sent yet, and each flush asks again. May be nil.
 	Prepare func(*Link, *wire.Body) bool
 
 	isCleanUp bool     // it goes on although no agent trusts the client, or that is closed
@@ -68,6 +65,7 @@ type Calls struct {
 	open    map[*Call]struct{}
 	last    int64
 	queues  [2][]*Call
+	blocked []*Call // those that could not be prepared
 }
 
 func (c *Calls) begin(call *Call) {
@@ -133,7 +131,7 @@ func (c *Calls) refuseAll(reply *wire.Reply) {
 }
 
 func (c *Calls) onLinkChanged() {
-	c.queues = [2][]*Call{}
+	c.queues, c.blocked = [2][]*Call{}, nil
 	for _, call := range c.inOrder() {
 		call.isInDoubt = call.isInDoubt || call.HasEffect && call.link != nil
 		call.link, call.retries = nil, 0
@@ -149,7 +147,13 @@ func (c *Calls) onLinkChanged() {
 func (c *Calls) enqueue(call *Call) { c.queues[call.queue()] = append(c.queues[call.queue()], call) }
 
 func (c *Calls) flush() {
-	link := c.chooser.active
+	link, blocked := c.chooser.active, c.blocked
+	c.blocked = nil
+	for _, call := range blocked {
+		if call.number != 0 {
+			c.send(call, link)
+		}
+	}
 	for i := range c.queues {
 		for len(c.queues[i]) > 0 {
 			call := c.queues[i][0]
@@ -175,13 +179,9 @@ func (c *Calls) send(call *Call, link *Link) {
 		call.link, call.sentAt, call.wasSent = link, c.timers.Now, true
 		link.ask(call.Route, body, func(reply *wire.Reply) { c.onReply(call, link, reply) })
 		call.sentAs = link.lastID
-	} else if call.number != 0 {
-		c.sendAfter(call, unpreparedPause)
+	} else {
+		c.blocked = append(c.blocked, call)
 	}
-}
-
-func (c *Calls) sendAfter(call *Call, pause time.Duration) {
-	c.timers.Set(&call.pause, c.timers.Now+pause, func() { c.enqueue(call) })
 }
 
 func (c *Calls) onReply(call *Call, link *Link, reply *wire.Reply) {
@@ -200,6 +200,6 @@ func (c *Calls) onReply(call *Call, link *Link, reply *wire.Reply) {
 	if call.refusal = reply; call.onRefusal != nil {
 		call.onRefusal(reply)
 	}
-	c.sendAfter(call, doubled(retryPause, call.retries, 4))
+	c.timers.Set(&call.pause, c.timers.Now+doubled(retryPause, call.retries, 4), func() { c.enqueue(call) })
 	call.retries++
 }

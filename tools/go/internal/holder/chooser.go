@@ -175,9 +175,6 @@ func (c *Chooser) OnDisconnected(link *Link, problem, distrust string) {
 		return
 	}
 	c.dismiss(func(each *Link) bool { return each == link })
-	if link.isRetired {
-		return
-	}
 	c.problems[link.Agent] = problem
 	if link == c.active {
 		// An agent that drops each connection after its hello is not hurried.

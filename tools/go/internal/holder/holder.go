@@ -118,8 +118,6 @@ func (h *Holder) Renew(lease *Lease, ttl time.Duration, onDone Handler) *Call {
 		HasEffect: true, decisive: []string{"not-held"},
 	}
 	call.Prepare = func(link *Link, body *wire.Body) bool {
-		h.Leases.shared.leave(lease)
-		h.Leases.shared.noteUse(lease, call)
 		body.TTL, body.Binds = wire.Duration(ttl), lease.bindsTo(link)
 		return true
 	}
@@ -133,6 +131,8 @@ func (h *Holder) Renew(lease *Lease, ttl time.Duration, onDone Handler) *Call {
 		}
 		onDone(reply)
 	}
+	h.Leases.shared.leave(lease) // its ttl may change
+	h.Leases.shared.keepHere(lease, call)
 	return call
 }
 
@@ -151,16 +151,15 @@ func (h *Holder) Write(lease *Lease, key, value string, stays bool, onDone Handl
 	}
 	call.Body.Value, call.Body.Stays = wire.Bytes(value), stays
 	if !call.IsOnce {
-		h.number++
-		call.Body.Number = h.number
+		call.Body.Number = h.drawNumber()
 	}
 	call.Prepare = func(*Link, *wire.Body) bool {
 		if lease.Loss != 0 {
 			h.Calls.Finish(call, notHeld(lease))
 		}
-		h.Leases.shared.noteUse(lease, call)
 		return lease.Loss == 0 && lease.isHere
 	}
+	h.Leases.shared.keepHere(lease, call)
 	return call
 }
 
@@ -173,11 +172,7 @@ func (h *Holder) Release(lease *Lease, heir string, onDone Handler) {
 		}
 		return
 	}
-	if lease.isConfirmed {
-		h.Leases.Stop(lease, Released, "")
-	} else if lease.Loss == 0 {
-		lease.Loss = Released
-	}
+	h.Leases.Stop(lease, Released, "")
 	if lease.Loss != Released && lease.Loss != Closed || !lease.isConfirmed || heir != "" || lease.heldUntil <= h.Timers.Now {
 		h.giveBack(lease, heir, onDone)
 		return
@@ -293,6 +288,16 @@ func (h *Holder) unpin(lease *Lease) {
 	delete(h.Chooser.needs.secret, lease.Name.Token)
 }
 
+func (h *Holder) drawNumber() int64 {
+	h.number++
+	return h.number
+}
+
+// drawWord is as random as the secret, which it does not reveal.
+func (h *Holder) drawWord() string {
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(fmt.Sprint(h.who.Secret, " ", h.drawNumber()))))
+}
+
 func (h *Holder) onLinkChanged() {
 	if link := h.Chooser.active; link != nil && h.who.FirstCaller == "" {
 		h.who.FirstCaller = link.hello.Caller
@@ -305,9 +310,8 @@ func (h *Holder) onLinkChanged() {
 // own. Of several such calls with one secret, one succeeds. onUnsupported
 // replaces onDone if the agent or the cluster is too old for that.
 func (h *Holder) changeSecret(lease *Lease, answerBy time.Duration, onDone Handler, onUnsupported func()) *Call {
-	h.number++
 	body := wire.BodyOf(lease.Name, lease.Who)
-	body.NewSecret = fmt.Sprintf("%.16x", sha256.Sum256([]byte(fmt.Sprint(h.who.Secret, " ", h.number))))
+	body.NewSecret = h.drawWord()
 	return &Call{Route: "renew", Body: body, AnswerBy: answerBy, OnDone: func(reply *wire.Reply) {
 		if reply.Status == http.StatusBadRequest {
 			onUnsupported()

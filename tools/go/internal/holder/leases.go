@@ -67,7 +67,7 @@ type Lease struct {
 	timer        Timer
 	shared       *sharedLease // may be nil
 	sharing      sharing
-	users        []*Call // that need the agent to have it; some may have ended
+	users        int // the open calls that need the agent to have it
 }
 
 // ValidUntil returns the end of its validity, which is never extended after a Loss.
@@ -170,10 +170,7 @@ func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item,
 	case result.Outcome != "ok":
 		lease.isHere, lease.askAt = false, s.timers.Now+askPause
 	case lease.Loss == 0 && (s.timers.Now < lease.StopAt() || !lease.isConfirmed):
-		if isRenewal && !lease.isHere {
-			lease.isHere = true
-			s.shared.wakeUsers(lease)
-		}
+		lease.isHere = lease.isHere || isRenewal
 		s.extend(lease, sentAt, time.Duration(result.ValidMs)*time.Millisecond, isRenewal)
 	}
 	s.review(lease)
@@ -220,7 +217,7 @@ func (s *Leases) review(lease *Lease) {
 			return
 		}
 	}
-	if lease.Loss == 0 && !lease.isAsking && !lease.isShared() {
+	if !lease.isAsking && !lease.isShared() {
 		if lease.isAsking = lease.askAt <= now; lease.isAsking {
 			s.due = append(s.due, lease)
 		} else {
@@ -256,7 +253,7 @@ func (s *Leases) flush() {
 	}
 	if s.listenAt <= s.timers.Now && !link.peer.IsOld {
 		s.listenAt = Never
-		link.ask("notices", &wire.Body{Who: *s.who, Wait: "60s"}, func(reply *wire.Reply) { s.onNotices(link, reply) })
+		link.ask("notices", &wire.Body{Who: *s.who, Wait: "60s"}, s.onNotices)
 	}
 	var open [4]*batch // by secret and binding
 	due := s.due
@@ -301,10 +298,7 @@ func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	case lease.Who.Secret == "" && !(isDue && isCutShort):
 		return entry, true
 	case !isCutShort:
-		if lease.isAsking, lease.askAt = false, Never; terms.Renews {
-			lease.askAt = lease.renewAt
-		}
-		s.review(lease)
+		lease.isAsking, lease.askAt = false, Never
 		return entry, false
 	}
 	// A move does not prolong the lock.
@@ -337,10 +331,7 @@ func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
 	return b
 }
 
-func (s *Leases) onNotices(link *Link, reply *wire.Reply) {
-	if link != s.chooser.active {
-		return
-	}
+func (s *Leases) onNotices(reply *wire.Reply) {
 	if s.listenAt = s.timers.Now; !reply.IsOK() {
 		s.listenAt += pollInterval
 	}

@@ -1,8 +1,6 @@
 package holder
 
 import (
-	"crypto/sha256"
-	"fmt"
 	"strings"
 	"time"
 
@@ -75,7 +73,7 @@ func (s *sharedLeases) take(lease *Lease, link *Link) bool {
 	}
 	terms := lease.Terms
 	if lease.Loss != 0 || !lease.isConfirmed || !lease.isHere || !lease.IsPortable || lease.Who != h.who ||
-		!terms.Renews || terms.HoldAtLeast > 0 || lease.isInUse() || !s.join(lease, link) {
+		!terms.Renews || terms.HoldAtLeast > 0 || lease.users > 0 || !s.join(lease, link) {
 		return false
 	}
 	shared := lease.shared
@@ -113,10 +111,8 @@ func (s *sharedLeases) join(lease *Lease, link *Link) bool {
 
 func (s *sharedLeases) acquireAnchor(shared *sharedLease) {
 	h := s.holder
-	h.number++
-	name := sha256.Sum256([]byte(fmt.Sprint("anchor ", h.who.Secret, " ", h.number)))
 	a := &Acquisition{
-		Claim: wire.Claim{Name: wire.NameOf(fmt.Sprintf("%s%.8x %s", anchorPrefix, name, shared.scope), 0)},
+		Claim: wire.Claim{Name: wire.NameOf(anchorPrefix+h.drawWord()[:16]+" "+shared.scope, 0)},
 		Terms: Terms{TTL: shared.ttl, Renews: true},
 	}
 	a.OnLoss = func() { s.onAnchorLost(a.Lease) }
@@ -198,37 +194,15 @@ func (s *sharedLeases) leave(lease *Lease) {
 	}
 }
 
-func (l *Lease) isInUse() bool {
-	open := l.users[:0]
-	for _, call := range l.users {
-		if call.number != 0 {
-			open = append(open, call)
-		}
+// keepHere keeps the lease with an agent until the call, which is about to begin, has ended.
+func (s *sharedLeases) keepHere(lease *Lease, call *Call) {
+	onDone := call.OnDone
+	call.OnDone = func(reply *wire.Reply) {
+		lease.users--
+		onDone(reply)
 	}
-	if l.users = open; len(open) == 0 {
-		l.users = nil
-	}
-	return len(open) > 0
-}
-
-// noteUse keeps the lease with an agent for as long as the call is open.
-func (s *sharedLeases) noteUse(lease *Lease, call *Call) {
+	lease.users++
 	s.detach(lease)
-	lease.isInUse()
-	for _, user := range lease.users {
-		if user == call {
-			return
-		}
-	}
-	lease.users = append(lease.users, call)
-}
-
-func (s *sharedLeases) wakeUsers(lease *Lease) {
-	for _, call := range lease.users {
-		if call.pause.place != 0 {
-			s.holder.Calls.sendAfter(call, 0)
-		}
-	}
 }
 
 func (s *sharedLeases) flush() {
@@ -260,7 +234,7 @@ func (s *sharedLeases) renew(shared *sharedLease, link *Link) {
 	shared.isDue, shared.askedAt = false, link
 	chooser.needs.stalledSince = Min(chooser.needs.stalledSince, sentAt)
 	link.ask("renew-shared", &body, func(reply *wire.Reply) {
-		if link != chooser.active || shared.anchor != anchor {
+		if shared.anchor != anchor {
 			return
 		}
 		if !reply.IsTransient() {
