@@ -141,7 +141,7 @@ class Acquisition:
             lease.on_change = self._on_lease_changed
             holder.pin(lease, link)
             holder.leases.add(lease, call.sent_at, reply.body)
-            if self._on_done is not None and self.lease is lease:
+            if self._on_done is not None:
                 confirm_by = max(self.answer_by, holder.timers.now + holder.timeout)
                 self._set_timer(confirm_by, self._fail_unconfirmed)
             return

@@ -11,7 +11,6 @@ from cachalot._wire import Json, Reply
 
 # It doubles four times.
 _RETRY_PAUSE = 0.05
-_UNPREPARED_PAUSE = 0.02
 # Open requests on a link, beyond which calls that wait, and then all calls, are held back. The
 # agent refuses any request beyond 16,384, even a renewal.
 _OPEN_MAX = {True: 7000, False: 12000}
@@ -64,7 +63,7 @@ class Call:
         self.pause: Optional[Timer] = None
 
     def prepare(self, link: Link) -> Optional[Json]:
-        """The body of the next copy. None: it cannot be sent yet."""
+        """The body of the next copy. None: it cannot be sent yet, and each flush asks again."""
         return self.body
 
     def should_retry(self, reply: Reply) -> bool:
@@ -83,6 +82,8 @@ class Calls:
         self._queues: dict[bool, collections.deque[Call]] = {
             waits: collections.deque() for waits in (False, True)
         }
+        # Those that could not be prepared.
+        self._blocked: list[Call] = []
 
     def begin(self, call: Call, sent: Optional[Copy] = None) -> None:
         self.open[call] = None
@@ -128,7 +129,7 @@ class Calls:
             self.finish(call, reply)
 
     def on_link_changed(self) -> None:
-        for queue in self._queues.values():
+        for queue in (*self._queues.values(), self._blocked):
             queue.clear()
         for call in list(self.open):
             call.is_in_doubt |= call.has_effect and call.link is not None
@@ -141,6 +142,9 @@ class Calls:
 
     def flush(self) -> None:
         link = self._chooser.active
+        while self._blocked:
+            call = self._blocked.pop()
+            self._queues[call.waits].appendleft(call)
         for waits, queue in self._queues.items():
             while queue and (link is None or len(link.pending) < _OPEN_MAX[waits]):
                 if link is None and queue[0] in self.open:
@@ -156,12 +160,8 @@ class Calls:
             call.sent_as = link.ask(
                 call.route, body, lambda reply: self._on_reply(call, link, reply)
             )
-        elif call in self.open:
-            self._send_after(call, _UNPREPARED_PAUSE)
-
-    def _send_after(self, call: Call, pause: float) -> None:
-        queue = self._queues[call.waits]
-        call.pause = self._timers.set(self._timers.now + pause, lambda: queue.append(call))
+        else:
+            self._blocked.append(call)
 
     def _on_reply(self, call: Call, link: Link, reply: Reply) -> None:
         if call.link is not link:
@@ -171,6 +171,9 @@ class Calls:
             call.is_in_doubt |= call.has_effect and reply.is_unknown
             if call.should_retry(reply) and (call.is_repeatable or not call.is_in_doubt):
                 call.refusal = reply
+                retry_at = self._timers.now + _RETRY_PAUSE * 2 ** min(call.retries, 4)
                 call.retries += 1
-                return self._send_after(call, _RETRY_PAUSE * 2 ** min(call.retries - 1, 4))
+                queue = self._queues[call.waits]
+                call.pause = self._timers.set(retry_at, lambda: queue.append(call))
+                return
         self.finish(call, reply)
