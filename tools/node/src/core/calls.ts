@@ -86,6 +86,7 @@ export class Calls {
     const { copy, request } = call;
     this.queues[request.lane].delete(call);
     this.timers.clear(call.deadline);
+    this.timers.clear(call.pause);
     if (request.route === "events") copy?.link.ask("withdraw", { id: copy.id }, () => {});
     call.forgetCopy(true);
     const isUnknown = call.isInDoubt && !request.decisive?.includes(report.outcome);

@@ -27,7 +27,9 @@ export class Cluster {
     const isOurs = !this.id || hello.cluster === this.id
       || this.entries.has(`${agent} ${hello.name}`)
       || now >= this.unreachableSince + PROMISE_MAX_MS;
-    return isOurs ? undefined : `the agent is in another cluster, with the id "${hello.cluster}"`;
+    if (isOurs) return undefined;
+    if (!hello.cluster) return "the agent has not joined the cluster";
+    return `the agent is in another cluster, with the id "${hello.cluster}"`;
   }
 
   /** Only the member in use decides the cluster, because only it grants locks. */
