@@ -110,8 +110,9 @@ abstract class Call {
   }
 
   final String whyUnanswered() {
-    return "no answer in time: "
-        + (lastFailure == null || core.links.current == null ? core.links.problem() : lastFailure);
+    Link link = core.links.current;
+    boolean isRefused = lastFailure != null && link != null && link.isReady() && link.isAnswering();
+    return "no success in time: " + (isRefused ? lastFailure : core.links.problem());
   }
 
   /** Ends the call before it is decided. */
