@@ -1,6 +1,7 @@
 """Section 2 of the contract, in virtual time. The judges watch each rule, too."""
 
 import itertools
+import re
 
 from tests.conformance.judges import TIMEOUT_MS, WEEK_MS
 from tests.conformance.rules import HOUR, MINUTE, SECOND, core_rule, expect
@@ -66,6 +67,7 @@ def a_wait_for_a_free_lock_needs_no_cancellation(world):
     world.finish(world.acquire("busy", HOUR, 0), "held", within_ms=20)
     world.hold("free", HOUR)
     world.finish(world.call("release", "free"), "ok", within_ms=10)
+    expect(world.wake is None or "idle" not in world.features, "a timer has outlived its lock")
     world.run(MINUTE)
     count = len(world.sent("acquire", "release", "cancel"))
     expect(count == 3, f"two acquires and a release took {count} requests")
@@ -255,3 +257,163 @@ def a_wait_outlasts_an_outage(world):
     world.table.free("k")
     world.agents[1].heal()
     world.finish(lock, "ok", within_ms=SECOND)
+
+
+@core_rule("2")
+def a_read_that_is_open_at_a_move_or_at_the_timeout_is_refused(world):
+    world.finish(world.call("get", "a"), "ok")
+    for agent in world.agents:
+        agent.stalled = ["lock"]
+    call = world.call("get", "b")
+    world.run(SECOND)
+    world.cut(0)
+    world.finish(call, "refused")
+
+
+@core_rule("2")
+def a_call_stays_unknown_when_its_connection_breaks_in_a_pause(world):
+    world.agents[0].refuse(504, "unknown", ["acquire"])
+    world.agents[1].refuse(403, "invalid", ["acquire"])
+    call = world.acquire("k", MINUTE)
+    world.run(20)
+    world.take_down(0)
+    world.finish(call, "unknown", within_ms=SECOND)
+
+
+@core_rule("2")
+def a_response_to_no_request_is_ignored(world):
+    world.hold("k", MINUTE)
+    world.step("reply", link=world.dials[0].number, id=99_999, status=200, body={"outcome": "ok"})
+    world.finish(world.call("release", "k"), "ok", within_ms=10)
+
+
+@core_rule("2", "late-events")
+def the_events_of_a_closed_connection_are_ignored(world):
+    world.hold("k", MINUTE)
+    world.silence(0)
+    world.run(3 * SECOND)
+    first = world.dials[0]
+    for request in first.open.values():
+        body = {"outcome": "ok", "notices": [{"outcome": "not-held", "token": world.locks["k"].token}]}
+        world.step("reply", link=first.number, id=request.id, status=200, body=body)
+    world.step("closed", link=first.number, text="a late event")
+    world.take_down(1)
+    world.agents[0].handshake_ms = HOUR
+    call = world.finish(world.call("get", "k"), "refused")
+    expect(world.is_usable("k") and "late" not in call.result["text"], f"it has heard: {call.result}")
+
+
+@core_rule("2.1", "holding")
+def an_acquire_is_answered_although_a_lock_that_it_holds_has_ended(world):
+    for key in "revoked", "unknown":
+        world.hold(key, MINUTE)
+    world.revoke("revoked")
+    world.run(10)
+    world.take_down(0)
+    world.finish(world.acquire("a", MINUTE, holding="revoked"), "ok", "not-held", within_ms=100)
+    world.agents[1].refuse(409, "not-held", ["acquire"])
+    world.finish(world.acquire("b", MINUTE, 0, holding="unknown"), "not-held", within_ms=100)
+
+
+@core_rule("2.3")
+def a_call_that_may_not_be_repeated_is_unknown_when_its_connection_breaks(world):
+    world.finish(world.call("get", "k"), "ok")
+    call = world.call("revoke", "k")
+    world.step()
+    world.take_down(0, 1)
+    world.finish(call, "unknown", within_ms=10)
+
+
+@core_rule("2.4", "successor")
+def a_hand_over_whose_first_copy_may_have_worked_is_unknown(world):
+    world.hold("k", MINUTE)
+    world.silence(0, only_replies=True)
+    world.finish(world.call("release", "k", heir="next"), "unknown", within_ms=2100)
+
+
+@core_rule("2.6")
+def a_write_pauses_although_its_lock_is_renewed(world):
+    world.hold("k", MINUTE)
+    world.agents[0].refuse(503, "unavailable", ["value"])
+    write = world.call("write", "k", value="v")
+    world.run(SECOND)
+    pauses = pauses_between(write.copies)
+    expect(all(abs(a - b) < 5 for a, b in zip(pauses, [50, 100, 200, 400])), f"pauses of {pauses} ms")
+
+
+@core_rule("2.6", "withdraw")
+def a_call_that_is_given_up_in_a_pause_leaves_nothing(world):
+    world.agents[0].refuse(503, "unavailable", ["events"])
+    watch = world.call("watch", "k")
+    world.run(SECOND)
+    world.unwatch(watch)
+    world.step()
+    expect(world.wake is None and not world.sent("withdraw"), "the client has not come to rest")
+
+
+def expect_cause(world, wanted, unwanted):
+    text = world.finish(world.call("get", "k"), "refused").result["text"]
+    is_right = all(re.search(each, text) for each in wanted) and not re.search(unwanted, text)
+    expect(is_right, f"the error should have {wanted}, and not {unwanted!r}: {text}")
+
+
+@core_rule("2.7")
+def an_error_says_that_an_agent_is_not_ready_or_silent(world):
+    world.take_down(1)
+    world.agents[0].refuse(503, "unavailable", ["lock"])
+    world.agents[0].hello["ready"] = False
+    # The C++ holder quotes the refusal of the agent in use, which has the cause.
+    is_quoted = "binary" in world.features
+    others = [] if is_quoted else ["agent 1 is out of reach"]
+    expect_cause(world, ["unavailable" if is_quoted else "ready|leader", *others], "no answer")
+    world.agents[0].hello["ready"] = True
+    world.run(SECOND)
+    expect_cause(world, ["it is unavailable"], "out of reach")
+    world.agents[0].frozen_until = world.now + HOUR
+    expect_cause(world, ["answer|silent", *others], "ready|leader|it is unavailable")
+
+
+@core_rule("2.7")
+def an_error_has_no_failure_that_is_over(world):
+    world.take_down(0)
+    world.finish(world.call("get", "k"), "ok")
+    world.agents[1].stalled, world.agents[1].request_ms = ["lock"], 5
+    world.later(4 * SECOND, lambda: setattr(world.agents[1], "frozen_until", world.now + HOUR))
+    world.agents[0].handshake_ms = HOUR
+    expect_cause(world, ["answer|silent"], "out of reach")
+
+
+@core_rule("2.7")
+def an_error_says_that_an_agent_which_works_has_not_answered(world):
+    world.finish(world.call("get", "k"), "ok")
+    world.agents[0].reply_ms = HOUR
+    world.later(10, world.agents[0].heal)
+    expect_cause(world, ["answer|time"], "ready|leader")
+
+
+@core_rule("2.7")
+def an_error_tells_an_agent_without_a_cluster_from_one_of_another(world):
+    world.finish(world.call("get", "k"), "ok")
+    world.agents[1].hello |= {"cluster": "", "ready": False}
+    world.take_down(0)
+    call = world.finish(world.call("get", "k"), "ok", "refused")
+    expect("another cluster" not in call.result.get("text", ""), f"a wrong cause: {call.result}")
+
+
+@core_rule("2.7", "outages")
+def only_a_wait_that_no_agent_has_is_reported(world):
+    def expect_stuck(count):
+        world.run(3 * SECOND)
+        expect(world.output["stuck"] == count, f"{world.output['stuck']} waits are stuck, not {count}")
+
+    world.table.busy |= {"a", "b"}
+    world.acquire("a", MINUTE)
+    expect_stuck(0)
+    world.agents[0].refuse(429, "busy", ["acquire", "lock"])
+    world.acquire("b", MINUTE)
+    world.call("get", "k")
+    expect_stuck(1)
+    world.agents[0].heal()
+    expect_stuck(0)
+    world.take_down(0, 1)
+    expect_stuck(2)

@@ -209,6 +209,7 @@ def an_agent_that_is_not_ready_is_kept_until_another_is(world):
     expect_only_hellos(world, 1)
     expect(world.dials[0] in world.links.values(), "it has changed its connection")
     expect(len(world.dials) < 80, "it dials without a pause")
+    expect(len(world.links) <= 3, "it keeps connections that it has refused")
     world.agents[1].heal()
     expect_move(world, 0, 500)
 
@@ -226,7 +227,7 @@ def another_address_of_a_name_counts_as_another_agent(world):
 @core_rule("3.2")
 def an_agent_that_refuses_its_hello_gets_no_request(world):
     world.agents[0].refuse(503, "unavailable", ["hello"])
-    world.hold("k", MINUTE)
+    world.finish(world.acquire("k", MINUTE), "ok", within_ms=20)
     expect_only_hellos(world, 0)
     world.agents[0].heal()
     world.agents[1].refuse(503, "unavailable", ["hello"])
@@ -241,7 +242,7 @@ def locks_and_calls_follow_a_new_connection_at_once(world):
     waiter = world.acquire("wanted", MINUTE)
     world.run(SECOND)
     world.take_down(0)
-    world.finish(world.call("write", "k", value="v"), "ok", within_ms=80)
+    world.finish(world.call("write", "k", value="v"), "ok", within_ms=60)
     expect(waiter.copies[-1].agent == 1, "the acquire was not repeated")
     world.revoke("k")
     world.run(10)
@@ -471,62 +472,110 @@ def calls_fail_at_once_only_if_every_agent_is_refused(world):
     expect(not world.table.holders("b"), "a release was given up")
 
 
-@core_rule("upgrade", "plain-http")
-def an_agent_without_notices_is_asked_every_second(world):
-    world.agents[0].peer |= {"old": True, "local": True}
-    world.table.is_portable = False
-    lock = world.hold("k", MINUTE)
-    world.run(30 * SECOND)
-    asked = [named for each in world.renewals() for named, _ in each.locks()]
-    renewed = sum("ttl" in each for each in asked)
-    expect(27 <= len(asked) <= 35 and 1 <= renewed <= 3, f"{renewed} renewals in {len(asked)}")
-    world.finish(world.call("write", "k", value="v"), "ok")
-    world.revoke("k")
-    world.run(1100)
-    expect(lock.stopped_at <= world.now, "the application was not told")
+@core_rule("3.2")
+def an_agent_that_is_ready_again_within_a_patience_is_kept(world):
+    world.hold("k", MINUTE)
+    after_a_hello(world)
+    world.agents[0].hello["ready"] = False
+    world.later(1500, world.agents[0].heal)
+    world.run(10 * SECOND)
+    expect(len(world.dials) == 1, "it has looked for another")
 
 
-@core_rule("upgrade", "plain-http")
-def a_lock_with_a_secret_does_not_move_to_an_old_agent(world):
-    world.agents[1].peer["old"] = True
-    world.hold("k", 5 * SECOND)
-    world.table.busy.add("wanted")
-    waiter = world.acquire("wanted", MINUTE)
+@core_rule("3.2")
+def another_address_of_a_member_that_confirms_no_renewal_is_no_way_out(world):
+    world.agents[1].hello = world.agents[0].hello
+    world.hold("k", 30 * SECOND)
+    world.agents[0].refuse(503, "unavailable", RENEWALS)
+    world.run(15 * SECOND)
+    expect_only_hellos(world, 1)
+
+
+@core_rule("3.2", "ready")
+def the_application_can_wait_for_an_agent_that_is_ready(world):
+    for agent in world.agents:
+        agent.hello["ready"] = False
+    world.finish(world.call("get", "k"), "ok", within_ms=20)
+    call = world.call("ready", "")
+    world.run(5 * SECOND)
+    expect(call.is_open, f"no agent is ready, but it has got {call.result}")
+    world.agents[0].heal()
+    world.finish(call, "ok", within_ms=200)
+
+
+@core_rule("3.3")
+def waiters_return_in_their_order(world):
+    keys = [f"k{number}" for number in range(12)]
+    world.table.busy.update(keys)
+    for key in keys:
+        world.acquire(key, MINUTE)
     world.run(SECOND)
     world.take_down(0)
-    world.run(3 * SECOND)
-    expect_only_hellos(world, 1)
-    world.table.free("wanted")
-    world.finish(waiter, "ok", within_ms=20 * SECOND)
-    expect(len({each.body["idempotency_key"] for each in waiter.copies}) == 2, "one key for both")
-    world.agents[0].heal()
-    world.take_down(1)
     world.run(SECOND)
-    expect(world.sent("cancel"), "the copy with a secret was not cancelled")
+    order = [each.body["key"] for each in world.sent("acquire")]
+    expect(order == keys + keys, f"it has asked for {order}")
 
 
-@core_rule("upgrade", "plain-http")
-def the_connection_to_an_old_local_agent_outlasts_a_move(world):
-    world.agents[0].peer |= {"old": True, "local": True}
-    world.hold("k", MINUTE)
-    world.agents[0].hello["ready"] = False
-    world.run(5 * SECOND)
-    expect(world.table.holders("k")[0].agent == 1, "it has not moved")
-    expect(not world.dials[0].is_closed, "the old agent frees the lock when that is closed")
-    world.finish(world.call("release", "k"), "ok")
+@core_rule("3.3")
+def a_move_ends_the_pause_of_a_call(world):
+    world.table.busy.add("k")
+    world.agents[0].refuse(503, "unavailable", ["acquire"])
+    lock = world.acquire("k", MINUTE)
     world.run(SECOND)
-    expect(len(world.links) == 1, "it keeps a connection that it no longer needs")
+    world.take_down(0)
+    world.run(20)
+    expect(lock.copies[-1].agent == 1, "it still pauses")
+    world.run(SECOND)
 
 
-@core_rule("upgrade", "plain-http")
-def a_late_grant_of_an_old_agent_is_released(world):
-    world.agents[0].peer["old"] = True
-    world.table.is_portable = False
-    world.hold("other", MINUTE)
-    world.agents[0].reply_ms = 200
-    world.agents[0].refuse(409, "not-held", ["cancel"])
+@core_rule("3.4")
+def a_member_that_has_lost_its_cluster_does_not_free_the_client_of_it(world):
+    world.agents[1].hello["cluster"] = OTHER_CLUSTER
+    world.finish(world.call("get", "k"), "ok")
+    world.agents[0].hello |= {"cluster": "", "ready": False}
+    world.table.busy.add("k")
     world.acquire("k", MINUTE)
-    world.run(100)
-    world.call("release", "k")
+    world.run(5 * SECOND)
+    world.take_down(0)
+    world.run(5 * SECOND)
+    expect_only_hellos(world, 1)
+
+
+@core_rule("3.4")
+def a_member_that_was_met_without_a_cluster_is_not_known(world):
+    for agent in world.agents:
+        agent.hello |= {"cluster": "", "ready": False}
+    world.table.busy.add("k")
+    world.acquire("k", MINUTE)
     world.run(SECOND)
-    expect(not world.table.holders("k"), "it stays held")
+    world.agents[0].hello |= {"cluster": "1" * 32, "ready": True}
+    world.run(SECOND)
+    world.agents[1].hello |= {"cluster": OTHER_CLUSTER, "ready": True}
+    world.take_down(0)
+    world.run(5 * SECOND)
+    expect_only_hellos(world, 1)
+
+
+@core_rule("3.6")
+def dialing_begins_after_the_agent_that_was_used(world):
+    world.start(agents=3)
+    for agent, handshake_ms in zip(world.agents, (500, HOUR, HOUR)):
+        agent.handshake_ms = handshake_ms
+    world.hold("k", MINUTE)
+    world.cut(0)
+    world.run(100)
+    order = [each.agent for each in world.dials]
+    expect(order == [0, 1, 1], f"it has dialed {order}")
+
+
+@core_rule("6.3", "distrust")
+def a_refusal_of_new_connections_does_not_end_the_calls_of_an_open_one(world):
+    world.table.busy.add("k")
+    lock = world.acquire("k", MINUTE)
+    world.run(SECOND)
+    world.agents[0].hello["ready"] = False
+    for agent in world.agents:
+        agent.is_untrusted = True
+    world.run(5 * SECOND)
+    world.table.free("k")
+    world.finish(lock, "ok", within_ms=100)

@@ -147,7 +147,9 @@ class Upkeep(Judge):
             is_here = self._here.get(token) is request.link or not (is_used or route == "value")
             expect(is_here or self._has_stopped(token), f"rules 3.3, 8.6: not renewed: {request}")
         for token in body.get("attach", ()):
-            self._here.pop(token, None)
+            link = self._here.pop(token, None)
+            is_here = link in (None, request.link) or link.agent == request.agent
+            expect(is_here, f"rule 8.2: the agent does not have {token} of {request}")
         if route == "cancel" and (lock := self.world.locks.get(body["key"])):
             grant = self.world.table.grants.get(lock.token)
             expect(not grant or grant.name != body["idempotency_key"], f"rule 1.3: {request}")
@@ -278,12 +280,14 @@ class Requests(Judge):
         error_ms = abs(to_ms(body.get("wait", 0)) - left_ms)
         expect(error_ms < (3_600_000 if wait_ms is None else 2), f"rule 2.1: the wait of {request}")
         if len(lock.copies) > 1 and (former := lock.copies[-2]).body["idempotency_key"] != name:
-            is_over = former.status == 200 or former.status == 409 or request.link.peer["old"]
+            is_over = former.status == 200 or former.status == 409
+            is_over |= request.link.peer["old"] and "secret" in former.body
             expect(is_over, f"rule 2.1: a retry has a new idempotency key: {request}")
 
     def _check_write(self, request):
         value, number = request.body["value"], request.body.get("number")
-        if not self.world.table.orders_writes or request.link.peer["old"]:
+        has_secret = bool(request.body.get("secret"))
+        if not self.world.table.orders_writes or not has_secret:
             return expect(not number, f"rule 2.3: the cluster does not order {request}")
         order = [call.event["value"] for call in self.world.calls if call.op == "write"]
         expect(number and self._numbers.setdefault(value, number) == number, f"rule 2.3: {request}")
@@ -296,7 +300,7 @@ class Answers(Judge):
 
     def __init__(self, world):
         super().__init__(world)
-        self._open, self._seen, self._blocked_at = [], 0, {}
+        self._open, self._seen, self._blocked_at, self._latest = [], 0, {}, {}
 
     def _limit(self, call):
         wait_ms = call.event.get("wait_ms", None if call.op == "watch" else 0)
@@ -304,12 +308,17 @@ class Answers(Judge):
         return endless_ms if wait_ms is None else wait_ms
 
     def on_request(self, request):
+        if request.route in ("acquire", "value", "release"):
+            name = request.route, *map(request.body.get, ("idempotency_key", "value", "token"))
+            former, self._latest[name] = self._latest.get(name), request
+            is_open = former and former.link is request.link and former.status is None
+            expect(not is_open, f"rule 2.6: a copy is still open of {request}")
         if request.route == "revoke" or request.route == "value" and "number" not in request.body:
             call = next(each for each in self.world.calls if request in each.copies)
             expect(not any(map(is_in_doubt, call.copies[:-1])), f"rule 2.3: repeated {request}")
 
     def on_result(self, call):
-        if call.released_at != math.inf or call.op in ("detach", "renew", "watch"):
+        if call.released_at != math.inf or call.op in ("detach", "renew", "watch", "ready"):
             return
         outcome, copies = call.outcome, call.copies
         answers = [each.response.get("outcome") for each in copies]
@@ -333,9 +342,10 @@ class Answers(Judge):
             expect(is_doubtful or since, complaint)
             expect(answers[-1:] not in (["held"], ["timed-out"]), complaint)
         else:
-            expect(not is_doubtful, complaint)
+            expect(not is_doubtful or call.op == "adopt", complaint)
             expect(call.event.get("value") not in self.world.table.written, complaint)
         if outcome in ("unknown", "refused"):
+            expect(call.result.get("text"), f"rule 2.7: the error has no text in {complaint}")
             expect(self._may_fail_now(call), f"rule 2.7: too early in {complaint}")
 
     def _may_fail_now(self, call):
@@ -389,6 +399,7 @@ class Connections(Judge):
         expect(request.id not in link.open, f"an open request has the id of {request}")
         if route in ("hello", "notices"):
             is_first = all(each.route != route for each in link.open.values())
+            is_first |= any(each.op == "ready" and each.is_open for each in self.world.calls[-1:])
             expect(is_first, f"rules 3.2, 5.3: a second request for {route} is open")
         if route == "hello":
             self._greeted_at = now
@@ -402,7 +413,14 @@ class Connections(Judge):
     def on_step(self):
         world = self.world
         counts = collections.Counter(link.agent for link in world.links.values())
+        # An old agent frees the locks of a local connection that is closed.
+        counts -= collections.Counter(
+            link.agent for link in world.links.values() if link.hello and link.peer["old"]
+        )
         expect(max(counts.values(), default=0) <= 3, f"rule 3.6: its links are {counts}")
+        if "idle" in world.features:
+            is_true = world.output["idle"] == (world.wake is None)
+            expect(is_true, f"it says idle: {world.output['idle']}, and wakes at {world.wake}")
         if not any(map(world.is_usable, world.locks)):
             self._holds_since = world.now
         if not self.is_calm():
@@ -435,6 +453,8 @@ class Sharing(Judge):
         if former is not None:
             expect(former.body["number"] < body["number"], f"rule 8.2: the number of {request}")
             expect(former.status or former.link is not request.link, "rule 8.2: two are open")
+        is_clear = set(attach).isdisjoint(detach) or "binary" in world.features
+        expect(is_clear, f"rule 8.4: a lock is in both lists of {request}")
         expect(len(attach) <= 512 and len(detach) <= 1024, "rule 8.3: the lists are too long")
         scope = body["key"].removeprefix(ANCHOR).partition(" ")[2]
         scopes = request.link.hello.get("scopes", ())

@@ -57,6 +57,8 @@ def closing_does_not_end_a_hold(world):
     world.call("release", "before")
     world.close()
     world.call("release", "after")
+    world.step()
+    expect(world.wake is None or "idle" not in world.features, "the hold keeps the client alive")
     world.run(29 * SECOND)
     expect(len(world.table.grants) == 2, "a lock was released during its hold")
 
@@ -105,6 +107,7 @@ def a_lock_that_cannot_be_detached_is_released(world):
         world.finish(world.call("detach", route, ttl_ms=HOUR), "refused", within_ms=20)
         world.run(100)
         expect(not world.table.grants, "it stays held")
+    expect(len(world.sent("detach")) == 1, "it has gone on after a step that failed")
     world.agents[0].heal()
     world.hold("revoked", MINUTE)
     world.revoke("revoked")
@@ -122,6 +125,7 @@ def an_adoption_replaces_the_grant(world):
     expect(old.secret != _SECRET, "the ticket still works")
     tokens = [each.token for each in world.table.holders("k")]
     expect(tokens == [lock.token] != [old.token] and world.is_usable("k"), f"it holds {tokens}")
+    expect(len(world.sent("release")) == 1, "the old grant was not released exactly once")
 
 
 @core_rule("7.3", "tickets")
@@ -159,3 +163,54 @@ def an_adoption_that_fails_releases_the_old_grant(world):
     world.finish(adopt(world)[1], "refused", within_ms=30)
     world.run(100)
     expect(not world.table.grants, "no process can release it any more")
+
+
+@core_rule("7.2", "hold", "idle")
+def a_lease_that_ends_with_the_hold_needs_no_release(world):
+    world.hold("k", 5 * SECOND, hold_ms=HOUR)
+    world.finish(world.call("release", "k"), "ok", within_ms=1)
+    expect(world.wake is None, "the client has not come to rest")
+
+
+@core_rule("7.2", "hold", "idle")
+def a_release_is_retried_while_a_hold_keeps_the_lease(world):
+    world.hold("k", 5 * SECOND, hold_ms=HOUR)
+    world.take_down(0, 1)
+    world.call("release", "k", heir="next")
+    world.run(30 * SECOND)
+    world.agents[0].heal()
+    world.run(SECOND)
+    expect(not world.table.grants, "the release was given up")
+
+
+@core_rule("7.3", "tickets", "hold", "idle")
+def a_lock_that_is_passed_on_or_left_to_its_hold_does_not_keep_the_client_at_its_member(world):
+    world.table.is_portable = False
+    world.hold("held", 5 * SECOND, hold_ms=HOUR)
+    world.hold("passed", MINUTE)
+    world.call("release", "held")
+    world.finish(world.call("detach", "passed", ttl_ms=HOUR), "ok")
+    world.take_down(0)
+    world.finish(world.acquire("other", MINUTE), "ok", within_ms=SECOND)
+
+
+@core_rule("7.3", "tickets")
+def a_detachment_that_never_succeeds_ends_at_the_timeout(world):
+    world.agents[0].peer["local"] = True
+    world.hold("k", MINUTE)
+    world.agents[0].refuse(409, "not-held", ["detach"])
+    world.agents[0].reply_ms = 50
+    world.finish(world.call("detach", "k", ttl_ms=HOUR), "refused", "unknown", within_ms=10_200)
+
+
+@core_rule("7.3", "tickets")
+def an_adoption_that_fails_after_a_move_releases_the_old_grant(world):
+    world.agents[0].stalled = ["acquire"]
+    world.agents[1].refuse(403, "invalid", ["renew"])
+    lock = adopt(world)[1]
+    world.run(100)
+    world.take_down(0)
+    world.finish(lock, "ok", "refused", "unknown", within_ms=SECOND)
+    world.run(100)
+    tokens = list(world.table.grants)
+    expect(tokens == [lock.token] * (lock.outcome == "ok"), "no process can release the old grant")

@@ -207,7 +207,7 @@ def a_missing_lock_is_not_extended(world):
 @core_rule("8.6", "shared-lease")
 def a_write_takes_its_lock_off_the_lease(world):
     keys = share(world)
-    world.finish(world.call("write", keys[0], value="a"), "ok", within_ms=80)
+    world.finish(world.call("write", keys[0], value="a"), "ok", within_ms=10)
     world.run(10 * SECOND)
     expect_shared(world, keys)
     # It stays with the agent for as long as the write is open.
@@ -221,13 +221,13 @@ def a_write_takes_its_lock_off_the_lease(world):
 @core_rule("8.6", "shared-lease", "holding")
 def an_acquire_takes_the_locks_that_it_holds_off_the_lease(world):
     keys = share(world)
-    world.finish(world.acquire("next", MINUTE, holding=keys[0]), "ok", within_ms=80)
+    world.finish(world.acquire("next", MINUTE, holding=keys[0]), "ok", within_ms=10)
 
 
 @core_rule("8.6", "shared-lease", "tickets")
 def a_detached_lock_leaves_the_lease(world):
     keys = share(world)
-    world.finish(world.call("detach", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=80)
+    world.finish(world.call("detach", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=10)
     world.run(11 * SECOND)
     expect(not world.table.holders(keys[0]), "it is still renewed")
 
@@ -303,6 +303,158 @@ def attached_locks_end_with_their_validity(world):
     keys = hold_many(world, 20, 10 * SECOND, "k-next")
     world.run(25 * SECOND)
     expect_shared(world, keys)
+    for key in keys:
+        world.call("release", key)
+    world.run(SECOND)
+    expect(not world.table.grants and world.wake is None, "the client has not come to rest")
+
+
+@core_rule("5", "footprint")
+def nothing_remains_of_calls_and_locks_that_have_ended(world):
+    def use(prefix, count):
+        keys = [f"{prefix}{number}" for number in range(count)]
+        for number, key in enumerate(keys):
+            world.acquire(key, 4 * SECOND + number % 2 * number)
+        world.run(3 * SECOND)
+        for key in keys:
+            world.call("release", key)
+        world.run(3 * SECOND)
+        world.take_down(0, 1)
+        for key in keys:
+            world.call("get", key)
+        world.run(11 * SECOND)
+        entries = world.step("measure")["entries"]
+        world.agents[0].heal()
+        world.run(16 * SECOND)
+        return entries
+
+    world.agents[0].hello["scopes"] = ["k"]
+    hold_many(world, 1, MINUTE, "other")
+    few, many = use("k-few", 2), use("k-many", 300)
+    # A heap may keep some timers that were cancelled.
+    expect(many < few + 100, f"it has {many} entries after 300 locks, and {few} after 2")
+
+
+@core_rule("5.2", "idle")
+def renewals_that_are_due_at_nearly_the_same_time_share_a_request(world):
+    for number in range(30):
+        world.acquire(f"k{number}", 30 * SECOND)
+        world.run(5)
+    world.run(10 * SECOND)
+    expect(len(world.renewals()) <= 2, f"it has sent {len(world.renewals())} renewals")
+
+
+@core_rule("8.2", "shared-lease")
+def a_lock_is_attached_without_waiting_for_the_anchor(world):
+    share(world)
+    for prefix in "k-a", "k-b":
+        world.await_request("renew-shared")
+        world.run(500)
+        keys = hold_many(world, 1, 10 * SECOND, prefix)
+        world.run(2500)
+        expect_shared(world, keys)
+
+
+@core_rule("8.2", "shared-lease")
+def only_a_lock_that_is_confirmed_portable_and_at_the_agent_is_attached(world):
+    share(world)
+    world.table.busy.add("k-waited")
+    world.later(5 * SECOND, lambda: world.table.free("k-waited"))
+    world.finish(world.acquire("k-waited", 10 * SECOND), "ok", within_ms=5020)
+    world.take_down(0)
+    world.run(SECOND)
+    world.table.is_portable = False
+    lock = world.hold("k-fixed", 10 * SECOND)
+    world.run(6 * SECOND)
+    listed = [token for each in world.renewals() for token in each.body.get("attach", ())]
+    expect(lock.token not in listed, "it attaches a lock that is not portable")
+
+
+@core_rule("8.4", "shared-lease")
+def a_shared_renewal_that_fails_is_repeated_soon_and_changes_nothing(world):
+    keys = share(world)
+    anchors = anchors_of(world)
+    world.finish(world.call("write", keys[0], value="v"), "ok")
+    world.agents[1].is_down = True
+    world.agents[0].refuse(503, "unavailable", ["renew-shared"])
+    began = world.await_request("renew-shared").at
+    world.run(3 * SECOND)
+    count = len(world.sent("renew-shared", since=began))
+    expect(25 <= count <= 125, f"it has sent {count} shared renewals in 3 s")
+    world.agents[0].heal()
+    world.run(6 * SECOND)
+    expect(anchors_of(world) == anchors, "it has given up its anchor")
+    expect_shared(world, keys)
+
+
+@core_rule("8.4", "shared-lease")
+def a_lock_may_end_or_move_while_it_is_being_attached(world):
+    for blow in "release", "revoke", "move":
+        world.start(agents=2)
+        keys = share(world)
+        lock = world.hold("k-late", 10 * SECOND)
+        while lock.token not in world.await_request("renew-shared").body.get("attach", ()):
+            expect(world.now < lock.at + 5 * SECOND, "it is not attached")
+        if blow == "release":
+            world.call("release", lock.key)
+        elif blow == "revoke":
+            world.revoke(lock.key)
+        else:
+            world.take_down(0)
+            keys.append(lock.key)
+        world.run(11 * SECOND)
+        expect_usable(world, keys)
+
+
+@core_rule("8.3", "shared-lease")
+def a_missing_lock_that_the_client_does_not_know_is_detached(world):
+    share(world)
+    anchor, = anchors_of(world)
+    anchor.attached.add("5")
+    world.run(6 * SECOND)
+    expect("5" not in anchor.attached, "it stays on the lease")
+
+
+@core_rule("8.5", "shared-lease")
+def a_late_shared_renewal_revives_no_lock(world):
+    keys = share(world)
+    world.await_request("renew-shared")
+    world.run(1)
+    # The response and the end of validity reach the core together.
+    world.now = world.locks[keys[0]].valid_until + 1
+    world.run(SECOND)
+    expect(not any(map(world.is_usable, keys)), "a lock is valid again")
+
+
+@core_rule("8.6", "shared-lease", "manual")
+def the_application_can_renew_an_attached_lock(world):
+    keys = share(world)
+    world.finish(world.call("renew", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=10)
+    world.run(15 * SECOND)
+    expect_usable(world, keys)
+
+
+@core_rule("8.7", "shared-lease")
+def a_lock_is_not_attached_to_a_revoked_anchor(world):
+    keys = share(world)
+    late = hold_many(world, 1, 10 * SECOND, "k-late")
+    anchor, = anchors_of(world)
+    world.table.revoke(anchor)
+    world.run(10)
+    began = world.now
+    world.run(15 * SECOND)
+    expect_usable(world, late)
+    expect(not world.sent("renew-shared", since=began), "it renews the revoked anchor")
+    keys = hold_many(world, 20, 10 * SECOND, "k-next")
+    world.run(15 * SECOND)
+    expect_shared(world, keys + late)
+
+
+@core_rule("8.8", "shared-lease")
+def an_anchor_that_comes_after_its_last_lock_is_released(world):
+    world.agents[0].hello["scopes"] = ["k"]
+    keys = hold_many(world, 20, 10 * SECOND)
+    world.await_request("acquire")
     for key in keys:
         world.call("release", key)
     world.run(SECOND)

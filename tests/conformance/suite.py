@@ -18,6 +18,7 @@ from tests.conformance import (
     feature_rules,
     recipe_rules,
     scale_rules,
+    upgrade_rules,
     validity_rules,
 )
 from tests.conformance.agents import Agent, Site, World
@@ -34,6 +35,7 @@ __all__ = [
     "feature_rules",
     "recipe_rules",
     "scale_rules",
+    "upgrade_rules",
     "validity_rules",
 ]
 

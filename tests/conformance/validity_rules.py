@@ -184,7 +184,7 @@ def a_notice_unavailable_is_followed_by_a_renewal(world):
     world.agents[0].post({"outcome": "not-held", "key": "k", "token": "5"})
     world.run(SECOND)
     world.table.displace(grant)
-    world.run(100)
+    world.run(10)
     expect(world.is_usable("k") and grant.agent == 0, "it was not renewed")
 
 
@@ -240,3 +240,86 @@ def the_application_can_extend_a_lock(world):
     world.table.lose(grant)
     world.silence(0)
     world.finish(world.call("renew", "k", ttl_ms=SECOND), "not-held", within_ms=3 * SECOND)
+
+
+@core_rule("1.1")
+def a_grant_of_a_long_lease_is_used_at_once(world):
+    options = [{"ttl_ms": HOUR}] + [{"ttl_ms": MINUTE, "renew": False}] * ("manual" in world.features)
+    for key, each in zip("ab", options):
+        world.finish(world.acquire(key, **each), "ok")
+        expect(not world.renewals(), f"a lock with {each} was renewed first")
+
+
+@core_rule("1.1")
+def a_grant_is_confirmed_until_the_end_of_its_wait(world):
+    world.start(agents=1)
+    grant_late(world, "k", 20 * SECOND)
+    world.agents[0].refuse(503, "unavailable", RENEWALS)
+    world.later(40 * SECOND, world.agents[0].heal)
+    world.finish(world.acquire("k", MINUTE, MINUTE), "ok", within_ms=41 * SECOND)
+
+
+@core_rule("1.1")
+def a_grant_that_is_given_up_before_its_confirmation_is_released_and_not_lost(world):
+    for key, is_gone in ("a", False), ("b", True):
+        grant_late(world, key, 20 * SECOND)
+        world.acquire(key, MINUTE, **{"hold_ms": 30 * SECOND} if "hold" in world.features else {})
+        world.await_request(*RENEWALS)
+        if is_gone:
+            world.table.busy.add(key)
+            world.table.lose(*world.table.holders(key))
+            world.run(10)
+        world.call("release", key)
+        world.run(100)
+        expect(not world.table.grants, "it stays held")
+    expect(not any(each.body.get("lost") for each in world.sent("release")), "it says lost")
+
+
+@core_rule("1.2", "early")
+def the_application_is_told_a_tenth_before_the_deadline(world):
+    for ttl_ms, margin_ms in (2 * SECOND, 200), (MINUTE, 1000):
+        world.start(agents=1)
+        lock = world.hold("k", ttl_ms)
+        world.run(ttl_ms)
+        world.take_down(0)
+        await_stop(world, lock, ttl_ms)
+        early_ms = lock.valid_until - lock.stopped_at
+        expect(abs(early_ms - margin_ms) < 2, f"it was told {early_ms} ms before the deadline")
+
+
+@core_rule("1.4")
+def a_renewal_that_is_answered_after_a_revocation_does_not_extend_the_lock(world):
+    lock = world.hold("k", 30 * SECOND)
+    world.await_request(*RENEWALS)
+    world.agents[0].reply_ms = 200
+    world.run(5)
+    world.agents[0].heal()
+    world.revoke("k")
+    await_stop(world, lock, 10)
+    world.run(SECOND)
+
+
+@core_rule("1.5")
+def a_remote_lock_is_not_bound(world):
+    world.hold("k", 10 * SECOND)
+    world.run(5 * SECOND)
+    is_bound = world.table.holders("k")[0].bound_to is not None
+    expect(not is_bound or "binary" in world.features, "a broken connection would release it")
+
+
+@core_rule("1.9")
+def a_renewal_that_finds_a_lock_gone_shows_that_the_agent_works(world):
+    world.hold("other", HOUR)
+    world.hold("k", 8 * SECOND)
+    world.table.holders("k")[0].agent = None
+    world.table.lose(*world.table.holders("k"))
+    world.run(7 * SECOND)
+    expect(len(world.dials) == 1, "it has looked for another agent")
+
+
+@core_rule("1.11", "manual")
+def the_application_can_renew_for_a_shorter_time(world):
+    world.hold("k", 20 * SECOND)
+    world.finish(world.call("renew", "k", ttl_ms=SECOND), "ok", within_ms=10)
+    world.run(25 * SECOND)
+    expect(world.is_usable("k"), "it was lost")

@@ -95,6 +95,7 @@ class VirtualWorld:
         self.closed_at = math.inf
         # Since when all agents work, if a history knows.
         self.calm_from, self.delayed_until = math.inf, 0
+        self.output = {}
         self.wake, self._steps, self._idle_steps = None, 0, 0
         self._dialed = set()
         self._events, self._queue, self._order = [], [], itertools.count()
@@ -179,6 +180,13 @@ class VirtualWorld:
     def renewals(self, since=0):
         return self.sent(*RENEWALS, since=since)
 
+    def await_request(self, *routes, within_ms=40_000):
+        """The next one, which is then on its way."""
+        count = len(self.sent(*routes))
+        self.run(within_ms, until=lambda: len(self.sent(*routes)) > count)
+        expect(len(self.sent(*routes)) > count, f"it has not sent {routes} within {within_ms} ms")
+        return self.sent(*routes)[count]
+
     def routes_to(self, agent):
         return {each.route for each in self.requests if each.agent == agent}
 
@@ -214,7 +222,7 @@ class VirtualWorld:
         output = self._adapter.ask(self.now, events)
         if self.trace is not None:
             self.trace(self.now, events, output)
-        self.wake = output["wake_ms"]
+        self.output, self.wake = output, output["wake_ms"]
         self._idle_steps = self._idle_steps + 1 if self.wake and self.wake <= self.now else 0
         self._steps += 1
         is_bounded = self._steps + len(self.requests) < _STEPS_AND_REQUESTS_MAX

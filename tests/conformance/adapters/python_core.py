@@ -1,5 +1,6 @@
 """The core adapter of the Python package."""
 
+import collections
 import itertools
 import json
 import sys
@@ -13,7 +14,7 @@ from cachalot._timers import NEVER
 from cachalot._wire import CLOSED, Reply
 
 FEATURES = """plain-http distrust holding hold manual withdraw tickets backlog shared-lease
-close""".split()
+close ready idle footprint successor""".split()
 SECRETS = (f"{number:08}" * 4 for number in itertools.count(1))
 
 
@@ -21,6 +22,21 @@ def outcome_of(reply):
     if reply.is_unknown:
         return "unknown"
     return reply.outcome if reply.outcome in ("ok", "held", "timed-out", "not-held") else "refused"
+
+
+def count_entries(root):
+    """Of all collections that the package's objects refer to."""
+    count, seen, unseen = 0, set(), [root]
+    while unseen:
+        if id(value := unseen.pop()) in seen:
+            continue
+        seen.add(id(value))
+        if isinstance(value, (dict, list, set, collections.deque)):
+            count += len(value)
+            unseen += [*value, *(value.values() if isinstance(value, dict) else ())]
+        elif type(value).__module__.startswith("cachalot"):
+            unseen += getattr(value, "__dict__", {}).values()
+    return count
 
 
 class Core:
@@ -66,8 +82,8 @@ class Core:
         self.begin(call, claim, terms, NEVER if wait_ms is None else wait_ms / 1000 or None)
 
     def adopt(self, call, key, ttl_ms, token, secret):
-        terms = Terms(ttl_ms / 1000)
-        former = Lease({"key": key}, terms, {"secret": secret}, {"token": token, "portable": True})
+        terms, who = Terms(ttl_ms / 1000), {"secret": secret} if secret else {}
+        former = Lease({"key": key}, terms, who, {"token": token, "portable": True})
         self.begin(call, {"key": key, "holding": [token]}, terms, None, former)
 
     def release(self, call, key, heir=None):
@@ -90,6 +106,9 @@ class Core:
     def get(self, call, key):
         self.holder.query(Query("lock", {"key": key}), self.answer(call))
 
+    def ready(self, call, key):
+        self.holder.query(Query("hello", {}), self.answer(call))
+
     def revoke(self, call, key):
         self.holder.query(Query("revoke", {"key": key}), self.answer(call))
 
@@ -107,7 +126,7 @@ class Core:
         self.wake = self.holder.flush()
         results, self.results[:] = list(self.results), []
         output = {"wake_ms": None if self.wake == NEVER else self.wake * 1000, "results": results}
-        output |= {"links": [], "sends": []}
+        output |= {"links": [], "sends": [], "idle": self.holder.is_idle}
         for link in self.chooser.links:
             if link not in self.numbers:
                 self.numbers[link] = len(self.links)
@@ -136,6 +155,8 @@ def main():
             if kind == "start":
                 core, more = Core(**event), {"features": FEATURES}
                 core.holder.timers.now = request["now_ms"] / 1000
+            elif kind == "measure":
+                more = {"entries": count_entries(core.holder)}
             else:
                 getattr(core, kind)(**event)
         print(json.dumps(core.describe() | more), flush=True)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -12,7 +13,8 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-const coreFeatures = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease close"
+const coreFeatures = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease close " +
+	"ready idle outages footprint early late-events successor"
 
 type event struct {
 	wire.Response
@@ -71,6 +73,8 @@ func serveCore() {
 				starts++
 				c = newCore(e.Agents, starts)
 				c.Timers.Now, output["features"] = duration(input.Now), strings.Fields(coreFeatures)
+			} else if e.Event == "measure" {
+				output["entries"] = countEntries(reflect.ValueOf(c.Holder), map[any]bool{})
 			} else {
 				c.take(e)
 			}
@@ -85,6 +89,9 @@ func serveCore() {
 func (c *core) answer(e *event, onSuccess func(object)) holder.Handler {
 	return func(reply *wire.Reply) {
 		result := object{"call": e.Call, "outcome": "refused", "text": reply.Text}
+		if reply.Outcome == "closed" || reply.Outcome == "not-held" {
+			result["text"] = reply.Outcome // the package has errors for these
+		}
 		switch outcome := reply.Outcome; {
 		case reply.IsOK():
 			if result = (object{"call": e.Call, "outcome": "ok"}); onSuccess != nil {
@@ -151,6 +158,8 @@ func (c *core) take(e *event) {
 		}
 	case "get":
 		c.Begin(c.Query("lock", body, false, onDone))
+	case "ready":
+		c.Begin(c.Query("hello", wire.Body{}, false, onDone))
 	case "revoke":
 		c.Begin(c.Query("revoke", body, false, onDone))
 	case "watch":
@@ -171,6 +180,7 @@ func (c *core) describe(output object) {
 	if wake := c.Flush(); wake < holder.Never {
 		output["wake_ms"] = milliseconds(wake)
 	}
+	output["idle"], output["stuck"] = c.IsIdle(), len(c.Calls.StuckWaits())
 	links, sends, locks := []object{}, []object{}, object{}
 	for _, link := range c.Chooser.Links {
 		if _, isKnown := c.numbers[link]; !isKnown {
@@ -188,4 +198,29 @@ func (c *core) describe(output object) {
 	}
 	output["links"], output["sends"], output["locks"] = links, sends, locks
 	output["results"], c.results = append([]object{}, c.results...), nil
+}
+
+// countEntries counts the entries of all maps and slices that the value refers to.
+func countEntries(value reflect.Value, seen map[any]bool) (count int) {
+	switch value.Kind() {
+	case reflect.Pointer:
+		// A struct has the address of its first field.
+		if place := [2]any{value.Type(), value.Pointer()}; !value.IsNil() && !seen[place] {
+			seen[place] = true
+			return countEntries(value.Elem(), seen)
+		}
+	case reflect.Struct:
+		for i := 0; i < value.NumField(); i++ {
+			count += countEntries(value.Field(i), seen)
+		}
+	case reflect.Slice, reflect.Array:
+		for i := 0; i < value.Len(); i++ {
+			count += 1 + countEntries(value.Index(i), seen)
+		}
+	case reflect.Map:
+		for each := value.MapRange(); each.Next(); {
+			count += 1 + countEntries(each.Key(), seen) + countEntries(each.Value(), seen)
+		}
+	}
+	return count
 }
