@@ -9,7 +9,7 @@ exports_files([
     "bazel",
 ])
 
-# Lays the library and its programs down under a folder.
+# Installs the library and its programs.
 alias(
     name = "install",
     actual = "//tools/install",

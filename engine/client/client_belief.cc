@@ -116,7 +116,7 @@ void Client::OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome) {
     return;
   }
   Answer(request, Outcome::kUnavailable,
-         "the cluster answers too slowly for this lease; it is given back");
+         "the cluster answers too slowly for this lease; it is released");
   GiveBack(now, renew.key, renew.token);
 }
 

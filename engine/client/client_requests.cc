@@ -376,7 +376,7 @@ void Client::AnswerLate(FastInstant now, const Operation& operation) {
     }
     return Answer(request, Outcome::kUnavailable,
                   "the cluster answers too slowly to make sure of the lock; it "
-                  "is given back");
+                  "is released");
   }
   const FastInstant sent = operation.first_sent;
   if (sent == FastInstant::Never()) {

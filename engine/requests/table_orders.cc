@@ -32,7 +32,7 @@ bool TableOrders::Submit(const NodeCore& core, const RequestSubmitted& event,
   } else if (orders_.size() == limits::kOrdersMax) {
     actions.emplace_back(
         AnswerOrder(event.request, Outcome::kBusy,
-                    "too many orders are pending at this member; try again"));
+                    "too many admin requests are pending at this member; try again"));
   } else {
     orders_.push_back(
         {.request = event.request,

@@ -1,6 +1,6 @@
 #!/bin/bash
 #
-# Lays the library and its programs down under a folder.
+# Installs the library and its programs under a prefix.
 
 set -euo pipefail
 

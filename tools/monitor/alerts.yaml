@@ -61,7 +61,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Two clusters grant the same locks"
-          action: "Mend the network between them; `cachalot status` then names both. Check what the locks protect."
+          action: "Repair the network between them; `cachalot status` then names both. Check what the locks protect."
       - alert: CachalotValuesOrphaned
         expr: cachalot_orphaned_value_files > 0
         for: 2m
@@ -74,7 +74,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has a problem with an address, a link, a file, a disk or elections"
+          summary: "{{ $labels.instance }} has a problem with an address, a link, a file, a certificate, a rule, a zone, a disk or elections"
           action: "Run `cachalot status` there, which says what to do."
       - alert: CachalotManyElections
         expr: increase(cachalot_elections_started_total{reason="no_leader"}[10m]) > 3
@@ -133,7 +133,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has a clock whose rate differs from the leader's"
-          action: "Mend its clock source, or the leader's if all followers say so; else raise --clock-error at all agents."
+          action: "Repair its clock source, or the leader's if all followers say so; else raise --clock-error at all agents."
       - alert: CachalotSlowDisk
         expr: rate(cachalot_saving_seconds_total[5m]) / rate(cachalot_saves_total[5m]) > 0.05
         for: 5m
@@ -174,4 +174,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} is repeatedly refusing a peer or a client"
-          action: "Its log has the address as stranger_refused. Mend that member, or close the port to it."
+          action: "Its log has the address as stranger_refused. Repair that member, or close the port to it."

@@ -372,7 +372,7 @@ int Main(int argc, char** argv) {
                "Print how often each fault was injected and observed");
   app.add_flag("--json", arguments.as_json, "End with one line of JSON");
   app.add_option("--harm", arguments.harm,
-                 "Heal the world after this time at the latest: 5s");
+                 "End all faults after this time at the latest: 5s");
   // CLI11 alone takes -1 and numbers beyond 64 bits for the last seed.
   CLI::Option* seed =
       app.add_option("--seed", arguments.seed, "Run this one seed")
