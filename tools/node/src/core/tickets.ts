@@ -5,7 +5,7 @@ import { binds, type Held, Lease, type Terms } from "./lease.js";
 import type { Link } from "./link.js";
 import {
   type Body, type Done, duration, failure, type GiveUp, isTransient, OK, PROMISE_MAX_MS,
-  type Report, stopReasonOf,
+  type Reply, type Report, stopReasonOf,
 } from "./protocol.js";
 
 // Passes a lock to another process (contract, rule 7.3).
@@ -90,10 +90,15 @@ export function adopt(
 function changeSecret(core: Core, held: Held, fields: Body, answerBy: number, done: Done): Call {
   const secret = core.random();
   const body = (): Body => ({ ...fields, new_secret: secret });
+  let isTooOld = false;
+  const retries = (reply: Reply): boolean => {
+    isTooOld = reply.status === 400;
+    return isTransient(reply);
+  };
   return send(core, "renew", held, body, answerBy, (report) => {
     if (report.outcome === "ok") held.identity = { ...held.identity, secret };
-    done(report.outcome === "invalid" ? OK : report);
-  });
+    done(isTooOld ? OK : report);
+  }, retries);
 }
 
 const unlessRevoked = (report: Report): Report =>
@@ -101,9 +106,10 @@ const unlessRevoked = (report: Report): Report =>
 
 function send(
   core: Core, route: string, held: Held, fields: (link: Link) => Body, answerBy: number, done: Done,
+  retries = isTransient,
 ): Call {
   return core.calls.begin({
-    route, answerBy, done, lane: "prompt", effect: "repeatable", decisive: ["not-held"],
+    route, answerBy, done, retries, lane: "prompt", effect: "repeatable", decisive: ["not-held"],
     body: (link) => ({ key: held.key, token: held.token, ...held.identity, ...fields(link) }),
   });
 }
