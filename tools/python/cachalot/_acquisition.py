@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Callable, NamedTuple, Optional
 from cachalot._calls import Call, Copy
 from cachalot._chooser import VALIDITY_MAX, Handler, Link, ignore
 from cachalot._leases import Lease, Terms
-from cachalot._timers import NEVER, Timer
+from cachalot._timers import Timer
 from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
 
 if TYPE_CHECKING:
@@ -171,8 +171,6 @@ class Acquisition:
             self._on_loss()
         elif self._on_done is not None:
             # It has ended before the application could have it.
-            self.lease = None
-            self.holder.timers.cancel(self._timer)
             self.holder.release(lease)
             self._ask()
 
@@ -218,7 +216,7 @@ class _Acquire(Call):
         return to_acquire(link, self.body | self.who, self._terms, self._idempotency_key, wait)
 
     def cancel(self) -> None:
-        if self.sent_at == NEVER or self.who is None:
+        if self.who is None:
             return
         identity = {field: self.body[field] for field in _IDENTITY if field in self.body}
         body = identity | self.who | {"idempotency_key": self._idempotency_key}

@@ -110,7 +110,7 @@ class Calls:
         call.link = None
         if call.is_in_doubt and reply.outcome not in call.decisive:
             reply = Reply(reply.status, reply.body | {"effect": "unknown"})
-        elif reply.is_unknown and not call.has_effect:
+        elif reply.is_unknown:
             reply = Reply(reply.status, reply.body | {"effect": "refused"})
         call.on_done(reply)
 
@@ -146,12 +146,13 @@ class Calls:
             call = self._blocked.pop()
             self._queues[call.waits].appendleft(call)
         for waits, queue in self._queues.items():
-            while queue and (link is None or len(link.pending) < _OPEN_MAX[waits]):
-                if link is None and queue[0] in self.open:
+            while queue:
+                if queue[0] not in self.open:
+                    queue.popleft()
+                elif link is not None and len(link.pending) < _OPEN_MAX[waits]:
+                    self._send(queue.popleft(), link)
+                else:
                     break
-                call = queue.popleft()
-                if link is not None and call in self.open:
-                    self._send(call, link)
 
     def _send(self, call: Call, link: Link) -> None:
         body = call.prepare(link)

@@ -160,7 +160,7 @@ class Chooser:
 
     def on_reply(self, link: Link, number: int, reply: Reply) -> None:
         handler = link.pending.pop(number, None)
-        if handler is not None:
+        if handler is not None and link in self.links:
             handler(reply)
         link.heard_at = self._timers.now
         if reply.status == 503 and reply.outcome == "leaving":
@@ -170,9 +170,7 @@ class Chooser:
         if link not in self.links:
             return
         self.links.remove(link)
-        if link in self._retired:
-            self._retired.remove(link)
-        elif link is self.active:
+        if link is self.active:
             self._problems[link.agent] = problem
             # An agent that drops each connection after its hello is not hurried.
             self._dial_at = link.opened_at + _DIAL_PAUSE

@@ -156,8 +156,7 @@ class Leases:
             return
         if self._listen_at <= self._timers.now and not link.peer.is_old:
             self._listen_at = NEVER
-            on_reply = functools.partial(self._on_notices, link)
-            link.ask("notices", self._who | {"wait": "60s"}, on_reply)
+            link.ask("notices", self._who | {"wait": "60s"}, self._on_notices)
         due, self._due = self._due, {}
         self._renew(link, [lease for lease in due if lease.loss is None])
         if self._due:
@@ -214,7 +213,7 @@ class Leases:
         if due <= now:
             self.stop(lease, EXPIRED, is_gone=True)
             return self._on_expiry(lease)
-        if lease.loss is None and not lease.is_asking:
+        if not lease.is_asking:
             if lease.ask_at <= now:
                 lease.is_asking = True
                 self._due[lease] = None
@@ -264,9 +263,7 @@ class Leases:
         body = first.who | {"locks": locks, "release_on_disconnect": first.binds_to(link)}
         link.ask("renew-many", body, on_reply)
 
-    def _on_notices(self, link: Link, reply: Reply) -> None:
-        if link is not self._chooser.active:
-            return
+    def _on_notices(self, reply: Reply) -> None:
         self._listen_at = self._timers.now + (0 if reply.status == 200 else _POLL_INTERVAL)
         for notice in reply.body.get("notices", ()):
             lease = self.by_token.get(notice.get("token"))

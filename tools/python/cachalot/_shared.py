@@ -190,7 +190,7 @@ class SharingLeases(Leases):
                 shared.busy_at = None
 
         def on_reply(reply: Reply) -> None:
-            if link is not self._chooser.active or anchor not in self._anchors:
+            if anchor not in self._anchors:
                 return
             is_renewed = self._on_shared_reply(shared, body, reply)
             if is_renewed:
