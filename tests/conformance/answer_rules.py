@@ -290,17 +290,18 @@ def a_response_to_no_request_is_ignored(world):
 @core_rule("2", "late-events")
 def the_events_of_a_closed_connection_are_ignored(world):
     world.hold("k", MINUTE)
+    world.run(10)
     world.silence(0)
     world.run(3 * SECOND)
     first = world.dials[0]
+    body = {"outcome": "ok", "notices": [{"outcome": "not-held", "token": world.locks["k"].token}]}
     for request in first.open.values():
-        body = {"outcome": "ok", "notices": [{"outcome": "not-held", "token": world.locks["k"].token}]}
         world.step("reply", link=first.number, id=request.id, status=200, body=body)
     world.step("closed", link=first.number, text="a late event")
     world.take_down(1)
     world.agents[0].handshake_ms = HOUR
     call = world.finish(world.call("get", "k"), "refused")
-    expect(world.is_usable("k") and "late" not in call.result["text"], f"it has heard: {call.result}")
+    expect(world.is_usable("k") and "late" not in call.result["text"], f"it heard: {call.result}")
 
 
 @core_rule("2.1", "holding")
@@ -338,7 +339,8 @@ def a_write_pauses_although_its_lock_is_renewed(world):
     write = world.call("write", "k", value="v")
     world.run(SECOND)
     pauses = pauses_between(write.copies)
-    expect(all(abs(a - b) < 5 for a, b in zip(pauses, [50, 100, 200, 400])), f"pauses of {pauses} ms")
+    is_right = all(0 <= a - b < 5 for a, b in zip(pauses, [50, 100, 200, 400], strict=True))
+    expect(is_right, f"it has paused for {pauses} ms")
 
 
 @core_rule("2.6", "withdraw")
@@ -404,7 +406,8 @@ def an_error_tells_an_agent_without_a_cluster_from_one_of_another(world):
 def only_a_wait_that_no_agent_has_is_reported(world):
     def expect_stuck(count):
         world.run(3 * SECOND)
-        expect(world.output["stuck"] == count, f"{world.output['stuck']} waits are stuck, not {count}")
+        stuck = world.output["stuck"]
+        expect(stuck == count, f"{stuck} waits are stuck, not {count}")
 
     world.table.busy |= {"a", "b"}
     world.acquire("a", MINUTE)
@@ -417,3 +420,49 @@ def only_a_wait_that_no_agent_has_is_reported(world):
     expect_stuck(0)
     world.take_down(0, 1)
     expect_stuck(2)
+
+
+@core_rule("2.3")
+def a_write_that_is_not_yet_sent_ends_with_its_lock(world):
+    ends = [("release", {})] + [("detach", {"ttl_ms": HOUR})] * ("tickets" in world.features)
+    for op, fields in ends:
+        world.start(agents=1)
+        world.hold("k", MINUTE)
+        world.agents[0].refuse(503, "unavailable", ["value"])
+        write = world.call("write", "k", value="v")
+        world.run(20)
+        world.agents[0].heal()
+        world.call(op, "k", **fields)
+        world.finish(write, "not-held", "refused", within_ms=200)
+
+
+@core_rule("2.4")
+def a_release_that_is_refused_after_an_unknown_copy_is_unknown(world):
+    world.hold("k", MINUTE)
+    world.agents[0].applies_unknown = False
+    world.agents[0].refuse(504, "unknown", ["release"])
+    release = world.call("release", "k")
+    world.run(10)
+    world.agents[0].refuse(403, "invalid", ["release"])
+    world.finish(release, "unknown")
+
+
+@core_rule("2.7")
+def an_error_says_why_the_last_connection_has_ended(world):
+    world.finish(world.call("get", "k"), "ok")
+    for agent in world.agents:
+        agent.handshake_ms = HOUR
+    world.cut(0)
+    expect_cause(world, ["out of reach|answer"], "ready|leader")
+
+
+@core_rule("2.7", "impatient")
+def a_wait_of_a_client_that_has_never_reached_an_agent_fails(world):
+    world.take_down(0, 1)
+    call = world.finish(world.acquire("a", MINUTE, None), "refused", within_ms=TIMEOUT_MS + 1)
+    expect("out of reach" in call.result["text"], f"the error has no cause: {call.result}")
+    world.table.busy.add("b")
+    call = world.acquire("b", MINUTE, None)
+    world.later(SECOND, world.agents[0].heal)
+    world.run(2 * TIMEOUT_MS)
+    expect(call.is_open, f"it has reached an agent, but got {call.result}")

@@ -579,3 +579,53 @@ def a_refusal_of_new_connections_does_not_end_the_calls_of_an_open_one(world):
     world.run(5 * SECOND)
     world.table.free("k")
     world.finish(lock, "ok", within_ms=100)
+
+
+@core_rule("3.1", "progress")
+def a_lock_that_must_progress_is_renewed_only_after_progress(world):
+    lock = world.hold("k", 8 * SECOND, must_progress=True)
+    for pause_ms in SECOND, 6 * SECOND, 6 * SECOND, 6 * SECOND:
+        world.run(pause_ms)
+        world.step("progress", key="k")
+    world.run(7 * SECOND)
+    expect(world.is_usable("k"), "it was lost although it made progress")
+    world.run(2 * SECOND)
+    expect(lock.stopped_at <= world.now, "it is renewed without progress")
+
+
+@core_rule("3.2")
+def the_next_agent_gets_its_own_time_to_confirm_renewals(world):
+    world.hold("k", 30 * SECOND)
+    world.agents[0].stalled = RENEWALS
+    world.agents[1].reply_ms = 100
+    world.run(15 * SECOND)
+    expect(len(world.dials) == 2, f"it has dialed {len(world.dials)} times")
+
+
+@core_rule("3.2", "settled")
+def a_connection_is_lent_only_while_nothing_depends_on_it(world):
+    def expect_settled(is_settled, when):
+        expect(world.output["settled"] == is_settled, f"settled is not {is_settled} {when}")
+
+    world.hold("k", 30 * SECOND)
+    expect_settled(True, "after a grant")
+    for routes in ["hello"], RENEWALS:
+        world.await_request(*routes)
+        expect_settled(False, f"during {routes}")
+        world.run(10)
+        expect_settled(True, f"after {routes}")
+    world.agents[0].hello["ready"] = False
+    after_a_hello(world)
+    expect_settled(False, "at an agent that is not ready")
+
+
+@core_rule("6.3", "distrust")
+def a_refusal_before_a_good_connection_no_longer_counts(world):
+    world.agents[0].is_untrusted = True
+    world.table.busy.add("k")
+    lock = world.acquire("k", MINUTE)
+    world.run(SECOND)
+    world.agents[0].handshake_ms, world.agents[1].is_untrusted = HOUR, True
+    world.cut(1)
+    world.run(3 * SECOND)
+    expect(lock.is_open, "it has failed although an agent may accept it now")

@@ -172,7 +172,7 @@ def a_lease_that_ends_with_the_hold_needs_no_release(world):
     expect(world.wake is None, "the client has not come to rest")
 
 
-@core_rule("7.2", "hold", "idle")
+@core_rule("7.2", "hold")
 def a_release_is_retried_while_a_hold_keeps_the_lease(world):
     world.hold("k", 5 * SECOND, hold_ms=HOUR)
     world.take_down(0, 1)
@@ -214,3 +214,28 @@ def an_adoption_that_fails_after_a_move_releases_the_old_grant(world):
     world.run(100)
     tokens = list(world.table.grants)
     expect(tokens == [lock.token] * (lock.outcome == "ok"), "no process can release the old grant")
+
+
+@core_rule("7.3", "tickets")
+def a_detachment_fails_if_the_new_secret_is_refused(world):
+    world.hold("k", MINUTE)
+    call = world.call("detach", "k", ttl_ms=HOUR)
+    world.run(1.5)
+    world.agents[0].refuse(403, "invalid", ["renew"])
+    world.run(20)
+    request = world.sent("renew")[-1]
+    # A client may do both renewals in one.
+    world.finish(call, "ok" if request.status == 200 else "refused")
+    expect("new_secret" in request.body and "ttl" in request.body, f"the last step is {request}")
+
+
+@core_rule("7.3", "tickets", "abandon")
+def an_adoption_that_is_given_up_goes_no_further(world):
+    world.agents[0].refuse(503, "unavailable", ["renew"])
+    adopt(world)
+    world.run(100)
+    world.call("release", "k")
+    world.step()
+    world.agents[0].heal()
+    world.run(SECOND)
+    expect(not world.sent("acquire"), "it has acquired the lock")

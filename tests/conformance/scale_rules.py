@@ -335,7 +335,7 @@ def nothing_remains_of_calls_and_locks_that_have_ended(world):
     expect(many < few + 100, f"it has {many} entries after 300 locks, and {few} after 2")
 
 
-@core_rule("5.2", "idle")
+@core_rule("5.2", "batches")
 def renewals_that_are_due_at_nearly_the_same_time_share_a_request(world):
     for number in range(30):
         world.acquire(f"k{number}", 30 * SECOND)
@@ -459,3 +459,17 @@ def an_anchor_that_comes_after_its_last_lock_is_released(world):
         world.call("release", key)
     world.run(SECOND)
     expect(not world.table.grants and world.wake is None, "the client has not come to rest")
+
+
+@core_rule("8.3", "shared-lease")
+def a_lock_that_is_revoked_before_its_attachment_is_detached(world):
+    world.start(agents=1)
+    keys = share(world)
+    lock = world.hold("k-late", 10 * SECOND)
+    world.agents[0].refuse(503, "unavailable", ["renew-shared"])
+    world.run(3 * SECOND)
+    world.revoke(lock.key)
+    world.run(SECOND)
+    world.agents[0].heal()
+    world.run(10 * SECOND)
+    expect_usable(world, keys)

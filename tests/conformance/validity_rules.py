@@ -244,7 +244,8 @@ def the_application_can_extend_a_lock(world):
 
 @core_rule("1.1")
 def a_grant_of_a_long_lease_is_used_at_once(world):
-    options = [{"ttl_ms": HOUR}] + [{"ttl_ms": MINUTE, "renew": False}] * ("manual" in world.features)
+    manual = {"ttl_ms": MINUTE, "renew": False}
+    options = [{"ttl_ms": HOUR}] + [manual] * ("manual" in world.features)
     for key, each in zip("ab", options):
         world.finish(world.acquire(key, **each), "ok")
         expect(not world.renewals(), f"a lock with {each} was renewed first")

@@ -5,8 +5,8 @@ import itertools
 import json
 import sys
 
-from cachalot._acquisition import Acquisition
-from cachalot._calls import Query
+from cachalot._acquisition import Acquisition, Begun, to_acquire
+from cachalot._calls import Copy, Query
 from cachalot._chooser import Peer
 from cachalot._holder import Holder
 from cachalot._leases import Lease, Terms
@@ -14,7 +14,8 @@ from cachalot._timers import NEVER
 from cachalot._wire import CLOSED, Reply
 
 FEATURES = """plain-http distrust holding hold manual withdraw tickets backlog shared-lease
-close ready idle footprint successor""".split()
+close ready idle footprint successor late-events impatient progress settled
+abandon batches""".split()
 SECRETS = (f"{number:08}" * 4 for number in itertools.count(1))
 
 
@@ -46,7 +47,19 @@ class Core:
         self.links, self.numbers, self.results, self.watches = [], {}, [], {}
         # By key: those that the application has not given up, and those that it has got.
         self.asked, self.granted = {}, {}
+        self.told = set()
         self.wake = NEVER
+
+    def borrow(self, route, make_body):
+        """Sends a request past the Holder, as a caller does that has borrowed the connection."""
+        link = self.chooser.active
+        if not self.chooser.is_settled or self.holder.calls.open or self.holder.is_closed:
+            return None
+        if link.peer.is_old:
+            return None
+        copy = Copy(link, next(link.numbers), self.holder.timers.now)
+        link.outbox.append({"id": copy.number, "route": route, "body": make_body(link)})
+        return copy
 
     def answer(self, call, more=lambda: {}):
         def on_done(reply):
@@ -63,8 +76,7 @@ class Core:
         self.chooser.on_disconnected(self.links[link], text, is_untrusted=untrusted)
 
     def reply(self, link, id, status, body):
-        if self.links[link] in self.chooser.links:
-            self.chooser.on_reply(self.links[link], id, Reply(status, body))
+        self.chooser.on_reply(self.links[link], id, Reply(status, body))
 
     def begin(self, call, claim, terms, wait, former=None):
         key = claim["key"]
@@ -73,12 +85,17 @@ class Core:
             self.granted[key] = self.asked[key].lease
             return {}
 
-        on_done = self.answer(call, keep)
-        self.asked[key] = Acquisition(self.holder, claim, terms, wait, on_done, lambda: 0, former)
+        holder, name = self.holder, self.holder.draw_idempotency_key()
+        copy = "holding" not in claim and not terms.hold_at_least and self.borrow(
+            "acquire", lambda link: to_acquire(link, claim | holder.who, terms, name, wait)
+        )
+        handlers = self.answer(call, keep), lambda: self.told.add(key)
+        begun = Begun(copy, name) if copy else None
+        self.asked[key] = Acquisition(holder, claim, terms, wait, *handlers, former, begun)
 
-    def acquire(self, call, key, ttl_ms, wait_ms, holding=None, hold_ms=0, renew=True):
+    def acquire(self, call, key, ttl_ms, wait_ms, holding=None, hold_ms=0, renew=True, **more):
         claim = {"key": key} | ({"holding": [self.granted[holding].token]} if holding else {})
-        terms = Terms(ttl_ms / 1000, renew, hold_at_least=hold_ms / 1000)
+        terms = Terms(ttl_ms / 1000, renew, hold_at_least=hold_ms / 1000, **more)
         self.begin(call, claim, terms, NEVER if wait_ms is None else wait_ms / 1000 or None)
 
     def adopt(self, call, key, ttl_ms, token, secret):
@@ -91,6 +108,9 @@ class Core:
             return self.asked.pop(key).abandon()
         fields = {"heir": heir} if heir else {}
         self.holder.release(self.granted.pop(key), self.answer(call), fields)
+
+    def progress(self, key):
+        self.granted[key].has_progressed = True
 
     def renew(self, call, key, ttl_ms):
         self.holder.renew(self.granted[key], ttl_ms / 1000, self.answer(call))
@@ -127,6 +147,7 @@ class Core:
         results, self.results[:] = list(self.results), []
         output = {"wake_ms": None if self.wake == NEVER else self.wake * 1000, "results": results}
         output |= {"links": [], "sends": [], "idle": self.holder.is_idle}
+        output["settled"] = self.chooser.is_settled
         for link in self.chooser.links:
             if link not in self.numbers:
                 self.numbers[link] = len(self.links)
@@ -135,7 +156,8 @@ class Core:
             output["sends"] += [request | {"link": self.numbers[link]} for request in link.outbox]
             link.outbox = []
         output["locks"] = {
-            key: {"token": it.token, "valid_until_ms": it.valid_until * 1000, "stop": bool(it.loss)}
+            key: {"token": it.token, "valid_until_ms": it.valid_until * 1000}
+            | {"stop": key in self.told}
             for key, it in self.granted.items()
         }
         return output

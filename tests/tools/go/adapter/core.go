@@ -14,7 +14,7 @@ import (
 )
 
 const coreFeatures = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease close " +
-	"ready idle outages footprint early late-events successor"
+	"ready idle outages footprint early late-events successor abandon batches"
 
 type event struct {
 	wire.Response
