@@ -17,7 +17,7 @@ _SIGNED = (*RENEWALS, "acquire", "release", "cancel", "detach", "value", "notice
 
 
 def judges_of(world):
-    return [each(world) for each in (Validity, Upkeep, Requests, Answers, Connections, Sharing)]
+    return [each(world) for each in (Connections, Validity, Upkeep, Requests, Answers, Sharing)]
 
 
 def is_in_doubt(copy):
