@@ -178,7 +178,8 @@ class Upkeep(Judge):
             expect(not (is_lost and is_whole), f"rule 1.2: {request} was not lost")
         elif route == "value":
             write = next(each for each in self.world.calls if request in each.copies)
-            expect(write.at <= lock.stopped_at, f"rule 1.4: {lock.key} has stopped, but {request}")
+            may_write = write.at <= lock.stopped_at or lock.stopped_at == self.world.closed_at
+            expect(may_write, f"rule 1.4: {lock.key} has stopped, but {request}")
         elif "ttl" in named and route in RENEWALS:
             asked = [
                 e for e in self.world.calls if e.key == lock.key and e.op in ("renew", "detach")

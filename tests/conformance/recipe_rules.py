@@ -183,7 +183,7 @@ def a_release_is_retried_while_a_hold_keeps_the_lease(world):
     expect(not world.table.grants, "the release was given up")
 
 
-@core_rule("7.3", "tickets", "hold", "idle")
+@core_rule("7.3", "tickets", "hold", "abandon")
 def a_lock_that_is_passed_on_or_left_to_its_hold_does_not_keep_the_client_at_its_member(world):
     world.table.is_portable = False
     world.hold("held", 5 * SECOND, hold_ms=HOUR)

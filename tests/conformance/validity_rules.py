@@ -324,3 +324,11 @@ def the_application_can_renew_for_a_shorter_time(world):
     world.finish(world.call("renew", "k", ttl_ms=SECOND), "ok", within_ms=10)
     world.run(25 * SECOND)
     expect(world.is_usable("k"), "it was lost")
+
+
+@core_rule("1.3", "close", "last-write")
+def a_holder_may_write_its_last_value_after_the_close(world):
+    world.hold("k", MINUTE)
+    world.close()
+    world.run(SECOND)
+    world.finish(world.call("write", "k", value="last"), "ok", within_ms=10)

@@ -1,5 +1,4 @@
 // The core adapter of tests/conformance/README.md. The package does not export its core.
-import { randomUUID } from "node:crypto";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { Core } from "./node_modules/cachalot/dist/core/core.js";
@@ -7,11 +6,12 @@ import { Lease } from "./node_modules/cachalot/dist/core/lease.js";
 import { failure } from "./node_modules/cachalot/dist/core/protocol.js";
 import { adopt, detach } from "./node_modules/cachalot/dist/core/tickets.js";
 
-const FEATURES = ["distrust", "hold", "withdraw", "tickets", "close", "shared-lease", "backlog"];
+const FEATURES = `distrust hold withdraw tickets close shared-lease backlog footprint early
+  late-events impatient abandon batches last-write`.split(/\s+/);
 const OUTCOMES = ["ok", "held", "timed-out", "not-held", "cancelled"];
 const CANCELLED = failure("cancelled", "the application gave up");
 
-let core, links, lastLink, acquires, watches, leases, results;
+let core, links, acquires, watches, leases, told, results, entries;
 
 function outcomeOf({ outcome, effect }) {
   if (effect === "unknown") return "unknown";
@@ -23,7 +23,10 @@ const answer = (call, fields) => (report) =>
 
 function begin(call, key, start) {
   acquires.set(key, start((result) => {
-    if (result instanceof Lease) leases.set(key, result);
+    if (result instanceof Lease) {
+      leases.set(key, result);
+      result.onChange = () => told.add(key);
+    }
     answer(call)(result instanceof Lease ? { outcome: "ok" } : result);
     acquires.delete(key);
   }));
@@ -37,14 +40,15 @@ function take(key) {
 
 const events = {
   start({ agents }) {
-    core = new Core(Array.from({ length: agents }, (_, i) => `agent${i}`), 10_000, randomUUID);
-    [links, acquires, watches, leases] = [new Map(), new Map(), new Map(), new Map()];
-    lastLink = 0;
+    let draws = 0;
+    const random = () => String(++draws).padStart(8, "0").repeat(4);
+    core = new Core(Array.from({ length: agents }, (_, i) => `agent${i}`), 10_000, random);
+    [links, acquires, watches, leases, told] = [[], new Map(), new Map(), new Map(), new Set()];
   },
   connected: ({ link, local = false, addresses = 1 }) =>
-    links.has(link) && core.chooser.connected(links.get(link), { isLocal: local, addresses }),
-  closed: ({ link, text, untrusted }) => core.chooser.closed(links.get(link), text, untrusted),
-  reply: ({ link, id, status, body }) => core.chooser.reply(links.get(link), id, { status, body }),
+    core.chooser.connected(links[link], { isLocal: local, addresses }),
+  closed: ({ link, text, untrusted }) => core.chooser.closed(links[link], text, untrusted),
+  reply: ({ link, id, status, body }) => core.chooser.reply(links[link], id, { status, body }),
   acquire: ({ call, key, ttl_ms: ttlMs, wait_ms: waitMs, hold_ms: holdMs }) =>
     begin(call, key, (done) =>
       core.acquire({ claim: { key }, terms: { ttlMs, holdMs }, waitMs: waitMs ?? Infinity }, done)),
@@ -66,17 +70,25 @@ const events = {
     watches.set(call, core.read("events", { key, wait: "30s" }, answer(call))),
   unwatch: ({ call }) => watches.get(call)(CANCELLED),
   close: () => core.close(),
+  measure: () => { entries = countEntries(core); },
 };
 
+function countEntries(value, seen = new Set()) {
+  if (typeof value !== "object" || value === null || seen.has(value)) return 0;
+  seen.add(value);
+  const isCollection = Symbol.iterator in value;
+  const parts = isCollection ? [...value] : Object.values(value);
+  return parts.reduce((sum, part) => sum + isCollection + countEntries(part, seen), 0);
+}
+
 function numberLinks() {
-  const numbers = new Map([...links].map(([number, link]) => [link, number]));
-  links = new Map(core.chooser.links.map((link) => [numbers.get(link) ?? ++lastLink, link]));
-  return [...links];
+  links.push(...core.chooser.links.filter((link) => !links.includes(link)));
+  return core.chooser.links.map((link) => [links.lastIndexOf(link), link]);
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
   const { now_ms: now, events: inputs } = JSON.parse(line);
-  results = [];
+  [results, entries] = [[], undefined];
   for (const input of inputs) {
     if (core) core.timers.now = now;
     events[input.event](input);
@@ -90,10 +102,11 @@ for await (const line of createInterface({ input: process.stdin })) {
     links: open.map(([link, { agent }]) => ({ link, agent })),
     sends: open.flatMap(([link, { outbox }]) => outbox.splice(0).map((it) => ({ link, ...it }))),
     results,
+    entries,
     locks: Object.fromEntries([...leases].map(([key, lease]) => [key, {
       token: lease.token,
       valid_until_ms: lease.deadline,
-      stop: lease.stopReason !== undefined,
+      stop: told.has(key),
     }])),
   })}\n`);
 }
