@@ -65,6 +65,10 @@ void LeaseHolder::OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
     ++immovable_;
     immovable_at_ = chooser_.active()->member();
   }
+  // A retry can get a grant that was revoked meanwhile.
+  if (reply.loss != LossReason::kNone) {
+    return GiveUp(now, lease, LossReason::kWithdrawn);
+  }
   const absl::Duration promise = reply.belief;
   // After a wait the promise, counted from the request, is used up.
   if (now - sent.at < Quarter(promise)) {
