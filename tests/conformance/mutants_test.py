@@ -26,7 +26,8 @@ PYTHON = [
     ("6.2", False, "_tls.py", "if not all(any(is_signed_by", "if False and all(any(is_signed_by"),
 ]
 GO = [
-    ("1.1", True, "internal/holder/leases.go", "Min(sentAt+promise", "Min(now+promise"),
+    ("1.1", True, "internal/holder/leases.go", "Min(sentAt+promise", "Min(s.timers.Now+promise"),
+    ("8.5", True, "internal/holder/shared.go", "if isLatest &&", "if (isLatest || true) &&"),
     ("2.2", True, "internal/holder/acquisition.go", "if !a.call.wasSent {", "if true {"),
     ("3.4", True, "internal/holder/chooser.go", "&& !maySucceed", "&& !maySucceed && false"),
     ("3.4", True, "internal/holder/chooser.go", "if isUsed && hello", "if hello"),

@@ -176,11 +176,14 @@ func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item,
 	s.review(lease)
 }
 
+// promiseEnd counts from before the request was sent, less 0.1% for the rates of the clocks.
+func (s *Leases) promiseEnd(lease *Lease, sentAt, promise time.Duration) time.Duration {
+	return Min(sentAt+promise-promise/1000-s.slack, lease.leaseEnd)
+}
+
 func (s *Leases) extend(lease *Lease, sentAt, promise time.Duration, isRenewal bool) {
 	now := s.timers.Now
-	// A promise counts from before its request was sent, less 0.1% for the rates of the clocks.
-	end := Min(sentAt+promise-promise/1000-s.slack, lease.leaseEnd)
-	lease.validUntil = Max(lease.validUntil, end)
+	lease.validUntil = Max(lease.validUntil, s.promiseEnd(lease, sentAt, promise))
 	quarter := Max((lease.validUntil-sentAt)/4, askPause/2)
 	if isRenewal {
 		if lease.renewAt = sentAt + quarter; quarter > 4*batchInterval {

@@ -270,10 +270,18 @@ func (s *sharedLeases) onReply(shared *sharedLease, sentAt time.Duration, isPart
 	default:
 		anchor.leaseEnd = sentAt + shared.ttl
 		leases.onResult(anchor, sentAt, &reply.Item, true)
+		// An earlier promise that ends later does not hold for a lock that was attached since.
+		isLatest := leases.promiseEnd(anchor, sentAt, time.Duration(reply.ValidMs)*time.Millisecond) == anchor.validUntil
 		for _, token := range changes.attached {
-			if lease := leases.byToken[token]; lease != nil && lease.sharing == attaching && now < lease.StopAt() {
+			lease := leases.byToken[token]
+			if lease == nil || lease.sharing != attaching {
+				continue
+			}
+			if isLatest && now < lease.StopAt() {
 				lease.sharing = attached
 				delete(changes.attach, token)
+			} else {
+				s.detach(lease)
 			}
 		}
 	}
