@@ -137,6 +137,9 @@ func readKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 	if err != nil {
 		return pair, fmt.Errorf("%s and %s: %w", certFile, keyFile, err)
 	}
+	if key, isRSA := pair.PrivateKey.(*rsa.PrivateKey); isRSA && key.N.BitLen() < rsaBitsMin {
+		return pair, fmt.Errorf("%s is an RSA key of less than %d bits", keyFile, rsaBitsMin)
+	}
 	return pair, nil
 }
 

@@ -6,7 +6,7 @@ import { runInNewContext } from "node:vm";
 export const { clearTimeout, setImmediate, setTimeout } = timers;
 const monotonic = performance.now.bind(performance);
 // A test can fake Date before it loads this package, but not that of a new context.
-const timeOfDay: () => number = runInNewContext("Date.now");
+export const timeOfDay: () => number = runInNewContext("Date.now");
 
 /**
  * Returns a monotonic clock in milliseconds that also counts suspend. Node's own does not on

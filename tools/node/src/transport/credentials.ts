@@ -5,6 +5,7 @@ import {
   type ConnectionOptions, createSecureContext, type DetailedPeerCertificate,
 } from "node:tls";
 import { CachalotError } from "../errors.js";
+import { timeOfDay } from "./clock.js";
 import { elements } from "./der.js";
 import { RevocationList } from "./revocations.js";
 
@@ -129,6 +130,9 @@ function checkAgent(peer: DetailedPeerCertificate, lists: RevocationList[]): voi
   for (const { raw, issuerCertificate } of chain) {
     const certificate = new X509Certificate(raw);
     if (isWeak(certificate)) refuse(`the agent's chain has ${WEAK_KEY}`);
+    // OpenSSL does not look at the dates of an intermediate that ends the chain.
+    const [from, to] = [certificate.validFrom, certificate.validTo].map(Date.parse);
+    if (from > timeOfDay() || to < timeOfDay()) refuse("the agent's chain is not valid now");
     if (lists.some((list) => list.revokes(certificate))) {
       refuse("the agent's certificate is revoked");
     }
