@@ -8,18 +8,20 @@ final class Adoption implements Holder {
   private final Core core;
   private final Terms terms;
   private final Holder holder;
+  private final long until;
   private Lease old;
 
   Adoption(Core core, Terms terms, Holder holder) {
     this.core = core;
     this.terms = terms;
     this.holder = holder;
+    until = core.now + core.timeout;
   }
 
   void start(Fields ticket) {
     Fields renewal = terms.key().with(ticket.only("token", "secret", "first_caller"))
         .with("ttl", Time.format(terms.firstTtl()));
-    TicketCall.replaceSecret(core, renewal, core.now + core.timeout, this::renewed);
+    TicketCall.replaceSecret(core, renewal, until, this::renewed);
   }
 
   private void renewed(Reply reply) {
@@ -46,8 +48,14 @@ final class Adoption implements Holder {
 
   @Override
   public void failed(Reply failure) {
-    old.abandon();
-    holder.failed(failure);
+    if (failure.is("not-held") && old.isHeld() && core.now < until) {
+      // The old grant is at another agent, and a renewal brings it here.
+      old.renewedOn = null;
+      core.acquire(terms, 0, List.of(old), this);
+    } else {
+      old.abandon();
+      holder.failed(failure);
+    }
   }
 
   @Override
