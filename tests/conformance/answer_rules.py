@@ -466,3 +466,64 @@ def a_wait_of_a_client_that_has_never_reached_an_agent_fails(world):
     world.later(SECOND, world.agents[0].heal)
     world.run(2 * TIMEOUT_MS)
     expect(call.is_open, f"it has reached an agent, but got {call.result}")
+
+
+@core_rule("2.6")
+def each_transient_status_is_repeated(world):
+    for status in 408, 500, 502:
+        world.agents[0].refuse(status, "unavailable", ["acquire"])
+        world.later(20, world.agents[0].heal)
+        world.finish(world.acquire(f"k{status}", MINUTE, 0), "ok", within_ms=100)
+
+
+@core_rule("2")
+def a_deadlock_speaks_for_the_unknown_copies(world):
+    world.agents[0].applies_unknown = False
+    world.agents[0].refuse(504, "unknown", ["acquire"])
+    call = world.acquire("k", MINUTE)
+    world.run(20)
+    world.agents[0].refuse(409, "deadlock", ["acquire"])
+    world.finish(call, "refused", within_ms=100)
+
+
+@core_rule("2.3")
+def a_write_that_awaits_a_renewal_ends_with_its_lock(world):
+    for blow in "revoke", "release":
+        world.start(agents=1)
+        world.hold("k", MINUTE)
+        world.agents[0].stalled = ["renew", "renew-many"]
+        world.table.displace(*world.table.holders("k"))
+        world.run(10)
+        write = world.call("write", "k", value="v")
+        world.run(10)
+        if blow == "release":
+            world.call("release", "k")
+        else:
+            world.table.holders("k")[0].agent = 0
+            world.revoke("k")
+        # The write came before the revocation, so it may still be sent.
+        world.finish(write, "not-held", "refused", *["ok"] * (blow == "revoke"), within_ms=100)
+
+
+@core_rule("2.7", "log")
+def each_kind_of_retry_is_reported(world):
+    def expect_report(cause):
+        reports = []
+        world.run(5 * SECOND, until=lambda: reports.extend(world.output["retrying"]))
+        expect(cause in str(reports), f"it reports {set(reports)}, and not {cause!r}")
+        world.agents[0].heal()
+        world.run(4 * SECOND)
+
+    world.start(agents=1)
+    world.hold("k", MINUTE)
+    world.agents[0].refuse(503, "unavailable", ["lock"])
+    world.call("get", "k")
+    expect_report("it is unavailable")
+    world.agents[0].refuse(503, "busy", ["renew-many"])
+    world.table.displace(*world.table.holders("k"))
+    expect_report("it is busy")
+    world.take_down(0)
+    expect_report("out of reach")
+    world.agents[0].handshake_ms = 3 * SECOND
+    world.silence(0)
+    expect_report("answer")

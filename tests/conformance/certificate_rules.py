@@ -191,6 +191,16 @@ def an_expired_or_weak_certificate_is_refused(world):
     trial.refuses(trial.root.issue(options=["-startdate", _PAST[0], "-enddate", _PAST[1]]))
     trial.refuses(trial.root.issue(key="rsa:1024"))
     trial.accepts(trial.root.issue(key="rsa:2048"))
+    for details in {"options": ["-startdate", _PAST[0], "-enddate", _PAST[1]]}, {"key": "rsa:1024"}:
+        middle = trial.root.issue(None, **details)
+        trial.refuses(middle.issue())
+        trial.refuses(middle.issue(), CA=middle.pem, server={"shows_chain": False})
+
+
+@rule("6.1")
+def a_certificate_that_is_no_authority_ends_no_chain(world):
+    trial = Trial(world)
+    trial.refuses(trial.client.issue(), CA=trial.client.pem, server={"shows_chain": False})
 
 
 @rule("6.1")
@@ -217,6 +227,28 @@ def a_list_of_version_1_that_has_expired_is_honored(world):
         dates = ["-crl_lastupdate", _PAST[0], "-crl_nextupdate", _PAST[1]]
         trial.accepts(CRL=trial.root.revoke(options=dates))
         trial.refuses(CRL=trial.root.revoke(trial.member, options=dates))
+
+
+@rule("6.2")
+def a_list_of_an_intermediate_or_with_a_distribution_point_is_honored(world):
+    trial = Trial(world)
+    middle = trial.root.issue(None)
+    member, authorities = middle.issue(), join(trial.root.pem, middle.pem)
+    for options in [], ["-crlexts", "scoped"]:
+        trial.accepts(member, CA=authorities, CRL=middle.revoke(options=options))
+    trial.refuses(member, CA=authorities, CRL=middle.revoke(member, options=options))
+
+
+@rule("6.3")
+def a_key_that_is_weak_or_has_a_password_is_reported_at_once(world):
+    trial = Trial(world)
+    weak = trial.root.issue("clientAuth", key="rsa:1024")
+    trial.refuses(CERT=weak.pem, KEY=weak.key, naming=weak.name)
+    for form in [], ["-traditional"]:
+        key = trial.folder / f"locked{len(form)}.key"
+        encrypt = "-aes128", "-passout", "pass:conformance"
+        output_of("openssl", "pkey", *form, *encrypt, "-in", trial.client.key, "-out", key)
+        trial.refuses(KEY=key, naming=key.name)
 
 
 @rule("6.3")

@@ -103,7 +103,9 @@ def hellos_follow_the_shortest_promise(world):
         expect_hellos(interval_ms)
     world.table.busy.add("d")
     world.acquire("d", MINUTE)
-    for key in "abc":
+    world.call("release", "a")
+    expect_hellos(104)
+    for key in "bc":
         world.call("release", key)
     expect_hellos(1004)
     for reply_ms, interval_ms in (199, 1400), (899, 2000):
@@ -629,3 +631,25 @@ def a_refusal_before_a_good_connection_no_longer_counts(world):
     world.cut(1)
     world.run(3 * SECOND)
     expect(lock.is_open, "it has failed although an agent may accept it now")
+
+
+@core_rule("3.2")
+def the_renewal_of_a_lock_that_is_released_no_longer_counts(world):
+    world.table.busy.add("wanted")
+    world.acquire("wanted", MINUTE)
+    world.hold("k", 30 * SECOND)
+    world.agents[0].stalled = RENEWALS
+    world.await_request(*RENEWALS)
+    world.call("release", "k")
+    world.run(10 * SECOND)
+    expect(len(world.dials) == 1, "it has looked for another agent")
+
+
+@core_rule("3.2")
+def a_renewal_that_succeeds_shows_that_the_agent_works(world):
+    world.hold("k", 2 * SECOND)
+    world.hold("other", 30 * SECOND)
+    world.run(5 * SECOND)
+    world.agents[0].omissions = itertools.cycle([False, True])
+    world.run(20 * SECOND)
+    expect(len(world.dials) == 1, "it has looked for another agent")

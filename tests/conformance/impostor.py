@@ -23,6 +23,10 @@ copy_extensions=copy
 policy=any
 [any]
 commonName=supplied
+[scoped]
+issuingDistributionPoint=critical,@point
+[point]
+fullname=URI:http://authority.invalid/list
 """
 _KEYS = {"ec": ["ec", "-pkeyopt", "ec_paramgen_curve:P-256"]}
 _numbers = itertools.count(1)

@@ -97,6 +97,7 @@ class Validity(Judge):
             is_extended = until > lock.valid_until + _EXACT_MS
             expect(not is_extended or lock.stopped_at == world.closed_at, f"rule 1.2: {lock} grows")
         elif not state["stop"]:
+            expect(until > lock.valid_until - _EXACT_MS, f"rule 1.1: the deadline of {lock} falls")
             expect(token not in self._ordered, f"rules 1.4, 1.9: {lock.key} was not told to stop")
             expect(world.closed_at == math.inf, f"rule 1.3: {lock.key} does not know of the close")
             last = until if lock.valid_until == -math.inf else min(until, lock.valid_until)
@@ -343,7 +344,8 @@ class Answers(Judge):
             expect(is_doubtful or since, complaint)
             expect(answers[-1:] not in (["held"], ["timed-out"]), complaint)
         else:
-            expect(not is_doubtful or call.op == "adopt", complaint)
+            is_decided = call.op == "adopt" or answers[-1:] == ["deadlock"]
+            expect(not is_doubtful or is_decided, complaint)
             expect(call.event.get("value") not in self.world.table.written, complaint)
         if outcome in ("unknown", "refused"):
             expect(call.result.get("text"), f"rule 2.7: the error has no text in {complaint}")

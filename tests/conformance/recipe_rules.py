@@ -239,3 +239,43 @@ def an_adoption_that_is_given_up_goes_no_further(world):
     world.agents[0].heal()
     world.run(SECOND)
     expect(not world.sent("acquire"), "it has acquired the lock")
+
+
+@core_rule("7.3", "tickets")
+def an_adoption_is_repeated_and_its_lock_can_be_revoked(world):
+    for status, outcome in (503, "unavailable"), (409, "not-held"):
+        world.start(agents=1)
+        world.agents[0].refuse(status, outcome, ["acquire"])
+        lock = adopt(world)[1]
+        world.await_request("acquire")
+        world.run(1)
+        world.agents[0].heal()
+        world.finish(lock, "ok", within_ms=200)
+        world.run(100)
+        world.revoke("k")
+        world.run(10)
+        expect(not world.is_usable("k"), "the application was not told")
+
+
+@core_rule("7.3", "tickets")
+def a_lock_that_has_stopped_is_not_passed_on(world):
+    for key in "revoked", "expired":
+        world.hold(key, 5 * SECOND)
+    world.revoke("revoked")
+    world.run(10)
+    world.finish(world.call("detach", "revoked", ttl_ms=HOUR), "not-held", "refused", within_ms=1)
+    world.run(10)
+    world.suspend(10 * SECOND)
+    world.finish(world.call("detach", "expired", ttl_ms=HOUR), "not-held", "refused", within_ms=1)
+    world.run(10)
+    expect(len(world.sent("release")) == 2 and not world.renewals(), "it is not only released")
+
+
+@core_rule("7.2", "hold", "follows-hold")
+def a_lock_that_is_revoked_after_its_release_does_not_wait_for_the_hold(world):
+    world.hold("k", MINUTE, hold_ms=30 * SECOND)
+    world.call("release", "k")
+    world.run(SECOND)
+    world.revoke("k")
+    world.run(100)
+    expect(not world.table.grants, "it stays held")

@@ -173,6 +173,10 @@ def more_changes_than_one_request_takes(world):
     keys = share(world, 1100, 6 * SECOND)
     for key in keys[:1060]:
         world.call("release", key)
+    world.agents[0].refuse(503, "unavailable", ["renew-shared"])
+    world.await_request("renew-shared")
+    world.run(300)
+    world.agents[0].heal()
     world.run(8 * SECOND)
     expect_usable(world, keys[1060:])
     anchor, = anchors_of(world)
@@ -353,6 +357,7 @@ def a_lock_is_attached_without_waiting_for_the_anchor(world):
         keys = hold_many(world, 1, 10 * SECOND, prefix)
         world.run(2500)
         expect_shared(world, keys)
+        expect(not world.sent("renew-many", since=world.now - 2500), "it is renewed alone too")
 
 
 @core_rule("8.2", "shared-lease")
@@ -437,7 +442,8 @@ def the_application_can_renew_an_attached_lock(world):
 @core_rule("8.7", "shared-lease")
 def a_lock_is_not_attached_to_a_revoked_anchor(world):
     keys = share(world)
-    late = hold_many(world, 1, 10 * SECOND, "k-late")
+    late = [keys.pop()] + hold_many(world, 1, 10 * SECOND, "k-late")
+    world.finish(world.call("write", late[0], value="v"), "ok")
     anchor, = anchors_of(world)
     world.table.revoke(anchor)
     world.run(10)
@@ -473,3 +479,53 @@ def a_lock_that_is_revoked_before_its_attachment_is_detached(world):
     world.agents[0].heal()
     world.run(10 * SECOND)
     expect_usable(world, keys)
+
+
+@core_rule("5.3")
+def a_client_without_locks_asks_for_no_notices(world):
+    world.finish(world.call("get", "k"), "ok")
+    expect(not world.sent("notices") or "binary" in world.features, "it has asked")
+
+
+@core_rule("8.1", "shared-lease")
+def an_anchor_that_is_revoked_when_it_arrives_is_released(world):
+    for agent in world.agents:
+        agent.hello["scopes"] = ["k"]
+    keys = hold_many(world, 20, 10 * SECOND)
+    world.await_request("acquire")
+    world.silence(0, only_replies=True)
+    world.run(5)
+    anchor, = anchors_of(world)
+    world.table.revoke(anchor)
+    world.take_down(0)
+    world.run(SECOND)
+    expect(anchor.token not in world.table.grants, "the anchor was not released")
+    world.run(20 * SECOND)
+    expect_usable(world, keys)
+
+
+@core_rule("8.5", "shared-lease")
+def a_new_lock_does_not_inherit_an_earlier_promise(world):
+    keys = share(world, ttl_ms=40 * SECOND)
+    keys += hold_many(world, 1, 40 * SECOND, "k-late")
+    world.run(9500)
+    world.table.promise_max_ms = 8 * SECOND
+    world.run(MINUTE)
+    expect_usable(world, keys)
+
+
+@core_rule("8.8", "shared-lease")
+def a_shared_lease_that_has_ended_ignores_its_open_renewal(world):
+    for delay_ms in 200, MINUTE:
+        world.start(agents=2)
+        world.hold("other", MINUTE)
+        keys = share(world)
+        world.await_request("renew-shared")
+        world.agents[0].reply_ms = delay_ms
+        world.run(1)
+        world.agents[0].heal()
+        for key in keys:
+            world.call("release", key)
+        began = world.now
+        world.run(5 * SECOND)
+        expect(not world.sent("renew-shared", since=began), "it still renews the anchor")

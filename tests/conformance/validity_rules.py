@@ -332,3 +332,32 @@ def a_holder_may_write_its_last_value_after_the_close(world):
     world.close()
     world.run(SECOND)
     world.finish(world.call("write", "k", value="last"), "ok", within_ms=10)
+
+
+@core_rule("1.1")
+def a_confirmation_that_comes_after_its_promise_does_not_count(world):
+    world.table.promise_max_ms = 800
+    grant_late(world, "k", 2 * SECOND)
+    lock = world.acquire("k", 30 * SECOND)
+    world.await_request(*RENEWALS)
+    world.agents[0].reply_ms = 850
+    world.later(2, world.agents[0].heal)
+    world.finish(lock, "ok", within_ms=2 * SECOND)
+    expect(world.is_usable("k"), "the lock was granted, but cannot be used")
+
+
+@core_rule("1.4")
+def a_grant_that_is_revoked_when_it_arrives_is_not_renewed(world):
+    world.table.busy.add("k")
+    lock = world.acquire("k", 4 * SECOND)
+    world.run(SECOND)
+    world.silence(0, only_replies=True)
+    world.table.free("k")
+    world.revoke("k")
+    token = world.table.holders("k")[0].token
+    world.agents[1].stalled = ["acquire"]
+    world.later(1500, world.agents[1].heal)
+    world.take_down(0)
+    world.finish(lock, "ok")
+    renewed = [named["token"] for each in world.renewals() for named, _ in each.locks()]
+    expect(token not in renewed and lock.token != token, "it has used the revoked grant")

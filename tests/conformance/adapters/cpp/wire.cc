@@ -79,7 +79,7 @@ Json BodyOf(const LocalRequest& request) {
 Outcome ToOutcome(const std::string& name) {
   using enum Outcome;
   for (const Outcome each : {kOk, kHeld, kTimedOut, kNotHeld, kInvalid, kBusy,
-                             kUnavailable, kLeaving, kUnknown}) {
+                             kUnavailable, kLeaving, kUnknown, kDeadlock}) {
     if (name == OutcomeName(each)) return each;
   }
   // In the binary protocol, an acquire that a copy has replaced.

@@ -13,9 +13,12 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.lang.reflect.Field;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,8 +27,8 @@ import java.util.function.Consumer;
 /** The core adapter of tests/conformance/README.md. */
 public final class CoreAdapter implements Host {
   private static final List<String> FEATURES = List.of(
-      "backlog", "close", "distrust", "hold", "holding", "shared-lease", "tickets", "withdraw");
-  private static long randomWords;
+      "backlog", "close", "distrust", "hold", "holding", "shared-lease", "tickets", "withdraw",
+      "early", "follows-hold", "footprint", "impatient", "last-write", "late-events", "log");
 
   private final Core core;
   private final List<Link> dialed = new ArrayList<>();
@@ -34,6 +37,8 @@ public final class CoreAdapter implements Host {
   private final Map<Number, Runnable> watches = new HashMap<>();
   private final List<Fields> sends = new ArrayList<>();
   private final List<Fields> results = new ArrayList<>();
+  private final List<String> causes = new ArrayList<>();
+  private long randomWords;
   private long wake = Time.NEVER;
 
   /** The application's use of one key. */
@@ -88,12 +93,38 @@ public final class CoreAdapter implements Host {
           adapter = new CoreAdapter(event.number("agents").intValue());
           adapter.core.advance(now);
           output.with("features", FEATURES);
+        } else if (event.text("event").equals("measure")) {
+          output.with("entries", countEntries(adapter.core, new IdentityHashMap<>()));
         } else {
           adapter.apply(event);
         }
       }
       out.println(adapter.describe(output));
     }
+  }
+
+  /** Of all collections that the core's objects refer to. */
+  private static long countEntries(Object value, Map<Object, Boolean> seen) {
+    if (value == null || seen.put(value, true) != null) {
+      return 0;
+    } else if (value instanceof Map<?, ?> map) {
+      return countEntries(map.keySet(), seen) + countEntries(map.values(), seen);
+    } else if (value instanceof Collection<?> parts) {
+      return parts.stream().mapToLong(part -> 1 + countEntries(part, seen)).sum();
+    }
+    long count = 0;
+    for (Class<?> type = value.getClass(); type.getPackageName().equals("cachalot.core");
+        type = type.getSuperclass()) {
+      for (Field field : type.getDeclaredFields()) {
+        field.setAccessible(true);
+        try {
+          count += countEntries(field.get(value), seen);
+        } catch (IllegalAccessException e) {
+          throw new IllegalStateException(e);
+        }
+      }
+    }
+    return count;
   }
 
   private void apply(Fields event) {
@@ -153,7 +184,9 @@ public final class CoreAdapter implements Host {
     links.forEach((link, id) -> wanted.add(Fields.of("link", id).with("agent", link.agent)));
     output.with("wake_ms", wake < Time.NEVER ? milliseconds(wake) : JsonNull.NULL)
         .with("links", wanted).with("locks", locks)
-        .with("sends", List.copyOf(sends)).with("results", List.copyOf(results));
+        .with("sends", List.copyOf(sends)).with("results", List.copyOf(results))
+        .with("retrying", List.copyOf(causes));
+    causes.clear();
     sends.clear();
     results.clear();
     return output;
@@ -214,5 +247,7 @@ public final class CoreAdapter implements Host {
   }
 
   @Override
-  public void retrying(String cause) {}
+  public void retrying(String cause) {
+    causes.add(cause);
+  }
 }
