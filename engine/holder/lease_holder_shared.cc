@@ -157,6 +157,7 @@ void LeaseHolder::AskShared(FastInstant now, const Link& link, Lease& anchor) {
                           .token = anchor.token,
                           .release_on_disconnect = true};
   request.shared.Make() = shared.attachments.Send();
+  anchor.ask_at = FastInstant::Never();
   SendForLease(now, link, anchor, std::move(request));
 }
 
@@ -177,6 +178,8 @@ void LeaseHolder::OnSharedReply(FastInstant now, Lease& anchor,
   stalled_since_ = FastInstant::Never();
   const uint32_t number = anchor.shared;
   HeldSharedLease& shared = shared_.at(number);
+  // This reply may not have the revocation that a notice has announced since.
+  const bool is_due_again = anchor.ask_at != FastInstant::Never();
   const bool is_renewed = reply.belief > absl::ZeroDuration();
   for (const FencingToken token : shared.attachments.Confirm(is_renewed))
     leases_.at(token).sharing = Sharing::kAttached;
@@ -200,8 +203,10 @@ void LeaseHolder::OnSharedReply(FastInstant now, Lease& anchor,
     anchor.ask_at = now + kAskPause;
     Review(now, anchor);
   }
-  if (shared.attachments.is_urgent() || (!is_renewed && !reply.leases.empty()))
+  if (is_due_again || shared.attachments.is_urgent() ||
+      (!is_renewed && !reply.leases.empty())) {
     AskSoon(now, anchor);
+  }
 
   // From here on locks may end, and the shared lease with the last of them.
   const std::vector<FencingToken> locks(
