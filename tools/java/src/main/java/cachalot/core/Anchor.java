@@ -88,7 +88,6 @@ final class Anchor extends Lease {
       }
     }
     if (promise.length() > 0) {
-      extend(promise);
       attach.stream().filter(attaching::remove).forEach(lease -> attachOrRenew(lease, promise));
     }
     // A response that has extended nothing counts as a failed renewal.

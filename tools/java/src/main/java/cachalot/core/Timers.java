@@ -11,7 +11,6 @@ final class Timers {
     private final long serial = created++;
     private final Runnable action;
     private long at;
-    private boolean isSet;
 
     private Timer(Runnable action) {
       this.action = action;
@@ -20,11 +19,11 @@ final class Timers {
     void set(long time) {
       cancel();
       at = time;
-      isSet = pending.add(this);
+      pending.add(this);
     }
 
     void cancel() {
-      isSet = isSet && !pending.remove(this);
+      pending.remove(this);
     }
 
     @Override
