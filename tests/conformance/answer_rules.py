@@ -161,6 +161,9 @@ def a_write_without_a_number_is_repeated_only_if_it_was_refused(world):
 
 @core_rule("2.3")
 def a_revocation_that_is_unknown_is_not_repeated(world):
+    world.agents[0].refuse(403, "invalid")
+    world.finish(world.call("revoke", "denied"), "refused", within_ms=20)
+    world.agents[0].heal()
     world.finish(world.call("revoke", "a"), "ok")
     world.agents[0].refuse(504, "unknown")
     world.finish(world.call("revoke", "b"), "unknown", within_ms=10)
@@ -268,6 +271,8 @@ def a_read_that_is_open_at_a_move_or_at_the_timeout_is_refused(world):
     world.run(SECOND)
     world.cut(0)
     world.finish(call, "refused")
+    world.run(SECOND)
+    expect(not world.sent("withdraw"), "it withdraws what is no poll")
 
 
 @core_rule("2")
@@ -527,3 +532,19 @@ def each_kind_of_retry_is_reported(world):
     world.agents[0].handshake_ms = 3 * SECOND
     world.silence(0)
     expect_report("answer")
+
+
+@core_rule("2.7")
+def an_error_names_a_failure_of_the_agent_that_follows_a_refusal(world):
+    for is_down in True, False:
+        world.start(agents=1)
+        world.agents[0].refuse(503, "unavailable", ["lock"])
+        call = world.call("get", "k")
+        world.run(SECOND)
+        if is_down:
+            world.take_down(0)
+        else:
+            world.agents[0].frozen_until = world.now + HOUR
+        text = world.finish(call, "refused").result["text"]
+        is_right = re.search("out of reach" if is_down else "answer|silent", text)
+        expect(is_right or "binary" in world.features and not is_down, f"an old cause: {text}")

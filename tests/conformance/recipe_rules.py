@@ -183,15 +183,15 @@ def a_release_is_retried_while_a_hold_keeps_the_lease(world):
     expect(not world.table.grants, "the release was given up")
 
 
-@core_rule("7.3", "tickets", "hold", "abandon")
-def a_lock_that_is_passed_on_or_left_to_its_hold_does_not_keep_the_client_at_its_member(world):
+@core_rule("7.2", "hold")
+def a_lock_that_is_left_to_its_hold_does_not_keep_the_client_at_its_member(world):
     world.table.is_portable = False
     world.hold("held", 5 * SECOND, hold_ms=HOUR)
-    world.hold("passed", MINUTE)
-    world.call("release", "held")
-    world.finish(world.call("detach", "passed", ttl_ms=HOUR), "ok")
+    world.finish(world.call("release", "held"), "ok")
     world.take_down(0)
-    world.finish(world.acquire("other", MINUTE), "ok", within_ms=SECOND)
+    # One that still listens for the lock stays until its promise has ended.
+    within_ms = MINUTE if "follows-hold" in world.features else SECOND
+    world.finish(world.acquire("other", MINUTE), "ok", within_ms=within_ms)
 
 
 @core_rule("7.3", "tickets")
@@ -279,3 +279,27 @@ def a_lock_that_is_revoked_after_its_release_does_not_wait_for_the_hold(world):
     world.revoke("k")
     world.run(100)
     expect(not world.table.grants, "it stays held")
+
+
+@core_rule("7.3", "tickets", "close")
+def a_closed_client_adopts_nothing(world):
+    world.close()
+    world.finish(adopt(world)[1], "refused", within_ms=1)
+    world.run(SECOND)
+    expect(not world.renewals(), "it has used up the ticket")
+
+
+@core_rule("7.3", "tickets")
+def an_adoption_that_never_succeeds_ends_at_the_timeout(world):
+    world.agents[0].refuse(409, "not-held", ["acquire"])
+    world.agents[0].reply_ms = 50
+    world.finish(adopt(world)[1], "not-held", "refused", "unknown", within_ms=10_300)
+
+
+@core_rule("7.3", "tickets")
+def a_lock_that_is_passed_on_does_not_keep_the_client_at_its_member(world):
+    world.table.is_portable = False
+    world.hold("passed", MINUTE)
+    world.finish(world.call("detach", "passed", ttl_ms=HOUR), "ok")
+    world.take_down(0)
+    world.finish(world.acquire("other", MINUTE), "ok", within_ms=SECOND)

@@ -275,14 +275,14 @@ def a_shared_renewal_can_carry_the_revocation_of_its_anchor(world):
 
 @core_rule("8.8", "shared-lease")
 def locks_outlive_their_shared_lease(world):
-    for end in "lost", "refused", "scope":
+    for end in "lost", 400, 403, "scope":
         world.start(agents=2)
         keys = share(world)
         anchor, = anchors_of(world)
         if end == "lost":
             world.table.lose(anchor)
-        elif end == "refused":
-            world.agents[0].refuse(403, "invalid", ["renew-shared"])
+        elif end != "scope":
+            world.agents[0].refuse(end, "invalid", ["renew-shared"])
         else:
             del world.agents[1].hello["scopes"]
             world.take_down(0)
@@ -529,3 +529,15 @@ def a_shared_lease_that_has_ended_ignores_its_open_renewal(world):
         began = world.now
         world.run(5 * SECOND)
         expect(not world.sent("renew-shared", since=began), "it still renews the anchor")
+
+
+@core_rule("8.7", "shared-lease")
+def a_notice_during_a_shared_renewal_is_followed_by_another(world):
+    keys = share(world)
+    world.await_request("renew-shared")
+    world.agents[0].reply_ms = 200
+    world.run(1)
+    world.agents[0].heal()
+    world.revoke(keys[0])
+    world.run(350)
+    expect(not world.is_usable(keys[0]), "the application was not told")

@@ -361,3 +361,15 @@ def a_grant_that_is_revoked_when_it_arrives_is_not_renewed(world):
     world.finish(lock, "ok")
     renewed = [named["token"] for each in world.renewals() for named, _ in each.locks()]
     expect(token not in renewed and lock.token != token, "it has used the revoked grant")
+
+
+@core_rule("1.3", "close")
+def closing_releases_a_grant_that_awaits_its_confirmation(world):
+    grant_late(world, "k", 20 * SECOND)
+    world.agents[0].stalled = RENEWALS
+    lock = world.acquire("k", MINUTE)
+    world.await_request(*RENEWALS)
+    world.close()
+    world.finish(lock, "unknown", "refused", "cancelled", within_ms=1)
+    world.run(SECOND)
+    expect(not world.table.grants and world.wake is None, "the client has not come to rest")
