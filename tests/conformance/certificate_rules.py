@@ -258,6 +258,7 @@ def files_that_cannot_be_used_are_reported_at_once(world):
     cut.write_bytes(cut.read_bytes()[:200])
     mistakes = [("CERT", trial.folder / "missing.pem"), ("CERT", trial.client.key), ("CA", cut)]
     mistakes += [("KEY", trial.member.key), ("KEY", trial.root.pem), ("CRL", trial.root.pem)]
+    mistakes += [("CRL", trial.folder / "missing-list.pem")]
     for name, path in mistakes:
         trial.refuses(**{name: path}, naming=path.name)
 
