@@ -127,6 +127,7 @@ def packaged_cluster():
         config = machine.path("/etc/cachalot/cachalot.toml")
         rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
         config.write_text(rest + as_on(machine, block("deployment", "founders =").text))
+        assert "is valid" in machine.run(script("configuration", "--check-config"))
         machine.run(script("deployment", "systemctl enable"))
     for machine in machines:
         machine.await_ready(failures=1)
@@ -315,7 +316,8 @@ def a_shared_key():
     machine, *_ = network(*NAMES)
     machine.run(script("security", "key generate"))
     assert machine.path("/etc/cachalot/key").stat().st_mode & 0o777 == 0o640
-    machine.write("/etc/cachalot.toml", block("configuration", "# /etc/cachalot.toml\n").text)
+    path = "/etc/cachalot/cachalot.toml"
+    machine.write(path, block("configuration", f"# {path}\n").text)
     machine.run(script("configuration", "--print-config"))
 
 

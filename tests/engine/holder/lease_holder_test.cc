@@ -435,6 +435,7 @@ TEST_F(LeaseHolderTest, AFailedMoveIsRepeatedAfterAPauseAndWritesWaitForIt) {
   EXPECT_EQ(Count(kRenewMany), 2);
   EXPECT_EQ(Count(kSetValue), 1);
   Confirm(kLease);
+  Pass(absl::Milliseconds(50));
   ASSERT_EQ(Count(kSetValue), 2);
   const Seen earlier = Last(kSetValue);
   Submit(3, SetValueRequest{"key", token_, "later"});
@@ -517,10 +518,12 @@ TEST_F(LeaseHolderTest, AGrantThatEndsBeforeItIsHandedOutIsRequestedAgain) {
 
 TEST_F(LeaseHolderTest, AGrantThatNobodyConfirmsIsGivenBack) {
   down_ = {1};
-  Ask(absl::Hours(1));
+  Ask(absl::Seconds(30));
   Pass(absl::Seconds(20));
   Grant(Last(kAcquire));
-  Pass(absl::Seconds(5));
+  Pass(absl::Seconds(9));
+  EXPECT_EQ(Count(kRelease), 0) << "its wait has not ended";
+  Pass(absl::Seconds(1));
   EXPECT_EQ(OutcomeOf(1), Outcome::kUnavailable);
   EXPECT_EQ(Last(kRelease).request.token, token_);
 }
