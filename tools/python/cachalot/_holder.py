@@ -20,6 +20,10 @@ from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
 RELEASED = "released"
 
 
+def _not_held(lease: Lease) -> Reply:
+    return Reply(409, {"outcome": "not-held", "text": lease.loss})
+
+
 class Holder:
     def __init__(self, agents: list[str], timeout: float, secret: str) -> None:
         self.timeout = timeout
@@ -74,6 +78,8 @@ class Holder:
         self.begin(_Renewal(self, lease, ttl, on_done))
 
     def write(self, lease: Lease, fields: Json, on_done: Handler) -> None:
+        if lease.loss is not None:
+            return on_done(_not_held(lease))
         self.begin(_Write(self, lease, fields, on_done))
 
     def release(
@@ -81,7 +87,7 @@ class Holder:
     ) -> None:
         """The application has stopped using it. The release outlasts `on_done` if necessary."""
         if not self.leases.remove(lease):
-            return on_done(Reply(409, {"outcome": "not-held", "text": lease.loss}))
+            return on_done(_not_held(lease))
         is_regular = lease.loss in (None, "closed") and lease.is_confirmed and not heir
         lease.loss = lease.loss or RELEASED
         if not is_regular or lease.held_until <= self.timers.now:
@@ -100,7 +106,7 @@ class Holder:
         """The application has stopped using it. It stays held for `ttl`, or else is released."""
         if lease.loss is not None or not self.leases.remove(lease):
             self.release(lease)
-            return on_done(Reply(409, {"outcome": "not-held", "text": lease.loss}))
+            return on_done(_not_held(lease))
         lease.loss = RELEASED
         answer_by = self.timers.now + self.timeout
 
@@ -245,8 +251,7 @@ class _Write(Call):
 
     def prepare(self, link: Link) -> Optional[Json]:
         if self._lease.loss is not None:
-            lost = Reply(409, {"outcome": "not-held", "text": self._lease.loss})
-            self._holder.calls.finish(self, lost)
+            self._holder.calls.finish(self, _not_held(self._lease))
             return None
         return self.body if self._lease.is_here else None
 

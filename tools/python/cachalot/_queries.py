@@ -13,7 +13,7 @@ from cachalot._driver import Driver
 from cachalot._future import Future
 from cachalot._results import Event, Holder, LockState, MemberInfo
 from cachalot._timers import NEVER
-from cachalot._wire import CLOSED, Json, read_bytes, text_field, to_duration
+from cachalot._wire import CANCELLED, CLOSED, Json, read_bytes, text_field, to_duration
 
 T = TypeVar("T")
 
@@ -43,7 +43,7 @@ class Asking:
             if self._call is not None:
                 self._driver.holder.calls.finish(self._call, CLOSED)
 
-        if self.future.reply is None:
+        if self.future.reply in (None, CANCELLED):
             self._driver.post(command)
 
 
