@@ -91,7 +91,7 @@ export class Core {
     const { chooser, timers } = this;
     if (!this.leases.has(lease)) return done(failure("not-held", "the lock is no longer held"));
     this.leases.remove(lease);
-    const lost = (lease.isConfirmed && (lease.isGone || timers.now >= lease.deadline)) || undefined;
+    const lost = lease.isConfirmed && (lease.isGone || timers.now >= lease.deadline);
     // A lock that cannot move must not keep the client from other agents for long.
     const retryMs = lease.grant.portable ? lease.leaseMs(timers.now) : 0;
     const isRegular = lease.isConfirmed && !heir && !lost && this.isIntact(lease);

@@ -102,7 +102,6 @@ export class Leases {
 
   flush(link: Link): void {
     if (this.mayListen && this.byToken.size > 0) this.listen(link);
-    if (this.due.size === 0) return;
     const alone = [...this.due].filter((lease) => !this.core.shared.take(lease, link));
     this.due.clear();
     for (const binding of [true, undefined]) {
