@@ -60,7 +60,7 @@ TEST_F(ConfigFileTest, DoesWhatThePageSays) {
   EXPECT_EQ(result.exit_status.value, 0);
   const size_t first = console.find('\n') + 1;
   EXPECT_THAT(
-      absl::StrReplaceAll(result.output, {{path_, "/etc/cachalot.toml"}}),
+      absl::StrReplaceAll(result.output, {{path_, "/etc/cachalot/cachalot.toml"}}),
       StartsWith(console.substr(first, console.find("...") - first)));
 }
 
