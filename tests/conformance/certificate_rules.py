@@ -3,6 +3,7 @@
 The server accepts any client, so only the client's own checks can pass these rules.
 """
 
+import re
 import shutil
 import ssl
 
@@ -249,6 +250,15 @@ def a_key_that_is_weak_or_has_a_password_is_reported_at_once(world):
         encrypt = "-aes128", "-passout", "pass:conformance"
         output_of("openssl", "pkey", *form, *encrypt, "-in", trial.client.key, "-out", key)
         trial.refuses(KEY=key, naming=key.name)
+
+
+@rule("6.3")
+def a_file_that_is_not_set_is_reported_at_once(world):
+    trial = Trial(world)
+    for name in "KEY", "CA":
+        text = trial.start(**{name: ""})[1].result("refused")["text"].lower()
+        is_clear = "key" in text and re.search(r"(\b|_)ca(\b|file)", text)
+        expect(is_clear, f"the error does not say which files it needs: {text}")
 
 
 @rule("6.3")

@@ -653,3 +653,25 @@ def a_renewal_that_succeeds_shows_that_the_agent_works(world):
     world.agents[0].omissions = itertools.cycle([False, True])
     world.run(20 * SECOND)
     expect(len(world.dials) == 1, "it has looked for another agent")
+
+
+@core_rule("3.3")
+def a_write_that_has_waited_for_a_renewal_is_sent_once(world):
+    world.start(agents=1)
+    world.hold("k", 4 * SECOND)
+    world.agents[0].stalled = ["value"]
+    world.cut(0)
+    write = world.call("write", "k", value="v")
+    world.run(4 * SECOND)
+    expect(len(write.copies) == 1, f"it has sent {len(write.copies)} copies")
+
+
+@core_rule("6.3", "distrust")
+def a_refusal_that_was_reported_no_longer_counts(world):
+    for healed in 0, 1:
+        world.start(agents=2)
+        for agent in world.agents:
+            agent.is_untrusted = True
+        world.finish(world.acquire("a", MINUTE), "refused", within_ms=SECOND)
+        world.agents[healed].heal()
+        world.hold("b", MINUTE)

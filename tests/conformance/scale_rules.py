@@ -174,7 +174,7 @@ def more_changes_than_one_request_takes(world):
     for key in keys[:1060]:
         world.call("release", key)
     world.agents[0].refuse(503, "unavailable", ["renew-shared"])
-    world.await_request("renew-shared")
+    world.await_request("renew-shared", within_ms=10 if "batches" in world.features else MINUTE)
     world.run(300)
     world.agents[0].heal()
     world.run(8 * SECOND)
@@ -541,3 +541,27 @@ def a_notice_during_a_shared_renewal_is_followed_by_another(world):
     world.revoke(keys[0])
     world.run(350)
     expect(not world.is_usable(keys[0]), "the application was not told")
+
+
+@core_rule("5.3")
+def a_move_ends_the_pause_before_a_request_for_notices(world):
+    world.agents[0].refuse(429, "busy", ["notices"])
+    world.hold("k", MINUTE)
+    world.run(100)
+    world.take_down(0)
+    world.run(2 * SECOND)
+    count = sum(each.agent == 1 for each in world.sent("notices"))
+    expect(count == 1, f"it has asked the next agent {count} times")
+
+
+@core_rule("8.7", "shared-lease")
+def a_notice_for_the_anchor_needs_no_renewal(world):
+    for is_revoked in True, False:
+        world.start(agents=1)
+        keys = share(world)
+        world.agents[0].stalled = ["renew-shared"]
+        (world.table.revoke if is_revoked else world.table.lose)(*anchors_of(world))
+        began = world.now
+        world.run(10)
+        expect(world.is_usable(keys[0]) != is_revoked, "its locks do not share its fate")
+        expect(is_revoked or world.sent("renew-many", since=began), "no lock is renewed alone")

@@ -373,3 +373,41 @@ def closing_releases_a_grant_that_awaits_its_confirmation(world):
     world.finish(lock, "unknown", "refused", "cancelled", within_ms=1)
     world.run(SECOND)
     expect(not world.table.grants and world.wake is None, "the client has not come to rest")
+
+
+@core_rule("1.2")
+def a_lock_that_has_ended_in_an_outage_is_not_renewed_afterwards(world):
+    world.start(agents=1)
+    locks = [world.hold(key, 10 * SECOND) for key in ("released", "stopped")]
+    world.take_down(0)
+    world.run(5 * SECOND)
+    world.call("release", "released")
+    await_stop(world, locks[1], 5 * SECOND)
+    world.finish(world.call("write", "stopped", value="v"), "not-held", within_ms=1)
+    world.agents[0].heal()
+    world.run(2 * SECOND)
+    expect(not world.renewals(), f"it has sent {world.renewals()}")
+
+
+@core_rule("1.2", "hold")
+def a_release_after_the_deadline_says_lost_and_ends_the_hold(world):
+    world.table.promise_max_ms = 4 * SECOND
+    lock = world.hold("k", 10 * SECOND, hold_ms=MINUTE)
+    world.run(10)
+    # The release and the end of validity reach the core together.
+    world.now = lock.valid_until + 1
+    world.call("release", "k")
+    world.run(100)
+    expect(any(each.body.get("lost") for each in world.sent("release")), "no release says lost")
+
+
+@core_rule("1.9", "repeats-renewals")
+def a_renewal_that_hangs_is_repeated(world):
+    world.start(agents=1)
+    world.hold("k", 30 * SECOND)
+    world.await_request(*RENEWALS)
+    world.agents[0].reply_ms = HOUR
+    world.run(1)
+    world.agents[0].heal()
+    world.run(MINUTE)
+    expect(world.is_usable("k"), "it was lost")

@@ -20,8 +20,11 @@ OUTCOMES = {
 
 
 class Adapter:
-    def __init__(self, client):
-        self.client = client
+    def __init__(self, connect):
+        try:
+            self.client, self.failure = connect(), None
+        except cachalot.Error as error:
+            self.failure = error
         self.objects, self.cancellations = {}, {}
 
     def prepare(self, request):
@@ -30,6 +33,8 @@ class Adapter:
     def run(self, request):
         fields = {name: value for name, value in request.items() if name != "op"}
         try:
+            if self.failure:
+                raise self.failure
             return getattr(self, request["op"])(**fields) or {}
         except cachalot.Error as error:
             return {"outcome": OUTCOMES.get(type(error), "refused"), "text": str(error)}
@@ -105,6 +110,6 @@ class Adapter:
 
 
 if "--double" in sys.argv:
-    serve([*FEATURES, "lose"], Adapter(cachalot.testing.Cluster()))
+    serve([*FEATURES, "lose"], Adapter(cachalot.testing.Cluster))
 else:
-    serve(FEATURES, Adapter(cachalot.connect()))
+    serve(FEATURES, Adapter(cachalot.connect))

@@ -107,6 +107,7 @@ class Core:
         if key not in self.granted:
             return self.asked.pop(key).abandon()
         fields = {"heir": heir} if heir else {}
+        self.holder.timers.fire()  # as the driver does before a command
         self.holder.release(self.granted.pop(key), self.answer(call), fields)
 
     def progress(self, key):

@@ -1,4 +1,5 @@
 // The core adapter of tests/conformance/README.md. The package does not export its core.
+import assert from "node:assert";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { Core } from "./node_modules/cachalot/dist/core/core.js";
@@ -7,7 +8,7 @@ import { failure } from "./node_modules/cachalot/dist/core/protocol.js";
 import { adopt, detach } from "./node_modules/cachalot/dist/core/tickets.js";
 
 const FEATURES = `distrust hold withdraw tickets close shared-lease backlog footprint early
-  late-events impatient abandon batches last-write`.split(/\s+/);
+  late-events impatient abandon batches last-write repeats-renewals`.split(/\s+/);
 const OUTCOMES = ["ok", "held", "timed-out", "not-held", "cancelled"];
 const CANCELLED = failure("cancelled", "the application gave up");
 
@@ -25,7 +26,10 @@ function begin(call, key, start) {
   acquires.set(key, start((result) => {
     if (result instanceof Lease) {
       leases.set(key, result);
-      result.onChange = () => told.add(key);
+      result.onChange = () => {
+        assert(!told.has(key), "the application is told twice");
+        told.add(key);
+      };
     }
     answer(call)(result instanceof Lease ? { outcome: "ok" } : result);
     acquires.delete(key);

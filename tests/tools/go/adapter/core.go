@@ -143,12 +143,21 @@ func (c *core) take(e *event) {
 		if delete(c.granted, e.Key); lease == nil {
 			c.asked[e.Key].Abandon()
 		} else {
+			// As HeldLock does, which reads the clock.
+			if lease.ValidUntil() <= c.Timers.Now {
+				c.Leases.Stop(lease, holder.Expired, "")
+				lease.IsGone = true
+			}
 			c.Release(lease, e.Heir, onDone)
 		}
 	case "renew":
 		c.Begin(c.Renew(lease, duration(e.TTL), onDone))
 	case "write":
-		c.Begin(c.Write(lease, e.Key, e.Value, false, onDone))
+		if lease.Loss == 0 {
+			c.Begin(c.Write(lease, e.Key, e.Value, false, onDone))
+		} else {
+			onDone(wire.Failure(0, "not-held", ""))
+		}
 	case "detach":
 		if delete(c.granted, e.Key); lease.Loss == 0 {
 			c.Detach(lease, duration(e.TTL), c.answer(e, func(result object) { result["secret"] = lease.Who.Secret }))
