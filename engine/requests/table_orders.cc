@@ -30,9 +30,9 @@ bool TableOrders::Submit(const NodeCore& core, const RequestSubmitted& event,
         event.request, Outcome::kInvalid,
         absl::StrCat("the token must be at most ", limits::kRaisedTokenMax)));
   } else if (orders_.size() == limits::kOrdersMax) {
-    actions.emplace_back(
-        AnswerOrder(event.request, Outcome::kBusy,
-                    "too many admin requests are pending at this member; try again"));
+    actions.emplace_back(AnswerOrder(
+        event.request, Outcome::kBusy,
+        "too many admin requests are pending at this member; try again"));
   } else {
     orders_.push_back(
         {.request = event.request,

@@ -27,7 +27,7 @@ absl::Status CheckSocketMode(const AgentOptions& options) {
 }
 
 absl::Status CheckRanges(const AgentOptions& options) {
-  const absl::Status status = Validate(
+  absl::Status status = Validate(
       NodeOptions{.name = options.name,
                   .cluster = options.cluster,
                   .address = Address::V4(127, 0, 0, 1, 1),  // any will do

@@ -79,7 +79,7 @@ absl::Status CheckIsLocal(const char* flag, const std::string& address) {
   if (bind.ok()) bind->address.port = 0;
   const absl::Status status =
       bind.ok() ? BindListener(bind->address).status() : bind.status();
-  if (status.ok()) return status;
+  if (status.ok()) return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat(flag, " ", address, ": ", status.message()));
 }

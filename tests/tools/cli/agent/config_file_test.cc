@@ -59,9 +59,9 @@ TEST_F(ConfigFileTest, DoesWhatThePageSays) {
       Print(Block(page, "```toml\n"), {"--name", "lock1"});
   EXPECT_EQ(result.exit_status.value, 0);
   const size_t first = console.find('\n') + 1;
-  EXPECT_THAT(
-      absl::StrReplaceAll(result.output, {{path_, "/etc/cachalot/cachalot.toml"}}),
-      StartsWith(console.substr(first, console.find("...") - first)));
+  EXPECT_THAT(absl::StrReplaceAll(result.output,
+                                  {{path_, "/etc/cachalot/cachalot.toml"}}),
+              StartsWith(console.substr(first, console.find("...") - first)));
 }
 
 TEST_F(ConfigFileTest, TheDefaultsCanBeWrittenIntoAFile) {
