@@ -127,11 +127,11 @@ def packaged_cluster():
         config = machine.path("/etc/cachalot/cachalot.toml")
         rest = re.sub(r"(?m)^(bind|join) = .*\n", "", config.read_text())
         config.write_text(rest + as_on(machine, block("deployment", "founders =").text))
-        assert "is valid" in machine.run(script("configuration", "--check-config"))
         machine.run(script("deployment", "systemctl enable"))
     for machine in machines:
         machine.await_ready(failures=1)
         machine.run(script("deployment", "cachalot status"))
+        assert "is valid" in machine.run(script("configuration", "--check-config"))
     return machines
 
 
