@@ -7,6 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "engine/agent/replies.h"
 #include "engine/holder/lease_holder.h"
 #include "engine/holder/translation.h"
 #include "engine/types/limits.h"
