@@ -20,6 +20,7 @@ room(
     hdrs = ["flags.h"],
     deps = [
         ":base",
+        "//engine/base",
         "//io/os",
         "@cli11//:cli11",
     ],
