@@ -82,6 +82,8 @@ class Acquisition:
         self._on_loss = on_loss
         self._predecessor = predecessor
         self._has_used_ticket = False
+        # An earlier acquire of this adoption may have had an effect.
+        self._is_in_doubt = False
         self._timer: Optional[Timer] = None
         self._known_lease = None if begun is None else begun.lease
         if begun is None:
@@ -118,7 +120,8 @@ class Acquisition:
 
     def _acquire(self, moved: Reply) -> None:
         if moved.status != 200:
-            return self._finish(moved)
+            doubt = {"effect": "unknown"} if self._is_in_doubt else {}
+            return self._finish(Reply(moved.status, moved.body | doubt))
         self.call = _Acquire(self, self._on_answer)
         self.holder.begin(self.call)
 
@@ -149,6 +152,7 @@ class Acquisition:
         if call.is_in_doubt or call.refusal is not None or reply.outcome == "timed-out":
             call.cancel()
         if reply.outcome == "not-held" and self._predecessor is not None:
+            self._is_in_doubt |= reply.is_unknown
             self._ask()
         elif reply.outcome == "timed-out" and (self.wait_end or 0) - call.sent_at > _WAIT_MAX:
             self._ask()

@@ -31,6 +31,7 @@ type Acquisition struct {
 	waitEnd, answerBy time.Duration
 	timer             Timer
 	hasUsedTicket     bool
+	isInDoubt         bool // an earlier acquire of this adoption may have had an effect
 	// Chosen with the first copy, since retries must come from the same holder.
 	who            wire.Who
 	idempotencyKey string
@@ -76,6 +77,10 @@ func (a *Acquisition) ask() {
 
 func (a *Acquisition) acquire(moved *wire.Reply) {
 	if !moved.IsOK() {
+		if a.isInDoubt {
+			copied := *moved
+			copied.Effect, moved = "unknown", &copied
+		}
 		a.finish(moved)
 		return
 	}
@@ -160,6 +165,7 @@ func (a *Acquisition) onAnswer(reply *wire.Reply) {
 	}
 	hasMoved := reply.Outcome == "not-held" && a.Predecessor != nil
 	if hasMoved || reply.Outcome == "timed-out" && a.waitEnd-call.sentAt > waitMax {
+		a.isInDoubt = a.isInDoubt || reply.IsUnknown()
 		a.ask()
 	} else {
 		a.finish(reply)
