@@ -179,7 +179,9 @@ class Upkeep(Judge):
             expect(not (is_lost and is_whole), f"rule 1.2: {request} was not lost")
         elif route == "value":
             write = next(each for each in self.world.calls if request in each.copies)
-            may_write = write.at <= lock.stopped_at or lock.stopped_at == self.world.closed_at
+            may_write = "last-write" in self.world.features
+            may_write &= lock.stopped_at == self.world.closed_at
+            may_write |= write.at <= lock.stopped_at
             expect(may_write, f"rule 1.4: {lock.key} has stopped, but {request}")
         elif "ttl" in named and route in RENEWALS:
             asked = [
@@ -344,7 +346,7 @@ class Answers(Judge):
             expect(is_doubtful or since, complaint)
             expect(answers[-1:] not in (["held"], ["timed-out"]), complaint)
         else:
-            is_decided = call.op == "adopt" or answers[-1:] == ["deadlock"]
+            is_decided = answers[-1:] == ["deadlock"]
             expect(not is_doubtful or is_decided, complaint)
             expect(call.event.get("value") not in self.world.table.written, complaint)
         if outcome in ("unknown", "refused"):
@@ -418,7 +420,9 @@ class Connections(Judge):
         counts = collections.Counter(link.agent for link in world.links.values())
         # An old agent frees the locks of a local connection that is closed.
         counts -= collections.Counter(
-            link.agent for link in world.links.values() if link.hello and link.peer["old"]
+            link.agent
+            for link in world.links.values()
+            if link.hello and link.peer["old"] and link.peer["local"]
         )
         expect(max(counts.values(), default=0) <= 3, f"rule 3.6: its links are {counts}")
         if "idle" in world.features:
