@@ -34,8 +34,10 @@ absl::Duration NoticeOf(const X509* certificate) {
   constexpr absl::Duration kDay = absl::Hours(24);
   const absl::Duration life = ToTime(X509_get0_notAfter(certificate)) -
                               ToTime(X509_get0_notBefore(certificate));
-  // One that lasts less than a day is renewed by a program.
-  return life < kDay ? life / 10 : std::clamp(life / 10, 2 * kDay, 30 * kDay);
+  // One for a day or less is renewed by a program, which may backdate it by
+  // some minutes. People need more notice.
+  if (life <= kDay + absl::Minutes(30)) return life / 10;
+  return std::clamp(life / 10, 2 * kDay, 30 * kDay);
 }
 
 std::string InWords(absl::Time time) {

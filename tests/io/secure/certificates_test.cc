@@ -133,6 +133,21 @@ TEST_F(CertificatesTest, AWrongTimeIsToldWithTheClock) {
   }
 }
 
+TEST_F(CertificatesTest, OnlyOneThatPeopleRenewHasTwoDaysOfNotice) {
+  const auto notice_of = [this](absl::Duration life) {
+    // The authority backdates by an hour.
+    const auto security = authority_.Issue("b", kMember, StreamUse::kMembers,
+                                           {life - absl::Hours(1)});
+    const Certified& own = security->certificates()->own();
+    return own.end - own.warn_from;
+  };
+  EXPECT_EQ(notice_of(absl::Hours(24)), absl::Minutes(144));
+  EXPECT_EQ(notice_of(absl::Minutes(24 * 60 + 10)), absl::Minutes(145));
+  EXPECT_EQ(notice_of(absl::Hours(7 * 24)), absl::Hours(2 * 24));
+  EXPECT_EQ(notice_of(absl::Hours(90 * 24)), absl::Hours(9 * 24));
+  EXPECT_EQ(notice_of(absl::Hours(365 * 24)), absl::Hours(30 * 24));
+}
+
 TEST_F(CertificatesTest, BadFilesAreNamed) {
   const TestAuthority other;
   other.Issue("a");
