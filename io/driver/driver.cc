@@ -354,6 +354,8 @@ Measures Driver::measures() const {
   Measures measures = meter_->measures();
   if (const Certificates* const certificates = transport_->certificates()) {
     measures.certificate_end = absl::ToUnixSeconds(certificates->own().end);
+    measures.certificate_warning =
+        absl::ToUnixSeconds(certificates->own().warn_from);
   }
   return measures;
 }

@@ -249,8 +249,12 @@ Offset<local::wire::Outage> ToWire(Writer& writer, const Outage& outage) {
   Measures(status.measures).VisitNumbers([&](int64_t n) {
     numbers.push_back(n);
   });
-  // As a field with its default value, so that earlier frames encode the same.
-  if (status.measures.revocations == 0) numbers.pop_back();
+  // The numbers that were added later are omitted like fields with their
+  // default values, so that earlier frames encode the same.
+  constexpr int kAddedNumbers = 2;
+  for (int i = 0; i < kAddedNumbers && numbers.back() == 0; ++i) {
+    numbers.pop_back();
+  }
   const auto measures = writer.builder().CreateVector(numbers);
   const auto zone = writer.Text(status.zone);
   const auto release = writer.Text(status.release);

@@ -38,6 +38,8 @@ struct Measures {
   int64_t clock_drift_ppm = 0;
   int64_t certificate_end = 0;  // in seconds since 1970; 0: it has none
   int64_t revocations = 0;      // that its callers have ordered
+  // From when it warns of certificate_end; 0 at an agent of 0.10.0.
+  int64_t certificate_warning = 0;
 
   // Calls `visit` with each number. The local protocol has them in this order,
   // so new ones go to the end.
@@ -49,9 +51,10 @@ struct Measures {
     }
     for (int64_t& count : elections) visit(count);
     for (int64_t& count : leaderships_lost) visit(count);
-    for (int64_t* number : {&suspicions, &stalls, &locks_lost, &denied,
-                            &clients_refused, &waiting, &clients,
-                            &clock_drift_ppm, &certificate_end, &revocations}) {
+    for (int64_t* number :
+         {&suspicions, &stalls, &locks_lost, &denied, &clients_refused,
+          &waiting, &clients, &clock_drift_ppm, &certificate_end, &revocations,
+          &certificate_warning}) {
       visit(*number);
     }
   }

@@ -196,6 +196,8 @@ class TrustTest(unittest.TestCase):
         cachalot("status", *remote("web", f"{PODS[1].ip}:7947"))
         cachalot("cert", "node", NAMES[1], "--days", 1000, "--dir", PKI)
         eventually(lambda: PODS[1].metric("certificate_end_time_seconds") > time.time() + 999 * 86400)
+        end, warning = (PODS[1].metric(f"certificate_{name}_time_seconds") for name in ("end", "warning"))
+        self.assertEqual(end - warning, 30 * 86400)
 
     def test_a_member_has_ids_of_its_own_certificate_only(self):
         pod = PODS[2]

@@ -162,7 +162,10 @@ groups:
           summary: "{{ $labels.instance }} is refusing clients"
           action: "Read its log. If it is full, raise LimitNOFILE."
       - alert: CachalotCertificateEnds
-        expr: cachalot_certificate_end_time_seconds - time() < 14 * 86400
+        # A short-lived certificate always ends within two weeks.
+        expr: >-
+          cachalot_certificate_end_time_seconds - time() < 14 * 86400
+          unless cachalot_certificate_warning_time_seconds > time()
         for: 10m
         labels: {severity: warning}
         annotations:

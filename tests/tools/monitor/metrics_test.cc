@@ -36,7 +36,8 @@ AgentStatus LeaderStatus() {
   status.term = Term(7);
   status.outage.leaderless = absl::Milliseconds(1500);
   status.other_version = 3;
-  status.measures.certificate_end = 1;
+  status.measures.certificate_end = 2;
+  status.measures.certificate_warning = 1;
   return status;
 }
 
