@@ -28,6 +28,10 @@ Custodian::Custodian(const CustodianOptions& options)
                options.embedder);
 }
 
+Custodian::Custodian(Custodian&& other) noexcept = default;
+Custodian& Custodian::operator=(Custodian&& other) noexcept = default;
+Custodian::~Custodian() = default;
+
 // --- Connections -------------------------------------------------------------
 
 void Custodian::OnConnected(const Now& now, ConnectionId id,

@@ -50,6 +50,10 @@ class Custodian {
   static constexpr absl::Duration kReconnectGrace = absl::Seconds(2);
 
   explicit Custodian(const CustodianOptions& options);
+  // Not inline, since they take the compiler seconds in each file.
+  Custodian(Custodian&& other) noexcept;
+  Custodian& operator=(Custodian&& other) noexcept;
+  ~Custodian();
 
   // --- Clients ---------------------------------------------------------------
 

@@ -20,6 +20,17 @@ std::string DenyToRestricted(const Need& need) {
 
 }  // namespace
 
+Agent::Agent(HostId host, const CustodianOptions& options, Judge* judge)
+    : host_(host),
+      judge_(judge),
+      custodian_(options),
+      remote_max_(options.limits.remote_connections * 8 / 7 + 1) {}
+
+void Agent::Embed(const World& world, Chance chance) {
+  embedder_.emplace(world, host_, chance, judge_, &custodian_);
+  due_ = world.now();
+}
+
 void Agent::Receive(const World& world, Incoming&& incoming) {
   inbox_.push_back(std::move(incoming));
   has_work_ = true;

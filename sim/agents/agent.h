@@ -35,18 +35,11 @@ class Agent {
   };
 
   // `judge` outlives this object.
-  Agent(HostId host, const CustodianOptions& options, Judge* judge)
-      : host_(host),
-        judge_(judge),
-        custodian_(options),
-        remote_max_(options.limits.remote_connections * 8 / 7 + 1) {}
+  Agent(HostId host, const CustodianOptions& options, Judge* judge);
   Agent(const Agent&) = delete;
   Agent& operator=(const Agent&) = delete;
 
-  void Embed(const World& world, Chance chance) {
-    embedder_.emplace(world, host_, chance, judge_, &custodian_);
-    due_ = world.now();
-  }
+  void Embed(const World& world, Chance chance);
   // Nothing if the process has no program of its own.
   std::optional<EmbeddedProgram>& embedder() { return embedder_; }
   const std::optional<EmbeddedProgram>& embedder() const { return embedder_; }

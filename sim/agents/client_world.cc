@@ -27,6 +27,8 @@ ClientWorld::ClientWorld(const ClientWorldOptions& options,
       chance_(choices, "agents"),
       connections_(options.latency, choices) {}
 
+ClientWorld::~ClientWorld() = default;
+
 // --- Agents ------------------------------------------------------------------
 
 // The agents of releases before 0.10.0 are not simulated.

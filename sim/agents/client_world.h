@@ -36,6 +36,7 @@ class ClientWorld : public Watcher {
   // The pointers outlive this object. `workload` may be null.
   ClientWorld(const ClientWorldOptions& options, ChoiceSource* choices,
               Judge* judge, Workload* workload);
+  ~ClientWorld() override;
 
   void Started(const World& world, HostId host) override;
   void Stepped(const World& world, HostId host, const Event& event,

@@ -1,6 +1,7 @@
 #include "sim/calm/stage.h"
 
 #include <algorithm>
+#include <utility>
 #include <variant>
 
 #include "absl/strings/match.h"
@@ -9,6 +10,23 @@
 #include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
+
+Stage::Stage(World& world, Judge& judge, ClientWorld& clients, Chance chance,
+             std::function<void(absl::Duration)> wait)
+    : world_(world),
+      judge_(judge),
+      clients_(clients),
+      chance_(chance),
+      wait_(std::move(wait)) {
+  clients.set_embedded_listener([this](const Notice& notice) { Hear(notice); });
+}
+
+Stage::~Stage() = default;
+
+void Stage::Observed(const World&, HostId host,
+                     const Observation& observation) {
+  reports_[host].push_back(observation);
+}
 
 std::vector<HostId> Stage::ListHosts() {
   std::vector<HostId> hosts;

@@ -44,15 +44,8 @@ class Stage : public Watcher {
 
   // The references outlive this object. `wait` runs the world.
   Stage(World& world, Judge& judge, ClientWorld& clients, Chance chance,
-        std::function<void(absl::Duration)> wait)
-      : world_(world),
-        judge_(judge),
-        clients_(clients),
-        chance_(chance),
-        wait_(std::move(wait)) {
-    clients.set_embedded_listener(
-        [this](const Notice& notice) { Hear(notice); });
-  }
+        std::function<void(absl::Duration)> wait);
+  ~Stage() override;
 
   World& world() { return world_; }
   const Judge& judge() const { return judge_; }
@@ -68,9 +61,7 @@ class Stage : public Watcher {
 
   void Hear(const Notice& notice, ApplicationId application = ApplicationId());
   void Observed(const World&, HostId host,
-                const Observation& observation) override {
-    reports_[host].push_back(observation);
-  }
+                const Observation& observation) override;
   void Stepped(const World& world, HostId host, const Event&,
                const Actions& actions) override;
   // What the machine has reported in this episode.

@@ -67,6 +67,8 @@ bool SharesTokenBits(const Judge& judge, ClusterId cluster) {
 
 }  // namespace
 
+Judge::Judge(JudgeOptions options)
+    : options_(options), observed_tokens_(options.clocks_in_bound) {}
 Judge::Judge(const Judge& other) = default;
 Judge& Judge::operator=(const Judge& other) = default;
 Judge::Judge(Judge&& other) noexcept = default;

@@ -142,10 +142,9 @@ struct JudgeCounters {
 // A value, like the nodes that it watches: a copy judges a copy of the world.
 class Judge : public Watcher {
  public:
-  explicit Judge(JudgeOptions options)
-      : options_(options), observed_tokens_(options.clocks_in_bound) {}
   // Defined in one place: generated in each file that needs them, they take the
   // compiler seconds.
+  explicit Judge(JudgeOptions options);
   Judge(const Judge& other);
   Judge& operator=(const Judge& other);
   Judge(Judge&& other) noexcept;
