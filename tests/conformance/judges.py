@@ -20,6 +20,15 @@ def judges_of(world):
     return [each(world) for each in (Connections, Validity, Upkeep, Requests, Answers, Sharing)]
 
 
+def hooks_of(judges):
+    """For each hook of Judge, the methods of the judges that override it."""
+    return {
+        hook: [getattr(each, hook) for each in judges if hook in vars(type(each))]
+        for hook in vars(Judge)
+        if hook.startswith("on_")
+    }
+
+
 def is_in_doubt(copy):
     return copy.status is None or copy.response.get("effect") == "unknown"
 
@@ -91,28 +100,54 @@ class Validity(Judge):
     def on_lock(self, lock, state):
         world, token, until = self.world, lock.token, state["valid_until_ms"]
         excess = until - self._promised[token]
-        expect(excess <= _EXACT_MS, f"rule 1.1: {lock.key} is valid {excess} ms beyond its promise")
+        expect(
+            excess <= _EXACT_MS,
+            lambda: f"rule 1.1: {lock.key} is valid {excess} ms beyond its promise",
+        )
         if lock.stopped_at != math.inf:
-            expect(state["stop"], f"rule 1.2: {lock.key} is usable again")
+            expect(state["stop"], lambda: f"rule 1.2: {lock.key} is usable again")
             is_extended = until > lock.valid_until + _EXACT_MS
-            expect(not is_extended or lock.stopped_at == world.closed_at, f"rule 1.2: {lock} grows")
+            expect(
+                not is_extended or lock.stopped_at == world.closed_at,
+                lambda: f"rule 1.2: {lock} grows",
+            )
         elif not state["stop"]:
-            expect(until > lock.valid_until - _EXACT_MS, f"rule 1.1: the deadline of {lock} falls")
-            expect(token not in self._ordered, f"rules 1.4, 1.9: {lock.key} was not told to stop")
-            expect(world.closed_at == math.inf, f"rule 1.3: {lock.key} does not know of the close")
+            expect(
+                until > lock.valid_until - _EXACT_MS,
+                lambda: f"rule 1.1: the deadline of {lock} falls",
+            )
+            expect(
+                token not in self._ordered,
+                lambda: f"rules 1.4, 1.9: {lock.key} was not told to stop",
+            )
+            expect(
+                world.closed_at == math.inf,
+                lambda: f"rule 1.3: {lock.key} does not know of the close",
+            )
             last = until if lock.valid_until == -math.inf else min(until, lock.valid_until)
-            expect(world.now < last + _EXACT_MS, f"rule 1.2: {lock.key} was not told of its end")
+            expect(
+                world.now < last + _EXACT_MS,
+                lambda: f"rule 1.2: {lock.key} was not told of its end",
+            )
             if self.is_calm(lock.ended_at - _RECOVERY_MS + self._latest[token] / 2):
                 is_fresh = until - world.now >= 0.6 * self._latest[token] - 30
-                expect(is_fresh or not lock.event.get("renew", True), f"rule 3.1: {lock} is stale")
+                expect(
+                    is_fresh or not lock.event.get("renew", True),
+                    lambda: f"rule 3.1: {lock} is stale",
+                )
         elif token in self._ordered or token in self._excused or world.closed_at != math.inf:
             lock.is_ordered_to_stop = True
         else:
             early = max(lock.valid_until, until) - world.now
             allowed = min(self._longest[token] / 10, 1000) + _ROUGH_MS
-            expect(early <= allowed, f"rule 1.2: {lock.key} was told to stop {early} ms early")
+            expect(
+                early <= allowed, lambda: f"rule 1.2: {lock.key} was told to stop {early} ms early"
+            )
             is_calm = self.is_calm() or world.calm_from <= lock.at
-            expect(not is_calm or not lock.event.get("renew", True), f"section 3: {lock} was lost")
+            expect(
+                not is_calm or not lock.event.get("renew", True),
+                lambda: f"section 3: {lock} was lost",
+            )
 
     def on_result(self, call):
         if call.op in ("acquire", "adopt") and call.outcome == "ok":
@@ -146,14 +181,19 @@ class Upkeep(Judge):
         for token in [body["token"]] if route == "value" else body.get("holding", ()):
             is_used = any(each.token == token for each in self.world.locks.values())
             is_here = self._here.get(token) is request.link or not (is_used or route == "value")
-            expect(is_here or self._has_stopped(token), f"rules 3.3, 8.6: not renewed: {request}")
+            expect(
+                is_here or self._has_stopped(token),
+                lambda: f"rules 3.3, 8.6: not renewed: {request}",
+            )
         for token in body.get("attach", ()):
             link = self._here.pop(token, None)
             is_here = link in (None, request.link) or link.agent == request.agent
-            expect(is_here, f"rule 8.2: the agent does not have {token} of {request}")
+            expect(is_here, lambda: f"rule 8.2: the agent does not have {token} of {request}")
         if route == "cancel" and (lock := self.world.locks.get(body["key"])):
             grant = self.world.table.grants.get(lock.token)
-            expect(not grant or grant.name != body["idempotency_key"], f"rule 1.3: {request}")
+            expect(
+                not grant or grant.name != body["idempotency_key"], lambda: f"rule 1.3: {request}"
+            )
         for named, _ in request.locks():
             if lock := self.lock_of(named):
                 self._check(request, named, lock)
@@ -166,37 +206,43 @@ class Upkeep(Judge):
         now, terms, route = self.world.now, lock.event, request.route
         member = self._member.get(lock.token)
         is_over = lock.released_at != math.inf or lock.valid_until <= now
-        expect(member in (None, request.link.hello["id"]) or is_over, f"rule 3.1: moved: {request}")
+        expect(
+            member in (None, request.link.hello["id"]) or is_over,
+            lambda: f"rule 3.1: moved: {request}",
+        )
         if route == "release":
             is_free = lock.released_at <= now or lock.valid_until <= now + _EXACT_MS
             expect(is_free, f"rule 1.3: {lock.key} was released while it was in use and valid")
             is_lost = request.body.get("lost", False)
             expect(
-                is_lost or lock.released_at != math.inf, f"rule 1.2: {request} does not say lost"
+                is_lost or lock.released_at != math.inf,
+                lambda: f"rule 1.2: {request} does not say lost",
             )
             is_whole = lock.stopped_at == math.inf and lock.released_at + 1000 < lock.valid_until
             is_whole &= lock.token in self.world.table.grants
-            expect(not (is_lost and is_whole), f"rule 1.2: {request} was not lost")
+            expect(not (is_lost and is_whole), lambda: f"rule 1.2: {request} was not lost")
         elif route == "value":
             write = next(each for each in self.world.calls if request in each.copies)
             may_write = "last-write" in self.world.features
             may_write &= lock.stopped_at == self.world.closed_at
             may_write |= write.at <= lock.stopped_at
-            expect(may_write, f"rule 1.4: {lock.key} has stopped, but {request}")
+            expect(may_write, lambda: f"rule 1.4: {lock.key} has stopped, but {request}")
         elif "ttl" in named and route in RENEWALS:
             asked = [
                 e for e in self.world.calls if e.key == lock.key and e.op in ("renew", "detach")
             ]
             ttl_ms = to_ms(named["ttl"])
             may_renew = asked or now <= lock.stopped_at or lock.stopped_at == self.world.closed_at
-            expect(may_renew, f"rule 1.4: it has stopped, but {request}")
+            expect(may_renew, lambda: f"rule 1.4: it has stopped, but {request}")
             longest = max(
                 terms["ttl_ms"], terms.get("hold_ms", 0), *(e.event["ttl_ms"] for e in asked)
             )
-            expect(100 - _EXACT_MS <= ttl_ms <= longest + _ROUGH_MS, f"another ttl: {request}")
+            expect(
+                100 - _EXACT_MS <= ttl_ms <= longest + _ROUGH_MS, lambda: f"another ttl: {request}"
+            )
             if not terms.get("renew", True) and not asked:
                 end = lock.ended_at + longest + 100 + _ROUGH_MS
-                expect(now + ttl_ms <= end, f"rule 1.11: {request} prolongs the lease")
+                expect(now + ttl_ms <= end, lambda: f"rule 1.11: {request} prolongs the lease")
 
     def on_step(self):
         world = self.world
@@ -211,7 +257,7 @@ class Upkeep(Judge):
             # The client may give up after the lease, or after a minute.
             had_time = world.calm_from + _RECOVERY_MS < since + grant.ttl_ms - TIMEOUT_MS
             is_left = self.is_calm(since) and (had_time or world.calm_from < since - 1000)
-            expect(not is_left, f"rules 2.2, 2.4: {grant.key} stays held")
+            expect(not is_left, lambda: f"rules 2.2, 2.4: {grant.key} stays held")
 
     def _is_wanted(self, grant):
         world = self.world
@@ -222,10 +268,10 @@ class Upkeep(Judge):
             return True
         if lock.token != grant.token:
             return False
-        stays = any(each.op == "detach" and each.key == lock.key for each in world.calls)
+        stays = lock.released_at == math.inf and lock.valid_until > world.now
         stays |= world.now < lock.ended_at + lock.event.get("hold_ms", 0) + 1000
         stays |= lock.event.get("hold_ms", 0) > 0.9 * lock.event["ttl_ms"]
-        return stays or lock.released_at == math.inf and lock.valid_until > world.now
+        return stays or any(each.op == "detach" and each.key == lock.key for each in world.calls)
 
 
 class Requests(Judge):
@@ -244,15 +290,17 @@ class Requests(Judge):
         self._first_caller = self._first_caller or request.link.hello["caller"]
         lock = self.world.acquires.get(body.get("key"))
         if peer["old"]:
-            expect("secret" not in body and route != "notices", f"0.9.1 refuses {request}")
+            expect("secret" not in body and route != "notices", lambda: f"0.9.1 refuses {request}")
         elif route not in _SIGNED:
-            expect("secret" not in body, f"the schema has no secret: {request}")
+            expect("secret" not in body, lambda: f"the schema has no secret: {request}")
         elif route == "acquire" or route == "notices":
             self._secret = self._secret or body.get("secret")
-            expect(self._secret and body.get("secret") == self._secret, f"rule 1.7: {request}")
+            expect(
+                self._secret and body.get("secret") == self._secret, lambda: f"rule 1.7: {request}"
+            )
             caller = body.get("first_caller") or request.link.hello["caller"]
             is_mixed = any(agent.peer["old"] for agent in self.world.agents)
-            expect(caller == self._first_caller or is_mixed, f"rule 3.5: {request}")
+            expect(caller == self._first_caller or is_mixed, lambda: f"rule 3.5: {request}")
         if route == "renew-many":
             size = sum(len(each["key"].encode()) for each in body["locks"])
             fits = size <= 16384 or "binary" in self.world.features
@@ -316,10 +364,12 @@ class Answers(Judge):
             name = request.route, *map(request.body.get, ("idempotency_key", "value", "token"))
             former, self._latest[name] = self._latest.get(name), request
             is_open = former and former.link is request.link and former.status is None
-            expect(not is_open, f"rule 2.6: a copy is still open of {request}")
+            expect(not is_open, lambda: f"rule 2.6: a copy is still open of {request}")
         if request.route == "revoke" or request.route == "value" and "number" not in request.body:
             call = next(each for each in self.world.calls if request in each.copies)
-            expect(not any(map(is_in_doubt, call.copies[:-1])), f"rule 2.3: repeated {request}")
+            expect(
+                not any(map(is_in_doubt, call.copies[:-1])), lambda: f"rule 2.3: repeated {request}"
+            )
 
     def on_result(self, call):
         if call.released_at != math.inf or call.op in ("detach", "renew", "watch", "ready"):
@@ -374,7 +424,7 @@ class Answers(Judge):
         for call in self._open[:100]:
             granted = [each.answered_at for each in call.copies if each.status == 200]
             end = max(call.at + self._limit(call), *granted, call.at) + TIMEOUT_MS + 1000
-            expect(world.now <= end + _ROUGH_MS, f"rule 2.7: {call} has no answer")
+            expect(world.now <= end + _ROUGH_MS, lambda: f"rule 2.7: {call} has no answer")
             is_waiting = call.op == "watch" or call.key in world.table.busy
             is_waiting |= call.op == "acquire" and any(
                 not each.is_portable
@@ -386,7 +436,7 @@ class Answers(Judge):
             if is_waiting:
                 self._blocked_at[call] = world.now
             is_late = self.is_calm(self._blocked_at.get(call, call.at))
-            expect(not is_late, f"section 3: all agents work, but {call} has no answer")
+            expect(not is_late, lambda: f"section 3: all agents work, but {call} has no answer")
 
 
 class Connections(Judge):
@@ -399,9 +449,12 @@ class Connections(Judge):
 
     def on_request(self, request):
         link, route, now = request.link, request.route, self.world.now
-        expect(link.peer is not None, f"the link is not open for {request}")
-        expect(link.hello is not None or route == "hello", f"rule 3.2: no hello before {request}")
-        expect(request.id not in link.open, f"an open request has the id of {request}")
+        expect(link.peer is not None, lambda: f"the link is not open for {request}")
+        expect(
+            link.hello is not None or route == "hello",
+            lambda: f"rule 3.2: no hello before {request}",
+        )
+        expect(request.id not in link.open, lambda: f"an open request has the id of {request}")
         if route in ("hello", "notices"):
             is_first = all(each.route != route for each in link.open.values())
             is_first |= any(each.op == "ready" and each.is_open for each in self.world.calls[-1:])
@@ -424,10 +477,12 @@ class Connections(Judge):
             for link in world.links.values()
             if link.hello and link.peer["old"] and link.peer["local"]
         )
-        expect(max(counts.values(), default=0) <= 3, f"rule 3.6: its links are {counts}")
+        expect(max(counts.values(), default=0) <= 3, lambda: f"rule 3.6: its links are {counts}")
         if "idle" in world.features:
             is_true = world.output["idle"] == (world.wake is None)
-            expect(is_true, f"it says idle: {world.output['idle']}, and wakes at {world.wake}")
+            expect(
+                is_true, lambda: f"it says idle: {world.output['idle']}, and wakes at {world.wake}"
+            )
         if not any(map(world.is_usable, world.locks)):
             self._holds_since = world.now
         if not self.is_calm():
@@ -458,10 +513,12 @@ class Sharing(Judge):
         anchor, attach, detach = body["token"], body.get("attach", ()), body.get("detach", ())
         former, self._latest[anchor] = self._latest.get(anchor), request
         if former is not None:
-            expect(former.body["number"] < body["number"], f"rule 8.2: the number of {request}")
+            expect(
+                former.body["number"] < body["number"], lambda: f"rule 8.2: the number of {request}"
+            )
             expect(former.status or former.link is not request.link, "rule 8.2: two are open")
         is_clear = set(attach).isdisjoint(detach) or "binary" in world.features
-        expect(is_clear, f"rule 8.4: a lock is in both lists of {request}")
+        expect(is_clear, lambda: f"rule 8.4: a lock is in both lists of {request}")
         expect(len(attach) <= 512 and len(detach) <= 1024, "rule 8.3: the lists are too long")
         scope = body["key"].removeprefix(ANCHOR).partition(" ")[2]
         scopes = request.link.hello.get("scopes", ())

@@ -31,8 +31,9 @@ def core_rule(name, *needs):
 
 
 def expect(condition, complaint):
+    """`complaint` is a text or, where that is costly to make, a function that returns it."""
     if not condition:
-        raise Broken(complaint)
+        raise Broken(complaint() if callable(complaint) else complaint)
 
 
 def await_true(what, condition):

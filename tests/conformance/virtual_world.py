@@ -6,7 +6,7 @@ import heapq
 import itertools
 import math
 
-from tests.conformance.judges import judges_of
+from tests.conformance.judges import hooks_of, judges_of
 from tests.conformance.rules import expect
 from tests.conformance.virtual_agent import RENEWALS, VirtualAgent
 from tests.conformance.virtual_table import Table
@@ -101,7 +101,7 @@ class VirtualWorld:
         self._events, self._queue, self._order = [], [], itertools.count()
         self._asked = collections.defaultdict(list)
         self._events.append({"event": "start", "agents": agents})
-        self._judges = judges_of(self) if self._is_judged else []
+        self._hooks = hooks_of(judges_of(self) if self._is_judged else [])
 
     # The application.
 
@@ -248,11 +248,11 @@ class VirtualWorld:
         return output
 
     def _tell(self, hook, *arguments):
-        for judge in self._judges:
-            getattr(judge, hook)(*arguments)
+        for method in self._hooks[hook]:
+            method(*arguments)
 
     def _note_lock(self, lock, state):
-        expect(lock.outcome == "ok", f"{lock} has a lock, but the outcome {lock.outcome}")
+        expect(lock.outcome == "ok", lambda: f"{lock} has a lock, but the outcome {lock.outcome}")
         self.locks[lock.key], lock.token = lock, state["token"]
         self._tell("on_lock", lock, state)
         lock.valid_until = state["valid_until_ms"]
