@@ -1,6 +1,10 @@
 #include <algorithm>
+#include <filesystem>
+#include <string>
 
+#include "absl/time/clock.h"
 #include "gtest/gtest.h"
+#include "tools/base/child_process.h"
 #include "tools/benchmark/client_workload.h"
 #include "tools/benchmark/embedded_workload.h"
 #include "tools/benchmark/load_program.h"
@@ -76,6 +80,13 @@ TEST(PeersTest, TheLoadProgramsTakeAndKeepLocks) {
   const auto pairs = LoadProgram::ReadFigures(python, absl::Minutes(1));
   ASSERT_TRUE(pairs.ok()) << pairs.status();
   EXPECT_GT(pairs->value("pairs_per_s", 0.0), 0);
+  // It saves compiling Go's standard library.
+  const std::string go = cluster.folder() + "/go";
+  std::filesystem::create_directory(go);
+  const absl::StatusOr<CommandResult> unpacked =
+      RunCommand({"/bin/tar", "-xf", "tests/tools/go/go_cache.tar", "-C", go},
+                 absl::Now() + absl::Minutes(1));
+  ASSERT_TRUE(unpacked.ok() && unpacked->exit_status.ok());
   for (const bool in_go : {false, true}) {
     const auto renewals = MeasureRenewals(
         cluster,

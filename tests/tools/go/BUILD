@@ -1,5 +1,12 @@
 load("//tests:stages.bzl", "SECOND_STAGE")
 
+_PROGRAMS = [
+    "go_adapter",
+    "go_counter",
+    "go_fetch",
+    "go_load",
+]
+
 # The Go package beside real agents.
 sh_test(
     name = "go_test",
@@ -7,6 +14,7 @@ sh_test(
     srcs = ["go_test.sh"],
     data = glob(["**/*.go"]) + [
         "go.mod",
+        "go_cache.tar",
         "//tools:cachalot",
         "//tools/docs:go.md",
         "//tools/go",
@@ -26,19 +34,22 @@ sh_test(
 )
 
 # Clients for the tests of all languages.
-genrule(
+filegroup(
     name = "programs",
+    testonly = True,
+    srcs = _PROGRAMS,
+    visibility = ["//tests:__subpackages__"],
+)
+
+# Tests that compile Go start from go_cache.tar, which has the standard library.
+genrule(
+    name = "build",
     testonly = True,
     srcs = glob(["*/*.go"]) + [
         "go.mod",
         "//tools/go",
     ],
-    outs = [
-        "go_adapter",
-        "go_counter",
-        "go_fetch",
-        "go_load",
-    ],
+    outs = _PROGRAMS + ["go_cache.tar"],
     cmd = """
         folder="$$PWD/$(RULEDIR)"
         scratch="$$(mktemp -d)"
@@ -48,6 +59,7 @@ genrule(
             CGO_ENABLED=0 GOCACHE="$$scratch/cache" GOPATH="$$scratch/path" GOENV=off GOPROXY=off \\
                 go build -buildvcs=false -o "$$folder/go_$$name" "./$$name"
         done
+        tar -cf "$$folder/go_cache.tar" -C "$$scratch" cache
     """,
     visibility = ["//tests:__subpackages__"],
 )

@@ -29,5 +29,6 @@ if [[ "${1:-}" == --lint ]]; then
   exit
 fi
 cd tests/tools/go
+[[ ! -e go_cache.tar ]] || tar -xf go_cache.tar -C "${scratch}"
 # The tests mostly wait.
 go test -vet=off -parallel=8 -timeout=280s "$@" .
