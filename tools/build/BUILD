@@ -101,8 +101,5 @@ precompiled_header(
     name = "test_headers",
     testonly = True,
     copts = _OPTIMIZATION,
-    headers = _COMMON_HEADERS + [
-        "gmock/gmock.h",
-        "nlohmann/json.hpp",
-    ],
+    headers = _COMMON_HEADERS + ["gmock/gmock.h"],
 )
