@@ -7,6 +7,6 @@ set -euo pipefail
 export CACHALOT_LIBRARY="${PWD}/tools/install/libcachalot.so"
 export CACHALOT_PROGRAM="${PWD}/tools/cachalot"
 export PYTHONPATH="${PWD}/tools/python:${PWD}"
-# In a sandbox, the bytecode that a test's first process writes speeds up the others.
-[[ "${PWD}" == */sandbox/* ]] || export PYTHONDONTWRITEBYTECODE=1
+# In Bazel's sandbox, the bytecode that a test's first process writes speeds up the others.
+[[ "${PWD}" == */sandbox/*/execroot/* ]] || export PYTHONDONTWRITEBYTECODE=1
 exec "${PYTHON:-/usr/bin/python3}" "$@"
