@@ -8,6 +8,10 @@ export PATH="${PATH}:/usr/sbin:/sbin"
 
 # Within that copy.
 live() {
+  # The machine may have Cachalot installed, or the state of an agent.
+  dpkg --purge --force-depends cachalot
+  rm -rf /etc/cachalot /var/lib/cachalot
+
   dpkg --install /tmp/old.deb
   [[ "$(cachalot status 2>&1)" == *"systemctl status cachalot"* ]]
   check() { cachalot agent --config /etc/cachalot/cachalot.toml --check-config "$@" 2>&1; }
@@ -64,6 +68,7 @@ copy_machine() {
   mount -t proc none copy/proc
   mount -t tmpfs -o mode=755 none copy/run
   mount -t tmpfs none copy/tmp
+  mount -t tmpfs -o mode=755 none copy/usr/local
   mount --rbind /dev copy/dev
   ip link set lo up
   cp "${package}" copy/tmp/old.deb
