@@ -1,34 +1,43 @@
 #!/bin/bash
 #
+# deb_test.sh [FORMER_PACKAGE]
+#
 # The Debian package: its contents; and, for root, its life in a throw-away copy
-# of this machine's files.
+# of this machine's files. Without FORMER_PACKAGE, the upgrade starts from the
+# same package with a lower version.
 
 set -euxo pipefail
 export PATH="${PATH}:/usr/sbin:/sbin"
 
-# Within that copy.
-live() {
+# These run within that copy.
+check() { cachalot agent --config /etc/cachalot/cachalot.toml --check-config "$@" 2>&1; }
+
+# What systemd does with the unit.
+start() {
+  install -d -o cachalot -g cachalot /run/cachalot /var/lib/cachalot
+  setpriv --reuid cachalot --regid cachalot --clear-groups --no-new-privs \
+    $(sed -n 's/^ExecStart=//p' /lib/systemd/system/cachalot.service) &
+  timeout 30 sh -c 'until cachalot members; do sleep 0.1; done'
+}
+
+stop() {
+  kill $!
+  wait $!
+}
+
+installation() {
   # The machine may have Cachalot installed, or the state of an agent.
   dpkg --purge --force-depends cachalot
   rm -rf /etc/cachalot /var/lib/cachalot
 
-  dpkg --install /tmp/old.deb
+  dpkg --install /tmp/new.deb
   [[ "$(cachalot status 2>&1)" == *"systemctl status cachalot"* ]]
-  check() { cachalot agent --config /etc/cachalot/cachalot.toml --check-config "$@" 2>&1; }
   [[ "$(check)" == *"valid for the user cachalot" ]]
   cachalot key generate --key-file /etc/cachalot/key
   [[ "$(check --key-file /etc/cachalot/key)" == */etc/cachalot/key*ermission* ]]
   rm /etc/cachalot/key
-  # What systemd does with the unit.
-  install -d -o cachalot -g cachalot /run/cachalot /var/lib/cachalot
-  start() {
-    setpriv --reuid cachalot --regid cachalot --clear-groups --no-new-privs \
-      $(sed -n 's/^ExecStart=//p' /lib/systemd/system/cachalot.service) &
-    timeout 30 sh -c 'until cachalot members; do sleep 0.1; done'
-  }
   start
   check
-  cachalot run job --wait 20s -- cachalot value job --set kept --stay
   /usr/bin/python3 -c 'import cachalot; cachalot.connect().lock("job").release()'
   setpriv --reuid nobody --regid cachalot --clear-groups cachalot run job -- true
   [[ "$(setpriv --reuid nobody --regid nogroup --clear-groups cachalot status 2>&1)" == *usermod* ]]
@@ -37,26 +46,33 @@ live() {
   cachalot status && exit 1
   cachalot status --agent-user cachalot
   chmod 755 /run
-
-  echo 'name = "edited"' >>/etc/cachalot/cachalot.toml
-  dpkg-deb --raw-extract /tmp/old.deb /tmp/new
-  sed -i 's/^Version: .*/&+1/' /tmp/new/DEBIAN/control
-  dpkg-deb -Znone --build /tmp/new /tmp/new.deb
-  apt-get install -y --no-install-recommends /tmp/new.deb < /dev/null
-  grep -q edited /etc/cachalot/cachalot.toml
-  kill $!
-  wait $!
-  start
-  [[ "$(cachalot status)" == *edited* ]]
-  [[ "$(cachalot value job)" == kept ]]
-  kill $!
-  wait $!
+  stop
 
   dpkg --remove cachalot
   [[ ! -e /usr/bin/cachalot && ! -e /usr/lib/python3/dist-packages/cachalot ]]
   [[ -e /etc/cachalot/cachalot.toml && -e /var/lib/cachalot/7946 ]]
   dpkg --purge cachalot
   [[ ! -e /etc/cachalot && ! -e /var/lib/cachalot/7946 ]]
+}
+
+upgrade() {
+  if [[ ! -e /tmp/old.deb ]]; then
+    dpkg-deb --raw-extract /tmp/new.deb /tmp/old
+    sed -i 's/^Version: .*/&~1/' /tmp/old/DEBIAN/control
+    dpkg-deb -Znone --build /tmp/old /tmp/old.deb
+  fi
+  dpkg --install /tmp/old.deb
+  start
+  cachalot run job --wait 20s -- cachalot value job --set kept --stay
+  echo 'name = "edited"' >>/etc/cachalot/cachalot.toml
+  apt-get install -y --no-install-recommends /tmp/new.deb < /dev/null
+  [[ "$(cachalot --version)" == *"$(dpkg-deb --field /tmp/new.deb Version)"* ]]
+  check
+  stop
+  start
+  [[ "$(cachalot status)" == *edited* ]]
+  [[ "$(cachalot value job)" == kept ]]
+  stop
 }
 
 # Within namespaces of its own.
@@ -71,9 +87,11 @@ copy_machine() {
   mount -t tmpfs -o mode=755 none copy/usr/local
   mount --rbind /dev copy/dev
   ip link set lo up
-  cp "${package}" copy/tmp/old.deb
+  cp "${package}" copy/tmp/new.deb
+  [[ -z "${former}" ]] || cp "${former}" copy/tmp/old.deb
 }
 
+former="${1:+$(realpath -e "$1")}"
 package="$(realpath tools/install/debian/cachalot.deb)"
 contents="$(dpkg-deb --contents "${package}")"
 for file in etc/cachalot/cachalot.toml lib/systemd/system/cachalot.service \
@@ -94,7 +112,7 @@ dpkg-deb --fsys-tarfile "${package}" | tar -xO --wildcards '*/cachalot.service' 
   "72e9bfbcbda57ff66c5d6c98a80e5c7dc9ec239cbdf969616a679aa9e4d39618  -" ]]
 
 tests/runner/needs.sh "installing the package" overlay-of-root || exit $(($? != 77))
-export package
-export -f copy_machine live
+export former package
+export -f copy_machine check start stop installation upgrade
 unshare --mount --net --pid --kill-child bash -euxo pipefail -c \
-  'copy_machine; TMPDIR=/tmp chroot copy bash -euxo pipefail -c live'
+  'copy_machine; TMPDIR=/tmp chroot copy bash -euxo pipefail -c "installation; upgrade"'
