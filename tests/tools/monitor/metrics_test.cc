@@ -99,6 +99,21 @@ TEST(MetricsTest, LargeNumbersKeepTheirDigits) {
   EXPECT_THAT(text, HasSubstr("\nprocess_start_time_seconds 1751234567.89\n"));
 }
 
+TEST(MetricsTest, OmitCertificateTimesThatTheAgentDoesNotReport) {
+  const std::string end = "cachalot_certificate_end_time_seconds";
+  const std::string warning = "cachalot_certificate_warning_time_seconds";
+  AgentStatus status = LeaderStatus();
+  const auto values = [&status] {
+    return Parse(FormatMetrics(status, ProcessUse()));
+  };
+  EXPECT_EQ(values().at(warning), 1);
+  status.measures.certificate_warning = 0;  // an agent of 0.10.0
+  EXPECT_EQ(values().at(end), 2);
+  EXPECT_FALSE(values().contains(warning));
+  status.measures.certificate_end = 0;  // no certificate
+  EXPECT_FALSE(values().contains(end));
+}
+
 TEST(MetricsTest, ANameCannotAddLines) {
   AgentStatus status = LeaderStatus();
   status.name = "a\"} 1\ncachalot_ready 0\\\xff";
