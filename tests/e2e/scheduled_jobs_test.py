@@ -4,6 +4,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -88,8 +89,10 @@ class ScheduledJobsTest(unittest.TestCase):
         self.assertEqual(job["last_run"]["host"], os.uname().nodename)
         self.assertEqual(job["last_run"]["exit_code"], 3)
         self.assertGreater(job["next_tick"], job["last_run"]["tick"])
-        table = subprocess.check_output([PROGRAM, "jobs", "--agent", self.far.socket], text=True)
-        self.assertRegex(table, rf"(?m)^{self.name} .* @every 200ms .* 3$")
+        # During a run, the row shows that run, which has no exit code yet.
+        command = [PROGRAM, "jobs", "--agent", self.far.socket]
+        row = re.compile(rf"(?m)^{self.name} .* @every 200ms .* 3$")
+        await_true("the table", lambda: row.search(subprocess.check_output(command, text=True)))
         await_true("the metric", lambda: self.metric("last_exit_code") == "3")
         runner.terminate()
         self.await_job(lambda job: job["state"] == "no-runner" and job["overdue_ms"] > 0)
