@@ -196,6 +196,19 @@ TEST_F(CustodianTest, ASharedLeaseTakesOnlyItsHoldersLocksWithinItsShare) {
   EXPECT_EQ(second.belief, absl::ZeroDuration());
 }
 
+TEST_F(CustodianTest, ASharedLeaseFromAnotherAgentIsRenewedAfterItsMove) {
+  const uint64_t id =
+      Send(kOwn, {.operation = kRenewShared,
+                  .lock = {.key = "cachalot lease 1 ", .ttl = kLease / 3},
+                  .token = FencingToken(1),
+                  .release_on_disconnect = true,
+                  .secret = 7});
+  Grant();
+  EXPECT_FALSE(replies_.contains(id)) << "a move extends only the anchor";
+  ASSERT_EQ(submitted().size(), 1);
+  EXPECT_TRUE(std::get<RenewRequest>(submitted()[0].body).shared != nullptr);
+}
+
 TEST_F(CustodianTest, AnAnchorNeedsItsFeature) {
   Start({}, kFeaturesOfRelease0100);
   EXPECT_EQ(OutcomeOf(Ask(kOwn, "cachalot lease 1 ")), Outcome::kInvalid);
@@ -423,6 +436,14 @@ TEST_F(CustodianTest, ManySmallReadsAreOpenAtATimeButFewLargeOnes) {
   const size_t open = submitted().size();
   Name(kOther, kGet, 8);
   EXPECT_EQ(submitted().size(), open + 1) << "another client need not wait";
+}
+
+TEST_F(CustodianTest, AQueuedReadTimesOut) {
+  for (int i = 0; i < 100; ++i) Name(kOwn, kGet, 7);
+  const uint64_t queued = Name(kOwn, kGet, 7);
+  EXPECT_FALSE(replies_.contains(queued));
+  Pass(absl::Seconds(5));
+  EXPECT_EQ(OutcomeOf(queued), Outcome::kUnavailable);
 }
 
 TEST_F(CustodianTest, EveryLockThatAClientCanHoldMayHaveARenewalPending) {

@@ -168,6 +168,8 @@ TEST_F(BirthTest, ThoseWhoAreMissingKeepTheirPlaces) {
       std::count_if(voters.begin(), voters.end(),
                     [](const Voter& voter) { return voter.address.IsNone(); }),
       2);
+  for (size_t i = 1; i < voters.size(); ++i)
+    EXPECT_LT(voters[i - 1].id, voters[i].id) << "each place has its own id";
   for (const uint64_t number : {3u, 4u}) {
     EXPECT_FALSE(second.TakeFounding().has_value());
     Birth guest = make(number);

@@ -155,6 +155,21 @@ TEST_F(PortableClientTest, AReleaseEndsAGrantThatHasMovedHereSinceItWasSent) {
   EXPECT_EQ(lone_.client().held_count(), 0);
 }
 
+TEST_F(PortableClientTest, AGrantThatExpiresIsNotReportedAsMoved) {
+  Open(kAllFeatures);
+  const RequestId request = Take();
+  lone_.Pass(absl::Seconds(5));
+  EXPECT_EQ(lone_.Told(request).back(), "LOST expired");
+}
+
+TEST_F(PortableClientTest, ARefusedMoveNamesItsCause) {
+  Open(kAllFeatures);
+  const RequestId move = lone_.Submit(Asking(kResume));
+  lone_.Answered(lone_.Sent<Acquire>().value().sequence, Outcome::kNotHeld);
+  EXPECT_TRUE(
+      lone_.AnswerTo(move).value().text.starts_with("the lock has ended"));
+}
+
 TEST_F(PortableClientTest, EachLeaseCarriesItsPromise) {
   Open(kAllFeatures);
   const RequestId request = lone_.Submit(Asking(kFirstAttempt));

@@ -147,6 +147,16 @@ INSTANTIATE_TEST_SUITE_P(
                   5,
                   {1}}));
 
+TEST(VotersTest, OnlyALeavingVoterGivesTheLastDurableVoteToAMemberInMemory) {
+  std::vector<VoterHealth> health = {HealthOf(1, 'L'), HealthOf(2, 'r')};
+  health[0].profile.keeps_log = true;
+  health[0].profile.declines = true;
+  health[1].is_steady = true;
+  EXPECT_EQ(ChooseVoters(VotersOf({1}), health, 3), std::nullopt);
+  health[0].state = State::kLeaving;
+  EXPECT_EQ(ChooseVoters(VotersOf({1}), health, 3), VotersOf({2}));
+}
+
 // Every situation of up to three voters and three learners: what is chosen is
 // odd, in order, no more than allowed, and made of members fit to vote.
 TEST(VotersTest, NeverChoosesWhatCannotVote) {

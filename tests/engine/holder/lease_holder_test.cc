@@ -627,6 +627,32 @@ TEST_F(LeaseHolderTest, AWriteIsNotRepeatedAtAnAgentThatIgnoresItsNumber) {
   EXPECT_EQ(Count(kSetValue), 1);
 }
 
+TEST_F(LeaseHolderTest, ARepeatedWriteDoesNotLetAnotherOvertakeTheLatest) {
+  greetings_[1].version = 0;
+  orders_writes_ = true;
+  Hold();
+  std::vector<Seen> writes;
+  for (const uint64_t number : {2U, 3U, 4U}) {
+    Submit(number, SetValueRequest{"key", token_, absl::StrCat(number)});
+    writes.push_back(Last(kSetValue));
+  }
+  const AgentReply done = {.answer = {.outcome = Outcome::kOk}};
+  const AgentReply refused = {.answer = {.outcome = Outcome::kUnavailable}};
+  Answer(writes[2], done);
+  Answer(writes[0], refused);
+  Confirm(kLease);
+  Pass(absl::Milliseconds(100));
+  ASSERT_EQ(Count(kSetValue), 4);
+  Answer(Last(kSetValue), done);
+
+  Answer(writes[1], refused);
+  Disconnect();
+  Grant(Last(kRenew));
+  Pass(absl::Milliseconds(100));
+  EXPECT_EQ(Count(kSetValue), 4) << "this agent ignores the numbers";
+  EXPECT_EQ(OutcomeOf(3), Outcome::kUnavailable);
+}
+
 TEST_F(LeaseHolderTest, AScriptLeavesItsLockToTheAgent) {
   holder_ = LeaseHolder({.agents = 2, .role = HolderRole::kScript});
   Hold();

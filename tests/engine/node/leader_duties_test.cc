@@ -126,6 +126,16 @@ TEST_F(LeaderDutiesTest, ANewClusterEnablesWhatAllCopiesOfItsLogCanRead) {
   EXPECT_EQ(Review().features, kFeaturesOfRelease091);
 }
 
+// Otherwise it would finalize its first upgrade without the waiting period.
+TEST_F(LeaderDutiesTest, AClusterWithoutCommonFeaturesDoesNotRemainNew) {
+  Meet({2});
+  Meet({3}, Profile{.is_announced = true});
+  Lead({2, 3}, {.is_new = true});
+  const Configuration reviewed = Review();
+  EXPECT_EQ(reviewed.features, 0);
+  EXPECT_FALSE(reviewed.is_new);
+}
+
 TEST_F(LeaderDutiesTest, ASuccessorDoesNotWaitForItsLearners) {
   core_.identity.quarantine = absl::Minutes(1);
   Meet({2}, Announced({.features = kFeaturesOfRelease091}));
