@@ -13,5 +13,6 @@ room(
         "//sim/checkers",
         "//sim/judge",
         "//sim/world",
+        "//sim/world:describe",
     ],
 )
