@@ -78,7 +78,7 @@ struct PageReader {
 };
 
 // The engine checks the rest.
-absl::StatusOr<Demand> ToDemand(const LockOptions& options) {
+absl::StatusOr<Demand> DemandOfOptions(const LockOptions& options) {
   if (options.permits == 0) {
     if (options.takes <= 1) return Demand{.mode = options.mode};
     return absl::InvalidArgumentError(absl::StrCat(
@@ -249,7 +249,7 @@ std::optional<HeldLock> AsyncCoordinator::TakeCached(absl::string_view key,
 RequestId AsyncCoordinator::LockAsync(absl::string_view key, TimeSpan ttl,
                                       LockOptions options, LockCallback done) {
   const RequestId request = service()->NewRequest();
-  const absl::StatusOr<Demand> demand = ToDemand(options);
+  const absl::StatusOr<Demand> demand = DemandOfOptions(options);
   if (!demand.ok()) {
     PostCall(*service(), std::move(done),
              [status = demand.status()](LockCallback done) { done(status); });

@@ -73,7 +73,7 @@ bool IsOfJournal(absl::string_view name) {
 
 // All files of the journal, those that are not whole, too. `path` is the
 // directory's name, for errors: the process may have gone elsewhere since.
-absl::StatusOr<std::vector<std::string>> ListNames(
+absl::StatusOr<std::vector<std::string>> ListFiles(
     int directory, const std::string& path,
     absl::string_view prefix = kPrefix) {
   // fdopendir() takes the descriptor, and reads on from where it stands.
@@ -130,7 +130,7 @@ absl::StatusOr<Listing> ListFiles(const std::string& path) {
   absl::StatusOr<FileDescriptor> directory = OpenJournalDirectory(path);
   if (!directory.ok()) return directory.status();
   const absl::StatusOr<std::vector<std::string>> names =
-      ListNames(directory->get(), path);
+      ListFiles(directory->get(), path);
   if (!names.ok()) return names.status();
   std::vector<uint64_t> files;
   for (const std::string& name : *names) {
@@ -567,7 +567,7 @@ void JournalDir::GiveUpSuccessor() {
 
 void JournalDir::DropSuccessors(int directory) {
   const absl::StatusOr<std::vector<std::string>> names =
-      ListNames(directory, "");
+      ListFiles(directory, "");
   if (!names.ok()) return;
   for (const std::string& name : *names) {
     if (absl::EndsWith(name, kNewSuffix) && IsOfJournal(name)) {
@@ -585,7 +585,7 @@ void JournalDir::AwaitSuccessor() {
 // new file be damaged one day, an old one would look like the present state.
 void JournalDir::RemoveOthers(uint64_t file) {
   const absl::StatusOr<std::vector<std::string>> names =
-      ListNames(directory_.get(), path_);
+      ListFiles(directory_.get(), path_);
   if (!names.ok()) return;
   if (!given_up_.empty() && SetAside()) given_up_.clear();
   for (const std::string& name : *names) {
@@ -600,7 +600,7 @@ void JournalDir::RemoveOthers(uint64_t file) {
 // yet.
 bool JournalDir::SetAside() {
   const absl::StatusOr<std::vector<std::string>> earlier =
-      ListNames(directory_.get(), path_, kGivenUpPrefix);
+      ListFiles(directory_.get(), path_, kGivenUpPrefix);
   const std::string aside = absl::StrCat(kGivenUpPrefix, given_up_);
   if (renameat(directory_.get(), given_up_.c_str(), directory_.get(),
                aside.c_str()) != 0) {

@@ -54,7 +54,7 @@ std::string HomeOf(uid_t user) {
   return !home.empty() && home[0] == '/' ? home : "";
 }
 
-absl::Status Unsafe(const std::string& folder, absl::string_view why) {
+absl::Status UnsafeFolder(const std::string& folder, absl::string_view why) {
   return absl::PermissionDeniedError(absl::StrCat(
       "the directory ", folder, " is not safe for a socket: ", why));
 }
@@ -65,10 +65,11 @@ absl::Status CheckFolder(const std::string& folder,
                          const StatFunction& look) {
   struct stat status;
   if (look(folder.c_str(), &status) != 0) return absl::OkStatus();
-  if (!S_ISDIR(status.st_mode)) return Unsafe(folder, "it is not a directory");
+  if (!S_ISDIR(status.st_mode))
+    return UnsafeFolder(folder, "it is not a directory");
   const uid_t owner = status.st_uid;
   if (owner != 0 && owner != geteuid() && owner != trusted_user) {
-    return Unsafe(
+    return UnsafeFolder(
         folder,
         absl::StrCat("it belongs to user ", owner,
                      "; if that user runs your agent, pass --agent-user ",
@@ -77,10 +78,10 @@ absl::Status CheckFolder(const std::string& folder,
   const bool others_write = (status.st_mode & (S_IWGRP | S_IWOTH)) != 0;
   const bool is_sticky = !is_ours && (status.st_mode & S_ISVTX) != 0;
   if (others_write && !is_sticky) {
-    return Unsafe(folder,
-                  absl::StrFormat("others may write to it (its mode is %04o); "
-                                  "\"chmod go-w\" it",
-                                  status.st_mode & 07777));
+    return UnsafeFolder(
+        folder, absl::StrFormat("others may write to it (its mode is %04o); "
+                                "\"chmod go-w\" it",
+                                status.st_mode & 07777));
   }
   return absl::OkStatus();
 }

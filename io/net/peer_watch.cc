@@ -14,10 +14,10 @@
 namespace cachalot {
 namespace {
 
-constexpr absl::Duration LookInterval() { return absl::Seconds(1); }
+constexpr absl::Duration PeerCheckInterval() { return absl::Seconds(1); }
 constexpr absl::Duration WriteInterval() { return absl::Minutes(1); }
 // Strangers can cause some of them.
-constexpr size_t kProblemsMax = 8;
+constexpr size_t kPeerProblemsMax = 8;
 
 }  // namespace
 
@@ -38,7 +38,7 @@ void PeerWatch::Observe(const Observation& observation) {
 void PeerWatch::Look() {
   const FastInstant now = now_->fast;
   if (now < next_look_) return;
-  next_look_ = now + LookInterval();
+  next_look_ = now + PeerCheckInterval();
   reachability_.Forget(now);
   for (auto it = written_.begin(); it != written_.end();) {
     it = now - it->second >= WriteInterval() ? written_.erase(it)
@@ -78,8 +78,8 @@ std::vector<std::string> PeerWatch::Problems() const {
   std::vector<std::string> texts;
   const std::vector<Problem> problems = FindProblems();
   for (const Problem& problem : problems) {
-    if (texts.size() == kProblemsMax) {
-      texts.push_back(absl::StrCat(problems.size() - kProblemsMax,
+    if (texts.size() == kPeerProblemsMax) {
+      texts.push_back(absl::StrCat(problems.size() - kPeerProblemsMax,
                                    " more members cannot be reached"));
       break;
     }

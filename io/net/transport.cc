@@ -24,10 +24,10 @@ namespace cachalot {
 namespace {
 
 // Of one connection and turn: others get their turn before the next.
-constexpr size_t kReadBytesMax = size_t{256} << 10;
+constexpr size_t kPeerReadBytesMax = size_t{256} << 10;
 // Datagrams of one turn.
 constexpr size_t kDatagramsPerReadMax = 16;
-constexpr int kAcceptsPerTurnMax = 64;
+constexpr int kPeerAcceptsPerTurnMax = 64;
 // For so long the listener is left alone when nobody can be taken or refused.
 constexpr absl::Duration AcceptPause() { return absl::Milliseconds(100); }
 constexpr int kSilentLooksMax = 3;
@@ -108,7 +108,7 @@ Transport::Transport(const TransportOptions& options, BoundSockets sockets,
       random_(options.seed, "transport"),
       log_(options.log),
       acceptor_(sockets_.listener.get()),
-      buffer_(kReadBytesMax) {
+      buffer_(kPeerReadBytesMax) {
   const DescriptorShares shares = ShareDescriptors(DescriptorsMax());
   options_.links_max = std::min(options_.links_max, shares.links);
   options_.incoming_max = std::min(options_.incoming_max, shares.incoming);
@@ -235,7 +235,7 @@ void Transport::OnTime(FastInstant now) {
 // --- Streams from others ----------------------------------------------------
 
 void Transport::OnReady(uint32_t) {
-  for (int i = 0; i < kAcceptsPerTurnMax; ++i) {
+  for (int i = 0; i < kPeerAcceptsPerTurnMax; ++i) {
     FileDescriptor socket;
     SocketAddress from;
     switch (acceptor_.Accept(&socket, &from)) {

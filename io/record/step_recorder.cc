@@ -38,8 +38,8 @@ constexpr size_t kBatchBytesMax = size_t{64} << 10;
 constexpr auto kWriteInterval = std::chrono::milliseconds(200);
 constexpr auto kLastWriteMax = std::chrono::seconds(2);
 // Doubles with each failure.
-constexpr absl::Duration kRetryMin = absl::Seconds(1);
-constexpr absl::Duration kRetryMax = absl::Minutes(1);
+constexpr absl::Duration kRestartDelayMin = absl::Seconds(1);
+constexpr absl::Duration kRestartDelayMax = absl::Minutes(1);
 
 std::atomic<bool> may_fork = false;
 
@@ -131,7 +131,7 @@ class StepRecorder::Writer {
   bool has_finished_ = false;
   std::string problem_;
   WaitDeadline retry_ = WaitDeadline::Never();
-  absl::Duration pause_ = kRetryMin;
+  absl::Duration pause_ = kRestartDelayMin;
 
   Ring ring_;  // of the writer's thread
 };
@@ -258,7 +258,7 @@ void StepRecorder::Writer::Run() {
     if (awaits_checkpoint() || wants_segment_) continue;
     if (is_recording_ && ring_.IsWriting(segment_)) {
       problem_.clear();
-      pause_ = kRetryMin;
+      pause_ = kRestartDelayMin;
       wants_segment_ = ring_.IsSegmentFull();
     } else if (!is_recording_ && queue_.empty() && retry_.has_passed()) {
       Retry(lock);
@@ -293,7 +293,7 @@ void StepRecorder::Writer::CompleteCheckpoint(
 }
 
 void StepRecorder::Writer::Retry(std::unique_lock<std::mutex>& lock) {
-  pause_ = std::min(2 * pause_, kRetryMax);
+  pause_ = std::min(2 * pause_, kRestartDelayMax);
   lock.unlock();
   const absl::StatusOr<uint64_t> last = ring_.Open();
   const absl::Status status = last.ok() ? ring_.MakeRoom() : last.status();

@@ -16,7 +16,7 @@ namespace cachalot::sim {
 namespace {
 
 // The same in every build.
-uint64_t HashOf(const Entry& entry) {
+uint64_t HashOfEntry(const Entry& entry) {
   class Fingerprint hash;
   hash.Add(entry.term).Add(entry.time).Add(static_cast<uint64_t>(entry.kind));
   return hash.Add(Checksum(entry.payload.view())).value();
@@ -82,7 +82,7 @@ Complaint CheckOneBirth(
 Complaint CommittedLog::ObserveCommit(LogIndex index, const Entry& entry,
                                       Term by, bool* is_first) {
   *is_first = false;
-  const uint64_t hash = HashOf(entry);
+  const uint64_t hash = HashOfEntry(entry);
   if (index <= last()) {
     if (entries_[Position(index)].hash == hash) return std::nullopt;
     return Say("two different entries were committed at index ", index);
@@ -107,7 +107,8 @@ LogIndex CommittedLog::LastBefore(Term term) const {
 
 Complaint CommittedLog::CheckLeaderHas(Term term, LogIndex index,
                                        const Entry* entry) const {
-  if (entry != nullptr && entries_[Position(index)].hash == HashOf(*entry)) {
+  if (entry != nullptr &&
+      entries_[Position(index)].hash == HashOfEntry(*entry)) {
     return std::nullopt;
   }
   return Say("the leader of term ", term, " lacks entry ", index,

@@ -167,8 +167,8 @@ void Reload(Coordinator& coordinator, const Chores& chores) {
 
 // Waits until the member has left or an interrupt comes. The watchdog hears
 // from the member's own thread: if that hangs, this one waits for its answer.
-bool AwaitEnd(Coordinator& coordinator, const EndSignal& end,
-              const ServiceManager& manager, Chores& chores) {
+bool AwaitShutdown(Coordinator& coordinator, const EndSignal& end,
+                   const ServiceManager& manager, Chores& chores) {
   absl::Duration pause = manager.watchdog() / 2;
   if (chores.monitor.has_value()) pause = std::min(pause, absl::Seconds(1));
   while (true) {
@@ -223,7 +223,7 @@ absl::Status RunMember(CoordinatorOptions options, Chores& chores) {
     if (!ready.ok()) return ready;
     WriteOutput(DescribeDevAgent(chores.options)).IgnoreError();
   }
-  const bool is_over = AwaitEnd(**coordinator, end, manager, chores);
+  const bool is_over = AwaitShutdown(**coordinator, end, manager, chores);
   manager.Tell("STOPPING=1");
   LetNextInterruptEndTheProcess();
   if (is_over) return end.Await();

@@ -38,7 +38,7 @@ namespace {
 constexpr absl::Duration GiveBackTimeout() { return absl::Seconds(2); }
 
 // A word for a shell.
-std::string Quoted(absl::string_view word) {
+std::string QuoteWord(absl::string_view word) {
   constexpr absl::string_view kPlain =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
       "_-.,:/@%+=";
@@ -58,24 +58,24 @@ void SayWhatReleasesIt(const ClientOptions& options,
   std::string command = "release it with: cachalot release";
   if (escaped != arguments.key) absl::StrAppend(&command, " --escaped");
   const bool looks_like_flag = escaped.front() == '-';
-  if (!looks_like_flag) absl::StrAppend(&command, " ", Quoted(escaped));
+  if (!looks_like_flag) absl::StrAppend(&command, " ", QuoteWord(escaped));
   absl::StrAppend(&command, " --token ", token.ToString());
   if (options.port.has_value()) {
     absl::StrAppend(&command, " --port ", *options.port);
   }
   if (!options.socket.empty()) {
-    absl::StrAppend(&command, " --agent ", Quoted(options.socket));
+    absl::StrAppend(&command, " --agent ", QuoteWord(options.socket));
   }
   if (!options.agent_user.empty()) {
-    absl::StrAppend(&command, " --agent-user ", Quoted(options.agent_user));
+    absl::StrAppend(&command, " --agent-user ", QuoteWord(options.agent_user));
   }
   const CertificateFiles& files = options.certificates;
   for (const auto& [flag, file] :
        {std::pair(" --cert ", files.cert), std::pair(" --key ", files.key),
         std::pair(" --ca ", files.ca), std::pair(" --crl ", files.crl)}) {
-    if (!file.empty()) absl::StrAppend(&command, flag, Quoted(file));
+    if (!file.empty()) absl::StrAppend(&command, flag, QuoteWord(file));
   }
-  if (looks_like_flag) absl::StrAppend(&command, " -- ", Quoted(escaped));
+  if (looks_like_flag) absl::StrAppend(&command, " -- ", QuoteWord(escaped));
   absl::StrAppend(&command, "\n");
   std::fputs(command.c_str(), stderr);
 }

@@ -28,7 +28,8 @@ ExitCode Write(const ClientOptions& options, const std::string& key,
       .exit_code;
 }
 
-absl::Status Print(const ClientOptions& options, const Leadership& leader) {
+absl::Status PrintLeader(const ClientOptions& options,
+                         const Leadership& leader) {
   const bool is_led = !leader.token.IsNone();
   if (options.json) {
     Json body = {{"has_leader", is_led}};
@@ -71,7 +72,7 @@ ExitCode ObserveElection(const ClientOptions& options,
     if (!asked.reply.has_value()) return std::nullopt;  // in the next round
     const Leadership now = Leadership::Of(LockState::From(asked.reply->answer));
     if (std::exchange(told, now) == now) return std::nullopt;
-    const absl::Status printed = Print(options, now);
+    const absl::Status printed = PrintLeader(options, now);
     if (printed.ok()) return std::nullopt;
     return Finish(printed);
   };
