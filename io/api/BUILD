@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room")
+load("//tools/build:room.bzl", "room", "room_group")
 
 room(
     name = "api",
@@ -30,3 +30,5 @@ room(
         "//engine/wire",
     ],
 )
+
+room_group(name = "group")

@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room")
+load("//tools/build:room.bzl", "room", "room_group")
 
 room(
     name = "judge",
@@ -18,3 +18,5 @@ room(
         "//sim/world:describe",
     ],
 )
+
+room_group(name = "group")

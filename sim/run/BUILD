@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room")
+load("//tools/build:room.bzl", "room", "room_group")
 
 room(
     name = "run",
@@ -24,3 +24,5 @@ room(
         "//sim/world:describe",
     ],
 )
+
+room_group(name = "group")

@@ -1,4 +1,4 @@
-load("//tools/build:room.bzl", "room")
+load("//tools/build:room.bzl", "room", "room_group")
 
 room(
     name = "cachalot_main",
@@ -19,3 +19,5 @@ room(
         "@cli11//:cli11",
     ],
 )
+
+room_group(name = "group")
