@@ -177,6 +177,7 @@ sh_test(
         "//tests/runner:needs",
         "//tools:cachalot",
     ],
+    shard_count = 3,
 )
 
 sh_test(

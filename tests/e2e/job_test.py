@@ -358,5 +358,14 @@ class ProcessOneTest(JobTest):
         self.assertEqual(container.returncode, 76)
 
 
+def load_tests(_loader, suites, _pattern):
+    """The tests of this one of Bazel's shards."""
+    shard = int(os.environ.get("TEST_SHARD_INDEX", 0))
+    shards = int(os.environ.get("TEST_TOTAL_SHARDS", 1))
+    if shards > 1:
+        pathlib.Path(os.environ["TEST_SHARD_STATUS_FILE"]).touch()
+    return unittest.TestSuite([test for suite in suites for test in suite][shard::shards])
+
+
 if __name__ == "__main__":
     unittest.main(verbosity=2)
