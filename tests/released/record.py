@@ -15,7 +15,7 @@ import tarfile
 import tempfile
 import threading
 
-from tests.released import client_survey, survey
+from tests.released import client_survey, releases, survey
 
 # Ahead of the clock until 2065. An agent adds the stored lead to its clock, so a much higher token
 # would reach the limit of tokens sooner than that.
@@ -24,6 +24,10 @@ RAISED_TOKEN = 3 * 10**18
 
 def write_lines(path, lines):
     path.write_text("".join(line + "\n" for line in sorted(lines)))
+
+
+def write_additions(path, lines):
+    write_lines(path, releases.additions(lines, path.name, path.parent))
 
 
 def record_names(tree, facts, target):
@@ -122,7 +126,7 @@ def main(prefix, tree, target):
     target.mkdir(exist_ok=True)
     folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(4)]
     facts = survey.facts(prefix, folders[0]) | client_survey.facts(prefix, tree, folders[0])
-    write_lines(target / "interface.txt", facts)
+    write_additions(target / "interface.txt", facts)
     record_names(tree, facts, target)
     record_schemas(tree, target)
     record_local_frames(program, folders[1], target)

@@ -24,11 +24,14 @@ class ReleasedTest(unittest.TestCase):
         return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(dir="/tmp")))
 
     def assert_still_there(self, fixture, present):
-        for release in RELEASES:
-            released = set((release / fixture).read_text().splitlines())
-            self.assertTrue(released)
-            lost = "\n".join(sorted(released - present))
-            self.assertFalse(lost, f"{release.name} had these; add, but never remove or rename")
+        released = {
+            line: file.parent.name
+            for file in pathlib.Path("tests/released").glob(f"*/{fixture}")
+            for line in file.read_text().splitlines()
+        }
+        self.assertTrue(released)
+        lost = "\n".join(f"{released[line]}: {line}" for line in sorted(released.keys() - present))
+        self.assertFalse(lost, "releases had these; add, but never remove or rename")
 
 
 class Interface(ReleasedTest):
