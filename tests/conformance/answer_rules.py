@@ -548,3 +548,13 @@ def an_error_names_a_failure_of_the_agent_that_follows_a_refusal(world):
         text = world.finish(call, "refused").result["text"]
         is_right = re.search("out of reach" if is_down else "answer|silent", text)
         expect(is_right or "binary" in world.features and not is_down, f"an old cause: {text}")
+
+
+@core_rule("2.6", "withdraw")
+def a_watch_that_is_refused_for_the_timeout_fails(world):
+    world.start(agents=1)
+    world.agents[0].refuse(429, "busy", ["events"])
+    watch = world.finish(world.call("watch", "k"), "refused", within_ms=TIMEOUT_MS + SECOND)
+    expect("busy" in watch.result["text"], f"the error hides the cause: {watch.result}")
+    world.run(SECOND)
+    expect(world.wake is None, "the client has not come to rest")

@@ -380,6 +380,8 @@ class Answers(Judge):
         since = max((i + 1 for i, each in enumerate(answers) if each == "ok"), default=0)
         is_doubtful = any(map(is_in_doubt, copies[since:])) and call.op != "get"
         complaint = f"section 2: {call} got {call.result} after {answers}"
+        if call.op == "adopt" and outcome == "unknown" and self._may_have_new_secret(call):
+            return
         if call.op == "release":
             lock = self.world.acquires[call.key]
             is_done = "ok" in answers or "not-held" in answers and is_doubtful
@@ -402,6 +404,13 @@ class Answers(Judge):
         if outcome in ("unknown", "refused"):
             expect(call.result.get("text"), f"rule 2.7: the error has no text in {complaint}")
             expect(self._may_fail_now(call), f"rule 2.7: too early in {complaint}")
+
+    def _may_have_new_secret(self, call):
+        return any(
+            each.body["key"] == call.key and (each.status == 200 or is_in_doubt(each))
+            for each in self.world.sent("renew")
+            if "new_secret" in each.body
+        )
 
     def _may_fail_now(self, call):
         world, last = self.world, call.copies[-1] if call.copies else None
@@ -529,7 +538,7 @@ class Sharing(Judge):
         locks = {lock.token: lock for lock in world.acquires.values()}
         for token in self._listed[anchor].difference(detach).union(attach):
             lock = locks.get(token)
-            is_wanted = lock and world.now <= min(lock.stopped_at, lock.released_at)
+            is_wanted = lock and world.now <= min(self._end_of_renewals(lock), lock.released_at)
             expect(is_wanted, f"rule 8.3: {lock} is no longer used, and is not detached")
             is_routine = lock.event.get("renew", True) and not lock.event.get("hold_ms")
             is_alike = abs(to_ms(body.get("ttl", 0)) - lock.event["ttl_ms"]) < _ROUGH_MS
@@ -537,6 +546,10 @@ class Sharing(Judge):
                 each.op == "renew" and each.key == lock.key for each in world.calls[-9:]
             )
             expect(is_routine and is_alike and lock.key.startswith(scope), f"rule 8.1: {lock}")
+
+    def _end_of_renewals(self, lock):
+        """The close tells a holder to stop, but its renewals may go on (rule 1.3)."""
+        return lock.valid_until if lock.stopped_at == self.world.closed_at else lock.stopped_at
 
     def on_response(self, request):
         if request.route == "renew-shared" and request.status == 200:

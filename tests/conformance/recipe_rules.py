@@ -1,13 +1,17 @@
-"""Section 7 of the contract, in virtual time. The judges watch each rule, too."""
+"""Rules 7.2 and 7.3 of the contract, in virtual time. The judges watch each rule, too."""
 
 from tests.conformance.rules import HOUR, MINUTE, SECOND, core_rule, expect
 
-_SECRET = "the secret of a ticket"
+TICKET_SECRET = "the secret of a ticket"
 
 
-def adopt(world, key="k", ttl_ms=10 * SECOND):
-    old = world.table.plant(key, _SECRET, MINUTE)
-    return old, world.call("adopt", key, ttl_ms=ttl_ms, token=old.token, secret=_SECRET)
+def use_ticket(world, old):
+    return world.call("adopt", old.key, ttl_ms=10 * SECOND, token=old.token, secret=TICKET_SECRET)
+
+
+def adopt(world):
+    old = world.table.plant("k", TICKET_SECRET, MINUTE)
+    return old, use_ticket(world, old)
 
 
 @core_rule("7.2", "hold")
@@ -122,7 +126,7 @@ def an_adoption_replaces_the_grant(world):
     old, lock = adopt(world)
     world.finish(lock, "ok", within_ms=30)
     world.run(30 * SECOND)
-    expect(old.secret != _SECRET, "the ticket still works")
+    expect(old.secret != TICKET_SECRET, "the ticket still works")
     tokens = [each.token for each in world.table.holders("k")]
     expect(tokens == [lock.token] != [old.token] and world.is_usable("k"), f"it holds {tokens}")
     expect(len(world.sent("release")) == 1, "the old grant was not released exactly once")
@@ -155,14 +159,6 @@ def an_adoption_follows_a_change_of_agents(world):
     world.finish(lock, "ok", within_ms=SECOND)
     world.run(SECOND)
     expect(len(world.table.grants) == 1, "the old grant stays held")
-
-
-@core_rule("7.3", "tickets")
-def an_adoption_that_fails_releases_the_old_grant(world):
-    world.agents[0].refuse(403, "invalid", ["acquire"])
-    world.finish(adopt(world)[1], "refused", within_ms=30)
-    world.run(100)
-    expect(not world.table.grants, "no process can release it any more")
 
 
 @core_rule("7.2", "hold", "idle")
@@ -204,19 +200,6 @@ def a_detachment_that_never_succeeds_ends_at_the_timeout(world):
 
 
 @core_rule("7.3", "tickets")
-def an_adoption_that_fails_after_a_move_releases_the_old_grant(world):
-    world.agents[0].stalled = ["acquire"]
-    world.agents[1].refuse(403, "invalid", ["renew"])
-    lock = adopt(world)[1]
-    world.run(100)
-    world.take_down(0)
-    world.finish(lock, "ok", "refused", "unknown", within_ms=SECOND)
-    world.run(100)
-    tokens = list(world.table.grants)
-    expect(tokens == [lock.token] * (lock.outcome == "ok"), "no process can release the old grant")
-
-
-@core_rule("7.3", "tickets")
 def a_detachment_fails_if_the_new_secret_is_refused(world):
     world.hold("k", MINUTE)
     call = world.call("detach", "k", ttl_ms=HOUR)
@@ -229,7 +212,7 @@ def a_detachment_fails_if_the_new_secret_is_refused(world):
     expect("new_secret" in request.body and "ttl" in request.body, f"the last step is {request}")
 
 
-@core_rule("7.3", "tickets", "abandon")
+@core_rule("7.3", "tickets")
 def an_adoption_that_is_given_up_goes_no_further(world):
     world.agents[0].refuse(503, "unavailable", ["renew"])
     adopt(world)

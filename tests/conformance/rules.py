@@ -30,6 +30,21 @@ def core_rule(name, *needs):
     return rule(name, *needs, kind="core")
 
 
+def sharing_rule(name, *needs):
+    """A core rule about shared leases. It also runs with agents that behave as those of 0.11.0."""
+
+    def register(check):
+        def with_former_agents(world):
+            world.keeps_attached = False
+            check(world)
+
+        with_former_agents.__name__ = f"{check.__name__} (agents of 0.11.0)"
+        core_rule(name, "shared-lease", *needs)(with_former_agents)
+        return core_rule(name, "shared-lease", *needs)(check)
+
+    return register
+
+
 def expect(condition, complaint):
     """`complaint` is a text or, where that is costly to make, a function that returns it."""
     if not condition:

@@ -1,6 +1,7 @@
 """Sections 4, 5 and 8 of the contract, in virtual time. The judges watch each rule, too."""
 
-from tests.conformance.rules import MINUTE, SECOND, core_rule, expect
+from tests.conformance.rules import MINUTE, SECOND, core_rule, expect, sharing_rule
+from tests.conformance.virtual_agent import RENEWALS
 from tests.conformance.virtual_table import ANCHOR
 
 
@@ -21,10 +22,10 @@ def anchors_of(world):
     return [each for each in world.table.grants.values() if each.key.startswith(ANCHOR)]
 
 
-def share(world, count=20, ttl_ms=10 * SECOND):
+def share(world, count=20, ttl_ms=10 * SECOND, **options):
     for agent in world.agents:
         agent.hello["scopes"] = ["k"]
-    keys = hold_many(world, count, ttl_ms)
+    keys = hold_many(world, count, ttl_ms, **options)
     world.run(ttl_ms)
     expect_shared(world, keys)
     return keys
@@ -174,7 +175,7 @@ def more_changes_than_one_request_takes(world):
     for key in keys[:1060]:
         world.call("release", key)
     world.agents[0].refuse(503, "unavailable", ["renew-shared"])
-    world.await_request("renew-shared", within_ms=10 if "batches" in world.features else MINUTE)
+    world.await_request("renew-shared")
     world.run(300)
     world.agents[0].heal()
     world.run(8 * SECOND)
@@ -196,7 +197,7 @@ def changes_are_repeated_until_they_are_confirmed(world):
     expect_usable(world, keys + late)
 
 
-@core_rule("8.5", "shared-lease")
+@sharing_rule("8.5")
 def a_missing_lock_is_not_extended(world):
     keys = share(world)
     world.table.lose(*world.table.holders(keys[0]))
@@ -208,7 +209,7 @@ def a_missing_lock_is_not_extended(world):
     expect_shared(world, keys[1:])
 
 
-@core_rule("8.6", "shared-lease")
+@sharing_rule("8.6")
 def a_write_takes_its_lock_off_the_lease(world):
     keys = share(world)
     world.finish(world.call("write", keys[0], value="a"), "ok", within_ms=10)
@@ -222,13 +223,13 @@ def a_write_takes_its_lock_off_the_lease(world):
     expect(world.table.holders(keys[0])[0].anchor is None, "it was attached during the write")
 
 
-@core_rule("8.6", "shared-lease", "holding")
+@sharing_rule("8.6", "holding")
 def an_acquire_takes_the_locks_that_it_holds_off_the_lease(world):
     keys = share(world)
     world.finish(world.acquire("next", MINUTE, holding=keys[0]), "ok", within_ms=10)
 
 
-@core_rule("8.6", "shared-lease", "tickets")
+@sharing_rule("8.6", "tickets")
 def a_detached_lock_leaves_the_lease(world):
     keys = share(world)
     world.finish(world.call("detach", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=10)
@@ -236,7 +237,7 @@ def a_detached_lock_leaves_the_lease(world):
     expect(not world.table.holders(keys[0]), "it is still renewed")
 
 
-@core_rule("8.7", "shared-lease")
+@sharing_rule("8.7")
 def a_revocation_reaches_an_attached_lock_at_once(world):
     keys = share(world)
     world.revoke(keys[0])
@@ -246,7 +247,7 @@ def a_revocation_reaches_an_attached_lock_at_once(world):
     expect_usable(world, keys[1:])
 
 
-@core_rule("8.7", "shared-lease")
+@sharing_rule("8.7")
 def a_revoked_anchor_stops_its_locks_and_is_released_last(world):
     keys = share(world)
     world.table.revoke(*anchors_of(world))
@@ -261,7 +262,7 @@ def a_revoked_anchor_stops_its_locks_and_is_released_last(world):
     expect(not world.table.grants, "the anchor was not released")
 
 
-@core_rule("8.7", "shared-lease")
+@sharing_rule("8.7")
 def a_shared_renewal_can_carry_the_revocation_of_its_anchor(world):
     for outcome in "ok", "not-held":
         world.start(agents=2)
@@ -273,7 +274,7 @@ def a_shared_renewal_can_carry_the_revocation_of_its_anchor(world):
         expect(not is_left, "a lock counts on a shared lease that is revoked")
 
 
-@core_rule("8.8", "shared-lease")
+@sharing_rule("8.8")
 def locks_outlive_their_shared_lease(world):
     for end in "lost", 400, 403, "scope":
         world.start(agents=2)
@@ -295,7 +296,7 @@ def locks_outlive_their_shared_lease(world):
             expect_shared(world, keys)
 
 
-@core_rule("8.8", "shared-lease")
+@sharing_rule("8.8")
 def attached_locks_end_with_their_validity(world):
     keys = share(world)
     world.take_down(0, 1)
@@ -349,18 +350,6 @@ def renewals_that_are_due_at_nearly_the_same_time_share_a_request(world):
 
 
 @core_rule("8.2", "shared-lease")
-def a_lock_is_attached_without_waiting_for_the_anchor(world):
-    share(world)
-    for prefix in "k-a", "k-b":
-        world.await_request("renew-shared")
-        world.run(500)
-        keys = hold_many(world, 1, 10 * SECOND, prefix)
-        world.run(2500)
-        expect_shared(world, keys)
-        expect(not world.sent("renew-many", since=world.now - 2500), "it is renewed alone too")
-
-
-@core_rule("8.2", "shared-lease")
 def only_a_lock_that_is_confirmed_portable_and_at_the_agent_is_attached(world):
     share(world)
     world.table.busy.add("k-waited")
@@ -392,14 +381,14 @@ def a_shared_renewal_that_fails_is_repeated_soon_and_changes_nothing(world):
     expect_shared(world, keys)
 
 
-@core_rule("8.4", "shared-lease")
+@sharing_rule("8.4")
 def a_lock_may_end_or_move_while_it_is_being_attached(world):
     for blow in "release", "revoke", "move":
         world.start(agents=2)
         keys = share(world)
         lock = world.hold("k-late", 10 * SECOND)
         while lock.token not in world.await_request("renew-shared").body.get("attach", ()):
-            expect(world.now < lock.at + 5 * SECOND, "it is not attached")
+            expect(world.now < lock.at + 10 * SECOND, "it is not attached")
         if blow == "release":
             world.call("release", lock.key)
         elif blow == "revoke":
@@ -420,7 +409,7 @@ def a_missing_lock_that_the_client_does_not_know_is_detached(world):
     expect("5" not in anchor.attached, "it stays on the lease")
 
 
-@core_rule("8.5", "shared-lease")
+@sharing_rule("8.5")
 def a_late_shared_renewal_revives_no_lock(world):
     keys = share(world)
     world.await_request("renew-shared")
@@ -431,7 +420,7 @@ def a_late_shared_renewal_revives_no_lock(world):
     expect(not any(map(world.is_usable, keys)), "a lock is valid again")
 
 
-@core_rule("8.6", "shared-lease", "manual")
+@sharing_rule("8.6", "manual")
 def the_application_can_renew_an_attached_lock(world):
     keys = share(world)
     world.finish(world.call("renew", keys[0], ttl_ms=5 * SECOND), "ok", within_ms=10)
@@ -439,7 +428,7 @@ def the_application_can_renew_an_attached_lock(world):
     expect_usable(world, keys)
 
 
-@core_rule("8.7", "shared-lease")
+@sharing_rule("8.7")
 def a_lock_is_not_attached_to_a_revoked_anchor(world):
     keys = share(world)
     late = [keys.pop()] + hold_many(world, 1, 10 * SECOND, "k-late")
@@ -456,7 +445,7 @@ def a_lock_is_not_attached_to_a_revoked_anchor(world):
     expect_shared(world, keys + late)
 
 
-@core_rule("8.8", "shared-lease")
+@sharing_rule("8.8")
 def an_anchor_that_comes_after_its_last_lock_is_released(world):
     world.agents[0].hello["scopes"] = ["k"]
     keys = hold_many(world, 20, 10 * SECOND)
@@ -467,7 +456,7 @@ def an_anchor_that_comes_after_its_last_lock_is_released(world):
     expect(not world.table.grants and world.wake is None, "the client has not come to rest")
 
 
-@core_rule("8.3", "shared-lease")
+@sharing_rule("8.3")
 def a_lock_that_is_revoked_before_its_attachment_is_detached(world):
     world.start(agents=1)
     keys = share(world)
@@ -504,7 +493,7 @@ def an_anchor_that_is_revoked_when_it_arrives_is_released(world):
     expect_usable(world, keys)
 
 
-@core_rule("8.5", "shared-lease")
+@sharing_rule("8.5")
 def a_new_lock_does_not_inherit_an_earlier_promise(world):
     keys = share(world, ttl_ms=40 * SECOND)
     keys += hold_many(world, 1, 40 * SECOND, "k-late")
@@ -514,7 +503,7 @@ def a_new_lock_does_not_inherit_an_earlier_promise(world):
     expect_usable(world, keys)
 
 
-@core_rule("8.8", "shared-lease")
+@sharing_rule("8.8")
 def a_shared_lease_that_has_ended_ignores_its_open_renewal(world):
     for delay_ms in 200, MINUTE:
         world.start(agents=2)
@@ -531,7 +520,7 @@ def a_shared_lease_that_has_ended_ignores_its_open_renewal(world):
         expect(not world.sent("renew-shared", since=began), "it still renews the anchor")
 
 
-@core_rule("8.7", "shared-lease")
+@sharing_rule("8.7")
 def a_notice_during_a_shared_renewal_is_followed_by_another(world):
     keys = share(world)
     world.await_request("renew-shared")
@@ -554,7 +543,7 @@ def a_move_ends_the_pause_before_a_request_for_notices(world):
     expect(count == 1, f"it has asked the next agent {count} times")
 
 
-@core_rule("8.7", "shared-lease")
+@sharing_rule("8.7")
 def a_notice_for_the_anchor_needs_no_renewal(world):
     for is_revoked in True, False:
         world.start(agents=1)
@@ -565,3 +554,111 @@ def a_notice_for_the_anchor_needs_no_renewal(world):
         world.run(10)
         expect(world.is_usable(keys[0]) != is_revoked, "its locks do not share its fate")
         expect(is_revoked or world.sent("renew-many", since=began), "no lock is renewed alone")
+
+
+def slow_down(world, round_trip_ms):
+    for agent in world.agents:
+        agent.request_ms = agent.reply_ms = round_trip_ms / 2
+
+
+@core_rule("8.2", "shared-lease")
+def a_lock_that_awaits_its_attachment_is_renewed(world):
+    world.start(agents=1)
+    keys = share(world, ttl_ms=4 * SECOND)
+    slow_down(world, 700)
+    began = world.now
+    # Their attachment takes five round trips, which is longer than their validity.
+    keys += hold_many(world, 2100, 4 * SECOND, "k-late")
+    world.run(1900)
+    requests = world.renewals(since=began)
+    named = {lock["token"] for each in requests for lock, _ in each.locks()}
+    named.update(*(each.body.get("attach", ()) for each in requests))
+    count = sum(lock.token not in named for lock in world.locks.values() if lock.at >= began)
+    expect(not count, f"{count} locks are overdue by more than a round trip")
+    world.run(10 * SECOND)
+    expect_usable(world, keys)
+    expect_shared(world, keys)
+
+
+@core_rule("8.2", "shared-lease")
+def new_locks_do_not_advance_the_renewal_of_the_anchor(world):
+    keys = share(world)
+    began = world.now
+    for number in range(50):
+        keys += hold_many(world, 1, 10 * SECOND, f"k{number}-")
+    world.run(10 * SECOND)
+    count = len(world.sent("renew-shared", since=began))
+    expect(count <= 8, f"it has sent {count} shared renewals in six quarters of the promise")
+    expect_shared(world, keys)
+    expect_usable(world, keys)
+
+
+@core_rule("8.6", "shared-lease")
+def a_lock_that_another_process_takes_off_the_lease_is_kept(world):
+    keys = share(world)
+    for phase_ms in 0, 1200, 2400:
+        world.await_request("renew-shared")
+        world.run(10 + phase_ms)
+        world.table.take_off(*world.table.holders(keys[0]))
+        world.run(15 * SECOND)
+        expect_usable(world, keys)
+        expect_shared(world, keys)
+
+
+@core_rule("8.7", "shared-lease")
+def a_notice_for_an_attached_lock_needs_no_renewal(world):
+    keys = share(world)
+    world.agents[0].stalled = RENEWALS
+    world.revoke(keys[0])
+    world.table.lose(*world.table.holders(keys[1]))
+    world.run(10)
+    expect(not any(map(world.is_usable, keys[:2])), "the application was not told")
+    world.agents[0].heal()
+    world.run(15 * SECOND)
+    expect_usable(world, keys[2:])
+    expect(len(world.table.grants) == len(keys) - 1, "a lock that has stopped stays held")
+
+
+@sharing_rule("8.7", "close")
+def a_closed_client_releases_the_anchor_last(world):
+    def is_orphaned():
+        anchors = [each.anchor for each in world.table.grants.values() if each.anchor]
+        return any(each.token not in world.table.grants for each in anchors)
+
+    for is_work in False, True:
+        world.start(agents=1)
+        world.agents[0].peer["local"] = True
+        keys = share(world, ttl_ms=MINUTE, work=is_work)
+        world.close()
+        for some in keys[1:], keys[:1]:
+            world.run(10 * SECOND, until=is_orphaned)
+            expect(not is_orphaned(), "the anchor was released before its locks")
+            for key in some:
+                world.call("release", key)
+        world.run(SECOND)
+        expect(not world.table.grants and world.wake is None, "the client has not come to rest")
+
+
+@core_rule("8.8", "shared-lease")
+def locks_are_renewed_alone_if_shared_renewals_extend_nothing(world):
+    world.start(agents=1)
+    keys = share(world)
+    anchor, = anchors_of(world)
+    world.table.extends_shared = False
+    world.run(6 * SECOND)
+    expect(anchor.token not in world.table.grants, "the anchor was not released")
+    world.run(20 * SECOND)
+    expect_usable(world, keys)
+
+
+@core_rule("8.8", "shared-lease")
+def a_backlog_of_detachments_costs_no_lock(world):
+    world.start(agents=1)
+    keys = share(world, 3200, 4 * SECOND)
+    slow_down(world, 700)
+    world.await_request("renew-shared")
+    # They miss that request, and then take four round trips.
+    for key in keys[100:]:
+        world.call("release", key)
+    world.run(10 * SECOND)
+    expect_usable(world, keys[:100])

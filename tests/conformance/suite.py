@@ -18,6 +18,7 @@ from tests.conformance import (
     feature_rules,
     recipe_rules,
     scale_rules,
+    ticket_failure_rules,
     upgrade_rules,
     validity_rules,
 )
@@ -35,6 +36,7 @@ __all__ = [
     "feature_rules",
     "recipe_rules",
     "scale_rules",
+    "ticket_failure_rules",
     "upgrade_rules",
     "validity_rules",
 ]

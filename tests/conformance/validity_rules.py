@@ -1,6 +1,9 @@
 """Section 1 of the contract, in virtual time. The judges watch each rule, too."""
 
+import itertools
+
 from tests.conformance.rules import HOUR, MINUTE, SECOND, core_rule, expect
+from tests.conformance.scale_rules import hold_many
 from tests.conformance.virtual_agent import RENEWALS
 from tests.conformance.virtual_table import to_ms
 
@@ -411,3 +414,55 @@ def a_renewal_that_hangs_is_repeated(world):
     world.agents[0].heal()
     world.run(MINUTE)
     expect(world.is_usable("k"), "it was lost")
+
+
+def hold_and_close(world, count, ttl_ms, **options):
+    """From 16 locks, a client may have them on a shared lease."""
+    world.start(agents=2)
+    for agent in world.agents:
+        agent.hello["scopes"] = ["k"]
+    keys = hold_many(world, count, ttl_ms, **options)
+    world.run(min(ttl_ms, MINUTE))
+    world.close()
+    return keys
+
+
+@core_rule("1.3", "close")
+def work_that_the_library_has_started_keeps_its_lock_after_the_close(world):
+    for count, ttl_ms in (1, 10 * SECOND), (1, HOUR), (20, 10 * SECOND):
+        keys = hold_and_close(world, count, ttl_ms, work=True)
+        world.run(min(ttl_ms, MINUTE))
+        world.take_down(0)
+        world.run(2 * min(ttl_ms, MINUTE))
+        expect(all(map(world.table.holders, keys)), f"one of {count} has ended under its work")
+        for key in keys:
+            world.call("release", key)
+        world.run(SECOND)
+        expect(not world.table.grants and world.wake is None, "the client has not come to rest")
+
+
+@core_rule("1.3", "close")
+def a_plain_lock_is_renewed_after_the_close_or_released_at_its_deadline(world):
+    for count in 1, 20:
+        keys = hold_and_close(world, count, HOUR)
+        world.run(2 * MINUTE)
+        grants = [grant for key in keys for grant in world.table.holders(key)]
+        is_left = any(each.promise_end < world.now for each in grants)
+        expect(not is_left, f"one of {count} stays held after its last validity")
+        expect(grants or not world.table.grants, "the anchor stays held")
+
+
+@core_rule("1.3", "close")
+def a_revocation_or_an_outage_ends_the_renewals_after_the_close(world):
+    for count, is_revoked in itertools.product((1, 20), (True, False)):
+        key = hold_and_close(world, count, HOUR, work=True)[0]
+        if is_revoked:
+            world.revoke(key)
+        else:
+            world.take_down(0, 1)
+        world.run(65 * SECOND)
+        world.agents[0].heal()
+        world.run(2 * SECOND)
+        is_lost = any(e.body["key"] == key and e.body.get("lost") for e in world.sent("release"))
+        expect(is_lost or is_revoked, "it was not released as lost after its deadline")
+        expect(not world.table.holders(key), "it stays held")

@@ -29,7 +29,7 @@ class Grant:
     def __init__(self, key, token, name, secret, ttl_ms):
         self.key, self.token, self.name, self.secret, self.ttl_ms = key, token, name, secret, ttl_ms
         self.is_portable = True
-        # None while it is on a shared lease.
+        # `agent` is None while it is on a shared lease.
         self.agent = self.anchor = self.bound_to = self.must_release = None
         self.lease_end = self.promise_end = 0
         # Of an anchor.
@@ -45,6 +45,7 @@ class Table:
         # The part of each promise that the client is told.
         self.promise_share = 1
         self.is_portable = self.orders_writes = self.changes_secrets = True
+        self.extends_shared = True
         # The outcome that comes with `must_release`.
         self.revoked_outcome = "ok"
         self.grants = {}
@@ -59,6 +60,15 @@ class Table:
     def holders(self, key):
         return list(self._by_key[key].values())
 
+    def agent_of(self, grant):
+        """The agent that serves it and sends its notices, or None."""
+        is_kept = grant.anchor is not None and self._world.keeps_attached
+        return grant.anchor.agent if is_kept else grant.agent
+
+    def take_off(self, grant):
+        """A request with its token has taken it off its shared lease."""
+        grant.agent, grant.anchor = self.agent_of(grant), None
+
     def plant(self, key, secret, ttl_ms):
         """The grant of another process."""
         grant = self._add(key, "planted", secret, ttl_ms)
@@ -72,7 +82,7 @@ class Table:
     def revoke(self, grant):
         grant.must_release, grant.lease_end = REVOKED, grant.promise_end
         self._watch(grant)
-        if grant.anchor is None:
+        if grant.anchor is None or self._world.keeps_attached:
             self._notify(grant, "ok", must_release=REVOKED)
         else:
             self._notify(grant.anchor, "unavailable")
@@ -85,15 +95,16 @@ class Table:
     def displace(self, grant):
         """Its agent no longer has it, as after a new session."""
         self._notify(grant, "unavailable")
-        grant.agent = None
+        grant.agent = grant.anchor = None
 
     def on_acquire(self, request, respond):
         key, name = request.body["key"], request.body["idempotency_key"]
         if name in self._ended and request.link.is_closed:
             return failure(503, "withdrawn")
         for token in request.body.get("holding", ()):
-            if token not in self.grants or self.grants[token].agent != request.agent:
+            if token not in self.grants or self.agent_of(self.grants[token]) != request.agent:
                 return failure(409, "not-held")
+            self.take_off(self.grants[token])
         self._give_up(key, failure(503, "withdrawn"))
         wait_ms = to_ms(request.body.get("wait", 0))
         granted = self._try(request)
@@ -123,9 +134,10 @@ class Table:
         grant, secret = self._find(request, request.body), request.body.get("new_secret")
         if secret and not self.changes_secrets:
             return failure(400, "invalid")
-        if grant is not None and secret:
+        status, response = self._renew(request, grant, request.body.get("ttl"))
+        if status == 200 and secret:
             grant.secret = secret
-        return self._renew(request, grant, request.body.get("ttl"))
+        return status, response
 
     def on_check(self, request, respond):
         return self._check(request, self._find(request, request.body))
@@ -152,7 +164,8 @@ class Table:
         )
         if is_latest:
             anchor.attached.difference_update(body.get("detach", ()))
-        if not is_latest or body.get("partial") or self._world.agents[request.agent].omits():
+        is_whole = is_latest and not body.get("partial") and self.extends_shared
+        if not is_whole or self._world.agents[request.agent].omits():
             return ok(valid_ms=0, missing=[])
         for token in body.get("attach", ()):
             anchor.attached.add(token)
@@ -187,8 +200,9 @@ class Table:
 
     def on_value(self, request, respond):
         grant, body = self._find(request, request.body), request.body
-        if grant is None or grant.agent != request.agent:
+        if grant is None or self.agent_of(grant) != request.agent:
             return failure(409, "not-held") if grant is None else failure(503, "unavailable")
+        self.take_off(grant)
         self.written.add(body["value"])
         if body.get("number", math.inf) >= self.values.get(grant.key, ("", 0))[1]:
             self.values[grant.key] = body["value"], body.get("number", 0)
@@ -242,7 +256,7 @@ class Table:
         if grant.must_release and self.revoked_outcome != "ok":
             return failure(409, self.revoked_outcome, must_release=grant.must_release)
         if not grant.must_release:
-            if grant.agent != request.agent:
+            if self.agent_of(grant) != request.agent:
                 self._notify(grant, "unavailable")
             grant.agent, grant.anchor = request.agent, None
             if request.body.get("release_on_disconnect"):
@@ -251,7 +265,7 @@ class Table:
         return ok(**self._promise(grant))
 
     def _check(self, request, grant):
-        if grant is None or grant.agent != request.agent:
+        if grant is None or self.agent_of(grant) != request.agent:
             return failure(409, "not-held") if grant is None else failure(503, "unavailable")
         return ok(**self._promise(grant))
 
@@ -278,9 +292,11 @@ class Table:
     def _end(self, grant):
         del self.grants[grant.token], self._by_key[grant.key][grant.token]
         self._ended.add(grant.name)
+        # If it was an anchor, its locks await their own renewals.
+        grant.agent = None
         self._serve_waiter(grant.key)
 
     def _notify(self, grant, outcome, **fields):
-        if grant.agent is not None:
+        if (agent := self.agent_of(grant)) is not None:
             notice = {"outcome": outcome, "key": grant.key, "token": grant.token, **fields}
-            self._world.agents[grant.agent].post(notice)
+            self._world.agents[agent].post(notice)
