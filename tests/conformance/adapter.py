@@ -7,6 +7,7 @@ import os
 import subprocess
 import threading
 
+from tests.conformance.exemptions import features_of
 from tests.conformance.rules import PATIENCE_S, Broken, expect
 
 HOUR_MS = 3_600_000
@@ -41,7 +42,8 @@ class Adapter:
         self._open = {0: Pending({"id": 0, "op": "start"})}
         greeting = self._open[0]
         threading.Thread(target=self._read, daemon=True).start()
-        self.features = set(greeting.result()["features"])
+        self.name = greeting.result()["client"]
+        self.features = features_of(self.name)
 
     def _read(self):
         with self.process.stdout:

@@ -82,7 +82,7 @@ def a_wait_without_an_end_is_repeated_after_a_week(world):
     world.suspend(WEEK_MS)
     world.run(5 * SECOND)
     world.table.free("k")
-    world.finish(lock, "unknown" if "binary" in world.features else "ok", within_ms=SECOND)
+    world.finish(lock, "ok" if "endless-waits" in world.features else "unknown", within_ms=SECOND)
 
 
 @core_rule("2.2")
@@ -348,7 +348,7 @@ def a_write_pauses_although_its_lock_is_renewed(world):
     expect(is_right, f"it has paused for {pauses} ms")
 
 
-@core_rule("2.6", "withdraw")
+@core_rule("2.6")
 def a_call_that_is_given_up_in_a_pause_leaves_nothing(world):
     world.agents[0].refuse(503, "unavailable", ["events"])
     watch = world.call("watch", "k")
@@ -369,8 +369,8 @@ def an_error_says_that_an_agent_is_not_ready_or_silent(world):
     world.take_down(1)
     world.agents[0].refuse(503, "unavailable", ["lock"])
     world.agents[0].hello["ready"] = False
-    # The C++ holder quotes the refusal of the agent in use, which has the cause.
-    is_quoted = "binary" in world.features
+    # The refusal of the agent in use has the cause.
+    is_quoted = "all-causes" not in world.features
     others = [] if is_quoted else ["agent 1 is out of reach"]
     expect_cause(world, ["unavailable" if is_quoted else "ready|leader", *others], "no answer")
     world.agents[0].hello["ready"] = True
@@ -547,10 +547,11 @@ def an_error_names_a_failure_of_the_agent_that_follows_a_refusal(world):
             world.agents[0].frozen_until = world.now + HOUR
         text = world.finish(call, "refused").result["text"]
         is_right = re.search("out of reach" if is_down else "answer|silent", text)
-        expect(is_right or "binary" in world.features and not is_down, f"an old cause: {text}")
+        may_quote = "all-causes" not in world.features and not is_down
+        expect(is_right or may_quote, f"an old cause: {text}")
 
 
-@core_rule("2.6", "withdraw")
+@core_rule("2.6")
 def a_watch_that_is_refused_for_the_timeout_fails(world):
     world.start(agents=1)
     world.agents[0].refuse(429, "busy", ["events"])

@@ -1,19 +1,18 @@
-"""This project's clients pass the suite, and have the features that the manual gives them.
+"""This project's clients pass the suite, and have the defaults that the manual gives them.
 
     clients_test.py COLUMN [ADAPTER...]
 
-COLUMN is one of tools/docs/clients.md. With an adapter, which must take --double too, it checks
-only that column.
+COLUMN is one of tools/docs/clients.md. With an adapter, it checks only that column.
 """
 
 import contextlib
 import os
-import pathlib
 import re
 import sys
 
 from tests.conformance import suite
 from tests.conformance.agents import World
+from tests.conformance.exemptions import read_column
 from tests.conformance.rules import await_true, expect
 
 PROGRAM = os.path.abspath(os.environ["CACHALOT_PROGRAM"])
@@ -35,23 +34,13 @@ CLIENTS = {
 }
 
 
-def read_column(name):
-    lines = pathlib.Path("tools/docs/clients.md").read_text().splitlines()
-    head, _, *rows = [re.split(r" *\| *", line) for line in lines if line.startswith("|")]
-    place = [re.sub(r"\[|\].*", "", cell) for cell in head].index(name)
-    return {row[1]: row[place] for row in rows}
-
-
-def check_manual(name, site, adapter, double=None):
+def check_manual(name, site, adapter):
     column = read_column(name)
-    features = suite.features_of(site, adapter)
-    if double:
-        features |= suite.features_of(None, double)
-    listed = {re.match(r"`(.*?)`|", row)[1] for row, cell in column.items() if cell == "yes"}
-    expect(listed == features, f"the manual and the adapter differ in {listed ^ features}")
     with contextlib.ExitStack() as stack:
         world = World(site, adapter, stack)
-        world.client().ask("acquire", key=world.key, wait_ms=0)
+        client = world.client()
+        expect(client.name == name, f"the adapter has the exemptions of {client.name}")
+        client.ask("acquire", key=world.key, wait_ms=0)
         # Without a default, the adapter asks for an hour.
         lease_ms = 1000 * int(column["default lease"].replace("none", "3600").rstrip(" s"))
         holder = {}
@@ -69,12 +58,12 @@ def check_manual(name, site, adapter, double=None):
 def main(name, *adapter):
     with suite.open_site(PROGRAM) as site:
         if adapter:
-            return check_manual(name, site, adapter, [*adapter, "--double"])
+            return check_manual(name, site, adapter)
         adapter, core, double = CLIENTS[name]
         broken = suite.run(core, ["core"]) + suite.run_histories(core, reference=[CPP, "--core"])
         broken += suite.run(adapter, ["agents", "any"], site)
-        broken += suite.run(double, ["any"]) if double else []
-        check_manual(name, site, adapter, double)
+        broken += suite.run(double, ["any", "double"]) if double else []
+        check_manual(name, site, adapter)
         return bool(broken)
 
 

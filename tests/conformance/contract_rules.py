@@ -160,7 +160,7 @@ def an_acquire_that_is_given_up_leaves_nothing_held(world):
     expect(world.hub.is_granted(world.key), "the grant that it never heard of stays")
 
 
-@rule("2.3", "values")
+@rule("2.3")
 def a_late_write_does_not_overtake_the_next(world):
     relay = world.relay()
     client = world.client(relay.address)
@@ -177,7 +177,7 @@ def a_late_write_does_not_overtake_the_next(world):
         expect(world.hub.state(world.key)["value"] == "second", "the first write came last")
 
 
-@rule("2.3", "values")
+@rule("2.3")
 def a_write_without_a_reply_is_not_called_refused(world):
     relay = world.relay()
     client = world.client(relay.address)

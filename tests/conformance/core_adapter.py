@@ -6,6 +6,7 @@ import json
 import select
 import subprocess
 
+from tests.conformance.exemptions import features_of
 from tests.conformance.rules import PATIENCE_S, Broken
 
 
@@ -28,7 +29,7 @@ class CoreAdapter:
 
     @functools.cached_property
     def features(self):
-        return set(self.ask(0, [{"event": "start", "agents": 1}])["features"])
+        return features_of(self.ask(0, [{"event": "start", "agents": 1}])["client"])
 
     def ask(self, now_ms, events):
         if self._process is None:

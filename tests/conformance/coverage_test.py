@@ -1,10 +1,11 @@
-"""Each numbered rule of the contract has a check, and the generator of mutants works."""
+"""Each rule of the contract has a check, each exemption a reason, and mutants can be generated."""
 
 import pathlib
 import re
 import unittest
 
 from tests.conformance import suite
+from tests.conformance.exemptions import CLIENTS, EXEMPTIONS, FEATURES, read_column
 from tests.conformance.mutant_sites import sites_of
 
 # It needs a name server that fails, so it is left to the tests of each client.
@@ -25,6 +26,26 @@ class Coverage(unittest.TestCase):
             numbered |= {f"{section[0]}.{n}" for n in re.findall(r"^(\d+)\. ", section[2:], re.M)}
         checked = {rule.name for rule in suite.RULES if re.fullmatch(r"\d\.\d+", rule.name)}
         self.assertEqual(checked, numbered - UNCHECKED)
+
+    def test_each_exemption_quotes_the_sentence_that_permits_it(self):
+        for each in EXEMPTIONS:
+            with self.subTest(each.feature):
+                text = " ".join(pathlib.Path(each.page).read_text().split())
+                self.assertTrue(each.sentence in text, f"{each.page} lacks: {each.sentence}")
+
+    def test_an_exemption_that_quotes_a_row_has_the_clients_without_a_yes(self):
+        columns = {client: read_column(client) for client in CLIENTS}
+        for label in columns[CLIENTS[0]]:
+            lacking = {client for client in CLIENTS if columns[client][label] != "yes"}
+            for each in EXEMPTIONS:
+                if label.startswith(each.sentence):
+                    self.assertEqual(each.clients, lacking, label)
+
+    def test_rules_and_judges_ask_for_the_features_of_the_table(self):
+        asked = set().union(*(rule.needs for rule in suite.RULES))
+        for path in pathlib.Path("tests/conformance").glob("*.py"):
+            asked.update(re.findall(r'"([a-z-]+)" (?:not )?in [\w.]*features', path.read_text()))
+        self.assertEqual(asked, FEATURES)
 
     def test_mutants_of_python(self):
         text = "def f(s):\n    if s.a < 1 and s.b:\n        s.c = min(1, 2)\n"

@@ -43,7 +43,8 @@ def a_lock_is_renewed_after_a_quarter_of_its_promise(world):
         world.calm_from, began = 0, world.now
         world.run(5 * promise_ms)
         count = len(world.renewals(since=began))
-        expect(count <= 42 or "job" in world.features, f"{count} renewals in five promises")
+        is_rare = count <= 42 or "quarterly" not in world.features
+        expect(is_rare, f"{count} renewals in five promises")
         world.finish(world.call("release", key), "ok")
 
 

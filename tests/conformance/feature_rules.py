@@ -23,7 +23,7 @@ def a_lock_excludes_and_tokens_rise(world):
     expect(int(waiter.result()["token"]) > int(lock["token"]), "the token has not risen")
 
 
-@rule("locks", "get", kind="any")
+@rule("locks", kind="any")
 def a_cancelled_wait_leaves_the_queue(world):
     client = world.client()
     lock = client.hold(world.key)
@@ -35,7 +35,7 @@ def a_cancelled_wait_leaves_the_queue(world):
     expect(client.ask("get", key=world.key)["tokens"] == [lock["token"]], "the holder has changed")
 
 
-@rule("modes", "modes", kind="any")
+@rule("modes", kind="any")
 def readers_share_and_a_writer_does_not(world):
     client = world.client()
     for _ in range(2):
@@ -43,14 +43,14 @@ def readers_share_and_a_writer_does_not(world):
     client.request(world.key, wait_ms=0).result("held")
 
 
-@rule("permits", "permits", kind="any")
+@rule("permits", kind="any")
 def a_semaphore_has_its_permits(world):
     client = world.client()
     for outcome in ("ok", "ok", "held"):
         client.request(world.key, wait_ms=0, permits=2).result(outcome)
 
 
-@rule("keys", "keys", kind="any")
+@rule("keys", kind="any")
 def several_keys_are_granted_together(world):
     client, other = world.client(), f"{world.key}ключ"
     lock = client.hold(other)
@@ -60,7 +60,7 @@ def several_keys_are_granted_together(world):
     client.request(other, wait_ms=0).result("held")
 
 
-@rule("values", "values", "get", kind="any")
+@rule("values", kind="any")
 def the_next_holder_gets_the_value(world):
     client, value = world.client(), 'é "1"\\'
     lock = client.hold(world.key)
@@ -71,7 +71,7 @@ def the_next_holder_gets_the_value(world):
     expect(client.hold(world.key)["value"] == value, "the grant has another value")
 
 
-@rule("list", "list", kind="any")
+@rule("list", kind="any")
 def a_list_has_the_keys_of_its_prefix(world):
     client, keys = world.client(), [f"{world.key}a/1", f"{world.key}a/2"]
     for key in (*reversed(keys), f"{world.key}b"):
@@ -80,7 +80,7 @@ def a_list_has_the_keys_of_its_prefix(world):
     expect(listed == keys, f"it lists {listed}")
 
 
-@rule("verify", "verify", kind="any")
+@rule("verify", kind="any")
 def only_a_held_token_is_verified(world):
     client = world.client()
     lock = client.hold(world.key)
@@ -89,7 +89,7 @@ def only_a_held_token_is_verified(world):
     client.send("verify", key=world.key, token=lock["token"]).result("not-held")
 
 
-@rule("revoke", "revoke", kind="any")
+@rule("revoke", kind="any")
 def a_revoked_holder_is_told_and_awaited(world):
     client = world.client()
     lock = client.hold(world.key)
@@ -100,7 +100,7 @@ def a_revoked_holder_is_told_and_awaited(world):
     client.hold(world.key)
 
 
-@rule("watch", "watch", "values", kind="any")
+@rule("watch", kind="any")
 def a_watch_has_each_event_in_order(world):
     client = world.client()
     watch = client.ask("watch", key=world.key)
@@ -111,7 +111,7 @@ def a_watch_has_each_event_in_order(world):
     expect(kinds == ["granted", "value-set", "released"], f"it saw {kinds}")
 
 
-@rule("watch", "watch")
+@rule("watch")
 def a_watch_outlives_its_connection(world):
     relay = world.relay()
     client = world.client(relay.address)
@@ -122,7 +122,7 @@ def a_watch_outlives_its_connection(world):
     expect(event.result()["kind"] == "granted", "it has missed the grant")
 
 
-@rule("hand-over", "hand-over", "get", kind="any")
+@rule("hand-over", "hand-over", kind="any")
 def the_heir_passes_the_queue(world):
     client = world.client()
     lock = client.hold(world.key)
@@ -135,7 +135,7 @@ def the_heir_passes_the_queue(world):
     first.result()
 
 
-@rule("7.1", "elections", kind="any")
+@rule("7.1", kind="any")
 def observers_see_the_leader_and_its_value(world):
     def is_leader(label, value):
         leader = client.ask("leader", name=world.key)
@@ -222,7 +222,7 @@ def a_ticket_outlasts_its_process_and_its_agent(world):
     world.expect_kept(other, other.ask("adopt", ticket=ticket))
 
 
-@rule("lose", "lose", kind="any")
+@rule("lose", kind="double")
 def a_double_loses_a_lock_on_demand(world):
     client = world.client()
     lock = client.hold(world.key)

@@ -303,7 +303,7 @@ class Requests(Judge):
             expect(caller == self._first_caller or is_mixed, lambda: f"rule 3.5: {request}")
         if route == "renew-many":
             size = sum(len(each["key"].encode()) for each in body["locks"])
-            fits = size <= 16384 or "binary" in self.world.features
+            fits = size <= 16384 or "key-limit" not in self.world.features
             expect(0 < len(body["locks"]) <= 256 and fits, f"rule 5.2: {size} bytes")
         if route == "acquire":
             self._check_acquire(request, lock)
@@ -356,7 +356,7 @@ class Answers(Judge):
 
     def _limit(self, call):
         wait_ms = call.event.get("wait_ms", None if call.op == "watch" else 0)
-        endless_ms = WEEK_MS if "binary" in self.world.features else math.inf
+        endless_ms = math.inf if "endless-waits" in self.world.features else WEEK_MS
         return endless_ms if wait_ms is None else wait_ms
 
     def on_request(self, request):
@@ -526,8 +526,6 @@ class Sharing(Judge):
                 former.body["number"] < body["number"], lambda: f"rule 8.2: the number of {request}"
             )
             expect(former.status or former.link is not request.link, "rule 8.2: two are open")
-        is_clear = set(attach).isdisjoint(detach) or "binary" in world.features
-        expect(is_clear, lambda: f"rule 8.4: a lock is in both lists of {request}")
         expect(len(attach) <= 512 and len(detach) <= 1024, "rule 8.3: the lists are too long")
         scope = body["key"].removeprefix(ANCHOR).partition(" ")[2]
         scopes = request.link.hello.get("scopes", ())

@@ -54,7 +54,7 @@ def a_revocation_and_an_heir_end_the_hold(world):
     expect(not world.table.grants, "a lock was not released")
 
 
-@core_rule("7.2", "hold", "close")
+@core_rule("7.2", "hold", "core-close")
 def closing_does_not_end_a_hold(world):
     for key in "before", "after":
         world.hold(key, MINUTE, hold_ms=30 * SECOND)
@@ -264,7 +264,7 @@ def a_lock_that_is_revoked_after_its_release_does_not_wait_for_the_hold(world):
     expect(not world.table.grants, "it stays held")
 
 
-@core_rule("7.3", "tickets", "close")
+@core_rule("7.3", "tickets", "core-close")
 def a_closed_client_adopts_nothing(world):
     world.close()
     world.finish(adopt(world)[1], "refused", within_ms=1)

@@ -17,7 +17,11 @@ class Broken(Exception):
 
 
 def rule(name, *needs, kind="agents"):
-    """`kind`: "agents" needs real ones, "any" suits a double too, and "core" uses virtual time."""
+    """`needs` are features of exemptions.py.
+
+    `kind` is "agents" for real ones, "double" for a test double, "any" for both, or "core" for
+    virtual time.
+    """
 
     def register(check):
         RULES.append(Rule(name, check.__name__.replace("_", " "), kind, set(needs), check))

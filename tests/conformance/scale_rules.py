@@ -61,7 +61,7 @@ def idle_locks_share_their_requests(world):
     world.run(30 * SECOND)
     expect_usable(world, keys)
     count = len(world.renewals(since=began))
-    expect(count <= 10 or "job" in world.features and count <= 70, f"{count} renewals in 30 s")
+    expect(count <= (10 if "quarterly" in world.features else 70), f"{count} renewals in 30 s")
 
 
 @core_rule("5.2")
@@ -99,7 +99,7 @@ def a_request_for_notices_that_fails_is_repeated_after_a_pause(world):
     expect(lock.stopped_at <= world.now, "it no longer listens")
 
 
-@core_rule("5.4", "withdraw")
+@core_rule("5.4")
 def a_poll_that_is_given_up_is_withdrawn(world):
     watch = world.call("watch", "k")
     world.run(20 * SECOND)
@@ -470,10 +470,10 @@ def a_lock_that_is_revoked_before_its_attachment_is_detached(world):
     expect_usable(world, keys)
 
 
-@core_rule("5.3")
+@core_rule("5.3", "idle-without-notices")
 def a_client_without_locks_asks_for_no_notices(world):
     world.finish(world.call("get", "k"), "ok")
-    expect(not world.sent("notices") or "binary" in world.features, "it has asked")
+    expect(not world.sent("notices"), "it has asked")
 
 
 @core_rule("8.1", "shared-lease")
@@ -619,7 +619,7 @@ def a_notice_for_an_attached_lock_needs_no_renewal(world):
     expect(len(world.table.grants) == len(keys) - 1, "a lock that has stopped stays held")
 
 
-@sharing_rule("8.7", "close")
+@sharing_rule("8.7", "core-close")
 def a_closed_client_releases_the_anchor_last(world):
     def is_orphaned():
         anchors = [each.anchor for each in world.table.grants.values() if each.anchor]

@@ -84,7 +84,7 @@ def _report(rules, features, make_world, parallel):
         for rule in rules:
             if rule not in chosen:
                 lacking = ", ".join(rule.needs - features)
-                print(f"skipped {rule.name}: {rule.title} (needs {lacking})")
+                print(f"skipped {rule.name}: {rule.title} (exempt from {lacking})")
             elif complaint := results[rule.check].result():
                 print(f"BROKEN  {rule.name}: {rule.title}: {complaint}", flush=True)
             else:
@@ -163,7 +163,7 @@ def main():
     if options.core:
         return bool(_run_core(options))
     if options.double:
-        return bool(run(options.adapter, ["any"], None, options.rule))
+        return bool(run(options.adapter, ["any", "double"], None, options.rule))
     with open_site(options.cachalot) as site:
         return bool(run(options.adapter, ["agents", "any"], site, options.rule))
 

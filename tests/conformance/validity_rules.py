@@ -109,7 +109,7 @@ def a_revoked_lock_is_not_released_under_the_application(world):
     expect(world.sent("release"), "it was not released")
 
 
-@core_rule("1.3", "close")
+@core_rule("1.3", "core-close")
 def closing_ends_waits_and_releases_each_lock_after_its_holder(world):
     world.hold("done", HOUR)
     busy = world.hold("busy", HOUR)
@@ -303,12 +303,12 @@ def a_renewal_that_is_answered_after_a_revocation_does_not_extend_the_lock(world
     world.run(SECOND)
 
 
-@core_rule("1.5")
+@core_rule("1.5", "unbound-remote")
 def a_remote_lock_is_not_bound(world):
     world.hold("k", 10 * SECOND)
     world.run(5 * SECOND)
     is_bound = world.table.holders("k")[0].bound_to is not None
-    expect(not is_bound or "binary" in world.features, "a broken connection would release it")
+    expect(not is_bound, "a broken connection would release it")
 
 
 @core_rule("1.9")
@@ -329,7 +329,7 @@ def the_application_can_renew_for_a_shorter_time(world):
     expect(world.is_usable("k"), "it was lost")
 
 
-@core_rule("1.3", "close", "last-write")
+@core_rule("1.3", "core-close", "last-write")
 def a_holder_may_write_its_last_value_after_the_close(world):
     world.hold("k", MINUTE)
     world.close()
@@ -366,7 +366,7 @@ def a_grant_that_is_revoked_when_it_arrives_is_not_renewed(world):
     expect(token not in renewed and lock.token != token, "it has used the revoked grant")
 
 
-@core_rule("1.3", "close")
+@core_rule("1.3", "core-close")
 def closing_releases_a_grant_that_awaits_its_confirmation(world):
     grant_late(world, "k", 20 * SECOND)
     world.agents[0].stalled = RENEWALS
@@ -427,7 +427,7 @@ def hold_and_close(world, count, ttl_ms, **options):
     return keys
 
 
-@core_rule("1.3", "close")
+@core_rule("1.3", "core-close")
 def work_that_the_library_has_started_keeps_its_lock_after_the_close(world):
     for count, ttl_ms in (1, 10 * SECOND), (1, HOUR), (20, 10 * SECOND):
         keys = hold_and_close(world, count, ttl_ms, work=True)
@@ -441,7 +441,7 @@ def work_that_the_library_has_started_keeps_its_lock_after_the_close(world):
         expect(not world.table.grants and world.wake is None, "the client has not come to rest")
 
 
-@core_rule("1.3", "close")
+@core_rule("1.3", "core-close")
 def a_plain_lock_is_renewed_after_the_close_or_released_at_its_deadline(world):
     for count in 1, 20:
         keys = hold_and_close(world, count, HOUR)
@@ -452,7 +452,7 @@ def a_plain_lock_is_renewed_after_the_close_or_released_at_its_deadline(world):
         expect(grants or not world.table.grants, "the anchor stays held")
 
 
-@core_rule("1.3", "close")
+@core_rule("1.3", "core-close")
 def a_revocation_or_an_outage_ends_the_renewals_after_the_close(world):
     for count, is_revoked in itertools.product((1, 20), (True, False)):
         key = hold_and_close(world, count, HOUR, work=True)[0]

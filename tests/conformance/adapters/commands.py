@@ -10,7 +10,6 @@ import sys
 from tests.conformance.adapters.serving import serve
 
 PROGRAM = sys.argv[1]
-FEATURES = "modes permits keys values get list watch verify revoke elections".split()
 # It works until its input ends, whatever it is told.
 JOB = """trap 'echo stop' TERM; echo "$CACHALOT_TOKEN $$"; read -r _ || read -r _; :"""
 OUTCOMES = {1: "held", 3: "not-held", 5: "unknown", 76: "not-held"}
@@ -93,6 +92,10 @@ class Adapter:
     def release(self, id, lock):
         finish(self.objects[lock].process)
 
+    def close(self, id):
+        for job in list(self.objects.values()):
+            job.process.terminate()
+
     def write(self, id, lock, value):
         job, self.has_written = self.objects[lock], True
         ask("value", job.key, "--token", job.token, "--set", value, "--stay")
@@ -130,4 +133,4 @@ class Adapter:
         return {"label": leader.get("leader") or "", "value": leader.get("value", "")}
 
 
-serve(FEATURES, Adapter())
+serve("commands", Adapter())

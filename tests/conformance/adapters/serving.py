@@ -6,7 +6,7 @@ import sys
 import threading
 
 
-def serve(features, client):
+def serve(name, client):
     """Runs `client.OP(**fields)` for each request, in a thread of its own."""
     printing = threading.Lock()
 
@@ -18,7 +18,7 @@ def serve(features, client):
     def run(request):
         say({"id": request["id"], "outcome": "ok"} | client.run(request))
 
-    say({"features": features})
+    say({"client": name})
     for line in sys.stdin:
         request = json.loads(line)
         client.prepare(request)
