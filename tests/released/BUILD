@@ -1,3 +1,4 @@
+load("//tests:stages.bzl", "SECOND_STAGE")
 load("//tools/build:room.bzl", "room")
 load("//tools/build:room_tests.bzl", "room_tests")
 
@@ -21,12 +22,14 @@ room_tests(
     args = [test_class],
     data = FIXTURES + data + [
         "client_survey.py",
+        "java_survey.py",
         "released_test.py",
         "survey.py",
     ],
     tags = tags,
 ) for name, test_class, data, tags in [
     ("interface_test", "Interface", ["//tools/go", "//tools/install", "//tools/node"], []),
+    ("java_interface_test", "JavaInterface", ["//tools/java"], SECOND_STAGE),
     ("sources_test", "Sources", ["//:WORKSPACE"], ["external"]),
     ("stored_data_test", "StoredData", ["//tools:cachalot"], []),
 ]]
@@ -48,6 +51,15 @@ cc_binary(
 
 # For the tests in Python that start agents.
 exports_files(
-    ["survey.py"],
+    [
+        "releases.py",
+        "survey.py",
+    ],
     visibility = ["//tests:__subpackages__"],
+)
+
+filegroup(
+    name = "commits",
+    srcs = glob(["*.*.*/commit.txt"]),
+    visibility = ["//tests/released/former:__pkg__"],
 )

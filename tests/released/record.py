@@ -15,7 +15,7 @@ import tarfile
 import tempfile
 import threading
 
-from tests.released import client_survey, releases, survey
+from tests.released import client_survey, java_survey, releases, survey
 
 # Ahead of the clock until 2065. An agent adds the stored lead to its clock, so a much higher token
 # would reach the limit of tokens sooner than that.
@@ -124,9 +124,11 @@ def record_stored_data(program, folder, archive_path, raise_tokens=False):
 def main(prefix, tree, target):
     program = prefix / "bin/cachalot"
     target.mkdir(exist_ok=True)
-    folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(4)]
+    folders = [pathlib.Path(tempfile.mkdtemp()) for _ in range(5)]
     facts = survey.facts(prefix, folders[0]) | client_survey.facts(prefix, tree, folders[0])
     write_additions(target / "interface.txt", facts)
+    write_additions(target / "java_interface.txt", java_survey.facts(tree, folders[4]))
+    (target / "commit.txt").write_text(survey.output_of("git", "-C", tree, "rev-parse", "HEAD"))
     record_names(tree, facts, target)
     record_schemas(tree, target)
     record_local_frames(program, folders[1], target)

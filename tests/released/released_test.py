@@ -7,7 +7,7 @@ import tarfile
 import tempfile
 import unittest
 
-from tests.released import client_survey, survey
+from tests.released import client_survey, java_survey, survey
 
 RELEASES = sorted(pathlib.Path("tests/released").glob("[0-9]*"))
 PROGRAM = pathlib.Path("tools/cachalot").absolute()
@@ -41,6 +41,12 @@ class Interface(ReleasedTest):
         facts = survey.facts(prefix, self.new_folder())
         facts |= client_survey.facts(prefix, pathlib.Path(), self.new_folder())
         self.assert_still_there("interface.txt", facts)
+
+
+class JavaInterface(ReleasedTest):
+    def test_everything_that_was_released_is_still_there(self):
+        facts = java_survey.facts(pathlib.Path(), self.new_folder())
+        self.assert_still_there("java_interface.txt", facts)
 
 
 class Sources(ReleasedTest):
