@@ -1,5 +1,6 @@
 """The adapter of the Python package, or with --double of its test cluster."""
 
+import concurrent.futures
 import sys
 import threading
 import time
@@ -8,8 +9,6 @@ import cachalot
 import cachalot.testing
 from tests.conformance.adapters.serving import serve
 
-FEATURES = """modes permits keys values get list watch verify revoke hand-over elections hold
-tickets many lifeline plain-http server-name""".split()
 OUTCOMES = {
     cachalot.AlreadyHeld: "held",
     cachalot.NotGrantedInTime: "timed-out",
@@ -19,13 +18,38 @@ OUTCOMES = {
 }
 
 
+class Block:
+    """A `with` in a thread of its own."""
+
+    def __init__(self, lock):
+        self._ending, self._ended = concurrent.futures.Future(), concurrent.futures.Future()
+        entered = threading.Event()
+        threading.Thread(target=self._run, args=[lock, entered], daemon=True).start()
+        entered.wait()
+
+    def end(self, last_step):
+        self._ending.set_result(last_step)
+        self._ended.result()
+
+    def _run(self, lock, entered):
+        try:
+            with lock:
+                entered.set()
+                self._ending.result()()
+            self._ended.set_result(None)
+        except cachalot.Error as error:
+            self._ended.set_exception(error)
+        finally:
+            entered.set()
+
+
 class Adapter:
     def __init__(self, connect):
         try:
             self.client, self.failure = connect(), None
         except cachalot.Error as error:
             self.failure = error
-        self.objects, self.cancellations = {}, {}
+        self.objects, self.cancellations, self.blocks = {}, {}, {}
 
     def prepare(self, request):
         self.cancellations[request["id"]] = threading.Event()
@@ -39,15 +63,17 @@ class Adapter:
         except cachalot.Error as error:
             return {"outcome": OUTCOMES.get(type(error), "refused"), "text": str(error)}
 
-    def keep(self, id, lock):
+    def keep(self, id, lock, work=False):
         self.objects[id] = lock
+        if work:
+            self.blocks[id] = Block(lock)
         return {"token": str(lock.token), "value": lock.value().decode()}
 
-    def acquire(self, id, key, wait_ms, ttl_ms=None, hold_ms=0, **options):
+    def acquire(self, id, key, wait_ms, ttl_ms=None, hold_ms=0, work=False, **options):
         options |= {"wait": wait_ms / 1000, "hold_at_least": hold_ms / 1000}
         if ttl_ms is not None:
             options["ttl"] = ttl_ms / 1000
-        return self.keep(id, self.client.lock(key, cancel=self.cancellations[id], **options))
+        return self.keep(id, self.client.lock(key, cancel=self.cancellations[id], **options), work)
 
     def cancel(self, id, lock):
         self.cancellations[lock].set()
@@ -61,10 +87,19 @@ class Adapter:
             time.sleep(0.01)
 
     def release(self, id, lock, heir=None):
-        if heir:
-            self.objects[lock].hand_over(heir)
+        def release():
+            if heir:
+                self.objects[lock].hand_over(heir)
+            else:
+                self.objects[lock].release()
+
+        if lock in self.blocks:
+            self.blocks.pop(lock).end(release)
         else:
-            self.objects[lock].release()
+            release()
+
+    def close(self, id):
+        self.client.close()
 
     def write(self, id, lock, value):
         self.objects[lock].set_value(value, stays=True)
@@ -102,14 +137,11 @@ class Adapter:
     def detach(self, id, lock):
         return {"ticket": self.objects[lock].detach()}
 
-    def adopt(self, id, ticket):
-        return self.keep(id, self.client.adopt(ticket))
+    def adopt(self, id, ticket, ttl_ms=30_000, work=False):
+        return self.keep(id, self.client.adopt(ticket, ttl_ms / 1000), work)
 
     def lose(self, id, key):
         self.client.lose(key)
 
 
-if "--double" in sys.argv:
-    serve([*FEATURES, "lose"], Adapter(cachalot.testing.Cluster))
-else:
-    serve(FEATURES, Adapter(cachalot.connect))
+serve("Python", Adapter(cachalot.testing.Cluster if "--double" in sys.argv else cachalot.connect))

@@ -13,9 +13,6 @@ from cachalot._leases import Lease, Terms
 from cachalot._timers import NEVER
 from cachalot._wire import CLOSED, Reply
 
-FEATURES = """plain-http distrust holding hold manual withdraw tickets backlog shared-lease
-close ready idle footprint successor late-events impatient progress settled
-abandon batches""".split()
 SECRETS = (f"{number:08}" * 4 for number in itertools.count(1))
 
 
@@ -94,6 +91,7 @@ class Core:
         self.asked[key] = Acquisition(holder, claim, terms, wait, *handlers, former, begun)
 
     def acquire(self, call, key, ttl_ms, wait_ms, holding=None, hold_ms=0, renew=True, **more):
+        more.pop("work", None)
         claim = {"key": key} | ({"holding": [self.granted[holding].token]} if holding else {})
         terms = Terms(ttl_ms / 1000, renew, hold_at_least=hold_ms / 1000, **more)
         self.begin(call, claim, terms, NEVER if wait_ms is None else wait_ms / 1000 or None)
@@ -176,7 +174,7 @@ def main():
         for event in request["events"]:
             kind = event.pop("event")
             if kind == "start":
-                core, more = Core(**event), {"features": FEATURES}
+                core, more = Core(**event), {"client": "Python"}
                 core.holder.timers.now = request["now_ms"] / 1000
             elif kind == "measure":
                 more = {"entries": count_entries(core.holder)}

@@ -13,9 +13,6 @@ import (
 	"example.com/cachalot/internal/wire"
 )
 
-const coreFeatures = "plain-http distrust holding hold manual withdraw tickets backlog shared-lease close " +
-	"ready idle outages footprint early late-events successor abandon batches"
-
 type event struct {
 	wire.Response
 	Event, Key, Text, Holding, Heir, Value, Secret string
@@ -72,7 +69,7 @@ func serveCore() {
 			if e := &input.Events[i]; e.Event == "start" {
 				starts++
 				c = newCore(e.Agents, starts)
-				c.Timers.Now, output["features"] = duration(input.Now), strings.Fields(coreFeatures)
+				c.Timers.Now, output["client"] = duration(input.Now), "Go"
 			} else if e.Event == "measure" {
 				output["entries"] = countEntries(reflect.ValueOf(c.Holder), map[any]bool{})
 			} else {

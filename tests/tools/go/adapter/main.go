@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
-	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +21,7 @@ type request struct {
 	Name, Label, Value, Ticket   string
 	Mode                         cachalot.Mode
 	Also                         []string
+	Work                         bool
 	Token                        cachalot.Token `json:",string"`
 	TTL                          time.Duration  `json:"ttl_ms"`
 	Wait                         time.Duration  `json:"wait_ms"`
@@ -36,8 +36,6 @@ type adapter struct {
 }
 
 func main() {
-	features := "modes permits keys values get list watch verify revoke hand-over elections hold " +
-		"tickets many lifeline plain-http server-name"
 	a := &adapter{}
 	switch os.Args[len(os.Args)-1] {
 	case "--core":
@@ -45,7 +43,7 @@ func main() {
 		return
 	case "--double":
 		a.double = cachalot.NewTestCluster(nil)
-		a.Coordinator, features = a.double.Coordinator, features+" lose"
+		a.Coordinator = a.double.Coordinator
 	default:
 		a.Coordinator = cachalot.NewCoordinator("", nil, nil)
 	}
@@ -57,7 +55,7 @@ func main() {
 			os.Exit(1)
 		}
 	}
-	say(object{"features": strings.Fields(features)})
+	say(object{"client": "Go"})
 	for input := json.NewDecoder(os.Stdin); ; {
 		r := request{TTL: time.Hour / time.Millisecond}
 		if input.Decode(&r) != nil {
@@ -97,7 +95,7 @@ func outcomeOf(err error) string {
 func (a *adapter) take(ctx context.Context, r *request) (*cachalot.HeldLock, error) {
 	switch r.Op {
 	case "adopt":
-		return a.Adopt(ctx, r.Ticket, time.Minute)
+		return a.Adopt(ctx, r.Ticket, r.TTL*time.Millisecond)
 	case "campaign":
 		lock, err := a.Election(r.Name).Campaign(ctx, r.Label, time.Minute)
 		if err == nil {
@@ -123,11 +121,16 @@ func (a *adapter) run(ctx context.Context, r *request, response object) (err err
 	case "acquire", "adopt", "campaign":
 		if lock, err = a.take(ctx, r); err == nil {
 			a.objects.Store(r.ID, lock)
+			if r.Work {
+				lock.Context() // marks it as in use
+			}
 			response["token"], response["value"] = lock.Token().String(), lock.Value()
 		}
 	case "cancel":
 		cancel, _ := a.cancellations.Load(r.Lock)
 		cancel.(context.CancelFunc)()
+	case "close":
+		return a.Close()
 	case "state":
 		response["valid"] = lock.Remaining() > 0
 	case "await_stop":
