@@ -7,13 +7,14 @@ import contextlib
 import os
 import pickle
 import signal
+import threading
 import time
 import unittest
 
 import cachalot
 import cachalot.testing
 from tests.released.survey import PATIENCE_S, await_true, free_address, output_of
-from tests.tools.python.agents import PROGRAM, Agent, AgentTest
+from tests.tools.python.agents import PROGRAM, Agent, AgentTest, in_background
 
 
 class Blocks(unittest.TestCase):
@@ -171,7 +172,8 @@ class Interrupts(unittest.TestCase):
     def lose(self):
         self.cluster.lose("k")
         time.sleep(0)
-        self.fail("the block goes on")
+        # The end of the block could replace an exception.
+        self.addCleanup(self.fail, "the block goes on")
 
     def test_a_block_behind_context_managers_is_interrupted(self):
         managed = contextlib.contextmanager(self.hold)
@@ -194,6 +196,84 @@ class Interrupts(unittest.TestCase):
         for block in (wrapped, stacked, stacked_later, managed()(self.lose)):
             with self.subTest(block.__name__):
                 self.assertRaises(cachalot.LockLost, block)
+
+    def test_a_block_is_interrupted_however_it_was_entered(self):
+        class Mutex:
+            def acquire(mutex):
+                mutex.held = self.lock().__enter__()
+
+            def __enter__(mutex):
+                mutex.acquire()
+
+            def __exit__(mutex, *error):
+                return mutex.held.__exit__(*error)
+
+        def wrapped():
+            with Mutex():
+                self.lose()
+
+        def by_hand():
+            mutex = Mutex()
+            mutex.acquire()
+            try:
+                self.lose()
+            finally:
+                mutex.__exit__(None, None, None)
+
+        def by_attribute():
+            self.stack = contextlib.ExitStack()
+            with self.stack:
+                self.stack.enter_context(self.lock())
+                self.lose()
+
+        def by_closing():
+            with contextlib.closing(contextlib.ExitStack()) as stack:
+                stack.enter_context(self.lock())
+                self.lose()
+
+        def in_generator():
+            def steps():
+                with self.lock():
+                    yield
+                    self.lose()
+
+            list(steps())
+
+        def in_consumer():
+            with contextlib.closing(self.hold()) as steps:
+                for _ in steps:
+                    self.lose()
+
+        pool = self.enterContext(concurrent.futures.ThreadPoolExecutor(1))
+        for block in (wrapped, by_hand, by_attribute, by_closing, in_generator, in_consumer):
+            with self.subTest(block.__name__):
+                self.assertRaises(cachalot.LockLost, block)
+                self.assertRaises(cachalot.LockLost, pool.submit(block).result, PATIENCE_S)
+
+    def test_a_block_is_interrupted_whatever_its_options(self):
+        def expire(**options):
+            with self.cluster.lock("k", 0.2, raise_on_loss=True, **options):
+                await_true("the interruption", lambda: False)
+
+        def revoke(**options):
+            with self.cluster.lock("k", raise_on_loss=True, **options):
+                self.cluster.revoke("k", "enough")
+                await_true("the interruption", lambda: False)
+
+        for options in {"renew": False}, {"must_progress": True}:
+            self.assertRaisesRegex(cachalot.LockLost, "expired", expire, **options)
+        for options in {"renew": False}, {"hold_at_least": 3600}, {"permits": 2}, {"also": "b"}:
+            self.assertRaisesRegex(cachalot.LockLost, "enough", revoke, **options)
+
+    def test_a_block_that_outlasts_its_thread_harms_no_later_thread(self):
+        steps = self.hold()
+        first = threading.Thread(target=next, args=[steps])
+        first.start()
+        first.join(PATIENCE_S)
+        # The C library gives a new thread the identifier of the last one that has ended.
+        await_true("its end", lambda: not os.path.exists(f"/proc/self/task/{first.native_id}"))
+        in_background(lambda: (self.cluster.lose("k"), time.sleep(0))).result(PATIENCE_S)
+        self.assertRaises(cachalot.LockLost, next, steps)
 
     def test_a_block_that_changes_its_thread_harms_no_other_work(self):
         def by_generator():
@@ -220,13 +300,14 @@ class Interrupts(unittest.TestCase):
         for begin in (by_generator, by_stack, *by_manager):
             with self.assertLogs("cachalot", "WARNING") as logs:
                 end = first.submit(begin).result(PATIENCE_S)
+                first.submit(other_work).result(PATIENCE_S)
             self.assertIn("at the end of the block", logs.output[0])
             self.cluster.lose("k")
             first.submit(other_work).result(PATIENCE_S)
             self.assertRaises(cachalot.LockLost, end)
             first.submit(other_work).result(PATIENCE_S)
 
-    def test_a_task_is_cancelled_only_for_a_block_that_stays_with_it(self):
+    def test_the_task_that_entered_a_block_is_cancelled(self):
         managed = contextlib.asynccontextmanager(self.hold_async)
 
         async def main():
@@ -237,8 +318,16 @@ class Interrupts(unittest.TestCase):
                     await asyncio.sleep(PATIENCE_S)
                     self.fail("the block goes on")
             steps = self.hold_async()
-            with self.assertLogs("cachalot", "WARNING"):
+            await anext(steps)
+            self.cluster.lose("k")
+            with self.assertRaises(asyncio.CancelledError):
+                await asyncio.sleep(PATIENCE_S)
+            with self.assertRaises(cachalot.LockLost):
                 await anext(steps)
+
+            # The task that entered this one has ended.
+            steps = self.hold_async()
+            await asyncio.ensure_future(anext(steps))
             self.cluster.lose("k")
             async with self.cluster.lock_async("other"):
                 pass

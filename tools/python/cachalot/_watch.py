@@ -1,15 +1,17 @@
-"""Interrupts the block of a lock that is lost: in its own thread, task or greenlet."""
+"""Interrupts the block of a lock that is lost: in the thread, task or greenlet that entered it."""
 
 from __future__ import annotations
 
 import contextlib
 import ctypes
+import functools
 import sys
 import threading
+import weakref
 from types import FrameType
 from typing import Any, Callable, Optional, Type
 
-from cachalot import _frames, _unpatched
+from cachalot import _pools, _unpatched
 from cachalot._errors import Error, LockLost
 from cachalot._library import LOST, logger
 
@@ -19,8 +21,21 @@ _TASK_POLL_INTERVAL = 1.0
 
 _AT_THE_END = "here LockLost is raised at the end of the block, so check `remaining` within it"
 
-# `open`: the watches of the blocks that the thread is in, if they interrupt it.
-_blocks = threading.local()
+
+class _Life:
+    """Ends with its thread, whose identifier a later thread may get."""
+
+
+class _Blocks(threading.local):
+    def __init__(self) -> None:
+        # The watches of the blocks that the thread is in, if they interrupt it.
+        self.open: list[Watch] = []
+        self.life = _Life()
+        # The latest job of its pool whose end is reported to those watches.
+        self.job: Callable[[], object] = lambda: None
+
+
+_blocks = _Blocks()
 
 
 def current_task() -> Any:
@@ -51,7 +66,7 @@ def is_in_event_loop() -> bool:
 def awaits_interrupts() -> bool:
     """Whether a signal or a lost lock may raise an exception here, which a wait in C delays."""
     is_main = threading.get_ident() == threading.main_thread().ident and not uses_gevent()
-    return is_main or bool(getattr(_blocks, "open", ()))
+    return is_main or bool(_blocks.open)
 
 
 def current_task_or_greenlet() -> object:
@@ -90,21 +105,40 @@ def _raise_in(thread: int, error: Optional[Type[BaseException]]) -> None:
 
 def remind_of_loss() -> None:
     """Raises again the loss of an outer lock, which the end of a block may have swallowed."""
-    if any(watch.is_lost for watch in getattr(_blocks, "open", ())):
+    if any(watch.is_lost and watch.interrupts_this_thread for watch in _blocks.open):
         _raise_in(threading.get_ident(), LockLost)
+
+
+def _has_returned(job: Any) -> bool:
+    # A job goes on after its caller has cancelled the future.
+    return job is not None and job.done() and not job.cancelled()
+
+
+def _on_job_done(watches: list[Watch], job: Any) -> None:
+    for watch in watches.copy():
+        if _has_returned(job) and watch.job is job:
+            logger.warning(
+                "raise_on_loss cannot interrupt a block that outlasts its job in a thread pool; "
+                + _AT_THE_END
+            )
+            watch.leave_thread()
 
 
 class Watch:
     """Interrupts the block of one lock.
 
     A thread is interrupted by the member's thread. A task or greenlet is interrupted by
-    its own event loop, so that the exception cannot reach another one.
+    its own event loop, so that the exception cannot reach another one. For the same reason, a
+    pool's thread is interrupted only until the job that entered the block has returned.
     """
 
     def __init__(self) -> None:
         self.is_lost = False
         self._mutex = _unpatched.allocate_lock()
         self._thread: Optional[int] = None
+        self._life: Callable[[], Optional[_Life]] = lambda: None
+        # The future of the job that entered the block.
+        self.job: Any = None
         self._has_raised = False
         # The open blocks of that thread.
         self._neighbors: list[Watch] = []
@@ -114,7 +148,7 @@ class Watch:
 
     @property
     def interrupts_this_thread(self) -> bool:
-        return self._thread == threading.get_ident()
+        return self._thread == threading.get_ident() and self._is_in_its_thread()
 
     def on_change(self, context: object, belief: int, reason: bytes) -> None:
         """Called on the member's thread."""
@@ -124,7 +158,7 @@ class Watch:
     def on_loss(self) -> None:
         with self._mutex:
             self.is_lost = True
-            if self._thread is not None:
+            if self._thread is not None and self._is_in_its_thread():
                 self._has_raised = True
                 _raise_in(self._thread, LockLost)
         if (wake_task := self._wake_task) is not None:
@@ -133,12 +167,7 @@ class Watch:
 
     def begin(self, remaining: Callable[[], float]) -> None:
         task = current_task()
-        if not _frames.is_confined(sys._getframe(1)):
-            logger.warning(
-                "raise_on_loss cannot interrupt a block that may go on in another thread or task, "
-                "such as one in a generator; " + _AT_THE_END
-            )
-        elif task is not None:
+        if task is not None:
             self._poll_task(task, remaining)
         elif uses_gevent():
             self._poll_greenlet(remaining)
@@ -147,24 +176,24 @@ class Watch:
                 "raise_on_loss can interrupt threads, asyncio and gevent only; " + _AT_THE_END
             )
         else:
-            self._neighbors = vars(_blocks).setdefault("open", [])
-            self._neighbors.append(self)
-            with self._mutex:
-                self._thread = threading.get_ident()
+            self._enter_thread()
 
     def end(self) -> None:
         self._wake_task = None
         if self._stop_polling is not None:
             self._stop_polling()
             self._stop_polling = None
+        self.leave_thread()
+
+    def leave_thread(self) -> None:
         while True:
             try:
                 with self._mutex:
-                    if self._has_raised and self._thread is not None:
+                    if self._has_raised and self._thread is not None and self._life():
                         # It may not have arrived yet, and must not arrive later.
                         _raise_in(self._thread, None)
-                    self._thread = None
-                if self in self._neighbors:
+                    self._thread = self.job = None
+                with contextlib.suppress(ValueError):
                     self._neighbors.remove(self)
                 return
             except LockLost:
@@ -176,6 +205,19 @@ class Watch:
         if task is None:
             return False
         return not hasattr(task, "uncancel") or task.uncancel() == 0
+
+    def _enter_thread(self) -> None:
+        self._neighbors, self._life = _blocks.open, weakref.ref(_blocks.life)
+        self._neighbors.append(self)
+        job = self.job = _pools.current_job()
+        if job is not None and job is not _blocks.job() and not job.done():
+            _blocks.job = weakref.ref(job)
+            job.add_done_callback(functools.partial(_on_job_done, self._neighbors))
+        with self._mutex:
+            self._thread = threading.get_ident()
+
+    def _is_in_its_thread(self) -> bool:
+        return self._life() is not None and not _has_returned(self.job)
 
     def _poll_task(self, task: Any, remaining: Callable[[], float]) -> None:
         loop = task.get_loop()
@@ -196,13 +238,14 @@ class Watch:
 
     def _poll_greenlet(self, remaining: Callable[[], float]) -> None:
         gevent = sys.modules["gevent"]
-        holder = gevent.getcurrent()
+        holder, job = gevent.getcurrent(), _pools.current_job()
         timer = gevent.get_hub().loop.timer(_GREENLET_POLL_INTERVAL, _GREENLET_POLL_INTERVAL)
 
         def poll() -> None:
             if remaining() == 0:
                 timer.stop()
-                holder.throw(LockLost)
+                if not holder.dead and not _has_returned(job):
+                    holder.throw(LockLost)
 
         timer.start(poll)
         self._stop_polling = timer.close
