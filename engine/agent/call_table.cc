@@ -22,8 +22,9 @@ Resource ResourceOfCall(const NodeCall& call) {
   if (call.denied_wait.has_value()) return Resource::kTries;
   if (kind == kAcquire) return Resource::kAcquires;
   if (kind == kWatch) return Resource::kWatches;
-  return kind == kVerify || kind == kOther ? Resource::kReads
-                                           : Resource::kUpkeep;
+  return kind == kVerify || kind == kListAttached || kind == kOther
+             ? Resource::kReads
+             : Resource::kUpkeep;
 }
 
 Lane* CallTable::LaneOf(const NodeCall& call) {
@@ -31,26 +32,46 @@ Lane* CallTable::LaneOf(const NodeCall& call) {
   return ResourceOfCall(call) == Resource::kReads ? &read_lane_ : &upkeep_lane_;
 }
 
-RequestId CallTable::Add(NodeCall&& added, Request&& body) {
+RequestId CallTable::Add(NodeCall&& added, Request&& body, RequestId after) {
   const RequestId request(++added_);
   NodeCall& call =
       calls_.emplace_hint(calls_.end(), request, std::move(added))->second;
   if (call.kind == NodeCall::Kind::kAcquire && call.terms.attempt != 0) {
     copies_[{call.terms.holder, call.terms.attempt}].push_back(request);
   }
+  Submit(call.asked_at, request, call, std::move(body), after);
+  return request;
+}
+
+void CallTable::Submit(FastInstant now, RequestId request, NodeCall& call,
+                       Request&& body, RequestId after) {
   const uint64_t caller = call.terms.client.caller;
   Lane* const lane = LaneOf(call);
-  if (lane != nullptr && !lane->HasRoomFor(caller)) {
-    call.is_queued = true;
-    queue_ends_.emplace_back(call.asked_at + queue_timeout_, request);
+  call.is_queued =
+      after != RequestId() || (lane != nullptr && !lane->HasRoomFor(caller));
+  if (after != RequestId()) {
+    deferred_[after].push_back({request, std::move(body)});
+  } else if (call.is_queued) {
+    queue_ends_.emplace_back(now + queue_timeout_, request);
     lane->Enqueue(caller, {request, std::move(body)});
-    return request;
+  } else {
+    if (lane != nullptr) lane->Open(caller);
+    output_.submissions.emplace_back(InPlace([&] {
+      return RequestSubmitted{request, std::move(body)};
+    }));
   }
-  if (lane != nullptr) lane->Open(caller);
-  output_.submissions.emplace_back(InPlace([&] {
-    return RequestSubmitted{request, std::move(body)};
-  }));
-  return request;
+}
+
+std::vector<RequestSubmitted> CallTable::TakeDeferred(RequestId request) {
+  auto found = deferred_.extract(request);
+  if (found.empty()) return {};
+  return std::move(found.mapped());
+}
+
+void CallTable::Resume(FastInstant now, RequestSubmitted&& deferred,
+                       RequestId after) {
+  Submit(now, deferred.request, at(deferred.request), std::move(deferred.body),
+         after);
 }
 
 // The answers to reads share a connection with those to renewals, and their
@@ -151,6 +172,29 @@ absl::Span<const RequestId> CallTable::Copies(uint64_t holder,
   const auto found = copies_.find({holder, attempt});
   if (found == copies_.end()) return {};
   return found->second;
+}
+
+void CallTable::CheckInvariants() const {
+  size_t open = 0;
+  size_t copies = 0;
+  size_t detached = 0;
+  for (const auto& [request, call] : calls_) {
+    if (!call.is_wait() && !call.is_queued) ++open;
+    if (call.withdraw_at != FastInstant::Never()) {
+      ++detached;
+      CHECK(detached_.contains({call.withdraw_at, request})) << request;
+    }
+    if (call.kind != NodeCall::Kind::kAcquire || call.terms.attempt == 0)
+      continue;
+    const auto all = Copies(call.terms.holder, call.terms.attempt);
+    CHECK(absl::c_linear_search(all, request)) << request;
+    if (all.front() == request) ++copies;
+  }
+  CHECK(open == upkeep_lane_.open_count() + read_lane_.open_count());
+  CHECK(copies == copies_.size());
+  CHECK(detached == detached_.size());
+  for (const auto& [after, deferred] : deferred_)
+    CHECK(calls_.at(after).takes_back) << after;
 }
 
 }  // namespace cachalot

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -38,6 +39,7 @@ struct NodeCall {
     kLocate,   // a read of a lock that is not here
     kVerify,
     kWatch,
+    kListAttached,  // a page of the grants on a shared lease
     kOther,
   };
   Kind kind = Kind::kOther;
@@ -55,7 +57,9 @@ struct NodeCall {
   // Of an acquire past its caller's share, which goes to the node as a try: for
   // how long its client would have waited.
   std::optional<absl::Duration> denied_wait;
-  bool is_queued = false;      // in its lane
+  bool is_queued = false;      // in its lane, or deferred
+  // A renewal that goes to the node as a move, since its grant was attached.
+  bool takes_back = false;
   std::string background_key;  // AcquireLock::background_key
   struct Shared {
     SharedRenewal asked;
@@ -93,7 +97,12 @@ class CallTable {
         reads_open_max_(limits.reads_open),
         read_lane_(std::min(kReadsOpenMin, limits.reads_open)) {}
 
-  RequestId Add(NodeCall&& call, Request&& body);
+  // With `after`, the call is deferred until that one has been answered.
+  RequestId Add(NodeCall&& call, Request&& body, RequestId after = {});
+  // The calls that were deferred until the answer to `request`, in order. Each
+  // must be resumed or taken.
+  std::vector<RequestSubmitted> TakeDeferred(RequestId request);
+  void Resume(FastInstant now, RequestSubmitted&& deferred, RequestId after);
   // REQUIRES: there is one, for these four.
   NodeCall Take(RequestId request, const Answer& answer);
   NodeCall& at(RequestId request) { return calls_.at(request); }
@@ -123,11 +132,15 @@ class CallTable {
     return !detached_.empty() || upkeep_lane_.has_queue();
   }
 
+  void CheckInvariants() const;
+
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
   static constexpr size_t kReadsOpenMin = 16;
 
+  void Submit(FastInstant now, RequestId request, NodeCall& call,
+              Request&& body, RequestId after);
   void AdaptReadWindow(const Answer& answer);
   // Null for a wait.
   Lane* LaneOf(const NodeCall& call);
@@ -145,6 +158,7 @@ class CallTable {
                       absl::InlinedVector<RequestId, 1>>
       copies_;
   absl::btree_set<std::pair<FastInstant, RequestId>> detached_;
+  std::map<RequestId, std::vector<RequestSubmitted>> deferred_;
   Output output_;
 };
 

@@ -28,7 +28,7 @@ const ClientConnection* ClientTable::Find(ConnectionId id) const {
 
 void ClientTable::Settle(ClientConnection& client, Shares& shares) {
   if (client.identity.is_embedder) return;
-  const bool is_in_use = !client.waits.empty() || !client.bound.empty();
+  const bool is_in_use = client.is_in_use();
   if (is_in_use != (client.charged > 0)) {
     FairShare& share = shares[ResourceOf(client)];
     if (is_in_use) {

@@ -45,6 +45,8 @@ struct ClientConnection {
   SlowInstant sweep_at = SlowInstant::Never();
   SlowInstant next_sweep_at;  // when what this sweep has left is due
 
+  // It waits for a lock, or is bound to one.
+  bool is_in_use() const { return !waits.empty() || !bound.empty(); }
   // Its program is known to be there.
   bool is_attached() const { return !is_dead && (is_open || has_lifeline); }
 };

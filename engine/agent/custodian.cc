@@ -14,8 +14,13 @@ namespace {
 // Until a release is tried again that would race with a retry of the acquire.
 constexpr absl::Duration kRetryPatience = absl::Milliseconds(200);
 constexpr absl::Duration kFetchPatience = absl::Seconds(5);
-// A turn takes well under a millisecond for so many.
-constexpr int kGrantsPerTurnMax = 512;
+
+bool IsLoss(const NotifyHolder& notice) {
+  using enum LossReason;
+  if (notice.belief != Belief::kLost) return notice.reason == kRevoked;
+  return notice.reason != kReleased && notice.reason != kMoved &&
+         notice.reason != kWithdrawn;
+}
 
 }  // namespace
 
@@ -111,8 +116,6 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
   // The last grant would remove the client.
   ClientConnection& client = *clients_.Find(id);
   ++client.calls;
-  const bool may_release_portable =
-      (features_.value_or(0) & kFeatureCustody) != 0;
   while (calls_.HasUpkeepRoom(client.identity.caller)) {
     const auto next = client.bound.After(client.swept);
     if (next == client.bound.end()) {
@@ -121,39 +124,51 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
       break;
     }
     client.swept = (*next).first;
-    const Custody& custody = *grants_.Find(client.swept);
-    SlowInstant due = custody.promised_until;
-    if (HasRetryUnderWay(custody)) {
-      due = std::max(due, now.slow + kRetryPatience);
-    }
-    if (client.is_dead) {
-      GiveBack(now, client.swept);
-    } else if (!custody.is_portable() || may_release_portable) {
-      client.next_sweep_at = std::max(client.next_sweep_at, due);
-      if (due <= now.slow) GiveBack(now, client.swept);
-    }
+    const SlowInstant due = client.is_dead
+                                ? now.slow
+                                : PrepareGiveBack(now, *grants_.Find(client.swept));
+    if (due == SlowInstant::Never()) continue;
+    client.next_sweep_at = std::max(client.next_sweep_at, due);
+    if (due <= now.slow) GiveBack(now, client.swept);
   }
   --client.calls;
   clients_.Settle(client, shares_);
 }
 
+SlowInstant Custodian::PrepareGiveBack(const Now& now, Custody& custody) {
+  if (custody.is_portable() && (features_.value_or(0) & kFeatureCustody) == 0)
+    return SlowInstant::Never();
+  // Only the release of a grant at the node fails if its holder has moved it.
+  if (!custody.is_at_node()) {
+    if (!custody.is_revoked() &&
+        custody.lease_end > now.fast + grants_.validity_max()) {
+      TakeBack(now, custody);
+    }
+    return SlowInstant::Never();
+  }
+  return HasRetryUnderWay(custody)
+             ? std::max(custody.promised_until, now.slow + kRetryPatience)
+             : custody.promised_until;
+}
+
 // --- Calls -------------------------------------------------------------------
 
-void Custodian::Begin(Call&& call, Request&& body) {
+RequestId Custodian::Begin(Call&& call, Request&& body, RequestId after) {
   const uint64_t caller = call.terms.client.caller;
   shares_[ResourceOfCall(call)].Take(caller, call.units());
   if (call.kind == Kind::kAcquire) {
     shares_[Resource::kLocks].Take(caller, call.terms.keys);
-    CountOwner(call.owner, 1);
+    CountOwner(call.key, call.owner, 1);
   }
   ClientConnection* const client = clients_.Find(call.connection);
   const bool is_wait = call.is_wait();
   const uint64_t id = call.to.id;
   if (is_wait) silence_.OnWait(call, client);
-  const RequestId request = calls_.Add(std::move(call), std::move(body));
-  if (client == nullptr) return;
+  const RequestId request = calls_.Add(std::move(call), std::move(body), after);
+  if (client == nullptr) return request;
   ++client->calls;
   if (is_wait) client->waits.TryEmplace(id, request);
+  return request;
 }
 
 // Gives back what Begin() has taken of the shares.
@@ -162,11 +177,17 @@ void Custodian::End(const Call& call) {
   shares_[ResourceOfCall(call)].Give(caller, call.units());
   if (call.kind != Kind::kAcquire) return;
   shares_[Resource::kLocks].Give(caller, call.terms.keys);
-  CountOwner(call.owner, -1);
+  CountOwner(call.key, call.owner, -1);
 }
 
-void Custodian::CountOwner(const std::string& owner, int change) {
-  if (options_.limits.locks_per_owner >= options_.limits.locks) return;
+bool Custodian::LimitsOwners() const {
+  const AgentLimits& limits = options_.limits;
+  return limits.locks_per_owner < limits.locks + limits.attached;
+}
+
+void Custodian::CountOwner(const std::string& key, const std::string& owner,
+                           int change) {
+  if (!LimitsOwners() || IsAnchor(key)) return;
   size_t& count = owners_[owner];
   count = change > 0 ? count + 1 : count - 1;
   if (count == 0) owners_.erase(owner);
@@ -181,7 +202,8 @@ void Custodian::Move(const Now& now, Call&& call) {
   if (call.terms.ttl == absl::ZeroDuration()) {
     call.kind = Kind::kFindTtl;
     GetRequest body = {call.key, call.token};
-    return Begin(std::move(call), std::move(body));
+    Begin(std::move(call), std::move(body));
+    return;
   }
   call.kind = Kind::kMove;
   AcquireRequest body = {.key = call.key,
@@ -201,8 +223,10 @@ void Custodian::BeginRenewal(const Now& now, Call&& call, Custody& custody) {
   call.owner = custody.owner;
   call.token = custody.token;
   call.asked_at = now.fast;
+  if (call.shared == nullptr)
+    return RenewAlone(now.fast, std::move(call), custody);
   RenewRequest body = {custody.key, custody.token, call.terms.ttl};
-  if (call.shared != nullptr) body.shared.Make() = HandToLease(now, call);
+  body.shared.Make() = HandToLease(now, call);
   Begin(std::move(call), std::move(body));
 }
 
@@ -214,8 +238,32 @@ void Custodian::Refresh(const Now& now, Custody& custody, Call&& call) {
   call.terms.ttl =
       std::clamp(custody.lease_end - now.fast, limits::TtlMin(),
                  std::max(grants_.promise_max(), limits::TtlMin()));
-  RenewRequest body = {custody.key, custody.token, call.terms.ttl};
-  Begin(std::move(call), std::move(body));
+  RenewAlone(now.fast, std::move(call), custody);
+}
+
+void Custodian::RenewAlone(FastInstant now, Call&& call, Custody& custody) {
+  absl::Duration ttl = call.terms.ttl;
+  if (custody.is_at_node() || custody.request != RequestId()) {
+    Begin(std::move(call), RenewRequest{custody.key, custody.token, ttl},
+          custody.is_at_node() ? RequestId() : custody.request);
+    return;
+  }
+  // The node knows of no longer lease than the one that the move asks for.
+  const AgentLease* const lease = leases_.Of(custody);
+  if (ttl >= limits::TtlMin()) {
+    ttl = std::max({ttl, custody.lease_end - now,
+                    lease == nullptr ? ttl : lease->lease_end - now});
+  }
+  call.takes_back = true;
+  custody.request =
+      Begin(std::move(call),
+            AcquireRequest{.key = custody.key,
+                           .ttl = ttl,
+                           .owner = custody.owner,
+                           .releases_itself = true,
+                           .portable = {.holder = custody.terms.holder,
+                                        .resumes = custody.token},
+                           .is_lent = true});
 }
 
 void Custodian::Refuse(const Now& now, Call& call, Answer&& answer) {
@@ -262,6 +310,8 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
   End(call);
   ClientConnection* const client = clients_.Find(call.connection);
   if (client != nullptr && call.is_wait()) client->waits.Erase(call.to.id);
+  const bool takes_back = call.takes_back;
+  if (takes_back) OnTakenBack(now, request, call, answer);
   switch (call.kind) {
     case Kind::kAcquire:
     case Kind::kMove:
@@ -274,7 +324,12 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
     case Kind::kRenew:
     case Kind::kRefresh:
     case Kind::kKeepRenewed:
-      OnRenewed(now, std::move(call), std::move(answer));
+      OnRenewed(now, std::move(call),
+                takes_back ? Answer(answer) : std::move(answer));
+      if (takes_back) ResumeDeferred(now, request, answer);
+      break;
+    case Kind::kListAttached:
+      OnListed(now, request, call, std::move(answer));
       break;
     case Kind::kFindTtl:
     case Kind::kLocate:
@@ -327,9 +382,9 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
   terms.scope = answer.is_portable && terms.holder != 0
                     ? GrantTerms::Scope::kPortable
                     : GrantTerms::Scope::kSession;
-  shares_[Resource::kLocks].Take(terms.client.caller, terms.keys);
-  CountOwner(call.owner, 1);
-  Custody& custody = grants_.Add(
+  if (answer.holder.has_value())
+    call.owner = std::exchange(answer.holder, std::nullopt)->owner;
+  Custody& custody = Add(
       {.request = request,
        .key = std::move(call.key),
        .owner = std::move(call.owner),
@@ -340,8 +395,8 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
        // A waiter's lease begins long after its request.
        .confirmed_at =
            std::max(call.asked_at,
-                    answer.lease_end - BeliefSpan(terms.ttl, options_.lease))});
-  NameBy(custody, call.connection);
+                    answer.lease_end - BeliefSpan(terms.ttl, options_.lease))},
+      call.connection);
   const bool is_move = call.kind == Kind::kMove;
   if (custody.is_portable() && (is_move || terms.attempt != 0)) {
     grants_.AllowForOtherPromises(now, custody);
@@ -377,6 +432,7 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
 }
 
 void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
+  if (answer.shared != nullptr) OnSharedReport(now, call, answer);
   Custody* const custody = grants_.Find(call.token);
   const Outcome outcome = answer.outcome;
   if (custody != nullptr && outcome == Outcome::kOk) {
@@ -402,8 +458,9 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
     grants_.ScheduleRenewal(*custody, call.asked_at);
   }
   if (call.kind == Kind::kRefresh) {
-    if (custody == nullptr) return replies_.Send(call.to, LockNotHere());
     if (call.to.connection == ConnectionId()) return;
+    if (custody == nullptr || (!custody->is_at_node() && !custody->is_revoked()))
+      return replies_.Send(call.to, LockNotHere());
     return ReplyPromise(now, call.to, *custody, /*tells_revocation=*/true);
   }
   if (custody != nullptr && custody->is_revoked()) {
@@ -438,6 +495,24 @@ void Custodian::OnRead(const Now& now, Call&& call, Answer&& answer) {
 
 // --- Grants ------------------------------------------------------------------
 
+Custody& Custodian::Add(Custody&& added, ConnectionId named_by) {
+  Custody& custody = grants_.Add(std::move(added));
+  shares_[ResourceOfGrant(custody)].Take(custody.terms.client.caller,
+                                         custody.terms.keys);
+  CountOwner(custody.key, custody.owner, 1);
+  if (IsAnchor(custody.key)) ++anchors_;
+  NameBy(custody, named_by);
+  return custody;
+}
+
+void Custodian::Report(const Custody& custody, Belief belief, LossReason reason,
+                       const std::string& text) {
+  // The embedder logs its own notices.
+  if (custody.is_embedded() || IsAnchor(custody.key)) return;
+  changes_.push_back(
+      {custody.key, custody.owner, custody.token, belief, reason, text});
+}
+
 void Custodian::ReplyHeld(const Now& now, const ReplyTo& to, Answer&& answer,
                           Custody& custody) {
   replies_.Send(
@@ -466,8 +541,17 @@ void Custodian::ReplyPromise(const Now& now, const ReplyTo& to,
   replies_.Send(to, std::move(reply));
 }
 
+ConnectionId Custodian::BindingOf(const Custody& custody) const {
+  if (!custody.is_attached() || custody.bound_to != ConnectionId())
+    return custody.bound_to;
+  const AgentLease& lease = *leases_.Of(custody);
+  const Custody* const anchor = grants_.Find(lease.anchor);
+  return anchor != nullptr && anchor->lease == custody.lease ? anchor->bound_to
+                                                             : lease.bound_to;
+}
+
 bool Custodian::IsAttached(const Custody& custody) const {
-  const ClientConnection* const client = clients_.Find(custody.bound_to);
+  const ClientConnection* const client = clients_.Find(BindingOf(custody));
   return client != nullptr && client->is_attached();
 }
 
@@ -476,6 +560,7 @@ void Custodian::Bind(Custody& custody, ConnectionId id) {
   if (before == id) return;
   if (ClientConnection* const client = clients_.Find(id)) {
     client->bound.TryEmplace(custody.token);
+    clients_.Settle(*client, shares_);
   }
   if (ClientConnection* const client = clients_.Find(before)) {
     client->bound.Erase(custody.token);
@@ -552,6 +637,7 @@ void Custodian::Revoke(const Now& now, Custody& custody, LossReason reason,
     return custody.is_portable() ? grants_.ReleaseAt(custody, now.slow)
                                  : GiveBack(now, custody.token);
   }
+  if (custody.is_attached()) Detach(now, custody);
   if (custody.terms.hears_revocation) grants_.Promise(now, custody);
   grants_.Revoke(custody, reason, text,
                  leave_.has_value() ? leave_->by : FastInstant::Never());
@@ -559,7 +645,7 @@ void Custodian::Revoke(const Now& now, Custody& custody, LossReason reason,
     NotifyEmbedder(custody, Belief::kSuspect, reason, text);
     return;
   }
-  revoked_.push_back(custody.token);
+  Report(custody, Belief::kSuspect, reason, text);
   board_.Post(now.fast, custody, LockRevoked(custody, Outcome::kOk));
   for (const ReplyTo& to : board_.TakeWatchers(custody.token, false)) {
     ReplyPromise(now, to, custody, /*tells_revocation=*/true);
@@ -568,16 +654,17 @@ void Custodian::Revoke(const Now& now, Custody& custody, LossReason reason,
 
 Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
                         const std::string& text, ConnectionId except) {
-  Bind(*grants_.Find(token), ConnectionId());
+  Custody& held = *grants_.Find(token);
+  if (held.is_attached()) leases_.Detach(held);
+  if (held.lease != 0) EndLease(held, std::nullopt);
+  Bind(held, ConnectionId());
   Custody custody = grants_.Take(token);
   if (ClientConnection* const client = clients_.Find(custody.named_by))
     --client->named;
-  shares_[Resource::kLocks].Give(custody.terms.client.caller,
-                                 custody.terms.keys);
-  if (custody.attached > 0)
-    shares_[Resource::kAttached].Give(custody.terms.client.caller,
-                                      custody.attached);
-  CountOwner(custody.owner, -1);
+  shares_[ResourceOfGrant(custody)].Give(custody.terms.client.caller,
+                                         custody.terms.keys);
+  CountOwner(custody.key, custody.owner, -1);
+  if (IsAnchor(custody.key)) --anchors_;
   if (leave_.has_value()) leave_->awaited.erase(token);
   if (custody.is_embedded()) {
     NotifyEmbedder(custody, Belief::kLost,
@@ -586,7 +673,9 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
     return custody;
   }
   const std::vector<ReplyTo> watchers = board_.TakeWatchers(token, true);
-  const bool is_news = custody.named_by != except && !custody.is_unclaimed();
+  // The notice for an anchor, or its next renewal, tells where its locks are.
+  const bool is_news = custody.named_by != except && !custody.is_unclaimed() &&
+                       (custody.is_at_node() || reason != LossReason::kNone);
   if (watchers.empty() && !is_news) return custody;
   const AgentReply news =
       reason == LossReason::kNone ? LockNotHere() : LockNotHeld(reason, text);
@@ -596,15 +685,23 @@ Custody Custodian::Drop(const Now& now, FencingToken token, LossReason reason,
 }
 
 void Custodian::GiveBack(const Now& now, FencingToken token) {
-  const Custody& held = *grants_.Find(token);
+  Custody& held = *grants_.Find(token);
   const ClientConnection* const client = clients_.Find(held.bound_to);
+  const bool is_dead = client != nullptr && client->is_dead;
+  // A dead holder counts on no promise, so its locks are released wherever they
+  // are. Otherwise the release of an anchor ends those that are still attached.
+  const AgentLease* const lease = held.is_at_node() ? leases_.Of(held) : nullptr;
+  const bool needs_custody =
+      lease == nullptr ? held.is_at_node() : !is_dead || lease->is_incomplete;
+  if (lease != nullptr && needs_custody)
+    EndLease(held, NotifyHolder{.reason = LossReason::kReleased});
   const LossReason reason =
       held.is_revoked() ? held.revocation : LossReason::kExpired;
   const std::string text =
       held.is_revoked() ? held.revocation_text : "its connection has ended";
   Custody custody =
       Drop(now, token, reason, text,
-           client != nullptr && client->is_dead ? client->id : ConnectionId());
+           is_dead ? client->id : ConnectionId());
   ReleaseRequest release = {
       .key = custody.key,
       .token = token,
@@ -613,7 +710,7 @@ void Custodian::GiveBack(const Now& now, FencingToken token) {
       .holder = custody.is_portable() && !custody.is_unclaimed()
                     ? custody.terms.holder
                     : 0,
-      .needs_custody = true};
+      .needs_custody = needs_custody};
   Begin({.kind = Kind::kRelease,
          .terms = {.client = custody.terms.client},
          // The log has told of the expiry.
@@ -633,34 +730,55 @@ bool Custodian::HasRetryUnderWay(const Custody& custody) const {
 }
 
 void Custodian::OnNotice(const Now& now, const NotifyHolder& notice) {
+  if (!notice.anchor.IsNone()) return OnLeftLease(now, notice);
   Custody* const custody = grants_.Find(notice.token);
-  if (custody == nullptr || custody->request != notice.request) return;
+  if (custody != nullptr && custody->request == notice.request)
+    Learn(now, *custody, notice);
+}
+
+void Custodian::Learn(const Now& now, Custody& custody,
+                      const NotifyHolder& notice) {
+  // A revoked lock counts once, whether its holder releases it in time or not.
+  if (IsLoss(notice) && !IsAnchor(custody.key) &&
+      !std::exchange(custody.is_counted_lost, true)) {
+    ++locks_lost_;
+  }
   if (notice.belief != Belief::kLost) {
-    custody->lease_end = std::max(custody->lease_end, notice.lease_end);
+    custody.lease_end = std::max(custody.lease_end, notice.lease_end);
     if (notice.reason != LossReason::kNone) {
-      Revoke(now, *custody, notice.reason, notice.text);
-    } else if (custody->is_embedded()) {
+      Revoke(now, custody, notice.reason, notice.text);
+    } else if (custody.is_embedded()) {
       for_embedder().emplace_back(notice);
     } else if (notice.is_wanted) {
       // The next renewal of this anchor tells its holder of a revocation.
-      board_.Post(now.fast, *custody, LockNotHere());
+      board_.Post(now.fast, custody, LockNotHere());
+    } else if (!notice.lease_moved) {
+      VisitLocks(custody, [&](const Custody& lock) {
+        Report(lock, notice.belief, LossReason::kNone, "");
+      });
     }
     return;
   }
+  // The lock of a client outlives a restart.
+  if (!custody.is_portable() || notice.reason != LossReason::kLeft ||
+      custody.is_revoked()) {
+    Report(custody, Belief::kLost, notice.reason, notice.text);
+  }
+  if (custody.is_at_node() && custody.lease != 0) EndLease(custody, notice);
   const bool has_expired =
       notice.reason == LossReason::kExpired ||
-      (notice.reason == LossReason::kRevoked && custody->is_revoked());
+      (notice.reason == LossReason::kRevoked && custody.is_revoked());
   // The node has released a grant that it has not lent.
-  if (has_expired && !custody->is_portable() && !custody->is_embedded()) {
-    if (!custody->is_unclaimed()) grants_.Expire(now.fast, *custody);
-    if (custody->promised_until <= now.slow) GiveBack(now, notice.token);
-  } else if (custody->is_revoked()) {
-    Drop(now, notice.token, custody->revocation,
-         std::string(custody->revocation_text));
+  if (has_expired && !custody.is_portable() && !custody.is_embedded()) {
+    if (!custody.is_unclaimed()) grants_.Expire(now.fast, custody);
+    if (custody.promised_until <= now.slow) GiveBack(now, custody.token);
+  } else if (custody.is_revoked()) {
+    Drop(now, custody.token, custody.revocation,
+         std::string(custody.revocation_text));
   } else {
     // The holder of a portable grant may yet move it here, or to another agent.
-    Drop(now, notice.token,
-         custody->is_portable() ? LossReason::kNone : notice.reason,
+    Drop(now, custody.token,
+         custody.is_portable() ? LossReason::kNone : notice.reason,
          notice.text);
   }
 }
@@ -732,7 +850,7 @@ void Custodian::OnTime(const Now& now) {
     to.connection = ConnectionId();
     calls_.Withdraw(request);
   }
-  for (int i = 0; i < kGrantsPerTurnMax; ++i) {
+  for (size_t i = 0; i < options_.limits.grants_per_turn; ++i) {
     Custody* const custody = grants_.TakeRenewalDue(now.fast);
     if (custody == nullptr) break;
     if (custody->is_embedded()) {
@@ -741,7 +859,7 @@ void Custodian::OnTime(const Now& now) {
       RenewNow(now, *custody);
     }
   }
-  for (int i = 0; i < kGrantsPerTurnMax; ++i) {
+  for (size_t i = 0; i < options_.limits.grants_per_turn; ++i) {
     Custody* const custody = grants_.TakeReleaseDue(now.slow);
     if (custody == nullptr) break;
     if (custody->is_portable() && HasRetryUnderWay(*custody)) {
@@ -750,6 +868,7 @@ void Custodian::OnTime(const Now& now) {
       GiveBack(now, custody->token);
     }
   }
+  SettleEndedLeases(now);
   for (const ConnectionId id : clients_.ListSweepsDue(now.slow)) Sweep(now, id);
   if (leave_.has_value() && leave_->by <= now.fast &&
       !std::exchange(leave_->has_revoked, true)) {
@@ -760,7 +879,7 @@ void Custodian::OnTime(const Now& now) {
 
 void Custodian::ClearOutputs() {
   output() = {};
-  revoked().clear();
+  changes().clear();
   replies().clear();
   for_embedder().clear();
   forgotten().clear();
@@ -782,6 +901,7 @@ Deadline Custodian::NextDeadline() const {
   next.slow = std::min(next.slow, clients_.NextSweep(last_time_.slow));
   next.fast = std::min({next.fast, board_.NextDeadline(), calls_.NextDeadline(),
                         silence_.NextDeadline()});
+  if (leases_.has_ended()) next.fast = last_time_.fast;
   if (leave_.has_value() && !leave_->has_revoked) {
     next.fast = std::min(next.fast, leave_->by);
   } else if (leave_.has_value() &&

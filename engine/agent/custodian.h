@@ -20,6 +20,7 @@
 #include "engine/agent/protocol.h"
 #include "engine/agent/recent_keys.h"
 #include "engine/agent/replies.h"
+#include "engine/agent/shared_leases.h"
 #include "engine/agent/shares.h"
 #include "engine/agent/silence_watch.h"
 #include "engine/types/action.h"
@@ -34,6 +35,16 @@ struct CustodianOptions {
   // key.
   uint64_t salt = 0;
   SharedBytes embedder;  // its AcquireRequest::client
+};
+
+// A change of a client's lock, for the log.
+struct LockChange {
+  std::string key;
+  std::string owner;
+  FencingToken token;
+  Belief belief = Belief::kLost;
+  LossReason reason = LossReason::kNone;
+  std::string text;
 };
 
 // A member's side of the contract with its clients (tools/docs/contract.md):
@@ -107,8 +118,7 @@ class Custodian {
   // --- Outputs ---------------------------------------------------------------
 
   CallTable::Output& output() { return calls_.output(); }
-  // For the log.
-  std::vector<FencingToken>& revoked() { return revoked_; }
+  std::vector<LockChange>& changes() { return changes_; }
   std::vector<SendReply>& replies() { return replies_.ready(); }
   std::vector<EmbedderEvent>& for_embedder() { return replies_.for_embedder(); }
   // Closed connections whose program's death no longer matters.
@@ -141,8 +151,15 @@ class Custodian {
   // None if all are vital. `is_busy`: the driver owes it an answer.
   ConnectionId ChooseToClose(
       bool is_remote, absl::FunctionRef<bool(ConnectionId)> is_busy) const;
-  size_t grant_count() const { return grants_.size(); }
-  std::vector<LimitUse> ListLimits() const { return shares_.List(); }
+  // Calls `visit` for the locks that a renewal of this grant renews: those that
+  // are attached if it is an anchor, and otherwise the grant itself.
+  void VisitLocks(const Custody& custody,
+                  absl::FunctionRef<void(const Custody&)> visit) const;
+  // These three leave out anchors.
+  size_t grant_count() const { return grants_.size() - anchors_; }
+  std::vector<LimitUse> ListLimits() const { return shares_.List(anchors_); }
+  // The locks that have expired or were revoked.
+  int64_t locks_lost() const { return locks_lost_; }
 
   // Requests that exceeded a share.
   struct Refusals {
@@ -152,6 +169,9 @@ class Custodian {
     std::string last;                         // who and why, for people
   };
   const Refusals& refusals() const { return refusals_; }
+
+  // Recounts the timers, indexes and shares. Slow.
+  void CheckInvariants() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
@@ -213,11 +233,13 @@ class Custodian {
   Call CallOf(const Asking& asking, Kind kind) const;
 
   // Calls.
-  void Begin(Call&& call, Request&& body);
+  RequestId Begin(Call&& call, Request&& body, RequestId after = {});
   void Move(const Now& now, Call&& call);
   // Invalidates `custody`.
   void BeginRenewal(const Now& now, Call&& call, Custody& custody);
   void Refresh(const Now& now, Custody& custody, Call&& call);
+  // For `call.terms.ttl`, wherever the grant is.
+  void RenewAlone(FastInstant now, Call&& call, Custody& custody);
   // Tells the client of an acquire that it has failed.
   void Refuse(const Now& now, Call& call, Answer&& answer);
   void KeepUnclaimed(const Now& now, const Call& call, Custody& custody);
@@ -229,17 +251,39 @@ class Custodian {
   void OnRead(const Now& now, Call&& call, Answer&& answer);
 
   // Shared leases: custodian_shared.cc.
-  // Gives up the custody of the grants that may be attached, and returns the
-  // renewal without the others.
+  // Returns the renewal without the grants that may not be attached.
   SharedRenewal HandToLease(const Now& now, Call& call);
+  void OnSharedReport(const Now& now, const Call& call, const Answer& answer);
   void ReplyShared(const Now& now, const Call& call, const Answer& answer,
                    Custody& anchor);
+  void OnLeftLease(const Now& now, const NotifyHolder& notice);
+  void Attach(Custody& lock, const Custody& anchor);
+  void Detach(const Now& now, Custody& lock);
+  // `fate` is AgentLease::fate.
+  void EndLease(Custody& anchor, std::optional<NotifyHolder> fate);
+  void SettleEndedLeases(const Now& now);
+  void ListAttached(const Now& now, const Custody& anchor);
+  void OnListed(const Now& now, RequestId request, const Call& call,
+                Answer&& answer);
+  // Returns the move that `body` must wait for, or none if the node has all
+  // grants that it needs.
+  RequestId TakeBackFor(const Now& now, const Request& body);
+  RequestId TakeBack(const Now& now, Custody& lock);
+  void OnTakenBack(const Now& now, RequestId request, const Call& call,
+                   Answer& answer);
+  void ResumeDeferred(const Now& now, RequestId request, const Answer& answer);
 
   // Grants.
+  Custody& Add(Custody&& custody, ConnectionId named_by);
+  // What the node, or the grant's shared lease, says of it. May end it.
+  void Learn(const Now& now, Custody& custody, const NotifyHolder& notice);
+  void Report(const Custody& custody, Belief belief, LossReason reason,
+              const std::string& text);
   void ReplyHeld(const Now& now, const ReplyTo& to, Answer&& answer,
                  Custody& custody);
   void ReplyPromise(const Now& now, const ReplyTo& to, Custody& custody,
                     bool tells_revocation);
+  ConnectionId BindingOf(const Custody& custody) const;
   bool IsAttached(const Custody& custody) const;
   void Bind(Custody& custody, ConnectionId id);
   void NameBy(Custody& custody, ConnectionId id);
@@ -261,7 +305,10 @@ class Custodian {
   void GiveBack(const Now& now, FencingToken token);
   bool HasRetryUnderWay(const Custody& custody) const;
   void Sweep(const Now& now, ConnectionId id);
-  void CountOwner(const std::string& owner, int change);
+  // When a sweep may give the grant back; Never() if it need not.
+  SlowInstant PrepareGiveBack(const Now& now, Custody& custody);
+  void CountOwner(const std::string& key, const std::string& owner, int change);
+  bool LimitsOwners() const;
 
   CustodianOptions options_;
   bool trusts_local_users_ = true;
@@ -271,6 +318,8 @@ class Custodian {
 
   ClientTable clients_;
   CustodyTable grants_;
+  SharedLeases leases_;
+  size_t anchors_ = 0;  // among `grants_`
   NoticeBoard board_;
   SilenceWatch silence_;
   Shares shares_;
@@ -280,7 +329,8 @@ class Custodian {
 
   CallTable calls_;
   ReplyQueue replies_;
-  std::vector<FencingToken> revoked_;
+  std::vector<LockChange> changes_;
+  int64_t locks_lost_ = 0;
 };
 
 }  // namespace cachalot

@@ -152,7 +152,7 @@ bool Custodian::AdmitAcquire(const Asking& asking, const AcquireLock& request) {
     }
   }
   const auto owned = owners_.find(request.lock.owner);
-  if (owned != owners_.end() &&
+  if (owned != owners_.end() && !IsAnchor(request.lock.key) &&
       owned->second >= options_.limits.locks_per_owner) {
     return refuse(
         Outcome::kBusy,
@@ -197,7 +197,9 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
   if (terms.holder != 0 && terms.attempt == 0) {
     lock.portable.attempt = options_.salt + calls_.added() + 1;
   }
-  Begin(std::move(call), std::move(lock));
+  Request body = std::move(lock);
+  const RequestId after = TakeBackFor(asking.now, body);
+  Begin(std::move(call), std::move(body), after);
 }
 
 // While a voter runs 0.9.0, the lock table knows no attempts, so each agent
@@ -252,7 +254,9 @@ void Custodian::Serve(const Asking& asking, const WithdrawWait& request) {
     return replies_.Refuse(asking.to, Outcome::kInvalid,
                            "no such request is pending on this connection");
   }
-  output().withdrawals.push_back(*wait);
+  // The node has yet to hear of one that is deferred.
+  calls_.at(*wait).is_queued ? calls_.Withdraw(*wait)
+                             : output().withdrawals.push_back(*wait);
   replies_.Send(asking.to, Answer{.outcome = Outcome::kOk});
 }
 
@@ -412,7 +416,7 @@ void Custodian::Renew(const Asking& asking, GrantRequest::Renew&& how,
                       Custody& custody) {
   const GrantTerms& terms = how.terms;
   if (how.shared != nullptr &&
-      (!custody.is_portable() ||
+      (!custody.is_portable() || !custody.is_at_node() ||
        custody.terms.holder != asking.claimant.holder)) {
     return replies_.Send(asking.to, LockNotHeld());
   }
@@ -527,9 +531,11 @@ void Custodian::Write(const Asking& asking, std::string&& key,
   call.key = key;
   call.token = custody.token;
   if (custody.is_portable()) call.terms.holder = custody.terms.holder;
-  Begin(std::move(call),
-        SetValueRequest{std::move(key), custody.token, std::move(write.value),
-                        write.stays, write.number});
+  Request body = SetValueRequest{std::move(key), custody.token,
+                                 std::move(write.value), write.stays,
+                                 write.number};
+  const RequestId after = TakeBackFor(asking.now, body);
+  Begin(std::move(call), std::move(body), after);
 }
 
 void Custodian::Unbind(const Asking& asking, Custody& custody) {

@@ -72,6 +72,7 @@ Custody CustodyTable::Take(FencingToken token) {
   }
   RenewAt(*custody, FastInstant::Never());
   ReleaseAt(*custody, SlowInstant::Never());
+  ExpireAt(*custody, FastInstant::Never());
   return *std::move(custody);
 }
 
@@ -169,10 +170,11 @@ void CustodyTable::AllowForOtherPromises(const Now& now,
 
 absl::Duration CustodyTable::Staleness(FastInstant now,
                                        const Custody& custody) const {
-  if (!custody.is_portable() || custody.is_revoked() ||
-      custody.lease_end <= custody.confirmed_at + longest_span_) {
+  if (!custody.is_portable() || custody.is_revoked())
     return absl::ZeroDuration();
-  }
+  if (!custody.is_at_node()) return absl::InfiniteDuration();
+  if (custody.lease_end <= custody.confirmed_at + longest_span_)
+    return absl::ZeroDuration();
   return now - custody.confirmed_at;
 }
 
@@ -200,6 +202,17 @@ void CustodyTable::ReleaseAt(Custody& custody, SlowInstant at) {
   MoveTimer(releases_, custody.token, custody.release_at, at);
 }
 
+void CustodyTable::ExpireAt(Custody& custody, FastInstant at) {
+  MoveTimer(expiries_, custody.token, custody.expire_at, at);
+}
+
+Custody* CustodyTable::TakeExpired(FastInstant now) {
+  if (expiries_.empty() || expiries_.begin()->first > now) return nullptr;
+  Custody* const custody = Find(expiries_.begin()->second);
+  ExpireAt(*custody, FastInstant::Never());
+  return custody;
+}
+
 Custody* CustodyTable::TakeRenewalDue(FastInstant now) {
   if (renewals_.empty() || renewals_.begin()->first > now) return nullptr;
   Custody* const custody = Find(renewals_.begin()->second);
@@ -217,8 +230,37 @@ Custody* CustodyTable::TakeReleaseDue(SlowInstant now) {
 Deadline CustodyTable::NextDeadline() const {
   Deadline next;
   if (!renewals_.empty()) next.fast = renewals_.begin()->first;
+  if (!expiries_.empty())
+    next.fast = std::min(next.fast, expiries_.begin()->first);
   if (!releases_.empty()) next.slow = releases_.begin()->first;
   return next;
+}
+
+void CustodyTable::CheckInvariants() const {
+  size_t entries = 0;
+  const auto check = [&entries](const auto& index, bool has, const auto& key) {
+    CHECK(index.contains(key) == has) << "token " << key.second;
+    entries += has ? 1 : 0;
+  };
+  for (const auto& [token, custody] : grants_) {
+    check(renewals_, custody.renew_at != FastInstant::Never(),
+          std::pair(custody.renew_at, token));
+    check(releases_, custody.release_at != SlowInstant::Never(),
+          std::pair(custody.release_at, token));
+    check(expiries_, custody.expire_at != FastInstant::Never(),
+          std::pair(custody.expire_at, token));
+    check(owned_, IsFoundByOwner(custody),
+          std::pair(Checksum(custody.key), token));
+    if (custody.place == Custody::Place::kDetached)
+      CHECK(custody.expire_at != FastInstant::Never()) << "token " << token;
+    if (!custody.is_at_node()) CHECK(custody.is_portable()) << "token " << token;
+    if (custody.is_attached())
+      CHECK(custody.state == Custody::State::kHeld) << "token " << token;
+  }
+  CHECK(entries ==
+        renewals_.size() + releases_.size() + expiries_.size() + owned_.size());
+  for (const auto& [attempt, token] : attempts_)
+    CHECK(grants_.contains(token)) << "token " << token;
 }
 
 }  // namespace cachalot

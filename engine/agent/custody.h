@@ -14,6 +14,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "engine/agent/grant_terms.h"
+#include "engine/agent/shares.h"
 #include "engine/base/chunked_map.h"
 #include "engine/types/action.h"
 #include "engine/types/ids.h"
@@ -38,18 +39,31 @@ struct Custody {
     kExpired,
   };
 
-  RequestId request;  // of the acquire or move
+  // Who watches its lease (README.md, A8). Only the node can renew it alone,
+  // write its value, or keep it while its holder waits.
+  enum class Place : uint8_t {
+    kNode,
+    kAttached,  // it lasts as long as the shared lease `lease`
+    // It is on its way to a shared lease or from one, and ends at `expire_at`.
+    kDetached,
+  };
+
+  // Of the acquire or move. Unless the node has the grant: of the move that
+  // takes it back, or none.
+  RequestId request;
   std::string key;
   std::string owner;
   FencingToken token;
   GrantTerms terms;
   State state = State::kUnclaimed;
+  Place place = Place::kNode;
+  bool is_counted_lost = false;  // in Custodian::locks_lost()
   bool is_refreshing = false;  // a Call::Kind::kRefresh is open
   // The embedder has made progress since the last renewal by the member.
   bool has_progress = false;
-  uint32_t attached = 0;  // of an anchor: SharedReport::size
+  uint64_t lease = 0;  // its AgentLease, if it is attached or an anchor
   ConnectionId named_by;  // the last connection that has renewed it
-  ConnectionId bound_to;  // may be none
+  ConnectionId bound_to;  // may be none; an attached grant follows its anchor
   // Of a grant that is not portable, for a retry of its acquire.
   std::vector<std::string> values;
 
@@ -69,12 +83,22 @@ struct Custody {
   // lease after the holder's last sign of life.
   FastInstant renew_until = FastInstant::Never();
   SlowInstant release_at = SlowInstant::Never();
+  // The end of a lease that the node does not watch: that of a detached grant,
+  // or an anchor's shared lease.
+  FastInstant expire_at = FastInstant::Never();
 
   bool is_portable() const { return terms.is_portable(); }
+  bool is_at_node() const { return place == Place::kNode; }
+  bool is_attached() const { return place == Place::kAttached; }
   bool is_embedded() const { return terms.client.is_embedder; }
   bool is_unclaimed() const { return state == State::kUnclaimed; }
   bool is_revoked() const { return state >= State::kRevoked; }
 };
+
+// The share that its keys count against.
+inline Resource ResourceOfGrant(const Custody& custody) {
+  return custody.is_at_node() ? Resource::kLocks : Resource::kAttached;
+}
 
 // The grants that an agent has for its clients, and what it may promise for
 // them (README.md, A1 to A3). Pointers are valid until the next Add() or
@@ -118,11 +142,14 @@ class CustodyTable {
   // Takes note that another agent may have promised the grant.
   void AllowForOtherPromises(const Now& now, Custody& custody) const;
   // How long ago the grant was confirmed; zero if a renewal would not lengthen
-  // its promise.
+  // its promise, and infinite if the node does not have it.
   absl::Duration Staleness(FastInstant now, const Custody& custody) const;
   absl::Duration promise_max() const {
     return std::max(lease_.promise_max, lease_.session_ttl);
   }
+  // The longest promise of any agent.
+  absl::Duration validity_max() const { return validity_max_; }
+  FastInstant session_end() const { return session_end_; }
   // When all promises for grants that end with the session have ended.
   SlowInstant session_promised_until() const { return session_promised_until_; }
 
@@ -135,10 +162,14 @@ class CustodyTable {
   // Never() cancels the timer.
   void RenewAt(Custody& custody, FastInstant at);
   void ReleaseAt(Custody& custody, SlowInstant at);
+  void ExpireAt(Custody& custody, FastInstant at);
   // Null if none is due. Cancels its timer.
+  Custody* TakeExpired(FastInstant now);
   Custody* TakeRenewalDue(FastInstant now);
   Custody* TakeReleaseDue(SlowInstant now);
   Deadline NextDeadline() const;
+
+  void CheckInvariants() const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
@@ -163,6 +194,7 @@ class CustodyTable {
   absl::btree_map<std::pair<uint64_t, uint64_t>, FencingToken> attempts_;
   absl::btree_set<std::pair<FastInstant, FencingToken>> renewals_;
   absl::btree_set<std::pair<SlowInstant, FencingToken>> releases_;
+  absl::btree_set<std::pair<FastInstant, FencingToken>> expiries_;
 };
 
 }  // namespace cachalot

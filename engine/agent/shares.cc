@@ -17,11 +17,11 @@ constexpr char kRaiseDescriptors[] =
     "(LimitNOFILE, ulimit -n)";
 constexpr char kRetryLater[] = "retry when some have been answered";
 
-constexpr std::array<ResourceWords, 9> kResourceWords = {{
+constexpr std::array<ResourceWords, Shares::kResources> kResourceWords = {{
     {"local_connections", "local connections", kRaiseDescriptors},
     {"remote_connections", "remote connections", kRaiseDescriptors},
     {"client_acquires", "pending acquires", kRetryLater},
-    {"client_locks", "locks", "release some, or use another agent"},
+    {"client_unshared_locks", "locks", "release some, or use another agent"},
     {"client_watches", "watches", "watch a prefix instead of many keys"},
     {"client_renewals", "pending renewals, writes and releases", kRetryLater},
     {"client_reads", "pending reads", kRetryLater},
@@ -63,8 +63,12 @@ std::string Shares::ExplainToEmbedder(Resource resource) const {
       kResourceWords[place].units, "; ", kResourceWords[place].remedy);
 }
 
-std::vector<LimitUse> Shares::List() const {
-  std::vector<LimitUse> uses;
+std::vector<LimitUse> Shares::List(size_t anchors) const {
+  const FairShare& alone = (*this)[Resource::kLocks];
+  const FairShare& attached = (*this)[Resource::kAttached];
+  std::vector<LimitUse> uses = {{"client_locks",
+                                 alone.used() + attached.used() - anchors,
+                                 alone.capacity() + attached.capacity()}};
   for (size_t i = 0; i < shares_.size(); ++i) {
     if (shares_[i].capacity() == 0) continue;
     uses.push_back(

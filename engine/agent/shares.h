@@ -32,9 +32,14 @@ struct AgentLimits {
   // How many of these are open at the node.
   size_t upkeep_open = 2048;
   size_t reads_open = 768;
-  size_t locks_per_owner = limits::kLocksPerSessionMax;
-  // Locks on the shared leases whose anchors are here. They are not in `locks`.
+  size_t locks_per_owner = limits::kLocksMax;
+  // Keys on shared leases. They take no room in the member's session, so they
+  // are not in `locks`.
   size_t attached = limits::kLocksMax / 4;
+  // Of each kind of timer. A turn takes well under a millisecond for so many.
+  size_t grants_per_turn = 512;
+  // The keys of a shared lease that one read asks for.
+  uint32_t attached_per_read = limits::kListLocksMax;
 
   // Acquires past their caller's share, which may not wait.
   constexpr size_t tries() const { return std::max<size_t>(acquires / 28, 1); }
@@ -60,21 +65,27 @@ enum class Resource : uint8_t {
 // Each bounded resource of an agent, divided among its callers.
 class Shares {
  public:
+  static constexpr size_t kResources = 9;
+
   explicit Shares(const AgentLimits& limits);
 
   FairShare& operator[](Resource resource) {
+    return shares_[static_cast<size_t>(resource)];
+  }
+  const FairShare& operator[](Resource resource) const {
     return shares_[static_cast<size_t>(resource)];
   }
   // Why `caller` is not admitted, for people.
   std::string Explain(Resource resource, uint64_t caller) const;
   // The same for the embedder, which may use all of a resource.
   std::string ExplainToEmbedder(Resource resource) const;
-  std::vector<LimitUse> List() const;
+  // `anchors` of kLocks are no locks of clients.
+  std::vector<LimitUse> List(size_t anchors) const;
 
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
-  std::array<FairShare, 9> shares_;
+  std::array<FairShare, kResources> shares_;
 };
 
 }  // namespace cachalot

@@ -480,6 +480,7 @@ void Client::SendOperation(FastInstant now, Sequence sequence,
 void Client::Receive(FastInstant now, const Reply& reply) {
   if (reply.session != session_) return;  // of a session that is over
   features_ |= reply.features;
+  if (IsSharedLease(reply.holder)) return OnLeftSharedLease(reply);
   switch (reply.kind) {
     case Reply::Kind::kOpened:
       tokens_seen_ = std::max(tokens_seen_, reply.token);

@@ -367,6 +367,7 @@ class Client {
   void OnConfirmed(FastInstant now, Sequence sequence, Outcome outcome);
   void OnHeld(FastInstant now, const Reply& reply);
   void OnWanted(const Reply& reply);
+  void OnLeftSharedLease(const Reply& reply);
   void OnMustRelease(FastInstant now, const Reply& reply);
   void TellRevoked(FastInstant now, Grant& grant, const std::string& reason);
   void OnKept(FastInstant now, const Reply& reply);

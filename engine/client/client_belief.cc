@@ -66,7 +66,8 @@ void Client::OnGranted(FastInstant now, const Reply& reply) {
   const Sequence sequence = reply.sequence;
   const FencingToken token = reply.token;
   Operation& operation = FindOperation(sequence)->second;
-  const Acquire acquire = std::get<Acquire>(std::move(operation.command));
+  Acquire acquire = std::get<Acquire>(std::move(operation.command));
+  if (!reply.owner.empty()) acquire.owner = reply.owner;
   const RequestId request = operation.request;
   const FastInstant answer_by = operation.answer_by;
   const absl::Duration span = BeliefSpan(acquire.ttl, options_);
@@ -131,6 +132,9 @@ void Client::Hold(FastInstant now, RequestId request, const Acquire& acquire,
   output_.answers.back().answer.token = token;
   output_.answers.back().answer.lease_end = lease_end;
   output_.answers.back().answer.is_portable = is_portable;
+  // A holder need not name the owner when it moves its grant.
+  if (!acquire.portable.resumes.IsNone())
+    output_.answers.back().answer.holder.emplace().owner = acquire.owner;
   for (const SharedBytes& value : values) {
     output_.answers.back().answer.values.emplace_back(value.view());
   }
@@ -158,6 +162,19 @@ void Client::OnWanted(const Reply& reply) {
   const Grant* const grant = FindGrant(reply.key, reply.token);
   if (grant == nullptr) return;
   Notify(*grant).is_wanted = true;
+}
+
+// The node has no such grant, but its agent answers for it
+// (engine/agent/README.md, A8).
+void Client::OnLeftSharedLease(const Reply& reply) {
+  const bool is_revoked = reply.kind == Reply::Kind::kMustRelease;
+  output_.notices.push_back(
+      {.key = reply.key,
+       .token = reply.token,
+       .belief = is_revoked ? Belief::kSuspect : Belief::kLost,
+       .reason = is_revoked ? LossReason::kRevoked : LossReason::kMoved,
+       .text = reply.text,
+       .anchor = AnchorOf(reply.holder)});
 }
 
 // An administrator took the lock. Nobody else is granted it before this node

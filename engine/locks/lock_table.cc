@@ -645,7 +645,7 @@ std::optional<LockSlot> LockTable::FindReleased(SessionSlot session,
 
 void LockTable::TellTaken(SessionSlot session, LockSlot lock,
                           FencingToken token, Turn& turn) const {
-  if (Reply* reply = turn.Tell(Reply::Kind::kRevoked, sessions_[session].id)) {
+  if (Reply* reply = TellSession(Reply::Kind::kRevoked, session, turn)) {
     reply->token = token;
     reply->key = locks_[lock].key;
   }
@@ -677,7 +677,8 @@ void LockTable::End(SessionSlot session, Turn& turn) {
   FreeLocksOf(session, turn);
 }
 
-void LockTable::FreeLocksOf(SessionSlot session, Turn& turn) {
+void LockTable::FreeLocksOf(SessionSlot session, Turn& turn,
+                            LockEvent::Kind end_of_attached) {
   const auto& held = sessions_[session].held;
   for (auto next = held.begin(); next != held.end();) {
     const auto [token, lock] = *next;
@@ -689,7 +690,7 @@ void LockTable::FreeLocksOf(SessionSlot session, Turn& turn) {
     turn.frees -= std::min<size_t>(turn.frees, holder.claim.parts);
     if (is_attached) TellTaken(session, lock, token, turn);
     PassOn(lock, token,
-           is_attached ? LockEvent::Kind::kExpired
+           is_attached ? end_of_attached
                        : LockEvent::Kind::kSessionEnded,
            turn);
     next = held.After(token);
@@ -786,7 +787,7 @@ void LockTable::TellRevoked(LockSlot slot, FencingToken token,
   const Lock& lock = locks_[slot];
   const Holder& holder = *lock.holders.Find(token);
   Reply* reply =
-      turn.Tell(Reply::Kind::kMustRelease, sessions_[holder.claim.session].id);
+      TellSession(Reply::Kind::kMustRelease, holder.claim.session, turn);
   if (reply == nullptr) return;
   reply->token = token;
   reply->key = lock.key;

@@ -180,6 +180,8 @@ class LockTable {
   // Whether `matches` is true of any open session.
   bool AnyOpenSession(absl::FunctionRef<bool(const SessionId&)> matches) const;
   size_t lock_count() const { return locks_.size(); }
+  // Takes time in proportion to the result.
+  size_t CountAnchors() const;
   bool has_portable_grants() const { return locks_.has_portable_grants(); }
 
   // Begins to encode the table as it is now, and does so piece by piece while
@@ -296,7 +298,8 @@ class LockTable {
   // Ends an open session. The caller adds the reply that tells its node.
   void End(SessionSlot session, Turn& turn);
   // Passes on what a session that is over still holds, as far as the entry may.
-  void FreeLocksOf(SessionSlot session, Turn& turn);
+  void FreeLocksOf(SessionSlot session, Turn& turn,
+                   LockEvent::Kind end_of_attached = LockEvent::Kind::kExpired);
   // Remembers the outcome of the request and replies with it.
   void Decide(SessionSlot session, Sequence sequence, Decided&& decided,
               Turn& turn);
@@ -409,6 +412,11 @@ class LockTable {
   void EndSharedLease(FencingToken anchor, Turn& turn);
   // Makes the holder of a shared lease renew it, and so learn what is missing.
   void TellKeeper(const Session& lease, Turn& turn) const;
+  // The reply for a shared lease goes to its keeper.
+  Reply* TellSession(Reply::Kind kind, SessionSlot session, Turn& turn) const;
+  std::vector<LockInfo> ListAttached(const ListLocksRequest& request,
+                                     size_t limit, ClusterTime time,
+                                     bool* more) const;
 
   // --- What is shown: lock_table_views.cc -----------------------------------
 

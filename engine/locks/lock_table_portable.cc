@@ -88,8 +88,14 @@ void LockTable::MoveGrant(LockSlot lock, FencingToken token,
   Decide(session, command.sequence,
          {.outcome = Outcome::kOk, .token = token, .granted_at = turn.index},
          turn);
+  if (turn.replies != nullptr) {
+    turn.replies->back().owner =
+        locks_[lock].holders.Find(token)->claim.owner.ToString();
+  }
   if (from == session) return;
-  TellTaken(from, lock, token, turn);
+  // A keeper that takes a grant off its shared lease has lost nothing.
+  if (sessions_[from].keeper() != command.session)
+    TellTaken(from, lock, token, turn);
   RemoveIfDeserted(from);
   // A waiter can only hold grants of its own session.
   ServeAfter(token, std::move(places), turn);

@@ -124,14 +124,57 @@ void LockTable::EndSharedLease(FencingToken anchor, Turn& turn) {
   if (!lease.has_value()) return;
   // Not zero, which Detach() could not give to a grant.
   sessions_.SetDeadline(*lease, std::max(turn.time, ClusterTime(1)));
-  FreeLocksOf(*lease, turn);
+  FreeLocksOf(*lease, turn, LockEvent::Kind::kLost);
 }
 
 void LockTable::TellKeeper(const Session& lease, Turn& turn) const {
   if (Reply* reply = turn.Tell(Reply::Kind::kWanted, lease.shared->keeper)) {
-    reply->token = FencingToken(lease.id.node.low);
+    reply->token = AnchorOf(lease.id);
     reply->key = lease.shared->anchor;
   }
+}
+
+Reply* LockTable::TellSession(Reply::Kind kind, SessionSlot slot,
+                              Turn& turn) const {
+  const Session& session = sessions_[slot];
+  Reply* const reply = turn.Tell(kind, session.keeper());
+  if (reply != nullptr && session.shared != nullptr) reply->holder = session.id;
+  return reply;
+}
+
+std::vector<LockInfo> LockTable::ListAttached(const ListLocksRequest& request,
+                                              size_t limit, ClusterTime time,
+                                              bool* more) const {
+  std::vector<LockInfo> page;
+  *more = false;
+  const std::optional<SessionSlot> lease =
+      sessions_.Find(SharedLeaseOf(request.anchor));
+  if (!lease.has_value()) return page;
+  const auto& held = sessions_[*lease].held;
+  for (auto next = held.After(request.after_token); next != held.end();
+       ++next) {
+    const auto [token, first] = *next;
+    const Holder& holder = *locks_[first].holders.Find(token);
+    if (!holder.is_attached()) continue;
+    *more = !page.empty() && page.size() + holder.claim.parts > limit;
+    if (*more) break;
+    for (const Place& place : locks_.PlacesOf(holder.claim, {first})) {
+      const Lock& lock = locks_[place.lock];
+      page.push_back(Describe(lock, lock.holders.Find(token), time));
+    }
+  }
+  return page;
+}
+
+size_t LockTable::CountAnchors() const {
+  size_t count = 0;
+  const Locks::ByKey& by_key = locks_.by_key();
+  for (auto next = by_key.lower_bound(kAnchorPrefix);
+       next != by_key.end() && absl::StartsWith(next->first, kAnchorPrefix);
+       ++next) {
+    if (IsAnchor(next->first)) ++count;
+  }
+  return count;
 }
 
 }  // namespace cachalot

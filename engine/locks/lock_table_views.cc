@@ -31,6 +31,7 @@ std::vector<LockInfo> LockTable::List(const ListLocksRequest& request,
       request.limit == 0
           ? limits::kListLocksMax
           : std::min<size_t>(request.limit, limits::kListLocksMax);
+  if (!request.anchor.IsNone()) return ListAttached(request, limit, time, more);
   const Locks::ByKey& by_key = locks_.by_key();
   auto next = request.after < request.prefix
                   ? by_key.lower_bound(request.prefix)

@@ -305,7 +305,7 @@ void RequestRouter::Deliver(NodeCore& core, std::vector<Reply> replies) {
     if (reply.session.node == core.id()) {
       unanswered_since_ = SlowInstant::Never();
       core.client.Receive(core.now.fast, reply);
-    } else if (!IsSharedLease(reply.session)) {
+    } else {
       std::vector<Reply>& gathered = replies_[reply.session.node].replies;
       if (gathered.empty())
         gathered.reserve(std::min(replies.size(), kRepliesReserved));

@@ -72,6 +72,10 @@ struct NotifyHolder {
   // all ends that are told of one grant, here and in answers, the latest
   // counts, whatever the order in which they arrive.
   FastInstant lease_end;
+  // If set, the grant was on the shared lease that this node has last renewed
+  // under this anchor, and is revoked or has left it. There is no `request`,
+  // and the notice may be lost.
+  FencingToken anchor;
 };
 
 // A new session is open, or the end of belief in the session has moved: only to

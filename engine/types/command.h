@@ -329,9 +329,11 @@ struct Reply {
   // is left of its delay.
   absl::Duration lease_remaining;
   absl::Duration session_remaining;
+  // With kRevoked and kMustRelease for a grant on a shared lease: that lease.
+  // `session` is then its keeper.
   SessionId holder;
   std::string holder_name;
-  std::string owner;
+  std::string owner;  // also with the first answer to a move
   Limit limit = Limit::kNone;  // with kBusy
   std::string text;            // with kMustRelease and kDeadlock
   Demand demand;               // of the holder, if one is shown

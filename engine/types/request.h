@@ -137,6 +137,10 @@ struct ListLocksRequest {
   std::string after;
   FencingToken after_token;
   uint32_t limit = 0;  // at most so many; 0 or above the maximum: the maximum
+  // For agents. If set, the list has the grants above `after_token` that are
+  // attached to this anchor, by token and with all their keys. A leader before
+  // 0.12.0 ignores it.
+  FencingToken anchor;
 
   friend bool operator==(const ListLocksRequest&,
                          const ListLocksRequest&) = default;

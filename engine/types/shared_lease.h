@@ -36,6 +36,9 @@ inline constexpr uint64_t kSharedLeaseMark = 0x6c65617365000000;
 inline SessionId SharedLeaseOf(FencingToken anchor) {
   return {.node = {kSharedLeaseMark, anchor.number()}, .number = 1};
 }
+inline FencingToken AnchorOf(const SessionId& lease) {
+  return FencingToken(lease.node.low);
+}
 inline bool IsSharedLease(const SessionId& id) {
   return id.node.high == kSharedLeaseMark;
 }

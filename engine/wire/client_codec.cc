@@ -37,7 +37,7 @@ Offset<wire::Read> ToTable(Writer& writer, const Read& read) {
     const auto after = writer.Bytes(locks->after);
     return wire::CreateRead(writer.builder(), read.number, prefix, after,
                             locks->limit, wire::ReadKind::Locks, 0, nullptr,
-                            nullptr, locks->after_token.number());
+                            nullptr, locks->after_token.number(), false, false, nullptr, 0, 0, locks->anchor.number());
   }
   if (const auto* waiters = std::get_if<ListWaitersRequest>(&read.what)) {
     const auto key = writer.Bytes(waiters->key);
@@ -85,7 +85,8 @@ Read FromTable(Reader& reader, const wire::Read& read) {
           .prefix = reader.Bytes(read.prefix(), limits::kKeyBytesMax, "prefix"),
           .after = reader.Bytes(read.after(), limits::kKeyBytesMax, "after"),
           .after_token = reader.Token(read.after_token()),
-          .limit = read.limit()};
+          .limit = read.limit(),
+          .anchor = reader.Token(read.anchor())};
       return result;
     case wire::ReadKind::Members:
       result.what = ListMembersRequest();

@@ -128,7 +128,7 @@ AgentStatus NodeDriver::Status() {
       .session_ttl_max = node.FindSessionTtlMax(),
       .survival = node.FindSurvival(),
       .outage = node.FindOutage(),
-      .locks = node.table().lock_count(),
+      .locks = node.table().lock_count() - node.table().CountAnchors(),
       .elections_won = node.consensus().counters().elections_won,
       .snapshots_sent = node.consensus().counters().snapshots_sent,
       .snapshots_installed = node.consensus().counters().snapshots_installed,

@@ -279,6 +279,8 @@ std::string LocalServer::Screen(const Caller& caller, const Address& from,
   return FindDenial(request, [&](const Need& need) -> std::string {
     const absl::Status status = rules().Check(caller, need).status();
     if (status.ok()) return "";
+    // The client then renews each lock alone, and that renewal is judged.
+    if (IsAnchor(request.lock.key)) return std::string(status.message());
     ++denied_;
     denials_.WriteOncePerHost(driver_.now().fast, LogEvent::kAccessDenied, from,
                               [&] { return WithReason("", status.message()); });

@@ -17,7 +17,7 @@ struct CallerLimits {
   // and one more for each lock that a member can hold.
   size_t calls_max = 65536;
   // Locks that are held or asked for under one owner (the empty one, too).
-  size_t locks_per_owner_max = 1'000'000;
+  size_t locks_per_owner_max = 4'194'304;
 };
 
 }  // namespace cachalot

@@ -69,13 +69,11 @@ void CustodianDriver::SubmitAndReply() {
   for (const RequestId request : output.withdrawals)
     engine_->Learn(RequestWithdrawn{request});
   output.withdrawals.clear();
-  for (const FencingToken token : custodian_.revoked()) {
-    const Custody* const custody = custodian_.FindGrant(token);
-    if (custody == nullptr) continue;
-    LogBelief(engine_->log(), custody->key, custody->owner, token,
-              Belief::kSuspect, custody->revocation, custody->revocation_text);
+  for (const LockChange& change : custodian_.changes()) {
+    LogBelief(engine_->log(), change.key, change.owner, change.token,
+              change.belief, change.reason, change.text);
   }
-  custodian_.revoked().clear();
+  custodian_.changes().clear();
   for (auto& [connection, reply] : custodian_.replies()) {
     clients_->Send(connection, std::move(reply));
   }
@@ -106,8 +104,22 @@ void CustodianDriver::LogSubmission(const RequestSubmitted& submitted) {
   if (!is_release) return;
   if (call.key.empty()) return;  // it has expired, or another agent has it
   if (call.terms.client.is_embedder) return;  // it logs its own notices
+  if (IsAnchor(call.key)) return;
   LogBelief(log, call.key, call.owner, call.token, Belief::kLost,
             LossReason::kReleased);
+}
+
+void CustodianDriver::LogRenewal(const NodeCall& call, const Answer& answer) {
+  Logger* const log = engine_->log();
+  if (!Logs(log, LogEvent::kLockRenewed)) return;
+  const Custody* const custody = custodian_.FindGrant(call.token);
+  if (!IsAnchor(call.key)) {
+    LogRenewed(log, call.key, call.token, call.terms.ttl, answer);
+  } else if (custody != nullptr) {
+    custodian_.VisitLocks(*custody, [&](const Custody& lock) {
+      LogRenewed(log, lock.key, lock.token, call.terms.ttl, answer);
+    });
+  }
 }
 
 void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
@@ -116,13 +128,14 @@ void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
   if (call.kind != Kind::kKeepRenewed) engine_->AddOutage(answer);
   if (Logger* const log = engine_->log()) {
     if (call.kind == Kind::kAcquire || call.kind == Kind::kMove) {
-      LogAcquired(log, call.key, call.owner, answer);
+      if (!IsAnchor(call.key)) LogAcquired(log, call.key, call.owner, answer);
     } else if (call.kind == Kind::kRenew || call.kind == Kind::kKeepRenewed) {
-      LogRenewed(log, call.key, call.token, call.terms.ttl, answer);
+      LogRenewal(call, answer);
     } else if (const auto found = revoking_.find(request);
                found != revoking_.end()) {
       const auto& [order, by] = found->second;
-      LogRevoked(log, order.key, by, order.reason, answer);
+      if (!IsAnchor(order.key))
+        LogRevoked(log, order.key, by, order.reason, answer);
       revoking_.erase(found);
     }
   }
@@ -131,20 +144,6 @@ void CustodianDriver::OnAnswer(RequestId request, Answer&& answer) {
 }
 
 void CustodianDriver::OnNotice(const NotifyHolder& notice) {
-  const Custody* const custody = custodian_.FindGrant(notice.token);
-  if (custody == nullptr || custody->request != notice.request) return;
-
-  // The lock of a client outlives a restart, and a revocation has its own line.
-  const bool is_handed_over = custody->is_portable() &&
-                              notice.reason == LossReason::kLeft &&
-                              !custody->is_revoked();
-  const bool is_revocation =
-      notice.belief == Belief::kSuspect && notice.reason != LossReason::kNone;
-  if (!custody->is_embedded() && !notice.lease_moved && !is_handed_over &&
-      !is_revocation) {
-    LogBelief(engine_->log(), custody->key, custody->owner, notice.token,
-              notice.belief, notice.reason, notice.text);
-  }
   Call<&Custodian::OnNotice>(TurnTime(), notice);
   CarryOut();
 }

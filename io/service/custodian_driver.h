@@ -75,6 +75,7 @@ class CustodianDriver {
  private:
   void SubmitAndReply();
   void LogSubmission(const RequestSubmitted& submitted);
+  void LogRenewal(const NodeCall& call, const Answer& answer);
 
   EngineDriver* const engine_;
   Embedder* const embedder_;

@@ -335,6 +335,7 @@ absl::StatusOr<FencingToken> LockService::Find(const HeldClaim& claim) {
 AgentStatus LockService::Status() const {
   AgentStatus status = driver_->Status();
   status.standing = standing_;
+  status.measures.locks_lost = custodian_.custodian().locks_lost();
   status.is_leaving = shutdown_.has_begun();
   status.memory.state_dir = state_dir_;
   status.problems.insert(status.problems.end(), seed_problems_.always.begin(),

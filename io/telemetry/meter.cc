@@ -55,10 +55,16 @@ void Meter::Observe(const Observation& observation) {
 void Meter::Stepped(const Node& node, const Event& event,
                     const Actions& actions) {
   const auto* const asked = std::get_if<RequestSubmitted>(&event);
-  if (asked != nullptr && std::holds_alternative<AcquireRequest>(asked->body)) {
+  const auto* const acquire =
+      asked == nullptr ? nullptr : std::get_if<AcquireRequest>(&asked->body);
+  // Neither a move nor an anchor grants a client a lock.
+  if (acquire != nullptr && acquire->portable.resumes.IsNone() &&
+      !IsAnchor(acquire->key)) {
     asked_.Put(asked->request, node.now().fast);
   }
-  if (asked != nullptr && std::holds_alternative<RevokeRequest>(asked->body)) {
+  const auto* const revoke =
+      asked == nullptr ? nullptr : std::get_if<RevokeRequest>(&asked->body);
+  if (revoke != nullptr && !IsAnchor(revoke->key)) {
     revoking_.insert(asked->request);
   }
   for (const Action& action : actions) NoteAction(node.now().fast, action);
@@ -81,23 +87,6 @@ void Meter::NoteAction(FastInstant now, const Action& action) {
       Count(session_.belief_end - now, measures_.slack);
     }
     session_ = *session;
-  } else if (const auto* notice = std::get_if<NotifyHolder>(&action)) {
-    NoteNotice(*notice);
-  }
-}
-
-// A revoked lock counts once, whether its holder releases it in time or not.
-void Meter::NoteNotice(const NotifyHolder& notice) {
-  if (notice.belief != Belief::kLost) {
-    if (notice.reason == LossReason::kRevoked &&
-        revoked_.insert(notice.request).second) {
-      ++measures_.locks_lost;
-    }
-  } else if (revoked_.erase(notice.request) == 0 &&
-             notice.reason != LossReason::kReleased &&
-             notice.reason != LossReason::kMoved &&
-             notice.reason != LossReason::kWithdrawn) {
-    ++measures_.locks_lost;
   }
 }
 

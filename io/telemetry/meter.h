@@ -63,14 +63,12 @@ class Meter : public Observer {
   };
 
   void NoteAction(FastInstant now, const Action& action);
-  void NoteNotice(const NotifyHolder& notice);
   void NoteLog(const Now& now, const Consensus& consensus);
 
   Observer* const next_;
   Measures measures_;
   ChunkedMap<RequestId, FastInstant> asked_;  // acquires without an answer
   std::set<RequestId> revoking_;              // revocations without one
-  std::set<RequestId> revoked_;  // grants that were counted as lost
   AnnounceSession session_;
   std::optional<Proposed> proposed_;  // one entry at a time is timed
   LogIndex last_index_;

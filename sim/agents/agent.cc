@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "engine/agent/access.h"
+#include "engine/base/check.h"
 #include "engine/base/checksum.h"
 #include "engine/node/node.h"
 
@@ -66,6 +67,10 @@ void Agent::Stepped(const World& world, const Actions& actions) {
       }
       has_news = has_work_ = true;
     } else if (const auto* notice = std::get_if<NotifyHolder>(&action)) {
+      if (!notice->anchor.IsNone()) {
+        custodian_.OnNotice(world.Read(host_), *notice);
+        has_news = has_work_ = true;
+      }
       const auto own = own_numbers_.find(notice->request);
       if (own == own_numbers_.end()) continue;
       NotifyHolder translated = *notice;
@@ -138,7 +143,7 @@ void Agent::RunTurn(World& world) {
   custodian_.OnTime(now);
   TellEmbedder(world);
   Submit(world);
-  if (const Complaint leak = FindLeak()) judge_->Complain(world, host_, *leak);
+  custodian_.CheckInvariants();
   if (!leaves_.empty() && custodian_.MayLeave(now)) {
     for (const LeaveRequested& how : std::exchange(leaves_, {})) {
       world.LeaveNow(host_, how);
@@ -233,42 +238,11 @@ void Agent::Submit(World& world) {
     const auto number = world_numbers_.find(own);
     if (number != world_numbers_.end()) world.Withdraw(host_, number->second);
   }
-  custodian_.revoked().clear();
+  custodian_.changes().clear();
   for (const ConnectionId id : std::exchange(custodian_.forgotten(), {}))
     closed_.erase(id);
-}
-
-Complaint Agent::FindLeak() const {
-  if (!world_numbers_.empty()) return std::nullopt;
-  uint64_t keys = 0;
-  uint64_t attached = 0;
-  std::set<ConnectionId> bound;
-  for (const FencingToken token : custodian_.grants().ListTokens()) {
-    const Custody& custody = *custodian_.FindGrant(token);
-    keys += custody.terms.keys;
-    attached += custody.attached;
-    if (custody.bound_to != ConnectionId()) bound.insert(custody.bound_to);
-  }
-  for (const ConnectionId id : closed_) {
-    if (!bound.contains(id))
-      return Say("the agent keeps the closed connection ", id);
-  }
-  uint64_t descriptors = 0;
-  for (const LimitUse& use : custodian_.ListLimits()) {
-    if (use.name.ends_with("_connections")) {
-      descriptors += use.used;
-    } else if (use.used != (use.name == "client_locks"            ? keys
-                            : use.name == "client_attached_locks" ? attached
-                                                                  : 0)) {
-      return Say("an idle agent with ", keys, " keys counts ", use.used, " ",
-                 use.name);
-    }
-  }
-  // A lifeline takes a second one.
-  if (bound.size() <= descriptors && descriptors <= 2 * bound.size())
-    return std::nullopt;
-  return Say("an idle agent counts ", descriptors, " descriptors for ",
-             bound.size(), " connections with locks");
+  for (const ConnectionId id : closed_)
+    CHECK(custodian_.FindClient(id) != nullptr) << "connection " << id;
 }
 
 }  // namespace cachalot::sim

@@ -11,7 +11,6 @@
 #include "sim/agents/connections.h"
 #include "sim/agents/embedded_caller.h"
 #include "sim/agents/embedded_program.h"
-#include "sim/checkers/complaint.h"
 #include "sim/judge/judge.h"
 #include "sim/world/world.h"
 
@@ -76,8 +75,6 @@ class Agent {
   void TellEmbedder(const World& world);
   RealInstant FindDue(const World& world) const;
   void TellPromises(const World& world);
-  // What the agent counts although no request or grant explains it.
-  Complaint FindLeak() const;
 
   HostId host_;
   Judge* judge_;

@@ -33,7 +33,8 @@ void ExactLeases::Stepped(const World& world, HostId host, const Event& event,
       report(process.Hear(*answer));
     if (const auto* session = std::get_if<AnnounceSession>(&action))
       report(process.Hear(*session));
-    if (const auto* notice = std::get_if<NotifyHolder>(&action))
+    const auto* const notice = std::get_if<NotifyHolder>(&action);
+    if (notice != nullptr && notice->anchor.IsNone())
       report(process.Hear(*notice));
   }
   // A step lists its notices before its answers, whichever came first.

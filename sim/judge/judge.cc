@@ -560,6 +560,7 @@ void Judge::NoteReading(const Step& step, const Reading& reading,
 }
 
 void Judge::NoteNotice(const Step& step, const NotifyHolder& notice) {
+  if (!notice.anchor.IsNone()) return;  // the node has no belief in that grant
   LossFacts facts = {.now = step.world.Read(step.host).fast,
                      .has_left = step.process.leaves,
                      .dissolved = step.dissolved};

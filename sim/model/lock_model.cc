@@ -191,7 +191,7 @@ void LockModel::EndSession(const SessionId& id) {
 }
 
 // The oldest first. What is left is freed when an Expire names the session.
-void LockModel::FreeLocksOf(const SessionId& id) {
+void LockModel::FreeLocksOf(const SessionId& id, End end_of_attached) {
   Session& session = sessions_.at(id);
   for (const auto& [token, key] : std::map(session.held)) {
     const Claim& claim = FindHeld(id, key, token)->claim;
@@ -201,7 +201,7 @@ void LockModel::FreeLocksOf(const SessionId& id) {
     frees_left_ -= std::min(frees_left_, claim.keys.size());
     if (is_attached) TellTaken(id, key, token);
     const Claim ended =
-        EndGrant(key, token, is_attached ? End::kExpired : End::kSessionOver);
+        EndGrant(key, token, is_attached ? end_of_attached : End::kSessionOver);
     effects_.ended.back().is_by_holder = session.is_given_back;
     ServeAfter(ended, token);
   }
@@ -713,7 +713,7 @@ void LockModel::TellWanted(const std::string& key) {
 
 void LockModel::TellRevoked(const std::string& key, FencingToken token) {
   const Holder& holder = locks_.at(key).holders.at(token);
-  Reply reply = MakeReply(Reply::Kind::kMustRelease, holder.claim.session);
+  Reply reply = MakeNotice(Reply::Kind::kMustRelease, holder.claim.session);
   reply.token = token;
   reply.key = key;
   reply.text = holder.revoke_reason;

@@ -234,7 +234,7 @@ class LockModel {
   void AnswerForgotten(const Acquire& command);
   static void Forget(Session& session, Sequence first);
   void EndSession(const SessionId& id);
-  void FreeLocksOf(const SessionId& id);
+  void FreeLocksOf(const SessionId& id, End end_of_attached = End::kExpired);
 
   // Portable grants: lock_model_portable.cc.
   void DropIfDeserted(const SessionId& id);
@@ -253,6 +253,8 @@ class LockModel {
   // The grant that the release ends; null if there is none.
   const Holder* FindReleased(const Release& release) const;
   ClusterTime SessionDeadlineOf(const Holder& holder) const;
+  // For the keeper, if `id` is a shared lease.
+  Reply MakeNotice(Reply::Kind kind, const SessionId& id) const;
   void TellTaken(const SessionId& id, const std::string& key,
                  FencingToken token);
 

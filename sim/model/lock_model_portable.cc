@@ -189,10 +189,12 @@ void LockModel::Move(const Acquire& command, FencingToken token) {
   answer.token = token;
   answer.granted_at = index_;
   Decide(std::move(answer));
+  effects_.replies.back().owner = before.owner;
   if (stays) return;
   ++effects_.moved;
   if (sessions_.at(before.session).is_over) ++effects_.adopted;
-  TellTaken(before.session, command.key, token);
+  if (sessions_.at(before.session).keeper != id)
+    TellTaken(before.session, command.key, token);
   DropIfDeserted(before.session);
   ServeAfter(before, token);
 }
@@ -223,7 +225,7 @@ ClusterTime LockModel::SessionDeadlineOf(const Holder& holder) const {
 
 void LockModel::TellTaken(const SessionId& id, const std::string& key,
                           FencingToken token) {
-  Reply reply = MakeReply(Reply::Kind::kRevoked, id);
+  Reply reply = MakeNotice(Reply::Kind::kRevoked, id);
   reply.token = token;
   reply.key = key;
   Tell(std::move(reply));

@@ -109,7 +109,14 @@ void LockModel::EndSharedLease(const Release& command) {
   if (!command.needs_custody || !sessions_.contains(id)) return;
   sessions_.at(id).is_given_back = command.holder != 0;
   SetLeaseDeadline(id, std::max(time_, ClusterTime(1)));
-  FreeLocksOf(id);
+  FreeLocksOf(id, End::kLost);
+}
+
+Reply LockModel::MakeNotice(Reply::Kind kind, const SessionId& id) const {
+  if (!IsSharedLease(id)) return MakeReply(kind, id);
+  Reply reply = MakeReply(kind, sessions_.at(id).keeper);
+  reply.holder = id;
+  return reply;
 }
 
 }  // namespace cachalot::sim

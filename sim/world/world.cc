@@ -675,7 +675,7 @@ void World::Perform(HostId id, const Action& action) {
             notices_.push_back({id, answer});
           },
           [&](const NotifyHolder& notice) {
-            notices_.push_back({id, notice});
+            if (notice.anchor.IsNone()) notices_.push_back({id, notice});
           },
           [&](const AnnounceStanding& standing) {
             notices_.push_back({id, standing});
