@@ -661,15 +661,18 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
       case Outcome::kLeaving:
       case Outcome::kBusy:
       case Outcome::kRefused:
-        Answer(request, reply.outcome, RefusalText(*acquire, reply));
-        // The cluster does not remember this refusal: a copy that is still
-        // under way may be granted the lock.
-        if (reply.limit == Limit::kRequestsPerSession) {
-          Abandon(now, reply.sequence);
-        } else {
-          Finish(reply.sequence);
+        if (reply.limit != Limit::kRequestsPerSession) {
+          Answer(request, reply.outcome, RefusalText(*acquire, reply));
+          return Finish(reply.sequence);
         }
-        return;
+        // The cluster does not remember this refusal: a copy that is still
+        // under way may be granted the lock. If that grant could outlive this
+        // node, its holder has to cancel it, too.
+        Answer(request,
+               acquire->portable.is_set() ? Outcome::kUnavailable
+                                          : reply.outcome,
+               RefusalText(*acquire, reply));
+        return Abandon(now, reply.sequence);
     }
   }
   if (auto* revoke = std::get_if<Revoke>(&operation.command)) {
@@ -767,9 +770,9 @@ void Client::OnHeld(FastInstant now, const Reply& reply) {
   Finish(reply.sequence);
   // Perhaps nobody uses the lock. Then its node gives it back now: that takes
   // two round trips.
-  if (reply.is_cached && !acquire.waits) {
+  if (reply.is_cached && !acquire.waits &&
+      recalling_.emplace(request, answer_by).second) {
     acquire.waits = true;
-    recalling_.insert(request);
     return TryAgain(now, request, std::move(acquire),
                     std::min(answer_by, now + 2 * FirstRetry()));
   }

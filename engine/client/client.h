@@ -302,6 +302,8 @@ class Client {
   void GiveBack(FastInstant now, const std::string& key, FencingToken token,
                 bool is_lost = false);
   void OnDeadline(FastInstant now, Sequence sequence);
+  // False unless the operation is the wait of a portable try for a recall.
+  bool EndPortableRecall(FastInstant now, Sequence sequence);
   std::string NotSentText() const;
   void AnswerLate(FastInstant now, const Operation& operation);
   // When an Acquire that waits in the queue is sent again.
@@ -499,8 +501,9 @@ class Client {
   ChunkedMap<RequestId, bool> self_releasing_;
   // The session that is lost in parts had a lent lock, so it is left to expire.
   bool was_lent_lost_ = false;
-  // The tries that wait for a moment, for the recall of a cached lock.
-  absl::btree_set<RequestId> recalling_;
+  // The tries that wait for a moment, for the recall of a cached lock, and
+  // when the caller of each is answered at the latest.
+  absl::btree_map<RequestId, FastInstant> recalling_;
   // Reads without an answer, by their numbers.
   absl::btree_map<uint64_t, PendingRead> reads_;
   // The numbers of those that are watches.

@@ -426,7 +426,7 @@ void Client::CheckInvariants() const {
   for (const auto& [request, sequence] : by_request_)
     self_releasing += self_releasing_.contains(request) ? 1U : 0U;
   CHECK(self_releasing == self_releasing_.size());
-  for (const RequestId request : recalling_)
+  for (const auto& [request, answer_by] : recalling_)
     CHECK(by_request_.contains(request));
   for (const auto& [request, number] : watches_)
     CHECK(reads_.at(number).request == request);

@@ -209,7 +209,8 @@ void Client::Answer(RequestId request, Outcome outcome, std::string text) {
   if (request == RequestId()) return;
   // The caller of a try knows nothing of the wait.
   if (recalling_.erase(request) > 0 &&
-      (outcome == Outcome::kTimedOut || outcome == Outcome::kDeadlock)) {
+      (outcome == Outcome::kTimedOut || outcome == Outcome::kDeadlock ||
+       outcome == Outcome::kHeld)) {
     outcome = Outcome::kHeld;
     text = "it was cached, and did not become free";
   }
@@ -338,6 +339,7 @@ void Client::OnDeadline(FastInstant now, Sequence sequence) {
            "voters and learners are upgraded");
     return Finish(sequence);
   }
+  if (EndPortableRecall(now, sequence)) return;
   const bool was_sent = operation.first_sent != FastInstant::Never();
   const bool is_acquire = std::holds_alternative<Acquire>(operation.command);
   if (is_acquire || operation.confirms != nullptr) {
@@ -359,6 +361,32 @@ void Client::OnDeadline(FastInstant now, Sequence sequence) {
   }
   Answer(request, Outcome::kUnavailable, NotSentText());
   Finish(sequence);
+}
+
+// kHeld is final, so its holder cancels nothing. If this node then failed
+// before its withdrawal was committed, the waiter would be granted a lock that
+// outlives the node. So the lock table gives that answer, to a try that
+// replaces the waiter.
+bool Client::EndPortableRecall(FastInstant now, Sequence sequence) {
+  const Operation& operation = operations_.at(sequence);
+  const RequestId request = operation.request;
+  const auto recall = recalling_.find(request);
+  const auto* const waiter = std::get_if<Acquire>(&operation.command);
+  if (recall == recalling_.end() || waiter == nullptr || !waiter->waits ||
+      !waiter->portable.is_set()) {
+    return false;
+  }
+  const FastInstant answer_by = recall->second;
+  const bool may_try = operation.queued && now < answer_by;
+  Acquire again = *waiter;
+  again.waits = false;
+  if (!may_try) {
+    Answer(request, Outcome::kUnavailable,
+           "the leader did not answer; the lock is not held");
+  }
+  Abandon(now, sequence);
+  if (may_try) TryAgain(now, request, std::move(again), answer_by);
+  return true;
 }
 
 // Why nothing was asked of the cluster in time.
