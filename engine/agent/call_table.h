@@ -35,6 +35,7 @@ struct NodeCall {
     kKeepRenewed,
     kRelease,
     kWrite,
+    kRevokeOwn,  // of a lock that is still held when the member leaves
     kFindTtl,  // a read before a move
     kLocate,   // a read of a lock that is not here
     kVerify,

@@ -15,6 +15,9 @@ namespace {
 constexpr absl::Duration kRetryPatience = absl::Milliseconds(200);
 constexpr absl::Duration kFetchPatience = absl::Seconds(5);
 
+// The agent's own revocations take turns with the requests of its clients.
+constexpr uint64_t kOwnCaller = kEmbedder.value() + 1;
+
 bool IsLoss(const NotifyHolder& notice) {
   using enum LossReason;
   if (notice.belief != Belief::kLost) return notice.reason == kRevoked;
@@ -327,6 +330,13 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
       OnRenewed(now, std::move(call),
                 takes_back ? Answer(answer) : std::move(answer));
       if (takes_back) ResumeDeferred(now, request, answer);
+      break;
+    case Kind::kRevokeOwn:
+      if (answer.outcome != Outcome::kOk &&
+          answer.outcome != Outcome::kNotHeld && leave_.has_value() &&
+          leave_->has_revoked) {
+        leave_->unrevoked.insert(call.token);
+      }
       break;
     case Kind::kListAttached:
       OnListed(now, request, call, std::move(answer));
@@ -817,6 +827,7 @@ void Custodian::TellOfLeaving(const Now& now, Custody& custody) {
       !custody.is_revoked())
     return;
   leave_->awaited.insert(custody.token);
+  if (leave_->has_revoked) leave_->unrevoked.insert(custody.token);
   // An unclaimed grant has no holder to tell, and only this agent undoes it.
   if (!custody.is_unclaimed()) Revoke(now, custody, leave_->terms.reason, "");
 }
@@ -832,7 +843,21 @@ bool Custodian::MayLeave(const Now& now) const {
       (leave_->terms.hands_over || absl::c_none_of(calls_.all(), is_release))) {
     return true;
   }
-  return leave_->has_revoked && grants_.session_promised_until() <= now.slow;
+  // Without a session the member can do nothing more for its clients.
+  return leave_->has_revoked && grants_.session_promised_until() <= now.slow &&
+         (grants_.session_end() <= now.fast || !HasLeaveDuties());
+}
+
+// Later requests of clients do not count, or they could keep the member here.
+bool Custodian::HasLeaveDuties() const {
+  return !leave_->unrevoked.empty() ||
+         absl::c_any_of(calls_.all(), [this](const auto& entry) {
+           const Call& call = entry.second;
+           return call.kind == Kind::kRevokeOwn ||
+                  (call.kind == Kind::kRelease && !leave_->terms.hands_over &&
+                   !call.terms.client.is_embedder &&
+                   call.asked_at <= leave_->by);
+         });
 }
 
 void Custodian::OnTime(const Now& now) {
@@ -870,10 +895,7 @@ void Custodian::OnTime(const Now& now) {
   }
   SettleEndedLeases(now);
   for (const ConnectionId id : clients_.ListSweepsDue(now.slow)) Sweep(now, id);
-  if (leave_.has_value() && leave_->by <= now.fast &&
-      !std::exchange(leave_->has_revoked, true)) {
-    RevokeUnreleased();
-  }
+  if (leave_.has_value() && leave_->by <= now.fast) RevokeUnreleased(now);
   board_.OnTime(now.fast, replies_);
 }
 
@@ -885,14 +907,26 @@ void Custodian::ClearOutputs() {
   forgotten().clear();
 }
 
-// Keeps them from being renewed at another member.
-void Custodian::RevokeUnreleased() {
-  for (const FencingToken token : leave_->awaited) {
-    const Custody& custody = *grants_.Find(token);
-    if (!custody.is_portable() || custody.is_unclaimed()) continue;
-    Begin({.terms = {.client = custody.terms.client},
-           .asked_at = last_time_.fast},
-          RevokeRequest{custody.key, token, "its agent left the cluster"});
+// Keeps them from being renewed at another member. The answers make room in the
+// lane, and bring the next turn.
+void Custodian::RevokeUnreleased(const Now& now) {
+  if (!std::exchange(leave_->has_revoked, true))
+    leave_->unrevoked = leave_->awaited;
+  auto& unrevoked = leave_->unrevoked;
+  while (!unrevoked.empty() && now.fast < grants_.session_end() &&
+         calls_.HasUpkeepRoom(kOwnCaller)) {
+    const Custody* const custody =
+        grants_.Find(unrevoked.extract(unrevoked.begin()).value());
+    if (custody == nullptr || !custody->is_portable() ||
+        custody->is_unclaimed()) {
+      continue;
+    }
+    Begin({.kind = Kind::kRevokeOwn,
+           .terms = {.client = {.caller = kOwnCaller}},
+           .token = custody->token,
+           .asked_at = now.fast},
+          RevokeRequest{custody->key, custody->token,
+                        "its agent left the cluster"});
   }
 }
 
@@ -904,9 +938,11 @@ Deadline Custodian::NextDeadline() const {
   if (leases_.has_ended()) next.fast = last_time_.fast;
   if (leave_.has_value() && !leave_->has_revoked) {
     next.fast = std::min(next.fast, leave_->by);
-  } else if (leave_.has_value() &&
-             grants_.session_promised_until() > last_time_.slow) {
-    next.slow = std::min(next.slow, grants_.session_promised_until());
+  } else if (leave_.has_value()) {
+    if (grants_.session_promised_until() > last_time_.slow)
+      next.slow = std::min(next.slow, grants_.session_promised_until());
+    if (grants_.session_end() > last_time_.fast)
+      next.fast = std::min(next.fast, grants_.session_end());
   }
   return next;
 }

@@ -193,7 +193,9 @@ class Custodian {
     LeaveTerms terms;
     FastInstant by;
     absl::btree_set<FencingToken> awaited;  // it leaves when these have ended
-    bool has_revoked = false;
+    bool has_revoked = false;  // `by` has passed
+    // Of `awaited` from then on: those whose revocation is yet to be sent.
+    absl::btree_set<FencingToken> unrevoked;
   };
 
   // Requests: custodian_requests.cc.
@@ -296,7 +298,8 @@ class Custodian {
   void Revoke(const Now& now, Custody& custody, LossReason reason,
               const std::string& text);
   void TellOfLeaving(const Now& now, Custody& custody);
-  void RevokeUnreleased();
+  void RevokeUnreleased(const Now& now);
+  bool HasLeaveDuties() const;
   // Forgets the grant, and tells its holder unless that is at `except`. Without
   // a reason, the grant may last elsewhere.
   Custody Drop(const Now& now, FencingToken token, LossReason reason,
