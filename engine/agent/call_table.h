@@ -62,6 +62,8 @@ struct NodeCall {
   // A renewal that goes to the node as a move, since its grant was attached.
   bool takes_back = false;
   std::string background_key;  // AcquireLock::background_key
+  // Of an acquire in the background: the connection whose lifeline ends it.
+  ConnectionId lifeline;
   struct Shared {
     SharedRenewal asked;
     std::vector<FencingToken> refused;  // attachments, by this agent

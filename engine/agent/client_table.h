@@ -36,6 +36,7 @@ struct ClientConnection {
   size_t calls = 0;
   // Its acquires and watches, by LocalRequest::id.
   ChunkedMap<uint64_t, RequestId> waits;
+  ChunkedMap<RequestId, std::monostate> background;  // see NodeCall::lifeline
   ChunkedMap<FencingToken, std::monostate> bound;
   size_t named = 0;    // grants with this Custody::named_by
   size_t charged = 0;  // descriptors that count against its caller's share
@@ -46,7 +47,9 @@ struct ClientConnection {
   SlowInstant next_sweep_at;  // when what this sweep has left is due
 
   // It waits for a lock, or is bound to one.
-  bool is_in_use() const { return !waits.empty() || !bound.empty(); }
+  bool is_in_use() const {
+    return !waits.empty() || !background.empty() || !bound.empty();
+  }
   // Its program is known to be there.
   bool is_attached() const { return !is_dead && (is_open || has_lifeline); }
 };

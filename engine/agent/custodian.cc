@@ -80,6 +80,8 @@ void Custodian::OnDied(const Now& now, ConnectionId id) {
   CHECK(!client->is_open) << "connection " << id;
   client->is_dead = true;
   for (const auto& [number, request] : client->waits) calls_.Withdraw(request);
+  for (const auto& [request, none] : client->background)
+    calls_.Withdraw(request);
   clients_.SweepAt(*client, now.slow);
 }
 
@@ -90,7 +92,7 @@ Custodian::Stake Custodian::FindStake(ConnectionId id) const {
     return Stake::kVital;
   }
   if (client.named > 0 && board_.IsListening(id)) return Stake::kRenewal;
-  return client.waits.empty() ? Stake::kNothing : Stake::kWait;
+  return client.is_in_use() ? Stake::kWait : Stake::kNothing;
 }
 
 // Neither programs that say nothing nor waiters can shut a holder out.
@@ -167,7 +169,9 @@ RequestId Custodian::Begin(Call&& call, Request&& body, RequestId after) {
   const bool is_wait = call.is_wait();
   const uint64_t id = call.to.id;
   if (is_wait) silence_.OnWait(call, client);
+  ClientConnection* const watched = clients_.Find(call.lifeline);
   const RequestId request = calls_.Add(std::move(call), std::move(body), after);
+  if (watched != nullptr) watched->background.TryEmplace(request);
   if (client == nullptr) return request;
   ++client->calls;
   if (is_wait) client->waits.TryEmplace(id, request);
@@ -299,6 +303,7 @@ void Custodian::KeepUnclaimed(const Now& now, const Call& call,
     grace = std::min(call.withdraw_at - now.fast, kReconnectGrace);
   } else if (!call.is_withdrawn) {
     grace = kFetchPatience;
+    if (call.terms.binding == Binding::kConnection) Bind(custody, call.lifeline);
     board_.Post(now.fast, {.holder = call.terms.holder},
                 {.key = custody.key,
                  .outcome = Outcome::kOk,
@@ -314,6 +319,7 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
   ClientConnection* const client = clients_.Find(call.connection);
   if (client != nullptr && call.is_wait()) client->waits.Erase(call.to.id);
   const bool takes_back = call.takes_back;
+  const ConnectionId lifeline = call.lifeline;
   if (takes_back) OnTakenBack(now, request, call, answer);
   switch (call.kind) {
     case Kind::kAcquire:
@@ -363,6 +369,10 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
       break;
   }
 
+  if (ClientConnection* const watched = clients_.Find(lifeline)) {
+    watched->background.Erase(request);
+    clients_.Settle(*watched, shares_);
+  }
   if (client == nullptr) return;
   --client->calls;
   clients_.Settle(*client, shares_);

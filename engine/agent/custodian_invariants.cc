@@ -16,6 +16,7 @@ struct Recount {
   struct Connection {
     size_t calls = 0;
     size_t waits = 0;
+    size_t background = 0;
     size_t bound = 0;
     size_t named = 0;
   };
@@ -37,6 +38,7 @@ struct Recount {
     const uint64_t caller = call.terms.client.caller;
     shares[{ResourceOfCall(call), caller}] += call.units();
     ++connections[call.connection].calls;
+    ++connections[call.lifeline].background;
     if (call.is_wait()) ++connections[call.connection].waits;
     if (call.kind != NodeCall::Kind::kAcquire) return;
     shares[{Resource::kLocks, caller}] += call.terms.keys;
@@ -75,6 +77,7 @@ void Custodian::CheckInvariants() const {
     const Recount::Connection& found = recount.connections[id];
     CHECK(client.calls == found.calls + leases_.CountEnded(id)) << id;
     CHECK(client.waits.size() == found.waits) << id;
+    CHECK(client.background.size() == found.background) << id;
     CHECK(client.bound.size() == found.bound) << id;
     CHECK(client.named == found.named) << id;
     CHECK(client.is_open || client.is_in_use() || client.calls > 0) << id;

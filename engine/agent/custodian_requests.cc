@@ -185,6 +185,7 @@ void Custodian::Serve(const Asking& asking, AcquireLock&& request) {
                   {.answer = {.outcome = Outcome::kOk}, .is_queued = true});
     call.background_key = std::move(request.background_key);
     call.connection = call.to.connection = ConnectionId();
+    if (asking.client.has_lifeline) call.lifeline = asking.client.id;
   }
   AcquireRequest& lock = request.lock;
   call.key = lock.key;
