@@ -35,7 +35,7 @@ struct Lease {
   enum class Sharing : uint8_t {
     kNone,
     kCandidate,  // it is still renewed alone
-    kAttaching,  // the next shared renewal that succeeds renews it
+    kAttaching,  // a shared renewal that is unanswered lists it
     kAttached,
     kAnchor,  // the application does not know of it
   };
@@ -73,7 +73,7 @@ struct Lease {
 
   bool is_handed_out() const { return state != State::kUnconfirmed; }
   bool is_anchor() const { return sharing == Sharing::kAnchor; }
-  // No agent has it, and none is asked about it alone.
+  // No agent is asked about it alone.
   bool is_shared() const {
     return sharing == Sharing::kAttaching || sharing == Sharing::kAttached;
   }

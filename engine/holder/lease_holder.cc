@@ -131,6 +131,11 @@ void LeaseHolder::Close(FastInstant now, LossReason reason) {
     if (!call.is_one_off() && !call.is_clean_up()) open.push_back(number);
   }
   for (const RequestId number : open) Finish(now, number, ClientClosed());
+  // Anchors go last: each ties its locks to this process until their release.
+  for (auto next = leases_.begin(); next != leases_.end();) {
+    Lease& lease = (next++)->second;
+    if (!lease.is_anchor()) GiveUp(now, lease, reason);
+  }
   while (!leases_.empty()) GiveUp(now, leases_.begin()->second, reason);
   const FastInstant end = now + options_.request_timeout;
   for (GiveBack& release : give_backs_) release.give_up_at = end;

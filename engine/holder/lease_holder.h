@@ -47,6 +47,9 @@ struct HolderOptions {
   uint64_t salt = 0;    // random; makes the idempotency keys
   // So many locks with the same routine renewals get a shared lease.
   size_t share_from = 16;
+  // The lists of a shared renewal. Less only in simulations.
+  size_t attach_max = SharedRenewal::kAttachMax;
+  size_t detach_max = SharedRenewal::kDetachMax;
 };
 
 // The client's side of the contract with the agents (tools/docs/contract.md):
@@ -173,8 +176,8 @@ class LeaseHolder {
   // May end it.
   void Review(FastInstant now, Lease& lease);
   void SetTimer(Lease& lease, FastInstant due);
-  // In the next OnTime().
-  void AskSoon(FastInstant now, Lease& lease);
+  // At the latest, and in an OnTime().
+  void AskAt(Lease& lease, FastInstant at);
   void SendUpkeep(FastInstant now, const Link& link);
   void Ask(FastInstant now, const Link& link, Lease& lease);
   void SendForLease(FastInstant now, const Link& link, const Lease& lease,
@@ -188,7 +191,9 @@ class LeaseHolder {
   // Shared leases: lease_holder_shared.cc.
   // Takes in a routine renewal. False if it must be sent.
   bool Share(FastInstant now, Lease& lease, absl::Duration ttl);
-  bool Attach(FastInstant now, Lease& lease, HeldSharedLease& shared);
+  // After a renewal of the lock alone.
+  void Offer(FastInstant now, const Lease& lease);
+  bool Attach(Lease& lease, absl::Duration ttl);
   void OnAnchorGranted(FastInstant now, Lease& anchor);
   // Of a lock or an anchor. These three end no lease.
   void Unshare(FastInstant now, Lease& lease);

@@ -181,6 +181,7 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
           call->second.retries == 0 && !call->second.awaits_confirmation())
         SetTimer(call_timers_, user, call->second.due, now);
     }
+    Offer(now, lease);
   }
   Extend(now, lease, sent, reply.belief);
 }
@@ -273,9 +274,9 @@ void LeaseHolder::Review(FastInstant now, Lease& lease) {
   SetTimer(lease, due);
 }
 
-void LeaseHolder::AskSoon(FastInstant now, Lease& lease) {
-  lease.ask_at = std::min(lease.ask_at, now);
-  SetTimer(lease, std::min(lease.due, now));
+void LeaseHolder::AskAt(Lease& lease, FastInstant at) {
+  lease.ask_at = std::min(lease.ask_at, at);
+  SetTimer(lease, std::min(lease.due, at));
 }
 
 void LeaseHolder::Notify(const Lease& lease, bool has_moved) {

@@ -50,8 +50,8 @@ bool LeaseHolder::Share(FastInstant now, Lease& lease, absl::Duration ttl) {
     lease.sharing = Sharing::kCandidate;
   }
   HeldSharedLease& shared = shared_.at(lease.shared);
-  if (!shared.anchor.IsNone()) return Attach(now, lease, shared);
-  if (shared.locks.size() >= options_.share_from && shared.open_after <= now) {
+  if (shared.anchor.IsNone() && shared.locks.size() >= options_.share_from &&
+      shared.open_after <= now) {
     shared.open_after = now + std::max(ttl, options_.request_timeout);
     const std::string name =
         absl::StrCat(absl::Hex(options_.salt - own_calls_));
@@ -66,19 +66,25 @@ bool LeaseHolder::Share(FastInstant now, Lease& lease, absl::Duration ttl) {
   return false;
 }
 
-bool LeaseHolder::Attach(FastInstant now, Lease& lease,
-                         HeldSharedLease& shared) {
-  Lease& anchor = leases_.at(shared.anchor);
+void LeaseHolder::Offer(FastInstant now, const Lease& lease) {
+  if (lease.sharing != Sharing::kCandidate) return;
+  HeldSharedLease& shared = shared_.at(lease.shared);
+  if (shared.anchor.IsNone()) return;
+  shared.attachments.Offer(lease.token);
+  // Review() could end the anchor, under the caller.
+  if (shared.attachments.is_full()) AskAt(leases_.at(shared.anchor), now);
+}
+
+// A lock that is in use here is offered again after its next renewal.
+bool LeaseHolder::Attach(Lease& lease, absl::Duration ttl) {
   const auto is_open = [this](RequestId call) { return calls_.contains(call); };
-  if (anchor.must_stop() || lease.must_stop() || lease.must_renew ||
-      lease.is_asking || absl::c_any_of(lease.users, is_open)) {
+  if (lease.sharing != Sharing::kCandidate || lease.must_stop() ||
+      lease.must_renew || lease.is_asking ||
+      absl::c_any_of(lease.users, is_open)) {
     return false;
   }
   lease.sharing = Sharing::kAttaching;
-  lease.ttl = shared.ttl;
-  shared.attachments.Attach(lease.token);
-  // Review() could end the anchor, under the caller.
-  AskSoon(now, anchor);
+  lease.ttl = ttl;
   return true;
 }
 
@@ -88,8 +94,11 @@ void LeaseHolder::OnAnchorGranted(FastInstant now, Lease& anchor) {
     if (shared.opening != anchor.request) continue;
     anchor.shared = number;
     shared.anchor = anchor.token;
+    shared.due = anchor.ask_at;
+    shared.attachments = {options_.attach_max, options_.detach_max};
     for (const FencingToken token : shared.locks)
-      Attach(now, leases_.at(token), shared);
+      shared.attachments.Offer(token);
+    anchor.ask_at = now;
     return;
   }
   spare_anchors_.push_back(anchor.token);
@@ -109,10 +118,11 @@ void LeaseHolder::Unshare(FastInstant now, Lease& lease) {
   RenewAlone(now, lease, shared);
   lease.sharing = Sharing::kNone;
   shared.locks.erase(lease.token);
+  shared.attachments.Retract(lease.token);
   Lease* const anchor = FindLease(shared.anchor);
   if (!shared.locks.empty()) {
-    if (anchor != nullptr && shared.attachments.is_urgent())
-      AskSoon(now, *anchor);
+    if (anchor != nullptr && shared.attachments.is_full())
+      AskAt(*anchor, now);
     return;
   }
   if (anchor != nullptr) {
@@ -134,7 +144,7 @@ void LeaseHolder::RenewAlone(FastInstant now, Lease& lease,
   lease.sharing = Sharing::kCandidate;
   lease.must_renew = true;
   lease.lease_end = std::max(lease.lease_end, now + shared.ttl);
-  AskSoon(now, lease);
+  AskAt(lease, now);
 }
 
 void LeaseHolder::NoteUse(FastInstant now, FencingToken token, RequestId call) {
@@ -157,7 +167,9 @@ void LeaseHolder::AskShared(FastInstant now, const Link& link, Lease& anchor) {
                           .lock = {.key = anchor.key, .ttl = shared.ttl},
                           .token = anchor.token,
                           .release_on_disconnect = true};
-  request.shared.Make() = shared.attachments.Send();
+  request.shared.Make() = shared.attachments.Send([&](FencingToken token) {
+    return Attach(leases_.at(token), shared.ttl);
+  });
   anchor.ask_at = FastInstant::Never();
   SendForLease(now, link, anchor, std::move(request));
 }
@@ -182,8 +194,12 @@ void LeaseHolder::OnSharedReply(FastInstant now, Lease& anchor,
   // This reply may not have the revocation that a notice has announced since.
   const bool is_due_again = anchor.ask_at != FastInstant::Never();
   const bool is_renewed = reply.belief > absl::ZeroDuration();
-  for (const FencingToken token : shared.attachments.Confirm(is_renewed))
-    leases_.at(token).sharing = Sharing::kAttached;
+  std::vector<FencingToken> extended = shared.attachments.Confirm();
+  for (const FencingToken token : extended) {
+    Lease& lease = leases_.at(token);
+    lease.sharing = Sharing::kAttached;
+    if (!is_renewed) RenewAlone(now, lease, shared);
+  }
   std::vector<LeaseReport> revoked;
   for (LeaseReport& missing : reply.leases) {
     shared.attachments.Detach(missing.token);
@@ -197,25 +213,32 @@ void LeaseHolder::OnSharedReply(FastInstant now, Lease& anchor,
       revoked.push_back(std::move(missing));
     }
   }
+  const bool is_urgent = is_due_again || shared.attachments.is_full() ||
+                         (!is_renewed && !reply.leases.empty());
   if (is_renewed) {
+    // Early renewals are as many as the locks, so each tells only its own.
+    const bool tells_all = shared.due <= sent.at || anchor.must_renew;
+    anchor.must_renew = false;
     anchor.lease_end = sent.at + sent.ttl;
     Extend(now, anchor, sent, reply.belief);
+    if (tells_all) {
+      shared.due = anchor.ask_at;
+      extended.assign(shared.locks.begin(), shared.locks.end());
+    }
+    AskAt(anchor, is_urgent ? now : shared.due);
+  } else if (shared.due + anchor.span / 4 <= now) {
+    // The locks must not wait for a backlog of detachments.
+    GiveUp(now, anchor, LossReason::kReleased);
   } else {
-    anchor.ask_at = now + kAskPause;
+    anchor.ask_at = is_urgent ? now : now + kAskPause;
     Review(now, anchor);
-  }
-  if (is_due_again || shared.attachments.is_urgent() ||
-      (!is_renewed && !reply.leases.empty())) {
-    AskSoon(now, anchor);
   }
 
   // From here on locks may end, and the shared lease with the last of them.
-  const std::vector<FencingToken> locks(
-      is_renewed ? shared.locks.begin() : shared.locks.end(),
-      shared.locks.end());
-  for (const FencingToken token : locks) {
+  for (const FencingToken token : extended) {
     Lease& lease = leases_.at(token);
-    if (lease.sharing != Sharing::kAttached || lease.must_stop()) continue;
+    if (!is_renewed || lease.sharing != Sharing::kAttached || lease.must_stop())
+      continue;
     lease.lease_end = std::max(lease.lease_end, sent.at + sent.ttl);
     Extend(now, lease, sent, reply.belief);
   }

@@ -1,49 +1,33 @@
 #include "engine/holder/shared_lease.h"
 
-#include <cstddef>
-
 namespace cachalot {
-namespace {
-
-// Moves at most `count` tokens, and returns them.
-std::vector<FencingToken> MoveSome(absl::btree_set<FencingToken>& from,
-                                   absl::btree_set<FencingToken>& to,
-                                   size_t count) {
-  auto end = from.begin();
-  for (; count > 0 && end != from.end(); --count) ++end;
-  std::vector<FencingToken> moved(from.begin(), end);
-  to.insert(from.begin(), end);
-  from.erase(from.begin(), end);
-  return moved;
-}
-
-}  // namespace
 
 void Attachments::Detach(FencingToken token) {
-  attach_.erase(token);
   attach_sent_.erase(token);
   detach_.insert(token);
 }
 
-SharedRenewal Attachments::Send() {
-  attach_.merge(attach_sent_);
-  detach_.merge(detach_sent_);
-  attach_sent_.clear();
-  detach_sent_.clear();
-  SharedRenewal renewal = {.number = ++number_};
-  renewal.detach = MoveSome(detach_, detach_sent_, SharedRenewal::kDetachMax);
-  renewal.is_partial = !detach_.empty();
+SharedRenewal Attachments::Send(absl::FunctionRef<bool(FencingToken)> accept) {
+  while (!detach_.empty() && detach_sent_.size() < detach_max_)
+    detach_sent_.insert(detach_.extract(detach_.begin()));
+  while (detach_.empty() && !offered_.empty() &&
+         attach_sent_.size() < attach_max_) {
+    const FencingToken token = offered_.extract(offered_.begin()).value();
+    if (accept(token)) attach_sent_.insert(token);
+  }
+  SharedRenewal renewal = {.number = ++number_,
+                           .detach = {detach_sent_.begin(), detach_sent_.end()},
+                           .is_partial = !detach_.empty()};
   if (!renewal.is_partial)
-    renewal.attach = MoveSome(attach_, attach_sent_, SharedRenewal::kAttachMax);
+    renewal.attach.assign(attach_sent_.begin(), attach_sent_.end());
   return renewal;
 }
 
-std::vector<FencingToken> Attachments::Confirm(bool is_renewed) {
-  detach_sent_.clear();
-  if (!is_renewed) return {};
-  std::vector<FencingToken> attached(attach_sent_.begin(), attach_sent_.end());
+std::vector<FencingToken> Attachments::Confirm() {
+  std::vector<FencingToken> listed(attach_sent_.begin(), attach_sent_.end());
   attach_sent_.clear();
-  return attached;
+  detach_sent_.clear();
+  return listed;
 }
 
 }  // namespace cachalot
