@@ -18,6 +18,9 @@ namespace cachalot {
 // One lock as its holder knows it: until when it is valid, what the application
 // was told, and what to ask the agent next.
 struct Lease {
+  // Until an agent is asked again after a failure.
+  static constexpr absl::Duration kAskPause = absl::Milliseconds(50);
+
   // It only changes to a later one.
   enum class State : uint8_t {
     // Too little of the lease is known to be left. The application gets

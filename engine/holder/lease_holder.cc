@@ -10,6 +10,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/agent/replies.h"
+#include "engine/base/check.h"
 #include "engine/client/refusals.h"
 #include "engine/holder/translation.h"
 #include "engine/types/limits.h"
@@ -65,8 +66,8 @@ void LeaseHolder::Submit(FastInstant now, RequestId request, Request&& body) {
     if (lease == nullptr || lease->must_stop())
       return refuse({.outcome = Outcome::kNotHeld});
     if (!renew->is_routine) {
-      Unshare(now, *lease);
-    } else if (Share(now, *lease, renew->ttl)) {
+      sharing_.Unshare(*this, now, *lease);
+    } else if (sharing_.Share(*this, now, *lease, renew->ttl)) {
       return out_.answers.push_back({request,
                                      {.outcome = Outcome::kOk,
                                       .token = lease->token,
@@ -194,7 +195,7 @@ RequestId LeaseHolder::BeginOwn(FastInstant now, Call::What&& what,
 }
 
 void LeaseHolder::SendGiveBacks(FastInstant now) {
-  for (const FencingToken token : std::exchange(spare_anchors_, {})) {
+  for (const FencingToken token : sharing_.TakeSpareAnchors()) {
     if (Lease* const anchor = FindLease(token))
       GiveUp(now, *anchor, LossReason::kReleased);
   }
@@ -521,7 +522,7 @@ void LeaseHolder::Dispatch(FastInstant now, uint64_t id, AgentReply&& reply) {
   Lease* const lease = FindLease(sent->token);
   if (lease == nullptr || lease->request != sent->number) return;
   if (sent->operation == LocalOperation::kRenewShared)
-    return OnSharedReply(now, *lease, *sent, std::move(reply));
+    return OnAnchorReply(now, *lease, *sent, std::move(reply));
   lease->is_asking = false;
   OnLeaseReply(now, *lease, *sent, reply);
 }
@@ -616,6 +617,34 @@ FastInstant LeaseHolder::NextDeadline() const {
     next = std::min(next, call_timers_.front().first.first);
   }
   return next;
+}
+
+void LeaseHolder::CheckInvariants() const {
+  size_t immovable = 0;
+  size_t own = 0;
+  size_t timers = 0;
+  for (const auto& [number, call] : calls_) {
+    own += IsOwn(number) ? 1U : 0U;
+    const auto* const release = call.as<Call::Release>();
+    if (release != nullptr && !release->is_portable) ++immovable;
+    if (call.due == FastInstant::Never()) continue;
+    ++timers;
+    CHECK(call_timers_.contains({call.due, number})) << number;
+  }
+  CHECK(own == own_calls_open_);
+  CHECK(std::exchange(timers, 0) == call_timers_.size());
+  for (const GiveBack& release : give_backs_)
+    immovable += release.call.is_portable ? 0U : 1U;
+  for (const auto& [token, lease] : leases_) {
+    immovable += lease.is_portable ? 0U : 1U;
+    if (lease.is_handed_out()) CHECK(lease.due <= lease.valid_until) << token;
+    if (lease.due == FastInstant::Never()) continue;
+    ++timers;
+    CHECK(lease_timers_.contains({lease.due, token})) << token;
+  }
+  CHECK(timers == lease_timers_.size());
+  CHECK(immovable == immovable_);
+  sharing_.CheckInvariants(leases_);
 }
 
 }  // namespace cachalot

@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <string>
 #include <utility>
 #include <variant>
@@ -19,8 +18,8 @@
 #include "engine/holder/holder_call.h"
 #include "engine/holder/holder_output.h"
 #include "engine/holder/lease.h"
+#include "engine/holder/lease_sharing.h"
 #include "engine/holder/pending_requests.h"
-#include "engine/holder/shared_lease.h"
 #include "engine/types/request.h"
 
 namespace cachalot {
@@ -45,11 +44,7 @@ struct HolderOptions {
   absl::Duration answer_margin = absl::Seconds(1);
   uint64_t secret = 0;  // LocalRequest::secret; random, or zero for none
   uint64_t salt = 0;    // random; makes the idempotency keys
-  // So many locks with the same routine renewals get a shared lease.
-  size_t share_from = 16;
-  // The lists of a shared renewal. Less only in simulations.
-  size_t attach_max = SharedRenewal::kAttachMax;
-  size_t detach_max = SharedRenewal::kDetachMax;
+  SharingOptions sharing;
 };
 
 // The client's side of the contract with the agents (tools/docs/contract.md):
@@ -60,13 +55,13 @@ struct HolderOptions {
 // It does no I/O and reads no clock. After each batch of events, the driver
 // calls OnTime() and carries out output(). `now` must have been read before
 // that. A copyable value.
-class LeaseHolder {
+class LeaseHolder final : private LeaseSharing::Holder {
  public:
   // How often a HolderRole::kJob renews.
   static constexpr absl::Duration kJobRenewalInterval = absl::Milliseconds(500);
 
   explicit LeaseHolder(const HolderOptions& options)
-      : options_(options), chooser_(options.agents) {}
+      : options_(options), chooser_(options.agents), sharing_(options.sharing) {}
 
   // --- The application -------------------------------------------------------
 
@@ -115,14 +110,15 @@ class LeaseHolder {
            pending_.count(Purpose::kCall) == 0;
   }
 
+  // Recounts the timers and counters. Slow.
+  void CheckInvariants() const;
+
  private:
   using Call = HolderCall;
   using Link = AgentChooser::Link;
   using Purpose = PendingRequests::Purpose;
   using Sent = PendingRequests::Sent;
   using Timers = ChunkedMap<std::pair<FastInstant, RequestId>, std::monostate>;
-
-  static constexpr absl::Duration kAskPause = absl::Milliseconds(50);
 
   // A release of the holder's own that waits for its turn.
   struct GiveBack {
@@ -156,7 +152,7 @@ class LeaseHolder {
                        FastInstant at);
 
   // Leases: lease_holder_leases.cc.
-  Lease* FindLease(FencingToken token);
+  Lease* FindLease(FencingToken token) override;
   void OnGranted(FastInstant now, const Sent& sent, bool is_awaited,
                  AgentReply&& reply);
   void OnLateGrant(FastInstant now, const Sent& sent, const AgentReply& reply);
@@ -167,17 +163,14 @@ class LeaseHolder {
                     const AgentReply& reply);
   void OnNews(FastInstant now, Lease& lease, const AgentReply& news);
   void Extend(FastInstant now, Lease& lease, const Sent& sent,
-              absl::Duration promise);
+              absl::Duration promise) override;
   FastInstant NextAsk(FastInstant now, const Lease& lease,
                       const Sent& sent) const;
-  // Tells the application to stop. May end the lease.
-  void Stop(FastInstant now, Lease& lease, const AgentReply& why, bool is_gone);
-  // Compares the lease with `now`, tells the application, and sets its timer.
-  // May end it.
-  void Review(FastInstant now, Lease& lease);
+  void Stop(FastInstant now, Lease& lease, const AgentReply& why,
+            bool is_gone) override;
+  void Review(FastInstant now, Lease& lease) override;
   void SetTimer(Lease& lease, FastInstant due);
-  // At the latest, and in an OnTime().
-  void AskAt(Lease& lease, FastInstant at);
+  void AskAt(Lease& lease, FastInstant at) override;
   void SendUpkeep(FastInstant now, const Link& link);
   void Ask(FastInstant now, const Link& link, Lease& lease);
   void SendForLease(FastInstant now, const Link& link, const Lease& lease,
@@ -185,25 +178,15 @@ class LeaseHolder {
   void Notify(const Lease& lease, bool has_moved = false);
   // Ends its validity, and tells the application.
   void Lose(FastInstant now, Lease& lease, LossReason reason);
-  // The same, and releases it.
-  void GiveUp(FastInstant now, Lease& lease, LossReason reason);
-
-  // Shared leases: lease_holder_shared.cc.
-  // Takes in a routine renewal. False if it must be sent.
-  bool Share(FastInstant now, Lease& lease, absl::Duration ttl);
-  // After a renewal of the lock alone.
-  void Offer(FastInstant now, const Lease& lease);
-  bool Attach(Lease& lease, absl::Duration ttl);
-  void OnAnchorGranted(FastInstant now, Lease& anchor);
-  // Of a lock or an anchor. These three end no lease.
-  void Unshare(FastInstant now, Lease& lease);
-  void RenewAlone(FastInstant now, Lease& lease, HeldSharedLease& shared);
+  void GiveUp(FastInstant now, Lease& lease, LossReason reason) override;
+  // The call needs the agent to have the lock. Ends no lease.
   void NoteUse(FastInstant now, FencingToken token, RequestId call);
-  void AskShared(FastInstant now, const Link& link, Lease& anchor);
-  void OnSharedReply(FastInstant now, Lease& anchor, const Sent& sent,
+  const std::string* FindScope(absl::string_view key) const override;
+  bool IsOpen(RequestId call) const override { return calls_.contains(call); }
+  std::pair<RequestId, FastInstant> AcquireAnchor(
+      FastInstant now, absl::Duration ttl, const std::string& scope) override;
+  void OnAnchorReply(FastInstant now, Lease& anchor, const Sent& sent,
                      AgentReply&& reply);
-  void StopShared(FastInstant now, Lease& anchor, const AgentReply& why,
-                  bool is_gone);
 
   HolderOptions options_;
   bool is_closed_ = false;
@@ -229,11 +212,7 @@ class LeaseHolder {
   absl::Duration span_min_ = absl::InfiniteDuration();
   FastInstant stalled_since_ = FastInstant::Never();
 
-  std::map<uint32_t, HeldSharedLease> shared_;
-  // By ttl and scope: the one that takes further locks.
-  std::map<std::pair<absl::Duration, std::string>, uint32_t> shared_numbers_;
-  uint32_t last_shared_ = 0;
-  std::vector<FencingToken> spare_anchors_;  // to be released
+  LeaseSharing sharing_;
 
   HolderOutput out_;
 };

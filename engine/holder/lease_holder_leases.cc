@@ -1,9 +1,12 @@
 // How a LeaseHolder keeps its locks valid, and when it gives them up.
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "engine/holder/lease_holder.h"
 #include "engine/holder/translation.h"
 #include "engine/types/limits.h"
@@ -121,7 +124,7 @@ void LeaseHolder::HandOut(FastInstant now, Lease& lease, const Sent& sent,
   Finish(now, lease.request, std::move(answer));
   if (IsOwn(lease.request)) {
     lease.ask_at = sent.at + Quarter(promise);
-    OnAnchorGranted(now, lease);
+    sharing_.OnAnchorGranted(now, lease);
   }
   Review(now, lease);
 }
@@ -131,14 +134,14 @@ FastInstant LeaseHolder::NextAsk(FastInstant now, const Lease& lease,
   // Another agent may promise less than the last one.
   const absl::Duration quarter =
       std::max(Quarter(std::min(lease.span, lease.valid_until - sent.at)),
-               kAskPause / 2);
+               Lease::kAskPause / 2);
   if (options_.role == HolderRole::kJob) {
     return sent.at + std::min(quarter, kJobRenewalInterval);
   }
   if (lease.is_anchor()) return sent.at + quarter;
   // Otherwise the agent has promised all of the lease, and tells of its end.
   const absl::Duration rounding =
-      (now - sent.at) + (now - sent.at) + kAskPause +
+      (now - sent.at) + (now - sent.at) + Lease::kAskPause +
       absl::Nanoseconds(absl::ToInt64Nanoseconds(lease.ttl) / 200);
   const bool is_cut_short = lease.lease_end - lease.valid_until > rounding;
   return is_cut_short ? sent.at + quarter : FastInstant::Never();
@@ -163,7 +166,7 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
   if (outcome != Outcome::kOk) {
     if (sent.purpose == Purpose::kCall) return;
     lease.must_renew |= lease.is_portable;
-    lease.ask_at = now + kAskPause;
+    lease.ask_at = now + Lease::kAskPause;
     return Review(now, lease);
   }
   if (reply.loss != LossReason::kNone || lease.must_stop()) {
@@ -181,7 +184,7 @@ void LeaseHolder::OnLeaseReply(FastInstant now, Lease& lease, const Sent& sent,
           call->second.retries == 0 && !call->second.awaits_confirmation())
         SetTimer(call_timers_, user, call->second.due, now);
     }
-    Offer(now, lease);
+    sharing_.Offer(*this, now, lease);
   }
   Extend(now, lease, sent, reply.belief);
 }
@@ -191,7 +194,7 @@ void LeaseHolder::Extend(FastInstant now, Lease& lease, const Sent& sent,
   const FastInstant end = std::min(sent.at + promise, lease.lease_end);
   if (!lease.is_handed_out()) {
     if (end <= now) {
-      lease.ask_at = now + kAskPause;
+      lease.ask_at = now + Lease::kAskPause;
       return Review(now, lease);
     }
     Answer answer = std::move(*lease.answer);
@@ -226,11 +229,10 @@ void LeaseHolder::OnNews(FastInstant now, Lease& lease,
 void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
                        bool is_gone) {
   if (!lease.is_handed_out()) return GiveUp(now, lease, LossReason::kWithdrawn);
-  if (lease.is_anchor()) return StopShared(now, lease, why, is_gone);
+  if (lease.is_anchor()) return sharing_.StopAnchor(*this, now, lease, why, is_gone);
   const bool is_news = !lease.must_stop();
-  if (is_news && lease.is_shared())
-    shared_.at(lease.shared).attachments.Detach(lease.token);
   if (is_news) {
+    sharing_.OnStopping(lease);
     lease.state = Lease::State::kStopping;
     lease.reason =
         why.loss == LossReason::kNone ? LossReason::kRevoked : why.loss;
@@ -301,7 +303,11 @@ void LeaseHolder::SendUpkeep(FastInstant now, const Link& link) {
 }
 
 void LeaseHolder::Ask(FastInstant now, const Link& link, Lease& lease) {
-  if (lease.is_anchor()) return AskShared(now, link, lease);
+  if (lease.is_anchor()) {
+    if (std::optional<LocalRequest> renewal = sharing_.Ask(*this, now, lease))
+      SendForLease(now, link, lease, *std::move(renewal));
+    return;
+  }
   const bool is_held = lease.is_handed_out();
   const bool is_job = options_.role == HolderRole::kJob;
   if (!is_held || is_job)
@@ -349,7 +355,7 @@ void LeaseHolder::Lose(FastInstant now, Lease& lease, LossReason reason) {
     SetTimer(call_timers_, lease.request, call.due, now);
   }
   if (!lease.is_portable) --immovable_;
-  Unshare(now, lease);
+  sharing_.Unshare(*this, now, lease);
   SetTimer(lease, FastInstant::Never());
   leases_.erase(FindOldestFirst(leases_, lease.token));
   if (!leases_.empty()) return;
@@ -369,6 +375,55 @@ void LeaseHolder::GiveUp(FastInstant now, Lease& lease, LossReason reason) {
                          : timeout});
   if (!lease.is_portable) ++immovable_;
   Lose(now, lease, reason);
+}
+
+void LeaseHolder::NoteUse(FastInstant now, FencingToken token, RequestId call) {
+  Lease* const lease = FindLease(token);
+  if (lease == nullptr) return;
+  std::erase_if(lease->users, [&](RequestId user) {
+    return user == call || !calls_.contains(user);
+  });
+  lease->users.push_back(call);
+  sharing_.RenewAlone(*this, now, *lease);
+}
+
+// --- Anchors -----------------------------------------------------------------
+
+const std::string* LeaseHolder::FindScope(absl::string_view key) const {
+  const Link* const link = chooser_.active();
+  if (options_.secret == 0 || link == nullptr || !link->greeting.has_value())
+    return nullptr;
+  for (const std::string& scope : link->greeting->scopes) {
+    if (absl::StartsWith(key, scope)) return &scope;
+  }
+  return nullptr;
+}
+
+std::pair<RequestId, FastInstant> LeaseHolder::AcquireAnchor(
+    FastInstant now, absl::Duration ttl, const std::string& scope) {
+  const std::string name = absl::StrCat(absl::Hex(options_.salt - own_calls_));
+  const RequestId call = BeginOwn(
+      now,
+      Call::Acquire{
+          {.key = absl::StrCat(kAnchorPrefix, name, " ", scope), .ttl = ttl},
+          name},
+      now + options_.request_timeout);
+  return {call, now + std::max(ttl, options_.request_timeout)};
+}
+
+void LeaseHolder::OnAnchorReply(FastInstant now, Lease& anchor,
+                                const Sent& sent, AgentReply&& reply) {
+  if (!sharing_.Awaits(anchor, sent)) return;
+  const Outcome outcome = reply.answer.outcome;
+  anchor.is_asking = false;
+  if (outcome == Outcome::kInvalid || outcome == Outcome::kRefused)
+    return GiveUp(now, anchor, LossReason::kReleased);
+  if (outcome != Outcome::kOk || reply.loss != LossReason::kNone ||
+      anchor.must_stop() || anchor.valid_until <= now) {
+    return OnLeaseReply(now, anchor, sent, reply);
+  }
+  stalled_since_ = FastInstant::Never();
+  sharing_.OnRenewed(*this, now, anchor, sent, std::move(reply));
 }
 
 }  // namespace cachalot

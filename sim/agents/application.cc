@@ -51,7 +51,7 @@ Application::Application(ApplicationId id, ApplicationOptions options,
                .role = options_.role,
                .secret = id.value(),
                .salt = id.value() << 32,
-               .share_from = options_.share_from}) {}
+               .sharing = options_.sharing}) {}
 
 FastInstant Application::Read(const World& world) const {
   return FastInstant::FromNanoseconds(options_.clock.At(world.now()));
@@ -189,6 +189,7 @@ void Application::RunTurn(const World& world) {
   if (program_ != nullptr) program_->RunTurn();
   adapter_.OnTime(Read(world), holder_);
   Hear(world);
+  holder_.CheckInvariants();
   NoteCancellations();
   NoteSharedRenewals();
   for (const auto& [link, request] : holder_.output().sends)

@@ -35,9 +35,9 @@ struct ApplicationOptions {
   // How long it works on after it was told to stop, within its validity.
   absl::Duration stops_within;
   uint64_t caller = 0;  // zero: it has a share of its own
-  size_t share_from = HolderOptions().share_from;
+  SharingOptions sharing;
 
-  bool shares_early() const { return share_from < HolderOptions().share_from; }
+  bool shares_early() const { return sharing.share_from < SharingOptions().share_from; }
 };
 
 // One process that uses locks through the real LeaseHolder. It works under a

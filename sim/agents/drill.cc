@@ -57,7 +57,7 @@ Complaint Drill::Hold(Ending ending) {
                     .has_one_name = chance_.Happens(Rate::Percent(30)),
                     .home = is_direct ? hosts_.front() : HostId(),
                     .stops_within = absl::Hours(1),
-                    .share_from = chance_.Pick(std::vector<size_t>{16, 1})});
+                    .sharing = {.share_from = chance_.Pick(std::vector<size_t>{16, 1})}});
   Application& holder = At(holder_);
   holder.Acquire(world_, {.key = kDrillKey,
                           .ttl = ending == Ending::kRevocation ? absl::Hours(1)

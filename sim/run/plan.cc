@@ -457,8 +457,8 @@ ApplicationOptions DrawApplication(const Plan& plan, ChoiceSource* choices,
   if (!options.has_one_name && chance.Happens(Rate::Percent(50))) {
     options.home = options.agents.front();
   }
-  options.share_from =
-      chance.Pick(std::vector<size_t>{options.share_from, 1, 1, 2});
+  options.sharing.share_from =
+      chance.Pick(std::vector<size_t>{options.sharing.share_from, 1, 1, 2});
   return options;
 }
 
