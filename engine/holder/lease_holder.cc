@@ -364,7 +364,10 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
              answer.outcome == Outcome::kUnavailable) {
     OnNews(now, *lease, reply);
   }
-  if (Retry(now, sent, call, answer)) return;
+  if (Retry(now, sent, call, answer) ||
+      SearchOn(now, sent.number, call, answer)) {
+    return;
+  }
   if (answer.outcome == Outcome::kLeaving)
     answer.outcome = Outcome::kUnavailable;
   // An earlier copy may have released it.
@@ -380,6 +383,22 @@ void LeaseHolder::OnCallReply(FastInstant now, const Sent& sent,
                                          .lease_end = renewed->valid_until};
   }
   Finish(now, sent.number, std::move(answer));
+}
+
+// A holder with other business stays with its agent.
+bool LeaseHolder::SearchOn(FastInstant now, RequestId number, Call& call,
+                           const Answer& answer) {
+  const auto* const acquire = call.as<Call::Acquire>();
+  if (acquire == nullptr || acquire->lock.holding.empty() ||
+      answer.outcome != Outcome::kNotHeld || !leases_.empty() ||
+      !give_backs_.empty() || calls_.size() > 1 ||
+      !chooser_.has_alternatives()) {
+    return false;
+  }
+  searching_ = number;
+  call.refusal = answer.text;
+  PassOver(now);
+  return true;
 }
 
 void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
@@ -417,6 +436,10 @@ void LeaseHolder::Finish(FastInstant now, RequestId number, Answer&& answer) {
     out_.answers.push_back({number, std::move(answer)});
   }
   if (IsOwn(number)) --own_calls_open_;
+  if (number == searching_) {
+    searching_ = RequestId();
+    chooser_.ForgetPassed();
+  }
   const auto* const release = call.as<Call::Release>();
   if (release != nullptr && !release->is_portable) --immovable_;
   SetTimer(call_timers_, number, call.due, FastInstant::Never());
@@ -586,6 +609,11 @@ void LeaseHolder::OnTime(FastInstant now) {
     OnCallDue(now, call_timers_.front().first.second);
     // A silent agent must not keep a closed holder waiting for late replies.
     if (is_closed_ && calls_.empty()) pending_.Forget(link_);
+  }
+  if (searching_ != RequestId() && chooser_.is_unreachable()) {
+    Finish(now, searching_,
+           {.outcome = Outcome::kNotHeld,
+            .text = calls_.at(searching_).refusal});
   }
   SendGiveBacks(now);
   const Link* const link = chooser_.active();

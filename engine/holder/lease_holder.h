@@ -142,6 +142,9 @@ class LeaseHolder final : private LeaseSharing::Holder {
   void OnCallReply(FastInstant now, const Sent& sent, AgentReply&& reply);
   bool Retry(FastInstant now, const Sent& sent, Call& call,
              const Answer& answer);
+  // True if the acquire goes on at the next agent (README.md, H7).
+  bool SearchOn(FastInstant now, RequestId number, Call& call,
+                const Answer& answer);
   void Finish(FastInstant now, RequestId number, Answer&& answer);
   void SendGiveBacks(FastInstant now);
   void Dispatch(FastInstant now, uint64_t id, AgentReply&& reply);
@@ -201,6 +204,7 @@ class LeaseHolder final : private LeaseSharing::Holder {
   size_t own_calls_open_ = 0;
   std::deque<GiveBack> give_backs_;
   uint64_t last_write_ = 0;
+  RequestId searching_;  // the acquire for which agents have been passed over
 
   RecyclingMap<FencingToken, Lease> leases_;
   ChunkedMap<std::pair<FastInstant, FencingToken>, std::monostate>
