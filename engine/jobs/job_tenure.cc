@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
 #include "engine/jobs/host_choice.h"
 #include "engine/types/backup.h"
 
@@ -81,13 +82,23 @@ FastInstant JobTenure::NextDeadline() const {
                                   : FastInstant::Never()});
 }
 
+void JobTenure::CheckInvariants() const {
+  if (state_ == State::kRunning) CHECK(is_running()) << key_;
+  if (is_running()) CHECK(state_ >= State::kRunning) << key_;
+  if (state_ == State::kClaiming || is_running())
+    CHECK(run_.has_value()) << key_;
+  if (state_ == State::kOver) CHECK(!is_lock_in_use_) << key_;
+  if (request_ != RequestId())
+    CHECK(state_ == State::kConfirming || state_ == State::kRecording) << key_;
+}
+
 bool JobTenure::Step(const Context& context) {
   const FastInstant now = context.now.fast;
   if (state_ == State::kOver) return false;
   if (state_ == State::kEnding) return StepEnding(context);
   if (lease_.must_end()) {
     // The driver reports the loss of a lock that is in use.
-    if (!is_lock_in_use_ && !is_running_)
+    if (!is_lock_in_use_ && !is_running())
       Say(context, "lost ", key_, ": ", lease_.DescribeEnd());
     End(context, {.pause = kPauseAfterLoss});
     return true;
@@ -324,10 +335,10 @@ bool JobTenure::StepClaiming(const Context& context) {
 
 void JobTenure::Start(const Context& context) {
   status_.EndClaim(/*starts=*/true);
-  is_running_ = is_lock_in_use_ = may_hand_over_ = true;
+  phase_ = RunPhase::kActive;
+  is_lock_in_use_ = may_hand_over_ = true;
   has_changed_schedule_ = false;
   started_at_ = context.now.fast;
-  is_timed_out_ = false;
   context.port.out().starts.push_back({context.job.name, lease_.token(),
                                        run_->tick, run_->attempt,
                                        run_->is_triggered});
@@ -336,11 +347,11 @@ void JobTenure::Start(const Context& context) {
 
 void JobTenure::GuardRun(const Context& context) {
   due_ = FastInstant::Never();
-  const auto end_at = [&](FastInstant at, bool& is_done,
+  const auto end_at = [&](FastInstant at, RunPhase phase,
                           EndProcesses::Cause cause) {
-    if (is_done) return;
-    is_done = at <= context.now.fast;
-    if (is_done) {
+    if (phase_ >= phase) return;
+    if (at <= context.now.fast) {
+      phase_ = phase;
       context.port.out().ends.push_back({context.job.name, cause});
     } else {
       due_ = std::min(due_, at);
@@ -348,17 +359,19 @@ void JobTenure::GuardRun(const Context& context) {
   };
   const absl::Duration limit = context.job.policy.time_limit;
   if (limit > absl::ZeroDuration())
-    end_at(started_at_ + limit, is_timed_out_, EndProcesses::Cause::kTimeLimit);
+    end_at(started_at_ + limit, RunPhase::kTimedOut, EndProcesses::Cause::kTimeLimit);
   if (stop_by_.has_value())
-    end_at(*stop_by_, is_shut_down_, EndProcesses::Cause::kShutdown);
+    end_at(*stop_by_, RunPhase::kShutDown, EndProcesses::Cause::kShutdown);
 }
 
 void JobTenure::OnRunEnded(const Context& context, int exit_code,
                            bool could_start) {
   const auto& [now, job, port] = context;
-  if (!std::exchange(is_running_, false)) return;
+  if (!is_running()) return;
+  const bool is_timed_out =
+      std::exchange(phase_, RunPhase::kNone) == RunPhase::kTimedOut;
   const bool is_interrupted = exit_code == JobRun::kInterrupted;
-  if (is_timed_out_ && !is_interrupted) exit_code = JobRun::kTimedOut;
+  if (is_timed_out && !is_interrupted) exit_code = JobRun::kTimedOut;
   // A run that has lost its lock may have been revoked on purpose, and an
   // interrupted one may have succeeded.
   std::optional<JobRetry> retry;
@@ -368,7 +381,7 @@ void JobTenure::OnRunEnded(const Context& context, int exit_code,
   }
   if (exit_code != 0 && !is_interrupted) {
     Say(context, "tick ", InWords(run_->tick),
-        is_timed_out_
+        is_timed_out
             ? ": the run has reached its time limit"
             : absl::StrCat(": the command exited with code ", exit_code),
         retry.has_value()

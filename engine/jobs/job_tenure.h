@@ -55,11 +55,13 @@ class JobTenure {
   FastInstant NextDeadline() const;
 
   FencingToken token() const { return lease_.token(); }
-  bool is_running() const { return is_running_; }
+  bool is_running() const { return phase_ != RunPhase::kNone; }
   // Set when the lock is to be released. The tenure then does nothing more.
   const Ending* ending() const {
     return state_ == State::kOver ? &ending_ : nullptr;
   }
+
+  void CheckInvariants() const;
 
  private:
   enum class State : uint8_t {
@@ -71,6 +73,10 @@ class JobTenure {
     kEnding,  // it waits for the job's processes, and for the status
     kOver,
   };
+
+  // Of the run. It only rises until the run has ended, which can be after
+  // kRunning if the lock is lost.
+  enum class RunPhase : uint8_t { kNone, kActive, kShutDown, kTimedOut };
 
   // Each returns whether the state has changed.
   bool Step(const Context& context);
@@ -112,9 +118,7 @@ class JobTenure {
   FastInstant claim_ends_at_;
   FastInstant claim_late_at_;  // when a tick last started without its claim
   FastInstant started_at_;     // of the run
-  bool is_running_ = false;    // it can outlast kRunning if the lock is lost
-  bool is_timed_out_ = false;
-  bool is_shut_down_ = false;
+  RunPhase phase_ = RunPhase::kNone;
   bool is_lock_in_use_ = false;  // by processes of the job
 
   // A runner keeps a run that is due when it gets the lock, so that no run is

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "engine/base/check.h"
 #include "engine/jobs/tick_plan.h"
 #include "engine/types/backup.h"
 #include "engine/types/limits.h"
@@ -203,6 +204,11 @@ FastInstant ScheduledJob::NextDeadline() const {
   if (state_ != State::kPaused) return due_;
   if (stop_by_.has_value() || is_running_) return FastInstant::Never();
   return std::max(due_, stays_out_until_);
+}
+
+void ScheduledJob::CheckInvariants() const {
+  CHECK(tenure_.has_value() == (state_ == State::kRunner)) << options_.name;
+  if (tenure_.has_value()) tenure_->CheckInvariants();
 }
 
 }  // namespace cachalot

@@ -39,6 +39,8 @@ class ScheduledJob {
     return stop_by_.has_value() && state_ == State::kPaused && !is_running_;
   }
 
+  void CheckInvariants() const;
+
  private:
   enum class State : uint8_t {
     kPaused,  // until `due_`

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "engine/base/check.h"
 #include "engine/jobs/job_status.h"
 #include "engine/types/backup.h"
 
@@ -118,6 +119,24 @@ FastInstant Scheduler::NextDeadline() const {
       timers_.empty() ? FastInstant::Never() : timers_.begin()->first;
   if (locks_ > 0 && watch_ == RequestId()) next = std::min(next, watch_at_);
   return std::min(next, poll_at_);
+}
+
+void Scheduler::CheckInvariants() const {
+  size_t locks = 0;
+  size_t timers = 0;
+  for (const auto& [name, entry] : jobs_) {
+    entry.job.CheckInvariants();
+    CHECK(!entry.job.has_ended()) << name;
+    CHECK(entry.has_lock == entry.job.has_lock()) << name;
+    CHECK(entry.due == entry.job.NextDeadline()) << name;
+    locks += entry.has_lock ? 1U : 0U;
+    if (entry.due == FastInstant::Never()) continue;
+    ++timers;
+    CHECK(timers_.contains({entry.due, name})) << name;
+  }
+  CHECK(locks == locks_);
+  CHECK(timers == timers_.size());
+  if (watch_ != RequestId()) CHECK(locks_ > 0);
 }
 
 // A single job may lack the right to other keys.

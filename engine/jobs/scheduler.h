@@ -52,6 +52,9 @@ class Scheduler {
   // After Stop(): every lock has been released.
   bool has_ended() const { return is_stopped_ && jobs_.empty(); }
 
+  // Recounts the timers and locks. Slow.
+  void CheckInvariants() const;
+
  private:
   struct Entry {
     ScheduledJob job;

@@ -91,6 +91,7 @@ void RunnerProcess::RunTurn() {
   CarryOut();
   ReportEnds();
   scheduler_.OnTime(Now());
+  scheduler_.CheckInvariants();
   CarryOut();
   const RealInstant now = shared_.world.now();
   for (const Live& live : live_) {
