@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import itertools
 import json
+import re
 import socket
 import threading
 import urllib.parse
@@ -38,12 +39,15 @@ class Site:
 class Agent(survey.Agent):
     """The only voter of a new cluster, or with `join` a member without a vote."""
 
-    def __init__(self, site, join=None, cluster="cachalot", name=None, hosts=None, session="10s"):
+    def __init__(
+        self, site, join=None, cluster="cachalot", name=None, hosts=None, session="10s", flags=()
+    ):
         self.name = name or f"n{next(_numbers)}"
         self.clients = survey.free_address()
         with site.certifying:
             site.cert("node", self.name, *(["--san", hosts] if hosts else []))
-        flags = [f"--{flag.lower()}={path}" for flag, path in site.files(self.name).items()]
+        flags = [*flags, "--no-busy-poll"]
+        flags += [f"--{flag.lower()}={path}" for flag, path in site.files(self.name).items()]
         flags += [f"--clients={self.clients}", f"--cluster={cluster}", f"--session-ttl={session}"]
         if join:
             flags += ["--state-dir", "", "--vote", "never"]
@@ -54,7 +58,9 @@ class Agent(survey.Agent):
     def await_portable_grants(self):
         def grants():
             with contextlib.suppress(OSError):
-                grant = self.post("acquire", key=self.name, ttl="100ms", wait="1s")
+                grant = self.post("acquire", key=self.name, ttl="1s", wait="1s")
+                if "token" in grant:
+                    self.post("release", key=self.name, token=grant["token"])
                 return grant.get("portable")
 
         await_true("an agent grants locks", grants)
@@ -71,8 +77,32 @@ class Agent(survey.Agent):
     def post(self, route, **fields):
         return self._exchange("POST", route, json.dumps(fields))
 
+    def get(self, route, **fields):
+        return self._exchange("GET", f"{route}?{urllib.parse.urlencode(fields)}", None)
+
     def state(self, key):
-        return self._exchange("GET", f"lock?{urllib.parse.urlencode({'key': key})}", None)
+        return self.get("lock", key=key)
+
+    def list(self, prefix):
+        """The holders of the keys with that prefix."""
+        page = self.get("locks", prefix=prefix)
+        locks = page["locks"]
+        while page["more"]:
+            last = {"after": locks[-1]["key"], "after_token": locks[-1].get("token", 0)}
+            page = self.get("locks", prefix=prefix, **last)
+            locks += page["locks"]
+        return [each for each in locks if "token" in each]
+
+    def used(self, limit):
+        return self.get("status")["limits"][limit]["used"]
+
+    def count_lost(self):
+        """Its metric, which needs the flag --http=ADDRESS."""
+        address, = re.findall(r" --http=(\S+)", " ".join(map(str, self.words)))
+        with contextlib.closing(http.client.HTTPConnection(address, timeout=PATIENCE_S)) as server:
+            server.request("GET", "/metrics")
+            text = server.getresponse().read().decode()
+        return int(re.findall(r"^cachalot_locks_lost_total\S* (\d+)$", text, re.M)[0])
 
     def holders(self, key):
         return [lock for lock in self.state(key).get("locks", ()) if "token" in lock]

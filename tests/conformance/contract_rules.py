@@ -3,11 +3,9 @@
 import signal
 import subprocess
 
+from tests.conformance.holding import SHORT_MS, lock_rule
 from tests.conformance.rules import PATIENCE_S, await_true, expect, rule
 from tests.released import survey
-
-# Short enough to wait for its end.
-SHORT_MS = 3000
 
 
 def expect_no_overlap(world, client, lock):
@@ -28,81 +26,73 @@ def validity_ends_with_its_confirmation_on_a_reused_connection(world):
     await_true("the validity ends long before the lease", lambda: not client.is_valid(lock))
 
 
-@rule("1.2")
-def a_lock_without_an_agent_is_lost_before_it_passes_on(world):
-    relay = world.relay()
-    client = world.client(relay.address)
-    lock = client.hold(world.key, SHORT_MS)
-    relay.is_down = True
-    relay.cut()
-    expect_no_overlap(world, client, lock)
+@lock_rule("1.2")
+def a_lock_without_an_agent_is_lost_before_it_passes_on(world, hold):
+    held = hold(ttl_ms=SHORT_MS, has_relay=True)
+    held.relay.is_down = True
+    held.relay.cut()
+    expect_no_overlap(world, held.client, held.lock)
 
 
-@rule("1.4")
-def a_revoked_lock_waits_for_the_application(world):
-    client = world.client()
-    lock = client.hold(world.key)
+@lock_rule("1.4")
+def a_revoked_lock_waits_for_the_application(world, hold):
+    held = hold()
+    client, lock = held.client, held.lock
     world.hub.post("revoke", key=world.key, reason="conformance")
     client.ask("await_stop", lock=lock["id"])
     expect(not world.hub.is_granted(world.key, 0.5), "it passed on before its release")
     client.send("release", lock=lock["id"]).result("ok", "not-held")
-    expect(world.hub.is_granted(world.key), "its release had no effect")
+    held.expect_end("revoked released", "revoked lost")
 
 
-@rule("1.4")
-def a_revocation_reaches_a_holder_whose_agent_is_silent(world):
-    agent = world.agent(join=world.hub)
-    client = world.client(agent.socket, world.hub.socket)
-    lock = client.hold(world.key)
-    agent.process.send_signal(signal.SIGSTOP)
+@lock_rule("1.4")
+def a_revocation_reaches_a_holder_whose_agent_is_silent(world, hold):
+    held = hold(fallback="socket")
+    client, lock = held.client, held.lock
+    held.agent.process.send_signal(signal.SIGSTOP)
     world.hub.post("revoke", key=world.key, reason="conformance")
     client.ask("await_stop", lock=lock["id"])
     client.send("release", lock=lock["id"]).result("ok", "not-held")
-    expect(world.hub.is_granted(world.key), "its release had no effect")
+    held.expect_end("revoked released", "revoked lost")
 
 
-@rule("1.4")
-def an_agent_that_leaves_waits_for_the_application(world):
-    agent = world.agent(join=world.hub)
-    client = world.client(agent.socket, world.hub.socket)
-    lock = client.hold(world.key)
-    with subprocess.Popen(agent.command("leave"), stdout=subprocess.DEVNULL):
+@lock_rule("1.4")
+def an_agent_that_leaves_waits_for_the_application(world, hold):
+    held = hold(fallback="socket")
+    client, lock = held.client, held.lock
+    with subprocess.Popen(held.agent.command("leave"), stdout=subprocess.DEVNULL):
         client.ask("await_stop", lock=lock["id"])
         expect(not world.hub.is_granted(world.key, 0.5), "it passed on before its release")
-        client.send("release", lock=lock["id"]).result("ok", "not-held")
-    expect(world.hub.is_granted(world.key), "its release had no effect")
+        held.release_all()
+    held.expect_end("released", "lost")
 
 
-@rule("1.5")
-def a_closed_connection_costs_no_lock(world):
-    relay = world.relay()
-    client = world.client(relay.address)
-    lock = client.hold(world.key)
-    relay.cut()
+@lock_rule("1.5")
+def a_closed_connection_costs_no_lock(world, hold):
+    held = hold(has_relay=True)
+    client, lock = held.client, held.lock
+    held.relay.cut()
     expect(not world.hub.is_granted(world.key, 1), "it passed on when the proxy closed")
-    world.expect_kept(client, lock)
+    world.expect_kept(client, lock, at=held.agent)
     client.release(lock)
 
 
-@rule("1.6", "lifeline")
-def a_local_death_frees_its_locks_even_after_a_move(world):
-    agent = world.agent(join=world.hub)
-    client = world.client(agent.socket, world.hub.socket)
-    lock = client.hold(world.key)
-    agent.process.kill()
-    world.expect_kept(client, lock)
-    client.kill()
-    expect(world.hub.is_granted(world.key), "the lock outlives its process")
+@lock_rule("1.6", "lifeline")
+def a_local_death_frees_its_locks_at_once(world, hold):
+    held = hold()
+    held.client.kill()
+    # Its last promise lasts longer.
+    expect(world.hub.is_granted(world.key, 3), "the lock outlives its process")
 
 
-@rule("1.7")
-def the_token_and_the_user_do_not_release_a_lock(world):
-    relay = world.relay()
-    client = world.client(relay.address)
-    lock = client.hold(world.key)
-    relay.is_down = True
-    relay.cut()
-    world.hub.post("release", key=world.key, token=lock["token"])
+@lock_rule("1.7")
+def the_token_and_the_user_do_not_release_a_lock(world, hold):
+    held = hold(has_relay=True)
+    lock = held.lock
+    held.relay.is_down = True
+    held.relay.cut()
+    for agent in held.agent, world.hub:
+        agent.post("release", key=world.key, token=lock["token"])
     expect(world.hub.tokens(world.key) == [lock["token"]], "a stranger has released it")
 
 
@@ -160,11 +150,10 @@ def an_acquire_that_is_given_up_leaves_nothing_held(world):
     expect(world.hub.is_granted(world.key), "the grant that it never heard of stays")
 
 
-@rule("2.3")
-def a_late_write_does_not_overtake_the_next(world):
-    relay = world.relay()
-    client = world.client(relay.address)
-    lock = client.hold(world.key)
+@lock_rule("2.3")
+def a_late_write_does_not_overtake_the_next(world, hold):
+    held = hold(has_relay=True)
+    client, lock, relay = held.client, held.lock, held.relay
     relay.trap("the first value", passes_request=False)
     first = client.send("write", lock=lock["id"], value="the first value")
     pair = relay.await_trapped()
@@ -173,15 +162,14 @@ def a_late_write_does_not_overtake_the_next(world):
         client.ask("write", lock=lock["id"], value="second")
         pair.deliver()
         # The reply to this follows the late copy through the log.
-        world.hub.is_granted(f"{world.key}barrier")
+        held.agent.is_granted(f"{world.key}barrier")
         expect(world.hub.state(world.key)["value"] == "second", "the first write came last")
 
 
-@rule("2.3")
-def a_write_without_a_reply_is_not_called_refused(world):
-    relay = world.relay()
-    client = world.client(relay.address)
-    lock = client.hold(world.key, 2 * SHORT_MS)
+@lock_rule("2.3")
+def a_write_without_a_reply_is_not_called_refused(world, hold):
+    held = hold(ttl_ms=2 * SHORT_MS, has_relay=True)
+    client, lock, relay = held.client, held.lock, held.relay
     relay.trap("the only value", passes_request=True)
     write = client.send("write", lock=lock["id"], value="the only value")
     relay.await_trapped()
@@ -191,25 +179,23 @@ def a_write_without_a_reply_is_not_called_refused(world):
     write.result("unknown", "ok")
 
 
-@rule("2.4")
-def a_release_outlasts_an_outage(world):
-    relay = world.relay()
-    client = world.client(relay.address)
-    lock = client.hold(world.key)
+@lock_rule("2.4")
+def a_release_outlasts_an_outage(world, hold):
+    held = hold(has_relay=True)
+    client, lock, relay = held.client, held.lock, held.relay
     relay.is_down = True
     relay.cut()
     client.send("release", lock=lock["id"])
     await_true("it tries again", lambda: relay.refusals >= 4)
     relay.is_down = False
-    expect(world.hub.is_granted(world.key), "the release was given up")
+    held.expect_end("released")
 
 
-@rule("2.5")
-def a_revoked_lock_that_is_never_released_passes_on_after_its_promise(world):
-    client = world.client()
-    lock = client.hold(world.key, SHORT_MS)
+@lock_rule("2.5")
+def a_revoked_lock_that_is_never_released_passes_on_after_its_promise(world, hold):
+    held = hold(ttl_ms=SHORT_MS)
     world.hub.post("revoke", key=world.key, reason="conformance")
-    expect_no_overlap(world, client, lock)
+    expect_no_overlap(world, held.client, held.lock)
 
 
 @rule("3.1")
@@ -228,11 +214,10 @@ def holders_and_waiters_outlive_a_restart_of_the_only_agent(world):
         client.release(waiter.result())
 
 
-@rule("3.2")
-def holders_and_waiters_leave_a_silent_agent(world):
-    agent = world.agent(join=world.hub)
-    client = world.client(agent.clients, world.hub.clients)
-    lock = client.hold(world.key)
+@lock_rule("3.2")
+def holders_and_waiters_leave_a_silent_agent(world, hold):
+    held = hold(over_tls=True, fallback="tls")
+    client, lock, agent = held.client, held.lock, held.agent
     rival = world.hub.post("acquire", key=f"{world.key}busy", ttl="1h")
     waiter = client.request(rival["key"])
     world.hub.await_waiters(rival["key"], 1)
@@ -299,16 +284,15 @@ def a_waiter_does_not_move_to_another_cluster(world):
     world.expect_kept(client, waiter.result())
 
 
-@rule("3.5")
-def a_lock_moves_from_a_socket_to_a_certificate(world):
-    agent = world.agent(join=world.hub)
-    client = world.client(agent.socket, world.hub.clients)
-    lock = client.hold(world.key)
-    agent.process.kill()
-    agent.process.wait(PATIENCE_S)
+@lock_rule("3.5")
+def a_lock_moves_from_a_socket_to_a_certificate(world, hold):
+    held = hold(fallback="tls")
+    client, lock = held.client, held.lock
+    held.agent.process.kill()
+    held.agent.process.wait(PATIENCE_S)
     world.expect_kept(client, lock)
     client.release(lock)
-    expect(world.hub.is_granted(world.key), "its release had no effect")
+    held.expect_end("released")
 
 
 @rule("5.1", "many")

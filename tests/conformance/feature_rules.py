@@ -4,6 +4,7 @@ import base64
 import json
 import time
 
+from tests.conformance.holding import lock_rule
 from tests.conformance.rules import await_true, expect, rule
 
 
@@ -11,10 +12,10 @@ def await_waiters(client, key, count):
     await_true(f"{count} wait", lambda: client.ask("get", key=key)["waiters"] == count)
 
 
-@rule("locks", kind="any")
-def a_lock_excludes_and_tokens_rise(world):
-    client = world.client()
-    lock = client.hold(world.key)
+@lock_rule("locks", kind="any")
+def a_lock_excludes_and_tokens_rise(world, hold):
+    held = hold()
+    client, lock = held.client, held.lock
     client.request(world.key, wait_ms=0).result("held")
     client.request(world.key, wait_ms=200).result("timed-out")
     waiter = client.request(world.key)
@@ -60,10 +61,10 @@ def several_keys_are_granted_together(world):
     client.request(other, wait_ms=0).result("held")
 
 
-@rule("values", kind="any")
-def the_next_holder_gets_the_value(world):
-    client, value = world.client(), 'é "1"\\'
-    lock = client.hold(world.key)
+@lock_rule("values", kind="any")
+def the_next_holder_gets_the_value(world, hold):
+    held, value = hold(), 'é "1"\\'
+    client, lock = held.client, held.lock
     client.ask("write", lock=lock["id"], value=value)
     expect(client.ask("get", key=world.key)["value"] == value, "get has another value")
     client.release(lock)
@@ -80,19 +81,19 @@ def a_list_has_the_keys_of_its_prefix(world):
     expect(listed == keys, f"it lists {listed}")
 
 
-@rule("verify", kind="any")
-def only_a_held_token_is_verified(world):
-    client = world.client()
-    lock = client.hold(world.key)
+@lock_rule("verify", kind="any")
+def only_a_held_token_is_verified(world, hold):
+    held = hold()
+    client, lock = held.client, held.lock
     client.ask("verify", key=world.key, token=lock["token"])
     client.release(lock)
     client.send("verify", key=world.key, token=lock["token"]).result("not-held")
 
 
-@rule("revoke", kind="any")
-def a_revoked_holder_is_told_and_awaited(world):
-    client = world.client()
-    lock = client.hold(world.key)
+@lock_rule("revoke", kind="any")
+def a_revoked_holder_is_told_and_awaited(world, hold):
+    held = hold()
+    client, lock = held.client, held.lock
     client.send("revoke", key=world.key)
     client.ask("await_stop", lock=lock["id"])
     client.request(world.key, wait_ms=200).result("timed-out")
@@ -122,10 +123,10 @@ def a_watch_outlives_its_connection(world):
     expect(event.result()["kind"] == "granted", "it has missed the grant")
 
 
-@rule("hand-over", "hand-over", kind="any")
-def the_heir_passes_the_queue(world):
-    client = world.client()
-    lock = client.hold(world.key)
+@lock_rule("hand-over", "hand-over", kind="any")
+def the_heir_passes_the_queue(world, hold):
+    held = hold()
+    client, lock = held.client, held.lock
     first = client.request(world.key, owner="first")
     await_waiters(client, world.key, 1)
     heir = client.request(world.key, owner="heir")
@@ -172,10 +173,10 @@ def a_minimum_hold_outlasts_the_process(world):
     expect(holders and holders[0]["remaining_ms"] > 500_000, f"the holders are {holders}")
 
 
-@rule("7.3", "tickets", kind="any")
-def a_ticket_works_once_and_passes_the_queue(world):
-    client = world.client()
-    lock = client.hold(world.key)
+@lock_rule("7.3", "tickets", kind="any")
+def a_ticket_works_once_and_passes_the_queue(world, hold):
+    held = hold()
+    client, lock = held.client, held.lock
     waiter = client.request(world.key)
     ticket = client.ask("detach", lock=lock["id"])["ticket"]
     expect(not client.is_valid(lock), "a detached lock is valid")

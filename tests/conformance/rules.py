@@ -56,7 +56,8 @@ def expect(condition, complaint):
 
 
 def await_true(what, condition):
-    deadline = time.monotonic() + PATIENCE_S
+    deadline, pause_s = time.monotonic() + PATIENCE_S, 0.02
     while not condition():
         expect(time.monotonic() < deadline, f"waited {PATIENCE_S} s until {what}")
-        time.sleep(0.02)
+        time.sleep(pause_s)
+        pause_s = min(1.3 * pause_s, 0.25)

@@ -14,6 +14,7 @@ from tests.conformance import (
     answer_rules,
     certificate_rules,
     contract_rules,
+    custody_rules,
     failover_rules,
     feature_rules,
     recipe_rules,
@@ -32,6 +33,7 @@ __all__ = [
     "answer_rules",
     "certificate_rules",
     "contract_rules",
+    "custody_rules",
     "failover_rules",
     "feature_rules",
     "recipe_rules",
@@ -43,7 +45,7 @@ __all__ = [
 
 SEEDS = range(1, 61)
 # The rules for processes mostly wait.
-_PARALLEL = 6
+_PARALLEL = 12
 
 
 @contextlib.contextmanager

@@ -427,7 +427,7 @@ def hold_and_close(world, count, ttl_ms, **options):
     return keys
 
 
-@core_rule("1.3", "core-close")
+@core_rule("1.3", "core-close", "work")
 def work_that_the_library_has_started_keeps_its_lock_after_the_close(world):
     for count, ttl_ms in (1, 10 * SECOND), (1, HOUR), (20, 10 * SECOND):
         keys = hold_and_close(world, count, ttl_ms, work=True)

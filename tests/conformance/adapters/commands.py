@@ -10,8 +10,10 @@ import sys
 from tests.conformance.adapters.serving import serve
 
 PROGRAM = sys.argv[1]
-# It works until its input ends, whatever it is told.
-JOB = """trap 'echo stop' TERM; echo "$CACHALOT_TOKEN $$"; read -r _ || read -r _; :"""
+# It works until it reads a line, whatever it is told, and outlives the adapter for a moment.
+JOB = """trap 'echo stop' TERM; echo "$CACHALOT_TOKEN $$"; read -r _ || read -r _ || sleep 5"""
+# So the death of the adapter is that of `run`. Only the main thread may start it.
+DIES_WITH_US = ["setpriv", "--pdeathsig=KILL"]
 OUTCOMES = {1: "held", 3: "not-held", 5: "unknown", 76: "not-held"}
 OUTCOMES[128 + signal.SIGTERM] = "cancelled"
 
@@ -20,13 +22,13 @@ class Failure(Exception):
     pass
 
 
-def start(*words):
+def start(*words, launcher=()):
     pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
-    return subprocess.Popen([PROGRAM, *map(str, words)], text=True, **pipes)
+    return subprocess.Popen([*launcher, PROGRAM, *map(str, words)], text=True, **pipes)
 
 
 def finish(process, outcomes=OUTCOMES):
-    output, errors = process.communicate()
+    output, errors = process.communicate("\n")
     if process.returncode != 0:
         raise Failure(outcomes.get(process.returncode, "refused"), errors)
     return output
@@ -37,8 +39,9 @@ def ask(*words):
 
 
 class Job:
-    def __init__(self, key, words):
-        self.key, self.process = key, start(*words, "--grace=30s", "--", "sh", "-c", JOB)
+    def __init__(self, key, words, launcher=()):
+        self.key = key
+        self.process = start(*words, "--grace=30s", "--", "sh", "-c", JOB, launcher=launcher)
 
     def await_start(self, outcomes):
         line = self.process.stdout.readline()
@@ -62,7 +65,7 @@ class Adapter:
             words += [f"--ttl={request['ttl_ms']}ms"] if "ttl_ms" in request else []
             words += [f"--also={key}" for key in request.get("also", ())]
             words += [f"--{n}={request[n]}" for n in ("owner", "mode", "permits") if n in request]
-            self.objects[request["id"]] = Job(request["key"], words)
+            self.objects[request["id"]] = Job(request["key"], words, DIES_WITH_US)
 
     def run(self, request):
         fields = {name: value for name, value in request.items() if name != "op"}
