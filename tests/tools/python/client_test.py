@@ -18,6 +18,7 @@ import unittest
 import unittest.mock
 
 import cachalot
+import cachalot.testing
 from tests.released.survey import PATIENCE_S, await_true, free_address
 from tests.tools.python.agents import PROGRAM, AgentTest, await_waiters, in_background, make_folder
 
@@ -251,12 +252,23 @@ class Locks(ClientTest):
         self.cluster.lock(self.key, wait=5).release()
         self.assertEqual(self.last_event(), "released")
 
-    def test_a_close_does_not_renew_the_lock_of_a_block_that_goes_on(self):
+    def test_a_block_that_goes_on_after_a_close_keeps_its_lock(self):
         other = cachalot.connect(self.agent.socket)
         with self.assertLogs("cachalot", "WARNING"), other.lock(self.key, 1) as held:
             other.close()
             self.assertEqual(held.remaining, 0)
-            self.assert_becomes_free()
+            self.assertRaises(cachalot.NotGrantedInTime, self.cluster.lock, self.key, wait=2)
+        self.assert_becomes_free()
+        self.assertEqual(self.last_event(), "released")
+
+    def test_a_close_binds_the_remote_lock_of_a_block_to_its_connection(self):
+        cluster = cachalot.testing.Cluster()
+        agent = cluster._driver().agent
+        with self.assertLogs("cachalot", "WARNING"), cluster.lock(self.key, HOUR):
+            with unittest.mock.patch.object(agent, "send", wraps=agent.send) as send:
+                cluster.close()
+            bodies = [each["body"] for call in send.call_args_list for each in call.args[0]]
+            self.assertTrue(any(each.get("release_on_disconnect") for each in bodies), bodies)
 
     def test_an_interrupt_at_any_moment_leaves_nothing_locked(self):
         def interrupt(number, frame):

@@ -131,6 +131,29 @@ class GuestTest(unittest.TestCase):
         )
         self.assert_has_left()
 
+    def test_a_block_keeps_its_lock_beyond_the_end_of_its_member(self):
+        self.run_program(
+            """
+            import threading
+            def work():
+                with member.lock(end, 1) as held:
+                    is_held.set()
+                    has_ended.wait()
+                    words = [os.environ["CACHALOT_PROGRAM"], "run", end, "--wait=2s", "--", "true"]
+                    print(held.remaining, subprocess.run(words, capture_output=True).returncode > 0)
+            for end in "leave", "close":
+                member, is_held, has_ended = join(), threading.Event(), threading.Event()
+                worker = threading.Thread(target=work)
+                worker.start()
+                is_held.wait()
+                getattr(member, end)()
+                has_ended.set()
+                worker.join()
+            """,
+            "0 True\n0 True\n",
+        )
+        await_true("one departure", lambda: len(self.agent.ask("members")["members"]) <= 2)
+
     def test_a_member_does_not_leave_under_the_block_of_another_task(self):
         self.run_program(
             """

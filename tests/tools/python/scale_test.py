@@ -52,6 +52,25 @@ class SharedLeases(AgentTest):
         self.assertEqual(other.locks(), [])
         await_attached(self.agent, 0)
 
+    def test_a_close_and_an_exit_free_the_attached_locks_of_daemon_threads(self):
+        process = self.start_program(
+            """
+            import threading
+            def work(number):
+                with cluster.lock(f"{key}{number}", 12):
+                    time.sleep(600)
+            for number in range(20):
+                threading.Thread(target=work, args=[number], daemon=True).start()
+            sys.stdin.read()
+            cluster.close()
+            """
+        )
+        await_attached(self.agent, 20)
+        process.communicate(timeout=PATIENCE_S)
+        with cachalot.connect(self.agent.socket) as other:
+            keys = [f"{self.key}{number}" for number in range(1, 16)]
+            other.lock(f"{self.key}0", also=keys, wait=4).release()
+
 
 class Waiters(AgentTest):
     def test_a_waiter_sleeps_until_its_result(self):

@@ -195,7 +195,8 @@ class Member(Locker):
     def leave(self) -> None:
         """Releases all locks and leaves the cluster. Then only close() is of
         use. It first tells other threads that are within a block, and waits for
-        the end of each block or of its lock's validity."""
+        the end of each block or of its lock's validity. A block that takes longer
+        keeps its lock, and the member leaves after it."""
         self._end(_library.C.cachalot_member_leave)
 
     def shutdown(self) -> None:
@@ -205,7 +206,7 @@ class Member(Locker):
 
     def close(self) -> None:
         """Ends it. Without leave(), others get its locks when its session
-        ends."""
+        ends. An open block is told to stop, and keeps its lock until it ends."""
         _library.this_thread.closes = True
         try:
             self._life.close()
@@ -225,9 +226,6 @@ class Member(Locker):
         handle = self._open()
         if self._life.end_blocks():
             _library.check(leave(handle))
-        else:
-            del handle
-            self.close()
 
     def _open(self) -> _library.MemberHandle:
         handle = self._life.handle

@@ -226,8 +226,8 @@ class Client(Locker):
         return events()
 
     def close(self) -> None:
-        """Ends all calls and releases all locks. A lock within a `with` is lost at once, and is
-        released at the end of its block or of its validity; this call does not wait for that."""
+        """Ends all calls and releases all locks. A `with` block is told to stop, as by a loss, and
+        keeps its lock until it ends; this call does not wait for that."""
         if (driver := self._begin_close()) is not None:
             driver.close().wait(min(self._settings.timeout, _driver.CLOSE_PATIENCE))
 

@@ -145,7 +145,7 @@ class Driver:
         def begin() -> None:
             self.holder.close()
             # A block that is entered from now on sees the loss.
-            for lease in list(self.holder.leases.by_token.values()):
+            for lease in self.holder.leases.granted():
                 if lease not in self.blocks:
                     self.holder.release(lease)
             self._closings.append(future)
@@ -223,7 +223,7 @@ class Driver:
         self._follow_links()
         if holder.is_idle and holder.is_closed:
             return
-        while self._closings and not holder.calls.open:
+        while self._closings and not (holder.calls.open or holder.leases.unbound):
             self._closings.pop().set(OK)
         if (loan := self._offer_loan()) is not None:
             self._lend(loan, deadline)

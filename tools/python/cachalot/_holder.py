@@ -62,8 +62,7 @@ class Holder:
         """Refuses calls and tells each holder. The application still releases its locks."""
         self.is_closed = True
         self.calls.refuse_all(CLOSED)
-        for lease in list(self.leases.by_token.values()):
-            self.leases.stop(lease, "closed")
+        self.leases.close()
         for timer in self._postponed.values():
             self.timers.cancel(timer)
         self._postponed.clear()
@@ -86,9 +85,9 @@ class Holder:
         self, lease: Lease, on_done: Handler = ignore, heir: Json = {}, sent: Optional[Copy] = None
     ) -> None:
         """The application has stopped using it. The release outlasts `on_done` if necessary."""
+        is_regular = lease.is_kept and lease.is_confirmed and not heir
         if not self.leases.remove(lease):
             return on_done(_not_held(lease))
-        is_regular = lease.loss in (None, "closed") and lease.is_confirmed and not heir
         lease.loss = lease.loss or RELEASED
         if not is_regular or lease.held_until <= self.timers.now:
             return self.give_back(lease, on_done, heir, sent)

@@ -11,6 +11,7 @@ from cachalot._timers import NEVER, Timer, Timers
 from cachalot._wire import Json, Reply, read_bytes, read_printable, read_values, to_duration
 
 EXPIRED = "expired"
+CLOSING = "closed"
 TTL_MIN = 0.1
 # This machine's clock may run 0.1% slower than the agent's.
 _CLOCK_RATE_MIN = 0.999
@@ -57,8 +58,10 @@ class Lease:
         self.values = read_values(grant)
 
         self.valid_until = 0.0
-        # Why the application must stop using it. It is never extended afterwards.
+        # Why the application must stop using it.
         self.loss: Optional[str] = None
+        # It may be extended. Only the close of its client is a `loss` that leaves this true.
+        self.is_kept = True
         # It has expired, or an agent has denied that it is held.
         self.is_gone = False
         # It has been valid, so the application may have it.
@@ -84,7 +87,13 @@ class Lease:
 
     def binds_to(self, link: Link) -> bool:
         """Whether the death of this process is to free it."""
-        return link.peer.is_local and not self.terms.hold_at_least
+        is_closing = self.loss == CLOSING and not link.peer.is_old
+        return (link.peer.is_local or is_closing) and not self.terms.hold_at_least
+
+    @property
+    def is_cut_short(self) -> bool:
+        """Whether its lease outlasts its validity."""
+        return self.lease_end - self.valid_until > TTL_MIN + self.terms.ttl / 100
 
 
 class Leases:
@@ -92,6 +101,8 @@ class Leases:
         self, timers: Timers, chooser: Chooser, who: Json, on_expiry: Callable[[Lease], None]
     ) -> None:
         self.by_token: dict[str, Lease] = {}
+        # After a close: those that would outlast their validity if the process exited now.
+        self.unbound: set[Lease] = set()
         self._timers = timers
         self._chooser = chooser
         self._needs = chooser.needs
@@ -112,6 +123,8 @@ class Leases:
         if not self._keeps(lease):
             return False
         del self.by_token[lease.token]
+        lease.is_kept = False
+        self.unbound.discard(lease)
         self._timers.cancel(lease.timer)
         if not self.by_token:
             self._needs.span = self._needs.stalled_since = NEVER
@@ -120,9 +133,22 @@ class Leases:
     def stop(self, lease: Lease, loss: str, *, is_gone: bool = False) -> None:
         """Tells the application. The release waits for it, or for the end of validity."""
         lease.is_gone |= is_gone
-        if lease.loss is None:
-            lease.loss = loss
-            lease.on_change()
+        lease.is_kept = False
+        self._tell(lease, loss)
+
+    def close(self) -> None:
+        """Tells the application, and keeps each lock until its release (rule 1.3)."""
+        link = self._chooser.active
+        for lease in list(self.by_token.values()):
+            was_bound = link is not None and lease.binds_to(link)
+            self._tell(lease, CLOSING)
+            may_bind = lease.is_kept and not was_bound and not lease.terms.hold_at_least
+            if may_bind and lease.is_cut_short:
+                self._bind(lease)
+
+    def granted(self) -> list[Lease]:
+        """Those of the application."""
+        return list(self.by_token.values())
 
     def on_result(
         self, lease: Lease, sent_at: float, outcome: str, result: Json, *, is_renewal: bool = True
@@ -133,7 +159,8 @@ class Leases:
         if outcome != "ok":
             lease.is_here = False
             lease.ask_at = now + ASK_PAUSE
-        elif lease.loss is None and (now < lease.valid_until or not lease.is_confirmed):
+        elif lease.is_kept and (now < lease.valid_until or not lease.is_confirmed):
+            self.unbound.discard(lease)
             lease.is_here |= is_renewal
             self._extend(lease, sent_at, result, is_renewal)
         self._review(lease)
@@ -158,12 +185,21 @@ class Leases:
             self._listen_at = NEVER
             link.ask("notices", self._who | {"wait": "60s"}, self._on_notices)
         due, self._due = self._due, {}
-        self._renew(link, [lease for lease in due if lease.loss is None])
+        self._renew(link, [lease for lease in due if lease.is_kept])
         if self._due:
             self.flush()
 
     def _keeps(self, lease: Lease) -> bool:
         return self.by_token.get(lease.token) is lease
+
+    def _tell(self, lease: Lease, loss: str) -> None:
+        if lease.loss is None:
+            lease.loss = loss
+            lease.on_change()
+
+    def _bind(self, lease: Lease) -> None:
+        self.unbound.add(lease)
+        self.renew_at_once(lease)
 
     def _take_loss(self, lease: Lease, outcome: str, result: Json) -> bool:
         if (demand := result.get("must_release")) is not None:
@@ -171,7 +207,7 @@ class Leases:
             self.stop(lease, ": ".join(filter(None, words)))
         elif outcome == "not-held":
             self.stop(lease, read_printable(result, "text") or "not held", is_gone=True)
-        return lease.loss is not None
+        return not lease.is_kept
 
     def _renew(self, link: Link, due: list[Lease]) -> None:
         groups = collections.defaultdict(list)
@@ -232,10 +268,9 @@ class Leases:
             lease.has_progressed = False
             lease.lease_end = max(lease.lease_end, now + terms.ttl)
         elif lease.is_here:
-            is_cut_short = lease.lease_end - lease.valid_until > TTL_MIN + terms.ttl / 100
-            if not lease.who and not (is_due and is_cut_short):
+            if not lease.who and not (is_due and lease.is_cut_short):
                 return lease.name
-            if not is_cut_short:
+            if not lease.is_cut_short:
                 lease.is_asking = False
                 lease.ask_at = now + terms.ttl / 16 if terms.renews else NEVER
                 self._review(lease)

@@ -21,6 +21,10 @@ class MemberGrant(Grant):
         self._life = life
         self.token = C.cachalot_lock_token(handle)
 
+    def __del__(self) -> None:
+        if hasattr(self, "_life"):
+            self.leave_block()
+
     def remaining(self) -> float:
         return 0 if self._life.is_ending else self._validity()
 
@@ -30,7 +34,8 @@ class MemberGrant(Grant):
 
     def enter_block(self, watch: Optional[_watch.Watch]) -> None:
         thread, task = threading.get_ident(), _watch.current_task_or_greenlet()
-        self._life.blocks[id(self)] = Block(thread, task, watch, weakref.WeakMethod(self._validity))
+        validity = weakref.WeakMethod(self._validity)
+        self._life.blocks[id(self)] = Block(thread, task, watch, validity, self._life.handle)
 
     def leave_block(self) -> None:
         self._life.blocks.pop(id(self), None)

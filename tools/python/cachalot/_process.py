@@ -9,7 +9,7 @@ import os
 import sys
 import threading
 import weakref
-from typing import Callable, Dict, List, NamedTuple, Optional, Protocol, Tuple
+from typing import Callable, Dict, Iterable, List, NamedTuple, Optional, Protocol, Tuple
 
 from cachalot import _watch
 from cachalot._clock import Clock
@@ -37,6 +37,8 @@ class Block(NamedTuple):
     task: object
     watch: Optional[_watch.Watch]
     validity: weakref.WeakMethod[Callable[[], float]]
+    # The member renews the lock for as long as this refers to it, even if it is closed.
+    member: Optional[MemberHandle]
 
 
 def _sleep(seconds: float) -> None:
@@ -75,17 +77,18 @@ class Life:
                 self.warnings = {}
             logger.log(number, "%s", text, extra={"cachalot_event": event})
 
-    def close(self) -> None:
-        """Ends the member without leaving."""
+    def close(self, *, leaves_later: bool = False) -> None:
+        """Ends the member after its last block, and only with `leaves_later` does it leave."""
         self.pass_log_on()
         with _process.mutex:
             handle, self.handle = self.handle, None
         if handle is not None:
-            handle.leaves = False
+            handle.leaves = leaves_later
+            self._tell(self.blocks.copy().values())
 
     def end_blocks(self) -> bool:
-        """Tells the blocks of others than the caller, and waits until they or their validities have
-        ended. False: one cannot go on meanwhile, because it shares the caller's thread."""
+        """Tells the blocks of others than the caller, and waits for them for as long as their locks
+        are valid now. False: one is still open, and the member is closed instead."""
         self.is_ending = True
         clock, caller = Clock(), (threading.get_ident(), _watch.current_task_or_greenlet())
         others = {key: each for key, each in self.blocks.copy().items() if each[:2] != caller}
@@ -93,19 +96,33 @@ class Life:
         for key, block in others.items():
             if (validity := block.validity()) is not None:
                 ends[key] = validity() + clock.read()
-            if block.watch is not None:
-                block.watch.on_loss()
-        if any(others[key].thread == caller[0] for key in ends):
-            return False
-        for key, end in ends.items():
+        self._tell(others.values())
+        # One that shares the caller's thread cannot go on meanwhile.
+        can_wait = all(others[key].thread != caller[0] for key in ends)
+        for key, end in ends.items() if can_wait else ():
             while key in self.blocks and clock.read() < end:
                 _sleep(_BLOCK_POLL_INTERVAL)
-        return True
+        if not any(key in self.blocks for key in ends):
+            return True
+        self.close(leaves_later=can_wait)
+        return False
+
+    def _tell(self, blocks: Iterable[Block]) -> None:
+        watches = []
+        for block in blocks:
+            self.is_ending = True
+            if block.watch is not None and not block.watch.is_lost:
+                watches.append(block.watch)
+        _watch.tell_of_loss(watches)
 
     def end_at_exit(self) -> None:
         # A daemon thread works on until the process ends, so its lock must not pass on yet.
         is_in_use = {each.thread for each in self.blocks.copy().values()} - {threading.get_ident()}
-        handle = self.handle
+        # No member may outlive the interpreter.
+        while self.blocks:
+            if (member := self.blocks.popitem()[1].member) is not None:
+                member.leaves = False
+        member, handle = None, self.handle
         if handle is not None and not is_in_use:
             C.cachalot_member_shutdown(handle)
         del handle

@@ -78,7 +78,7 @@ class SharingLeases(Leases):
     def stop(self, lease: Lease, loss: str, *, is_gone: bool = False) -> None:
         super().stop(lease, loss, is_gone=is_gone)
         if (shared := self._anchors.get(lease)) is None:
-            if lease in self._shared_of and self._shared_of[lease].anchor.loss is None:
+            if lease in self._shared_of and self._shared_of[lease].anchor.is_kept:
                 self._detach(lease)
         elif lease.is_gone or not shared.locks:
             self._dissolve(shared)
@@ -86,6 +86,9 @@ class SharingLeases(Leases):
             # The anchor is released after them, so an agent that leaves waits for them.
             for each in shared.locks.values():
                 super().stop(each, loss)
+
+    def granted(self) -> list[Lease]:
+        return [lease for lease in self.by_token.values() if lease not in self._anchors]
 
     def remove(self, lease: Lease) -> bool:
         was_kept = super().remove(lease)
@@ -95,15 +98,20 @@ class SharingLeases(Leases):
             if not group.size:
                 del self._groups[group.ttl, group.scope]
             shared = group.shared
-            if shared and (not group.size or (shared.anchor.loss and not shared.locks)):
+            if shared and (not group.size or (not shared.anchor.is_kept and not shared.locks)):
                 self._dissolve(shared)
         return was_kept
+
+    def _bind(self, lease: Lease) -> None:
+        # An attached lock is bound through its anchor.
+        if lease not in self._shared_of:
+            super()._bind(lease)
 
     def _renew(self, link: Link, due: list[Lease]) -> None:
         super()._renew(link, [lease for lease in due if not self._share(link, lease)])
         for shared in list(self._anchors.values()):
             is_wanted = shared.is_due or shared.attach or len(shared.detach) >= _DETACH_MAX
-            if is_wanted and shared.busy_at is not link and shared.anchor.loss is None:
+            if is_wanted and shared.busy_at is not link and shared.anchor.is_kept:
                 self._renew_shared(link, shared)
 
     def _share(self, link: Link, lease: Lease) -> bool:
@@ -121,7 +129,7 @@ class SharingLeases(Leases):
                 self._acquire_anchor(group)
             return False
         shared = group.shared
-        if shared.anchor.loss is not None or lease.token in shared.detach:
+        if not shared.anchor.is_kept or lease.token in shared.detach:
             return False
         shared.locks[lease.token] = shared.attach[lease.token] = lease
         self._shared_of[lease] = shared
@@ -129,7 +137,8 @@ class SharingLeases(Leases):
 
     def _is_eligible(self, lease: Lease) -> bool:
         is_plain = lease.terms == Terms(lease.terms.ttl) and lease.is_portable and bool(lease.who)
-        return is_plain and lease.is_confirmed and lease.is_here and not lease.users
+        is_in_use = lease.is_confirmed and lease.loss is None
+        return is_plain and is_in_use and lease.is_here and not lease.users
 
     def _join(self, link: Link, lease: Lease) -> Optional[_Group]:
         if lease not in self._group_of:

@@ -109,6 +109,12 @@ def remind_of_loss() -> None:
         _raise_in(threading.get_ident(), LockLost)
 
 
+def tell_of_loss(watches: list[Watch]) -> None:
+    # The caller's own block last, because its interruption ends this call.
+    for watch in sorted(watches, key=lambda each: each.interrupts_this_thread):
+        watch.on_loss()
+
+
 def _has_returned(job: Any) -> bool:
     # A job goes on after its caller has cancelled the future.
     return job is not None and job.done() and not job.cancelled()

@@ -111,10 +111,7 @@ class Cluster(Client, Member):
             raise Error(f"the lock {key!r} is not held")
         for grant in grants:
             grant.lose(reason)
-        watches = [grant.watch for grant in grants if grant.watch is not None]
-        # The caller's own block last, because its interruption ends this call.
-        for watch in sorted(watches, key=lambda each: each.interrupts_this_thread):
-            watch.on_loss()
+        _watch.tell_of_loss([grant.watch for grant in grants if grant.watch is not None])
 
     def _new_driver(self) -> Driver:
         return _FakeDriver(self._settings.timeout)
