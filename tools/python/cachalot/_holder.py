@@ -69,7 +69,7 @@ class Holder:
 
     def query(self, query: Query, on_done: Handler) -> Call:
         patience = self.timeout if query.patience is None else query.patience
-        call = _Query(query, self.timers.now + patience, on_done)
+        call = _Query(self, query, self.timers.now + patience, on_done)
         self.begin(call)
         return call
 
@@ -202,8 +202,10 @@ class Holder:
 
 
 class _Query(Call):
-    def __init__(self, query: Query, answer_by: float, on_done: Handler) -> None:
+    def __init__(self, holder: Holder, query: Query, answer_by: float, on_done: Handler) -> None:
         super().__init__(query.route, query.body, answer_by, on_done)
+        self._holder = holder
+        self._busy_since = NEVER
         self.waits = query.route == "events"
         if query.route == "revoke":
             # A repetition could hit the next holder.
@@ -211,6 +213,13 @@ class _Query(Call):
 
     def prepare(self, link: Link) -> Optional[Json]:
         return None if self.route == "hello" and link.unready_since != NEVER else self.body
+
+    def should_retry(self, reply: Reply) -> bool:
+        """It may outlast an outage, but not a limit (rule 2.6)."""
+        now = self._holder.timers.now
+        since = min(self._busy_since, now) if self.retries else now
+        self._busy_since = since if reply.status == 429 else NEVER
+        return reply.is_transient and now < self._busy_since + self._holder.timeout
 
 
 class _Renewal(Call):
