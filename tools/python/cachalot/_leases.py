@@ -303,4 +303,7 @@ class Leases:
         for notice in reply.body.get("notices", ()):
             lease = self.by_token.get(notice.get("token"))
             if lease is not None and not self._take_loss(lease, notice["outcome"], notice):
-                self.renew_at_once(lease)
+                self._on_displaced(lease)
+
+    def _on_displaced(self, lease: Lease) -> None:
+        self.renew_at_once(lease)

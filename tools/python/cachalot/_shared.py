@@ -38,10 +38,12 @@ class _Group:
 class _Shared:
     """An anchor and its locks."""
 
-    def __init__(self, group: _Group, anchor: Lease) -> None:
+    def __init__(self, group: _Group, anchor: Lease, now: float) -> None:
         self.group = group
         self.anchor = anchor
-        # By token: those that are attached, or await that.
+        # Renewed alone until a request lists them, the last one first. None has an open renewal.
+        self.waiting: dict[Lease, None] = {}
+        # By token: those that are attached, or have been listed for that.
         self.locks: dict[str, Lease] = {}
         # What the cluster has yet to confirm. No token is in both.
         self.attach: dict[str, Lease] = {}
@@ -50,10 +52,14 @@ class _Shared:
         self.is_due = False
         # Where a renewal is open, or has just failed.
         self.busy_at: Optional[Link] = None
+        # When the anchor was last due, and its request had room for more attachments.
+        self.had_room_at = -NEVER
+        # When half of the anchor's last promise has passed.
+        self.half_at = (now + anchor.valid_until) / 2
 
 
 class SharingLeases(Leases):
-    """To Leases, an anchor or an attached lock that is due seems to be asked for."""
+    """To Leases, a lock that is listed or attached, or an anchor that is due, is being asked for."""
 
     def __init__(self, holder: Holder) -> None:
         super().__init__(holder.timers, holder.chooser, holder.who, holder.release)
@@ -87,6 +93,18 @@ class SharingLeases(Leases):
             for each in shared.locks.values():
                 super().stop(each, loss)
 
+    def on_result(
+        self, lease: Lease, sent_at: float, outcome: str, result: Json, *, is_renewal: bool = True
+    ) -> None:
+        super().on_result(lease, sent_at, outcome, result, is_renewal=is_renewal)
+        shared = self._group_of[lease].shared if lease in self._group_of else None
+        if shared is None or lease.is_asking:
+            return
+        if self._offer(shared, lease) and sent_at < shared.had_room_at:
+            # It has missed that request. With the same period it would miss each later one too.
+            lease.ask_at = lease.renew_at = self._timers.now
+            self._review(lease)
+
     def granted(self) -> list[Lease]:
         return [lease for lease in self.by_token.values() if lease not in self._anchors]
 
@@ -107,33 +125,61 @@ class SharingLeases(Leases):
         if lease not in self._shared_of:
             super()._bind(lease)
 
-    def _renew(self, link: Link, due: list[Lease]) -> None:
-        super()._renew(link, [lease for lease in due if not self._share(link, lease)])
-        for shared in list(self._anchors.values()):
-            is_wanted = shared.is_due or shared.attach or len(shared.detach) >= _DETACH_MAX
-            if is_wanted and shared.busy_at is not link and shared.anchor.is_kept:
-                self._renew_shared(link, shared)
+    def _on_displaced(self, lease: Lease) -> None:
+        self._detach(lease)
+        self.renew_at_once(lease)
 
-    def _share(self, link: Link, lease: Lease) -> bool:
-        """Takes a lease that is due. False if it is to be renewed alone."""
+    def _renew(self, link: Link, due: list[Lease]) -> None:
+        for lease in due:
+            self._note_due(link, lease)
+        for shared in list(self._anchors.values()):
+            is_full = len(shared.waiting) >= _ATTACH_MAX or len(shared.detach) >= _DETACH_MAX
+            if (shared.is_due or is_full) and shared.busy_at is not link and shared.anchor.is_kept:
+                self._renew_shared(link, shared)
+        alone = [each for each in due if each not in self._shared_of and each not in self._anchors]
+        for lease in alone:
+            self._withdraw(lease)
+        # Those that were detached meanwhile are due again.
+        super()._renew(link, [each for each in alone if each.is_kept and each not in self._due])
+
+    def _note_due(self, link: Link, lease: Lease) -> None:
+        now = self._timers.now
         if lease in self._anchors:
             self._anchors[lease].is_due = True
-            return True
-        if lease in self._shared_of:
-            return True
-        group = self._join(link, lease) if self._is_eligible(lease) else None
-        if group is None:
-            return False
-        if group.shared is None:
-            if group.size >= _SHARE_FROM and group.acquire_at <= self._timers.now:
+        elif lease in self._shared_of:
+            # The request that has listed it has failed.
+            if lease.token in self._shared_of[lease].attach:
+                self._detach(lease)
+        elif not self._is_eligible(lease) or (group := self._join(link, lease)) is None:
+            pass
+        elif (shared := group.shared) is None:
+            if group.size >= _SHARE_FROM and group.acquire_at <= now:
                 self._acquire_anchor(group)
-            return False
-        shared = group.shared
-        if not shared.anchor.is_kept or lease.token in shared.detach:
-            return False
-        shared.locks[lease.token] = shared.attach[lease.token] = lease
-        self._shared_of[lease] = shared
-        return True
+        else:
+            self._offer(shared, lease)
+
+    def _offer(self, shared: _Shared, lease: Lease) -> bool:
+        """For a lock without an open renewal. Returns whether it may be listed."""
+        shared.waiting.pop(lease, None)
+        is_listed = lease in self._shared_of or lease.token in shared.detach
+        if shared.anchor.is_kept and not is_listed and self._is_eligible(lease):
+            shared.waiting[lease] = None
+        return lease in shared.waiting
+
+    def _withdraw(self, lease: Lease) -> None:
+        if (group := self._group_of.get(lease)) is not None and group.shared is not None:
+            group.shared.waiting.pop(lease, None)
+
+    def _list(self, shared: _Shared) -> list[str]:
+        """Fills the list of attachments. The request counts as a renewal of each."""
+        while shared.waiting and len(shared.attach) < _ATTACH_MAX:
+            lease = shared.waiting.popitem()[0]
+            if self._is_eligible(lease) and lease.token not in shared.detach:
+                shared.locks[lease.token] = shared.attach[lease.token] = lease
+                self._shared_of[lease] = shared
+        for lease in shared.attach.values():
+            lease.is_asking = True
+        return list(shared.attach)
 
     def _is_eligible(self, lease: Lease) -> bool:
         is_plain = lease.terms == Terms(lease.terms.ttl) and lease.is_portable and bool(lease.who)
@@ -153,7 +199,7 @@ class SharingLeases(Leases):
         def on_done(reply: Reply) -> None:
             group.acquire_at = self._timers.now + group.ttl
             if reply.status == 200 and (anchor := acquisition.lease) is not None:
-                group.shared = self._anchors[anchor] = _Shared(group, anchor)
+                group.shared = self._anchors[anchor] = _Shared(group, anchor, self._timers.now)
                 if not group.size:
                     self._dissolve(group.shared)
 
@@ -164,6 +210,7 @@ class SharingLeases(Leases):
         )
 
     def _detach(self, lease: Lease) -> None:
+        self._withdraw(lease)
         if (shared := self._shared_of.pop(lease, None)) is not None:
             del shared.locks[lease.token]
             shared.attach.pop(lease.token, None)
@@ -187,11 +234,13 @@ class SharingLeases(Leases):
             "ttl": to_duration(anchor.terms.ttl),
             "release_on_disconnect": anchor.binds_to(link),
             "number": next(shared.numbers),
-            "attach": list(itertools.islice(shared.attach, 0 if is_partial else _ATTACH_MAX)),
+            "attach": [] if is_partial else self._list(shared),
             "detach": list(itertools.islice(shared.detach, _DETACH_MAX)),
             "partial": is_partial,
         }
         was_due, shared.is_due, shared.busy_at = shared.is_due, False, link
+        if was_due and not is_partial and len(shared.attach) < _ATTACH_MAX:
+            shared.had_room_at = sent_at
         self._needs.stalled_since = min(self._needs.stalled_since, sent_at)
 
         def resume() -> None:
@@ -206,6 +255,7 @@ class SharingLeases(Leases):
                 self._extend_shared(shared, body["attach"], was_due, sent_at, reply.body)
             else:
                 shared.is_due |= was_due
+                self._on_not_extended(shared, reply)
             is_progress = is_renewed or (is_partial and reply.status == 200)
             self._timers.set(self._timers.now + (0 if is_progress else ASK_PAUSE), resume)
 
@@ -228,6 +278,14 @@ class SharingLeases(Leases):
             self._dissolve(shared)
         return bool(reply.body.get("valid_ms"))
 
+    def _on_not_extended(self, shared: _Shared, reply: Reply) -> None:
+        for lease in list(shared.attach.values()):
+            lease.is_asking = False
+            self._review(lease)
+        is_open = shared.anchor in self._anchors and shared.anchor.is_kept
+        if is_open and reply.status == 200 and shared.half_at <= self._timers.now:
+            self._dissolve(shared)
+
     def _extend_shared(
         self, shared: _Shared, listed: list[str], was_due: bool, sent_at: float, promise: Json
     ) -> None:
@@ -241,3 +299,4 @@ class SharingLeases(Leases):
             anchor = shared.anchor
             anchor.is_asking, anchor.lease_end = False, sent_at + anchor.terms.ttl
             self.on_result(anchor, sent_at, "ok", promise)
+            shared.half_at = (sent_at + anchor.valid_until) / 2
