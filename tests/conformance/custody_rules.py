@@ -45,8 +45,8 @@ def an_administrator_sees_each_lock_and_its_revocation(world, hold):
     seen = {e["key"]: (e["token"], e["owner"], e["mode"]) for e in listed}
     wanted = {key: (lock["token"], "ann", "exclusive") for key, lock in held.locks.items()}
     expect(seen == wanted, f"`locks` shows {seen}")
-    count = held.agent.used("client_locks") - held.way.is_attached
-    expect(count == len(wanted), f"client_locks counts {count} of {len(wanted)}, and any anchor")
+    count = held.agent.used("client_locks")
+    expect(count == len(wanted), f"client_locks counts {count} of {len(wanted)}")
 
     before = held.agent.count_lost()
     world.hub.post("revoke", key=world.key, reason="conformance")

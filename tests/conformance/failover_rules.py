@@ -676,3 +676,15 @@ def a_refusal_that_was_reported_no_longer_counts(world):
         world.finish(world.acquire("a", MINUTE), "refused", within_ms=SECOND)
         world.agents[healed].heal()
         world.hold("b", MINUTE)
+
+
+@core_rule("3.2")
+def slow_hellos_do_not_delay_the_search_beyond_a_short_lease(world):
+    world.hold("k", 4 * SECOND)
+    # Each hello is answered within its patience, which grows to 1.5 s.
+    for reply_ms in 400, 550:
+        world.agents[0].reply_ms = reply_ms
+        world.run(4 * SECOND)
+    world.agents[0].stalled = RENEWALS
+    world.run(8 * SECOND)
+    expect(world.is_usable("k"), "it was lost, although another agent works")

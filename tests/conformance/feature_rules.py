@@ -223,6 +223,34 @@ def a_ticket_outlasts_its_process_and_its_agent(world):
     world.expect_kept(other, other.ask("adopt", ticket=ticket))
 
 
+@rule("7.4", "tickets")
+def a_ticket_works_in_another_process_after_an_adoption_that_has_timed_out(world):
+    relay = world.relay()
+    first, second = world.client(relay.address), world.client()
+    ticket = second.ask("detach", lock=second.hold(world.key)["id"])["ticket"]
+    relay.trap("new_secret", passes_request=True)
+    adoption = first.send("adopt", ticket=ticket)
+    relay.await_trapped()
+    relay.is_down = True
+    adoption.result("unknown")
+    relay.is_down = False
+    relay.cut()
+
+    def works():
+        return "token" in second.send("adopt", ticket=ticket).result("ok", "not-held")
+
+    await_true("the ticket works again", works)
+
+
+@rule("7.4", "tickets")
+def the_lock_of_a_revoked_ticket_is_released(world):
+    client = world.client()
+    ticket = client.ask("detach", lock=client.hold(world.key)["id"])["ticket"]
+    world.hub.post("revoke", key=world.key, reason="conformance")
+    client.send("adopt", ticket=ticket).result("not-held")
+    expect(world.hub.is_granted(world.key), "it stays held until its last promise ends")
+
+
 @rule("lose", kind="double")
 def a_double_loses_a_lock_on_demand(world):
     client = world.client()

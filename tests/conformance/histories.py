@@ -102,6 +102,8 @@ class History:
         for number in range(rng.randint(0, 4)):
             op = rng.choice(["get", "revoke"])
             world.later(rng.uniform(0, _STORM_MS), lambda a=(op, f"c{number}"): world.call(*a))
+        if rng.random() < 0.15 and "core-close" in world.features:
+            world.later(rng.uniform(0, _STORM_MS), world.close)
 
     def play(self):
         world, end = self._world, self._world.now + _STORM_MS

@@ -228,9 +228,7 @@ class Upkeep(Judge):
             may_write |= write.at <= lock.stopped_at
             expect(may_write, lambda: f"rule 1.4: {lock.key} has stopped, but {request}")
         elif "ttl" in named and route in RENEWALS:
-            asked = [
-                e for e in self.world.calls if e.key == lock.key and e.op in ("renew", "detach")
-            ]
+            asked = self.world.asked["renew", lock.key] + self.world.asked["detach", lock.key]
             ttl_ms = to_ms(named["ttl"])
             may_renew = asked or now <= lock.stopped_at or lock.stopped_at == self.world.closed_at
             expect(may_renew, lambda: f"rule 1.4: it has stopped, but {request}")
@@ -271,7 +269,7 @@ class Upkeep(Judge):
         stays = lock.released_at == math.inf and lock.valid_until > world.now
         stays |= world.now < lock.ended_at + lock.event.get("hold_ms", 0) + 1000
         stays |= lock.event.get("hold_ms", 0) > 0.9 * lock.event["ttl_ms"]
-        return stays or any(each.op == "detach" and each.key == lock.key for each in world.calls)
+        return stays or bool(world.asked["detach", lock.key])
 
 
 class Requests(Judge):

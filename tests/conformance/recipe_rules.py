@@ -147,7 +147,8 @@ def a_ticket_that_is_used_up_is_refused(world):
     old.secret = "the secret of the first to adopt it"
     world.finish(lock, "not-held", within_ms=30)
     world.run(SECOND)
-    expect(not world.sent("acquire", "release"), "it goes on without the grant")
+    expect(not world.sent("acquire"), "it goes on without the grant")
+    expect(old.token in world.table.grants, "it has released the grant of another process")
 
 
 @core_rule("7.3", "tickets")

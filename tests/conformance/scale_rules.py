@@ -575,7 +575,9 @@ def a_lock_that_awaits_its_attachment_is_renewed(world):
     named.update(*(each.body.get("attach", ()) for each in requests))
     count = sum(lock.token not in named for lock in world.locks.values() if lock.at >= began)
     expect(not count, f"{count} locks are overdue by more than a round trip")
-    world.run(10 * SECOND)
+    world.run(5 * SECOND)
+    world.agents[0].heal()
+    world.run(6 * SECOND)
     expect_usable(world, keys)
     expect_shared(world, keys)
 

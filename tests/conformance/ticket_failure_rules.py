@@ -161,9 +161,10 @@ def an_adoption_releases_the_old_grant_after_an_outage(world):
 
 @core_rule("7.4", "tickets")
 def the_lock_of_a_revoked_ticket_is_released(world):
-    for outcome, is_in_clean_up in itertools.product(("ok", "not-held"), (False, True)):
+    answers = ("ok", True), ("not-held", True), ("not-held", False)
+    for answer, is_in_clean_up in itertools.product(answers, (False, True)):
         world.start(agents=1)
-        world.table.revoked_outcome = outcome
+        world.table.revoked_outcome, world.table.tells_revocations = answer
         old, lock = adopt(world)
         if is_in_clean_up:
             fail_at(world, "acquire", crash_after_it)
@@ -171,7 +172,7 @@ def the_lock_of_a_revoked_ticket_is_released(world):
         world.table.revoke(old)
         world.finish(lock, "not-held", "refused", "unknown", within_ms=30)
         world.run(5 * SECOND)
-        expect(not world.table.grants, f"it stays held after must_release with {outcome}")
+        expect(not world.table.grants, f"it stays held after (outcome, must_release) = {answer}")
 
 
 @core_rule("7.4", "tickets")

@@ -48,6 +48,8 @@ class Table:
         self.extends_shared = True
         # The outcome that comes with `must_release`.
         self.revoked_outcome = "ok"
+        # An agent that does not have a revoked lock answers its renewal with a plain not-held.
+        self.tells_revocations = True
         self.grants = {}
         self.busy = set()
         self.values = {}
@@ -251,7 +253,7 @@ class Table:
         return grant if is_theirs and (grant.is_portable or grant.agent == request.agent) else None
 
     def _renew(self, request, grant, ttl):
-        if grant is None:
+        if grant is None or grant.must_release and not self.tells_revocations:
             return failure(409, "not-held")
         if grant.must_release and self.revoked_outcome != "ok":
             return failure(409, self.revoked_outcome, must_release=grant.must_release)

@@ -101,7 +101,8 @@ class VirtualWorld:
         self.wake, self._steps, self._idle_steps = None, 0, 0
         self._dialed = set()
         self._events, self._queue, self._order = [], [], itertools.count()
-        self._asked = collections.defaultdict(list)
+        # The calls by their op and their key, or the value that they write.
+        self.asked = collections.defaultdict(list)
         self._events.append({"event": "start", "agents": agents})
         self._hooks = hooks_of(judges_of(self) if self._is_judged else [])
 
@@ -112,7 +113,7 @@ class VirtualWorld:
         call = Call(self.now, {"event": op, "call": len(self.calls), "key": key} | fields)
         self.calls.append(call)
         self._events.append(call.event)
-        self._asked[op, fields.get("value", key)].append(call)
+        self.asked[op, fields.get("value", key)].append(call)
         if op in ("acquire", "adopt"):
             self.acquires[key] = call
         elif op in ("release", "detach"):
@@ -296,7 +297,7 @@ class VirtualWorld:
         self.requests.append(request)
         ops = {"acquire": ("acquire", "adopt"), "value": ("write",), "lock": ("get",)}
         for op in ops.get(request.route, (request.route,)):
-            for call in self._asked.get((op, body.get("value", body.get("key"))), ())[-1:]:
+            for call in self.asked.get((op, body.get("value", body.get("key"))), ())[-1:]:
                 call.copies.append(request)
         self._tell("on_request", request)
         link.open[request.id] = request
