@@ -157,6 +157,12 @@ class Locks(ClientTest):
         self.cluster.lock(self.key, wait=5).release()
         self.assertRaises(cachalot.LockLost, self.cluster.revoke, self.key, "again")
 
+    def test_adopting_a_revoked_ticket_releases_its_lock(self):
+        ticket = self.cluster.lock(self.key).detach(HOUR)
+        self.cluster.revoke(self.key, "enough")
+        self.assertRaises(cachalot.LockLost, self.cluster.adopt, ticket)
+        self.cluster.lock(self.key, wait=5).release()
+
     def test_a_watch_has_the_events_since_its_start(self):
         cursor = self.cluster.get("w/a").cursor
         watch = self.cluster.watch("w/", prefix=True)
@@ -575,6 +581,50 @@ class Asyncio(ClientTest):
                 self.assertEqual(await anext(leaders), (held.token, "task", b"here"))
                 self.assertEqual((await anext(events)).token, held.token)
             self.assertIsNone(await election.leader())
+
+        self.run_async(body)
+
+    def test_a_cancelled_detachment_releases_its_lock(self):
+        async def body(cluster):
+            for has_ended in False, True:
+                held = await cluster.lock(self.key, wait=5)
+                task = asyncio.ensure_future(held.detach_async(HOUR))
+                await asyncio.sleep(0)
+                if has_ended:
+                    await_true("the ticket", lambda: self.has_ticket(held))
+                task.cancel()
+                await asyncio.wait([task])
+            await (await cluster.lock(self.key, wait=5)).release_async()
+
+        self.run_async(body)
+
+    def has_ticket(self, held):
+        return held._handle._lease.who != held._handle._holder.who
+
+    def test_a_cancelled_wait_leaves_no_minimum_hold(self):
+        async def body(cluster):
+            task = asyncio.ensure_future(cluster.lock(self.key, hold_at_least=HOUR))
+            await asyncio.sleep(0)
+            # The loop is blocked, so the grant and the cancellation reach the task together.
+            leases = cluster._client._driver().holder.leases.by_token
+            await_true("the grant", lambda: any(it.is_confirmed for it in leases.copy().values()))
+            task.cancel()
+            await asyncio.wait([task])
+            await (await cluster.lock(self.key, wait=5)).release_async()
+
+        self.run_async(body)
+
+    def test_a_ticket_works_again_after_a_cancelled_adoption(self):
+        async def body(cluster):
+            ticket = await (await cluster.lock(self.key)).detach_async(HOUR)
+            self.agent.freeze()
+            try:
+                with self.assertRaises(asyncio.TimeoutError):
+                    await asyncio.wait_for(cluster.adopt(ticket), 0.1)
+            finally:
+                self.agent.thaw()
+            await (await cluster.adopt(ticket)).release_async()
+            await (await cluster.lock(self.key, wait=5)).release_async()
 
         self.run_async(body)
 

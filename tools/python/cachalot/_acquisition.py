@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Callable, NamedTuple, Optional
 from cachalot._calls import Call, Copy
 from cachalot._chooser import VALIDITY_MAX, Handler, Link, ignore
 from cachalot._leases import Lease, Terms
+from cachalot._passing import Redemption
 from cachalot._timers import Timer
 from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
 
@@ -54,8 +55,8 @@ class Acquisition:
     """An acquire, until the application has its lease. `on_done` then gets OK.
 
     wait: seconds, or None for a single try.
-    predecessor: a lease that another process has detached. It gets a new secret, so a ticket
-    works only once. It is then replaced by a new grant, whose token fences that process off.
+    predecessor: a lease that another process has detached. A new grant replaces it, whose token
+    fences that process off.
     """
 
     def __init__(
@@ -80,8 +81,7 @@ class Acquisition:
         self.answer_by = now + (holder.timeout if wait is None else wait + margin)
         self._on_done: Optional[Handler] = on_done
         self._on_loss = on_loss
-        self._predecessor = predecessor
-        self._has_used_ticket = False
+        self._redemption = None if predecessor is None else Redemption(holder, predecessor)
         # An earlier acquire of this adoption may have had an effect.
         self._is_in_doubt = False
         self._timer: Optional[Timer] = None
@@ -95,33 +95,43 @@ class Acquisition:
     def abandon(self) -> None:
         """Withdraws the request, or releases its lock."""
         self._finish(CLOSED)
+        self._release()
+
+    def withdraw(self) -> None:
+        """The same if the application never got the lock, which then has no minimum hold."""
         if self.lease is not None:
-            self.holder.release(self.lease)
+            self.lease.held_until = 0
+        self.abandon()
+
+    def after_clean_up(self) -> Handler:
+        """For a call that undoes a grant. A ticket is restored only after that."""
+        return ignore if self._redemption is None else self._redemption.wait_for()
+
+    def _release(self) -> None:
+        if self.lease is not None:
+            self.holder.release(self.lease, self.after_clean_up())
 
     def _ask(self) -> None:
-        holder, former = self.holder, self._predecessor
-        if former is None:
-            self._acquire(OK)
+        holder = self.holder
+        if self._redemption is None:
+            self._acquire()
         else:
-            # The new grant must be asked for at the agent that has the old one.
-            call = holder.change_secret(former, None, self.answer_by, self._on_passed)
-            self.call = call or self.call
+            self.call = self._redemption.move(self.answer_by, self._on_moved)
+            holder.begin(self.call)
         if not holder.chooser.was_reached and self._on_done is not None:
             self._set_timer(holder.timers.now + holder.timeout, self._fail_unless_reached)
 
-    def _on_passed(self, reply: Optional[Reply]) -> None:
-        former = self._predecessor
-        assert former is not None
-        if reply is None:
-            self.call = Call("renew", former.name | former.who, self.answer_by, self._acquire)
-            return self.holder.begin(self.call)
-        self._has_used_ticket |= reply.status == 200
-        self._acquire(reply)
-
-    def _acquire(self, moved: Reply) -> None:
-        if moved.status != 200:
+    def _on_moved(self, reply: Reply) -> None:
+        assert self._redemption is not None and self.call is not None
+        if reply.status == 200:
+            self._acquire()
+        elif self._redemption.must_repeat(self.call):
+            self._ask()
+        else:
             doubt = {"effect": "unknown"} if self._is_in_doubt else {}
-            return self._finish(Reply(moved.status, moved.body | doubt))
+            self._finish(Reply(reply.status, reply.body | doubt))
+
+    def _acquire(self) -> None:
         self.call = _Acquire(self, self._on_answer)
         self.holder.begin(self.call)
 
@@ -151,7 +161,7 @@ class Acquisition:
         # An agent undoes what it has refused, but may fail before it can.
         if call.is_in_doubt or call.refusal is not None or reply.outcome == "timed-out":
             call.cancel()
-        if reply.outcome == "not-held" and self._predecessor is not None:
+        if reply.outcome == "not-held" and self._redemption is not None:
             self._is_in_doubt |= reply.is_unknown
             self._ask()
         elif reply.outcome == "timed-out" and (self.wait_end or 0) - call.sent_at > _WAIT_MAX:
@@ -169,13 +179,13 @@ class Acquisition:
         assert lease is not None
         if lease.loss is None:
             self._finish(OK)
-            if self._predecessor is not None:
-                self.holder.give_back(self._predecessor)
+            if self._redemption is not None:
+                self._redemption.complete()
         elif lease.is_confirmed:
             self._on_loss()
         elif self._on_done is not None:
             # It has ended before the application could have it.
-            self.holder.release(lease)
+            self._release()
             self._ask()
 
     def _finish(self, reply: Reply) -> None:
@@ -185,9 +195,8 @@ class Acquisition:
         self.holder.timers.cancel(self._timer)
         if self.call is not None:
             self.holder.calls.finish(self.call, reply)
-        # No other process can release it any more.
-        if reply.status != 200 and self._has_used_ticket and self._predecessor is not None:
-            self.holder.give_back(self._predecessor)
+        if reply.status != 200 and self._redemption is not None:
+            self._redemption.undo()
         on_done(reply)
 
 
@@ -200,6 +209,7 @@ class _Acquire(Call):
         # Chosen with the first copy, since retries must come from the same holder.
         self.who: Optional[Json] = acquisition.holder.who if sent_key else None
         self._holder = acquisition.holder
+        self._after_clean_up = acquisition.after_clean_up
         self._terms = acquisition.terms
         self._wait_end = acquisition.wait_end
         self._idempotency_key = sent_key
@@ -225,7 +235,7 @@ class _Acquire(Call):
         identity = {field: self.body[field] for field in _IDENTITY if field in self.body}
         body = identity | self.who | {"idempotency_key": self._idempotency_key}
         answer_by = self._holder.timers.now + VALIDITY_MAX
-        self._holder.calls.begin(_Cancellation("cancel", body, answer_by, ignore))
+        self._holder.calls.begin(_Cancellation("cancel", body, answer_by, self._after_clean_up()))
 
     def on_late_reply(self, link: Link, reply: Reply) -> None:
         """An agent of 0.9.1 cannot cancel a grant."""

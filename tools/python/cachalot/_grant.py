@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 import functools
 import threading
 import weakref
-from typing import Callable, Optional
+from typing import Callable, Iterator, Optional
 
 from cachalot import _arguments, _loan, _watch
 from cachalot._acquisition import Acquisition, Begun, to_acquire
@@ -17,6 +18,7 @@ from cachalot._errors import Error, LockLost
 from cachalot._future import Future
 from cachalot._holder import RELEASED
 from cachalot._leases import EXPIRED, Lease, Terms, is_usable
+from cachalot._passing import Detachment
 from cachalot._ticket import Ticket
 from cachalot._timers import NEVER
 from cachalot._wire import Json, Reply, read_bytes, text_field, to_duration
@@ -100,6 +102,11 @@ class _Job:
         if acquisition is not None:
             acquisition.abandon()
 
+    def withdraw(self) -> None:
+        if self.acquisition is not None:
+            self.acquisition.withdraw()
+        self.end()
+
 
 class _Owner:
     """Only the caller's objects refer to it, so its end says that the lock was dropped."""
@@ -156,7 +163,7 @@ class ClientAttempt(Attempt):
 
     def abandon(self) -> None:
         if self._owner is not None:
-            self._driver.post(self._owner.job.end)
+            self._driver.post(self._owner.job.withdraw)
 
     async def pause(self) -> None:
         assert self._owner is not None
@@ -318,8 +325,9 @@ class ClientGrant(Grant):
         return "token" in result(self._driver, self._release(_to_heir(heir)))
 
     def detach(self, ttl_ms: int) -> str:
-        result(self._driver, self._detach(ttl_ms))
-        return Ticket.of(self._lease)
+        with self._detaching(ttl_ms) as future:
+            result(self._driver, future)
+            return Ticket.of(self._lease)
 
     async def set_value_async(self, key: Optional[bytes], value: bytes, stays: bool) -> None:
         await result_async(self._driver, self._set_value(key, value, stays))
@@ -335,8 +343,9 @@ class ClientGrant(Grant):
         return "token" in await result_async(self._driver, self._release(_to_heir(heir)))
 
     async def detach_async(self, ttl_ms: int) -> str:
-        await result_async(self._driver, self._detach(ttl_ms))
-        return Ticket.of(self._lease)
+        with self._detaching(ttl_ms) as future:
+            await result_async(self._driver, future)
+            return Ticket.of(self._lease)
 
     def _require(self) -> None:
         if self.remaining() == 0:
@@ -363,7 +372,9 @@ class ClientGrant(Grant):
         holder, lease = self._holder, self._lease
         return self._end(lambda on_done: holder.release(lease, on_done, heir))
 
-    def _detach(self, ttl_ms: int) -> Future:
+    @contextlib.contextmanager
+    def _detaching(self, ttl_ms: int) -> Iterator[Future]:
+        """Releases the lock if the caller is interrupted or cancelled, and so gets no ticket."""
         holder, lease = self._holder, self._lease
         if "permits" in lease.claim:
             raise Error("the permits of a semaphore cannot be detached")
@@ -371,7 +382,17 @@ class ClientGrant(Grant):
             raise Error("a lock with hold_at_least cannot be detached")
         if not 100 <= ttl_ms <= _TTL_MAX * 1000:
             raise Error("the ttl must be from 100ms to 24h")
-        return self._end(lambda on_done: holder.detach(lease, ttl_ms / 1000, on_done))
+        detachment: Optional[Detachment] = None
+
+        def begin(on_done: Handler) -> None:
+            nonlocal detachment
+            detachment = holder.detach(lease, ttl_ms / 1000, on_done)
+
+        try:
+            yield self._end(begin)
+        except BaseException:
+            self._driver.post(lambda: detachment and detachment.abandon())
+            raise
 
     def _end_validity(self) -> None:
         if self.remaining() == 0:

@@ -6,13 +6,15 @@ After each batch of events the driver calls flush(). It then opens and closes co
 
 from __future__ import annotations
 
+import collections
 import hashlib
 import itertools
-from typing import Callable, Optional
+from typing import Optional
 
 from cachalot._calls import Call, Calls, Copy, Query
 from cachalot._chooser import VALIDITY_MAX, Chooser, Handler, Link, ignore
 from cachalot._leases import Lease
+from cachalot._passing import Detachment
 from cachalot._shared import SharingLeases
 from cachalot._timers import NEVER, Timer, Timers
 from cachalot._wire import CLOSED, OK, Json, Reply, to_duration
@@ -35,6 +37,8 @@ class Holder:
         self.leases = SharingLeases(self)
         # For idempotency keys, which need be unique only under one secret, and for writes.
         self.numbers = itertools.count(1)
+        # By token: the failed adoptions that are giving a lock its ticket's secret again.
+        self.restoring: collections.Counter[str] = collections.Counter()
         # Of the releases that wait for the end of a minimum hold.
         self._postponed: dict[str, Optional[Timer]] = {}
 
@@ -74,7 +78,10 @@ class Holder:
         return call
 
     def renew(self, lease: Lease, ttl: float, on_done: Handler) -> None:
-        self.begin(_Renewal(self, lease, ttl, on_done))
+        self.begin(self.renewal(lease, ttl, on_done))
+
+    def renewal(self, lease: Lease, ttl: float, on_done: Handler) -> Call:
+        return _Renewal(self, lease, ttl, on_done)
 
     def write(self, lease: Lease, fields: Json, on_done: Handler) -> None:
         if lease.loss is not None:
@@ -101,73 +108,25 @@ class Holder:
             self._postponed[lease.token] = self.timers.set(lease.held_until, end_hold)
         on_done(OK)
 
-    def detach(self, lease: Lease, ttl: float, on_done: Handler) -> None:
+    def detach(self, lease: Lease, ttl: float, on_done: Handler) -> Optional[Detachment]:
         """The application has stopped using it. It stays held for `ttl`, or else is released."""
         if lease.loss is not None or not self.leases.remove(lease):
             self.release(lease)
-            return on_done(_not_held(lease))
-        lease.loss = RELEASED
-        answer_by = self.timers.now + self.timeout
-
-        def end(reply: Reply) -> None:
-            if reply.status == 200:
-                self.unpin(lease)
-            else:
-                self.give_back(lease)
-            on_done(reply)
-
-        def on_renewed(reply: Reply) -> None:
-            link = self.chooser.active
-            if reply.status != 200 or link is None or not lease.binds_to(link):
-                return on_detached(reply)
-            self.begin(Call("detach", lease.name | lease.who, answer_by, on_unbound))
-
-        def on_unbound(reply: Reply) -> None:
-            # It is bound to another connection than this one.
-            renew() if reply.outcome == "not-held" else on_detached(reply)
-
-        def on_detached(reply: Reply) -> None:
-            if reply.status != 200:
-                return end(reply)
-            self.change_secret(lease, ttl, answer_by, lambda got: end(got or reply))
-
-        def renew() -> None:
-            renewal = _Renewal(self, lease, ttl, on_renewed)
-            renewal.answer_by = answer_by
-            self.begin(renewal)
-
-        renew()
-
-    def change_secret(
-        self,
-        lease: Lease,
-        ttl: Optional[float],
-        answer_by: float,
-        on_done: Callable[[Optional[Reply]], None],
-    ) -> Optional[Call]:
-        """Moves the lease here under a secret of its own. Of several such calls with one secret,
-        one succeeds. `on_done` gets None if the agent or the cluster is too old for that."""
-        if not lease.is_portable or "secret" not in lease.who:
-            on_done(None)
+            on_done(_not_held(lease))
             return None
-        secret = self.draw_word()
-
-        def on_answer(reply: Reply) -> None:
-            if reply.status == 200:
-                lease.who = lease.who | {"secret": secret}
-            on_done(None if reply.status == 400 else reply)
-
-        body = lease.name | lease.who | {"new_secret": secret}
-        if ttl is not None:
-            body["ttl"] = to_duration(ttl)
-        call = Call("renew", body, answer_by, on_answer)
-        self.begin(call)
-        return call
+        lease.loss = RELEASED
+        return Detachment(self, lease, ttl, on_done)
 
     def give_back(
-        self, lease: Lease, on_done: Handler = ignore, heir: Json = {}, sent: Optional[Copy] = None
+        self,
+        lease: Lease,
+        on_done: Handler = ignore,
+        heir: Json = {},
+        sent: Optional[Copy] = None,
+        other_secret: str = "",
     ) -> None:
-        self.calls.begin(_Release(self, lease, heir, on_done), sent)
+        """other_secret: the lock may have it instead of that of the lease."""
+        self.calls.begin(_Release(self, lease, heir, on_done, other_secret), sent)
 
     def draw_word(self) -> str:
         """As random as the secret, which it does not reveal."""
@@ -273,7 +232,9 @@ class _Release(Call):
     has_effect = is_clean_up = True
     decisive = ("ok", "not-held")
 
-    def __init__(self, holder: Holder, lease: Lease, heir: Json, on_done: Handler) -> None:
+    def __init__(
+        self, holder: Holder, lease: Lease, heir: Json, on_done: Handler, other_secret: str
+    ) -> None:
         timers = holder.timers
         body = lease.name | lease.who | heir
         if lease.is_gone and lease.is_confirmed:
@@ -286,6 +247,9 @@ class _Release(Call):
                 answers.pop()(reply)
 
         def finish(reply: Reply) -> None:
+            if reply.outcome == "not-held" and other_secret:
+                lease.who = lease.who | {"secret": other_secret}
+                return holder.give_back(lease, answer)
             holder.unpin(lease)
             # An earlier copy has released it.
             if reply.outcome == "not-held" and self.is_in_doubt:
