@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"example.com/cachalot/internal/holder"
+	"example.com/cachalot/internal/wire"
 )
 
 const (
@@ -210,7 +211,9 @@ func (c *Coordinator) GetLocks() (map[string]string, error) {
 //
 // If the program has used a lock's Context, Err or Remaining, work may be under
 // way. That lock is released by its Release, or at the end of its validity. Close
-// waits for that for two seconds at most.
+// waits for that for two seconds at most. If the process exits first, the agent frees
+// the lock: at once over a socket, and within a minute over TLS. Close fails with
+// ErrUnknown if it could not arrange that.
 func (c *Coordinator) Close() error {
 	var releasing []*HeldLock
 	d := c.driver
@@ -229,6 +232,12 @@ func (c *Coordinator) Close() error {
 		if err := lock.Release(); err != nil {
 			return err
 		}
+	}
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	if count := d.holder.Leases.CountUnbound(); count > 0 {
+		text := fmt.Sprintf("if the process exits now, %d locks may stay held for their whole leases", count)
+		return toError(wire.Unknown(text)).of("close", "")
 	}
 	return nil
 }

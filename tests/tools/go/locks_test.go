@@ -127,6 +127,17 @@ func TestACloseLeavesTheReleaseToTheWorkThatWatchesALock(t *testing.T) {
 	acquire(t, other, "forgotten", time.Minute, nil)
 }
 
+func TestACloseReportsALockThatItCannotBindToItsConnection(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	served, unserved := c.connect(t, true, 0), c.connect(t, true, 0)
+	acquire(t, served, "first", time.Hour, nil).Context()
+	acquire(t, unserved, "second", time.Hour, nil).Context()
+	must(t, served.Close())
+	c.agents[0].end(t, syscall.SIGKILL)
+	expectError(t, unserved.Close(), cachalot.ErrUnavailable, cachalot.ErrUnknown)
+}
+
 func TestEachOutageIsLoggedOnce(t *testing.T) {
 	t.Parallel()
 	a, lines := startCluster(t, 1).agents[0], make(chan string, 100)

@@ -44,6 +44,7 @@ func New(config Config) *Holder {
 	h.Calls = Calls{timers: &h.Timers, chooser: h.Chooser, open: map[*Call]struct{}{}}
 	h.Leases = Leases{
 		timers: &h.Timers, chooser: h.Chooser, who: &h.who, slack: config.Slack, byToken: map[int64]*Lease{},
+		unbound:  map[*Lease]bool{},
 		onExpiry: func(lease *Lease) { h.Release(lease, "", nil) },
 		shared:   &sharedLeases{holder: h, byTerms: map[sharedTerms]*sharedLease{}, open: map[*sharedLease]bool{}},
 	}
@@ -89,9 +90,7 @@ func (h *Holder) Begin(call *Call) {
 func (h *Holder) Close() {
 	h.IsClosed = true
 	h.Calls.refuseAll(closed())
-	for _, lease := range h.Leases.inOrder(func(*Lease) bool { return true }) {
-		h.Leases.Stop(lease, Closed, "")
-	}
+	h.Leases.close()
 	for lease := range h.postponed {
 		h.Timers.Stop(&lease.timer)
 		delete(h.postponed, lease)

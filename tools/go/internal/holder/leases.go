@@ -82,7 +82,12 @@ func (l *Lease) ValidUntil() time.Duration {
 func (l *Lease) StopAt() time.Duration { return l.ValidUntil() - l.margin }
 
 // bindsTo reports whether the death of this process is to free it.
-func (l *Lease) bindsTo(link *Link) bool { return link.peer.IsLocal && l.Terms.HoldAtLeast == 0 }
+func (l *Lease) bindsTo(link *Link) bool {
+	return (link.peer.IsLocal || l.Loss == Closed && !link.peer.IsOld) && l.Terms.HoldAtLeast == 0
+}
+
+// isCutShort reports whether its lease outlasts its validity.
+func (l *Lease) isCutShort() bool { return l.leaseEnd-l.validUntil > ttlMin+l.Terms.TTL/100 }
 
 // Leases keeps locks valid, and knows until when they are (contract.md, section 1).
 type Leases struct {
@@ -92,6 +97,7 @@ type Leases struct {
 	slack    time.Duration
 	onExpiry func(*Lease)
 	byToken  map[int64]*Lease
+	unbound  map[*Lease]bool // after a close: those that an exit would leave held beyond their validity
 	due      []*Lease
 	listenAt time.Duration
 	shared   *sharedLeases
@@ -99,6 +105,9 @@ type Leases struct {
 
 // Count returns the number of locks that are kept.
 func (s *Leases) Count() int { return len(s.byToken) }
+
+// CountUnbound returns how many locks of a closed holder would outlast their validity if the process exited now.
+func (s *Leases) CountUnbound() int { return len(s.unbound) }
 
 func (s *Leases) has(lease *Lease) bool { return s.byToken[lease.Name.Token] == lease }
 
@@ -134,6 +143,7 @@ func (s *Leases) Remove(lease *Lease) bool {
 		return false
 	}
 	delete(s.byToken, lease.Name.Token)
+	delete(s.unbound, lease)
 	s.shared.leave(lease)
 	s.timers.Stop(&lease.timer)
 	if len(s.byToken) == 0 {
@@ -151,6 +161,24 @@ func (s *Leases) Stop(lease *Lease, loss Loss, text string) {
 	}
 }
 
+// close tells each holder. No lease is extended any more, and one that outlasts
+// its validity is bound to the connection (rule 1.3).
+func (s *Leases) close() {
+	leases := s.inOrder(func(lease *Lease) bool { return lease.Loss == 0 })
+	for _, lease := range leases {
+		s.Stop(lease, Closed, "")
+	}
+	if link := s.chooser.active; link != nil && link.peer.IsLocal {
+		return
+	}
+	for _, lease := range leases {
+		if s.has(lease) && lease.sharing != anchoring && lease.Terms.HoldAtLeast == 0 && lease.isCutShort() {
+			s.unbound[lease] = true
+			s.renewAtOnce(lease)
+		}
+	}
+}
+
 // takeOrder obeys a must_release, which may be nil. It reports whether the lease has a Loss.
 func (s *Leases) takeOrder(lease *Lease, order *wire.MustRelease) bool {
 	if order != nil {
@@ -161,6 +189,10 @@ func (s *Leases) takeOrder(lease *Lease, order *wire.MustRelease) bool {
 
 // onResult takes in the answer to a renewal or a check, or a notice.
 func (s *Leases) onResult(lease *Lease, sentAt time.Duration, result *wire.Item, isRenewal bool) {
+	if s.unbound[lease] && (result.MustRelease != nil || result.Outcome == "not-held" || result.Outcome == "ok" && isRenewal) {
+		delete(s.unbound, lease)
+		s.shared.leave(lease)
+	}
 	switch {
 	case result.MustRelease != nil:
 		s.takeOrder(lease, result.MustRelease)
@@ -288,8 +320,10 @@ func (s *Leases) flush() {
 func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	now, terms, entry := s.timers.Now, lease.Terms, wire.Renewal{Name: lease.Name}
 	isDue := now >= lease.renewAt || !lease.isHere
-	isCutShort := lease.leaseEnd-lease.validUntil > ttlMin+terms.TTL/100
 	switch {
+	case s.unbound[lease]:
+		entry.TTL = wire.Duration(Max(lease.validUntil-now, ttlMin))
+		return entry, true
 	case lease.Loss != 0:
 		return entry, false
 	case !lease.isConfirmed:
@@ -298,9 +332,9 @@ func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	case isDue && terms.Renews:
 		lease.leaseEnd = Max(lease.leaseEnd, now+terms.TTL)
 	case !lease.isHere:
-	case lease.Who.Secret == "" && !(isDue && isCutShort):
+	case lease.Who.Secret == "" && !(isDue && lease.isCutShort()):
 		return entry, true
-	case !isCutShort:
+	case !lease.isCutShort():
 		lease.isAsking, lease.askAt = false, Never
 		return entry, false
 	}

@@ -133,14 +133,15 @@ func (s *sharedLeases) acquireAnchor(shared *sharedLease) {
 }
 
 // A revoked anchor is released after its locks, so an agent that leaves waits for them.
+// So is that of a closed holder, because it binds them to the process.
 func (s *sharedLeases) onAnchorLost(anchor *Lease) {
-	if anchor.Loss != Revoked || anchor.shared == nil {
+	if anchor.Loss != Revoked && anchor.Loss != Closed || anchor.shared == nil {
 		s.dissolve(anchor)
 		return
 	}
 	for lease := range anchor.shared.locks {
 		if lease.isShared() {
-			s.holder.Leases.Stop(lease, Revoked, anchor.LossText)
+			s.holder.Leases.Stop(lease, anchor.Loss, anchor.LossText)
 		}
 	}
 }
@@ -165,6 +166,7 @@ func (s *sharedLeases) detach(lease *Lease) {
 		return
 	}
 	leases := &s.holder.Leases
+	lease.leaseEnd = Max(lease.leaseEnd, lease.shared.anchor.leaseEnd)
 	lease.validUntil, lease.sharing = lease.ValidUntil(), alone
 	lease.shared.changes.remove(lease.Name.Token)
 	lease.isHere, lease.isAsking, lease.askAt = false, false, 0
