@@ -207,6 +207,7 @@ func (c *Coordinator) Watch(ctx context.Context, key string, options *WatchOptio
 }
 
 // Next waits for the next event, through outages of any length, until ctx ends.
+// A watch past the client's share fails with ErrBusy after Config.Timeout.
 func (w *Watcher) Next(ctx context.Context) (Event, error) {
 	w.body.Wait = watchPoll
 	for len(w.events) == 0 {

@@ -26,9 +26,9 @@ type Call struct {
 	// Prepare completes the next copy. False: it cannot be sent yet, and each flush asks again. May be nil.
 	Prepare func(*Link, *wire.Body) bool
 
-	isCleanUp bool     // it goes on although no agent trusts the client, or that is closed
-	decisive  []string // answers that hold whatever became of earlier copies
-	onRefusal Handler
+	isCleanUp bool                     // it goes on although no agent trusts the client, or that is closed
+	decisive  []string                 // answers that hold whatever became of earlier copies
+	onRefusal Handler                  // before a retry; it may finish the call
 	onLate    func(*Link, *wire.Reply) // takes the reply to a copy that is no longer awaited
 
 	number          int64 // zero unless it is open
@@ -198,7 +198,9 @@ func (c *Calls) onReply(call *Call, link *Link, reply *wire.Reply) {
 		return
 	}
 	if call.refusal = reply; call.onRefusal != nil {
-		call.onRefusal(reply)
+		if call.onRefusal(reply); call.number == 0 {
+			return
+		}
 	}
 	c.timers.Set(&call.pause, c.timers.Now+doubled(retryPause, call.retries, 4), func() { c.enqueue(call) })
 	call.retries++

@@ -107,6 +107,17 @@ func (h *Holder) Query(route string, body wire.Body, isEndless bool, onDone Hand
 	// A repetition could hit the next holder.
 	call.HasEffect, call.IsOnce = route == "revoke", route == "revoke"
 	call.Prepare = func(link *Link, _ *wire.Body) bool { return route != "hello" || link.IsReady() }
+	// It may outlast an outage, but not a limit (rule 2.6).
+	busySince := Never
+	call.onRefusal = func(reply *wire.Reply) {
+		if reply.Status != http.StatusTooManyRequests {
+			busySince = Never
+		} else if busySince == Never || call.retries == 0 {
+			busySince = h.Timers.Now
+		} else if h.Timers.Now >= busySince+h.timeout {
+			h.Calls.Finish(call, reply)
+		}
+	}
 	return call
 }
 
