@@ -125,7 +125,11 @@ export class Hold {
       throw new TypeError("the permit of a semaphore cannot be detached");
     }
     if (lease.terms.holdMs) throw new TypeError("a lock with holdAtLeastMs cannot be detached");
-    this.checkHeld();
+    const loss = this.loss();
+    if (loss) {
+      await this.session.release(lease);
+      throw loss;
+    }
     await this.session.detach(lease, options.ttlMs ?? lease.terms.ttlMs);
     return writeTicket(lease, claim);
   }

@@ -29,7 +29,8 @@ export interface Wish {
 
 /** Asks for a grant under one idempotency key, and cancels the request if it is given up. */
 export function requestGrant(
-  core: Core, wish: Wish, waitEnd: number, done: (report: Report, sentAt: number) => void,
+  core: Core, wish: Wish, waitEnd: number,
+  done: (report: Report, sentAt: number, cancellation?: Call) => void,
 ): Call {
   const { calls, timers } = core;
   const { claim, terms, waitMs } = wish;
@@ -49,16 +50,17 @@ export function requestGrant(
       release_on_disconnect: binds(terms, link),
     },
     done(report, { isInDoubt, refusal, sentAt }) {
+      let cancellation: Call | undefined;
       // An agent undoes what it has refused, but may fail before it can.
       if (report.outcome !== "ok" && (isInDoubt || refusal || report.outcome === "timed-out")) {
         const { key, mode, permits, also } = claim;
-        calls.begin({
+        cancellation = calls.begin({
           route: "cancel", lane: "clean-up", effect: "none", answerBy: timers.now + PROMISE_MAX_MS,
           body: () => ({ key, mode, permits, also, idempotency_key, ...core.identity }),
           done() {},
         });
       }
-      done(report, sentAt);
+      done(report, sentAt, cancellation);
     },
   });
   return call;
@@ -66,6 +68,8 @@ export function requestGrant(
 
 /** One acquire, from its first request until the application has a valid lease or a failure. */
 export class Acquisition {
+  /** After a failure: the cancellation or release that undoes it. */
+  undo?: Call;
   private readonly waitEnd: number;
   private call?: Call;
   /** A grant that awaits its confirmation. */
@@ -85,13 +89,14 @@ export class Acquisition {
 
   readonly giveUp = (report: Report): void => {
     if (!this.lease) return this.core.calls.finish(this.call as Call, report);
-    this.core.release(this.lease);
+    this.undo = this.core.release(this.lease);
     this.finish(unknown(report));
   };
 
   private ask(): void {
     this.lease = undefined;
-    this.call = requestGrant(this.core, this.wish, this.waitEnd, (report, sentAt) => {
+    this.call = requestGrant(this.core, this.wish, this.waitEnd, (report, sentAt, cancellation) => {
+      this.undo = cancellation ?? this.undo;
       if (report.outcome === "ok") this.onGrant(report as Grant, sentAt);
       else if (report.outcome === "timed-out" && this.waitEnd - sentAt > WAIT_MAX_MS) this.ask();
       else this.finish(report);
@@ -108,7 +113,7 @@ export class Acquisition {
     lease.onChange = () => {
       lease.onChange = () => {};
       if (lease.isConfirmed) return this.finish(lease);
-      core.release(lease);
+      this.undo = core.release(lease);
       this.ask();
     };
     leases.add(lease, sentAt);

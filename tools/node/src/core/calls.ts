@@ -1,7 +1,8 @@
 import type { Chooser } from "./chooser.js";
 import type { Link } from "./link.js";
 import {
-  type Body, CLOSED, failure, isTransient, type Reply, type Report, unknown,
+  type Body, CLOSED, type Done, failure, isTransient, PROMISE_MAX_MS, type Reply, type Report,
+  unknown,
 } from "./protocol.js";
 import type { Timer, Timers } from "./timers.js";
 
@@ -25,6 +26,8 @@ export interface Request {
   /** Sees each failure, and decides whether to repeat the request. */
   retries?(reply: Reply): boolean;
   done(report: Report, call: Call): void;
+  /** If the call is ended while its effect is unknown, it goes on as a clean-up with this `done`. */
+  afterwards?(report: Report): void;
 }
 
 export class Call {
@@ -37,8 +40,10 @@ export class Call {
   retries = 0;
   readonly deadline: Timer;
   readonly pause: Timer;
+  /** Runs after `done`. */
+  onEnd?: Done;
 
-  constructor(readonly request: Request, calls: Calls) {
+  constructor(public request: Request, calls: Calls) {
     this.deadline = { fire: () => calls.finish(this, calls.explain(this)) };
     this.pause = { fire: () => calls.resume(this) };
   }
@@ -46,6 +51,10 @@ export class Call {
   forgetCopy(isUnknown: boolean): void {
     if (this.copy && isUnknown && this.request.effect !== "none") this.isInDoubt = true;
     this.copy = undefined;
+  }
+
+  get mayHaveEffect(): boolean {
+    return this.isInDoubt || this.copy !== undefined;
   }
 
   get isRepeatable(): boolean {
@@ -82,16 +91,18 @@ export class Calls {
 
   /** Answers the call, unless it has been answered. */
   finish(call: Call, report: Report): void {
-    if (!this.open.delete(call)) return;
-    const { copy, request } = call;
-    this.queues[request.lane].delete(call);
-    this.timers.clear(call.deadline);
-    this.timers.clear(call.pause);
-    if (request.route === "events") copy?.link.ask("withdraw", { id: copy.id }, () => {});
-    call.forgetCopy(true);
-    const isUnknown = call.isInDoubt && !request.decisive?.includes(report.outcome);
-    if (report.outcome === "ok") request.done(report, call);
-    else request.done(isUnknown ? unknown(report) : { ...report, effect: "refused" }, call);
+    const { request, request: { afterwards } } = call;
+    if (!afterwards || !call.mayHaveEffect || !this.open.has(call)) return this.end(call, report);
+    if (this.queues[request.lane].delete(call)) this.queues["clean-up"].add(call);
+    call.request = { ...request, lane: "clean-up", done: afterwards, afterwards: undefined };
+    this.timers.set(call.deadline, this.timers.now + PROMISE_MAX_MS);
+    request.done(unknown(report), call);
+  }
+
+  /** Runs the action when the call has ended, or at once if there is none. */
+  after(call: Call | undefined, action: () => void): void {
+    if (call && this.open.has(call)) call.onEnd = action;
+    else action();
   }
 
   /** Why the call has no answer yet. */
@@ -133,6 +144,20 @@ export class Calls {
     }
   }
 
+  private end(call: Call, report: Report): void {
+    if (!this.open.delete(call)) return;
+    const { copy, request } = call;
+    this.queues[request.lane].delete(call);
+    this.timers.clear(call.deadline);
+    this.timers.clear(call.pause);
+    if (request.route === "events") copy?.link.ask("withdraw", { id: copy.id }, () => {});
+    call.forgetCopy(true);
+    const isUnknown = call.isInDoubt && !request.decisive?.includes(report.outcome);
+    if (report.outcome === "ok") request.done(report, call);
+    else request.done(isUnknown ? unknown(report) : { ...report, effect: "refused" }, call);
+    call.onEnd?.(report);
+  }
+
   private send(call: Call, link: Link): void {
     const body = call.request.body(link);
     if (!body) return;
@@ -145,7 +170,7 @@ export class Calls {
     const { status, body } = reply;
     call.forgetCopy(status !== 200 && body.effect !== "refused");
     const retries = call.request.retries ?? isTransient;
-    if (!retries(reply) || !call.isRepeatable) return this.finish(call, body);
+    if (!retries(reply) || !call.isRepeatable) return this.end(call, body);
     call.refusal = body;
     const pauseMs = RETRY_PAUSE_MS * 2 ** Math.min(call.retries++, 4);
     this.timers.set(call.pause, this.timers.now + pauseMs);

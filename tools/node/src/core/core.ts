@@ -7,6 +7,7 @@ import {
   type Body, type Done, failure, type GiveUp, type Identity, isTransient, OK, type Report, unknown,
 } from "./protocol.js";
 import { SharedLeases } from "./shared.js";
+import type { Adoption } from "./tickets.js";
 import { type Timer, Timers } from "./timers.js";
 
 const CLOSING = "the client was closed";
@@ -23,6 +24,8 @@ export class Core {
   readonly calls: Calls;
   readonly leases = new Leases(this);
   readonly shared = new SharedLeases(this);
+  /** By token, in their order. Only the first of each runs (contract, rule 7.4). */
+  readonly adoptions = new Map<string, Set<Adoption>>();
   readonly identity: Identity;
   private lastWrite = 0;
 
@@ -87,9 +90,11 @@ export class Core {
   }
 
   /** The application has stopped using the lock. The release outlasts `done` if necessary. */
-  release(lease: Lease, heir?: string, done: Done = () => {}): void {
+  release(lease: Lease, heir?: string, done: Done = () => {}): Call | undefined {
     const { chooser, timers } = this;
-    if (!this.leases.has(lease)) return done(failure("not-held", "the lock is no longer held"));
+    if (!this.leases.has(lease)) {
+      return void done(failure("not-held", "the lock is no longer held"));
+    }
     this.leases.remove(lease);
     const lost = lease.isConfirmed && (lease.isGone || timers.now >= lease.deadline);
     // A lock that cannot move must not keep the client from other agents for long.
@@ -103,7 +108,7 @@ export class Core {
     done(OK);
   }
 
-  giveBack(held: Held, retryMs: number, fields: Body = {}, done: Done = () => {}): void {
+  giveBack(held: Held, retryMs: number, fields: Body = {}, done: Done = () => {}): Call {
     const { calls, timeoutMs, timers } = this;
     const answer: Done = (report) => {
       timers.clear(timeout);
@@ -124,6 +129,7 @@ export class Core {
         answer(report.outcome === "not-held" && call.isInDoubt ? OK : report);
       },
     });
+    return call;
   }
 
   /** Ends all waits, and tells each holder to stop. */

@@ -82,7 +82,7 @@ export class Leases {
     if (!this.has(lease)) return;
     if (lease.isConfirmed && now >= lease.deadline) {
       this.heed(lease, { outcome: "not-held", text: "it was not renewed before its deadline" });
-      return this.core.release(lease);
+      return void this.core.release(lease);
     }
     const stopAt = lease.isConfirmed ? lease.stopAt : Infinity;
     if (now >= stopAt) this.stop(lease, "it was not renewed, and its deadline is near");

@@ -1,14 +1,14 @@
 import { Acquisition, type Claim } from "./acquisition.js";
-import type { Call } from "./calls.js";
+import type { Call, Request } from "./calls.js";
 import type { Core } from "./core.js";
 import { binds, type Held, Lease, type Terms } from "./lease.js";
 import type { Link } from "./link.js";
 import {
   type Body, type Done, duration, failure, type GiveUp, isTransient, OK, PROMISE_MAX_MS,
-  type Reply, type Report, stopReasonOf,
+  type Report, stopReasonOf,
 } from "./protocol.js";
 
-// Passes a lock to another process (contract, rule 7.3).
+// Passes a lock to another process (contract, rules 7.3 and 7.4).
 
 /** Leaves the lock held for `ttlMs` under a new secret, or else releases it. */
 export function detach(core: Core, lease: Lease, ttlMs: number, done: Done): void {
@@ -19,26 +19,30 @@ export function detach(core: Core, lease: Lease, ttlMs: number, done: Done): voi
   core.leases.remove(lease);
   const answerBy = core.timers.now + core.timeoutMs;
   const ttl = duration(ttlMs);
-  const end: Done = (report) => {
+  const end = (report: Report, renamed?: Held): void => {
     if (report.outcome === "ok") core.chooser.cluster.pinned.delete(lease.token);
-    else core.giveBack(lease, Math.max(ttlMs, lease.terms.ttlMs));
+    else releaseEither(core, lease, renamed, Math.max(ttlMs, lease.terms.ttlMs));
     done(report);
   };
   const unbind = (): void => {
     let isBound: true | undefined;
     const fields = (link: Link): Body =>
       ({ ttl, release_on_disconnect: isBound = binds(lease.terms, link) });
-    send(core, "renew", lease, fields, answerBy, (answer) => {
-      const renewed = unlessRevoked(answer);
+    send(core, "renew", lease, fields, { answerBy, done(renewed) {
       if (renewed.outcome !== "ok" || !isBound) return onUnbound(renewed);
       // `not-held`: the connection has changed since the renewal.
-      send(core, "detach", lease, () => ({}), answerBy,
-        (report) => report.outcome === "not-held" ? unbind() : onUnbound(report));
-    });
+      send(core, "detach", lease, () => ({}), {
+        answerBy, done: (report) => report.outcome === "not-held" ? unbind() : onUnbound(report),
+      });
+    } });
   };
   const onUnbound: Done = (report) => {
-    if (report.outcome !== "ok" || !lease.grant.portable) end(report);
-    else changeSecret(core, lease, { ttl }, answerBy, end);
+    if (report.outcome !== "ok" || !lease.grant.portable) return end(report);
+    const change = new SecretChange(lease, core.random());
+    change.send(core, () => ({ ttl }), { answerBy, done(changed) {
+      if (changed.outcome === "ok") lease.identity = change.result.identity;
+      end(changed, change.result);
+    } });
   };
   unbind();
 }
@@ -47,69 +51,173 @@ export function detach(core: Core, lease: Lease, ttlMs: number, done: Done): voi
 export function adopt(
   core: Core, former: Held, claim: Claim, terms: Terms, done: Done<Lease | Report>,
 ): GiveUp {
-  const { calls, chooser, timers } = core;
-  const { secret } = former.identity;
-  let acquisition: Acquisition | undefined;
-  let renewedOn: Link | undefined;
-  const answerBy = timers.now + core.timeoutMs;
-  let renewal: Call = changeSecret(core, former, {}, answerBy, (report) => {
-    if (report.outcome !== "ok") return done(report);
-    const isSpent = former.identity.secret !== secret;
-    if (isSpent) renewedOn = chooser.active;
-    acquisition = new Acquisition(core, {
-      claim: { ...claim, holding: [former.token] },
-      terms,
-      isReady(link, resume) {
-        if (link !== renewedOn && !calls.open.has(renewal)) moveHere(resume);
-        return link === renewedOn;
+  return new Adoption(core, former, claim, terms, done).giveUp;
+}
+
+/** One adoption. After a failure, it lasts until the ticket works again. */
+export class Adoption {
+  private readonly queue: Set<Adoption>;
+  private readonly change: SecretChange;
+  /** Keeps the former grant for as long as a copy of the acquire may take. */
+  private readonly lease: Body;
+  private renewal: Call;
+  private renewedOn?: Link;
+  private acquisition?: Acquisition;
+
+  constructor(
+    private readonly core: Core, private readonly former: Held, private readonly claim: Claim,
+    private readonly terms: Terms, private readonly done: Done<Lease | Report>,
+  ) {
+    const { adoptions, calls, timeoutMs, timers } = core;
+    this.queue = adoptions.get(former.token) ?? new Set();
+    adoptions.set(former.token, this.queue.add(this));
+    this.change = new SecretChange(former, core.random());
+    this.lease = { ttl: duration(Math.min(Math.max(terms.ttlMs, timeoutMs), PROMISE_MAX_MS)) };
+    this.renewal = this.change.send(core, () => this.first === this ? this.lease : undefined, {
+      answerBy: timers.now + timeoutMs,
+      done: (report, call) => {
+        if (report.outcome === "ok") return this.acquire();
+        if (!calls.open.has(call)) this.undo(report);
+        done(report);
       },
-      retries(reply) {
-        renewedOn = undefined;
+      afterwards: (report) => this.undo(report),
+    });
+  }
+
+  readonly giveUp: GiveUp = (report) => {
+    if (this.acquisition) this.acquisition.giveUp(report);
+    else if (this.renewal.request.afterwards) this.core.calls.finish(this.renewal, report);
+  };
+
+  private get first(): Adoption | undefined {
+    return this.queue.values().next().value;
+  }
+
+  private acquire(): void {
+    const { change, core, core: { calls } } = this;
+    if (!change.isUnsupported) this.renewedOn = core.chooser.active;
+    this.acquisition = new Acquisition(core, {
+      claim: { ...this.claim, holding: [this.former.token] },
+      terms: this.terms,
+      isReady: (link, resume) => {
+        if (link !== this.renewedOn && !calls.open.has(this.renewal)) this.moveHere(resume);
+        return link === this.renewedOn;
+      },
+      retries: (reply) => {
+        this.renewedOn = undefined;
         return isTransient(reply) || reply.body.outcome === "not-held";
       },
     }, (result) => {
-      acquisition = undefined;
-      calls.finish(renewal, report);
-      // With its secret changed, no other process can release it.
-      if (result instanceof Lease || isSpent) core.giveBack(former, PROMISE_MAX_MS);
-      done(result);
+      const undo = this.acquisition?.undo;
+      this.acquisition = undefined;
+      calls.finish(this.renewal, OK);
+      if (result instanceof Lease) this.release();
+      else calls.after(undo, () => this.restore());
+      this.done(result);
     });
-  });
-  const moveHere = (resume: () => void): void => {
-    renewal = send(core, "renew", former, () => ({}), Infinity, (answer) => {
-      const report = unlessRevoked(answer);
-      renewedOn = chooser.active;
-      if (report.outcome === "ok") resume();
-      else acquisition?.giveUp(report);
+  }
+
+  private moveHere(resume: () => void): void {
+    const { core } = this;
+    this.renewal = send(core, "renew", this.change.result, () => this.lease, {
+      answerBy: Infinity,
+      done: (report) => {
+        this.renewedOn = core.chooser.active;
+        if (report.outcome === "ok") resume();
+        else this.acquisition?.giveUp(report);
+      },
     });
-  };
-  return (report) => acquisition ? acquisition.giveUp(report) : calls.finish(renewal, report);
+  }
+
+  /**
+   * Takes the last result of the change of the secret, if the adoption has failed there. An agent
+   * answers `not-held` for a revoked lock as for a used ticket, whose release does nothing.
+   */
+  private undo({ outcome, effect }: Report): void {
+    if (outcome === "not-held") this.release(this.former);
+    else if (outcome === "ok" || effect === "unknown") this.restore();
+    else this.end();
+  }
+
+  /** Gives the former grant the ticket's secret again, or else releases it. */
+  private restore(): void {
+    const { change, core, former } = this;
+    const { secret } = former.identity;
+    if (secret === undefined && !change.isUnsupported) return this.release();
+    const fields = { new_secret: change.isUnsupported ? undefined : secret };
+    send(core, "renew", change.result, () => fields, {
+      lane: "clean-up",
+      answerBy: core.timers.now + PROMISE_MAX_MS,
+      done: ({ outcome }) => outcome === "ok" ? this.end() : this.release(former),
+    });
+  }
+
+  private release(otherwise?: Held): void {
+    releaseEither(this.core, this.change.result, otherwise, PROMISE_MAX_MS);
+    this.end();
+  }
+
+  private end(): void {
+    const { adoptions, calls } = this.core;
+    const wasFirst = this.first === this;
+    this.queue.delete(this);
+    if (!this.first) adoptions.delete(this.former.token);
+    else if (wasFirst) calls.resume(this.first.renewal);
+  }
 }
 
-/** Of several such renewals, one succeeds. A cluster that is too old keeps the secret. */
-function changeSecret(core: Core, held: Held, fields: Body, answerBy: number, done: Done): Call {
-  const secret = core.random();
-  const body = (): Body => ({ ...fields, new_secret: secret });
-  let isTooOld = false;
-  const retries = (reply: Reply): boolean => {
-    isTooOld = reply.status === 400;
-    return isTransient(reply);
-  };
-  return send(core, "renew", held, body, answerBy, (report) => {
-    if (report.outcome === "ok") held.identity = { ...held.identity, secret };
-    done(isTooOld ? OK : report);
-  }, retries);
+/** A renewal with a `new_secret`. Of several for one grant, one succeeds. */
+class SecretChange {
+  /** The cluster is too old, and keeps the secret. That counts as a success. */
+  isUnsupported = false;
+
+  constructor(private readonly held: Held, private readonly secret: string) {}
+
+  /** The grant after a success. */
+  get result(): Held {
+    const { held, held: { key, token, identity }, secret } = this;
+    return this.isUnsupported ? held : { key, token, identity: { ...identity, secret } };
+  }
+
+  send(core: Core, fields: () => Body | undefined, step: Step): Call {
+    const body = (): Body | undefined => {
+      const others = fields();
+      return others && { ...others, new_secret: this.secret };
+    };
+    return send(core, "renew", this.held, body, {
+      ...step,
+      retries: (reply) => {
+        this.isUnsupported = reply.status === 400;
+        return isTransient(reply);
+      },
+      done: (report, call) => step.done(this.isUnsupported ? OK : report, call),
+    });
+  }
 }
 
-const unlessRevoked = (report: Report): Report =>
-  report.must_release ? failure("not-held", stopReasonOf(report.must_release)) : report;
+type Step = Pick<Request, "answerBy" | "done"> & Partial<Request>;
 
+/** Releases a grant that has one of two secrets. */
+function releaseEither(core: Core, held: Held, other: Held | undefined, retryMs: number): void {
+  core.giveBack(held, retryMs).onEnd = ({ outcome }) => {
+    if (other && outcome === "not-held") core.giveBack(other, retryMs);
+  };
+}
+
+/** A revocation fails the step. Without `fields`, the call rests until it is resumed. */
 function send(
-  core: Core, route: string, held: Held, fields: (link: Link) => Body, answerBy: number, done: Done,
-  retries = isTransient,
+  core: Core, route: string, held: Held, fields: (link: Link) => Body | undefined, step: Step,
 ): Call {
+  const { key, token, identity } = held;
   return core.calls.begin({
-    route, answerBy, done, retries, lane: "prompt", effect: "repeatable", decisive: ["not-held"],
-    body: (link) => ({ key: held.key, token: held.token, ...held.identity, ...fields(link) }),
+    route, lane: "prompt", effect: "repeatable", decisive: ["not-held"], ...step,
+    body(link) {
+      const others = fields(link);
+      return others && { key, token, ...identity, ...others };
+    },
+    done(report, call) {
+      const { must_release: order } = report;
+      step.done(order ? failure("not-held", stopReasonOf(order)) : report, call);
+    },
   });
 }
