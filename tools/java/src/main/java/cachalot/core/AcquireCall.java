@@ -8,6 +8,9 @@ import java.util.function.Consumer;
 final class AcquireCall extends Call {
   private static final long WEEK = 7 * 24 * 60 * Time.MINUTE;
 
+  /** Set before a failure is reported, if there may be something to undo. */
+  Call cancellation;
+
   private final Terms terms;
   private final long waitEnd;
   private final List<Lease> holding;
@@ -68,7 +71,8 @@ final class AcquireCall extends Call {
   @Override
   void ended(Reply result) {
     if (!result.isOk() && (needsCancel || openOn != null)) {
-      new CleanUp(core, "cancel", identity(), ignored -> {}).start(core.now + Time.MINUTE);
+      cancellation = new CleanUp(core, "cancel", identity(), ignored -> {});
+      cancellation.start(core.now + Time.MINUTE);
     }
     // A copy that was sent after the end of the wait did not wait.
     super.ended(result.is("held") && lane == Lane.WAITS

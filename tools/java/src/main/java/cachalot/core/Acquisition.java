@@ -10,8 +10,9 @@ public final class Acquisition {
   private final List<Lease> holding;
   private final Holder holder;
   private final Timers.Timer limit;
-  private Call call;
+  private AcquireCall call;
   private Lease lease;
+  private Call release;
 
   Acquisition(Core core, Terms terms, long wait, List<Lease> holding, Holder holder) {
     this.core = core;
@@ -56,7 +57,7 @@ public final class Acquisition {
   }
 
   private void startAgain() {
-    lease.abandon();
+    release = lease.abandon();
     lease = null;
     start();
   }
@@ -79,13 +80,24 @@ public final class Acquisition {
 
   void abort(Reply cause) {
     if (lease != null) {
-      if (lease.isUnconfirmed()) {
+      boolean isDelivered = !lease.isUnconfirmed();
+      end();
+      release = lease.abandon();
+      if (!isDelivered) {
         holder.failed(Reply.failure(cause.outcome(), cause.text(), true));
       }
-      end();
-      lease.abandon();
     } else {
       call.fail(cause);
+    }
+  }
+
+  /** After a failure: runs the action when the acquire is undone, or the client has given up. */
+  void afterCleanUp(Runnable action) {
+    Call cleanUp = call.cancellation != null ? call.cancellation : release;
+    if (cleanUp != null && cleanUp.isOpen()) {
+      cleanUp.then(result -> action.run());
+    } else {
+      action.run();
     }
   }
 }

@@ -20,6 +20,7 @@ abstract class Call {
   private final Timers.Timer pause;
   private Backoff pauses = Backoff.ofRequests();
   private String lastFailure;
+  private Consumer<Reply> follower = result -> {};
 
   Call(Core core, Lane lane, String route, Consumer<Reply> done) {
     this.core = core;
@@ -35,6 +36,11 @@ abstract class Call {
   /** The locks that the agent must have renewed before it gets this request (3.3). */
   List<Lease> locks() {
     return List.of();
+  }
+
+  /** Whether the call rests until it is submitted again. */
+  boolean isPostponed() {
+    return false;
   }
 
   /** Whether the response settles all earlier copies too. */
@@ -59,8 +65,17 @@ abstract class Call {
     submit();
   }
 
+  /** Gives the result to one more listener, after the first. The call must not have ended. */
+  final void then(Consumer<Reply> listener) {
+    follower = listener;
+  }
+
+  final boolean isOpen() {
+    return core.calls.contains(this);
+  }
+
   final void submit() {
-    if (core.calls.contains(this)) {
+    if (isOpen()) {
       core.backlog.add(this);
     }
   }
@@ -73,6 +88,9 @@ abstract class Call {
   }
 
   final void send(Link link) {
+    if (isPostponed()) {
+      return;
+    }
     for (Lease lease : locks()) {
       if (!lease.isRenewed()) {
         fail(lease.whyNotHeld);
@@ -89,7 +107,7 @@ abstract class Call {
 
   void answered(Reply reply) {
     openOn = null;
-    if (!core.calls.contains(this)) {
+    if (!isOpen()) {
       late(reply);
     } else if (decides(reply)) {
       finish(reply);
@@ -131,6 +149,7 @@ abstract class Call {
       pause.cancel();
       core.backlog.remove(this);
       ended(result);
+      follower.accept(result);
     }
   }
 

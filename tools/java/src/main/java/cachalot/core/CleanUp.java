@@ -12,6 +12,19 @@ final class CleanUp extends Call {
     this.request = request;
   }
 
+  /** Releases a grant that has one of two secrets (7.4). The second request may be null. */
+  static void releaseEither(
+      Core core, Fields request, Fields otherwise, long until, Runnable onAnswer) {
+    Call first = new CleanUp(core, "release", request, ignored -> onAnswer.run());
+    first.then(result -> {
+      if (otherwise != null && result.status() == 409) {
+        new CleanUp(core, "release", otherwise, ignored -> {})
+            .start(Math.max(until, core.now + core.timeout));
+      }
+    });
+    first.start(until);
+  }
+
   @Override
   Fields body(Link link) {
     return request;

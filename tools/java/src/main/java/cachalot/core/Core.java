@@ -18,6 +18,8 @@ public final class Core {
   final Backlog backlog = new Backlog();
   final Set<Call> calls = new LinkedHashSet<>();
   final Set<Acquisition> acquisitions = new LinkedHashSet<>();
+  /** By the token of their ticket. */
+  final Map<String, Set<Adoption>> adoptions = new LinkedHashMap<>();
   final Map<String, Lease> leases = new LinkedHashMap<>();
   final Membership membership = new Membership(this);
   final Renewals renewals = new Renewals(this);
@@ -81,12 +83,13 @@ public final class Core {
     return acquisition;
   }
 
-  public void adopt(Terms terms, Fields ticket, Holder holder) {
+  public Adoption adopt(Terms terms, Fields ticket, Holder holder) {
+    Adoption adoption = new Adoption(this, terms, ticket, holder);
+    adoption.start();
     if (isClosed) {
-      holder.failed(Reply.CLOSED);
-    } else {
-      new Adoption(this, terms, holder).start(ticket);
+      adoption.abort(Reply.CLOSED);
     }
+    return adoption;
   }
 
   public void read(String route, Fields query, Consumer<Reply> done) {
@@ -114,6 +117,8 @@ public final class Core {
   /** Ends all waits and tells all holders to stop. Their locks are renewed until then (1.3). */
   public void close() {
     isClosed = true;
+    adoptions.values().stream().flatMap(Set::stream).toList()
+        .forEach(adoption -> adoption.abort(Reply.CLOSED));
     List.copyOf(acquisitions).forEach(acquisition -> acquisition.abort(Reply.CLOSED));
     List.copyOf(calls).stream().filter(call -> call.lane == Lane.WAITS)
         .forEach(call -> call.fail(Reply.CLOSED));

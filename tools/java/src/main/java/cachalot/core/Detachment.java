@@ -10,6 +10,7 @@ final class Detachment {
   private final long ttl;
   private final long until;
   private final Consumer<Reply> done;
+  private SecretChange change;
 
   Detachment(Lease lease, long ttl, Consumer<Reply> done) {
     this.core = lease.core;
@@ -41,7 +42,8 @@ final class Detachment {
 
   private void unbound(Reply reply) {
     if (reply.isOk()) {
-      TicketCall.replaceSecret(core, renewal(), until, this::finish);
+      change = new SecretChange(core, renewal(), this::finish);
+      change.start(until);
     } else if (reply.is("not-held")) {
       // The lock is not bound to this connection.
       renew();
@@ -53,9 +55,13 @@ final class Detachment {
   private void finish(Reply reply) {
     if (reply.isOk()) {
       core.membership.ended(lease);
-    } else {
-      new Release(lease, new Fields(), ignored -> {}).start();
+      done.accept(new Reply(reply.status(), change.after(), reply.link(), reply.sentAt()));
+      return;
     }
+    Fields renamed = change == null ? null : change.after();
+    long lasts = Math.max(Math.max(ttl, lease.terms.ttl()), core.timeout);
+    CleanUp.releaseEither(
+        core, lease.request(), renamed, core.now + lasts, () -> core.membership.ended(lease));
     done.accept(reply);
   }
 }

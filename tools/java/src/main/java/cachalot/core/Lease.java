@@ -159,11 +159,16 @@ public class Lease {
     renewal.set(reply.sentAt() + Math.max(promise.length() / 4, SHORTEST_INTERVAL));
     unblock();
     if (isUnconfirmed() && core.now < own.stopAt()) {
-      state = State.HELD;
-      holdEnd = core.now + terms.hold();
-      watch();
-      onConfirmation.run();
+      confirm();
     }
+  }
+
+  /** From now on the application has the lock, and loses it at its deadline. */
+  void confirm() {
+    state = State.HELD;
+    holdEnd = core.now + terms.hold();
+    watch();
+    onConfirmation.run();
   }
 
   final void extend(Promise promise) {
@@ -274,16 +279,15 @@ public class Lease {
     }
   }
 
-  /** Releases a lock that the application does not have. */
-  final void abandon() {
-    if (state != State.GONE) {
-      sendRelease(new Fields(), ignored -> {});
-    }
+  /** Releases a lock that the application does not have. Returns null if it is gone already. */
+  final Call abandon() {
+    return state == State.GONE ? null : sendRelease(new Fields(), ignored -> {});
   }
 
-  private void sendRelease(Fields how, Consumer<Reply> done) {
-    new Release(this, how, done).start();
+  private Call sendRelease(Fields how, Consumer<Reply> done) {
+    Call release = new Release(this, how, done).start();
     retire();
+    return release;
   }
 
   /** Forgets the lock without releasing it. */

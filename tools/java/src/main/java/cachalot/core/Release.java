@@ -17,10 +17,11 @@ final class Release {
     call = new CleanUp(lease.core, "release", lease.request().with(how), this::answer);
   }
 
-  void start() {
+  Call start() {
     Core core = lease.core;
     impatience.set(core.now + core.timeout);
     call.start(core.now + Math.max(lease.terms.longestTtl(), core.timeout));
+    return call;
   }
 
   /** Even a release that was never sent is not refused, because it may yet be. */
