@@ -35,7 +35,7 @@ export interface Lock {
 export interface LockHandle extends Lock {
   /** Rejects with a LockLostError if the holder had to stop. Later calls do nothing. */
   release(): Promise<void>;
-  /** Like `release`, but does not repeat a reason that was taken from `signal`. */
+  /** Like `release`, but does not repeat an error that `signal.throwIfAborted()` has thrown. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
@@ -56,6 +56,7 @@ export class Hold {
   async run<T>(callback: (lock: Lock) => T | Promise<T>): Promise<T> {
     try {
       this.checkHeld();
+      this.session.scope(this.lease);
       const result = await callback(this.lock());
       if (isGenerator(result)) {
         throw new TypeError("the callback returned a generator, whose body would run without the "
@@ -79,10 +80,17 @@ export class Hold {
       if (loss) throw loss;
     };
     if (this.loss()) await end(false);
-    return Object.assign(this.lock(), {
-      release: () => end(false),
-      [Symbol.asyncDispose]: () => end(this.live?.isReasonRead ?? false),
-    });
+    const dispose = (): Promise<void> => end(this.live?.hasThrown ?? false);
+    const handle = Object.assign(this.lock(), { release: () => end(false) });
+    return Object.defineProperty(handle, Symbol.asyncDispose, {
+      configurable: true,
+      enumerable: true,
+      // The language reads this property where `await using` begins.
+      get: () => {
+        this.session.scope(this.lease);
+        return dispose;
+      },
+    }) as LockHandle;
   }
 
   private lock(): Lock {

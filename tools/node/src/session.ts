@@ -61,6 +61,10 @@ export class Session {
       this.driver.run(() => this.core.release(lease, heir, () => resolve())));
   }
 
+  scope(lease: Lease): void {
+    this.driver.run(() => this.core.leases.scope(lease));
+  }
+
   /** Why the holder must stop, by the clock. */
   stopReason(lease: Lease): string | undefined {
     const { leases } = this.core;

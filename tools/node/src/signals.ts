@@ -20,21 +20,18 @@ export function onAbort(signal: AbortSignal, subscriber: () => void): () => void
 
 /** A signal that asks `reasonNow` whenever it is read, so that it is right after a pause. */
 export class LiveSignal {
-  /** The application has been given the reason. */
-  isReasonRead = false;
+  /** `throwIfAborted` has thrown the reason. */
+  hasThrown = false;
   readonly signal: AbortSignal;
   private readonly controller = new AbortController();
   private reason?: Error;
 
   constructor(private readonly reasonNow: () => Error | undefined) {
-    const read = (): Error | undefined => {
-      const reason = this.update();
-      this.isReasonRead ||= reason !== undefined;
-      return reason;
-    };
     const throwIfAborted = (): void => {
-      const reason = read();
-      if (reason) throw reason;
+      const reason = this.update();
+      if (!reason) return;
+      this.hasThrown = true;
+      throw reason;
     };
     const { signal } = this.controller;
     // The runtime's own state, because Deno's `abort` does nothing if this is true already.
@@ -44,7 +41,7 @@ export class LiveSignal {
     };
     this.signal = Object.defineProperties(signal, {
       aborted: { get: isAborted, configurable: true },
-      reason: { get: read, configurable: true },
+      reason: { get: () => this.update(), configurable: true },
       throwIfAborted: { value: throwIfAborted, configurable: true, writable: true },
     });
   }

@@ -1,6 +1,6 @@
 import type { Call } from "./calls.js";
 import type { Core } from "./core.js";
-import { binds, Lease, type Terms } from "./lease.js";
+import { Lease, type Terms } from "./lease.js";
 import type { Link } from "./link.js";
 import {
   type Body, type Done, duration, failure, type Grant, PROMISE_MAX_MS, type Reply, type Report,
@@ -47,7 +47,7 @@ export function requestGrant(
       // A late copy can hold the lock for its first lease.
       ttl: duration(Math.min(terms.ttlMs, PROMISE_MAX_MS)),
       wait: waitMs ? duration(Math.min(Math.max(waitEnd - timers.now, 1), WAIT_MAX_MS)) : undefined,
-      release_on_disconnect: binds(terms, link),
+      release_on_disconnect: core.binds(terms, link),
     },
     done(report, { isInDoubt, refusal, sentAt }) {
       let cancellation: Call | undefined;

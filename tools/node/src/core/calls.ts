@@ -26,7 +26,7 @@ export interface Request {
   /** Sees each failure, and decides whether to repeat the request. */
   retries?(reply: Reply): boolean;
   done(report: Report, call: Call): void;
-  /** If the call is ended while its effect is unknown, it goes on as a clean-up with this `done`. */
+  /** If the call is ended while its effect is unknown, it goes on as a clean-up until this. */
   afterwards?(report: Report): void;
 }
 
@@ -70,7 +70,7 @@ export class Call {
 /** Repeats each request until it has one true answer (contract, section 2). */
 export class Calls {
   readonly open = new Set<Call>();
-  private isClosed = false;
+  isClosed = false;
   private readonly queues: Record<Lane, Set<Call>> =
     { "clean-up": new Set(), "prompt": new Set(), "wait": new Set() };
 
@@ -103,6 +103,13 @@ export class Calls {
   after(call: Call | undefined, action: () => void): void {
     if (call && this.open.has(call)) call.onEnd = action;
     else action();
+  }
+
+  /** Whether the call waits for room on the connection. */
+  isHeldBack(call: Call): boolean {
+    const { lane } = call.request;
+    const open = this.chooser.active?.pending.size ?? 0;
+    return this.queues[lane].has(call) && open >= OPEN_MAX[lane];
   }
 
   /** Why the call has no answer yet. */

@@ -1,16 +1,16 @@
 import { Acquisition, type Wish } from "./acquisition.js";
 import { type Call, Calls, type Request } from "./calls.js";
 import { Chooser } from "./chooser.js";
-import type { Held, Lease } from "./lease.js";
+import type { Held, Lease, Terms } from "./lease.js";
 import { Leases } from "./leases.js";
+import type { Link } from "./link.js";
+import { poll } from "./poll.js";
 import {
   type Body, type Done, failure, type GiveUp, type Identity, isTransient, OK, type Report, unknown,
 } from "./protocol.js";
 import { SharedLeases } from "./shared.js";
 import type { Adoption } from "./tickets.js";
 import { type Timer, Timers } from "./timers.js";
-
-const CLOSING = "the client was closed";
 
 /**
  * The client's side of tools/docs/contract.md. It does no I/O and reads no clock.
@@ -43,7 +43,6 @@ export class Core {
       timers.fire();
       if (!chooser.active) break;
       leases.flush(chooser.active);
-      this.shared.flush(chooser.active);
       calls.flush(chooser.active);
     } while (timers.next <= timers.now);
     return Math.min(chooser.flush(calls.open.size + leases.byToken.size > 0), timers.next);
@@ -53,10 +52,10 @@ export class Core {
     return new Acquisition(this, wish, done).giveUp;
   }
 
-  /** A read with `wait` is a long poll, and outlasts any outage. */
+  /** A read with `wait` is a long poll. */
   read(route: string, body: Body, done: Done): GiveUp {
-    const poll = body.wait ? { lane: "wait", answerBy: Infinity } as const : {};
-    const call = this.begin({ route, effect: "none", body: () => body, done, ...poll });
+    const call = body.wait ? poll(this, route, body, done)
+      : this.begin({ route, effect: "none", body: () => body, done });
     return (report) => this.calls.finish(call, report);
   }
 
@@ -71,6 +70,7 @@ export class Core {
     const number = lease.grant.orders_writes ? ++this.lastWrite : undefined;
     const lost = failure("not-held", `"${key}" is no longer held`);
     if (!this.mayWrite(lease)) return done(lost);
+    lease.openWrites++;
     const call: Call = this.begin({
       route: "value",
       effect: number ? "repeatable" : "once",
@@ -85,7 +85,10 @@ export class Core {
         if (reply.status === 503) this.leases.fetch(lease);
         return isTransient(reply);
       },
-      done,
+      done(report) {
+        lease.openWrites--;
+        done(report);
+      },
     });
   }
 
@@ -95,16 +98,21 @@ export class Core {
     if (!this.leases.has(lease)) {
       return void done(failure("not-held", "the lock is no longer held"));
     }
+    const onLetGo = lease.shared?.retain();
     this.leases.remove(lease);
     const lost = lease.isConfirmed && (lease.isGone || timers.now >= lease.deadline);
     // A lock that cannot move must not keep the client from other agents for long.
     const retryMs = lease.grant.portable ? lease.leaseMs(timers.now) : 0;
-    const isRegular = lease.isConfirmed && !heir && !lost && this.isIntact(lease);
+    // A close is no loss, so a minimum hold outlasts the validity of a handle that it has stopped.
+    const isRegular = lease.isConfirmed && !heir && !lease.isLost && !(lost && lease.isRenewed);
     if (!isRegular || lease.heldUntil <= timers.now) {
-      return this.giveBack(lease, retryMs, { heir, lost }, done);
+      return this.giveBack(lease, retryMs, { heir, lost }, (report) => {
+        onLetGo?.();
+        done(report);
+      });
     }
     chooser.cluster.pinned.delete(lease.token);
-    timers.set({ fire: () => this.giveBack(lease, lease.terms.ttlMs) }, lease.heldUntil);
+    timers.set({ fire: () => this.giveBack(lease, lease.terms.ttlMs, { lost }) }, lease.heldUntil);
     done(OK);
   }
 
@@ -134,16 +142,25 @@ export class Core {
 
   /** Ends all waits, and tells each holder to stop. */
   close(): void {
-    this.calls.close();
-    for (const lease of this.leases.byToken.values()) this.leases.stop(lease, CLOSING);
+    const { calls, chooser, leases, shared } = this;
+    if (calls.isClosed) return;
+    calls.close();
+    for (const lease of leases.byToken.values()) leases.close(lease);
+    if (chooser.active?.isLocal) return;
+    for (const lease of leases.byToken.values()) leases.fetch(lease);
+    shared.renewSoon();
   }
 
-  private isIntact(lease: Lease): boolean {
-    return (lease.stopReason ?? CLOSING) === CLOSING;
+  /**
+   * Whether the end of the connection is to free a lock, as `release_on_disconnect`. A closed
+   * client asks for that over TLS too, because its process may exit before its holders finish.
+   */
+  binds(terms: Terms, link: Link): true | undefined {
+    return ((link.isLocal || this.calls.isClosed) && !terms.holdMs) || undefined;
   }
 
   private mayWrite(lease: Lease): boolean {
-    return this.leases.has(lease) && this.isIntact(lease);
+    return this.leases.has(lease) && !lease.isLost;
   }
 
   private begin(request: Omit<Request, "lane" | "answerBy">): Call {

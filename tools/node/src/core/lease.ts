@@ -1,5 +1,4 @@
 import type { Call } from "./calls.js";
-import type { Link } from "./link.js";
 import type { Grant, Identity } from "./protocol.js";
 import type { SharedLease } from "./shared.js";
 import type { Timer } from "./timers.js";
@@ -20,20 +19,38 @@ export interface Held {
   identity: Identity;
 }
 
-/** Whether the end of the connection is to free the lock, as `release_on_disconnect`. */
-export const binds = (terms: Terms, link: Link): true | undefined =>
-  (link.isLocal && !terms.holdMs) || undefined;
+/** One promise of an agent. */
+export interface Validity {
+  deadline: number;
+  /** When the application is told to stop, unless the lease is extended first. */
+  stopAt: number;
+  /** When half of it has passed. */
+  halfAt: number;
+}
+
+export const NO_VALIDITY: Readonly<Validity> =
+  { deadline: -Infinity, stopAt: -Infinity, halfAt: -Infinity };
+
+/** A promise counts from before its request was sent, and for at most the lease. */
+export function validityOf(sentAt: number, validMs: number, leaseMs: number): Validity {
+  const deadline = sentAt + Math.min(validMs * CLOCK_RATE_MIN, leaseMs);
+  const marginMs = Math.min(validMs / 10, leaseMs / 10, MARGIN_MAX_MS);
+  return { deadline, stopAt: deadline - marginMs, halfAt: (sentAt + deadline) / 2 };
+}
 
 /** What the client knows about one grant. */
 export class Lease implements Held {
   readonly token: string;
-  deadline = -Infinity;
-  /** When the application is told to stop, unless the lease is extended first. */
-  stopAt = -Infinity;
+  /** While it is attached: the latest promise of its shared lease, which updates this object. */
+  inherited?: Readonly<Validity>;
   /** It has been valid, so the application may have it. */
   isConfirmed = false;
-  /** Why the application must stop. The lease is not extended afterwards. */
+  /** Why the application must stop: a loss, or else the close of the client. */
   stopReason?: string;
+  /** It was revoked, was not renewed in time, or has ended. */
+  isLost = false;
+  /** A callback or a block will release it, so it is renewed after the close too. */
+  isScoped = false;
   /** It has expired, or an agent has denied that it is held. */
   isGone = false;
   /** The end of the minimum hold. */
@@ -42,12 +59,16 @@ export class Lease implements Held {
   isHere = true;
   /** When to renew it; Infinity while that is left to a flush or a shared lease. */
   askAt = 0;
+  /** When its latest renewal was sent. */
+  askedAt = -Infinity;
+  openWrites = 0;
   /** The writes that wait until it is here. */
   readonly writes = new Set<Call>();
   shared?: SharedLease;
   readonly timer: Timer;
-  /** Called when it is confirmed, and when it gets a `stopReason`. */
+  /** Called when it is confirmed, and when it first gets a `stopReason`. */
   onChange = (): void => {};
+  private own = NO_VALIDITY;
 
   constructor(
     readonly key: string, readonly terms: Terms, readonly grant: Grant, public identity: Identity,
@@ -57,14 +78,38 @@ export class Lease implements Held {
     this.timer = { fire: () => review(this) };
   }
 
-  /** Takes a promise, which counts from before its request was sent. */
+  get validity(): Readonly<Validity> {
+    const { inherited, own } = this;
+    return inherited && inherited.deadline > own.deadline ? inherited : own;
+  }
+
+  get deadline(): number {
+    return this.validity.deadline;
+  }
+
+  get stopAt(): number {
+    return this.validity.stopAt;
+  }
+
+  /** Whether promises still extend it. */
+  get isRenewed(): boolean {
+    return this.stopReason === undefined || (this.isScoped && !this.isLost);
+  }
+
   extend(now: number, sentAt: number, validMs: number): void {
-    if (this.stopReason !== undefined || (this.isConfirmed && now >= this.stopAt)) return;
-    const leaseMs = this.leaseMs(sentAt);
-    const deadline = sentAt + Math.min(validMs * CLOCK_RATE_MIN, leaseMs);
-    if (deadline <= this.deadline) return;
-    this.deadline = deadline;
-    this.stopAt = deadline - Math.min(validMs / 10, leaseMs / 10, MARGIN_MAX_MS);
+    if (!this.isRenewed || (this.isConfirmed && now >= this.stopAt)) return;
+    const validity = validityOf(sentAt, validMs, this.leaseMs(sentAt));
+    if (validity.deadline > this.deadline) this.own = validity;
+  }
+
+  /** Keeps the validity that it has, whatever its shared lease is promised next. */
+  keepValidity(): void {
+    this.own = { ...this.validity };
+  }
+
+  stopInheriting(): void {
+    this.keepValidity();
+    this.inherited = undefined;
   }
 
   /** The lease to ask for. */

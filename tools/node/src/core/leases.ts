@@ -1,7 +1,7 @@
 import type { Core } from "./core.js";
-import { binds, type Lease } from "./lease.js";
+import type { Lease } from "./lease.js";
 import type { Link } from "./link.js";
-import { duration, type Report, stopReasonOf } from "./protocol.js";
+import { CLOSED, duration, type Report, stopReasonOf } from "./protocol.js";
 import type { Timer } from "./timers.js";
 
 export const RENEWAL_PAUSE_MS = 50;
@@ -51,14 +51,31 @@ export class Leases {
     chooser.stalls.clear();
   }
 
-  /** Tells the application. The release waits for it, or for the deadline. */
+  /** Tells the application of a loss. The release waits for it, or for the deadline. */
   stop(lease: Lease, reason: string): void {
-    if (lease.stopReason !== undefined) return;
+    if (lease.isLost) return;
+    const wasTold = lease.stopReason !== undefined;
+    lease.isLost = true;
     lease.stopReason = reason;
     lease.shared?.detach(lease);
     this.due.delete(lease);
     this.resumeWrites(lease);
+    if (!wasTold) lease.onChange();
+  }
+
+  /** Tells the application to stop. Only a scoped lock is extended afterwards. */
+  close(lease: Lease): void {
+    if (lease.stopReason !== undefined) return;
+    lease.stopReason = CLOSED.text;
+    if (!lease.isScoped) lease.stopInheriting();
     lease.onChange();
+  }
+
+  /** A callback or a block has taken charge of the release. */
+  scope(lease: Lease): void {
+    const wasRenewed = lease.isRenewed;
+    lease.isScoped = true;
+    if (!wasRenewed && lease.isRenewed && this.has(lease)) this.fetchAlone(lease);
   }
 
   /** Takes in what a notice or a renewal says about the end of a lock. */
@@ -81,15 +98,18 @@ export class Leases {
     const { timers, timers: { now } } = this.core;
     if (!this.has(lease)) return;
     if (lease.isConfirmed && now >= lease.deadline) {
-      this.heed(lease, { outcome: "not-held", text: "it was not renewed before its deadline" });
+      lease.isGone = true;
+      if (lease.isRenewed) this.stop(lease, "it was not renewed before its deadline");
       return void this.core.release(lease);
     }
-    const stopAt = lease.isConfirmed ? lease.stopAt : Infinity;
+    const deadline = lease.isConfirmed ? lease.deadline : Infinity;
+    const stopAt = lease.isConfirmed && lease.isRenewed ? lease.stopAt : deadline;
     if (now >= stopAt) this.stop(lease, "it was not renewed, and its deadline is near");
-    if (lease.stopReason !== undefined) return timers.set(lease.timer, lease.deadline);
+    if (lease.isLost) return timers.set(lease.timer, lease.deadline);
     if (lease.askAt <= now) {
       lease.askAt = Infinity;
-      this.due.add(lease);
+      // A handle of a closed client is renewed only to bind it here, and for its last writes.
+      if (lease.isRenewed || !lease.isHere) this.due.add(lease);
     }
     timers.set(lease.timer, Math.min(lease.askAt, stopAt));
   };
@@ -102,12 +122,15 @@ export class Leases {
 
   flush(link: Link): void {
     if (this.mayListen && this.byToken.size > 0) this.listen(link);
-    const alone = [...this.due].filter((lease) => !this.core.shared.take(lease, link));
+    const { core } = this;
+    for (const lease of this.due) core.shared.join(lease, link);
+    core.shared.flush(link);
+    const alone = [...this.due].filter((lease) => !lease.shared?.takeRenewal(lease));
     this.due.clear();
     for (const binding of [true, undefined]) {
       let batch: Lease[] = [];
       let bytes = 0;
-      for (const lease of alone.filter((each) => binds(each.terms, link) === binding)) {
+      for (const lease of alone.filter((each) => core.binds(each.terms, link) === binding)) {
         const size = Buffer.byteLength(lease.key);
         if (batch.length === BATCH_LOCKS_MAX || bytes + size > BATCH_BYTES_MAX) {
           this.renew(link, batch, binding);
@@ -126,6 +149,7 @@ export class Leases {
       if (!lease.isConfirmed) lease.heldUntil = now + (lease.terms.holdMs ?? 0);
       // One request can hang at an agent that answers later ones.
       lease.askAt = now + Math.max((lease.deadline - now) / 3, UNANSWERED_MIN_MS);
+      lease.askedAt = now;
       this.review(lease);
       return { key: lease.key, token: lease.token, ttl: duration(lease.leaseMs(now)) };
     });
@@ -148,6 +172,7 @@ export class Leases {
     lease.isHere = true;
     lease.askAt = renewalTime(now, sentAt, Math.min(validMs, lease.terms.ttlMs));
     lease.extend(now, sentAt, validMs);
+    if (sentAt === lease.askedAt) lease.shared?.offer(lease);
     this.resumeWrites(lease);
     if (!lease.isConfirmed && now < lease.stopAt) {
       chooser.shortestPromiseMs = Math.min(chooser.shortestPromiseMs, validMs);
@@ -155,6 +180,11 @@ export class Leases {
       lease.onChange();
     }
     this.review(lease);
+  }
+
+  private fetchAlone(lease: Lease): void {
+    lease.shared?.detach(lease);
+    this.fetch(lease);
   }
 
   private resumeWrites(lease: Lease): void {
@@ -172,7 +202,7 @@ export class Leases {
         shared.onNotice(notice);
         if (!lease) continue;
         this.heed(lease, notice);
-        if (notice.outcome === "unavailable") this.fetch(lease);
+        if (notice.outcome === "unavailable") this.fetchAlone(lease);
       }
     });
   }

@@ -1,7 +1,7 @@
 import { requestGrant } from "./acquisition.js";
 import type { Call } from "./calls.js";
 import type { Core } from "./core.js";
-import { binds, type Held, type Lease, type Terms } from "./lease.js";
+import { type Held, type Lease, NO_VALIDITY, type Terms, validityOf } from "./lease.js";
 import { RENEWAL_PAUSE_MS, renewalTime } from "./leases.js";
 import type { Link } from "./link.js";
 import { CLOSED, duration, isTransient, type Reply, type Report } from "./protocol.js";
@@ -17,8 +17,8 @@ export class SharedLeases {
 
   constructor(private readonly core: Core) {}
 
-  /** Is offered each lease that is due, and returns whether it will renew it. */
-  take(lease: Lease, link: Link): boolean {
+  /** Is shown each lease that is due. So a lock that ends before then costs nothing here. */
+  join(lease: Lease, link: Link): void {
     const scope = link.scopeOf(lease.key);
     const { grant, terms } = lease;
     if (!lease.shared && scope !== undefined && grant.portable && !terms.holdMs) {
@@ -27,7 +27,7 @@ export class SharedLeases {
         ?? new SharedLease(this.core, terms, scope, () => this.byTerms.delete(name));
       this.byTerms.set(name, lease.shared);
     }
-    return lease.shared?.take(lease) ?? false;
+    lease.shared?.join(lease);
   }
 
   onNotice(notice: Report): void {
@@ -38,24 +38,41 @@ export class SharedLeases {
     for (const shared of this.byTerms.values()) shared.onLinkChanged();
   }
 
+  renewSoon(): void {
+    for (const shared of this.byTerms.values()) shared.renewSoon();
+  }
+
   flush(link: Link): void {
     for (const shared of this.byTerms.values()) shared.flush(link);
   }
 }
 
-/** The locks with the same terms, and their anchor. It ends with the last of them. */
+/**
+ * The locks with the same terms, and their anchor. It ends with the last of them.
+ *
+ * A lock is renewed alone until a request lists it. Requests are sent when the anchor is due, and
+ * earlier only for a full list or after a notice. A response costs nothing for each attached lock.
+ */
 export class SharedLease {
   private readonly locks = new Set<Lease>();
   private readonly attached = new Set<Lease>();
+  /** The locks that the agent has, and that have no open renewal or write. */
+  private readonly ready = new Set<Lease>();
   /** The changes that no response has confirmed. */
   private readonly attaching = new Set<Lease>();
   private readonly detaching = new Set<string>();
+  /** The latest promise, which all attached locks inherit. */
+  private readonly validity = { ...NO_VALIDITY };
+  /** When the latest request was sent that had room for more attachments. */
+  private hadRoomAt = -Infinity;
+  /** The locks whose release or ticket is under way. */
+  private leaving = 0;
   private acquire?: Call;
   private acquireAt = 0;
   private anchor?: Held;
   private number = 0;
   private state: "idle" | "due" | "asking" | "pausing" | "ended" = "idle";
-  /** A notice has arrived since the last renewal was sent. */
+  /** A renewal is needed that is sent after this was set. */
   private isWanted = false;
   private readonly timer: Timer = { fire: () => { this.state = "due"; } };
 
@@ -66,19 +83,38 @@ export class SharedLease {
     private readonly onEnd: () => void,
   ) {}
 
-  take(lease: Lease): boolean {
+  join(lease: Lease): void {
     this.locks.add(lease);
-    if (!this.anchor) {
-      if (this.locks.size >= SHARE_FROM && this.acquireAt <= this.core.timers.now) this.open();
-    } else if (lease.isHere && lease.isConfirmed && !this.detaching.has(lease.token)) {
-      this.attaching.add(lease);
+    if (this.anchor || this.locks.size < SHARE_FROM) return;
+    if (this.acquireAt <= this.core.timers.now) this.open();
+  }
+
+  /** Takes a lock whose latest renewal has succeeded, for the next request. */
+  offer(lease: Lease): void {
+    if (!lease.isConfirmed || !lease.isRenewed || lease.openWrites > 0) return;
+    if (this.detaching.has(lease.token)) return;
+    this.ready.add(lease);
+    // With the same period as the anchor, its renewal would be open at each request.
+    if (this.hadRoomAt > lease.askedAt) lease.askAt = (lease.askedAt + lease.askAt) / 2;
+  }
+
+  /** Returns whether a lock that is due needs no renewal of its own. */
+  takeRenewal(lease: Lease): boolean {
+    const { leases, timers } = this.core;
+    if (this.attached.has(lease)) return true;
+    if (this.attaching.has(lease) && timers.now < lease.validity.halfAt) {
+      leases.fetch(lease, lease.validity.halfAt);
+      return true;
     }
-    return this.attaching.has(lease) || this.attached.has(lease);
+    this.detach(lease);
+    return false;
   }
 
   /** Makes a lock depend on its own renewals again. */
   detach(lease: Lease): void {
+    this.ready.delete(lease);
     if (!this.attaching.delete(lease) && !this.attached.delete(lease)) return;
+    lease.stopInheriting();
     this.detaching.add(lease.token);
     this.core.leases.fetch(lease);
   }
@@ -89,24 +125,39 @@ export class SharedLease {
     this.locks.delete(lease);
     if (this.locks.size > 0) return;
     this.end();
-    if (this.anchor) this.core.giveBack(this.anchor, this.terms.ttlMs);
-    else if (this.acquire) this.core.calls.finish(this.acquire, CLOSED);
+    if (this.acquire) this.core.calls.finish(this.acquire, CLOSED);
+    this.releaseIfUnused();
+  }
+
+  /** Keeps the anchor until the result is called: it may be a lock's only tie to the process. */
+  retain(): () => void {
+    this.leaving++;
+    return () => {
+      this.leaving--;
+      this.releaseIfUnused();
+    };
   }
 
   onNotice(notice: Report): void {
     if (!this.anchor || notice.token !== this.anchor.token) return;
     if (notice.must_release) this.revoke(notice);
     else if (notice.outcome === "not-held") this.dissolve();
-    else this.isWanted = true;
+    else this.renewSoon();
+  }
+
+  renewSoon(): void {
+    this.isWanted = true;
   }
 
   onLinkChanged(): void {
+    this.ready.clear();
     this.state = "due";
   }
 
   flush(link: Link): void {
     const { anchor, state } = this;
-    const isUrgent = this.isWanted || this.attaching.size > 0 || this.detaching.size >= DETACH_MAX;
+    const isFull = this.ready.size >= ATTACH_MAX || this.detaching.size >= DETACH_MAX;
+    const isUrgent = this.isWanted || isFull;
     if (!anchor || !(state === "due" || (state === "idle" && isUrgent))) return;
     if (link.scopeOf(this.scope) === undefined) this.dissolve();
     else this.renew(link, anchor);
@@ -117,7 +168,7 @@ export class SharedLease {
     const key = `cachalot lease ${core.random().slice(0, 16)} ${this.scope}`;
     this.acquireAt = Infinity;
     this.acquire = requestGrant(core, { claim: { key }, terms }, timers.now, (report, sentAt) => {
-      this.acquireAt = timers.now + terms.ttlMs;
+      this.acquireAt = timers.now + Math.max(terms.ttlMs, core.timeoutMs);
       if (report.outcome !== "ok") return;
       this.anchor = { key, token: report.token as string, identity: core.identity };
       this.rest(sentAt, report.valid_ms as number);
@@ -127,27 +178,36 @@ export class SharedLease {
 
   private renew(link: Link, { key, token, identity }: Held): void {
     const { chooser, timers, timers: { now } } = this.core;
-    const detach = [...this.detaching].slice(0, DETACH_MAX);
+    const detach = first(this.detaching, DETACH_MAX);
     const partial = this.detaching.size > DETACH_MAX;
-    const attach = partial ? [] : [...this.attaching].slice(0, ATTACH_MAX);
+    const attach = partial ? [] : this.listAttachments();
     this.state = "asking";
     this.isWanted = false;
     timers.clear(this.timer);
     chooser.awaitRenewal(this);
     link.ask("renew-shared", {
       key, token, ...identity, ttl: duration(this.terms.ttlMs), number: ++this.number,
-      release_on_disconnect: binds(this.terms, link),
+      release_on_disconnect: this.core.binds(this.terms, link),
       attach: attach.map((lease) => lease.token), detach, partial,
     }, (reply) => {
       if (!isTransient(reply)) chooser.stalls.delete(this);
       if (this.state === "ended") return;
       if (reply.status === 200) for (const each of detach) this.detaching.delete(each);
-      if (reply.status === 200 && partial && !reply.body.must_release) this.state = "due";
-      else this.onReply(reply, now, attach);
+      this.onReply(reply, now, partial);
     });
   }
 
-  private onReply(reply: Reply, sentAt: number, attach: Lease[]): void {
+  private listAttachments(): Lease[] {
+    const { attaching, ready } = this;
+    for (const lease of first(ready, ATTACH_MAX - attaching.size)) {
+      ready.delete(lease);
+      if (lease.isRenewed && lease.isHere) attaching.add(lease);
+    }
+    if (attaching.size < ATTACH_MAX) this.hadRoomAt = this.core.timers.now;
+    return [...attaching];
+  }
+
+  private onReply(reply: Reply, sentAt: number, partial: boolean): void {
     const { leases, timers } = this.core;
     const { missing = [], valid_ms: validMs } = reply.body as Report & { missing?: Report[] };
     for (const report of missing) {
@@ -159,17 +219,36 @@ export class SharedLease {
     }
     if (reply.body.must_release) return this.revoke(reply.body);
     if (reply.status !== 200 && !isTransient(reply)) return this.dissolve();
-    if (!validMs) {
-      this.state = "pausing";
-      return timers.set(this.timer, timers.now + RENEWAL_PAUSE_MS);
+    if (validMs && !partial) return this.extend(sentAt, validMs);
+    const isAnswered = reply.status === 200;
+    if (isAnswered && timers.now >= this.validity.halfAt) return this.dissolve();
+    this.state = "pausing";
+    timers.set(this.timer, timers.now + (isAnswered && partial ? 0 : RENEWAL_PAUSE_MS));
+  }
+
+  private extend(sentAt: number, validMs: number): void {
+    const { attached, attaching, core: { leases, timers }, validity } = this;
+    const { deadline } = validityOf(sentAt, validMs, this.terms.ttlMs);
+    // A shorter promise ends no earlier one, and a late one revives no lock.
+    if (deadline < validity.deadline || timers.now >= validity.stopAt) {
+      for (const lease of attached) {
+        lease.keepValidity();
+        leases.review(lease);
+      }
     }
-    for (const lease of attach) if (this.attaching.delete(lease)) this.attached.add(lease);
-    for (const lease of this.attached) lease.extend(timers.now, sentAt, validMs);
+    attaching.forEach(leases.review);
+    if (this.state === "ended") return;
+    for (const lease of attaching) {
+      attached.add(lease);
+      if (lease.isRenewed) lease.inherited = validity;
+    }
+    attaching.clear();
     this.rest(sentAt, validMs);
   }
 
   private rest(sentAt: number, validMs: number): void {
     const { timers } = this.core;
+    Object.assign(this.validity, validityOf(sentAt, validMs, this.terms.ttlMs));
     this.state = "idle";
     timers.set(this.timer, renewalTime(timers.now, sentAt, Math.min(validMs, this.terms.ttlMs)));
   }
@@ -196,4 +275,19 @@ export class SharedLease {
     this.core.chooser.stalls.delete(this);
     this.core.timers.clear(this.timer);
   }
+
+  private releaseIfUnused(): void {
+    if (!this.anchor || this.locks.size + this.leaving > 0) return;
+    this.core.giveBack(this.anchor, this.terms.ttlMs);
+    this.anchor = undefined;
+  }
+}
+
+function first<T>(items: Set<T>, count: number): T[] {
+  const taken: T[] = [];
+  for (const item of items) {
+    if (taken.length >= count) break;
+    taken.push(item);
+  }
+  return taken;
 }

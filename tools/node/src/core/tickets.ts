@@ -1,7 +1,7 @@
 import { Acquisition, type Claim } from "./acquisition.js";
 import type { Call, Request } from "./calls.js";
 import type { Core } from "./core.js";
-import { binds, type Held, Lease, type Terms } from "./lease.js";
+import { type Held, Lease, type Terms } from "./lease.js";
 import type { Link } from "./link.js";
 import {
   type Body, type Done, duration, failure, type GiveUp, isTransient, OK, PROMISE_MAX_MS,
@@ -16,18 +16,20 @@ export function detach(core: Core, lease: Lease, ttlMs: number, done: Done): voi
     core.release(lease);
     return done(failure("not-held", `"${lease.key}" is no longer held`));
   }
+  const onLetGo = lease.shared?.retain();
   core.leases.remove(lease);
   const answerBy = core.timers.now + core.timeoutMs;
   const ttl = duration(ttlMs);
   const end = (report: Report, renamed?: Held): void => {
     if (report.outcome === "ok") core.chooser.cluster.pinned.delete(lease.token);
     else releaseEither(core, lease, renamed, Math.max(ttlMs, lease.terms.ttlMs));
+    onLetGo?.();
     done(report);
   };
   const unbind = (): void => {
     let isBound: true | undefined;
     const fields = (link: Link): Body =>
-      ({ ttl, release_on_disconnect: isBound = binds(lease.terms, link) });
+      ({ ttl, release_on_disconnect: isBound = core.binds(lease.terms, link) });
     send(core, "renew", lease, fields, { answerBy, done(renewed) {
       if (renewed.outcome !== "ok" || !isBound) return onUnbound(renewed);
       // `not-held`: the connection has changed since the renewal.
