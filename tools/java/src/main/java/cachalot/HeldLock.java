@@ -99,7 +99,7 @@ public final class HeldLock implements AutoCloseable {
   /** Throws {@link LockLostException} unless {@link #isHeld}. */
   public void checkHeld() {
     if (!isHeld()) {
-      throw new LockLostException(key(), stop.getNow(RELEASED));
+      throw new LockLostException(key(), loss != null ? loss : stop.getNow(RELEASED));
     }
   }
 

@@ -17,6 +17,10 @@ final class Backlog {
     queues.get(call.lane).remove(call);
   }
 
+  boolean contains(Call call) {
+    return queues.get(call.lane).contains(call);
+  }
+
   /** Sends the most urgent call for which the link has room, and returns whether there was one. */
   boolean sendNext(Link link) {
     for (Map.Entry<Lane, Set<Call>> queue : queues.entrySet()) {

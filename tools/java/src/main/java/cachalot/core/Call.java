@@ -61,6 +61,7 @@ abstract class Call {
 
   final void start(long until) {
     core.calls.add(this);
+    locks().forEach(Lease::beginUse);
     deadline.set(until);
     submit();
   }
@@ -148,6 +149,7 @@ abstract class Call {
       deadline.cancel();
       pause.cancel();
       core.backlog.remove(this);
+      locks().forEach(Lease::endUse);
       ended(result);
       follower.accept(result);
     }

@@ -98,7 +98,7 @@ public final class Core {
 
   /** Starts a long poll for events that outlasts outages. The result gives it up. */
   public Runnable watch(Fields query, Consumer<Reply> done) {
-    Call poll = new Read(this, Lane.WAITS, "events", query.with("wait", "30s"), done);
+    Call poll = new Poll(this, query.with("wait", "30s"), done);
     start(poll, Time.NEVER);
     return () -> poll.fail(Reply.refusal("cancelled", "the watch is closed"));
   }
@@ -124,6 +124,10 @@ public final class Core {
         .forEach(call -> call.fail(Reply.CLOSED));
     leases.values().stream().filter(lease -> lease.isHeld() && !(lease instanceof Anchor))
         .forEach(lease -> lease.onStop.accept(Reply.CLOSED));
+    if (links.current != null && !links.current.isLocal) {
+      // These renewals bind the locks to the connection, in case the process exits first.
+      List.copyOf(leases.values()).forEach(Lease::moved);
+    }
   }
 
   /** Whether the client holds a lock or awaits an answer. */

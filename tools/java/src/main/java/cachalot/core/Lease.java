@@ -27,6 +27,8 @@ public class Lease {
   /** The shared lease on which the lock is, or is about to be. */
   Anchor anchor;
   SharedLeases.Group group;
+  /** When its latest renewal was sent. */
+  long askedAt = Time.LONG_AGO;
 
   private final Fields grant;
   private final Timers.Timer renewal;
@@ -36,6 +38,8 @@ public class Lease {
   private final List<Call> blocked = new ArrayList<>();
   private State state = State.UNCONFIRMED;
   private long holdEnd;
+  /** Its open writes, and the open acquires that name it in {@code holding}. */
+  private int uses;
   private volatile Promise own = Promise.NONE;
   private volatile Lease attachedTo;
 
@@ -105,8 +109,12 @@ public class Lease {
   }
 
   void due() {
-    if (!core.sharedLeases.offer(this)) {
+    core.sharedLeases.join(this);
+    if (anchor != null) {
       renew();
+    } else if (isRenewed()) {
+      // A request of the anchor that is sent in this step may still list it.
+      core.renewals.add(this);
     }
   }
 
@@ -123,6 +131,16 @@ public class Lease {
     if (attachedTo == null) {
       renew();
     }
+  }
+
+  /** A request needs the lock at its agent, and off any shared lease (8.6). */
+  final void beginUse() {
+    uses++;
+    core.sharedLeases.withdraw(this);
+  }
+
+  final void endUse() {
+    uses--;
   }
 
   final void afterRenewal(Call call) {
@@ -156,7 +174,11 @@ public class Lease {
       return;
     }
     renewedOn = reply.link();
-    renewal.set(reply.sentAt() + Math.max(promise.length() / 4, SHORTEST_INTERVAL));
+    long period = Math.max(promise.length() / 4, SHORTEST_INTERVAL);
+    if (group != null && isHeld() && uses == 0 && reply.sentAt() == askedAt) {
+      period = group.offer(this, period);
+    }
+    renewal.set(reply.sentAt() + period);
     unblock();
     if (isUnconfirmed() && core.now < own.stopAt()) {
       confirm();
@@ -197,13 +219,16 @@ public class Lease {
     unwatch();
   }
 
+  /** A request lists the lock. It is renewed alone if that has not succeeded in good time. */
   final void awaitAttachment(Anchor shared) {
     anchor = shared;
     renewedOn = null;
-    renewal.cancel();
+    core.renewals.remove(this);
+    renewal.set(own.halfAt());
   }
 
   private void leaveAnchor() {
+    core.sharedLeases.withdraw(this);
     Anchor left = anchor;
     if (left != null) {
       extend(promise());
@@ -258,8 +283,9 @@ public class Lease {
   /** Passes the lock on (7.3). The result has the {@code secret} and {@code first_caller}. */
   public final void detach(long ttl, Consumer<Reply> done) {
     if (isHeld()) {
+      Consumer<Reply> andLetGo = core.sharedLeases.retainAnchor(this, done);
       retire();
-      new Detachment(this, ttl, done).renew();
+      new Detachment(this, ttl, andLetGo).renew();
     } else {
       abandon();
       done.accept(whyNotHeld);
@@ -285,7 +311,7 @@ public class Lease {
   }
 
   private Call sendRelease(Fields how, Consumer<Reply> done) {
-    Call release = new Release(this, how, done).start();
+    Call release = new Release(this, how, core.sharedLeases.retainAnchor(this, done)).start();
     retire();
     return release;
   }

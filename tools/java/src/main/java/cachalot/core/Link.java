@@ -34,6 +34,11 @@ public final class Link {
     this.dialedAt = core.now;
   }
 
+  /** A closed client binds its locks over TLS too, so that its exit frees them (1.3). */
+  boolean bindsLocks() {
+    return isLocal || core.isClosed;
+  }
+
   boolean hasRoom(Lane lane) {
     return openByLane[lane.ordinal()] < lane.limit;
   }

@@ -16,6 +16,10 @@ public record Promise(long deadline, long length) {
     return deadline - Math.min(length / 10, Time.SECOND);
   }
 
+  long halfAt() {
+    return deadline - length / 2;
+  }
+
   Promise orLater(Promise other) {
     return other.deadline > deadline ? other : this;
   }

@@ -15,14 +15,15 @@ final class Renewals {
   private static final int MOST_KEY_BYTES = 16 * 1024;
 
   private final Core core;
+  private final Set<Anchor> dueAnchors = new LinkedHashSet<>();
   /** By what the locks of one request must have in common. */
   private final Map<Kind, Set<Lease>> due = new LinkedHashMap<>();
   private final Set<Lease> unanswered = new HashSet<>();
   private long progressAt;
 
-  private record Kind(String secret, boolean hasHold, boolean isAnchor) {
+  private record Kind(String secret, boolean hasHold) {
     Kind(Lease lease) {
-      this(lease.credentials.text("secret"), lease.terms.hold() > 0, lease instanceof Anchor);
+      this(lease.credentials.text("secret"), lease.terms.hold() > 0);
     }
   }
 
@@ -35,7 +36,11 @@ final class Renewals {
       restartClock();
     }
     unanswered.add(lease);
-    due.computeIfAbsent(new Kind(lease), any -> new LinkedHashSet<>()).add(lease);
+    if (lease instanceof Anchor anchor) {
+      dueAnchors.add(anchor);
+    } else {
+      due.computeIfAbsent(new Kind(lease), any -> new LinkedHashSet<>()).add(lease);
+    }
   }
 
   void answered(Lease lease) {
@@ -62,8 +67,17 @@ final class Renewals {
 
   /** Sends one request if the link has room, and returns whether it has. */
   boolean sendNext(Link link) {
-    if (due.isEmpty() || !link.hasRoom(Lane.RENEWALS)) {
+    if (due.isEmpty() && dueAnchors.isEmpty() || !link.hasRoom(Lane.RENEWALS)) {
       return false;
+    }
+    // Anchors come first, because they may list locks that are due.
+    if (!dueAnchors.isEmpty()) {
+      Anchor anchor = dueAnchors.iterator().next();
+      dueAnchors.remove(anchor);
+      if (anchor.isRenewed()) {
+        anchor.send(link);
+      }
+      return true;
     }
     Kind kind = due.keySet().iterator().next();
     Set<Lease> queue = due.get(kind);
@@ -71,9 +85,7 @@ final class Renewals {
     if (queue.isEmpty()) {
       due.remove(kind);
     }
-    if (kind.isAnchor) {
-      batch.forEach(anchor -> ((Anchor) anchor).send(link));
-    } else if (!batch.isEmpty()) {
+    if (!batch.isEmpty()) {
       send(link, batch);
     }
     return true;
@@ -89,14 +101,18 @@ final class Renewals {
         break;
       }
       queue.remove(lease);
-      if (lease.isRenewed()) {
+      if (lease.isRenewed() && lease.anchor == null) {
         batch.add(lease);
       }
     }
     return batch;
   }
 
-  private static void send(Link link, List<Lease> batch) {
+  private void send(Link link, List<Lease> batch) {
+    for (Lease lease : batch) {
+      lease.askedAt = core.now;
+      core.sharedLeases.withdraw(lease);
+    }
     Lease any = batch.get(0);
     List<Fields> locks = batch.stream()
         .map(lease -> lease.reference().with("ttl", Time.format(lease.ttlToRenew()))).toList();

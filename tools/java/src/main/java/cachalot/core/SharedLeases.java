@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Groups locks by ttl and scope, and gives each large group an anchor (8.1). A lock joins its group
@@ -13,7 +14,6 @@ import java.util.Set;
  */
 final class SharedLeases {
   private static final int FEWEST_LOCKS = 16;
-  private static final long ACQUIRE_PAUSE = 10 * Time.SECOND;
 
   private record Kind(long ttl, String scope) {}
 
@@ -23,6 +23,8 @@ final class SharedLeases {
   final class Group {
     private final Kind kind;
     private final Set<Lease> members = new LinkedHashSet<>();
+    /** The members that the agent has, and that have no open renewal or other request. */
+    private final Set<Lease> ready = new LinkedHashSet<>();
     private Anchor anchor;
     private long acquireAt = Time.LONG_AGO;
 
@@ -30,27 +32,32 @@ final class SharedLeases {
       this.kind = kind;
     }
 
-    private boolean offer(Lease lease) {
-      members.add(lease);
-      if (anchor != null && anchor.isInUse()) {
-        return anchor.offer(lease);
+    /** Takes a lock whose latest renewal has succeeded, and returns the time to its next. */
+    long offer(Lease lease, long period) {
+      if (anchor != null && anchor.isHeld()) {
+        return anchor.offer(lease, period);
       }
-      if (members.size() >= FEWEST_LOCKS && core.now >= acquireAt) {
+      ready.add(lease);
+      return period;
+    }
+
+    private void join(Lease lease) {
+      members.add(lease);
+      boolean needsAnchor = members.size() >= FEWEST_LOCKS && (anchor == null || !anchor.isInUse());
+      if (needsAnchor && core.now >= acquireAt) {
         acquireAt = Time.NEVER;
         String key = "cachalot lease " + core.host.random() + " " + kind.scope;
         Terms terms = new Terms(Fields.of("key", key), new Fields(), kind.ttl, 0);
         new AcquireCall(core, terms, core.now, List.of(), reply -> acquired(terms, reply))
             .start(core.now + core.timeout);
       }
-      return false;
     }
 
     private void acquired(Terms terms, Reply reply) {
-      acquireAt = core.now + ACQUIRE_PAUSE;
+      acquireAt = core.now + Math.max(kind.ttl, core.timeout);
       if (reply.isOk()) {
-        anchor = new Anchor(core, terms, kind.scope, reply);
+        anchor = new Anchor(core, terms, kind.scope, ready, reply);
         anchor.renewed(reply.body(), reply);
-        members.forEach(anchor::offer);
         if (members.isEmpty() || !anchor.isHeld()) {
           anchor.abandon();
         }
@@ -62,18 +69,33 @@ final class SharedLeases {
     this.core = core;
   }
 
-  /** Takes a lock whose renewal is due, and returns whether an anchor will renew it. */
-  boolean offer(Lease lease) {
+  /** Takes a lock whose renewal is due, and acquires an anchor if its group needs one. */
+  void join(Lease lease) {
     Link link = core.links.current;
     if (link == null || !lease.isPortable || lease.terms.hold() > 0) {
-      return false;
+      return;
     }
     if (lease.group == null) {
       lease.group = link.hello.texts("scopes").stream().filter(lease.terms::isWithin).findFirst()
           .map(scope -> groups.computeIfAbsent(new Kind(lease.terms.ttl(), scope), Group::new))
           .orElse(null);
     }
-    return lease.group != null && lease.group.offer(lease);
+    if (lease.group != null) {
+      lease.group.join(lease);
+    }
+  }
+
+  /** The lock must not be attached before its next renewal has succeeded. */
+  void withdraw(Lease lease) {
+    if (lease.group != null) {
+      lease.group.ready.remove(lease);
+    }
+  }
+
+  /** Keeps the lock's anchor until the result gets the answer to its release or detachment. */
+  Consumer<Reply> retainAnchor(Lease lease, Consumer<Reply> done) {
+    Anchor anchor = lease.group == null ? null : lease.group.anchor;
+    return anchor == null ? done : anchor.retain(done);
   }
 
   void remove(Lease lease) {
@@ -87,6 +109,9 @@ final class SharedLeases {
     }
     if (group.members.isEmpty()) {
       groups.remove(group.kind, group);
+      if (group.anchor != null) {
+        group.anchor.stop(Reply.CLOSED);
+      }
     }
   }
 }

@@ -30,7 +30,7 @@ public record Terms(Fields claim, Fields labels, long ttl, long hold) {
 
   /** Whether a request on this link has {@code release_on_disconnect} (1.5, 7.2). */
   boolean isBoundOn(Link link) {
-    return link.isLocal && hold == 0;
+    return link.bindsLocks() && hold == 0;
   }
 
   boolean isWithin(String scope) {
