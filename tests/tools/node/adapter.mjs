@@ -5,11 +5,6 @@ import { createInterface } from "node:readline";
 import { CachalotError, connect, LockLostError } from "cachalot";
 import { Cluster } from "cachalot/testing";
 
-const FEATURES = [
-  "many", "modes", "permits", "keys", "hand-over", "values", "get", "list", "verify", "watch",
-  "revoke", "elections", "hold", "tickets", "server-name",
-];
-
 const isDouble = process.argv.includes("--double");
 const client = isDouble ? new Cluster() : connect();
 const holds = new Map();
@@ -22,25 +17,36 @@ async function enter(id, acquire) {
   return { token: String(hold.lock.token), value: hold.lock.value };
 }
 
-/** Keeps the callback running until `release` is called on the result. */
-const lead = (name, options) => new Promise((resolve, reject) => {
-  const finished = client.campaign(name, options, (leadership) => new Promise((leave) => {
+/** Resolves inside the callback of `run`, which goes on until `release` is called on the result. */
+const inside = (run) => new Promise((resolve, reject) => {
+  const finished = run((lock) => new Promise((leave) => {
     const release = () => {
       leave();
       return finished;
     };
-    resolve(Object.assign(leadership, { release }));
+    resolve(Object.assign(lock, { release }));
   }));
   finished.catch(reject);
 });
 
+/** Does what `await using` does at its beginning, for a Node.js that lacks the syntax. */
+const using = (handle) => Object.assign(handle, { release: handle[Symbol.asyncDispose] });
+
 const operations = {
-  acquire: ({ id, key, wait_ms, ttl_ms, hold_ms, owner, mode, permits, also }) =>
-    enter(id, (signal) => client.acquire(key, {
-      waitMs: wait_ms, ttlMs: ttl_ms, holdAtLeastMs: hold_ms, owner, mode, permits, also, signal,
-    })),
+  acquire: ({ id, key, wait_ms, ttl_ms, hold_ms, owner, mode, permits, also, work }) =>
+    enter(id, (signal) => {
+      const options = {
+        waitMs: wait_ms, ttlMs: ttl_ms, holdAtLeastMs: hold_ms, owner, mode, permits, also, signal,
+      };
+      if (!work) return client.acquire(key, options);
+      return inside((callback) => client.withLock(key, options, callback));
+    }),
   detach: async ({ lock }) => ({ ticket: await holds.get(lock).lock.detach() }),
-  adopt: ({ id, ticket }) => enter(id, (signal) => client.adopt(ticket, { signal })),
+  adopt: ({ id, ticket, ttl_ms, work }) => enter(id, async (signal) => {
+    const handle = await client.adopt(ticket, { ttlMs: ttl_ms, signal });
+    return work ? using(handle) : handle;
+  }),
+  close: () => client.close(),
   lose: ({ key }) => client.lose(key),
   cancel: ({ lock }) => holds.get(lock).cancel.abort(),
   state: ({ lock }) => ({ valid: holds.get(lock).lock.remainingMs > 0 }),
@@ -71,7 +77,8 @@ const operations = {
   },
   next: async ({ watch }) => ({ kind: (await watches.get(watch).next()).value.kind }),
   async campaign({ id, name, label, value }) {
-    const { token } = await enter(id, (signal) => lead(name, { owner: label, signal }));
+    const { token } = await enter(id, (signal) =>
+      inside((callback) => client.campaign(name, { owner: label, signal }, callback)));
     if (value) await holds.get(id).lock.proclaim(value);
     return { token };
   },
@@ -90,7 +97,7 @@ function outcomeOf(error) {
 
 const print = (line) => process.stdout.write(`${JSON.stringify(line)}\n`);
 
-print({ features: isDouble ? [...FEATURES, "lose"] : FEATURES });
+print({ client: "Node.js" });
 createInterface({ input: process.stdin }).on("close", () => process.exit()).on("line", (line) => {
   const request = JSON.parse(line);
   Promise.resolve(request).then(operations[request.op]).then(

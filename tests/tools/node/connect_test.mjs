@@ -67,7 +67,7 @@ async function withAgent(folder, body) {
   const exited = once(agent, "exit");
   try {
     await lock({ agents: socket, timeoutMs: 30_000 });
-    await body({ agents, pki, socket });
+    await body({ agent, agents, pki, socket });
   } finally {
     agent.kill("SIGKILL");
     await exited;
@@ -265,3 +265,30 @@ check("only an https URL names an agent", (folder) =>
         { name: "TypeError", message: /give HOST:PORT or the path of a socket/ });
     }
   }));
+
+check("a ticket works again after an adoption has timed out or was cancelled", (folder) =>
+  withAgent(folder, async ({ agent, socket }) => {
+    const client = connect({ agents: socket, timeoutMs: 2000, onOutage() {} });
+    const other = connect({ agents: socket });
+    for (const [key, signal] of [["late"], ["cancelled", () => AbortSignal.timeout(100)]]) {
+      const ticket = await (await other.acquire(key)).detach({ ttlMs: 3600_000 });
+      await client.get(key);
+      agent.kill("SIGSTOP");
+      await assert.rejects(client.adopt(ticket, { signal: signal?.() }), { effect: "unknown" });
+      agent.kill("SIGCONT");
+      await (await client.adopt(ticket)).release();
+      await other.withLock(key, { waitMs: 5000 }, () => {});
+    }
+  }));
+
+check("a watch past the client's share fails", (folder) => withAgent(folder, async ({ socket }) => {
+  const client = connect({ agents: socket, timeoutMs: 3000, onOutage() {} });
+  const watches = Array.from({ length: 1100 }, async (_, index) => {
+    const events = client.watch(`key${index}`);
+    await events.next();
+    await events.next();
+  });
+  const cancelled = once(AbortSignal.timeout(20_000), "abort");
+  await assert.rejects(Promise.race([...watches, cancelled]), { code: "busy" })
+    .finally(() => client.close());
+}));

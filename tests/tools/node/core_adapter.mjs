@@ -7,8 +7,6 @@ import { Lease } from "./node_modules/cachalot/dist/core/lease.js";
 import { failure } from "./node_modules/cachalot/dist/core/protocol.js";
 import { adopt, detach } from "./node_modules/cachalot/dist/core/tickets.js";
 
-const FEATURES = `distrust hold withdraw tickets close shared-lease backlog footprint early
-  late-events impatient abandon batches last-write repeats-renewals`.split(/\s+/);
 const OUTCOMES = ["ok", "held", "timed-out", "not-held", "cancelled"];
 const CANCELLED = failure("cancelled", "the application gave up");
 
@@ -22,10 +20,11 @@ function outcomeOf({ outcome, effect }) {
 const answer = (call, fields) => (report) =>
   results.push({ call, outcome: outcomeOf(report), text: report.text, ...fields?.() });
 
-function begin(call, key, start) {
+function begin({ call, key, work }, start) {
   acquires.set(key, start((result) => {
     if (result instanceof Lease) {
       leases.set(key, result);
+      if (work) core.leases.scope(result);
       result.onChange = () => {
         assert(!told.has(key), "the application is told twice");
         told.add(key);
@@ -53,11 +52,11 @@ const events = {
     core.chooser.connected(links[link], { isLocal: local, addresses }),
   closed: ({ link, text, untrusted }) => core.chooser.closed(links[link], text, untrusted),
   reply: ({ link, id, status, body }) => core.chooser.reply(links[link], id, { status, body }),
-  acquire: ({ call, key, ttl_ms: ttlMs, wait_ms: waitMs, hold_ms: holdMs }) =>
-    begin(call, key, (done) =>
+  acquire: ({ call, key, work, ttl_ms: ttlMs, wait_ms: waitMs, hold_ms: holdMs }) =>
+    begin({ call, key, work }, (done) =>
       core.acquire({ claim: { key }, terms: { ttlMs, holdMs }, waitMs: waitMs ?? Infinity }, done)),
-  adopt: ({ call, key, ttl_ms: ttlMs, token, secret }) =>
-    begin(call, key, (done) =>
+  adopt: ({ call, key, work, ttl_ms: ttlMs, token, secret }) =>
+    begin({ call, key, work }, (done) =>
       adopt(core, { key, token, identity: { secret } }, { key }, { ttlMs }, done)),
   release({ call, key, heir }) {
     if (leases.has(key)) core.release(take(key), heir, answer(call));
@@ -101,7 +100,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const wakeAt = core.flush();
   const open = numberLinks();
   process.stdout.write(`${JSON.stringify({
-    features: inputs.some(({ event }) => event === "start") ? FEATURES : undefined,
+    client: inputs.some(({ event }) => event === "start") ? "Node.js" : undefined,
     wake_ms: wakeAt === Infinity ? null : wakeAt,
     links: open.map(([link, { agent }]) => ({ link, agent })),
     sends: open.flatMap(([link, { outbox }]) => outbox.splice(0).map((it) => ({ link, ...it }))),

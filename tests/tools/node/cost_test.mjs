@@ -8,6 +8,7 @@ inspector.connect();
 inspector.post("Profiler.enable");
 inspector.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
 const { Cluster } = await import("cachalot/testing");
+const { VirtualClient } = await import("./virtual_client.mjs");
 
 /** The number of blocks that have run since the last call, apart from the heap's logarithm. */
 function takeSteps() {
@@ -53,3 +54,21 @@ for (const [name, measure, few, many] of [
     assert.ok(small > 0 && large < 1.5 * small);
   });
 }
+
+function stepsOfKeeping(count) {
+  const client = new VirtualClient();
+  takeSteps();
+  for (let index = 0; index < count; index++) {
+    client.acquire(`${index}`, { ttlMs: 3000 });
+    client.run(1);
+  }
+  client.run(2000);
+  assert.ok(client.count("renew-shared") > 0 && client.lost() === 0);
+  return takeSteps();
+}
+
+test("ten times the locks, taken a millisecond apart, take at most 12 times the steps", (t) => {
+  const [small, large] = [stepsOfKeeping(400), stepsOfKeeping(4000)];
+  t.diagnostic(`${small} and ${large} steps`);
+  assert.ok(large <= 12 * small);
+});

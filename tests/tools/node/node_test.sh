@@ -90,6 +90,9 @@ timeout 30 node required.cjs | grep '^key$'
 echo "== cost"
 timeout 120 node cost_test.mjs
 
+echo "== virtual time"
+timeout 120 node virtual_test.mjs
+
 echo "== withLock"
 CACHALOT_AGENT=$sockets/agent.sock timeout 120 node with_lock_test.mjs
 
@@ -106,7 +109,7 @@ suite --core --reference "tests/conformance/adapters/cpp/adapter --core" \
 
 echo "== mutants"
 mutant 1.1 leases.js 'lease.extend(now, sentAt, validMs)' 'lease.extend(now, now, validMs)'
-mutant 1.2 leases.js 'return this.core.release(lease);' 'return;'
+mutant 1.2 leases.js 'return void this.core.release(lease);' 'return;'
 mutant 2.1 acquisition.js '...claim, ...core.identity, idempotency_key,' \
   '...claim, ...core.identity, idempotency_key: core.random(),'
 mutant 2.2 acquisition.js '(isInDoubt || refusal ||' '(refusal ||'

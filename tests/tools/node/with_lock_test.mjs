@@ -193,6 +193,62 @@ check("close keeps a lock that is not released until its validity ends", async (
   await closed;
 });
 
+check("a callback and an `await using` block keep their locks after close", async (a, b) => {
+  const options = { ttlMs: 2000 };
+  const handle = await a.acquire("block-work", options);
+  // As at the beginning of `await using`, which older versions of Node.js lack.
+  const dispose = handle[Symbol.asyncDispose];
+  let isClosed = false;
+  let closed;
+  await assert.rejects(a.withLock("callback-work", options, async (lock) => {
+    closed = a.close().then(() => { isClosed = true; });
+    assert.ok(lock.signal.aborted && handle.signal.aborted);
+    await Promise.all([lock, handle].map(({ key }) =>
+      assert.rejects(b.withLock(key, { waitMs: 2500 }, never), { code: "timed-out" })));
+    assert.ok(lock.remainingMs > 0 && handle.remainingMs > 0);
+  }), (error) => error instanceof LockLostError && !error.cause);
+  assert.ok(!isClosed);
+  await assert.rejects(dispose.call(handle), { reason: "the client was closed" });
+  await closed;
+  await b.withLock("block-work", { waitMs: 0 }, () => {});
+});
+
+test("a loss after close refuses writes, and is the reason that is reported", async () => {
+  const cluster = new Cluster();
+  await assert.rejects(cluster.withLock("key", {}, (lock) => {
+    void cluster.close();
+    cluster.lose("key", "for the test");
+    return assert.rejects(lock.setValue("late"), { code: "not-held" });
+  }), (error) => error.reason === "for the test" && !error.cause);
+});
+
+test("disposal reports a loss, whoever has read the signal's reason", async () => {
+  const cluster = new Cluster();
+  const lock = await cluster.acquire("key");
+  const { signal } = lock;
+  // As `fetch` does, even after its response.
+  signal.addEventListener("abort", () => signal.reason);
+  cluster.lose("key");
+  assert.ok(signal.aborted);
+  await assert.rejects(lock[Symbol.asyncDispose](), LockLostError);
+});
+
+check("a lock that is revoked before `detach` is released by it", async (a, b) => {
+  const lock = await a.acquire("revoked-detach");
+  await b.revoke(lock.key, "enough");
+  await aborted(lock.signal);
+  await assert.rejects(lock.detach(), LockLostError);
+  await b.withLock(lock.key, { waitMs: 0 }, () => {})
+    .finally(() => assert.rejects(lock.release(), LockLostError));
+});
+
+check("a revoked ticket is released by its adoption", async (a, b) => {
+  const ticket = await (await a.acquire("revoked-ticket")).detach({ ttlMs: 3600_000 });
+  await a.revoke("revoked-ticket", "enough");
+  await assert.rejects(b.adopt(ticket), { code: "not-held" });
+  await a.withLock("revoked-ticket", { waitMs: 5000 }, () => {});
+});
+
 check("a callback that returns a generator is refused", async (a) => {
   function* plain() { yield never(); }
   async function* asynchronous() { yield never(); }
@@ -247,6 +303,18 @@ check("many locks are kept on a shared lease, and can be written and revoked", a
   await Promise.all(locks.map((lock) => lock.release()));
   await a.close();
   assert.deepEqual(await b.list("cachalot lease "), []);
+});
+
+check("an attached lock takes a last write after close", async (a, b) => {
+  const locks = await Promise.all(
+    Array.from({ length: 20 }, (_, index) => a.acquire(`last${index}`, { ttlMs: 4000 })));
+  // Ends after their second renewals.
+  await assert.rejects(b.acquire("last0", { waitMs: 2500 }), { code: "timed-out" });
+  const closed = a.close();
+  await locks[0].setValue("written", { stays: true });
+  await Promise.all(locks.map((lock) => assert.rejects(lock.release(), LockLostError)));
+  await closed;
+  assert.equal((await b.get("last0")).value, "written");
 });
 
 check("all calls share one listener on a signal", (a, b) => a.withLock("listen", {}, async () => {

@@ -16,7 +16,6 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,14 +44,7 @@ public final class Adapter {
   }
 
   private void run() throws IOException {
-    List<String> features = new ArrayList<>(List.of("modes", "permits", "keys", "values", "get",
-        "list", "watch", "verify", "revoke", "hand-over", "elections", "hold", "tickets", "many"));
-    if (cluster != null) {
-      features.add("lose");
-    } else {
-      features.add("server-name");
-    }
-    out.println(Fields.of("features", features));
+    out.println(Fields.of("client", "Java"));
     BufferedReader in =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -138,7 +130,10 @@ public final class Adapter {
         response.with("label", leader.label()).with("value", leader.value());
       }
       case "detach" -> response.with("ticket", lock.detach(Duration.ofSeconds(30)));
-      case "adopt" -> keep(client().adopt(request.text("ticket")), response);
+      case "adopt" -> keep(request.has("ttl_ms")
+          ? client().adopt(request.text("ticket"), duration(request, "ttl_ms"))
+          : client().adopt(request.text("ticket")), response);
+      case "close" -> client().close();
       case "lose" -> cluster.lose(key);
       default -> throw new IllegalArgumentException("no such operation: " + request);
     }

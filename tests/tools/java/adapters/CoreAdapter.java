@@ -1,4 +1,4 @@
-import cachalot.core.Acquisition;
+import cachalot.core.Adoption;
 import cachalot.core.Core;
 import cachalot.core.Holder;
 import cachalot.core.Host;
@@ -26,10 +26,6 @@ import java.util.function.Consumer;
 
 /** The core adapter of tests/conformance/README.md. */
 public final class CoreAdapter implements Host {
-  private static final List<String> FEATURES = List.of(
-      "backlog", "close", "distrust", "hold", "holding", "shared-lease", "tickets", "withdraw",
-      "early", "follows-hold", "footprint", "impatient", "last-write", "late-events", "log");
-
   private final Core core;
   private final List<Link> dialed = new ArrayList<>();
   private final Map<Link, Integer> links = new LinkedHashMap<>();
@@ -44,7 +40,7 @@ public final class CoreAdapter implements Host {
   /** The application's use of one key. */
   private final class Use implements Holder {
     private final Consumer<Reply> answer;
-    private Acquisition acquisition;
+    private Runnable giveUp;
     private Lease lease;
     private boolean isStopped;
 
@@ -92,7 +88,7 @@ public final class CoreAdapter implements Host {
         if (event.text("event").equals("start")) {
           adapter = new CoreAdapter(event.number("agents").intValue());
           adapter.core.advance(now);
-          output.with("features", FEATURES);
+          output.with("client", "Java");
         } else if (event.text("event").equals("measure")) {
           output.with("entries", countEntries(adapter.core, new IdentityHashMap<>()));
         } else {
@@ -145,7 +141,7 @@ public final class CoreAdapter implements Host {
       case "unwatch" -> watches.remove(event.number("call")).run();
       case "detach" ->
           uses.remove(event.text("key")).lease.detach(time(event, "ttl_ms"), answer(event));
-      case "adopt" -> core.adopt(terms(event), event, new Use(event));
+      case "adopt" -> adopt(event);
       case "close" -> core.close();
       default -> throw new IllegalArgumentException(event.toString());
     }
@@ -153,16 +149,23 @@ public final class CoreAdapter implements Host {
 
   private void acquire(Fields event) {
     Use use = new Use(event);
-    use.acquisition = core.acquire(terms(event),
+    use.giveUp = core.acquire(terms(event),
         event.has("wait_ms") ? time(event, "wait_ms") : Time.NEVER,
-        event.has("holding") ? List.of(uses.get(event.text("holding")).lease) : List.of(), use);
+        event.has("holding") ? List.of(uses.get(event.text("holding")).lease) : List.of(),
+        use)::cancel;
+  }
+
+  private void adopt(Fields event) {
+    Use use = new Use(event);
+    Adoption adoption = core.adopt(terms(event), event, use);
+    use.giveUp = () -> adoption.abort(Reply.refusal("cancelled", "the adoption was given up"));
   }
 
   private void release(Use use, Fields event) {
     if (use.lease != null) {
       use.lease.release(event.has("heir") ? event.text("heir") : null, answer(event));
-    } else if (use.acquisition != null) {
-      use.acquisition.cancel();
+    } else {
+      use.giveUp.run();
     }
   }
 

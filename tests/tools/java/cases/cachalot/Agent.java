@@ -24,6 +24,14 @@ final class Agent {
     return new ClientBuilder(Map.of("CACHALOT_AGENT", socket.toString()));
   }
 
+  /** Sends a signal such as STOP or CONT. */
+  void signal(String name) throws IOException, InterruptedException {
+    if (!process.isAlive() || new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
+        .inheritIO().start().waitFor() != 0) {
+      throw new IOException("cannot send " + name + " to the agent");
+    }
+  }
+
   void stop() throws InterruptedException {
     process.destroyForcibly().waitFor();
   }

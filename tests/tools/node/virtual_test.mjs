@@ -1,0 +1,49 @@
+// Runs the core in virtual time, for what takes too long with a real agent.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { VirtualClient } from "./virtual_client.mjs";
+
+test("close does not end the minimum hold of a handle that is not released", () => {
+  const client = new VirtualClient();
+  client.acquire("key", { ttlMs: 10_000, holdMs: 300_000 });
+  client.run(10);
+  client.core.close();
+  client.run(290_000);
+  assert.equal(client.core.leases.byToken.size, 0);
+  assert.equal(client.count("release"), 0);
+  client.run(20_000);
+  assert.equal(client.count("release"), 1);
+});
+
+test("locks are attached whatever the phase of their renewals", () => {
+  const client = new VirtualClient({ roundTripMs: 300 });
+  for (let index = 0; index < 100; index++) {
+    client.acquire(`key${index}`, { ttlMs: 4000 });
+    client.run(10);
+  }
+  client.run(6000);
+  const alone = client.count("renew-many");
+  client.run(6000);
+  assert.equal(client.count("renew-many"), alone);
+  assert.equal(client.lost(), 0);
+});
+
+test("none of 20,000 locks is lost at a round trip of 300 ms, nor when most are released", () => {
+  const client = new VirtualClient({ roundTripMs: 300 });
+  for (let index = 0; index < 20_000; index++) client.acquire(`key${index}`, { ttlMs: 10_000 });
+  client.run(25_000);
+  assert.deepEqual([client.leases.length, client.lost()], [20_000, 0]);
+  for (const lease of client.leases.splice(100)) client.core.release(lease);
+  client.run(25_000);
+  assert.equal(client.lost(), 0);
+});
+
+test("a watch fails if the client's own waits leave no room for it", () => {
+  const client = new VirtualClient();
+  const results = [];
+  for (let index = 0; index < 7100; index++) {
+    client.core.read("events", { key: "key", wait: "30s" }, ({ outcome }) => results.push(outcome));
+  }
+  client.run(11_000);
+  assert.deepEqual(results, Array(100).fill("busy"));
+});
