@@ -5,6 +5,7 @@ sh_binary(
     srcs = ["//tests/tools/python:python_test.sh"],
     args = ["tests/bench/clients/measure.py"],
     data = [
+        "holding.py",
         "load.py",
         "measure.py",
         "scaling.py",
