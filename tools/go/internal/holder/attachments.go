@@ -37,13 +37,13 @@ func (a *attachments) remove(token int64) {
 	a.detach[token] = struct{}{}
 }
 
-// isUrgent reports whether the next renewal should not wait until it is due.
-func (a *attachments) isUrgent() bool { return len(a.attach) > 0 || len(a.detach) >= detachMax }
+// isPartial reports whether the detachments need more than one request.
+func (a *attachments) isPartial() bool { return len(a.detach) > detachMax }
 
 // send completes the next renewal.
 func (a *attachments) send(body *wire.Body) {
 	a.number++
-	body.Number, body.Changes = a.number, &wire.Changes{IsPartial: len(a.detach) > detachMax}
+	body.Number, body.Changes = a.number, &wire.Changes{IsPartial: a.isPartial()}
 	if a.detached, body.Detach = a.detach.list(detachMax); !body.IsPartial {
 		a.attached, body.Attach = a.attach.list(attachMax)
 	}

@@ -71,7 +71,7 @@ func (h *Holder) Flush() time.Duration {
 		h.Calls.refuseAll(refusal)
 	}
 	h.Leases.flush()
-	h.Leases.shared.flush()
+	h.Leases.shared.releaseSpare()
 	h.Calls.flush()
 	h.Chooser.needs.isBusy = !h.IsIdle()
 	return Min(h.Chooser.flush(), h.Timers.next())

@@ -252,7 +252,7 @@ func (s *Leases) review(lease *Lease) {
 			return
 		}
 	}
-	if !lease.isAsking && !lease.isShared() {
+	if !lease.isAsking && lease.sharing != attached {
 		if lease.isAsking = lease.askAt <= now; lease.isAsking {
 			s.due = append(s.due, lease)
 		} else {
@@ -264,7 +264,7 @@ func (s *Leases) review(lease *Lease) {
 
 func (s *Leases) onLinkChanged() {
 	s.due, s.listenAt, s.chooser.needs.stalledSince = nil, 0, Never
-	for _, lease := range s.inOrder(func(lease *Lease) bool { return !lease.isShared() }) {
+	for _, lease := range s.inOrder(func(lease *Lease) bool { return lease.sharing != attached }) {
 		s.renewAtOnce(lease)
 	}
 }
@@ -293,10 +293,7 @@ func (s *Leases) flush() {
 	var open [4]*batch // by secret and binding
 	due := s.due
 	s.due = nil
-	for _, lease := range due {
-		if s.shared.take(lease, link) {
-			continue
-		}
+	for _, lease := range s.shared.take(due, link) {
 		entry, isNeeded := s.entry(lease)
 		if !isNeeded {
 			continue
@@ -363,6 +360,7 @@ func (s *Leases) beginBatch(link *Link, first *Lease) *batch {
 			}
 			lease.isAsking = false
 			s.onResult(lease, sentAt, &results[i], b.body.Locks[i].TTL != "")
+			s.shared.onRenewedAlone(lease, sentAt)
 		}
 	})
 	return b
@@ -375,6 +373,7 @@ func (s *Leases) onNotices(reply *wire.Reply) {
 	for i := range reply.Notices {
 		if lease := s.byToken[reply.Notices[i].Token]; lease != nil {
 			s.onResult(lease, 0, &reply.Notices[i], false)
+			s.shared.detach(lease)
 			s.renewAtOnce(lease)
 		}
 	}

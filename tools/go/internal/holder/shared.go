@@ -20,12 +20,12 @@ type sharing int
 
 const (
 	alone     sharing = iota // it is renewed alone, or no longer
-	attaching                // the next shared renewal that succeeds renews it
+	attaching                // a shared renewal has listed it, and has yet to succeed
 	attached
 	anchoring // the application does not know of it
 )
 
-// isShared reports that no agent has it, and that none is asked about it alone.
+// isShared reports whether the cluster may have it on a shared lease.
 func (l *Lease) isShared() bool { return l.sharing == attaching || l.sharing == attached }
 
 type sharedTerms struct {
@@ -40,6 +40,9 @@ type sharedLease struct {
 	anchor    *Lease          // nil: all locks are renewed alone
 	openAfter time.Duration
 	changes   attachments
+	waiting   map[*Lease]bool // renewed alone until a request lists them; none has an open renewal
+	hadRoomAt time.Duration   // when the anchor was last due, and its request had room for more
+	halfAt    time.Duration   // when half of the anchor's last promise has passed
 	isDue     bool
 	askedAt   *Link // where a renewal is open
 	isPausing bool  // after a failure, until the anchor is due
@@ -62,33 +65,102 @@ func findScope(link *Link, key string) (string, bool) {
 	return "", false
 }
 
-// take is offered each lease that is due. It reports whether it will renew it.
-func (s *sharedLeases) take(lease *Lease, link *Link) bool {
-	h := s.holder
-	if lease.sharing == anchoring {
-		if shared := lease.shared; shared != nil {
-			shared.isDue, shared.isPausing = true, false
+// take sends the shared renewals, and returns those of the due leases that are to be renewed alone.
+func (s *sharedLeases) take(due []*Lease, link *Link) []*Lease {
+	for _, lease := range due {
+		s.noteDue(lease, link)
+	}
+	for shared := range s.open {
+		isFull := len(shared.waiting) >= attachMax || len(shared.changes.detach) >= detachMax
+		if !shared.isDue && (!isFull || shared.isPausing) || shared.askedAt == link || shared.anchor.Loss != 0 {
+			continue
 		}
-		return true
+		// An agent of an older release has no scopes, and another may have other rules.
+		if _, hasScope := findScope(link, shared.scope); hasScope {
+			s.renew(shared, link, due)
+		} else {
+			s.dissolve(shared.anchor)
+		}
 	}
-	terms := lease.Terms
-	if lease.Loss != 0 || !lease.isConfirmed || !lease.isHere || !lease.IsPortable || lease.Who != h.who ||
-		!terms.Renews || terms.HoldAtLeast > 0 || lease.users > 0 || !s.join(lease, link) {
-		return false
+	rest := due[:0]
+	for _, lease := range due {
+		if lease.sharing == alone {
+			if rest = append(rest, lease); lease.shared != nil {
+				delete(lease.shared.waiting, lease)
+			}
+		}
 	}
+	return rest
+}
+
+func (s *sharedLeases) noteDue(lease *Lease, link *Link) {
+	switch {
+	case lease.sharing == anchoring && lease.shared != nil:
+		lease.shared.isDue, lease.shared.isPausing = true, false
+	case lease.sharing == attaching: // the request that has listed it has failed
+		s.detach(lease)
+		lease.isAsking = true
+		s.holder.Leases.review(lease)
+	case !s.isEligible(lease) || !s.join(lease, link):
+	case lease.shared.anchor != nil:
+		s.offer(lease)
+	case len(lease.shared.locks) >= shareFrom && lease.shared.openAfter <= s.holder.Timers.Now:
+		s.acquireAnchor(lease.shared)
+	}
+}
+
+func (s *sharedLeases) isEligible(lease *Lease) bool {
+	return lease.sharing == alone && lease.Loss == 0 && lease.isConfirmed && lease.isHere && lease.IsPortable &&
+		lease.Who == s.holder.who && lease.Terms.Renews && lease.Terms.HoldAtLeast == 0 && lease.users == 0
+}
+
+// offer is for a lease without an open renewal. It reports whether a request may list it.
+func (s *sharedLeases) offer(lease *Lease) bool {
 	shared := lease.shared
-	if shared.anchor == nil {
-		if len(shared.locks) >= shareFrom && shared.openAfter <= h.Timers.Now {
-			s.acquireAnchor(shared)
-		}
+	if shared == nil || shared.anchor == nil || shared.anchor.Loss != 0 || !s.isEligible(lease) {
 		return false
 	}
-	if _, isDetaching := shared.changes.detach[lease.Name.Token]; isDetaching || shared.anchor.Loss != 0 {
+	if _, isDetaching := shared.changes.detach[lease.Name.Token]; isDetaching {
 		return false
 	}
-	lease.sharing, shared.changes.attach[lease.Name.Token] = attaching, struct{}{}
-	shared.anchor.margin = Max(shared.anchor.margin, lease.margin)
+	shared.waiting[lease] = true
 	return true
+}
+
+func (s *sharedLeases) onRenewedAlone(lease *Lease, sentAt time.Duration) {
+	if !lease.isAsking && s.offer(lease) && sentAt < lease.shared.hadRoomAt {
+		// It has missed that request. With the same period it would miss each later one too.
+		lease.askAt, lease.renewAt = s.holder.Timers.Now, s.holder.Timers.Now
+		s.holder.Leases.review(lease)
+	}
+}
+
+// list fills the attachments, first with leases that are due. The request counts as a renewal of each.
+func (s *sharedLeases) list(shared *sharedLease, due []*Lease) {
+	attach := shared.changes.attach
+	add := func(lease *Lease) (hasRoom bool) {
+		if len(attach) < attachMax && shared.waiting[lease] {
+			if s.offer(lease) {
+				lease.sharing, attach[lease.Name.Token] = attaching, struct{}{}
+				shared.anchor.margin = Max(shared.anchor.margin, lease.margin)
+			}
+			delete(shared.waiting, lease)
+		}
+		return len(attach) < attachMax
+	}
+	for _, lease := range due {
+		if !add(lease) {
+			break
+		}
+	}
+	for lease := range shared.waiting {
+		if !add(lease) {
+			break
+		}
+	}
+	for token := range attach {
+		s.holder.Leases.byToken[token].isAsking = true
+	}
 }
 
 func (s *sharedLeases) join(lease *Lease, link *Link) bool {
@@ -126,6 +198,7 @@ func (s *sharedLeases) acquireAnchor(shared *sharedLease) {
 		}
 		shared.anchor, shared.askedAt, shared.isPausing = a.Lease, nil, false
 		shared.changes = attachments{attach: tokens{}, detach: tokens{}}
+		shared.waiting, shared.halfAt = map[*Lease]bool{}, (h.Timers.Now+a.Lease.validUntil)/2
 		a.Lease.shared, s.open[shared] = shared, true
 	}
 	shared.openAfter = Never
@@ -155,7 +228,7 @@ func (s *sharedLeases) dissolve(anchor *Lease) {
 	for lease := range shared.locks {
 		s.detach(lease)
 	}
-	anchor.shared, shared.anchor = nil, nil
+	anchor.shared, shared.anchor, shared.waiting = nil, nil, nil
 	delete(s.open, shared)
 }
 
@@ -185,6 +258,7 @@ func (s *sharedLeases) leave(lease *Lease) {
 	}
 	s.detach(lease)
 	lease.shared = nil
+	delete(shared.waiting, lease)
 	if delete(shared.locks, lease); len(shared.locks) > 0 {
 		return
 	}
@@ -207,20 +281,7 @@ func (s *sharedLeases) keepHere(lease *Lease, call *Call) {
 	s.detach(lease)
 }
 
-func (s *sharedLeases) flush() {
-	link := s.holder.Chooser.active
-	for shared := range s.open {
-		isWanted := shared.isDue || shared.changes.isUrgent() && !shared.isPausing
-		if link == nil || !isWanted || shared.askedAt == link || shared.anchor.Loss != 0 {
-			continue
-		}
-		// An agent of an older release has no scopes, and another may have other rules.
-		if _, hasScope := findScope(link, shared.scope); hasScope {
-			s.renew(shared, link)
-		} else {
-			s.dissolve(shared.anchor)
-		}
-	}
+func (s *sharedLeases) releaseSpare() {
 	for len(s.spare) > 0 {
 		anchor := s.spare[0]
 		s.spare = s.spare[1:]
@@ -228,10 +289,15 @@ func (s *sharedLeases) flush() {
 	}
 }
 
-func (s *sharedLeases) renew(shared *sharedLease, link *Link) {
+func (s *sharedLeases) renew(shared *sharedLease, link *Link, due []*Lease) {
 	anchor, sentAt, chooser := shared.anchor, s.holder.Timers.Now, s.holder.Chooser
 	body := wire.BodyOf(anchor.Name, anchor.Who)
 	body.TTL, body.Binds = wire.Duration(shared.ttl), anchor.bindsTo(link)
+	if !shared.changes.isPartial() {
+		if s.list(shared, due); shared.isDue && len(shared.changes.attach) < attachMax {
+			shared.hadRoomAt = sentAt
+		}
+	}
 	shared.changes.send(&body)
 	shared.isDue, shared.askedAt = false, link
 	chooser.needs.stalledSince = Min(chooser.needs.stalledSince, sentAt)
@@ -264,14 +330,20 @@ func (s *sharedLeases) onReply(shared *sharedLease, sentAt time.Duration, isPart
 	}
 	switch now := leases.timers.Now; {
 	case leases.takeOrder(anchor, reply.MustRelease):
-	case !reply.IsOK() && !reply.IsTransient():
+	case !reply.IsOK() && !reply.IsTransient(), reply.IsOK() && reply.ValidMs == 0 && now >= shared.halfAt:
 		s.dissolve(anchor)
 	case reply.ValidMs == 0 || now >= anchor.StopAt():
 		shared.isPausing, anchor.askAt = !reply.IsOK() || !isPartial, now+askPause
 		leases.review(anchor)
+		for token := range changes.attach {
+			lease := leases.byToken[token]
+			lease.isAsking = false
+			leases.review(lease)
+		}
 	default:
 		anchor.leaseEnd = sentAt + shared.ttl
 		leases.onResult(anchor, sentAt, &reply.Item, true)
+		shared.halfAt = (sentAt + anchor.validUntil) / 2
 		// An earlier promise that ends later does not hold for a lock that was attached since.
 		isLatest := leases.promiseEnd(anchor, sentAt, time.Duration(reply.ValidMs)*time.Millisecond) == anchor.validUntil
 		for _, token := range changes.attached {
