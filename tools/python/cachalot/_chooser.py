@@ -219,7 +219,8 @@ class Chooser:
         if self.needs.anchored or len(self._names) * self._addresses == 1:
             return self._silent_at(link)
         patience = self._patience()
-        stalled_at = self.needs.stalled_since + 2 * patience
+        # Slow hellos must leave the time to move a short lease.
+        stalled_at = self.needs.stalled_since + min(2 * patience, max(self.needs.span * 3 / 8, 0.2))
         return min(self._silent_at(link), link.unready_since + patience, stalled_at)
 
     def _greet(self, link: Link) -> None:

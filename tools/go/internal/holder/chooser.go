@@ -274,7 +274,9 @@ func (c *Chooser) failingAt() time.Duration {
 		return c.silentAt(link)
 	}
 	patience := c.patience()
-	return Min(c.silentAt(link), Min(link.unreadySince+patience, c.needs.stalledSince+2*patience))
+	// Slow hellos must leave the time to move a short lease.
+	stall := Min(2*patience, Max(c.needs.span/8*3, 200*time.Millisecond))
+	return Min(c.silentAt(link), Min(link.unreadySince+patience, c.needs.stalledSince+stall))
 }
 
 func (c *Chooser) greet(link *Link) {
