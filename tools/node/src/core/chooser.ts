@@ -129,7 +129,9 @@ export class Chooser {
   private get failingAt(): number {
     const { active, patienceMs, silentAt } = this;
     if (!active || this.cluster.pinned.size > 0 || this.choices === 1) return silentAt;
-    const stalledAt = Math.min(...this.stalls.values()) + 2 * patienceMs;
+    // Slow hellos lengthen the patience, but not the promises.
+    const stallMs = Math.min(2 * patienceMs, Math.max(this.shortestPromiseMs * 3 / 8, 200));
+    const stalledAt = Math.min(...this.stalls.values()) + stallMs;
     return Math.min(silentAt, active.unreadySince + patienceMs, stalledAt);
   }
 

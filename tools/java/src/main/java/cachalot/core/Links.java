@@ -59,7 +59,10 @@ final class Links {
     if (current == null) {
       return Time.LONG_AGO;
     }
-    long stalledAt = core.renewals.unansweredSince() + 2 * current.patience();
+    // Slow hellos lengthen the patience, but not the promises.
+    long longestStall = Math.max(core.promiseLengths.earliest() / 8 * 3, 200 * Time.MILLISECOND);
+    long stalledAt =
+        core.renewals.unansweredSince() + Math.min(2 * current.patience(), longestStall);
     long wantsOtherAt =
         core.membership.isPinned() ? Time.NEVER : Math.min(stalledAt, current.unreadyAt());
     return Math.min(wantsOtherAt, current.silentAt());
