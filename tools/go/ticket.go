@@ -46,7 +46,9 @@ func (l *HeldLock) Detach(ttl time.Duration) (string, error) {
 
 // Adopt takes over the lock for which Detach returned text, ahead of all waiters
 // and under a new token, and renews it until Release. A ticket works once; after
-// that Adopt fails with ErrNotHeld or ErrHeld.
+// that Adopt fails with ErrNotHeld or ErrHeld. After any other error, also one that
+// matches ErrUnknown, the ticket becomes valid again in the background, and the
+// call can be repeated.
 func (c *Coordinator) Adopt(ctx context.Context, text string, ttl time.Duration) (*HeldLock, error) {
 	var fields ticket
 	text = strings.TrimSpace(text)

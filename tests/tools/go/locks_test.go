@@ -413,6 +413,28 @@ func TestARevokedLockThatIsDetachedIsReleased(t *testing.T) {
 	must(t, cluster.Lock("job", time.Minute))
 }
 
+func TestATicketWorksAgainAfterAnAdoptionThatIsCancelled(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 1)
+	client, process := c.local(t, 0), c.agents[0].Process
+	ticket, err := acquire(t, client, "job", time.Minute, nil).Detach(time.Hour)
+	must(t, err)
+	must(t, process.Signal(syscall.SIGSTOP))
+	await(t, "the pause", func() bool {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", process.Pid))
+		return strings.Contains(string(status), "(stopped)")
+	})
+	ctx, cancel := context.WithTimeout(bounded(t), 100*time.Millisecond)
+	defer cancel()
+	_, err = client.Adopt(ctx, ticket, time.Minute)
+	must(t, process.Signal(syscall.SIGCONT))
+	expectError(t, err, context.DeadlineExceeded, cachalot.ErrUnknown)
+	lock, err := client.Adopt(bounded(t), ticket, time.Minute)
+	must(t, err)
+	must(t, lock.Release())
+	acquire(t, client, "job", time.Minute, nil)
+}
+
 func TestAnObserverAwaitsEachLeader(t *testing.T) {
 	t.Parallel()
 	cluster := cachalot.NewTestCluster(nil)

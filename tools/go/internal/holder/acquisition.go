@@ -15,9 +15,8 @@ type Acquisition struct {
 	Claim wire.Claim
 	Terms Terms
 	Wait  time.Duration // zero: a single try
-	// Predecessor is a lease that another process has detached. It gets a new
-	// secret, so a ticket works only once. It is then replaced by a new grant, whose
-	// token fences that process off. May be nil.
+	// Predecessor is a lease that another process has detached. A new grant
+	// replaces it, whose token fences that process off. May be nil.
 	Predecessor *Lease
 	// OnDone is called once. After a success, Lease is valid.
 	OnDone Handler
@@ -30,8 +29,8 @@ type Acquisition struct {
 	held              []*Lease // those of Claim.Holding that this holder keeps
 	waitEnd, answerBy time.Duration
 	timer             Timer
-	hasUsedTicket     bool
-	isInDoubt         bool // an earlier acquire of this adoption may have had an effect
+	redemption        *redemption // nil without a Predecessor
+	isInDoubt         bool        // an earlier acquire of this adoption may have had an effect
 	// Chosen with the first copy, since retries must come from the same holder.
 	who            wire.Who
 	idempotencyKey string
@@ -41,6 +40,9 @@ type Acquisition struct {
 func (h *Holder) Acquire(a *Acquisition) {
 	a.holder, a.waitEnd = h, Min(h.Timers.Now+Min(a.Wait, Never), Never)
 	a.answerBy = Min(a.waitEnd+h.timeout, Never)
+	if a.Predecessor != nil {
+		a.redemption = newRedemption(h, a.Predecessor)
+	}
 	a.ask()
 }
 
@@ -49,29 +51,16 @@ func (a *Acquisition) Abandon() {
 	a.holder.Calls.GiveUp(a.call)
 	a.finish(wire.Unknown("the agent has not confirmed the grant"))
 	if a.Lease != nil {
-		a.holder.Release(a.Lease, "", nil)
+		a.holder.Release(a.Lease, "", a.redemption.waitFor())
 	}
 }
 
 func (a *Acquisition) ask() {
-	former := a.Predecessor
-	if former == nil {
+	if a.redemption == nil {
 		a.acquire(wire.OK())
 		return
 	}
-	// The new grant must be asked for at the agent that has the old one.
-	move := func() {
-		a.call = &Call{Route: "renew", Body: wire.BodyOf(former.Name, former.Who), AnswerBy: a.answerBy, OnDone: a.acquire}
-		a.holder.Begin(a.call)
-	}
-	if former.Who.Secret == "" {
-		move()
-		return
-	}
-	a.call = a.holder.changeSecret(former, a.answerBy, func(reply *wire.Reply) {
-		a.hasUsedTicket = a.hasUsedTicket || reply.IsOK()
-		a.acquire(reply)
-	}, move)
+	a.call = a.redemption.move(a.answerBy, a.acquire, a.ask)
 	a.holder.Begin(a.call)
 }
 
@@ -139,7 +128,7 @@ func (a *Acquisition) cancel() {
 	identity := wire.Claim{Name: a.Claim.Name, Demand: a.Claim.Demand, Also: a.Claim.Also}
 	a.holder.Calls.begin(&Call{
 		Route: "cancel", Body: wire.Body{Claim: identity, Who: a.who, IdempotencyKey: a.idempotencyKey},
-		AnswerBy: a.holder.Timers.Now + validityMax, OnDone: ignore, isCleanUp: true,
+		AnswerBy: a.holder.Timers.Now + validityMax, OnDone: a.redemption.waitFor(), isCleanUp: true,
 		Prepare: func(link *Link, body *wire.Body) bool { return !link.peer.IsOld || body.Secret == "" },
 	})
 }
@@ -176,13 +165,13 @@ func (a *Acquisition) onLeaseChanged() {
 	switch lease := a.Lease; {
 	case lease.Loss == 0:
 		a.finish(wire.OK())
-		if a.Predecessor != nil {
-			a.holder.giveBack(a.Predecessor, "", nil)
+		if a.redemption != nil {
+			a.redemption.complete()
 		}
 	case lease.isConfirmed:
 		a.OnLoss()
 	case a.OnDone != nil: // it has ended before the application could have it
-		a.holder.Release(lease, "", nil)
+		a.holder.Release(lease, "", a.redemption.waitFor())
 		a.ask()
 	}
 }
@@ -191,8 +180,8 @@ func (a *Acquisition) finish(reply *wire.Reply) {
 	if onDone := a.OnDone; onDone != nil {
 		a.OnDone = nil
 		a.holder.Timers.Stop(&a.timer)
-		if a.hasUsedTicket && !reply.IsOK() {
-			a.holder.giveBack(a.Predecessor, "", nil) // no other process can release it any more
+		if a.redemption != nil && !reply.IsOK() {
+			a.redemption.undo()
 		}
 		onDone(reply)
 	}

@@ -35,11 +35,13 @@ type Holder struct {
 	who       wire.Who
 	number    int64           // for idempotency keys and writes
 	postponed map[*Lease]bool // releases that wait for the end of a minimum hold
+	restoring map[int64]int   // by token: the failed adoptions that are giving a lock its ticket's secret again
 }
 
 // New returns a holder without locks.
 func New(config Config) *Holder {
 	h := &Holder{timeout: config.Timeout, who: wire.Who{Secret: config.Secret}, postponed: map[*Lease]bool{}}
+	h.restoring = map[int64]int{}
 	h.Chooser = newChooser(config.Agents, &h.Timers, h.onLinkChanged)
 	h.Calls = Calls{timers: &h.Timers, chooser: h.Chooser, open: map[*Call]struct{}{}}
 	h.Leases = Leases{
@@ -184,7 +186,7 @@ func (h *Holder) Release(lease *Lease, heir string, onDone Handler) {
 	}
 	h.Leases.Stop(lease, Released, "")
 	if lease.Loss != Released && lease.Loss != Closed || !lease.isConfirmed || heir != "" || lease.heldUntil <= h.Timers.Now {
-		h.giveBack(lease, heir, onDone)
+		h.giveBack(lease, heir, "", onDone)
 		return
 	}
 	h.unpin(lease)
@@ -192,7 +194,7 @@ func (h *Holder) Release(lease *Lease, heir string, onDone Handler) {
 		h.postponed[lease] = true
 		h.Timers.Set(&lease.timer, lease.heldUntil, func() {
 			delete(h.postponed, lease)
-			h.giveBack(lease, "", nil)
+			h.giveBack(lease, "", "", nil)
 		})
 	}
 	if onDone != nil {
@@ -200,52 +202,8 @@ func (h *Holder) Release(lease *Lease, heir string, onDone Handler) {
 	}
 }
 
-// Detach says that the application has stopped using the lease. It stays held
-// for ttl, or else is released. REQUIRES: it has no Loss.
-func (h *Holder) Detach(lease *Lease, ttl time.Duration, onDone Handler) {
-	h.Leases.Remove(lease)
-	h.Leases.Stop(lease, Released, "")
-	answerBy := h.Timers.Now + h.timeout
-	end := func(reply *wire.Reply) {
-		if reply.IsOK() {
-			h.unpin(lease)
-		} else {
-			h.giveBack(lease, "", nil)
-		}
-		onDone(reply)
-	}
-	onDetached := func(reply *wire.Reply) {
-		if !reply.IsOK() || !lease.IsPortable || lease.Who.Secret == "" {
-			end(reply)
-			return
-		}
-		call := h.changeSecret(lease, answerBy, end, func() { end(reply) })
-		call.Body.TTL = wire.Duration(ttl)
-		h.Begin(call)
-	}
-	var renew func()
-	onUnbound := func(reply *wire.Reply) {
-		if reply.Outcome == "not-held" {
-			renew() // it is bound to another connection than this one
-		} else {
-			onDetached(reply)
-		}
-	}
-	renew = func() {
-		renewal := h.Renew(lease, ttl, func(reply *wire.Reply) {
-			if reply.IsOK() && lease.bindsTo(h.Chooser.active) {
-				h.Begin(&Call{Route: "detach", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: answerBy, OnDone: onUnbound})
-			} else {
-				onDetached(reply)
-			}
-		})
-		renewal.AnswerBy = answerBy
-		h.Begin(renewal)
-	}
-	renew()
-}
-
-func (h *Holder) giveBack(lease *Lease, heir string, onDone Handler) {
+// giveBack releases the lease, which may have otherSecret instead of its own. onDone may be nil.
+func (h *Holder) giveBack(lease *Lease, heir, otherSecret string, onDone Handler) {
 	now := h.Timers.Now
 	call := &Call{
 		Route: "release", Body: wire.BodyOf(lease.Name, lease.Who), AnswerBy: now + h.timeout,
@@ -269,6 +227,11 @@ func (h *Holder) giveBack(lease *Lease, heir string, onDone Handler) {
 		call.AnswerBy = Max(call.AnswerBy, Max(lease.leaseEnd, now+lease.Terms.TTL))
 	}
 	call.OnDone = func(reply *wire.Reply) {
+		if reply.Outcome == "not-held" && otherSecret != "" {
+			lease.Who.Secret = otherSecret
+			h.giveBack(lease, heir, "", answer)
+			return
+		}
 		h.unpin(lease)
 		// An earlier copy, or the revocation, has released it.
 		if reply.Outcome == "not-held" && (call.isInDoubt || lease.Loss == Revoked) {
@@ -314,22 +277,4 @@ func (h *Holder) onLinkChanged() {
 	}
 	h.Leases.onLinkChanged()
 	h.Calls.onLinkChanged()
-}
-
-// changeSecret returns a call that moves the lease here under a secret of its
-// own. Of several such calls with one secret, one succeeds. onUnsupported
-// replaces onDone if the agent or the cluster is too old for that.
-func (h *Holder) changeSecret(lease *Lease, answerBy time.Duration, onDone Handler, onUnsupported func()) *Call {
-	body := wire.BodyOf(lease.Name, lease.Who)
-	body.NewSecret = h.drawWord()
-	return &Call{Route: "renew", Body: body, AnswerBy: answerBy, OnDone: func(reply *wire.Reply) {
-		if reply.Status == http.StatusBadRequest {
-			onUnsupported()
-			return
-		}
-		if reply.IsOK() {
-			lease.Who.Secret = body.NewSecret
-		}
-		onDone(reply)
-	}}
 }
