@@ -187,7 +187,7 @@ sh_binary(
         ":simulate_files",
     ],
     visibility = [
-        "//tests/released:__pkg__",
+        "//tests/released:__subpackages__",
         "//tests/tools/install:__pkg__",
         "//tools:__pkg__",
     ],
