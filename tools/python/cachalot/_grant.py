@@ -388,10 +388,14 @@ class ClientGrant(Grant):
             nonlocal detachment
             detachment = holder.detach(lease, ttl_ms / 1000, on_done)
 
+        def abandon() -> None:
+            if detachment is not None:
+                detachment.abandon()
+
         try:
             yield self._end(begin)
         except BaseException:
-            self._driver.post(lambda: detachment and detachment.abandon())
+            self._driver.post(abandon)
             raise
 
     def _end_validity(self) -> None:

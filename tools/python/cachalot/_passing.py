@@ -96,7 +96,7 @@ class Detachment:
             self._end(unbound if reply.status == 400 and not call.is_in_doubt else reply)
 
         secret = self._holder.draw_word()
-        call = _Renewal(lease, secret, self._answer_by, on_done)
+        call: Call = _Renewal(lease, secret, self._answer_by, on_done)
         call.body["ttl"] = to_duration(self._ttl)
         self._begin(call)
 
@@ -139,7 +139,7 @@ class Redemption:
                 self._discard()
             on_done(reply)
 
-        call = _Renewal(self._lease, secret, answer_by, finish)
+        call: _Renewal = _Renewal(self._lease, secret, answer_by, finish)
         call.may_send = lambda: self._lease.token not in self._holder.restoring
         return call
 

@@ -59,7 +59,7 @@ class _Shared:
 
 
 class SharingLeases(Leases):
-    """To Leases, a lock that is listed or attached, or an anchor that is due, is being asked for."""
+    """To Leases, a listed or attached lock, or an anchor that is due, seems to be asked for."""
 
     def __init__(self, holder: Holder) -> None:
         super().__init__(holder.timers, holder.chooser, holder.who, holder.release)
