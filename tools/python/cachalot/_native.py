@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ctypes
+import functools
 import threading
 import weakref
 from typing import Optional
@@ -21,10 +22,6 @@ class MemberGrant(Grant):
         self._life = life
         self.token = C.cachalot_lock_token(handle)
 
-    def __del__(self) -> None:
-        if hasattr(self, "_life"):
-            self.leave_block()
-
     def remaining(self) -> float:
         return 0 if self._life.is_ending else self._validity()
 
@@ -34,7 +31,9 @@ class MemberGrant(Grant):
 
     def enter_block(self, watch: Optional[_watch.Watch]) -> None:
         thread, task = threading.get_ident(), _watch.current_task_or_greenlet()
-        validity = weakref.WeakMethod(self._validity)
+        # A block whose lock is dropped must not keep the member.
+        forget = functools.partial(self._life.blocks.pop, id(self))
+        validity = weakref.WeakMethod(self._validity, forget)
         self._life.blocks[id(self)] = Block(thread, task, watch, validity, self._life.handle)
 
     def leave_block(self) -> None:
