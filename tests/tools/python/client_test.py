@@ -699,6 +699,10 @@ class Processes(ClientTest):
         )
         self.assertEqual((errors, self.last_event()), ("", "released"))
 
+    def test_an_open_block_does_not_interrupt_the_exit(self):
+        errors = self.run_program("held = cluster.lock(key, 3600, raise_on_loss=True).__enter__()")
+        self.assertEqual((errors, self.last_event()), ("", "released"))
+
     def test_locks_are_released_at_the_end_of_a_worker_process(self):
         self.run_program(
             """

@@ -159,6 +159,7 @@ class _Process:
             sys.modules["multiprocessing.util"].Finalize(None, self.end, exitpriority=-1000)
 
     def end(self) -> None:
+        _watch.end_interrupts()
         for reference in self._guests.copy():
             if (guest := reference()) is not None:
                 guest.end_at_exit()

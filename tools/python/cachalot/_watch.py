@@ -109,6 +109,12 @@ def remind_of_loss() -> None:
         _raise_in(threading.get_ident(), LockLost)
 
 
+def end_interrupts() -> None:
+    """For a thread that exits, and whose open blocks will not go on."""
+    for watch in _blocks.open.copy():
+        watch.leave_thread()
+
+
 def tell_of_loss(watches: list[Watch]) -> None:
     # The caller's own block last, because its interruption ends this call.
     for watch in sorted(watches, key=lambda each: each.interrupts_this_thread):
