@@ -8,14 +8,16 @@ const promise = ({ ttl }) => ({ outcome: "ok", valid_ms: Math.min(parseInt(ttl),
 /** The core in virtual time, beside an agent that grants everything and has no news. */
 export class VirtualClient {
   leases = [];
-  #counts = new Map();
+  requests = [];
   #replies = [];
   #words = 0;
   #tokens = 0;
   #roundTripMs;
+  #isLocal;
   core = new Core(["agent"], 10_000, () => String(++this.#words).padStart(32, "0"));
 
-  constructor({ roundTripMs = 1 } = {}) {
+  constructor({ roundTripMs = 1, isLocal = true } = {}) {
+    this.#isLocal = isLocal;
     this.#roundTripMs = roundTripMs;
   }
 
@@ -24,7 +26,7 @@ export class VirtualClient {
   }
 
   count(route) {
-    return this.#counts.get(route) ?? 0;
+    return this.requests.filter((each) => each.route === route).length;
   }
 
   lost() {
@@ -33,11 +35,12 @@ export class VirtualClient {
 
   run(durationMs) {
     const { chooser, timers } = this.core;
+    const peer = { isLocal: this.#isLocal, addresses: 1 };
     const end = timers.now + durationMs;
     while (timers.now < end) {
       const wakeAt = this.core.flush();
       for (const link of chooser.links) {
-        if (link.isLocal === undefined) chooser.connected(link, { isLocal: true, addresses: 1 });
+        if (link.isLocal === undefined) chooser.connected(link, peer);
         for (const request of link.outbox.splice(0)) this.#serve(link, request);
       }
       timers.now = Math.min(wakeAt, this.#replies[0]?.at ?? end, end);
@@ -49,7 +52,7 @@ export class VirtualClient {
   }
 
   #serve(link, { id, route, body: request }) {
-    this.#counts.set(route, this.count(route) + 1);
+    this.requests.push({ route, ...request });
     const body = {
       "hello": () => HELLO,
       "acquire": () => ({ ...promise(request), token: String(++this.#tokens), portable: true }),

@@ -47,3 +47,18 @@ test("a watch fails if the client's own waits leave no room for it", () => {
   client.run(11_000);
   assert.deepEqual(results, Array(100).fill("busy"));
 });
+
+test("close binds remote locks to the connection, also through their anchor", () => {
+  for (const [count, route] of [[1, "renew-many"], [20, "renew-shared"]]) {
+    const client = new VirtualClient({ isLocal: false });
+    for (let index = 0; index < count; index++) client.acquire(`key${index}`, { ttlMs: 600_000 });
+    client.run(40_000);
+    assert.ok(client.requests.splice(0).every((each) => !each.release_on_disconnect));
+    client.core.close();
+    client.run(10);
+    const sent = client.requests.filter((each) => each.route !== "hello");
+    assert.deepEqual(
+      sent.map((each) => [each.route, each.release_on_disconnect, each.detach ?? []]),
+      [[route, true, []]]);
+  }
+});
