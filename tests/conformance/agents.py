@@ -121,13 +121,20 @@ class Agent(survey.Agent):
 class World:
     """What one rule uses. It all ends with the rule."""
 
-    def __init__(self, site, command, stack):
+    def __init__(self, site, command, stack, turn=contextlib.nullcontext()):
+        """The rule holds `turn` while it runs, which limits how many run at once."""
+        self._turn = stack.enter_context(contextlib.ExitStack())
+        self._turn.enter_context(turn)
         self.site, self.hub = site, site and site.hub
         self.key = f"key-{next(_numbers)}-"
         self._command, self._stack = command, stack
 
     def enter(self, context):
         return self._stack.enter_context(context)
+
+    def end_turn(self):
+        """The rule only waits from now on, so another may begin."""
+        self._turn.close()
 
     def agent(self, **options):
         return self.enter(Agent(self.site, **options)).await_portable_grants()

@@ -80,19 +80,19 @@ def the_agent_logs_and_counts_each_lock_that_expires(world, hold):
 @lock_rule("1.4", "many")
 def an_agent_that_leaves_revokes_each_lock_that_is_not_released(world, hold):
     held = hold(count=40, session=SHORT_SESSION, flags=["--leave-timeout=1s"])
-    done = held.agent.run("leave")
-    expect(done.returncode == 0, f"leave fails: {done.stderr}")
-    for lock in held.locks.values():
-        held.client.ask("await_stop", lock=lock["id"])
-    held.await_all_free()
+    with held.freed_within_a_minute():
+        done = held.agent.run("leave")
+        expect(done.returncode == 0, f"leave fails: {done.stderr}")
+        for lock in held.locks.values():
+            held.client.ask("await_stop", lock=lock["id"])
 
 
 @lock_rule("1.5")
 def the_locks_of_a_dead_local_client_end_with_their_last_promise(world, hold):
     held = hold(session=SHORT_SESSION)
-    held.client.kill()
+    with held.freed_within_a_minute():
+        held.client.kill()
     held.expect_end("lost")
-    held.await_all_free()
 
 
 @lock_rule("1.3", "work")
@@ -123,24 +123,25 @@ def a_close_does_not_release_a_handle_that_is_in_use(world, hold):
 @lock_rule("1.3")
 def the_locks_of_a_local_client_that_is_closed_and_exits_under_its_work_are_freed(world, hold):
     held = hold(session=SHORT_SESSION, work=True)
-    held.client.send("close")
-    held.client.ask("await_stop", lock=held.lock["id"])
-    held.client.exit()
-    held.await_all_free()
+    with held.freed_within_a_minute():
+        held.client.send("close")
+        held.client.ask("await_stop", lock=held.lock["id"])
+        held.client.exit()
 
 
 @lock_rule("1.3")
 def the_handles_of_a_remote_client_that_is_closed_and_exits_are_freed(world, hold):
     held = hold(session=SHORT_SESSION, over_tls=True)
-    # A close that waits for the handles never returns.
-    concurrent.futures.wait([held.client.send("close").future], _CLOSE_S)
-    held.client.exit()
-    held.await_all_free()
+    with held.freed_within_a_minute():
+        world.end_turn()
+        # A close that waits for the handles never returns.
+        concurrent.futures.wait([held.client.send("close").future], _CLOSE_S)
+        held.client.exit()
 
 
 @rule("8.2", "shared-lease")
-def more_locks_than_any_request_takes_are_attached_moved_and_freed(world):
+def more_locks_than_any_request_takes_are_attached_moved_and_released(world):
     way = next(each for each in WAYS if each.is_attached and each.is_moved)
     held = Holding(world, way, count=1100)
-    held.client.kill()
+    held.release_all()
     held.await_all_free()

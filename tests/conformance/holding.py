@@ -2,11 +2,12 @@
 
 import base64
 import collections
+import contextlib
 import json
 import os
 import secrets
 
-from tests.conformance.rules import HOUR, await_true, expect, rule
+from tests.conformance.rules import HOUR, MINUTE, PATIENCE_S, await_true, expect, rule
 
 # Short enough to wait for its end.
 SHORT_MS = 3000
@@ -98,7 +99,9 @@ class Holding:
         count = max(count, _ATTACHED_COUNT * way.is_attached)
         keys = [world.key] + [f"{world.key}/{number}" for number in range(1, count)]
         request = self._adopt if way.is_adopted else self.client.request
-        pending = [request(key, ttl_ms, **fields) for key in keys]
+        # Only locks with the same ttl share a lease.
+        step_ms = 0 if way.is_attached else 1
+        pending = [request(key, ttl_ms + n * step_ms, **fields) for n, key in enumerate(keys)]
         self.locks = {key: each.result() for key, each in zip(keys, pending)}
         self.lock = self.locks[world.key]
         self._await_way(first)
@@ -150,6 +153,19 @@ class Holding:
 
     def await_all_free(self):
         await_true("all its locks are free", lambda: not self.holders())
+
+    @contextlib.contextmanager
+    def freed_within_a_minute(self):
+        """The block ends the client or its agent. An agent allows for the promises of others, so it
+        may then keep the locks for a minute, but not for their leases."""
+
+        def has_long_leases():
+            return all(each["remaining_ms"] > 10 * MINUTE for each in self.holders())
+
+        await_true("the leases are long", has_long_leases)
+        yield
+        self._world.end_turn()
+        await_true("all its locks are free", lambda: not self.holders(), 60 + PATIENCE_S)
 
     def release_all(self):
         for each in [self.client.send("release", lock=lock["id"]) for lock in self.locks.values()]:

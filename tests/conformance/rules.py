@@ -55,9 +55,9 @@ def expect(condition, complaint):
         raise Broken(complaint() if callable(complaint) else complaint)
 
 
-def await_true(what, condition):
-    deadline, pause_s = time.monotonic() + PATIENCE_S, 0.02
+def await_true(what, condition, patience_s=PATIENCE_S):
+    deadline, pause_s = time.monotonic() + patience_s, 0.02
     while not condition():
-        expect(time.monotonic() < deadline, f"waited {PATIENCE_S} s until {what}")
+        expect(time.monotonic() < deadline, f"waited {patience_s} s until {what}")
         time.sleep(pause_s)
-        pause_s = min(1.3 * pause_s, 0.25)
+        pause_s = min(1.3 * pause_s, patience_s / 160)

@@ -9,6 +9,7 @@ import pathlib
 import shlex
 import sys
 import tempfile
+import threading
 
 from tests.conformance import (
     answer_rules,
@@ -44,8 +45,8 @@ __all__ = [
 ]
 
 SEEDS = range(1, 61)
-# The rules for processes mostly wait.
-_PARALLEL = 12
+# The rules for processes mostly wait. More may be open, if they only wait for a minute to pass.
+_RUNNING_MAX, _OPEN_MAX = 12, 32
 
 
 @contextlib.contextmanager
@@ -102,8 +103,8 @@ def run(command, kinds, site=None, prefix=""):
     if not rules:
         raise SystemExit(f"no rule begins with {prefix!r}")
     if "core" not in kinds:
-        features = features_of(site, command)
-        return _report(rules, features, lambda stack: World(site, command, stack), _PARALLEL)
+        features, turn = features_of(site, command), threading.Semaphore(_RUNNING_MAX)
+        return _report(rules, features, lambda stack: World(site, command, stack, turn), _OPEN_MAX)
     with CoreAdapter(command) as adapter:
         return _report(rules, adapter.features, lambda _: VirtualWorld(adapter), 1)
 
