@@ -332,7 +332,11 @@ func (s *Leases) entry(lease *Lease) (wire.Renewal, bool) {
 	case lease.Who.Secret == "" && !(isDue && lease.isCutShort()):
 		return entry, true
 	case !lease.isCutShort():
-		lease.isAsking, lease.askAt = false, Never
+		// A renewal may have succeeded since it became due.
+		if lease.isAsking, lease.askAt = false, Never; terms.Renews {
+			lease.askAt = lease.renewAt
+			s.review(lease)
+		}
 		return entry, false
 	}
 	// A move does not prolong the lock.
