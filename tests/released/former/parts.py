@@ -34,7 +34,7 @@ class Format:
 
 UNITTEST = Format(r"^(?:FAIL|ERROR): \w+ \(__main__\.([\w.]+)\)", r"^Ran [1-9]\d* tests? in")
 GOOGLETEST = Format(r"^\[  FAILED  \] (\w[\w/]*\.[\w/]+)", r"^\[=+\] [1-9]\d* tests? from .* ran")
-GO_TEST = Format(r"^--- FAIL: (\S+)", r"^(PASS|FAIL)\n(exit status 1\n)?(ok|FAIL)\s+example")
+GO_TEST = Format(r"^--- FAIL: (\S+)", r"^(ok|FAIL\n(exit status 1\n)?FAIL)\s+example")
 TAP = Format(r"^not ok \d+ - (.*)", r"^# tests [1-9]")
 JUNIT = Format(r"^  JUnit Jupiter:\w+:(\w+)", r"^Test run finished")
 RULES = Format(r"^BROKEN  (\S+ [^:]*)", r"^\d+ rules kept")

@@ -74,7 +74,7 @@ class Tree:
         """Returns the exit code and the output."""
         # A pipe would stay open as long as any process that the command has left behind.
         with open(self.top / "output", "w+", errors="replace") as output:
-            code = subprocess.call(
+            process = subprocess.Popen(
                 ["timeout", "--verbose", "--kill-after=10", str(TIMEOUT_S), *command],
                 cwd=self.top / folder,
                 env={**self.environment, **variables},
@@ -82,6 +82,12 @@ class Tree:
                 stdout=output,
                 stderr=output,
             )
+            try:
+                code = process.wait()
+            finally:
+                # After an interrupt, `timeout` passes the signal to the command's process group.
+                process.terminate()
+                process.wait()
             output.seek(0)
             os.unlink(output.name)
             return code, output.read()
