@@ -466,3 +466,17 @@ def a_revocation_or_an_outage_ends_the_renewals_after_the_close(world):
         is_lost = any(e.body["key"] == key and e.body.get("lost") for e in world.sent("release"))
         expect(is_lost or is_revoked, "it was not released as lost after its deadline")
         expect(not world.table.holders(key), "it stays held")
+
+
+@core_rule("1.9")
+def renewals_go_on_after_a_notice_that_arrives_with_the_response_to_one(world):
+    lock, agent = world.hold("k", 10 * SECOND), world.agents[0]
+    notice = {"outcome": "unavailable", "key": "k", "token": lock.token}
+    for is_first in True, False:
+        world.await_request(*RENEWALS)
+        world.run(0 if is_first else 1)
+        agent.reply_ms = 2 if is_first else 1
+        agent.post(notice)
+        agent.heal()
+        world.run(15 * SECOND)
+        expect(world.is_usable("k"), "it was lost")
