@@ -239,8 +239,10 @@ FastInstant AgentChooser::FailingAt(const Needs& needs) const {
   const FastInstant unready_at = link->unready_since == FastInstant()
                                      ? FastInstant()
                                      : link->unready_since + patience;
-  return std::min(
-      {silent_at, unready_at, needs.stalled_since + patience + patience});
+  // A slow greeting must not delay the search beyond a short lease.
+  const absl::Duration stall_max =
+      std::min(2 * patience, std::max(needs.span * 3 / 8, 2 * kPatienceMin));
+  return std::min({silent_at, unready_at, needs.stalled_since + stall_max});
 }
 
 // Greetings also keep a proxy from closing the connection of a waiter.

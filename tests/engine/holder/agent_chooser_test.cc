@@ -145,6 +145,15 @@ TEST_F(AgentChooserTest, PollsAnUnreadyAgentAndLeavesItOnlyForAReadyOne) {
   EXPECT_TRUE(Reach(Agent(2)));
 }
 
+TEST_F(AgentChooserTest, ASlowGreetingDoesNotDelayTheSearchBeyondTheLease) {
+  ASSERT_TRUE(Reach(Agent(1)));
+  needs_ = {.is_busy = true, .has_grants = true, .span = absl::Seconds(4)};
+  EXPECT_EQ(Run(999), "greet1@500");
+  Answer(last_, Agent(1));
+  needs_.stalled_since = now_;
+  EXPECT_TRUE(Run(1500).ends_with("dial1@1500"));
+}
+
 TEST_F(AgentChooserTest, LocksThatCannotMoveKeepItAtTheirMember) {
   Reach(Agent(1));
   needs_ = {.member = Agent(1).member, .stalled_since = now_};
