@@ -461,16 +461,26 @@ void AsyncCoordinator::KickAsync(absl::string_view who, KickedCallback done) {
 }
 
 void AsyncCoordinator::LeaveAsync(StatusCallback done) {
-  PostCall(*service(), std::move(done),
-           [service = service().get()](StatusCallback done) {
-             service->Leave(AnswerWithStatus(std::move(done)));
-           });
+  End(Ending::kLeave, {}, std::move(done));
 }
 
 void AsyncCoordinator::ShutdownAsync(StatusCallback done) {
+  End(Ending::kShutdown, {}, std::move(done));
+}
+
+void AsyncCoordinator::CloseAsync(StatusCallback done) {
+  End(Ending::kClose, {}, std::move(done));
+}
+
+void AsyncCoordinator::End(Ending ending, std::thread::id waiter,
+                           StatusCallback done) {
+  using enum LockService::HolderWait;
   PostCall(*service(), std::move(done),
-           [service = service().get()](StatusCallback done) {
-             service->Shutdown(AnswerWithStatus(std::move(done)));
+           [service = service().get(), ending, waiter](StatusCallback done) {
+             if (ending == Ending::kLeave)
+               return service->Leave(AnswerWithStatus(std::move(done)), waiter);
+             service->Shutdown(AnswerWithStatus(std::move(done)), waiter,
+                               ending == Ending::kClose ? kValidity : kNone);
            });
 }
 

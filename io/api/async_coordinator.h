@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -210,7 +211,9 @@ class AsyncCoordinator {
   // LeaseOptions::leave_timeout has passed. Then nothing but the destructor is
   // of use. Before that, all holders are told. It waits for the programs at the
   // local socket and for each HeldLock whose remaining() was read, until they
-  // release their locks or their validity ends.
+  // release their locks or their validity ends. First of all, the functions of
+  // RunUnderLock() and RunCron() are told to stop, and keep their locks until
+  // they return.
   //
   // Errors: FailedPrecondition (it is a voter and could not hand over its vote,
   // so it remains a member; ShutdownAsync() is never refused).
@@ -220,8 +223,13 @@ class AsyncCoordinator {
   // member keeps its place and its vote: it only hands over if it leads, and
   // the next process with that directory goes on as the same member. So all may
   // be shut down and started again, together or in turn, and the cluster goes
-  // on. Without data_dir there is no difference.
+  // on. It waits for no HeldLock: their locks pass on at once, whatever
+  // remaining() has said.
   void ShutdownAsync(StatusCallback done);
+
+  // ShutdownAsync() that tells each HeldLock that it is lost, and waits until
+  // it is released or its validity has ended.
+  void CloseAsync(StatusCallback done);
 
   // What this member knows by itself. At once on the member's thread, in
   // callbacks too; other threads wait for the end of its turn.
@@ -260,6 +268,10 @@ class AsyncCoordinator {
   // have returned, and no callback runs or begins after it. To be called in a
   // callback is an error that aborts the program.
   ~AsyncCoordinator();
+
+  enum class Ending { kLeave, kShutdown, kClose };
+  // The work of `waiter`, the thread that blocks until `done`, is not awaited.
+  void End(Ending ending, std::thread::id waiter, StatusCallback done);
 
   const CoordinatorParts& parts() const { return *parts_; }
   const std::shared_ptr<LockService>& service() const;

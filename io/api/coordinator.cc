@@ -1,5 +1,6 @@
 #include "io/api/coordinator.h"
 
+#include <thread>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -31,6 +32,20 @@ absl::StatusOr<std::unique_ptr<Coordinator>> Coordinator::Over(
 
 Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
     : AsyncCoordinator(std::move(parts)) {}
+
+Coordinator::~Coordinator() {
+  if (service()->is_forked() || !service()->work().Close()) return;
+  RunBlocking<absl::Status>(service(), [this](StatusCallback done) {
+    PostAlways(*service(), std::move(done),
+               [service = service().get(),
+                caller = std::this_thread::get_id()](StatusCallback done) {
+                 service->FinishWork(caller,
+                                     [done = std::move(done)](bool) mutable {
+                                       done(absl::OkStatus());
+                                     });
+               });
+  }).IgnoreError();
+}
 
 absl::Status Coordinator::Connect(TimeSpan timeout, std::stop_token stop) {
   if (service()->is_forked()) return service()->ClosedError();
@@ -187,13 +202,21 @@ absl::StatusOr<KickedMember> Coordinator::Kick(absl::string_view who) {
 }
 
 absl::Status Coordinator::Leave() {
-  return RunBlocking<absl::Status>(
-      service(), [&](StatusCallback done) { LeaveAsync(std::move(done)); });
+  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
+    End(Ending::kLeave, std::this_thread::get_id(), std::move(done));
+  });
 }
 
 absl::Status Coordinator::Shutdown() {
-  return RunBlocking<absl::Status>(
-      service(), [&](StatusCallback done) { ShutdownAsync(std::move(done)); });
+  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
+    End(Ending::kShutdown, std::this_thread::get_id(), std::move(done));
+  });
+}
+
+absl::Status Coordinator::Close() {
+  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
+    End(Ending::kClose, std::this_thread::get_id(), std::move(done));
+  });
 }
 
 }  // namespace cachalot

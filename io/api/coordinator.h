@@ -52,8 +52,9 @@ class Coordinator : public AsyncCoordinator {
   static absl::StatusOr<std::unique_ptr<Coordinator>> Create(
       CoordinatorOptions options);
 
-  // Stops, as ~AsyncCoordinator() says.
-  ~Coordinator() = default;
+  // Waits for RunUnderLock() and RunCron() in other threads, as Shutdown()
+  // does. Then it stops, as ~AsyncCoordinator() says.
+  ~Coordinator();
 
   // Waits until locks can be taken. Not needed: a Lock() waits by itself.
   // Errors: DeadlineExceeded (names the seeds that were tried; it goes on
@@ -95,6 +96,7 @@ class Coordinator : public AsyncCoordinator {
   // Then nothing but the destructor is of use.
   absl::Status Leave();
   absl::Status Shutdown();
+  absl::Status Close();
 
   // Runs `fn` while it holds `key`, which is kept renewed meanwhile and given
   // up afterwards, also if `fn` throws. `fn` takes the HeldLock&, or a
@@ -104,6 +106,9 @@ class Coordinator : public AsyncCoordinator {
   // in a StatusOr, nothing as OK), also if the lock was lost meanwhile: `fn` is
   // the one to ask the token. If the lock was not granted `fn` is not called,
   // and the error is that of Lock().
+  //
+  // Leave(), Shutdown(), Close() and the destructor trip the token, and wait
+  // until `fn` has returned, unless `fn` itself calls them.
   template <typename Fn>
   RunResult<Fn> RunUnderLock(absl::string_view key, LockOptions options,
                              Fn fn) {
@@ -131,6 +136,8 @@ RunResult<Fn> Coordinator::RunUnderLock(absl::string_view key, TimeSpan ttl,
   options.renew = true;
   absl::StatusOr<HeldLock> lock = Lock(key, ttl, std::move(options));
   if (!lock.ok()) return lock.status();
+  const WorkScope work(*lock);
+  if (!work.status().ok()) return work.status();
   // A release that fails is one that comes later, by the end of the lease.
   if constexpr (std::is_void_v<decltype(CallUnderLock(fn, *lock))>) {
     CallUnderLock(fn, *lock);

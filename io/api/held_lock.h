@@ -128,6 +128,8 @@ class [[nodiscard]] HeldLock {
   void Detach();
 
  private:
+  friend class WorkScope;
+
   void EndBelief();
   // Releases a use of a cached lock without the cluster, if the lock may stay.
   bool PutBack();
@@ -135,6 +137,24 @@ class [[nodiscard]] HeldLock {
 
   std::shared_ptr<LockService> service_;
   std::shared_ptr<Grant> grant_;
+};
+
+// For RunUnderLock() and RunCron(): work under a lock, in this thread. While it
+// exists, the member does not end (tools/docs/contract.md, rule 1.3).
+class WorkScope {
+ public:
+  explicit WorkScope(const HeldLock& lock);
+  WorkScope(const WorkScope&) = delete;
+  WorkScope& operator=(const WorkScope&) = delete;
+  ~WorkScope();
+
+  // FailedPrecondition: the member is ending, so the work must not begin.
+  const absl::Status& status() const { return status_; }
+
+ private:
+  std::shared_ptr<LockService> service_;
+  std::shared_ptr<Grant> grant_;
+  absl::Status status_;
 };
 
 }  // namespace cachalot

@@ -68,6 +68,8 @@ class CronDriver {
     const HeldLock* const lock = requests_.Find(run.token);
     if (lock == nullptr || lock->state() == Belief::kLost)
       return JobRun::kInterrupted;
+    const WorkScope work(*lock);
+    if (!work.status().ok()) return JobRun::kInterrupted;
     const absl::Status result = job_({run.tick, run.attempt, *lock});
     if (lock->state() == Belief::kLost) return JobRun::kInterrupted;
     return result.ok() ? 0 : 1;

@@ -92,6 +92,14 @@ class Grant {
   absl::Duration Remaining(FastInstant now);
   // To be called before the application is told Remaining().
   void NoteRead() { (is_use() ? cached_->was_read_ : was_read_).store(true); }
+  // The thread in which the library runs work under the lock; none: no work.
+  std::thread::id worker() const { return worker_.load(); }
+  // Of the calling thread. The next use of a cached lock may have begun.
+  void BeginWork() { WorkerOfLock().store(std::this_thread::get_id()); }
+  void EndWork() {
+    std::thread::id self = std::this_thread::get_id();
+    WorkerOfLock().compare_exchange_strong(self, {});
+  }
   // Remaining() of the lock's own lease, without the session's.
   absl::Duration LeaseRemaining(FastInstant now);
   // kLost as soon as nothing remains, though the news may not be out yet.
@@ -144,6 +152,9 @@ class Grant {
   const Identity& granted() const {
     return is_use() ? cached_->identity_ : identity_;  // NOLINT(*UndefReturn)
   }
+  std::atomic<std::thread::id>& WorkerOfLock() {
+    return is_use() ? cached_->worker_ : worker_;
+  }
   void LoseBecause(LossReason reason, absl::string_view text)
       ABSL_LOCKS_EXCLUDED(mutex_);
   void Tell(const LockChange& change) ABSL_LOCKS_EXCLUDED(mutex_);
@@ -155,6 +166,7 @@ class Grant {
   const std::shared_ptr<const SessionEnd> session_end_;
   std::atomic<int64_t> lease_end_;
   std::atomic<bool> was_read_{false};
+  std::atomic<std::thread::id> worker_{};
   std::atomic<Belief> belief_{Belief::kHeld};
   std::atomic<LossReason> loss_reason_{LossReason::kNone};
   std::atomic<bool> is_release_asked_{false};

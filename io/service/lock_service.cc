@@ -62,6 +62,10 @@ Answer Left() {
   return {.outcome = Outcome::kLeaving, .text = "this member has left"};
 }
 
+Answer Leaving() {
+  return Refused(Outcome::kLeaving, "this member is leaving the cluster");
+}
+
 Answer Refusal(const absl::Status& status) {
   return {.outcome = absl::IsInvalidArgument(status) ? Outcome::kInvalid
                                                      : Outcome::kNotHeld,
@@ -110,11 +114,13 @@ void LockService::Stop() {
   gate_.NoteStopped();
   AbandonCalls();
   AbandonGrants();
+  work_.Abandon();
 }
 
 void LockService::Acquire(RequestId request, AcquireRequest&& body,
                           HoldTerms&& terms, GrantCallback done) {
   if (shutdown_.has_left()) return done(Left(), nullptr);
+  if (work_.is_draining()) return done(Leaving(), nullptr);
   if (std::string fault = FindFault(body, terms); !fault.empty()) {
     return done(Refused(Outcome::kInvalid, std::move(fault)), nullptr);
   }
@@ -213,6 +219,7 @@ void LockService::Verify(std::string key, FencingToken token,
 
 void LockService::Watch(RequestId request, WatchRequest body,
                         AnswerCallback done) {
+  if (work_.is_draining()) return done(Leaving());
   Submit({.id = request.value(), .what = std::move(body)},
          {std::move(done), /*is_read=*/true});
 }
@@ -273,9 +280,39 @@ Answer LockService::StopUnlessNeeded(bool is_needed) {
   return answer;
 }
 
-void LockService::Leave(AnswerCallback done) {
-  Leave(std::move(done), LossReason::kLeft,
-        {.is_forced = !HasVote(driver_->Status())}, HolderWait::kAsTold);
+void LockService::FinishWork(std::thread::id caller, WorkDrain::Next next) {
+  const auto awaited = work_.Begin(grants_, caller, std::move(next));
+  if (awaited.empty()) return work_.Advance(grants_);
+  for (const std::shared_ptr<Grant>& grant : awaited) {
+    if (grant->is_cached() && cache_.Recall(grant->token())) {
+      GiveBack(*grant);
+    } else {
+      grant->Change(Belief::kSuspect, LossReason::kLeft);
+    }
+  }
+  // The work may be waiting for one of these. A question that is no watch
+  // cannot be withdrawn.
+  std::vector<RequestId> waits;
+  for (const auto& [request, unused] : acquisitions_) waits.push_back(request);
+  for (const auto& [request, unused] : questions_) waits.push_back(request);
+  for (const RequestId request : waits) Withdraw(request);
+}
+
+std::string LockService::FindObstacle(const LeaveRequested& how) const {
+  return how.is_forced || how.comes_back || shutdown_.has_begun()
+             ? ""
+             : driver_->FindLeaveObstacle();
+}
+
+void LockService::Leave(AnswerCallback done, std::thread::id caller) {
+  const LeaveRequested how = {.is_forced = !HasVote(driver_->Status())};
+  if (const std::string obstacle = FindObstacle(how); !obstacle.empty())
+    return done(RefuseToLeave(obstacle));
+  FinishWork(
+      caller, [this, how, done = std::move(done)](bool is_stopped) mutable {
+        if (is_stopped) return done(Closed(Outcome::kUnknown));
+        Leave(std::move(done), LossReason::kLeft, how, HolderWait::kAsTold);
+      });
 }
 
 void LockService::Leave(AnswerCallback done, bool is_forced) {
@@ -283,21 +320,27 @@ void LockService::Leave(AnswerCallback done, bool is_forced) {
         HolderWait::kValidity);
 }
 
-void LockService::Shutdown(AnswerCallback done) {
-  const bool keeps_log = driver_->options().keeps_log;
-  const bool cluster_goes_on = keeps_log || driver_->Status().members_alive > 1;
-  Leave(std::move(done), LossReason::kLeft,
-        {.comes_back = keeps_log, .is_forced = !keeps_log}, HolderWait::kNone,
-        cluster_goes_on);
+void LockService::Shutdown(AnswerCallback done, std::thread::id caller,
+                           HolderWait wait) {
+  FinishWork(caller,
+             [this, wait, done = std::move(done)](bool is_stopped) mutable {
+               if (is_stopped) return done(Closed(Outcome::kUnknown));
+               const bool keeps_log = driver_->options().keeps_log;
+               const bool cluster_goes_on =
+                   keeps_log || driver_->Status().members_alive > 1;
+               Leave(std::move(done), LossReason::kLeft,
+                     {.comes_back = keeps_log, .is_forced = !keeps_log}, wait,
+                     cluster_goes_on);
+             });
 }
 
 void LockService::Leave(AnswerCallback done, LossReason reason,
                         const LeaveRequested& how, HolderWait wait,
                         bool hands_over) {
   // Before any holder loses its lock.
-  if (!how.is_forced && !how.comes_back && !shutdown_.has_begun()) {
-    const std::string obstacle = driver_->FindLeaveObstacle();
-    if (!obstacle.empty()) return done(RefuseToLeave(obstacle));
+  if (const std::string obstacle = FindObstacle(how); !obstacle.empty()) {
+    if (!work_.is_draining()) work_.Reopen();
+    return done(RefuseToLeave(obstacle));
   }
   gate_.NoteLeaving();
   if (!shutdown_.Begin(std::move(done), how)) return;
@@ -399,6 +442,8 @@ void LockService::Deliver(EmbedderEvent&& event) {
 
 void LockService::Deliver(AnswerRequest& answered) {
   auto& [request, answer] = answered;
+  if (work_.is_draining() && answer.outcome == Outcome::kWithdrawn)
+    answer = Leaving();
   if (std::optional<Question> question = questions_.Take(request)) {
     return question->done(std::move(answer));
   }
@@ -474,6 +519,7 @@ void LockService::OnLeaveRefused(const LeaveRefused& refused) {
   std::vector<AnswerCallback> callers = shutdown_.OnRefused();
   if (!shutdown_.has_begun()) {
     gate_.NoteStaying();
+    work_.Reopen();
     custodian_.Call<&Custodian::Stay>();
   }
   LogLeaveRefused(driver_->log(), refused.reason);
@@ -488,6 +534,7 @@ void LockService::OnLeft() {
 
 void LockService::OnTurnEnded(const Now& now) {
   custodian_.OnTurnEnded(now);
+  if (!is_forked()) work_.Advance(grants_);
   if (!is_forked()) LeaveIfDue();
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -30,6 +31,7 @@
 #include "io/service/grant_table.h"
 #include "io/service/lock_cache.h"
 #include "io/service/shutdown_sequence.h"
+#include "io/service/work_drain.h"
 #include "io/telemetry/agent_status.h"
 
 namespace cachalot {
@@ -98,6 +100,7 @@ class LockService : private EngineDriver::Delegate,
   RequestId NewRequest() { return RequestId(++last_request_); }
 
   LockCache& cache() { return cache_; }
+  WorkDrain& work() { return work_; }
   const Address& address() const { return address_; }
   const std::string& name() const { return name_; }
   const ProcessNames& process_names() const { return process_names_; }
@@ -128,13 +131,22 @@ class LockService : private EngineDriver::Delegate,
   // member cannot hand over its vote and is not forced: it remains a member
   // then.
   void Leave(AnswerCallback done, bool is_forced);
-  // For an application, which is refused only if it knows that it is a voter.
-  // Of its own locks, only the validity that it has read is waited for.
-  void Leave(AnswerCallback done);
+  // Tells the work of the library to stop, except that of `caller`, and ends
+  // all waits. Calls `next` when the locks of that work have ended.
+  void FinishWork(std::thread::id caller, WorkDrain::Next next);
+
+  // How long a member that leaves waits for the locks of its own process.
+  enum class HolderWait { kNone, kAsTold, kValidity };
+  // These two are for the application, and begin with FinishWork().
+
+  // It is refused only if it knows that it is a voter. Of its own locks, only
+  // the validity that it has read is waited for.
+  void Leave(AnswerCallback done, std::thread::id caller = {});
   // The same for a process that ends: one that keeps its log stays a member,
-  // and its next process goes on. Its own locks end at once. Portable grants
-  // stay with their holders, unless the cluster ends with this process.
-  void Shutdown(AnswerCallback done);
+  // and its next process goes on. Portable grants stay with their holders,
+  // unless the cluster ends with this process.
+  void Shutdown(AnswerCallback done, std::thread::id caller = {},
+                HolderWait wait = HolderWait::kNone);
   // Asks whoever runs this member to end it without leaving, if it has a
   // Watcher::on_stop: to the others it has died. Answer::remaining says for how
   // long they may have to wait for its locks; zero: it holds none. Refused, if
@@ -182,9 +194,6 @@ class LockService : private EngineDriver::Delegate,
     bool is_read = false;
   };
 
-  // How long a member that leaves waits for the locks of its own process.
-  enum class HolderWait { kNone, kAsTold, kValidity };
-
   LockService(std::unique_ptr<EngineDriver> driver, Watcher watcher,
               const CallerLimits& limits);
 
@@ -199,6 +208,8 @@ class LockService : private EngineDriver::Delegate,
   // Leaves, perhaps to come back; holders are told `reason`.
   void Leave(AnswerCallback done, LossReason reason, const LeaveRequested& how,
              HolderWait wait, bool hands_over = false);
+  // Empty if it may leave like that.
+  std::string FindObstacle(const LeaveRequested& how) const;
   Answer StopUnlessNeeded(bool is_needed);
   void ReportIfUnread(const Grant& grant);
   void LeaveIfDue();
@@ -234,6 +245,7 @@ class LockService : private EngineDriver::Delegate,
   const ProcessNames process_names_;
   std::atomic<uint64_t> last_request_{0};
   LockCache cache_;
+  WorkDrain work_;
 
   // Of the driver's thread.
   ChunkedMap<RequestId, Acquisition> acquisitions_;

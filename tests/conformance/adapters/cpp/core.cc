@@ -46,14 +46,11 @@ class CoreAdapter {
         wake_ != FastInstant::Never() && now_ms == ToMs(wake_);
     now_ = std::max(
         now_, is_woken ? wake_ : FastInstant() + absl::Milliseconds(now_ms));
-    output_ = {
-        {"features", is_library_
-                         ? Json{"binary", "holding", "shared-lease", "withdraw"}
-                         : Json{"binary", "holding", "job", "withdraw"}},
-        {"sends", Json::array()},
-        {"results", Json::array()},
-        {"links", Json::array()},
-        {"locks", Json::object()}};
+    output_ = {{"client", is_library_ ? "C++" : "commands"},
+               {"sends", Json::array()},
+               {"results", Json::array()},
+               {"links", Json::array()},
+               {"locks", Json::object()}};
     for (const Json& event : input["events"]) {
       Take(event);
       CarryOut();

@@ -1,5 +1,6 @@
 #include <condition_variable>
 #include <cstdlib>
+#include <future>
 #include <iostream>
 #include <map>
 #include <memory>
@@ -49,7 +50,10 @@ const char* OutcomeOf(const absl::Status& status) {
 // What a request leaves for later ones.
 struct Record {
   std::stop_source cancellation;
-  std::optional<HeldLock> lock;
+  std::optional<HeldLock> handle;
+  HeldLock* lock = nullptr;  // `handle`, or that of RunUnderLock()
+  std::promise<void> may_return;
+  std::future<void> work;
   std::unique_ptr<Election> election;
   std::string key;
   LockEvents unread;
@@ -92,6 +96,7 @@ class LibraryAdapter {
     const std::string op = request["op"];
     if (op == "acquire") return Acquire(request, response);
     if (op == "campaign") return Campaign(request, response);
+    if (op == "close") return client().Close();
     if (op == "watch" || op == "next") return Watch(request, response);
     if (!request.contains("lock")) return Query(request, response);
     Record& record = RecordOf(request, "lock");
@@ -99,10 +104,15 @@ class LibraryAdapter {
       record.cancellation.request_stop();
       return absl::OkStatus();
     }
-    if (!record.lock.has_value()) return record.election->Resign();
+    if (record.lock == nullptr) return record.election->Resign();
     HeldLock& lock = *record.lock;
     if (op == "write") {
       return lock.SetValue(request.value("value", ""), {.stays = true});
+    }
+    if (op == "release" && record.work.valid()) {
+      record.may_return.set_value();
+      record.work.wait();
+      return absl::OkStatus();
     }
     if (op == "release") {
       return request.contains("heir")
@@ -134,14 +144,38 @@ class LibraryAdapter {
     const auto ttl = absl::Milliseconds(request.value("ttl_ms", 3'600'000));
     const int wait_ms = request["wait_ms"];
     if (wait_ms > 0) options.wait = absl::Milliseconds(wait_ms);
-    absl::StatusOr<HeldLock> lock = wait_ms > 0
-                                        ? client().Lock(key, ttl, options)
-                                        : client().TryLock(key, ttl, options);
-    if (!lock.ok()) return lock.status();
-    response["token"] = lock->token().ToString();
-    response["value"] = absl::StrCat(lock->value());
-    record.lock = *std::move(lock);
+    if (request.value("work", false)) {
+      const absl::Status begun = BeginWork(key, ttl, options, record);
+      if (!begun.ok()) return begun;
+    } else {
+      absl::StatusOr<HeldLock> lock = wait_ms > 0
+                                          ? client().Lock(key, ttl, options)
+                                          : client().TryLock(key, ttl, options);
+      if (!lock.ok()) return lock.status();
+      record.lock = &record.handle.emplace(*std::move(lock));
+    }
+    response["token"] = record.lock->token().ToString();
+    response["value"] = absl::StrCat(record.lock->value());
     return absl::OkStatus();
+  }
+
+  // Returns when the function runs, or the lock was refused.
+  absl::Status BeginWork(const std::string& key, absl::Duration ttl,
+                         const LockOptions& options, Record& record) {
+    const auto begun = std::make_shared<std::promise<absl::Status>>();
+    std::future<absl::Status> result = begun->get_future();
+    record.work = std::async(std::launch::async, [=, this, &record] {
+      const absl::Status status =
+          client().RunUnderLock(key, ttl, options, [&](HeldLock& lock) {
+            record.lock = &lock;
+            begun->set_value(absl::OkStatus());
+            record.may_return.get_future().wait();
+            record.lock = &record.handle.emplace(std::move(lock));
+            record.lock->Release().IgnoreError();
+          });
+      if (!status.ok()) begun->set_value(status);
+    });
+    return result.get();
   }
 
   absl::Status Campaign(const Json& request, Json& response) {
@@ -214,10 +248,7 @@ class LibraryAdapter {
 
 void ServeLibrary() {
   LibraryAdapter adapter;
-  adapter.Say(
-      {{"features",
-        {"modes", "permits", "keys", "values", "get", "list", "watch", "verify",
-         "revoke", "hand-over", "elections", "many", "lifeline"}}});
+  adapter.Say({{"client", "C++"}});
   for (std::string line; std::getline(std::cin, line);) {
     std::thread([&adapter, line] {
       adapter.Serve(Json::parse(line));

@@ -1,0 +1,59 @@
+#ifndef IO_SERVICE_WORK_DRAIN_H_
+#define IO_SERVICE_WORK_DRAIN_H_
+
+#include <atomic>
+#include <memory>
+#include <thread>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "io/service/grant.h"
+#include "io/service/grant_table.h"
+
+namespace cachalot {
+
+// Delays the end of a member or client until the work that the library has
+// started under its locks has returned (tools/docs/contract.md, rule 1.3).
+class WorkDrain {
+ public:
+  // `is_stopped`: the driver has stopped first.
+  using Next = absl::AnyInvocable<void(bool is_stopped)>;
+
+  // --- Any thread -----------------------------------------------------------
+
+  // The calling thread is about to work under `grant`. False: the end has
+  // begun, so it must not.
+  bool BeginWork(Grant& grant);
+  // No more work begins. Returns whether any has ever begun.
+  bool Close();
+  bool is_closed() const { return is_closed_; }
+
+  // --- The driver's thread --------------------------------------------------
+
+  // Closes, and keeps `next` until the locks of all work have ended. The work
+  // of `caller` does not count, because that thread is waiting for `next`.
+  // Returns the locks whose work must be told to stop.
+  std::vector<std::shared_ptr<Grant>> Begin(const GrantTable& grants,
+                                            std::thread::id caller, Next next);
+  // The end was refused.
+  void Reopen() { is_closed_ = false; }
+  bool is_draining() const { return !drains_.empty(); }
+  // Calls each `next` that is due.
+  void Advance(const GrantTable& grants);
+  // Calls all of them. After the driver has stopped.
+  void Abandon();
+
+ private:
+  struct Drain {
+    std::vector<std::shared_ptr<Grant>> awaited;
+    Next next;
+  };
+
+  std::atomic<bool> has_work_{false};
+  std::atomic<bool> is_closed_{false};
+  std::vector<Drain> drains_;
+};
+
+}  // namespace cachalot
+
+#endif  // IO_SERVICE_WORK_DRAIN_H_

@@ -1,0 +1,141 @@
+// What the end of a member or a client does to the work under its locks.
+
+#include <filesystem>
+#include <functional>
+#include <future>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <utility>
+
+#include "absl/synchronization/notification.h"
+#include "gtest/gtest.h"
+#include "io/api/coordinator.h"
+#include "io/recipes/cron.h"
+#include "tests/io/testing/three_members.h"
+#include "tests/runner/socket_path.h"
+
+namespace cachalot {
+namespace {
+
+using Owned = std::unique_ptr<Coordinator>;
+
+void AwaitStop(const std::stop_token& stop) {
+  absl::Notification is_told;
+  const std::stop_callback on_stop(stop, [&] { is_told.Notify(); });
+  EXPECT_TRUE(is_told.WaitForNotificationWithTimeout(LongWait()));
+}
+
+// The parameter says whether the process is a client, or a member.
+class EndingTest : public ThreeMembers,
+                   public testing::WithParamInterface<bool> {
+ protected:
+  static constexpr absl::Duration kTtl = absl::Seconds(2);
+
+  ~EndingTest() override { std::filesystem::remove(socket_); }
+
+  Owned StartMember(const std::string& name, const std::string& socket = "") {
+    CoordinatorOptions options = Member({ann_->address().ToString()});
+    options.local_socket = socket;
+    options.vote = VotePolicy::kNever;
+    return Start(name, std::move(options));
+  }
+  Owned StartProcess() {
+    return GetParam() ? StartFounder({.agent = socket_}) : StartMember("own");
+  }
+  // Whether nobody else gets the lock for so long.
+  bool StaysHeld(const std::string& key, absl::Duration time) {
+    return absl::IsDeadlineExceeded(
+        ann_->Lock(key, LongTtl(), {.wait = time}).status());
+  }
+  // The function goes on for `time` after it was told to stop.
+  void EndUnderWork(const std::function<void(Owned&)>& end, absl::Duration time,
+                    const LockOptions& options = {}) {
+    Owned process = StartProcess();
+    absl::Notification works;
+    auto worker = std::async(std::launch::async, [&, own = process.get()] {
+      return own->RunUnderLock("key", kTtl, options, [&](std::stop_token stop) {
+        works.Notify();
+        AwaitStop(stop);
+        return StaysHeld("key", time);
+      });
+    });
+    ASSERT_TRUE(works.WaitForNotificationWithTimeout(LongWait()));
+    end(process);
+    EXPECT_TRUE(worker.get().value());
+    EXPECT_TRUE(ann_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
+  }
+
+  const std::string socket_ = TestSocketPath("ending.sock");
+  Owned agent_ = StartMember("agent", socket_);
+};
+
+constexpr absl::Duration kBriefly = absl::Milliseconds(200);
+
+void ShutDown(Owned& process) { EXPECT_TRUE(process->Shutdown().ok()); }
+
+TEST_P(EndingTest, WorkKeepsItsLockBeyondItsLease) {
+  EndUnderWork(ShutDown, kTtl + kBriefly);
+}
+
+TEST_P(EndingTest, EveryEndWaitsForWork) {
+  EndUnderWork([](Owned& own) { EXPECT_TRUE(own->Leave().ok()); }, kBriefly);
+  EndUnderWork([](Owned& own) { EXPECT_TRUE(own->Close().ok()); }, kBriefly);
+  EndUnderWork(ShutDown, kBriefly, {.cache = true});
+  EndUnderWork([](Owned& own) { own.reset(); }, kBriefly);
+}
+
+TEST_P(EndingTest, TheEndInterruptsTheWaitsOfWork) {
+  const Owned process = StartProcess();
+  const HeldLock other = ann_->Lock("other", LongTtl()).value();
+  auto worker = std::async(std::launch::async, [&] {
+    return process->RunUnderLock(
+        "key", {}, [&] { return process->Lock("other", LongTtl()).status(); });
+  });
+  AwaitWaiters("other", 1);
+  EXPECT_TRUE(process->Shutdown().ok());
+  EXPECT_TRUE(absl::IsFailedPrecondition(worker.get()));
+}
+
+TEST_P(EndingTest, WorkCanEndItsOwnProcess) {
+  const Owned process = StartProcess();
+  EXPECT_TRUE(
+      process->RunUnderLock("key", {}, [&] { return process->Shutdown(); })
+          .ok());
+}
+
+TEST_P(EndingTest, AScheduledRunKeepsItsLock) {
+  const Owned process = StartProcess();
+  absl::Notification runs;
+  auto runner = std::async(std::launch::async, [&] {
+    return RunCron(*process, "job", CronSchedule::Parse("@every 1s").value(),
+                   [&](absl::Time, const HeldLock& lock) {
+                     runs.Notify();
+                     AwaitStop(lock.stop_token());
+                     EXPECT_TRUE(StaysHeld(lock.key(), kBriefly));
+                   });
+  });
+  ASSERT_TRUE(runs.WaitForNotificationWithTimeout(LongWait()));
+  EXPECT_TRUE(process->Shutdown().ok());
+  EXPECT_FALSE(runner.get().ok());
+}
+
+TEST_P(EndingTest, CloseWaitsForAHandleAndShutdownDoesNot) {
+  for (const bool waits : {true, false}) {
+    const Owned process = StartProcess();
+    std::optional<HeldLock> lock = process->Lock("key", LongTtl()).value();
+    auto end = std::async(std::launch::async, [&] {
+      return waits ? process->Close() : process->Shutdown();
+    });
+    AwaitStop(lock->stop_token());
+    EXPECT_EQ(StaysHeld("key", waits ? kBriefly : LongWait()), waits);
+    lock.reset();
+    EXPECT_TRUE(end.get().ok());
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(MemberAndClient, EndingTest, testing::Bool());
+
+}  // namespace
+}  // namespace cachalot
