@@ -7,6 +7,7 @@
 #include "sim/calm/episodes.h"
 #include "sim/calm/steps.h"
 #include "sim/calm/views.h"
+#include "sim/checkers/complaint.h"
 
 namespace cachalot::sim {
 namespace {
@@ -180,6 +181,13 @@ void FillAVotersDisk(Stage& stage) {
   }
   if (!stage.Demand(leader.consensus().leads(), "the leader stays")) return;
   const absl::Duration patience = leader.consensus().SavePatience();
+  // Rule 27 of engine/consensus/README.md, for saves of under a millisecond.
+  constexpr absl::Duration kSaveTimeoutMax = absl::Seconds(2);
+  if (!stage.Demand(patience <= kSaveTimeoutMax,
+                    Say("a save is late after ", kSaveTimeoutMax, ", and not ",
+                        patience))) {
+    return;
+  }
   world.FillDisk(host, patience + absl::Seconds(4));
   DemandService(stage, 2 * kOneHeartbeat + Stage::kPrompt);
   stage.Wait(patience + absl::Seconds(1));

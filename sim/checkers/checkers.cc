@@ -135,9 +135,12 @@ Complaint EqualTables::ObserveTable(LogIndex applied, uint64_t fingerprint) {
 
 Complaint TokensRise::ObserveGrant(absl::string_view key,
                                    const FencingToken& token,
-                                   RealInstant read_at, RealInstant told) {
+                                   RealInstant read_at, RealInstant told,
+                                   ClusterId cluster, bool may_collide) {
   if (token.IsNone()) return Say(key, " was granted without a token");
-  if (!all_.insert(token).second) {
+  auto& grantors = all_[token];
+  if (!grantors.insert(cluster).second ||
+      (grantors.size() > 1 && !may_collide)) {
     return Say("token ", token, " was granted twice, now for ", key);
   }
   Last& last = last_[std::string(key)];

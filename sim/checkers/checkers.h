@@ -113,8 +113,10 @@ class TokensRise {
   // A caller was told of the grant at `told`, by a node that had read its
   // clocks at `read_at`. A node that is delayed in between may report a grant
   // that has ended, and cannot know it.
+  // With `may_collide`, another cluster may have granted the same token.
   Complaint ObserveGrant(absl::string_view key, const FencingToken& token,
-                         RealInstant read_at, RealInstant told);
+                         RealInstant read_at, RealInstant told,
+                         ClusterId cluster = {}, bool may_collide = false);
 
  private:
   struct Last {
@@ -124,7 +126,7 @@ class TokensRise {
 
   bool clocks_in_bound_;
   absl::btree_map<std::string, Last> last_;
-  absl::btree_set<FencingToken> all_;
+  absl::btree_map<FencingToken, absl::btree_set<ClusterId>> all_;
 };
 
 // A list of locks shows what was committed when it was asked for: no lock whose

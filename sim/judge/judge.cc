@@ -58,9 +58,8 @@ bool SharesTokenBits(const Judge& judge, ClusterId cluster) {
   const auto bits = [&judge](ClusterId id) {
     return judge.table(id).last_token().number() % TokenCounter::kDenseStep;
   };
-  for (const ClusterId earlier : judge.clusters()) {
-    if (earlier == cluster) break;
-    if (bits(earlier) == bits(cluster)) return true;
+  for (const ClusterId other : judge.clusters()) {
+    if (other != cluster && bits(other) == bits(cluster)) return true;
   }
   return false;
 }
@@ -496,11 +495,12 @@ void Judge::NoteAnswer(Step& step, const AnswerRequest& answer) {
       !is_portable || ClusterOf(step.node).portable_told.insert(token).second;
   const bool has_order = demand.IsPlain() && holding.empty() && is_new &&
                          portable.resumes.IsNone();
-  if (has_order &&
-      !(options_.clusters_apart && SharesTokenBits(*this, process.cluster))) {
-    Check(step, observed_tokens_.ObserveGrant(NameOfLock(key, process.cluster),
-                                              token, step.world.read_at(),
-                                              step.world.now()));
+  if (has_order) {
+    Check(step, observed_tokens_.ObserveGrant(
+                    NameOfLock(key, process.cluster), token,
+                    step.world.read_at(), step.world.now(), process.cluster,
+                    options_.clusters_apart &&
+                        SharesTokenBits(*this, process.cluster)));
   }
   if (has_order && options_.clocks_in_bound) {
     Check(step, process.tokens.ObserveGrant(key, token, step.world.read_at(),

@@ -137,6 +137,22 @@ TEST(TokensRiseTest, RefusesATokenThatWasGrantedBefore) {
   EXPECT_TRUE(checker.ObserveGrant("b", Token(5), At(2), At(2)));
 }
 
+TEST(TokensRiseTest, EqualLowBitsExcuseOnlyAnEqualTokenOfAnotherCluster) {
+  TokensRise checker(/*clocks_in_bound=*/true);
+  const ClusterId first = {1, 1};
+  const ClusterId second = {2, 2};
+  const auto grant = [&](const char* key, uint64_t token, ClusterId cluster,
+                         bool may_collide) {
+    return checker.ObserveGrant(key, Token(token), At(1), At(1), cluster,
+                                may_collide);
+  };
+  EXPECT_FALSE(grant("a", 5, first, false));
+  EXPECT_FALSE(grant("b", 5, second, true));
+  EXPECT_TRUE(grant("c", 5, second, true)) << "twice in one cluster";
+  EXPECT_TRUE(grant("b", 4, second, true)) << "it falls";
+  EXPECT_TRUE(grant("d", 4, first, false)) << "their bits differ";
+}
+
 TEST(TokensRiseTest, RefusesAGrantWithoutToken) {
   TokensRise checker(/*clocks_in_bound=*/true);
   EXPECT_TRUE(checker.ObserveGrant("a", FencingToken(), At(1), At(1)));
