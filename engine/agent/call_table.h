@@ -36,8 +36,8 @@ struct NodeCall {
     kRelease,
     kWrite,
     kRevokeOwn,  // of a lock that is still held when the member leaves
-    kFindTtl,  // a read before a move
-    kLocate,   // a read of a lock that is not here
+    kFindTtl,    // a read before a move
+    kLocate,     // a read of a lock that is not here
     kVerify,
     kWatch,
     kListAttached,  // a page of the grants on a shared lease
@@ -58,7 +58,7 @@ struct NodeCall {
   // Of an acquire past its caller's share, which goes to the node as a try: for
   // how long its client would have waited.
   std::optional<absl::Duration> denied_wait;
-  bool is_queued = false;      // in its lane, or deferred
+  bool is_queued = false;  // in its lane, or deferred
   // A renewal that goes to the node as a move, since its grant was attached.
   bool takes_back = false;
   std::string background_key;  // AcquireLock::background_key

@@ -129,9 +129,9 @@ void Custodian::Sweep(const Now& now, ConnectionId id) {
       break;
     }
     client.swept = (*next).first;
-    const SlowInstant due = client.is_dead
-                                ? now.slow
-                                : PrepareGiveBack(now, *grants_.Find(client.swept));
+    const SlowInstant due =
+        client.is_dead ? now.slow
+                       : PrepareGiveBack(now, *grants_.Find(client.swept));
     if (due == SlowInstant::Never()) continue;
     client.next_sweep_at = std::max(client.next_sweep_at, due);
     if (due <= now.slow) GiveBack(now, client.swept);
@@ -303,7 +303,8 @@ void Custodian::KeepUnclaimed(const Now& now, const Call& call,
     grace = std::min(call.withdraw_at - now.fast, kReconnectGrace);
   } else if (!call.is_withdrawn) {
     grace = kFetchPatience;
-    if (call.terms.binding == Binding::kConnection) Bind(custody, call.lifeline);
+    if (call.terms.binding == Binding::kConnection)
+      Bind(custody, call.lifeline);
     board_.Post(now.fast, {.holder = call.terms.holder},
                 {.key = custody.key,
                  .outcome = Outcome::kOk,
@@ -404,19 +405,19 @@ void Custodian::OnGranted(const Now& now, RequestId request, Call&& call,
                     : GrantTerms::Scope::kSession;
   if (answer.holder.has_value())
     call.owner = std::exchange(answer.holder, std::nullopt)->owner;
-  Custody& custody = Add(
-      {.request = request,
-       .key = std::move(call.key),
-       .owner = std::move(call.owner),
-       .token = token,
-       .terms = terms,
+  Custody& custody =
+      Add({.request = request,
+           .key = std::move(call.key),
+           .owner = std::move(call.owner),
+           .token = token,
+           .terms = terms,
 
-       .lease_end = answer.lease_end,
-       // A waiter's lease begins long after its request.
-       .confirmed_at =
-           std::max(call.asked_at,
-                    answer.lease_end - BeliefSpan(terms.ttl, options_.lease))},
-      call.connection);
+           .lease_end = answer.lease_end,
+           // A waiter's lease begins long after its request.
+           .confirmed_at = std::max(
+               call.asked_at,
+               answer.lease_end - BeliefSpan(terms.ttl, options_.lease))},
+          call.connection);
   const bool is_move = call.kind == Kind::kMove;
   if (custody.is_portable() && (is_move || terms.attempt != 0)) {
     grants_.AllowForOtherPromises(now, custody);
@@ -479,7 +480,8 @@ void Custodian::OnRenewed(const Now& now, Call&& call, Answer&& answer) {
   }
   if (call.kind == Kind::kRefresh) {
     if (call.to.connection == ConnectionId()) return;
-    if (custody == nullptr || (!custody->is_at_node() && !custody->is_revoked()))
+    if (custody == nullptr ||
+        (!custody->is_at_node() && !custody->is_revoked()))
       return replies_.Send(call.to, LockNotHere());
     return ReplyPromise(now, call.to, *custody, /*tells_revocation=*/true);
   }
@@ -710,7 +712,8 @@ void Custodian::GiveBack(const Now& now, FencingToken token) {
   const bool is_dead = client != nullptr && client->is_dead;
   // A dead holder counts on no promise, so its locks are released wherever they
   // are. Otherwise the release of an anchor ends those that are still attached.
-  const AgentLease* const lease = held.is_at_node() ? leases_.Of(held) : nullptr;
+  const AgentLease* const lease =
+      held.is_at_node() ? leases_.Of(held) : nullptr;
   const bool needs_custody =
       lease == nullptr ? held.is_at_node() : !is_dead || lease->is_incomplete;
   if (lease != nullptr && needs_custody)
@@ -720,8 +723,7 @@ void Custodian::GiveBack(const Now& now, FencingToken token) {
   const std::string text =
       held.is_revoked() ? held.revocation_text : "its connection has ended";
   Custody custody =
-      Drop(now, token, reason, text,
-           is_dead ? client->id : ConnectionId());
+      Drop(now, token, reason, text, is_dead ? client->id : ConnectionId());
   ReleaseRequest release = {
       .key = custody.key,
       .token = token,

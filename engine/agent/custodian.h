@@ -38,7 +38,7 @@ struct CustodianOptions {
 };
 
 // A change of a client's lock, for the log.
-struct LockChange {
+struct CustodyChange {
   std::string key;
   std::string owner;
   FencingToken token;
@@ -118,7 +118,7 @@ class Custodian {
   // --- Outputs ---------------------------------------------------------------
 
   CallTable::Output& output() { return calls_.output(); }
-  std::vector<LockChange>& changes() { return changes_; }
+  std::vector<CustodyChange>& changes() { return changes_; }
   std::vector<SendReply>& replies() { return replies_.ready(); }
   std::vector<EmbedderEvent>& for_embedder() { return replies_.for_embedder(); }
   // Closed connections whose program's death no longer matters.
@@ -193,7 +193,7 @@ class Custodian {
     LeaveTerms terms;
     FastInstant by;
     absl::btree_set<FencingToken> awaited;  // it leaves when these have ended
-    bool has_revoked = false;  // `by` has passed
+    bool has_revoked = false;               // `by` has passed
     // Of `awaited` from then on: those whose revocation is yet to be sent.
     absl::btree_set<FencingToken> unrevoked;
   };
@@ -332,7 +332,7 @@ class Custodian {
 
   CallTable calls_;
   ReplyQueue replies_;
-  std::vector<LockChange> changes_;
+  std::vector<CustodyChange> changes_;
   int64_t locks_lost_ = 0;
 };
 

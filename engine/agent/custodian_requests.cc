@@ -532,9 +532,9 @@ void Custodian::Write(const Asking& asking, std::string&& key,
   call.key = key;
   call.token = custody.token;
   if (custody.is_portable()) call.terms.holder = custody.terms.holder;
-  Request body = SetValueRequest{std::move(key), custody.token,
-                                 std::move(write.value), write.stays,
-                                 write.number};
+  Request body =
+      SetValueRequest{std::move(key), custody.token, std::move(write.value),
+                      write.stays, write.number};
   const RequestId after = TakeBackFor(asking.now, body);
   Begin(std::move(call), std::move(body), after);
 }

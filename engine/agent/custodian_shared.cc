@@ -55,7 +55,8 @@ SharedRenewal Custodian::HandToLease(const Now& now, Call& call) {
   std::erase_if(renewal.attach, [&](FencingToken token) {
     // One that the node does not have may be attached already.
     Custody* const lock = grants_.Find(token);
-    if (lock == nullptr || (!lock->is_at_node() && lock->request == RequestId()))
+    if (lock == nullptr ||
+        (!lock->is_at_node() && lock->request == RequestId()))
       return false;
     if (!lock->is_at_node() || !MayShare(*lock, anchor) ||
         !shares_[Resource::kAttached].Admits(lock->terms.client.caller,
@@ -221,14 +222,15 @@ void Custodian::SettleEndedLeases(const Now& now) {
 void Custodian::ListAttached(const Now& now, const Custody& anchor) {
   AgentLease& lease = *leases_.Of(anchor);
   if (!lease.is_incomplete || lease.page != RequestId()) return;
-  lease.page = Begin({.kind = Kind::kListAttached,
-                      .terms = {.client = anchor.terms.client},
-                      .token = anchor.token,
-                      .asked_at = now.fast},
-                     ListLocksRequest{.prefix = anchor.key,
-                                      .after_token = lease.listed,
-                                      .limit = options_.limits.attached_per_read,
-                                      .anchor = anchor.token});
+  lease.page =
+      Begin({.kind = Kind::kListAttached,
+             .terms = {.client = anchor.terms.client},
+             .token = anchor.token,
+             .asked_at = now.fast},
+            ListLocksRequest{.prefix = anchor.key,
+                             .after_token = lease.listed,
+                             .limit = options_.limits.attached_per_read,
+                             .anchor = anchor.token});
 }
 
 // After a failure, the next renewal asks again.

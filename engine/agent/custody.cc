@@ -253,7 +253,8 @@ void CustodyTable::CheckInvariants() const {
           std::pair(Checksum(custody.key), token));
     if (custody.place == Custody::Place::kDetached)
       CHECK(custody.expire_at != FastInstant::Never()) << "token " << token;
-    if (!custody.is_at_node()) CHECK(custody.is_portable()) << "token " << token;
+    if (!custody.is_at_node())
+      CHECK(custody.is_portable()) << "token " << token;
     if (custody.is_attached())
       CHECK(custody.state == Custody::State::kHeld) << "token " << token;
   }

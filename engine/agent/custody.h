@@ -58,10 +58,10 @@ struct Custody {
   State state = State::kUnclaimed;
   Place place = Place::kNode;
   bool is_counted_lost = false;  // in Custodian::locks_lost()
-  bool is_refreshing = false;  // a Call::Kind::kRefresh is open
+  bool is_refreshing = false;    // a Call::Kind::kRefresh is open
   // The embedder has made progress since the last renewal by the member.
   bool has_progress = false;
-  uint64_t lease = 0;  // its AgentLease, if it is attached or an anchor
+  uint64_t lease = 0;     // its AgentLease, if it is attached or an anchor
   ConnectionId named_by;  // the last connection that has renewed it
   ConnectionId bound_to;  // may be none; an attached grant follows its anchor
   // Of a grant that is not portable, for a retry of its acquire.

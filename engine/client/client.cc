@@ -668,10 +668,10 @@ void Client::OnAnswered(FastInstant now, const Reply& reply) {
         // The cluster does not remember this refusal: a copy that is still
         // under way may be granted the lock. If that grant could outlive this
         // node, its holder has to cancel it, too.
-        Answer(request,
-               acquire->portable.is_set() ? Outcome::kUnavailable
-                                          : reply.outcome,
-               RefusalText(*acquire, reply));
+        Answer(
+            request,
+            acquire->portable.is_set() ? Outcome::kUnavailable : reply.outcome,
+            RefusalText(*acquire, reply));
         return Abandon(now, reply.sequence);
     }
   }

@@ -611,9 +611,9 @@ void LeaseHolder::OnTime(FastInstant now) {
     if (is_closed_ && calls_.empty()) pending_.Forget(link_);
   }
   if (searching_ != RequestId() && chooser_.is_unreachable()) {
-    Finish(now, searching_,
-           {.outcome = Outcome::kNotHeld,
-            .text = calls_.at(searching_).refusal});
+    Finish(
+        now, searching_,
+        {.outcome = Outcome::kNotHeld, .text = calls_.at(searching_).refusal});
   }
   SendGiveBacks(now);
   const Link* const link = chooser_.active();

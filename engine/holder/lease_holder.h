@@ -61,7 +61,9 @@ class LeaseHolder final : private LeaseSharing::Holder {
   static constexpr absl::Duration kJobRenewalInterval = absl::Milliseconds(500);
 
   explicit LeaseHolder(const HolderOptions& options)
-      : options_(options), chooser_(options.agents), sharing_(options.sharing) {}
+      : options_(options),
+        chooser_(options.agents),
+        sharing_(options.sharing) {}
 
   // --- The application -------------------------------------------------------
 

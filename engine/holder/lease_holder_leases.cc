@@ -229,7 +229,8 @@ void LeaseHolder::OnNews(FastInstant now, Lease& lease,
 void LeaseHolder::Stop(FastInstant now, Lease& lease, const AgentReply& why,
                        bool is_gone) {
   if (!lease.is_handed_out()) return GiveUp(now, lease, LossReason::kWithdrawn);
-  if (lease.is_anchor()) return sharing_.StopAnchor(*this, now, lease, why, is_gone);
+  if (lease.is_anchor())
+    return sharing_.StopAnchor(*this, now, lease, why, is_gone);
   const bool is_news = !lease.must_stop();
   if (is_news) {
     sharing_.OnStopping(lease);

@@ -359,7 +359,8 @@ void JobTenure::GuardRun(const Context& context) {
   };
   const absl::Duration limit = context.job.policy.time_limit;
   if (limit > absl::ZeroDuration())
-    end_at(started_at_ + limit, RunPhase::kTimedOut, EndProcesses::Cause::kTimeLimit);
+    end_at(started_at_ + limit, RunPhase::kTimedOut,
+           EndProcesses::Cause::kTimeLimit);
   if (stop_by_.has_value())
     end_at(*stop_by_, RunPhase::kShutDown, EndProcesses::Cause::kShutdown);
 }

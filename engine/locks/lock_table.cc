@@ -690,8 +690,7 @@ void LockTable::FreeLocksOf(SessionSlot session, Turn& turn,
     turn.frees -= std::min<size_t>(turn.frees, holder.claim.parts);
     if (is_attached) TellTaken(session, lock, token, turn);
     PassOn(lock, token,
-           is_attached ? end_of_attached
-                       : LockEvent::Kind::kSessionEnded,
+           is_attached ? end_of_attached : LockEvent::Kind::kSessionEnded,
            turn);
     next = held.After(token);
   }

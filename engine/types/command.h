@@ -333,7 +333,7 @@ struct Reply {
   // `session` is then its keeper.
   SessionId holder;
   std::string holder_name;
-  std::string owner;  // also with the first answer to a move
+  std::string owner;           // also with the first answer to a move
   Limit limit = Limit::kNone;  // with kBusy
   std::string text;            // with kMustRelease and kDeadlock
   Demand demand;               // of the holder, if one is shown

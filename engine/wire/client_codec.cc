@@ -37,7 +37,8 @@ Offset<wire::Read> ToTable(Writer& writer, const Read& read) {
     const auto after = writer.Bytes(locks->after);
     return wire::CreateRead(writer.builder(), read.number, prefix, after,
                             locks->limit, wire::ReadKind::Locks, 0, nullptr,
-                            nullptr, locks->after_token.number(), false, false, nullptr, 0, 0, locks->anchor.number());
+                            nullptr, locks->after_token.number(), false, false,
+                            nullptr, 0, 0, locks->anchor.number());
   }
   if (const auto* waiters = std::get_if<ListWaitersRequest>(&read.what)) {
     const auto key = writer.Bytes(waiters->key);

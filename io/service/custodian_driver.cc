@@ -69,7 +69,7 @@ void CustodianDriver::SubmitAndReply() {
   for (const RequestId request : output.withdrawals)
     engine_->Learn(RequestWithdrawn{request});
   output.withdrawals.clear();
-  for (const LockChange& change : custodian_.changes()) {
+  for (const CustodyChange& change : custodian_.changes()) {
     LogBelief(engine_->log(), change.key, change.owner, change.token,
               change.belief, change.reason, change.text);
   }

@@ -2,6 +2,7 @@ load("//tools/build:room_tests.bzl", "room_tests")
 
 room_tests(
     name = "tests",
+    helpers = ["custodian_fixture.h"],
     deps = [
         "//engine/agent",
         "//engine/types",

@@ -76,6 +76,46 @@ class PortableClientTest : public testing::Test {
   LoneClient lone_;
 };
 
+TEST_F(PortableClientTest, OnlyTheTableSaysThatARecalledLockIsStillHeld) {
+  Open(kAllFeatures);
+  const auto refuse = [&](Sequence sequence) {
+    Reply held = lone_.ReplyOf(Reply::Kind::kAnswered, 2);
+    held.sequence = sequence;
+    held.outcome = Outcome::kHeld;
+    held.is_cached = true;
+    lone_.Receive(held);
+  };
+  for (const bool answers : {true, false}) {
+    const RequestId request = lone_.Submit(Asking(kFirstAttempt));
+    refuse(lone_.Sent<Acquire>().value().sequence);
+    lone_.Queued(lone_.Sent<Acquire>().value().sequence, 3);
+    lone_.Pass(2 * LoneClient::Options().retry_min);
+    ASSERT_FALSE(lone_.OutcomeOf(request).has_value()) << "it is still queued";
+    Acquire last;
+    while (const auto sent = lone_.Sent<Acquire>()) last = *sent;
+    EXPECT_FALSE(last.waits);
+    lone_.Answered(lone_.Sent<Withdraw>().value().sequence, Outcome::kOk);
+    if (answers) {
+      refuse(last.sequence);
+    } else {
+      lone_.Pass(LoneClient::Options().request_timeout);
+    }
+    EXPECT_EQ(lone_.OutcomeOf(request),
+              answers ? Outcome::kHeld : Outcome::kUnavailable);
+  }
+}
+
+TEST_F(PortableClientTest, ARefusalThatTheTableForgetsIsNotFinal) {
+  Open(kAllFeatures);
+  const RequestId request = lone_.Submit(Asking(kFirstAttempt));
+  Reply busy = lone_.ReplyOf(Reply::Kind::kAnswered, 2);
+  busy.sequence = lone_.Sent<Acquire>().value().sequence;
+  busy.outcome = Outcome::kBusy;
+  busy.limit = Limit::kRequestsPerSession;
+  lone_.Receive(busy);
+  EXPECT_EQ(lone_.OutcomeOf(request), Outcome::kUnavailable);
+}
+
 TEST_F(PortableClientTest, WithoutTheFeatureTheGrantIsOrdinary) {
   Open(kFeatureFairClaims);
   const RequestId request = lone_.Submit(Asking(kFirstAttempt));

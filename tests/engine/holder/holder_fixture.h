@@ -42,6 +42,7 @@ class LeaseHolderTest : public testing::Test {
   void Turn() {
     for (int i = 0; i < 5; ++i) {
       adapter_.OnTime(now_, holder_);
+      if (holder_.leases().size() < 100) holder_.CheckInvariants();
       CarryOut(std::exchange(holder_.output(), {}));
     }
   }

@@ -35,8 +35,14 @@ class SharedHolderTest : public LeaseHolderTest {
     }
     token_ = kAnchor;
     Grant(Last(kAcquire));
-    for (uint64_t i = 17; i <= kLocks; ++i) RenewRoutinely(i);
-    for (int i = 0; i < 4; ++i) Share();
+    Share();
+    for (uint64_t i = 17; i <= kLocks; ++i) {
+      RenewRoutinely(i);
+      Confirm(kLease);
+      if (sent_.back().request.operation == kRenewShared) Share();
+    }
+    Notify({.outcome = Outcome::kUnavailable});  // for the rest
+    Share();
     before_ = sent_.size();
   }
 
@@ -78,6 +84,53 @@ TEST_F(SharedHolderTest, OneRequestRenewsAllLocks) {
   EXPECT_EQ(EndOf(FencingToken(kLocks)), now_ + kLease);
   for (const LeaseNotice& notice : notices_)
     EXPECT_NE(notice.change.token, kAnchor);
+}
+
+TEST_F(SharedHolderTest, OnlyAFullListIsSentEarlyAndItTellsOnlyItsLocks) {
+  EXPECT_EQ(Count(kRenewShared), 2 + (kLocks - 16) / SharedRenewal::kAttachMax);
+  Pass(absl::Seconds(1));
+  const size_t notices = notices_.size();
+  Notify({.outcome = Outcome::kUnavailable});
+  Share();
+  EXPECT_EQ(notices_.size(), notices);
+  Pass(kLease / 4 - absl::Seconds(1));
+  Share();
+  EXPECT_EQ(notices_.size(), notices + kLocks);
+}
+
+TEST_F(SharedHolderTest, ALockIsRenewedAloneWhileItAwaitsItsAttachment) {
+  const FencingToken late(kLocks + 1);
+  Submit(++number_, AcquireRequest{.key = KeyOf(kLocks + 1), .ttl = kLease});
+  token_ = late;
+  Grant(Last(kAcquire));
+  Pass(kLease / 4);  // the shared renewal stays open
+  for (int i = 0; i < 2; ++i) {
+    Pass(absl::Milliseconds(100));
+    RenewRoutinely(kLocks + 1);
+    Confirm(kLease);
+    EXPECT_EQ(EndOf(late), now_ + kLease);
+  }
+}
+
+TEST_F(SharedHolderTest, LocksDoNotWaitForABacklogOfDetachments) {
+  const size_t alone = Count(kRenewMany);
+  Pass(kLease / 4);
+  for (int i = 0; i < 8; ++i) {
+    EXPECT_EQ(Count(kRenewMany), alone);
+    Pass(absl::Seconds(1));
+    Share({}, absl::ZeroDuration());
+  }
+  EXPECT_GT(Count(kRenewMany), alone);
+  EXPECT_EQ(Last(kRelease).request.token, kAnchor);
+}
+
+TEST_F(SharedHolderTest, ACloseReleasesTheAnchorLast) {
+  Submit(++number_, AcquireRequest{.key = KeyOf(10000), .ttl = kLease});
+  token_ = FencingToken(10000);
+  Grant(Last(kAcquire));
+  holder_.Close(now_, LossReason::kLeft);
+  Turn();
+  EXPECT_EQ(Last(kRelease).request.token, kAnchor);
 }
 
 TEST_F(SharedHolderTest, OneRequestMovesAllLocks) {

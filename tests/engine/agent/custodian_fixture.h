@@ -1,0 +1,138 @@
+#ifndef TESTS_ENGINE_AGENT_CUSTODIAN_FIXTURE_H_
+#define TESTS_ENGINE_AGENT_CUSTODIAN_FIXTURE_H_
+
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "engine/agent/custodian.h"
+#include "engine/types/features.h"
+#include "gtest/gtest.h"
+
+namespace cachalot {
+
+// Plays the node and the clients. Each connection is a process of its own, and
+// all run as one user.
+class CustodianTest : public testing::Test {
+ protected:
+  using enum LocalOperation;
+  static constexpr ConnectionId kOwn{1};
+  static constexpr ConnectionId kOther{2};
+  static constexpr absl::Duration kLease = absl::Seconds(30);
+
+  CustodianTest() { Start({}); }
+
+  void Start(const AgentLimits& limits, uint32_t features = kAllFeatures) {
+    custodian_ = Custodian({.limits = limits});
+    is_portable_ = features != 0;
+    custodian_.OnSession({.belief_end = now_.fast + absl::Seconds(9),
+                          .validity_max = absl::Minutes(1),
+                          .features = features});
+    for (const ConnectionId id : {kOwn, kOther}) {
+      custodian_.OnConnected(
+          now_, id,
+          {.principal = 1, .process = id.value(), .caller = id.value()},
+          SharedBytes());
+    }
+  }
+  void Pass(absl::Duration time = absl::ZeroDuration()) {
+    now_ = {.slow = now_.slow + time, .fast = now_.fast + time};
+    custodian_.OnTime(now_);
+    custodian_.CheckInvariants();
+    for (auto& [connection, reply] : std::exchange(custodian_.replies(), {})) {
+      replies_[reply.id] = std::move(reply);
+    }
+  }
+  uint64_t Send(ConnectionId id, LocalRequest request) {
+    request.id = ++last_id_;
+    request.is_portable = true;
+    const uint64_t holder = 100 + request.secret;
+    custodian_.OnRequest(now_, id, ToClientRequest(std::move(request), holder));
+    Pass();
+    return last_id_;
+  }
+  uint64_t Ask(ConnectionId id, const std::string& key, uint64_t secret = 7) {
+    return Send(id, {.operation = kAcquire,
+                     .lock = {.key = key, .ttl = lease_, .wait = kLease},
+                     .release_on_disconnect = true,
+                     .keep_renewed = is_job_,
+                     .secret = secret,
+                     .idempotency_key = key});
+  }
+  std::vector<RequestSubmitted>& submitted() {
+    return custodian_.output().submissions;
+  }
+  // Grants the last acquire.
+  void Grant() {
+    token_ = FencingToken(++grants_);
+    request_ = submitted().back().request;
+    submitted().pop_back();
+    custodian_.OnAnswer(now_, request_,
+                        {.outcome = Outcome::kOk,
+                         .token = token_,
+                         .lease_end = now_.fast + lease_ - absl::Seconds(1),
+                         .is_portable = is_portable_});
+    Pass();
+  }
+  // Answers the last request to the node.
+  void Complete(Outcome outcome = Outcome::kOk) {
+    const RequestId request = submitted().at(submitted().size() - 1).request;
+    submitted().pop_back();
+    custodian_.OnAnswer(now_, request, {.outcome = outcome});
+    Pass();
+  }
+  // Returns the promise.
+  absl::Duration Hold(uint64_t secret = 7) {
+    const uint64_t id = Ask(kOwn, "key", secret);
+    Grant();
+    return replies_.at(id).belief;
+  }
+  uint64_t Name(ConnectionId id, LocalOperation operation, uint64_t secret) {
+    return Send(id, {.operation = operation,
+                     .lock = {.key = "key"},
+                     .token = token_,
+                     .secret = secret});
+  }
+  uint64_t Listen(ConnectionId id) {
+    return Send(
+        id,
+        {.operation = kAwaitNotices, .lock = {.wait = kLease}, .secret = 7});
+  }
+  void Notify(Belief belief, LossReason reason, const std::string& text = "") {
+    custodian_.OnNotice(now_, {.request = request_,
+                               .token = token_,
+                               .belief = belief,
+                               .reason = reason,
+                               .text = text});
+    Pass();
+  }
+  Outcome OutcomeOf(uint64_t id) const {
+    return replies_.at(id).answer.outcome;
+  }
+  void Kill(ConnectionId id) {
+    custodian_.OnDisconnected(now_, id);
+    custodian_.OnDied(now_, id);
+    Pass();
+  }
+  bool HasReleased() {
+    return !submitted().empty() &&
+           std::holds_alternative<ReleaseRequest>(submitted().back().body);
+  }
+
+  Now now_;
+  absl::Duration lease_ = kLease;
+  bool is_portable_ = true;
+  bool is_job_ = false;
+  uint64_t last_id_ = 0;
+  uint64_t grants_ = 0;
+  RequestId request_;
+  FencingToken token_;
+  std::map<uint64_t, AgentReply> replies_;
+  Custodian custodian_{{}};
+};
+
+}  // namespace cachalot
+
+#endif  // TESTS_ENGINE_AGENT_CUSTODIAN_FIXTURE_H_
