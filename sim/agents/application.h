@@ -37,7 +37,9 @@ struct ApplicationOptions {
   uint64_t caller = 0;  // zero: it has a share of its own
   SharingOptions sharing;
 
-  bool shares_early() const { return sharing.share_from < SharingOptions().share_from; }
+  bool shares_early() const {
+    return sharing.share_from < SharingOptions().share_from;
+  }
 };
 
 // One process that uses locks through the real LeaseHolder. It works under a

@@ -52,12 +52,13 @@ void Drill::Flood() {
 Complaint Drill::Hold(Ending ending) {
   const bool is_job = chance_.Happens(Rate::Percent(50));
   const bool is_direct = ending == Ending::kDeath;
-  holder_ = Launch({.role = is_job ? HolderRole::kJob : HolderRole::kLibrary,
-                    .agents = hosts_,
-                    .has_one_name = chance_.Happens(Rate::Percent(30)),
-                    .home = is_direct ? hosts_.front() : HostId(),
-                    .stops_within = absl::Hours(1),
-                    .sharing = {.share_from = chance_.Pick(std::vector<size_t>{16, 1})}});
+  holder_ = Launch(
+      {.role = is_job ? HolderRole::kJob : HolderRole::kLibrary,
+       .agents = hosts_,
+       .has_one_name = chance_.Happens(Rate::Percent(30)),
+       .home = is_direct ? hosts_.front() : HostId(),
+       .stops_within = absl::Hours(1),
+       .sharing = {.share_from = chance_.Pick(std::vector<size_t>{16, 1})}});
   Application& holder = At(holder_);
   holder.Acquire(world_, {.key = kDrillKey,
                           .ttl = ending == Ending::kRevocation ? absl::Hours(1)

@@ -40,6 +40,9 @@ std::vector<Episode> DrawEpisodes(CalmWorld world, Chance& chance) {
       add({ListScriptEpisodes(), ListWaitEpisodes(), ListHolderEpisodes(),
            ListSilenceEpisodes()});
       break;
+    case CalmWorld::kHolding:
+      add({ListHoldingEpisodes()});
+      break;
     case CalmWorld::kOutages: {
       const std::vector<Episode> outages = ListOutageEpisodes();
       episodes.push_back(outages.front());
@@ -66,12 +69,13 @@ std::vector<Episode> DrawEpisodes(CalmWorld world, Chance& chance) {
 }  // namespace
 
 CalmWorld DrawCalmWorld(Chance& chance) {
-  return static_cast<CalmWorld>(chance.PickWeighted({3, 2, 2, 2, 2, 2, 2}));
+  return static_cast<CalmWorld>(chance.PickWeighted({3, 2, 2, 2, 2, 2, 2, 2}));
 }
 
 std::vector<HostOptions> DrawCalmHosts(CalmWorld world, Chance& chance) {
-  const bool is_for_clients =
-      world == CalmWorld::kAgents || world == CalmWorld::kUpgrade;
+  const bool is_for_clients = world == CalmWorld::kAgents ||
+                              world == CalmWorld::kUpgrade ||
+                              world == CalmWorld::kHolding;
   const uint64_t count =
       is_for_clients ? 3 + chance.Below(2)
                      : chance.Pick(std::vector<uint64_t>{3, 3, 4, 5, 6});
@@ -114,6 +118,14 @@ ClientWorldOptions MakeCalmAgents(CalmWorld world) {
                       .upkeep_open = 8,
                       .reads_open = 8,
                       .locks_per_owner = 8};
+  }
+  // Smaller than the number of locks in an episode of holding_episodes.cc.
+  if (world == CalmWorld::kHolding) {
+    options.limits = {.upkeep_open = 4,
+                      .reads_open = 2,
+                      .locks_per_owner = 6,
+                      .grants_per_turn = 2,
+                      .attached_per_read = 2};
   }
   return options;
 }

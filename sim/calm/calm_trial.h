@@ -19,6 +19,7 @@ enum class CalmWorld : uint8_t {
   kUpgrade,  // from the features of release 0.9.0
   kRecovery,
   kMerge,
+  kHolding,  // with small windows
   kFounders,
 };
 

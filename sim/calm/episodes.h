@@ -24,6 +24,11 @@ std::vector<Episode> ListOperatorEpisodes();
 std::vector<Episode> ListScriptEpisodes();
 std::vector<Episode> ListWaitEpisodes();
 
+// The duties of an agent to a lock, each for every way of holding it: alone,
+// attached, moved and adopted. REQUIRES: the AgentLimits of
+// CalmWorld::kHolding.
+std::vector<Episode> ListHoldingEpisodes();
+
 // Waiters that show no sign of life.
 std::vector<Episode> ListSilenceEpisodes();
 

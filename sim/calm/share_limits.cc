@@ -150,7 +150,8 @@ void ExceedShares(Stage& stage) {
     HoldTooMany(stage, host,
                 MakeCalmAgents(CalmWorld::kAgents).limits.locks_per_owner,
                 true);
-    HoldTooMany(stage, host, FindShare(stage, host, "client_locks"), false);
+    HoldTooMany(stage, host, FindShare(stage, host, "client_unshared_locks"),
+                false);
   }
   ScriptedClient holder(stage, host);
   const FencingToken token = holder.Ask(MakeAcquire(key)).answer.token;

@@ -297,12 +297,15 @@ Complaint GrantOrder::AddPortable(const Asked& asked) {
 void GrantOrder::ObserveTaken(const Reply& reply) {
   const auto& holders = locks_[reply.key].holders;
   const auto holder = holders.find(reply.token);
+  // The keeper of a shared lease is told for it.
+  const SessionId& loser =
+      IsSharedLease(reply.holder) ? reply.holder : reply.session;
   const bool has_moved = holder != holders.end() &&
                          portable_.contains(reply.token) &&
-                         holder->second.request.first != reply.session;
+                         holder->second.request.first != loser;
   if (has_moved) return;
   // It counts among the locks that the entry frees.
-  if (IsSharedLease(reply.session)) done_ += limits::kKeysPerClaimMax;
+  if (IsSharedLease(loser)) done_ += limits::kKeysPerClaimMax;
   Free(reply.key, reply.token);
 }
 

@@ -459,6 +459,10 @@ ApplicationOptions DrawApplication(const Plan& plan, ChoiceSource* choices,
   }
   options.sharing.share_from =
       chance.Pick(std::vector<size_t>{options.sharing.share_from, 1, 1, 2});
+  if (chance.Happens(Rate::Percent(50))) {
+    options.sharing.attach_max = 1 + chance.Below(2);
+    options.sharing.detach_max = 1 + chance.Below(2);
+  }
   return options;
 }
 
@@ -473,8 +477,13 @@ void DrawAgents(Plan& plan, ChoiceSource* choices) {
   plan.agents.has_agents = true;
   plan.has_drill = chance.Happens(Rate::Percent(50));
   if (chance.Happens(Rate::Percent(50))) {
-    plan.agents.limits = {
-        .acquires = 32, .locks = 32, .upkeep_open = 8, .attached = 8};
+    plan.agents.limits = {.acquires = 32,
+                          .locks = 32,
+                          .upkeep_open = 8,
+                          .reads_open = 2,
+                          .attached = 8,
+                          .grants_per_turn = 1,
+                          .attached_per_read = 1};
   }
   const absl::Duration promise_max =
       chance.Between(absl::ZeroDuration(), absl::Seconds(15));

@@ -12,14 +12,20 @@ mutants(
                 "closed_connection_taken_for_death",
                 "death_waits_for_the_promise",
                 "leave_does_not_wait",
+                "leave_drops_queued_revocations",
                 "leave_ignores_the_embedder",
                 "full_agent_closes_a_holder",
                 "open_connection_taken_for_life",
                 "silent_waiter_stays",
             ],
             "//engine/agent:custodian_requests.cc": [
+                "dead_client_keeps_background_waits",
                 "waiters_shut_out_their_holder",
                 "write_numbers_ignored",
+            ],
+            "//engine/agent:custodian_shared.cc": [
+                "detached_lock_loses_its_binding",
+                "moved_lease_is_not_listed",
             ],
             "//engine/agent:custody.cc": [
                 "check_promises_too_much",
@@ -103,6 +109,8 @@ mutants(
             "//engine/holder:lease_holder.cc": [
                 "doubt_answered_as_refusal",
                 "given_up_acquire_not_cancelled",
+                "immovable_release_is_not_counted_out",
+                "own_call_is_not_counted_out",
                 "retry_draws_a_new_key",
             ],
             "//engine/holder:lease_holder_leases.cc": ["holder_releases_when_told"],
@@ -253,6 +261,7 @@ mutants(
         "//tests/engine/client:portable_client_test": {
             "//engine/client:client_belief.cc": ["lent_lock_given_back"],
             "//engine/client:client_requests.cc": [
+                "held_answered_while_queued",
                 "releases_elsewhere_without_bound",
                 "withdrawal_ends_with_its_session",
             ],
@@ -865,7 +874,7 @@ mutants(
             ],
         },
         "//tests/engine/holder:shared_holder_test": {
-            "//engine/holder:lease_holder_shared.cc": ["missing_lock_is_extended"],
+            "//engine/holder:lease_sharing.cc": ["missing_lock_is_extended"],
             "//engine/holder:shared_lease.cc": ["shared_lease_extends_a_released_lock"],
         },
         "//tests/engine/locks:shared_lease_test": {
