@@ -2,18 +2,20 @@
 #
 # upgrade.sh [BAZEL_OPTION...]: builds the former release from git, upgrades
 # three of its agents to this checkout under running jobs, rolls them back,
-# upgrades them again and finalizes the upgrade.
+# upgrades them again and finalizes the upgrade, if it has new features.
 #
+# FORMER_RELEASE may name an earlier release than the latest, such as 0.10.0.
 # FORMER_PROGRAM and NEW_PROGRAM may each name a `cachalot`
 # that is already built.
 
 set -euo pipefail
 
-readonly former_commit=92c98b905f2ad92c6eea44965ab607aa3822859a # 0.10.0
-
 former="${FORMER_PROGRAM:+$(realpath -e "${FORMER_PROGRAM}")}"
 new="${NEW_PROGRAM:+$(realpath -e "${NEW_PROGRAM}")}"
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
+
+latest="$(basename -a tests/released/[0-9]* | sort -V | tail -n 1)"
+former_commit="$(cat "tests/released/${FORMER_RELEASE:-${latest}}/commit.txt")"
 
 # build_former FOLDER [BAZEL_OPTION...]: creates FOLDER/cachalot.
 build_former() (

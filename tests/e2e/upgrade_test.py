@@ -15,6 +15,8 @@ from tests.released.survey import PATIENCE_S, Agent, await_true, free_address, o
 
 FORMER = os.environ["FORMER_PROGRAM"]
 NEW = os.environ["NEW_PROGRAM"]
+# The latest release that added a feature. An upgrade from an earlier one must be finalized.
+LATEST_FEATURES = [0, 11, 0]
 NAMES = ["a", "b", "c"]
 WEEK_MS = 7 * 24 * 3600 * 1000
 # A round writes 3 MiB, and an agent compacts its log at 16 MiB.
@@ -24,6 +26,10 @@ ROUNDS_MAX = 40
 
 def release_of(program):
     return output_of(program, "--version").split()[1]
+
+
+def lacks_features(program):
+    return [int(number) for number in release_of(program).split(".")] < LATEST_FEATURES
 
 
 def end(process):
@@ -215,7 +221,7 @@ class UpgradeTest(unittest.TestCase):
 
         reports = []
         upgraded = [host for host in self.hosts if host.program == NEW]
-        older = [host.name for host in self.hosts if host not in upgraded]
+        older = [host.name for host in self.hosts if lacks_features(host.program)]
         try:
             await_true(f"the state {' or '.join(states)}, waiting for {older}", agree)
         except TimeoutError as error:
@@ -237,7 +243,9 @@ class UpgradeTest(unittest.TestCase):
         for host in self.hosts:
             self.install(host, NEW)
             self.check_releases(host)
-            if host is not self.hosts[-1]:
+            if not lacks_features(FORMER):
+                self.await_state("final")
+            elif host is not self.hosts[-1]:
                 self.await_state("mixed")
                 result = host.run("upgrade", "finalize", "--yes")
                 self.assertEqual(result.returncode, 1, result)
@@ -300,20 +308,26 @@ class UpgradeTest(unittest.TestCase):
         (token,) = self.lines("contended")
         self.assertGreater(int(token), self.last_token)
 
-    def test_an_upgrade_can_be_rolled_back_until_it_is_finalized(self):
+    def test_an_upgrade_can_be_rolled_back_until_new_features_are_enabled(self):
         self.start_cluster()
         self.start_jobs()
         self.check(self.hosts[0], f"jobs run on {release_of(FORMER)}")
         self.upgrade()
         self.compact()
-        self.hold()
+        if lacks_features(FORMER):
+            self.hold()
         self.restore_with_former()
         for host in self.hosts:
             self.install(host, FORMER)
         self.upgrade()
-        self.await_state("held")
-        self.finalize()
-        self.check_rollback_is_refused(self.hosts[1])
+        if lacks_features(FORMER):
+            self.await_state("held")
+            self.finalize()
+            self.check_rollback_is_refused(self.hosts[1])
+        else:
+            # The command has nothing to enable, so it does not end the rollback.
+            self.finalize()
+            self.install(self.hosts[1], FORMER)
         self.finish_jobs()
         self.passed = True
 
