@@ -1,5 +1,6 @@
 """Sections 1 to 5 of the contract, between a client and real agents."""
 
+import os
 import signal
 import subprocess
 
@@ -50,6 +51,7 @@ def a_revocation_reaches_a_holder_whose_agent_is_silent(world, hold):
     held = hold(fallback="socket")
     client, lock = held.client, held.lock
     held.agent.process.send_signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, held.agent.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
     world.hub.post("revoke", key=world.key, reason="conformance")
     client.ask("await_stop", lock=lock["id"])
     client.send("release", lock=lock["id"]).result("ok", "not-held")

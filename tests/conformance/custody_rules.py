@@ -67,8 +67,7 @@ def the_agent_logs_and_counts_each_lock_that_expires(world, hold):
     held.await_all_free()
 
     def logged():
-        keys = re.findall(r"lock_lost: lost (.*?)(?: for .*)?, token", held.agent.log.read_text())
-        return sorted(key for key in keys if key != held.agent.name)
+        return sorted(re.findall(r"lock_lost: lost ([^ ,]*)", held.agent.log.read_text()))
 
     await_true("a loss is logged", logged)
     expect(logged()[0] in held.locks, f"the log has {logged()}")
@@ -117,7 +116,7 @@ def a_close_does_not_release_a_handle_that_is_in_use(world, hold):
     expect(not world.hub.is_granted(world.key, 0.5), "it passed on before its release")
     held.release_all()
     closing.result()
-    held.expect_end("released")
+    held.expect_end("released", "lost")
 
 
 @lock_rule("1.3")

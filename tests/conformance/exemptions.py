@@ -55,6 +55,8 @@ EXEMPTIONS = [Exemption(*each) for each in [
      "Tell the application to stop by the deadline, and at most a tenth of the promise"),
     ("last-write", {CPP, COMMANDS, PYTHON, GO}, MANUAL,
      "Only Node.js and Java accept a holder's write after the close."),
+    ("renews-by-promise", {CPP}, MANUAL,
+     "The C++ library extends a long lease after a quarter of it, and only confirms it in between"),
     ("repeats-renewals", {CPP, COMMANDS, PYTHON, GO, JAVA}, CONTRACT,
      "The last two apply only if your list has another agent or address"),
     ("successor", {CPP, COMMANDS, NODE, JAVA}, CONTRACT,

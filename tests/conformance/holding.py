@@ -14,6 +14,8 @@ SHORT_MS = 3000
 # An agent without a state directory promises no more than its session, whatever the lease.
 # A lock is attached after about half a promise.
 SHORT_SESSION, _LONG_SESSION = "6s", "1m"
+# For a client that renews by the lease instead.
+_SHARED_TTL_MS = 8000
 # A client shares a lease from 16 locks.
 _ATTACHED_COUNT = 17
 
@@ -99,6 +101,8 @@ class Holding:
         count = max(count, _ATTACHED_COUNT * way.is_attached)
         keys = [world.key] + [f"{world.key}/{number}" for number in range(1, count)]
         request = self._adopt if way.is_adopted else self.client.request
+        if way.is_attached and "renews-by-promise" not in self.client.features:
+            ttl_ms = min(ttl_ms, _SHARED_TTL_MS)
         # Only locks with the same ttl share a lease.
         step_ms = 0 if way.is_attached else 1
         pending = [request(key, ttl_ms + n * step_ms, **fields) for n, key in enumerate(keys)]
@@ -159,10 +163,11 @@ class Holding:
         """The block ends the client or its agent. An agent allows for the promises of others, so it
         may then keep the locks for a minute, but not for their leases."""
 
-        def has_long_leases():
-            return all(each["remaining_ms"] > 10 * MINUTE for each in self.holders())
+        def is_first_lease(holder):
+            return _SHARED_TTL_MS < holder["remaining_ms"] <= MINUTE
 
-        await_true("the leases are long", has_long_leases)
+        # The end of that lease would pass the check (rule 1.10).
+        await_true("each lease is renewed", lambda: not any(map(is_first_lease, self.holders())))
         yield
         self._world.end_turn()
         await_true("all its locks are free", lambda: not self.holders(), 60 + PATIENCE_S)

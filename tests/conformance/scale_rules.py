@@ -268,9 +268,11 @@ def a_shared_renewal_can_carry_the_revocation_of_its_anchor(world):
         world.start(agents=2)
         world.table.revoked_outcome, world.agents[0].stalled = outcome, ["notices"]
         keys = share(world)
-        world.table.revoke(*anchors_of(world))
+        anchor, = anchors_of(world)
+        world.table.revoke(anchor)
         world.run(3 * SECOND)
-        is_left = any(world.is_usable(k) and world.table.holders(k)[0].anchor for k in keys)
+        used = [world.table.holders(key)[0] for key in keys if world.is_usable(key)]
+        is_left = any(each.anchor is anchor for each in used)
         expect(not is_left, "a lock counts on a shared lease that is revoked")
 
 
