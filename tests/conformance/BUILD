@@ -17,6 +17,7 @@ filegroup(
 
 [sh_test(
     name = name + "_test",
+    timeout = "long",
     srcs = ["//tests/tools/python:python_test.sh"],
     args = [
         "tests/conformance/clients_test.py",

@@ -69,9 +69,8 @@ def the_agent_logs_and_counts_each_lock_that_expires(world, hold):
     def logged():
         return sorted(re.findall(r"lock_lost: lost ([^ ,]*)", held.agent.log.read_text()))
 
-    await_true("a loss is logged", logged)
-    expect(logged()[0] in held.locks, f"the log has {logged()}")
-    await_true("each loss is logged once", lambda: logged() == sorted(held.locks))
+    await_true("each loss is logged", lambda: set(logged()) >= set(held.locks))
+    expect(logged() == sorted(held.locks), f"the log has {logged()}")
     lost = before + len(held.locks)
     await_true("each loss is counted once", lambda: held.agent.count_lost() == lost)
 

@@ -21,7 +21,7 @@ def a_lock_excludes_and_tokens_rise(world, hold):
     held = hold()
     client, lock = held.client, held.lock
     client.request(world.key, wait_ms=0).result("held")
-    client.request(world.key, wait_ms=200).result("timed-out")
+    client.request(world.key, wait_ms=1000).result("timed-out")
     waiter = client.request(world.key)
     client.release(lock)
     expect(not client.is_valid(lock), "a released lock is valid")
@@ -100,7 +100,7 @@ def a_revoked_holder_is_told_and_awaited(world, hold):
     client, lock = held.client, held.lock
     client.send("revoke", key=world.key)
     client.ask("await_stop", lock=lock["id"])
-    client.request(world.key, wait_ms=200).result("timed-out")
+    client.request(world.key, wait_ms=1000).result("timed-out")
     client.send("release", lock=lock["id"]).result("ok", "not-held")
     client.hold(world.key)
 
@@ -242,7 +242,9 @@ def a_ticket_works_in_another_process_after_an_adoption_that_has_timed_out(world
 
     def has_its_secret():
         fields = {name: decode(ticket)[name] for name in ("token", "secret", "first_caller")}
-        return world.hub.post("renew", key=world.key, **fields)["outcome"] == "ok"
+        # Without a new secret, the token alone would renew it.
+        renewal = world.hub.post("renew", key=world.key, new_secret=fields["secret"], **fields)
+        return renewal["outcome"] == "ok"
 
     await_true("the lock has the ticket's secret again", has_its_secret)
     second.ask("adopt", ticket=ticket)
