@@ -3,6 +3,7 @@ load("//tests:stages.bzl", "SECOND_STAGE")
 # TypeScript and ESLint come from the npm registry.
 sh_test(
     name = "node_test",
+    size = "large",
     srcs = ["node_test.sh"],
     data = glob(["*.mjs"]) + [
         "//tests/conformance:suite",

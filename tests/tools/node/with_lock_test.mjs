@@ -205,11 +205,12 @@ check("a callback and an `await using` block keep their locks after close", asyn
     assert.ok(lock.signal.aborted && handle.signal.aborted);
     await Promise.all([lock, handle].map(({ key }) =>
       assert.rejects(b.withLock(key, { waitMs: 2500 }, never), { code: "timed-out" })));
-    assert.ok(lock.remainingMs > 0 && handle.remainingMs > 0);
+    assert.ok(lock.remainingMs > 0 && handle.remainingMs > 0 && !isClosed);
   }), (error) => error instanceof LockLostError && !error.cause);
-  assert.ok(!isClosed);
-  await assert.rejects(dispose.call(handle), { reason: "the client was closed" });
+  // A block may await the close itself.
   await closed;
+  await assert.rejects(b.withLock("block-work", { waitMs: 0 }, never), { code: "held" });
+  await assert.rejects(dispose.call(handle), { reason: "the client was closed" });
   await b.withLock("block-work", { waitMs: 0 }, () => {});
 });
 

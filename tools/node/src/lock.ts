@@ -56,7 +56,7 @@ export class Hold {
   async run<T>(callback: (lock: Lock) => T | Promise<T>): Promise<T> {
     try {
       this.checkHeld();
-      this.session.scope(this.lease);
+      this.session.scope(this.lease, "callback");
       const result = await callback(this.lock());
       if (isGenerator(result)) {
         throw new TypeError("the callback returned a generator, whose body would run without the "
@@ -87,7 +87,7 @@ export class Hold {
       enumerable: true,
       // The language reads this property where `await using` begins.
       get: () => {
-        this.session.scope(this.lease);
+        this.session.scope(this.lease, "block");
         return dispose;
       },
     }) as LockHandle;
