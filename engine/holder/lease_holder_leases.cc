@@ -220,7 +220,8 @@ void LeaseHolder::OnNews(FastInstant now, Lease& lease,
     return Stop(now, lease, news, /*is_gone=*/false);
   }
   if (lease.is_shared()) return;
-  lease.must_renew |= lease.is_portable;
+  // For an anchor it may only mean that one of its locks is revoked.
+  lease.must_renew |= lease.is_portable && !lease.is_anchor();
   lease.ask_at = std::min(lease.ask_at, now);
   Review(now, lease);
 }

@@ -110,7 +110,7 @@ TEST_F(AttachedLocksTest, AClosedClientsLockEndsAlthoughItsAnchorIsReleased) {
   Reply({.outcome = Outcome::kOk, .lease_end = now_.fast + lease_});
   Pass(absl::Minutes(1));
   EXPECT_TRUE(submitted().empty()) << "another agent may have promised it";
-  Pass(absl::Seconds(5));
+  Pass(absl::Seconds(10));
   EXPECT_TRUE(Last<ReleaseRequest>().needs_custody);
 }
 

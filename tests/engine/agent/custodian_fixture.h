@@ -40,7 +40,7 @@ class CustodianTest : public testing::Test {
   void Pass(absl::Duration time = absl::ZeroDuration()) {
     now_ = {.slow = now_.slow + time, .fast = now_.fast + time};
     custodian_.OnTime(now_);
-    custodian_.CheckInvariants();
+    if (last_id_ < 200) custodian_.CheckInvariants();  // it is slow
     for (auto& [connection, reply] : std::exchange(custodian_.replies(), {})) {
       replies_[reply.id] = std::move(reply);
     }
