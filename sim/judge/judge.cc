@@ -553,6 +553,9 @@ void Judge::NoteReading(const Step& step, const Reading& reading,
                  cluster.stories.CheckGet(get->key, reading.asked, answer));
   }
   const auto& list = std::get<ListLocksRequest>(reading.request);
+  // A lock that is held throughout the read may be attached only after it.
+  if (!list.anchor.IsNone())
+    return Check(step, cluster.reads.CheckAnswer(reading.asked, answer, {}));
   bool more = false;
   Check(step, cluster.reads.CheckAnswer(
                   reading.asked, answer,
