@@ -1,12 +1,17 @@
 #include "io/api/coordinator.h"
 
+#include <algorithm>
+#include <chrono>
+#include <future>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/types/survival.h"
 #include "io/api/coordinator_parts.h"
+#include "io/os/fork_guard.h"
 #include "io/service/blocking.h"
 #include "io/service/lock_service.h"
 #include "io/service/seed_watch.h"
@@ -28,6 +33,73 @@ absl::StatusOr<std::unique_ptr<Coordinator>> Coordinator::Over(
       CreatePartsOver(std::move(driver), std::move(log), std::move(options));
   if (!parts.ok()) return parts.status();
   return std::unique_ptr<Coordinator>(new Coordinator(*std::move(parts)));
+}
+
+namespace {
+
+// A WorkScope of this thread.
+struct Work {
+  const WorkScope* scope;
+  const LockService* service;
+  // The ends that it has called for.
+  std::vector<std::shared_future<absl::Status>> ends = {};
+};
+
+// The outermost first.
+std::vector<Work>& WorkOfThread() {
+  thread_local std::vector<Work> work;
+  return work;
+}
+
+// Waits for the end that `begin(done)` begins. That end waits for all work, so
+// work that calls for it waits only once it has returned.
+template <typename Begin>
+absl::Status AwaitEnd(const std::shared_ptr<LockService>& service,
+                      Begin begin) {
+  const auto work =
+      std::ranges::find(WorkOfThread(), service.get(), &Work::service);
+  if (work == WorkOfThread().end() || service->is_forked())
+    return RunBlocking<absl::Status>(service, std::move(begin));
+  std::promise<absl::Status> promise;
+  const auto end = work->ends.emplace_back(promise.get_future());
+  begin([promise = std::move(promise)](absl::Status status) mutable {
+    promise.set_value(std::move(status));
+  });
+  // A refusal is known after one turn of the driver.
+  RunBlocking<absl::Status>(service, [&](StatusCallback done) {
+    PostAlways(*service, std::move(done),
+               [](StatusCallback done) { done(absl::OkStatus()); });
+  }).IgnoreError();
+  const bool is_over =
+      end.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  return is_over ? end.get() : absl::OkStatus();
+}
+
+}  // namespace
+
+WorkScope::WorkScope(const HeldLock& lock)
+    : service_(lock.service_), grant_(lock.grant_) {
+  WorkOfThread().push_back({this, service_.get()});
+  // A member that leaves after a revocation waits for the validity, too.
+  grant_->NoteRead();
+  if (service_->work().BeginWork(*grant_)) return;
+  status_ = absl::FailedPreconditionError(
+      "this member has left, or is leaving: create a new one");
+}
+
+WorkScope::~WorkScope() {
+  const auto work = std::ranges::find(WorkOfThread(), this, &Work::scope);
+  const auto ends = std::move(work->ends);
+  WorkOfThread().erase(work);
+  if (service_->is_forked()) {
+    KeepForever(std::move(service_));
+    KeepForever(std::move(grant_));
+    return;
+  }
+  grant_->EndWork();
+  // Each turn advances the drain.
+  if (service_->work().is_closed()) static_cast<void>(service_->Post([] {}));
+  for (const auto& end : ends) end.wait();
 }
 
 Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
@@ -202,20 +274,20 @@ absl::StatusOr<KickedMember> Coordinator::Kick(absl::string_view who) {
 }
 
 absl::Status Coordinator::Leave() {
-  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
-    End(Ending::kLeave, std::this_thread::get_id(), std::move(done));
+  return AwaitEnd(service(), [&](StatusCallback done) {
+    End(Ending::kLeave, {}, std::move(done));
   });
 }
 
 absl::Status Coordinator::Shutdown() {
-  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
-    End(Ending::kShutdown, std::this_thread::get_id(), std::move(done));
+  return AwaitEnd(service(), [&](StatusCallback done) {
+    End(Ending::kShutdown, {}, std::move(done));
   });
 }
 
 absl::Status Coordinator::Close() {
-  return RunBlocking<absl::Status>(service(), [&](StatusCallback done) {
-    End(Ending::kClose, std::this_thread::get_id(), std::move(done));
+  return AwaitEnd(service(), [&](StatusCallback done) {
+    End(Ending::kClose, {}, std::move(done));
   });
 }
 

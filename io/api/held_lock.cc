@@ -42,26 +42,6 @@ void PostRelease(LockService& service, Grant& grant, Callback done,
 
 }  // namespace
 
-WorkScope::WorkScope(const HeldLock& lock)
-    : service_(lock.service_), grant_(lock.grant_) {
-  // A member that leaves after a revocation waits for the validity, too.
-  grant_->NoteRead();
-  if (service_->work().BeginWork(*grant_)) return;
-  status_ = absl::FailedPreconditionError(
-      "this member has left, or is leaving: create a new one");
-}
-
-WorkScope::~WorkScope() {
-  if (service_->is_forked()) {
-    KeepForever(std::move(service_));
-    KeepForever(std::move(grant_));
-    return;
-  }
-  grant_->EndWork();
-  // Each turn advances the drain.
-  if (service_->work().is_closed()) static_cast<void>(service_->Post([] {}));
-}
-
 HeldLock::HeldLock(std::shared_ptr<LockService> service,
                    std::shared_ptr<Grant> grant)
     : service_(std::move(service)), grant_(std::move(grant)) {}

@@ -55,11 +55,12 @@ class EndingTest : public ThreeMembers,
     Owned process = StartProcess();
     absl::Notification works;
     auto worker = std::async(std::launch::async, [&, own = process.get()] {
-      return own->RunUnderLock("key", kTtl, options, [&](std::stop_token stop) {
-        works.Notify();
-        AwaitStop(stop);
-        return StaysHeld("key", time);
-      });
+      return own->RunUnderLock("key", kTtl, options,
+                               [&](const std::stop_token& stop) {
+                                 works.Notify();
+                                 AwaitStop(stop);
+                                 return StaysHeld("key", time);
+                               });
     });
     ASSERT_TRUE(works.WaitForNotificationWithTimeout(LongWait()));
     end(process);
@@ -98,11 +99,25 @@ TEST_P(EndingTest, TheEndInterruptsTheWaitsOfWork) {
   EXPECT_TRUE(absl::IsFailedPrecondition(worker.get()));
 }
 
-TEST_P(EndingTest, WorkCanEndItsOwnProcess) {
+TEST_P(EndingTest, WorkThatEndsItsOwnProcessKeepsItsLock) {
   const Owned process = StartProcess();
+  const auto end = [&](const std::string& key) {
+    EXPECT_TRUE(process->Shutdown().ok());
+    return StaysHeld(key, kBriefly);
+  };
+  absl::Notification works;
+  auto other = std::async(std::launch::async, [&] {
+    return process->RunUnderLock("other", {}, [&](const std::stop_token& stop) {
+      works.Notify();
+      AwaitStop(stop);
+      return end("other");
+    });
+  });
+  ASSERT_TRUE(works.WaitForNotificationWithTimeout(LongWait()));
   EXPECT_TRUE(
-      process->RunUnderLock("key", {}, [&] { return process->Shutdown(); })
-          .ok());
+      process->RunUnderLock("key", {}, [&] { return end("key"); }).value());
+  EXPECT_TRUE(other.get().value());
+  EXPECT_TRUE(ann_->Lock("key", LongTtl(), {.wait = LongWait()}).ok());
 }
 
 TEST_P(EndingTest, AScheduledRunKeepsItsLock) {
