@@ -188,30 +188,24 @@ test("disposal reports a loss, unless the signal has thrown it", async () => {
 
 check("close keeps a lock that is not released until its validity ends", async (a, b) => {
   const lock = await a.acquire("forgotten", { ttlMs: 2000 });
+  // Reading a handle's properties changes nothing.
+  assert.equal({ ...lock }.key, "forgotten");
   const closed = a.close();
-  await b.withLock("forgotten", {}, () => assert.equal(lock.remainingMs, 0));
+  await b.withLock("forgotten", { waitMs: 20_000 }, () => assert.equal(lock.remainingMs, 0));
   await closed;
 });
 
-check("a callback and an `await using` block keep their locks after close", async (a, b) => {
-  const options = { ttlMs: 2000 };
-  const handle = await a.acquire("block-work", options);
-  // As at the beginning of `await using`, which older versions of Node.js lack.
-  const dispose = handle[Symbol.asyncDispose];
+check("a callback keeps its lock after close", async (a, b) => {
   let isClosed = false;
   let closed;
-  await assert.rejects(a.withLock("callback-work", options, async (lock) => {
+  await assert.rejects(a.withLock("callback-work", { ttlMs: 2000 }, async (lock) => {
     closed = a.close().then(() => { isClosed = true; });
-    assert.ok(lock.signal.aborted && handle.signal.aborted);
-    await Promise.all([lock, handle].map(({ key }) =>
-      assert.rejects(b.withLock(key, { waitMs: 2500 }, never), { code: "timed-out" })));
-    assert.ok(lock.remainingMs > 0 && handle.remainingMs > 0 && !isClosed);
+    assert.ok(lock.signal.aborted);
+    await assert.rejects(b.withLock(lock.key, { waitMs: 2500 }, never), { code: "timed-out" });
+    assert.ok(lock.remainingMs > 0 && !isClosed);
   }), (error) => error instanceof LockLostError && !error.cause);
-  // A block may await the close itself.
   await closed;
-  await assert.rejects(b.withLock("block-work", { waitMs: 0 }, never), { code: "held" });
-  await assert.rejects(dispose.call(handle), { reason: "the client was closed" });
-  await b.withLock("block-work", { waitMs: 0 }, () => {});
+  await b.withLock("callback-work", { waitMs: 0 }, () => {});
 });
 
 test("a loss after close refuses writes, and is the reason that is reported", async () => {

@@ -56,7 +56,7 @@ export class Hold {
   async run<T>(callback: (lock: Lock) => T | Promise<T>): Promise<T> {
     try {
       this.checkHeld();
-      this.session.scope(this.lease, "callback");
+      this.session.scope(this.lease);
       const result = await callback(this.lock());
       if (isGenerator(result)) {
         throw new TypeError("the callback returned a generator, whose body would run without the "
@@ -80,17 +80,10 @@ export class Hold {
       if (loss) throw loss;
     };
     if (this.loss()) await end(false);
-    const dispose = (): Promise<void> => end(this.live?.hasThrown ?? false);
-    const handle = Object.assign(this.lock(), { release: () => end(false) });
-    return Object.defineProperty(handle, Symbol.asyncDispose, {
-      configurable: true,
-      enumerable: true,
-      // The language reads this property where `await using` begins.
-      get: () => {
-        this.session.scope(this.lease, "block");
-        return dispose;
-      },
-    }) as LockHandle;
+    return Object.assign(this.lock(), {
+      release: () => end(false),
+      [Symbol.asyncDispose]: () => end(this.live?.hasThrown ?? false),
+    });
   }
 
   private lock(): Lock {

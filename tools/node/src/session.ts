@@ -13,16 +13,12 @@ import { Outage } from "./transport/outage.js";
 
 const CANCELLED = failure("cancelled", "the call was cancelled");
 
-const BLOCK_POLL_MS = 100;
-
 const warn = (message: string): void => process.emitWarning(message, "CachalotWarning");
 
 /** Presents the core's operations as promises that a signal can cancel. */
 export class Session {
   private readonly core: Core;
   private readonly driver: Driver;
-  /** The locks of `await using` blocks. */
-  private readonly blocks = new WeakSet<Lease>();
   private closing?: Promise<void>;
 
   constructor(agents: Agent[], { timeoutMs = 10_000, onOutage = warn }: ConnectOptions) {
@@ -65,8 +61,7 @@ export class Session {
       this.driver.run(() => this.core.release(lease, heir, () => resolve())));
   }
 
-  scope(lease: Lease, kind: "callback" | "block"): void {
-    if (kind === "block") this.blocks.add(lease);
+  scope(lease: Lease): void {
     this.driver.run(() => this.core.leases.scope(lease));
   }
 
@@ -92,27 +87,7 @@ export class Session {
 
   close(): Promise<void> {
     this.driver.run(() => this.core.close());
-    return this.closing ??= Promise.race([this.driver.stop(), this.outlastedByBlocks()]);
-  }
-
-  /**
-   * Resolves when only blocks have locks, and these have outlasted their present validity. Such a
-   * block may be the one that awaits the close. Its lock stays renewed.
-   */
-  private outlastedByBlocks(): Promise<void> {
-    const { leases, timers } = this.core;
-    const isBlock = (lease: Lease): boolean => this.blocks.has(lease);
-    return new Promise((resolve) => {
-      const fire = (): void => {
-        const held = [...leases.byToken.values()];
-        if (!held.some(isBlock)) return;
-        if (held.every(isBlock)) resolve();
-        else timers.set({ fire }, timers.now + BLOCK_POLL_MS);
-      };
-      const blocks = [...leases.byToken.values()].filter(isBlock);
-      if (blocks.length === 0) return;
-      timers.set({ fire }, blocks.reduce((end, lease) => Math.max(end, lease.deadline), 0));
-    });
+    return this.closing ??= this.driver.stop();
   }
 
   private call<T>(
