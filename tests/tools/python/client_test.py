@@ -267,6 +267,13 @@ class Locks(ClientTest):
         self.assert_becomes_free()
         self.assertEqual(self.last_event(), "released")
 
+    def test_a_close_takes_over_the_renewals_of_a_block(self):
+        other = cachalot.connect(self.agent.socket)
+        with self.assertLogs("cachalot", "WARNING"), other.lock(self.key, 1, renew=False):
+            other.close()
+            self.assertRaises(cachalot.NotGrantedInTime, self.cluster.lock, self.key, wait=2)
+        self.assert_becomes_free()
+
     def test_a_close_binds_the_remote_lock_of_a_block_to_its_connection(self):
         cluster = cachalot.testing.Cluster()
         agent = cluster._driver().agent

@@ -143,8 +143,13 @@ class Leases:
             was_bound = link is not None and lease.binds_to(link)
             self._tell(lease, CLOSING)
             may_bind = lease.is_kept and not was_bound and not lease.terms.hold_at_least
+            # A holder that was told to stop can no longer renew by itself.
+            was_manual = not lease.terms.renews
+            lease.terms = lease.terms._replace(renews=True)
             if may_bind and lease.is_cut_short:
                 self._bind(lease)
+            elif was_manual and lease.is_kept and not lease.is_asking:
+                self.renew_at_once(lease)
 
     def granted(self) -> list[Lease]:
         """Those of the application."""
