@@ -206,10 +206,7 @@ void Custodian::Move(const Now& now, Call&& call) {
                            "this member is leaving the cluster");
   }
   call.asked_at = now.fast;
-  // A pass begins with a read, too. An agent that has stalled learns meanwhile
-  // whether the client is still there.
-  if (call.terms.ttl == absl::ZeroDuration() ||
-      (call.former_holder != 0 && call.kind != Kind::kFindTtl)) {
+  if (call.terms.ttl == absl::ZeroDuration()) {
     call.kind = Kind::kFindTtl;
     GetRequest body = {call.key, call.token};
     Begin(std::move(call), std::move(body));
@@ -514,10 +511,7 @@ void Custodian::OnRead(const Now& now, Call&& call, Answer&& answer) {
   const absl::Duration ttl = answer.locks.front().portable_ttl;
   if (ttl == absl::ZeroDuration()) return replies_.Send(call.to, LockNotHeld());
   if (call.kind == Kind::kLocate) return replies_.Send(call.to, LockNotHere());
-  // Nobody might know the new secret, and the former one would be void.
-  if (call.former_holder != 0 && !clients_.Find(call.connection)->is_open)
-    return replies_.Refuse(call.to, Outcome::kWithdrawn, "");
-  if (call.terms.ttl == absl::ZeroDuration()) call.terms.ttl = ttl;
+  call.terms.ttl = ttl;
   Move(now, std::move(call));
 }
 

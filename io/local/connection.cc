@@ -1,6 +1,7 @@
 #include "io/local/connection.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -34,6 +35,13 @@ void RefuseResultOfRead(AgentReply& reply) {
                   .text =
                       "this client has not read its earlier replies yet; retry "
                       "with fewer lists at a time"};
+}
+
+// A local program may end its output, and still read the response.
+bool HasHungUp(int socket, bool is_remote) {
+  pollfd state = {.fd = socket, .events = POLLRDHUP};
+  return poll(&state, 1, 0) == 1 &&
+         (is_remote || (state.revents & POLLHUP) != 0);
 }
 
 }  // namespace
@@ -201,6 +209,14 @@ void LocalServer::Connection::Carry(LocalRequest&& request) {
     return refuse(std::move(request.refusal), false);
   std::string denial = server_->Screen(caller_, from_, request);
   if (!denial.empty()) return refuse(std::move(denial), true);
+  // As after a stall of this agent. Nobody may know the new secret any more.
+  if (request.new_secret != 0 && HasHungUp(socket_.get(), is_remote())) {
+    return Reply(AgentReply{
+        .id = request.id,
+        .answer = {.outcome = Outcome::kUnavailable,
+                   .text = "the secret was not replaced, because the client "
+                           "has closed its connection"}});
+  }
   if (IsClientRequest(request)) {
     return server_->driver_.Call<&Custodian::OnRequest>(
         server_->driver_.now(), id_, Digest(std::move(request)));

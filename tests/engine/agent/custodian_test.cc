@@ -677,32 +677,5 @@ TEST_F(CustodianTest, AnIdempotencyKeyWithOtherLocksIsNoRetry) {
   EXPECT_FALSE(replies_.contains(id));
 }
 
-TEST_F(CustodianTest, ALockGetsNoNewSecretFromAClientThatHasGone) {
-  Hold();
-  for (const bool has_gone : {false, true}) {
-    custodian_.OnRequest(now_, kOther,
-                         ToClientRequest({.id = ++last_id_,
-                                          .operation = kRenew,
-                                          .lock = {.key = "key", .ttl = kLease},
-                                          .token = token_,
-                                          .secret = 7,
-                                          .new_secret = 8},
-                                         /*holder=*/107, /*new_holder=*/108));
-    Pass();
-    ASSERT_EQ(submitted().size(), 1U);
-    ASSERT_TRUE(std::holds_alternative<GetRequest>(submitted()[0].body));
-    if (has_gone) custodian_.OnDisconnected(now_, kOther);
-    Answer read = {.outcome = Outcome::kOk};
-    read.locks.emplace_back().portable_ttl = absl::Hours(1);
-    custodian_.OnAnswer(now_, std::exchange(submitted(), {})[0].request,
-                        std::move(read));
-    Pass();
-    ASSERT_EQ(submitted().empty(), has_gone);
-    if (has_gone) continue;
-    EXPECT_EQ(std::get<AcquireRequest>(submitted()[0].body).ttl, kLease);
-    submitted().clear();
-  }
-}
-
 }  // namespace
 }  // namespace cachalot

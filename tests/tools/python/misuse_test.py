@@ -352,6 +352,26 @@ class Processes(AgentTest):
             self.assertEqual(pool.submit(adopt, cluster, held.detach()).result(PATIENCE_S), b"mine")
         self.assertRaisesRegex(ValueError, "not a ticket", cluster.adopt, "cachalot1.x")
 
+    def test_a_ticket_outlasts_an_adopter_that_gives_up_and_exits(self):
+        cluster = self.enterContext(cachalot.connect(self.agent.socket))
+        ticket = cluster.lock(self.key).detach(3600)
+        adopter = self.start_program(
+            """
+            cluster = cachalot.connect(timeout=3)
+            cluster.connect()
+            print(flush=True)
+            cluster.adopt(input())
+            """
+        )
+        adopter.stdout.readline()
+        self.agent.freeze()
+        try:
+            _, errors = adopter.communicate(ticket, PATIENCE_S)
+        finally:
+            self.agent.thaw()
+        self.assertIn("OutcomeUnknown", errors)
+        cluster.adopt(ticket).release()
+
     def test_a_fork_that_bypasses_the_hooks_of_python_can_lock(self):
         self.run_program(
             """
