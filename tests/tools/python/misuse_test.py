@@ -21,6 +21,26 @@ class Blocks(unittest.TestCase):
     def setUp(self):
         self.cluster = self.enterContext(cachalot.testing.Cluster())
 
+    def test_a_block_that_outlasts_its_thread_or_task_is_warned_of_a_loss(self):
+        def enter(stack):
+            stack.enter_context(self.cluster.lock("thread", raise_on_loss=True))
+
+        async def body(said):
+            async with contextlib.AsyncExitStack() as stack:
+                helper = threading.Thread(target=enter, args=(stack,))
+                helper.start()
+                helper.join(PATIENCE_S)
+                lock = self.cluster.lock_async("task", raise_on_loss=True)
+                await asyncio.gather(stack.enter_async_context(lock))
+                for key in ("thread", "task"):
+                    self.cluster.revoke(key, "enough")
+                await asyncio.to_thread(await_true, "two warnings", lambda: len(said.output) > 1)
+
+        with self.assertLogs("cachalot", "WARNING") as said, self.assertRaises(cachalot.LockLost):
+            asyncio.run(body(said))
+        for entrant in ("thread", "task"):
+            self.assertIn(f"the {entrant} that entered it has ended", "".join(said.output))
+
     def test_a_lock_serves_one_block(self):
         with self.cluster.lock("k") as held:
             with self.assertRaisesRegex(cachalot.Error, "has been entered"), held:

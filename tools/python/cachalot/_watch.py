@@ -121,6 +121,14 @@ def tell_of_loss(watches: list[Watch]) -> None:
         watch.on_loss()
 
 
+def _warn_of_orphan(entrant: str) -> None:
+    logger.warning(
+        "a lock is lost, but raise_on_loss cannot interrupt its block, because the %s that "
+        "entered it has ended; " + _AT_THE_END,
+        entrant,
+    )
+
+
 def _has_returned(job: Any) -> bool:
     # A job goes on after its caller has cancelled the future.
     return job is not None and job.done() and not job.cancelled()
@@ -169,10 +177,13 @@ class Watch:
 
     def on_loss(self) -> None:
         with self._mutex:
+            is_orphaned = not self.is_lost and self._thread is not None and self._life() is None
             self.is_lost = True
             if self._thread is not None and self._is_in_its_thread():
                 self._has_raised = True
                 _raise_in(self._thread, LockLost)
+        if is_orphaned:
+            _warn_of_orphan("thread")
         if (wake_task := self._wake_task) is not None:
             with contextlib.suppress(RuntimeError):  # The event loop is closed.
                 wake_task()
@@ -244,6 +255,8 @@ class Watch:
             self._wake_task = None
             if task.cancel():
                 self._cancelled_task = task
+            else:
+                _warn_of_orphan("task")
 
         self._wake_task = lambda: loop.call_soon_threadsafe(poll)
         self._stop_polling = loop.call_soon(poll).cancel
@@ -256,7 +269,9 @@ class Watch:
         def poll() -> None:
             if remaining() == 0:
                 timer.stop()
-                if not holder.dead and not _has_returned(job):
+                if holder.dead:
+                    _warn_of_orphan("greenlet")
+                elif not _has_returned(job):
                     holder.throw(LockLost)
 
         timer.start(poll)
