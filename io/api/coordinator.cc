@@ -1,8 +1,8 @@
 #include "io/api/coordinator.h"
 
-#include <algorithm>
 #include <chrono>
 #include <future>
+#include <memory>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -37,18 +37,22 @@ absl::StatusOr<std::unique_ptr<Coordinator>> Coordinator::Over(
 
 namespace {
 
-// A WorkScope of this thread.
+// The outermost WorkScope of a service in this thread.
 struct Work {
   const WorkScope* scope;
   const LockService* service;
+  Work* next;
   // The ends that it has called for.
   std::vector<std::shared_future<absl::Status>> ends = {};
 };
 
-// The outermost first.
-std::vector<Work>& WorkOfThread() {
-  thread_local std::vector<Work> work;
-  return work;
+// The link to that of `service`, or the last link. Each scope deletes its own,
+// because a static object of the library must not have a destructor.
+Work*& FindWork(const LockService* service) {
+  thread_local Work* first = nullptr;
+  Work** link = &first;
+  while (*link != nullptr && (*link)->service != service) link = &(*link)->next;
+  return *link;
 }
 
 // Waits for the end that `begin(done)` begins. That end waits for all work, so
@@ -56,9 +60,8 @@ std::vector<Work>& WorkOfThread() {
 template <typename Begin>
 absl::Status AwaitEnd(const std::shared_ptr<LockService>& service,
                       Begin begin) {
-  const auto work =
-      std::ranges::find(WorkOfThread(), service.get(), &Work::service);
-  if (work == WorkOfThread().end() || service->is_forked())
+  Work* const work = FindWork(service.get());
+  if (work == nullptr || service->is_forked())
     return RunBlocking<absl::Status>(service, std::move(begin));
   std::promise<absl::Status> promise;
   const auto end = work->ends.emplace_back(promise.get_future());
@@ -79,7 +82,8 @@ absl::Status AwaitEnd(const std::shared_ptr<LockService>& service,
 
 WorkScope::WorkScope(const HeldLock& lock)
     : service_(lock.service_), grant_(lock.grant_) {
-  WorkOfThread().push_back({this, service_.get()});
+  if (Work*& work = FindWork(service_.get()); work == nullptr)
+    work = new Work{this, service_.get(), nullptr};
   // A member that leaves after a revocation waits for the validity, too.
   grant_->NoteRead();
   if (service_->work().BeginWork(*grant_)) return;
@@ -88,9 +92,11 @@ WorkScope::WorkScope(const HeldLock& lock)
 }
 
 WorkScope::~WorkScope() {
-  const auto work = std::ranges::find(WorkOfThread(), this, &Work::scope);
-  const auto ends = std::move(work->ends);
-  WorkOfThread().erase(work);
+  std::unique_ptr<Work> own;
+  if (Work*& work = FindWork(service_.get());
+      work != nullptr && work->scope == this) {
+    own.reset(std::exchange(work, work->next));
+  }
   if (service_->is_forked()) {
     KeepForever(std::move(service_));
     KeepForever(std::move(grant_));
@@ -99,7 +105,8 @@ WorkScope::~WorkScope() {
   grant_->EndWork();
   // Each turn advances the drain.
   if (service_->work().is_closed()) static_cast<void>(service_->Post([] {}));
-  for (const auto& end : ends) end.wait();
+  if (own == nullptr) return;
+  for (const auto& end : own->ends) end.wait();
 }
 
 Coordinator::Coordinator(std::unique_ptr<CoordinatorParts> parts)
