@@ -46,6 +46,11 @@ void LockModel::RenewShared(const Renew& command, const Claim& anchor) {
     SetLeaseDeadline(id, lease.deadline);
     for (const FencingToken token : lease.attached)
       effects_.leases.push_back({id, token, command.ttl});
+    // A grant that joins the lease also gets what earlier renewals have left.
+    for (const FencingToken token : renewal.attach) {
+      if (lease.attached.contains(token))
+        effects_.leases.push_back({id, token, lease.deadline - time_});
+    }
     effects_.extensions.push_back(
         {command.token,
          renewal.number,
