@@ -179,10 +179,16 @@ void FillAVotersDisk(Stage& stage) {
                            leader.options().address);
     stage.Wait(kHandoverMax);
   }
-  if (!stage.Demand(leader.consensus().leads(), "the leader stays")) return;
-  const absl::Duration patience = leader.consensus().SavePatience();
   // Rule 27 of engine/consensus/README.md, for saves of under a millisecond.
   constexpr absl::Duration kSaveTimeoutMax = absl::Seconds(2);
+  // An earlier episode may have delayed another voter. Its peak lasts for up to
+  // 20 s, and ends with the next save.
+  if (leader.consensus().leads() &&
+      leader.consensus().SavePatience() > kSaveTimeoutMax) {
+    stage.Wait(absl::Seconds(30));
+  }
+  if (!stage.Demand(leader.consensus().leads(), "the leader stays")) return;
+  const absl::Duration patience = leader.consensus().SavePatience();
   if (!stage.Demand(patience <= kSaveTimeoutMax,
                     Say("a save is late after ", kSaveTimeoutMax, ", and not ",
                         patience))) {
