@@ -145,7 +145,7 @@ class LibraryAdapter {
     const int wait_ms = request["wait_ms"];
     if (wait_ms > 0) options.wait = absl::Milliseconds(wait_ms);
     if (request.value("work", false)) {
-      const absl::Status begun = BeginWork(key, ttl, options, record);
+      absl::Status begun = BeginWork(key, ttl, options, record);
       if (!begun.ok()) return begun;
     } else {
       absl::StatusOr<HeldLock> lock = wait_ms > 0
