@@ -40,7 +40,8 @@ def lock_rule(name, *needs, kind="agents"):
                 check(world, lambda **options: make(world, way, **options))
 
             in_one_way.__name__ = f"{check.__name__} ({way.title})"
-            rule(name, *needs, *way.needs, kind=kind if is_plain else "agents")(in_one_way)
+            both = ["adopted-work"] if way.is_adopted and "work" in needs else []
+            rule(name, *needs, *way.needs, *both, kind=kind if is_plain else "agents")(in_one_way)
         return check
 
     return register

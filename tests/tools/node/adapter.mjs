@@ -29,9 +29,6 @@ const inside = (run) => new Promise((resolve, reject) => {
   finished.catch(reject);
 });
 
-/** Does what `await using` does at its beginning, for a Node.js that lacks the syntax. */
-const using = (handle) => Object.assign(handle, { release: handle[Symbol.asyncDispose] });
-
 const operations = {
   acquire: ({ id, key, wait_ms, ttl_ms, hold_ms, owner, mode, permits, also, work }) =>
     enter(id, (signal) => {
@@ -42,10 +39,8 @@ const operations = {
       return inside((callback) => client.withLock(key, options, callback));
     }),
   detach: async ({ lock }) => ({ ticket: await holds.get(lock).lock.detach() }),
-  adopt: ({ id, ticket, ttl_ms, work }) => enter(id, async (signal) => {
-    const handle = await client.adopt(ticket, { ttlMs: ttl_ms, signal });
-    return work ? using(handle) : handle;
-  }),
+  adopt: ({ id, ticket, ttl_ms }) =>
+    enter(id, (signal) => client.adopt(ticket, { ttlMs: ttl_ms, signal })),
   close: () => client.close(),
   lose: ({ key }) => client.lose(key),
   cancel: ({ lock }) => holds.get(lock).cancel.abort(),
