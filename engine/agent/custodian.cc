@@ -334,9 +334,12 @@ void Custodian::OnAnswer(const Now& now, RequestId request, Answer&& answer) {
     case Kind::kRenew:
     case Kind::kRefresh:
     case Kind::kKeepRenewed:
-      OnRenewed(now, std::move(call),
-                takes_back ? Answer(answer) : std::move(answer));
-      if (takes_back) ResumeDeferred(now, request, answer);
+      if (takes_back) {
+        OnRenewed(now, std::move(call), Answer(answer));
+        ResumeDeferred(now, request, answer);
+      } else {
+        OnRenewed(now, std::move(call), std::move(answer));
+      }
       break;
     case Kind::kRevokeOwn:
       if (answer.outcome != Outcome::kOk &&

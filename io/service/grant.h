@@ -153,7 +153,7 @@ class Grant {
     return is_use() ? cached_->identity_ : identity_;  // NOLINT(*UndefReturn)
   }
   std::atomic<std::thread::id>& WorkerOfLock() {
-    return is_use() ? cached_->worker_ : worker_;
+    return is_use() ? cached_->worker_ : worker_;  // NOLINT(*UndefReturn)
   }
   void LoseBecause(LossReason reason, absl::string_view text)
       ABSL_LOCKS_EXCLUDED(mutex_);
