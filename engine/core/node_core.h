@@ -106,6 +106,10 @@ struct NodeCore {
   // Whether a follower has nearly all of the log, so that it could take over.
   bool KeepsUp(NodeId voter) const;
   bool HasOnlyVote() const;
+  // A quorum has confirmed this member's session, and that is still valid.
+  bool IsInService() const {
+    return client.has_session() && now.fast < client.session_belief_end();
+  }
   // Whether this node's cluster may be a machine that was started alone: as far
   // as the node knows, it has one voter, and neither follows a lost cluster nor
   // has taken in another.

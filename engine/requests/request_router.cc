@@ -120,6 +120,17 @@ bool HasUnboundedPromises(const NodeCore& core) {
   });
 }
 
+// A stored log may be a reverted copy, or another cluster may have run in its
+// place. Each start of a member opens a session, which therefore raises the
+// tokens to the clock (engine/birth/README.md, B7). A lead that was added to
+// every session would never end.
+FencingToken FindSessionFloor(const NodeCore& core) {
+  if (!core.options.keeps_log) return FencingToken();
+  const uint64_t lead = core.IsInService() ? 0 : core.token_lead;
+  return FencingToken(
+      std::min(core.WallClock(core.now.fast) + lead, limits::kTokenFloorMax));
+}
+
 // Sets what the leader decides, and clears what the log cannot have yet (R13 of
 // engine/membership/README.md).
 void AdaptToFeatures(const NodeCore& core, LockCommand& command) {
@@ -135,6 +146,10 @@ void AdaptToFeatures(const NodeCore& core, LockCommand& command) {
                    acquire.keeps_place =
                        has_custody && acquire.portable.attempt != 0;
                    if (!shares_grants) acquire.portable.former_holder = 0;
+                 },
+                 [&](OpenSession& open) {
+                   open.token_floor =
+                       std::max(open.token_floor, FindSessionFloor(core));
                  },
                  [&](Renew& renew) {
                    if ((configuration.features & kFeatureSharedLeases) == 0)

@@ -160,6 +160,8 @@ TEST_F(SuccessorTest, MembersDoNotKeepEachOthersLeadAlive) {
   cluster_.Kill(3);
   cluster_.Run(absl::Minutes(2));
   Restart(3);
+  // Its session takes the tokens to the clock, which must pass them again.
+  cluster_.Run(limits::ValidityMax() + absl::Seconds(5));
   EXPECT_FALSE(cluster_.RunUntil(
       [&] { return cluster_.node(1).memory().token_lead > 0; }));
   EXPECT_EQ(cluster_.node(3).memory().token_lead, 0u);
