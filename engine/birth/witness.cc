@@ -41,18 +41,27 @@ void Witness::Stamp(Envelope& envelope) const {
   envelope.to_promised = known->second.promised;
 }
 
+bool Witness::IsFromNextProcess(const Envelope& envelope) const {
+  const auto known = others_.find(envelope.from);
+  const Witnessed latest = known == others_.end() ? Witnessed() : known->second;
+  return envelope.from_process != latest.process &&
+         !IsOutdated(envelope.from_process, envelope.from_found, latest);
+}
+
 Witness::Verdict Witness::Hear(const Envelope& envelope,
                                absl::FunctionRef<bool(NodeId)> is_member) {
   const Witnessed self = {envelope.to, envelope.to_process,
                           envelope.to_promised};
-  if (IsOutdated(process_, found_, self)) return Verdict::kReceiverIsOutdated;
   const Witnessed sender = {envelope.from, envelope.from_process,
                             envelope.from_promised};
-  if (const auto known = others_.find(sender.id); known != others_.end()) {
+  const auto known = others_.find(sender.id);
+  if (known != others_.end() &&
+      IsOutdated(sender.process, envelope.from_found, known->second)) {
+    return Verdict::kSenderIsOutdated;
+  }
+  if (IsOutdated(process_, found_, self)) return Verdict::kReceiverIsOutdated;
+  if (known != others_.end()) {
     Witnessed& latest = known->second;
-    if (IsOutdated(sender.process, envelope.from_found, latest)) {
-      return Verdict::kSenderIsOutdated;
-    }
     latest.process = sender.process;
     // The end of a broken stream may arrive after the next one has begun.
     latest.promised = std::max(latest.promised, sender.promised);

@@ -51,10 +51,16 @@ class Witness {
   // The node goes on under a new id. It still knows what it has heard.
   void StartOver();
 
+  uint64_t process() const { return process_; }
+
   // --- Frames ---------------------------------------------------------------
 
   // Fills in what an envelope says of both ends. REQUIRES: `to` is set.
   void Stamp(Envelope& envelope) const;
+  // Whether the sender is not outdated, and would replace the process that is
+  // known of its id.
+  bool IsFromNextProcess(const Envelope& envelope) const;
+  // The word of an outdated sender does not count against this process.
   // Remembers what the sender says of itself, if the verdict is kCurrent. When
   // limits::kMembersMax ids are known, forgets all but those that `is_member`.
   Verdict Hear(const Envelope& envelope,

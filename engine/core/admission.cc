@@ -91,7 +91,8 @@ Admission::Verdict Admission::Classify(NodeCore& core, const Envelope& envelope,
   }
   if (envelope.from == core.id() || envelope.from.IsNone()) {
     ++core.stats.misaddressed;
-    return Verdict::kDropped;
+    return origin.on_stream && envelope.from == core.id() ? Verdict::kOwnId
+                                                          : Verdict::kDropped;
   }
   const bool is_list = std::holds_alternative<PushPull>(envelope.message);
   // The source of a datagram may be forged, and the answer would be many times

@@ -31,6 +31,7 @@ class Admission {
  public:
   enum class Verdict : uint8_t {
     kDropped,        // and counted, or answered as a question
+    kOwnId,          // a frame under this node's id, which is dropped too
     kMember,         // of this node's cluster
     kFormerMember,   // a list from a node without a cluster; this node has one
     kSeeker,         // neither node has a cluster

@@ -129,6 +129,20 @@ uint64_t NodeCore::WallClock(FastInstant at) const {
                   limits::kTokenFloorMax);
 }
 
+ProcessProbes::Result NodeCore::ProbeElsewhere(NodeId id,
+                                               const Address& claimant) {
+  if (id == identity.node) return ProcessProbes::Result::kRuns;
+  const Address address = AddressOf(id).value_or(Address());
+  const auto member = membership.others().find(id);
+  const bool has_ended = member != membership.others().end() &&
+                         member->second.state >= MemberState::kFailed;
+  if (has_ended || address.IsNone() || address == claimant ||
+      address == options.address) {
+    return ProcessProbes::Result::kGone;
+  }
+  return probes.Probe(now.slow, id, address, random, out);
+}
+
 void NodeCore::SendRedirect(NodeId to, bool busy) {
   Redirect redirect{.term = consensus.term(), .busy = busy};
   // Most members of a large cluster have no log: they know by their own

@@ -12,6 +12,7 @@
 #include "engine/client/client.h"
 #include "engine/consensus/consensus.h"
 #include "engine/core/detours.h"
+#include "engine/core/process_probes.h"
 #include "engine/core/replica.h"
 #include "engine/core/roster.h"
 #include "engine/locks/lock_table.h"
@@ -121,6 +122,10 @@ struct NodeCore {
   // In nanoseconds since 1970, up to limits::kTokenFloorMax.
   uint64_t WallClock(FastInstant at) const;
 
+  // Whether the member `id` runs anywhere but at `claimant`, which says that it
+  // has taken that member's place.
+  ProcessProbes::Result ProbeElsewhere(NodeId id, const Address& claimant);
+
   // Messages that more than one part sends.
   void SendRedirect(NodeId to, bool busy);
   void TellKicked(NodeId id);
@@ -160,6 +165,7 @@ struct NodeCore {
   NodeStats stats;
   Roster roster;
   Detours detours;
+  ProcessProbes probes;
   Membership membership;
   Consensus consensus;
   Replica replica;

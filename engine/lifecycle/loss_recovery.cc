@@ -103,7 +103,10 @@ LossRecovery::Loss LossRecovery::WeighVotes(const NodeCore& core,
   const bool is_hopeless =
       bootstrap.loss_proof().IsHopeless(core.consensus.configuration());
   if (!has_ended && !is_hopeless) return Loss::kNotKnown;
-  if (!core.leader().IsNone() ||
+  // The sender may be a clone of a voter, and an election takes a moment.
+  const bool may_elect =
+      core.options.keeps_log && core.IsInService() && !has_no_leader;
+  if (!core.leader().IsNone() || may_elect ||
       metadata.memory().cluster != core.identity.cluster) {
     return Loss::kNotKnown;
   }

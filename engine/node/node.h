@@ -27,6 +27,7 @@
 #include "engine/core/voter_health.h"
 #include "engine/core/voter_survey.h"
 #include "engine/lifecycle/bootstrap.h"
+#include "engine/lifecycle/clone_guard.h"
 #include "engine/lifecycle/departure.h"
 #include "engine/lifecycle/loss_recovery.h"
 #include "engine/lifecycle/metadata.h"
@@ -267,6 +268,7 @@ class Node {
 
   // Whether this process, or another one, has an old copy of a directory (D5).
   Witness witness_;
+  CloneGuard clones_;
   // What NextDeadline() returns. Step() computes it once for each step, since
   // drivers ask for it more often.
   Deadline deadline_;

@@ -79,7 +79,10 @@ void Node::Handle(const LinkChanged& event) {
     departure_.NoteListening(event.peer);
     return;
   }
-  if (event.is_refused) witness_.NoteAbsent(event.peer);
+  if (event.is_refused) {
+    witness_.NoteAbsent(event.peer);
+    core_.probes.OnRefused(event.peer);
+  }
   NodeId peer;
   for (const auto& [id, fact] : core_.membership.others()) {
     if (fact.address != event.peer) continue;
@@ -241,8 +244,11 @@ bool Node::Admit(const Envelope& envelope, const Speaker& speaker,
   switch (admission_.Classify(core_, envelope, speaker, origin)) {
     case Admission::Verdict::kDropped:
       return false;
+    case Admission::Verdict::kOwnId:
+      clones_.HearOwnId(core_, witness_, admission_, envelope, origin);
+      return false;
     case Admission::Verdict::kMember:
-      return !origin.on_stream || IsOfLatestProcess(envelope, origin);
+      return IsOfLatestProcess(envelope, origin);
     case Admission::Verdict::kFormerMember: {
       recovery_.HearSurvivor(core_, envelope.from, *list);
       NoteFormerVoter(envelope.from, *list);
@@ -320,6 +326,7 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
           },
           [&](Ack&& m) {
             survey_.OnAck(core_, from, m);
+            core_.probes.OnAck(from, m);
             to_membership(std::move(m));
           },
           [&](Append&& m) {
@@ -389,20 +396,13 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
 // A directory that was copied, or restored from a backup, brings an id back
 // without all that was promised under it (D5).
 bool Node::IsOfLatestProcess(const Envelope& envelope, const Origin& origin) {
-  const auto is_member = [this](NodeId id) {
-    return core_.consensus.IsVoter(id) ||
-           core_.membership.others().contains(id);
-  };
-  switch (witness_.Hear(envelope, is_member)) {
-    case Witness::Verdict::kCurrent:
+  switch (clones_.Check(core_, witness_, admission_, envelope, origin)) {
+    case CloneGuard::Verdict::kAdmit:
       return true;
-    case Witness::Verdict::kSenderIsOutdated:
+    case CloneGuard::Verdict::kDrop:
       ++core_.stats.misaddressed;
-      // The envelope of the answer tells it.
-      admission_.AnswerStranger(core_, envelope.from, origin,
-                                PushPull{.is_reply = true});
       break;
-    case Witness::Verdict::kReceiverIsOutdated:
+    case CloneGuard::Verdict::kGiveUp:
       GiveUpOldId(origin);
       break;
   }
@@ -485,6 +485,7 @@ void Node::StartOver(ClusterDissolved::Reason reason, ClusterId other,
                               core_.now.slow, core_.options.observer);
   core_.consensus.NumberSavesFrom(last_save);
   witness_.StartOver();
+  clones_ = CloneGuard();
   core_.replica.Clear(core_.now.slow);
   core_.client.Dissolve(core_.now.fast, core_.id());
   monitor_ = QuorumMonitor(core_.options.consensus);

@@ -80,7 +80,17 @@ Diagnosis Node::Diagnose() const {
       .leader = path.leader().IsNone() ? "" : name_of(path.leader()),
       .reaches_leader = !path.is_cut(),
       .relay = path.is_relayed() ? name_of(core_.detours.own_relay()) : "",
-      .newcomer = resolver_.FindNewcomer(core_).address};
+      .newcomer = resolver_.FindNewcomer(core_).address,
+      .duplicates = clones_.ListDuplicates(core_)};
+  for (const auto& [other, fact] : core_.membership.others()) {
+    if (core_.options.keeps_log && core_.options.is_agent &&
+        fact.name == core_.options.name && fact.state == MemberState::kAlive &&
+        fact.address != core_.options.address &&
+        core_.FindProfile(other).keeps_log &&
+        core_.FindProfile(other).is_agent) {
+      diagnosis.namesakes.push_back(fact.address);
+    }
+  }
   // Longer than a failover, and than twice what is usual.
   const absl::Duration patience =
       std::max(std::clamp(2 * core_.client.answer_time(), absl::Seconds(2),

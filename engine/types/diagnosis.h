@@ -37,6 +37,11 @@ struct Diagnosis {
   // Where a new cluster listens that this member refuses to join, although its
   // own has no leader.
   Address newcomer;
+  // Where the processes of each DuplicateFound listen that are still heard.
+  std::vector<Address> duplicates;
+  // Other agents with a data directory that have this one's name, as a copy
+  // does that has rejoined under a new id.
+  std::vector<Address> namesakes;
 };
 
 }  // namespace cachalot

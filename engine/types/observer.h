@@ -211,6 +211,13 @@ struct SplitOver {
   ClusterId other;
 };
 
+// The process at `address` and this node have disagreed for seconds about which
+// process has a member's id. One of them runs from a copied directory.
+struct DuplicateFound {
+  NodeId id;
+  Address address;
+};
+
 struct SessionOpened {
   SessionId session;
 };
@@ -248,7 +255,7 @@ using Observation =
                  ClusterFounded, ClusterJoined, ClusterDissolved, OtherNameMet,
                  SessionOpened, SessionLost, ExpiryProposed, FoundersDiffer,
                  QuarantineMet, SearchEnded, Kicked, SplitFound, SplitOver,
-                 ValuesRestored, LeaderYields>;
+                 DuplicateFound, ValuesRestored, LeaderYields>;
 
 // Watches a node. It returns nothing that the node reads, so it cannot change a
 // run. Called during a step: it must not call the node.

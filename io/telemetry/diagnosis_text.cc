@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "io/telemetry/survival_text.h"
 
 namespace cachalot {
 namespace {
@@ -57,6 +58,14 @@ std::vector<std::string> DescribeDiagnosis(const Diagnosis& diagnosis,
         ", because its data directory belongs to another: start that one's "
         "voters. If they are gone, `cachalot recover` joins with this member's "
         "values; an empty directory joins without them"));
+  }
+  for (const Address& address : diagnosis.duplicates)
+    problems.push_back(DescribeDuplicate(address));
+  if (!diagnosis.namesakes.empty()) {
+    problems.push_back(absl::StrCat(
+        "the agent at ", diagnosis.namesakes.front().ToString(),
+        " has the same name as this one. If one is a clone, run `cachalot "
+        "leave` there; otherwise give it another --name"));
   }
   if (outage.kind == Outage::Kind::kMajorityLost) return problems;
   const bool is_stalled = diagnosis.stalled > absl::ZeroDuration();

@@ -44,6 +44,7 @@ constexpr LogEventInfo kEvents[] = {
     {kSplitFound, kError, "split_found",
      "cluster, other_cluster, address, merges"},
     {kSplitOver, kInfo, "split_over", "other_cluster"},
+    {kDuplicateMember, kError, "duplicate_member", "member_id, address"},
     {kOtherClusterName, kWarning, "other_cluster_name",
      "address, name, other_name"},
     {kFoundersDiffer, kWarning, "founders_differ",

@@ -49,6 +49,7 @@ enum class LogEvent : uint8_t {
   kClusterEnded,
   kSplitFound,
   kSplitOver,
+  kDuplicateMember,
   kOtherClusterName,
   kFoundersDiffer,
   kQuarantined,

@@ -530,6 +530,12 @@ void LogObserver::Tell(const SplitOver& what) const {
         {{"other_cluster", what.other.ToString()}});
 }
 
+void LogObserver::Tell(const DuplicateFound& what) const {
+  Write(LogEvent::kDuplicateMember, DescribeDuplicate(what.address),
+        {{"member_id", what.id.ToString()},
+         {"address", what.address.ToString()}});
+}
+
 void LogObserver::Tell(const OtherNameMet& what) const {
   Write(LogEvent::kOtherClusterName,
         absl::StrCat("ignoring messages from ", what.address.ToString(),

@@ -72,6 +72,7 @@ class LogObserver : public Observer {
   void Tell(const SearchEnded& what) const;
   void Tell(const SplitFound& what) const;
   void Tell(const SplitOver& what) const;
+  void Tell(const DuplicateFound& what) const;
   void Tell(const OtherNameMet& what) const;
   void Tell(const FoundersDiffer& what) const;
   void Tell(const QuarantineMet& what) const;

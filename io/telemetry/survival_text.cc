@@ -190,6 +190,14 @@ std::string DescribeSplit(const SplitFound& split) {
                       other, "; to keep this one, do the same there");
 }
 
+std::string DescribeDuplicate(const Address& address) {
+  return absl::StrCat(
+      "two processes have one identity: this member or the one at ",
+      address.ToString(),
+      " runs from a copy of a data directory, and both may grant locks. Stop "
+      "the copy, and empty its directory");
+}
+
 std::string DescribeRemainingVoters(size_t voters) {
   if (voters == 0) return "0 voters remain, so the cluster has ended";
   return absl::StrCat(

@@ -44,6 +44,7 @@ absl::string_view OutageKindName(Outage::Kind kind);
 // That there are two clusters of one name, which and where, and what to do
 // about it. A sentence for people.
 std::string DescribeSplit(const SplitFound& split);
+std::string DescribeDuplicate(const Address& address);
 
 // After a member has left or was kicked: "3 voters remain".
 std::string DescribeRemainingVoters(size_t voters);

@@ -47,7 +47,7 @@ TEST_F(AdmissionTest, EachMessageFromItselfOrFromNobodyIsDropped) {
   Join();
   for (const NodeId from : {kSelf, NodeId()}) {
     sender_.from = from;
-    EXPECT_EQ(Classify(kCluster, kSelf), Verdict::kDropped);
+    EXPECT_EQ(Classify(kCluster, kSelf), Verdict::kOwnId);
   }
 }
 

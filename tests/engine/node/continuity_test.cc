@@ -60,5 +60,66 @@ TEST_F(ContinuityTest, TokensRiseAfterOneMemberHasRunAlone) {
   EXPECT_GT(Take(1, "k").token, before);
 }
 
+TEST_F(ContinuityTest, AQuorumOfClonesEndsNoOriginal) {
+  StartMembers(3);
+  const Disks disks = CopyDisks({1, 2, 3});
+  Store(1, "k", "new");
+  Isolate({4, 5, 6});
+  for (const auto& [node, disk] : disks) {
+    edits_[node + 3] = [](NodeOptions& options) {
+      for (const int seed : {4, 5, 6})
+        options.seeds.push_back(TestCluster::AddressOf(seed));
+      std::erase(options.seeds, options.address);
+    };
+    StartWith(node + 3, disk);
+  }
+  Store(4, "k", "of the clones");
+  cluster_.Run(absl::Seconds(5));
+  Isolate({});
+  cluster_.Run(absl::Minutes(1));
+  for (const auto& [node, disk] : disks) {
+    EXPECT_EQ(cluster_.node(node).id(), disk.identity.node);
+    EXPECT_EQ(ValueOf(node, "k"), "new");
+    EXPECT_FALSE(cluster_.node(node).Diagnose().duplicates.empty());
+    EXPECT_FALSE(cluster_.node(node + 3).Diagnose().duplicates.empty());
+  }
+  Lose({4, 5, 6});
+  cluster_.Run(absl::Seconds(20));
+  EXPECT_TRUE(cluster_.node(1).Diagnose().duplicates.empty());
+}
+
+TEST_F(ContinuityTest, ACloneThatLacksNothingDoesNotReplaceItsOriginal) {
+  StartMembers(3);
+  const NodeId id = cluster_.node(3).id();
+  StartWith(4, cluster_.DiskOf(3));
+  cluster_.Run(absl::Seconds(30));
+  EXPECT_EQ(cluster_.node(3).id(), id);
+  EXPECT_NE(cluster_.node(4).id(), id);
+}
+
+TEST_F(ContinuityTest, ADirectoryMovesToAnotherAddressWithItsId) {
+  StartMembers(3);
+  const NodeId id = cluster_.node(3).id();
+  cluster_.Kill(3);
+  StartWith(4, cluster_.DiskOf(3));
+  EXPECT_TRUE(cluster_.RunUntil(
+      [&] {
+        return AllVote(cluster_, {1, 2, 4});
+      },
+      absl::Seconds(5)));
+  EXPECT_EQ(cluster_.node(4).id(), id);
+  EXPECT_TRUE(cluster_.node(1).Diagnose().duplicates.empty());
+}
+
+TEST_F(ContinuityTest, ASoleVoterAndItsCloneReportEachOther) {
+  StartMembers(1);
+  StartWith(4, cluster_.DiskOf(1));
+  cluster_.Run(absl::Seconds(20));
+  EXPECT_EQ(cluster_.node(1).Diagnose().duplicates,
+            std::vector{TestCluster::AddressOf(4)});
+  EXPECT_EQ(cluster_.node(4).Diagnose().duplicates,
+            std::vector{TestCluster::AddressOf(1)});
+}
+
 }  // namespace
 }  // namespace cachalot

@@ -97,6 +97,7 @@ std::vector<Observation> AllKinds() {
       ClusterDissolved{kOurs, ClusterDissolved::Reason::kAgreed, kTheirs},
       SplitFound{.ours = kOurs, .other = kTheirs},
       SplitOver{kTheirs},
+      DuplicateFound{},
       SearchEnded{.cluster = kOurs, .is_lost = true},
       SessionOpened{{kOne, 1}},
       SessionLost{{kOne, 1}, LossReason::kRevoked},

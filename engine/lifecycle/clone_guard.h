@@ -1,0 +1,52 @@
+#ifndef ENGINE_LIFECYCLE_CLONE_GUARD_H_
+#define ENGINE_LIFECYCLE_CLONE_GUARD_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "engine/birth/witness.h"
+#include "engine/core/admission.h"
+#include "engine/core/node_core.h"
+#include "engine/types/origin.h"
+
+namespace cachalot {
+
+// Decides which process speaks for an id when a data directory was copied, and
+// reports the processes that keep disagreeing (engine/README.md, D5).
+class CloneGuard {
+ public:
+  enum class Verdict : uint8_t {
+    kAdmit,
+    kDrop,
+    kGiveUp,  // this process is the outdated copy
+  };
+
+  // For a message of another member.
+  Verdict Check(NodeCore& core, Witness& witness, Admission& admission,
+                const Envelope& envelope, const Origin& origin);
+  // For a frame that has this node's own id as its sender.
+  void HearOwnId(NodeCore& core, const Witness& witness, Admission& admission,
+                 const Envelope& envelope, const Origin& origin);
+  // Diagnosis::duplicates.
+  std::vector<Address> ListDuplicates(const NodeCore& core) const;
+
+ private:
+  friend struct FieldAccess;  // engine/record/README.md
+
+  // A process whose frames are dropped.
+  struct Conflict {
+    NodeId id;
+    Address address;
+    SlowInstant since;
+    SlowInstant heard_at;
+    bool is_reported = false;
+  };
+
+  void NoteConflict(const NodeCore& core, const Envelope& envelope);
+
+  std::vector<Conflict> conflicts_;  // at most kConflictsMax
+};
+
+}  // namespace cachalot
+
+#endif  // ENGINE_LIFECYCLE_CLONE_GUARD_H_
