@@ -14,6 +14,12 @@ constexpr uint64_t kGrantsAhead = uint64_t{1} << 19;
 }  // namespace
 
 bool Merge::GivesWay(Rank first, Rank second) {
+  using enum ClusterUse::Stake;
+  const ClusterUse::Stake stake = first.use.stake;
+  if ((stake == kAbandoned) != (second.use.stake == kAbandoned))
+    return stake == kAbandoned;
+  if (stake == kProtected) return false;
+  if (stake == kNothing && second.use.stake == kProtected) return true;
   if (first.use.age == 0 || second.use.age == 0) first.use = second.use = {};
   // Whatever its size, a newcomer has nothing to lose.
   const auto is_newcomer = [](const ClusterUse& own, const ClusterUse& other) {
@@ -33,8 +39,8 @@ bool Merge::NoteMet(ClusterId cluster, const Contact& contact) {
   const bool is_new = found == contacts_.end();
   if (is_new && contacts_.size() >= kContactsMax) return false;
   const Contact before = is_new ? contact : found->second;
-  const bool is_told =
-      is_new || contact.met - before.told >= ReminderInterval();
+  const bool is_told = is_new || contact.merges != before.merges ||
+                       contact.met - before.told >= ReminderInterval();
   Contact& known = contacts_[cluster];
   known = contact;
   if (known.address.IsNone()) known.address = before.address;
@@ -57,6 +63,13 @@ std::vector<ClusterId> Merge::TakeGone(SlowInstant now) {
     questions_.erase(cluster);
   }
   return gone;
+}
+
+void Merge::NoteMemberAt(const Address& address) {
+  for (auto& [cluster, contact] : contacts_) {
+    if (!contact.merges && contact.address == address)
+      contact.met = contact.met - Memory();
+  }
 }
 
 SlowInstant Merge::NextDeadline() const {

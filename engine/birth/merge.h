@@ -56,6 +56,8 @@ class Merge {
     Address address;   // where the member of the other cluster listens
     SlowInstant met;   // last
     SlowInstant told;  // when people were last told of it; set by NoteMet()
+    bool is_protected = false;  // it does not end by itself
+    bool merges = true;         // SplitFound::merges
 
     friend bool operator==(const Contact&, const Contact&) = default;
   };
@@ -77,18 +79,20 @@ class Merge {
   static constexpr uint64_t kWelcomeJumpMax = uint64_t{1} << 20;
 
   // Whether, of two clusters, the first ends for the second (B10). True in
-  // exactly one direction.
+  // at most one direction.
   static bool GivesWay(Rank first, Rank second);
 
   // --- For each member ------------------------------------------------------
 
-  // True if people are to be told of that cluster: it was not known, or they
-  // were told ReminderInterval() ago.
+  // True if people are to be told of that cluster: it was not known, `merges`
+  // has changed, or they were told ReminderInterval() ago.
   bool NoteMet(ClusterId cluster, const Contact& contact);
   // The way to a cluster that was met; null: there is none.
   const Contact* Find(ClusterId cluster) const;
   // Forgets the clusters that have not been met for Memory(), and returns them.
   std::vector<ClusterId> TakeGone(SlowInstant now);
+  // A member of this cluster now listens there, so that contact is gone.
+  void NoteMemberAt(const Address& address);
   // When TakeGone() next has something to do.
   SlowInstant NextDeadline() const;
   // All that are remembered.

@@ -143,6 +143,10 @@ ProcessProbes::Result NodeCore::ProbeElsewhere(NodeId id,
   return probes.Probe(now.slow, id, address, random, out);
 }
 
+void NodeCore::IntroduceTo(const Address& address) {
+  out.Send({.address = address, .message = membership.IntroduceSelf()});
+}
+
 void NodeCore::SendRedirect(NodeId to, bool busy) {
   Redirect redirect{.term = consensus.term(), .busy = busy};
   // Most members of a large cluster have no log: they know by their own

@@ -127,6 +127,7 @@ struct NodeCore {
   ProcessProbes::Result ProbeElsewhere(NodeId id, const Address& claimant);
 
   // Messages that more than one part sends.
+  void IntroduceTo(const Address& address);
   void SendRedirect(NodeId to, bool busy);
   void TellKicked(NodeId id);
   void AnswerRead(NodeId to, ReadResult&& result);

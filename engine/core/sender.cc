@@ -67,6 +67,7 @@ void Sender::Send(NodeCore& core, const Witness& witness, Actions& actions,
   if (auto* list = std::get_if<PushPull>(&outgoing.message)) {
     list->cluster_name = core.options.cluster;
     list->is_newcomer = list->is_led && core.MayBeNewcomer();
+    list->has_opened = list->is_led && !core.IsClosed();
   }
   Envelope envelope{.cluster_name = cluster_name_,
                     .cluster = core.identity.cluster,

@@ -1,7 +1,6 @@
 #include "engine/lifecycle/split_resolver.h"
 
 #include <algorithm>
-#include <bit>
 #include <cstddef>
 #include <optional>
 #include <variant>
@@ -10,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "engine/base/overloaded.h"
+#include "engine/lifecycle/cluster_stake.h"
 #include "engine/types/limits.h"
 
 namespace cachalot {
@@ -22,6 +22,9 @@ constexpr absl::Duration TellingInterval() { return absl::Milliseconds(100); }
 // Members of a cluster that has ended learn it within seconds, or find that
 // they have no leader.
 constexpr size_t kEndsSeenMax = 8;
+// How often a cluster that does not merge is contacted, so that it stays
+// reported.
+constexpr absl::Duration kVisitInterval = absl::Seconds(2);
 
 // Where the sender listens, as far as that is proven. To other processes of one
 // machine the kernel may send from another address than the one at which the
@@ -35,67 +38,25 @@ ClusterId SenderOf(const MergeAnswer& answer) { return answer.host; }
 ClusterId ReceiverOf(const MergeQuestion& question) { return question.host; }
 ClusterId ReceiverOf(const MergeAnswer& answer) { return answer.guest; }
 
-// If told to leave splits to people, a node gives up nothing but a cluster that
-// never was: one in which it knows of no commit.
-bool MayGiveUp(const NodeCore& core, const QuorumMonitor& monitor) {
-  return core.options.on_split == OnSplit::kMerge ||
-         (core.consensus.commit() == LogIndex() &&
-          !monitor.was_told_of_leader());
+// A member without a leader cannot know whether its quorum will return. So it
+// takes stored values only to a cluster that can still salvage them. With
+// OnSplit::kAlarm it gives up only a cluster in which it knows of no commit.
+bool MayGiveUp(const NodeCore& core, const QuorumMonitor& monitor,
+               const PushPull& other) {
+  if (core.options.on_split == OnSplit::kAlarm) {
+    return core.consensus.commit() == LogIndex() &&
+           !monitor.was_told_of_leader();
+  }
+  if (!HasStoredLog(core)) return true;
+  return !other.is_newcomer && !(other.has_opened && WillBeProtected(core));
 }
 
 // Whether this node speaks for its cluster.
 bool MayMerge(const NodeCore& core) {
-  return core.phase == Phase::kMember &&
-         core.options.on_split == OnSplit::kMerge &&
+  return core.phase == Phase::kMember && !core.consensus.is_handing_over() &&
          core.consensus.HasCommittedInTerm() &&
          core.consensus.HasAppliedAll() && !core.ended.has_value() &&
          !core.table().succession().end.has_value();
-}
-
-// A stored log outlasts any outage, so its cluster may yet resume.
-bool HasStoredLog(const NodeCore& core) {
-  return core.options.keeps_log && (core.consensus.commit() > LogIndex() ||
-                                    core.consensus.log().HasMoreThanOpenings());
-}
-
-// Members without a disk follow any leader, so they say nothing about a cluster
-// that has disks. A member with a disk counts while it is down, too.
-bool HasSecondMember(const NodeCore& core) {
-  const auto& members = core.membership.others();
-  const bool keeps_log = core.options.keeps_log;
-  if (keeps_log && members.empty() && core.options.memory.has_value()) {
-    const Memory& stored = *core.options.memory;
-    return stored.cluster == core.identity.cluster && stored.peers.size() > 1;
-  }
-  return absl::c_any_of(members, [&](const auto& member) {
-    const auto& [id, fact] = member;
-    if (!keeps_log) return fact.state <= MemberState::kSuspect;
-    return fact.state != MemberState::kLeft && core.FindProfile(id).keeps_log;
-  });
-}
-
-// A margin of wide steps is half a minute of the clock, and must not put the
-// tokens of the host ahead of it (engine/birth/README.md, B7).
-uint64_t FindMarginStep(const NodeCore& core) {
-  constexpr uint64_t kMinute = 60'000'000'000;
-  const bool has_room = core.table().last_token().number() + kMinute <
-                        core.WallClock(core.now.fast);
-  return has_room ? core.table().token_step() : TokenCounter::kDenseStep;
-}
-
-Merge::Standing FindStanding(const NodeCore& core) {
-  const bool is_used = core.table().lock_count() > 0;
-  size_t voters = core.consensus.configuration().voters.size();
-  if (voters == 1) voters = HasSecondMember(core) ? 2 : is_used ? 1 : 0;
-  // Coarse, so that it rarely changes between a question and its answer.
-  const uint64_t seconds =
-      core.consensus.TimeAt(core.now.slow).nanoseconds() / 1'000'000'000;
-  return {.cluster = core.identity.cluster,
-          .voters = voters,
-          .welcome = core.table().succession().welcome,
-          .last_token = core.table().last_token(),
-          .token_step = FindMarginStep(core),
-          .use = {is_used, static_cast<uint8_t>(1 + std::bit_width(seconds))}};
 }
 
 }  // namespace
@@ -116,21 +77,20 @@ bool SplitResolver::MeetOtherCluster(
   const bool names_us = envelope.to == core.id();
   if (!names_us && !envelope.to.IsNone()) return false;
   const bool is_led = message.is_led && !HasSeenEnd(envelope.cluster);
-  const bool is_better =
-      is_led && !monitor.MayBeLed(core) && MayGiveUp(core, monitor);
-  if (is_better && names_us) {
-    if (!message.is_newcomer || !HasStoredLog(core)) return true;
+  if (is_led && names_us && !monitor.MayBeLed(core)) {
+    if (MayGiveUp(core, monitor, message)) return true;
     newcomer_ = {envelope.cluster, ListenerOf(origin), core.now.slow};
-    return false;
+    if (core.options.on_split != OnSplit::kAlarm) return false;
   }
-  if (is_led && names_us) MeetLedCluster(core, envelope, origin);
+  if (is_led && names_us) MeetLedCluster(core, envelope, message, origin);
   const bool is_worth_asking = is_led && !names_us;
   const bool is_worth_telling = monitor.IsLed(core) && !message.is_reply;
   if (!is_worth_asking && !is_worth_telling) return false;
   if (!admission.TakeTurnToAsk(core.now.slow)) return false;
   PushPull answer{.is_reply = names_us,
                   .token_base = core.identity.token_base,
-                  .is_led = monitor.introduced_as_led()};
+                  .is_led = monitor.introduced_as_led(),
+                  .is_protected = IsProtected(core)};
   answer.members.push_back(core.membership.self());
   SendBack(core, envelope.from, origin, std::move(answer));
   return false;
@@ -145,34 +105,67 @@ SplitResolver::Newcomer SplitResolver::FindNewcomer(
 
 // A member of another cluster with a leader has answered to this node's id.
 void SplitResolver::MeetLedCluster(NodeCore& core, const Envelope& envelope,
+                                   const PushPull& message,
                                    const Origin& origin) {
   const Address address = ListenerOf(origin);
   NoteContact(core, envelope.cluster,
-              {.id = envelope.from, .address = address, .met = core.now.slow});
+              {.id = envelope.from,
+               .address = address,
+               .met = core.now.slow,
+               .is_protected = message.is_protected});
   if (core.consensus.leads()) {
     AskToMerge(core, envelope.cluster);
   } else if (!core.leader().IsNone()) {
-    core.out.Send({.to = core.leader(),
-                   .message = ClusterMet{.cluster = envelope.cluster,
-                                         .address = address}});
+    core.out.Send(
+        {.to = core.leader(),
+         .message = ClusterMet{.cluster = envelope.cluster,
+                               .address = address,
+                               .is_protected = message.is_protected}});
   }
 }
 
-void SplitResolver::NoteContact(const NodeCore& core, ClusterId cluster,
-                                const Merge::Contact& contact) {
+void SplitResolver::NoteContact(NodeCore& core, ClusterId cluster,
+                                Merge::Contact contact) {
+  // Not every member has the table that would tell it.
+  const Merge::Contact* const known = merge_.Find(cluster);
+  contact.is_protected |= known != nullptr && known->is_protected;
+  contact.merges = core.options.on_split != OnSplit::kAlarm &&
+                   !(contact.is_protected && IsProtected(core));
+  if (contact.address.IsNone() && known != nullptr)
+    contact.address = known->address;
+  if (!contact.merges)
+    next_visit_ = std::min(next_visit_, core.now.slow + kVisitInterval);
   if (!merge_.NoteMet(cluster, contact)) return;
-  const bool merges = core.options.on_split == OnSplit::kMerge;
   core.Note([&] {
-    return absl::StrCat("cluster ", cluster.ToShortString(),
-                        " has a leader, too -> ",
-                        merges ? "the smaller one ends" : "tell people");
+    return absl::StrCat(
+        "cluster ", cluster.ToShortString(), " has a leader, too -> ",
+        contact.merges ? "the smaller one ends" : "tell people");
   });
   core.Observe([&] {
     return SplitFound{.ours = core.identity.cluster,
                       .other = cluster,
                       .address = contact.address,
-                      .merges = merges};
+                      .merges = contact.merges};
   });
+}
+
+// Keeps a split that waits for an administrator known to all voters, also if no
+// seed leads to the other cluster any more.
+void SplitResolver::VisitOtherClusters(NodeCore& core) {
+  next_visit_ = SlowInstant::Never();
+  for (const auto& [cluster, contact] : merge_.contacts()) {
+    if (contact.merges || contact.address.IsNone()) continue;
+    next_visit_ = core.now.slow + kVisitInterval;
+    core.IntroduceTo(contact.address);
+    if (!core.consensus.leads() || core.now.slow - contact.met > kVisitInterval)
+      continue;
+    for (const Voter& voter : core.consensus.configuration().voters) {
+      if (voter.id == core.id()) continue;
+      core.out.Send({.to = voter.id,
+                     .message = ClusterMet{cluster, contact.address,
+                                           contact.is_protected}});
+    }
+  }
 }
 
 void SplitResolver::OnClusterMet(NodeCore& core, NodeId from,
@@ -180,13 +173,39 @@ void SplitResolver::OnClusterMet(NodeCore& core, NodeId from,
   const bool is_another = !met.cluster.IsNone() &&
                           met.cluster != core.identity.cluster &&
                           !HasSeenEnd(met.cluster);
-  if (!core.consensus.leads() || !is_another) return;
-  NoteContact(core, met.cluster,
-              {.id = from,
-               .is_of_ours = true,
-               .address = met.address,
-               .met = core.now.slow});
+  if (!is_another || (!core.consensus.leads() && from != core.leader())) return;
+  Merge::Contact contact = {
+      .id = from, .is_of_ours = true, .address = met.address};
+  // Only a member that has met the other cluster itself offers a way there.
+  const Merge::Contact* const known = merge_.Find(met.cluster);
+  if (known != nullptr && (met.is_chosen || !core.consensus.leads()))
+    contact = *known;
+  contact.met = core.now.slow;
+  contact.is_protected |= met.is_protected;
+  NoteContact(core, met.cluster, contact);
+  if (!core.consensus.leads()) return;
+  if (met.is_chosen) order_ = {met.cluster, core.now.slow + OrderTimeout()};
   AskToMerge(core, met.cluster);
+}
+
+void SplitResolver::OrderDissolution(NodeCore& core, ClusterId into) {
+  const Merge::Contact* const contact = merge_.Find(into);
+  if (contact == nullptr || core.leader().IsNone()) return;
+  const ClusterMet order = {
+      .cluster = into, .address = contact->address, .is_chosen = true};
+  if (core.consensus.leads()) return OnClusterMet(core, core.id(), order);
+  core.out.Send({.to = core.leader(), .message = order});
+}
+
+Merge::Standing SplitResolver::StandingBeside(const NodeCore& core,
+                                              ClusterId other) const {
+  Merge::Standing ours = FindStanding(core);
+  // Releases before 0.12.0 know no stake, so the rank says the same.
+  if (other == order_.into && core.now.slow < order_.until) {
+    ours.voters = 0;
+    ours.use = {.age = 1, .stake = Stake::kAbandoned};
+  }
+  return ours;
 }
 
 void SplitResolver::OnMergeMessage(NodeCore& core, RequestRouter& router,
@@ -208,7 +227,10 @@ void SplitResolver::Carry(NodeCore& core, RequestRouter& router, NodeId from,
   if (ReceiverOf(words) == core.identity.cluster) {
     if (!core.consensus.leads() || HasSeenEnd(SenderOf(words))) return;
     NoteContact(core, SenderOf(words),
-                {.id = from, .is_of_ours = true, .met = core.now.slow});
+                {.id = from,
+                 .is_of_ours = true,
+                 .met = core.now.slow,
+                 .is_protected = words.use.stake == Stake::kProtected});
     Decide(core, router, words);
     return;
   }
@@ -235,7 +257,8 @@ bool SplitResolver::TakeFromOtherLeader(NodeCore& core, RequestRouter& router,
     NoteContact(core, envelope.cluster,
                 {.id = envelope.from,
                  .address = ListenerOf(origin),
-                 .met = core.now.slow});
+                 .met = core.now.slow,
+                 .is_protected = words.use.stake == Stake::kProtected});
     if (core.consensus.leads()) {
       Decide(core, router, words);
     } else if (!core.leader().IsNone()) {
@@ -264,15 +287,24 @@ void SplitResolver::SendAcross(NodeCore& core, ClusterId cluster,
 
 void SplitResolver::AskToMerge(NodeCore& core, ClusterId host) {
   if (!MayMerge(core)) return;
+  const Merge::Standing ours = StandingBeside(core, host);
+  if (core.options.on_split == OnSplit::kAlarm &&
+      ours.use.stake != Stake::kAbandoned)
+    return;
   const std::optional<MergeQuestion> question =
-      merge_.Ask(core.now.slow, FindStanding(core), host, core.random.Next());
+      merge_.Ask(core.now.slow, ours, host, core.random.Next());
   if (question.has_value()) SendAcross(core, host, *question);
 }
 
 void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
                            const MergeQuestion& question) {
   if (!MayMerge(core)) return;
-  const Merge::Standing ours = FindStanding(core);
+  const Merge::Standing ours = StandingBeside(core, question.guest);
+  if (core.options.on_split == OnSplit::kAlarm &&
+      ours.use.stake == Stake::kProtected &&
+      question.use.stake != Stake::kAbandoned) {
+    return;
+  }
   if (question.welcome > ours.welcome + Merge::kWelcomeJumpMax) {
     ++core.stats.implausible;
     return;
@@ -294,9 +326,14 @@ void SplitResolver::Decide(NodeCore& core, RequestRouter& router,
     return;
   }
   if (!MayMerge(core)) return;
-  const Merge::Standing ours = FindStanding(core);
+  const Merge::Standing ours = StandingBeside(core, answer.host);
   const std::optional<EndCluster> end = merge_.Receive(ours, answer);
   if (!end.has_value()) return;
+  if (ours.use.stake == Stake::kNothing) {
+    // The first value may be on its way into the log, ahead of the end.
+    router.FlushRequests(core);
+    if (WillBeProtected(core)) return;
+  }
   core.Note([&] {
     return absl::StrCat("cluster ", answer.host.ToShortString(), " counts as ",
                         answer.voters, " voters, ours as ", ours.voters,
@@ -311,10 +348,14 @@ bool SplitResolver::SettleMerge(NodeCore& core) {
   for (const ClusterId& gone : merge_.TakeGone(core.now.slow)) {
     core.Observe([&] { return SplitOver{gone}; });
   }
+  if (next_visit_ <= core.now.slow) VisitOtherClusters(core);
   if (!core.consensus.leads()) {
     merge_.StopLeading();
   } else if (merge_.has_guests() && MayMerge(core)) {
-    for (const MergeAnswer& answer : merge_.TakeAnswers(FindStanding(core))) {
+    for (MergeAnswer& answer : merge_.TakeAnswers(FindStanding(core))) {
+      const Merge::Standing ours = StandingBeside(core, answer.guest);
+      answer.voters = static_cast<uint32_t>(ours.voters);
+      if (answer.use.age != 0) answer.use = ours.use;
       SendAcross(core, answer.guest, answer);
     }
   }
@@ -407,7 +448,7 @@ bool SplitResolver::HasSeenEnd(ClusterId cluster) const {
 }
 
 SlowInstant SplitResolver::NextDeadline(const NodeCore& core) const {
-  const SlowInstant next = merge_.NextDeadline();
+  const SlowInstant next = std::min(merge_.NextDeadline(), next_visit_);
   if (!core.ended.has_value()) return next;
   return std::min({next, farewell_.until, farewell_.next_telling});
 }

@@ -26,6 +26,9 @@ class SplitResolver {
     SlowInstant met;
   };
 
+  // A DissolutionOrdered that has not taken effect by then never does.
+  static constexpr absl::Duration OrderTimeout() { return absl::Seconds(15); }
+
   explicit SplitResolver(std::vector<ClusterId> ends_seen = {})
       : ends_seen_(std::move(ends_seen)) {}
 
@@ -41,6 +44,9 @@ class SplitResolver {
   // From a member of this node's cluster.
   void OnMergeMessage(NodeCore& core, RequestRouter& router, NodeId from,
                       const Origin& origin, const MergeMessage& message);
+  // DissolutionOrdered, at a member that knows a leader.
+  void OrderDissolution(NodeCore& core, ClusterId into);
+  void NoteMemberAt(const Address& address) { merge_.NoteMemberAt(address); }
   // To be called after entries were applied. True if this node's cluster has
   // ended (NodeCore::ended) and it is time to go to the successor.
   bool SettleMerge(NodeCore& core);
@@ -55,6 +61,14 @@ class SplitResolver {
  private:
   friend struct FieldAccess;  // engine/record/README.md
 
+  using Stake = ClusterUse::Stake;
+
+  // The last DissolutionOrdered that has reached this node as the leader.
+  struct Order {
+    ClusterId into;
+    SlowInstant until;
+  };
+
   // This node's cluster has ended for another one (B12).
   struct Farewell {
     // When this node starts over. A leader waits until all members know, so
@@ -67,9 +81,10 @@ class SplitResolver {
   };
 
   void MeetLedCluster(NodeCore& core, const Envelope& envelope,
-                      const Origin& origin);
-  void NoteContact(const NodeCore& core, ClusterId cluster,
-                   const Merge::Contact& contact);
+                      const PushPull& message, const Origin& origin);
+  void NoteContact(NodeCore& core, ClusterId cluster, Merge::Contact contact);
+  void VisitOtherClusters(NodeCore& core);
+  Merge::Standing StandingBeside(const NodeCore& core, ClusterId other) const;
   void OnClusterMet(NodeCore& core, NodeId from, const ClusterMet& met);
   template <typename Words>
   void Carry(NodeCore& core, RequestRouter& router, NodeId from,
@@ -94,6 +109,8 @@ class SplitResolver {
   // yet.
   std::vector<ClusterId> ends_seen_;
   Newcomer newcomer_;  // the last one
+  Order order_;
+  SlowInstant next_visit_ = SlowInstant::Never();
 };
 
 }  // namespace cachalot

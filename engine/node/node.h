@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
@@ -186,6 +187,8 @@ class Node {
   const absl::btree_map<ClusterId, Merge::Contact>& other_clusters() const {
     return resolver_.merge().contacts();
   }
+  // The clusters that a DissolutionOrdered can name, each with an address.
+  std::vector<std::pair<ClusterId, Address>> ListDissolutionTargets() const;
 
   // CHECKs what must hold between steps; too slow for production.
   void CheckInvariants() const;
@@ -229,6 +232,7 @@ class Node {
   void Handle(const RequestWithdrawn& event);
   void Handle(const LeaveRequested& event);
   void Handle(const RecoveryOrdered&);
+  void Handle(const DissolutionOrdered& event);
   void Handle(const WallClockRead& event);
   void Receive(absl::string_view bytes, const Speaker& speaker, Origin origin);
   void ReceiveParcel(const Parcel& parcel, const FrameReceived& frame);

@@ -30,6 +30,9 @@ std::string DissolutionInWords(ClusterDissolved::Reason reason,
       return absl::StrCat("this cluster has ended for ", other.ToShortString());
     case ClusterDissolved::Reason::kOrdered:
       return "an administrator says that its voters are gone";
+    case ClusterDissolved::Reason::kAbandoned:
+      return absl::StrCat("an administrator sends it to ",
+                          other.ToShortString());
     case ClusterDissolved::Reason::kRecovers:
       return "its majority is lost, and most founders are here";
     case ClusterDissolved::Reason::kOldState:
@@ -155,6 +158,15 @@ void Node::Handle(const RecoveryOrdered&) {
   const SplitResolver::Newcomer newcomer = resolver_.FindNewcomer(core_);
   StartOver(ClusterDissolved::Reason::kOrdered, newcomer.cluster,
             newcomer.address);
+}
+
+void Node::Handle(const DissolutionOrdered& event) {
+  if (core_.phase != Phase::kMember || event.into.IsNone()) return;
+  const SplitResolver::Newcomer refused = resolver_.FindNewcomer(core_);
+  if (refused.cluster != event.into)
+    return resolver_.OrderDissolution(core_, event.into);
+  StartOver(ClusterDissolved::Reason::kAbandoned, refused.cluster,
+            refused.address);
 }
 
 void Node::Handle(const WallClockRead& event) {
@@ -305,6 +317,7 @@ void Node::Dispatch(Envelope&& envelope, const Origin& origin) {
   std::visit(
       Overloaded{
           [&](PushPull&& m) {
+            resolver_.NoteMemberAt(origin.claimed);
             if (m.sought == core_.identity.cluster &&
                 core_.phase == Phase::kMember) {
               std::optional<PushPull> answer;

@@ -113,6 +113,19 @@ Diagnosis Node::Diagnose() const {
   return diagnosis;
 }
 
+std::vector<std::pair<ClusterId, Address>> Node::ListDissolutionTargets()
+    const {
+  std::vector<std::pair<ClusterId, Address>> targets;
+  if (!core_.leader().IsNone()) {
+    for (const auto& [cluster, contact] : other_clusters())
+      targets.emplace_back(cluster, contact.address);
+  } else if (const auto refused = resolver_.FindNewcomer(core_);
+             !refused.cluster.IsNone()) {
+    targets.emplace_back(refused.cluster, refused.address);
+  }
+  return targets;
+}
+
 bool Node::KnowsWallClock(const Now& now, int64_t nanoseconds) const {
   constexpr int64_t kTolerance = 100'000'000;
   const auto assumed = static_cast<int64_t>(core_.WallClock(now.fast));

@@ -99,16 +99,23 @@ struct LeaveRequested {
 // Node::FindRecovery() is not Recovery::kPossible.
 struct RecoveryOrdered {};
 
+// An administrator ends this node's cluster in favour of another that it has
+// met. Without a leader, only this node goes there.
+struct DissolutionOrdered {
+  ClusterId into;
+};
+
 // The wall clock was set, or has drifted (Node::KnowsWallClock). No lease
 // depends on it.
 struct WallClockRead {
   int64_t nanoseconds = 0;  // since 1970
 };
 
-using Event = std::variant<TimeAdvanced, TurnEnded, DatagramReceived,
-                           FrameReceived, LinkChanged, SeedsResolved,
-                           StateSaved, RequestSubmitted, RequestWithdrawn,
-                           LeaveRequested, RecoveryOrdered, WallClockRead>;
+using Event =
+    std::variant<TimeAdvanced, TurnEnded, DatagramReceived, FrameReceived,
+                 LinkChanged, SeedsResolved, StateSaved, RequestSubmitted,
+                 RequestWithdrawn, LeaveRequested, RecoveryOrdered,
+                 WallClockRead, DissolutionOrdered>;
 
 }  // namespace cachalot
 

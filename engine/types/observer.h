@@ -184,6 +184,7 @@ struct ClusterDissolved {
     kOrdered,         // an administrator says so (RecoveryOrdered)
     kRecovers,        // most founders are there, and no majority is
     kOldState,        // a later process has promised more under this node's id
+    kAbandoned,       // DissolutionOrdered, without a leader
   };
   ClusterId cluster;
   Reason reason = Reason::kNobodyLeads;
@@ -203,7 +204,7 @@ struct SplitFound {
   ClusterId ours;
   ClusterId other;
   Address address;  // where a member of `other` listens
-  // The smaller of the two ends for the other by itself.
+  // One of the two ends for the other by itself.
   bool merges = false;
 };
 // Nobody of that cluster has been met for half a minute.

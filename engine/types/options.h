@@ -174,6 +174,9 @@ enum class OnSplit : uint8_t {
   kMerge,  // the smaller one ends for the other
   // Both stay, and people are told: nothing is given up by itself.
   kAlarm,
+  // As kMerge, but a cluster with data directories and stored values ends only
+  // on DissolutionOrdered.
+  kProtect,
 };
 
 // What is done if a cluster has lost the majority of its voters.
@@ -249,7 +252,7 @@ struct NodeOptions {
   // by chance (engine/locks/token_counter.h). [1, limits::kTokenFloorMax]
   uint64_t token_base = 1;
   // The same in all members: the leader's counts for the cluster.
-  OnSplit on_split = OnSplit::kMerge;
+  OnSplit on_split = OnSplit::kProtect;
   // The same in all founders. kRecover needs `founders`. If the missing voters
   // were only cut off, and are a majority without them, there are two clusters
   // until they meet (engine/birth/README.md, B14).

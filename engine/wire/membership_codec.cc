@@ -121,7 +121,7 @@ Offset<wire::PushPull> ToTable(Writer& writer, const PushPull& push_pull) {
       UnlessNone(push_pull.sought, sought), votes,
       absl::ToInt64Nanoseconds(push_pull.session_ttl_max),
       push_pull.founds_by_order, push_pull.knows_predecessor,
-      push_pull.is_newcomer);
+      push_pull.is_newcomer, push_pull.has_opened, push_pull.is_protected);
 }
 
 PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
@@ -143,6 +143,8 @@ PushPull FromTable(Reader& reader, const wire::PushPull& push_pull) {
           .founds_by_order = push_pull.founds_by_order(),
           .knows_predecessor = push_pull.knows_predecessor(),
           .is_newcomer = push_pull.is_newcomer(),
+          .has_opened = push_pull.has_opened(),
+          .is_protected = push_pull.is_protected(),
           .members = ReadFacts(reader, push_pull.members()),
           .cluster_name = reader.Text(push_pull.cluster_name(),
                                       limits::kNameBytesMax, "cluster_name")};

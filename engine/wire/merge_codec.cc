@@ -11,12 +11,20 @@ uint32_t ReadVoters(Reader& reader, uint32_t voters) {
   return static_cast<uint32_t>(reader.UpTo(limits::kVotersMax, voters));
 }
 
+template <typename Table>
+ClusterUse ReadUse(Reader& reader, const Table& table) {
+  return {
+      table.is_used(), table.age(),
+      reader.Enum<ClusterUse::Stake>(table.stake(), wire::Stake::MAX, "stake")};
+}
+
 }  // namespace
 
 Offset<wire::ClusterMet> ToTable(Writer& writer, const ClusterMet& met) {
   return wire::CreateClusterMet(writer.builder(),
                                 UnlessNone(met.cluster, ToWire(met.cluster)),
-                                UnlessNone(met.address, ToWire(met.address)));
+                                UnlessNone(met.address, ToWire(met.address)),
+                                met.is_protected, met.is_chosen);
 }
 
 Offset<wire::MergeQuestion> ToTable(Writer& writer,
@@ -25,14 +33,16 @@ Offset<wire::MergeQuestion> ToTable(Writer& writer,
       writer.builder(), UnlessNone(question.guest, ToWire(question.guest)),
       UnlessNone(question.host, ToWire(question.host)), question.number,
       question.voters, question.welcome, question.token_floor.number(),
-      question.use.is_used, question.use.age);
+      question.use.is_used, question.use.age,
+      static_cast<wire::Stake>(question.use.stake));
 }
 
 Offset<wire::MergeAnswer> ToTable(Writer& writer, const MergeAnswer& answer) {
   return wire::CreateMergeAnswer(
       writer.builder(), UnlessNone(answer.guest, ToWire(answer.guest)),
       UnlessNone(answer.host, ToWire(answer.host)), answer.number,
-      answer.voters, answer.welcome, answer.use.is_used, answer.use.age);
+      answer.voters, answer.welcome, answer.use.is_used, answer.use.age,
+      static_cast<wire::Stake>(answer.use.stake));
 }
 
 Offset<wire::ClusterEnded> ToTable(Writer& writer, const ClusterEnded& ended) {
@@ -44,7 +54,9 @@ Offset<wire::ClusterEnded> ToTable(Writer& writer, const ClusterEnded& ended) {
 
 ClusterMet FromTable(Reader& /*reader*/, const wire::ClusterMet& met) {
   return {.cluster = ToId<ClusterId>(met.cluster()),
-          .address = ToAddress(met.address())};
+          .address = ToAddress(met.address()),
+          .is_protected = met.is_protected(),
+          .is_chosen = met.is_chosen()};
 }
 
 MergeQuestion FromTable(Reader& reader, const wire::MergeQuestion& question) {
@@ -54,7 +66,7 @@ MergeQuestion FromTable(Reader& reader, const wire::MergeQuestion& question) {
           .voters = ReadVoters(reader, question.voters()),
           .welcome = reader.UpTo(limits::kWelcomeMax, question.welcome()),
           .token_floor = reader.TokenFloor(question.token_floor()),
-          .use = {question.is_used(), question.age()}};
+          .use = ReadUse(reader, question)};
 }
 
 MergeAnswer FromTable(Reader& reader, const wire::MergeAnswer& answer) {
@@ -63,7 +75,7 @@ MergeAnswer FromTable(Reader& reader, const wire::MergeAnswer& answer) {
           .number = answer.number(),
           .voters = ReadVoters(reader, answer.voters()),
           .welcome = reader.UpTo(limits::kWelcomeMax, answer.welcome()),
-          .use = {answer.is_used(), answer.age()}};
+          .use = ReadUse(reader, answer)};
 }
 
 ClusterEnded FromTable(Reader& reader, const wire::ClusterEnded& ended) {

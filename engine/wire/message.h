@@ -120,6 +120,10 @@ struct PushPull {
   bool knows_predecessor = false;
   // With `is_led`: NodeCore::MayBeNewcomer().
   bool is_newcomer = false;
+  // With `is_led`: its quarantine is over, so it takes no salvaged values.
+  bool has_opened = false;
+  // To a member of another cluster: ClusterUse::Stake::kProtected.
+  bool is_protected = false;
   std::vector<MemberFact> members;
   std::string cluster_name;  // the sender's NodeOptions::cluster
 
@@ -159,21 +163,31 @@ struct BirthAcceptance {
 
 // --- Clusters that meet -----------------------------------------------------
 
-// From a member to its leader: it has met a member of another cluster of our
-// name, which has a leader, too.
+// Between members: the sender knows of another cluster of our name, which has a
+// leader, too.
 struct ClusterMet {
   ClusterId cluster;
-  Address address;  // where the other member listens
+  Address address;            // where the other member listens
+  bool is_protected = false;  // as in PushPull
+  bool is_chosen = false;     // to the leader: DissolutionOrdered
 
   friend bool operator==(const ClusterMet&, const ClusterMet&) = default;
 };
 
 // What tells a working cluster from a newcomer (engine/birth/README.md, B10).
 struct ClusterUse {
+  enum class Stake : uint8_t {
+    kRanked,     // OnSplit::kMerge, or a release before 0.12.0
+    kNothing,    // it ends for a protected cluster
+    kProtected,  // it does not end
+    kAbandoned,  // DissolutionOrdered
+  };
+
   bool is_used = false;  // it has a lock or a value
   // Rises by one when its cluster time doubles. Zero if a release before 0.11.0
   // has sent or carried the message.
   uint8_t age = 0;
+  Stake stake = Stake::kRanked;
 
   friend bool operator==(const ClusterUse&, const ClusterUse&) = default;
 };

@@ -92,7 +92,7 @@ struct CoordinatorOptions {
   bool force_bootstrap = false;
   // What is done if another cluster of this name is met that grants locks, too.
   // The same in all members.
-  OnSplit on_split = OnSplit::kMerge;
+  OnSplit on_split = OnSplit::kProtect;
   // What is done if the majority of the voters is lost for a minute. kRecover:
   // most of `founders`, if they are there, found another cluster, which grants
   // nothing while somebody may believe in a lock of the first. If the missing

@@ -179,11 +179,10 @@ AgentStatus NodeDriver::Status() {
                  node.client().quarantine_end() - ReadClock().fast);
   }
   for (const auto& [cluster, contact] : node.other_clusters()) {
-    status.problems.push_back(
-        DescribeSplit({.ours = status.cluster,
-                       .other = cluster,
-                       .address = contact.address,
-                       .merges = node.options().on_split == OnSplit::kMerge}));
+    status.problems.push_back(DescribeSplit({.ours = status.cluster,
+                                             .other = cluster,
+                                             .address = contact.address,
+                                             .merges = contact.merges}));
   }
   if (std::string missing = DescribeMissingFounders(node); !missing.empty()) {
     status.problems.push_back(std::move(missing));

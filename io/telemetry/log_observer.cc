@@ -118,8 +118,10 @@ absl::string_view InWords(ClusterDissolved::Reason reason) {
              "lacks state that the member has acknowledged. It rejoins as a "
              "new member";
     case ClusterDissolved::Reason::kAgreed:
-      return "two clusters have met, and this one had fewer voters or, in a "
-             "tie, the higher id";
+      return "two clusters have met, and this one has agreed to end, by "
+             "--on-split or by `cachalot dissolve`";
+    case ClusterDissolved::Reason::kAbandoned:
+      return "an administrator ran `cachalot dissolve` at this member";
   }
   return "";
 }

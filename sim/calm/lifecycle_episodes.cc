@@ -230,7 +230,7 @@ void MergeASecondCluster(Stage& stage) {
   world.network().MendAll(world.now());
   stage.Await("the clusters have met", kRequestTimeout,
               [&] { return !node.other_clusters().empty(); });
-  const bool merges = node.options().on_split == OnSplit::kMerge;
+  const bool merges = node.options().on_split != OnSplit::kAlarm;
   stage.Wait(kRequestTimeout);
   stage.Demand(
       stage.ExpectReport<SplitFound>(leader, "the split").merges == merges,

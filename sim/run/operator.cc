@@ -46,6 +46,20 @@ void Operator::JoinNewcomers() {
   }
 }
 
+void Operator::ResolveSplits() {
+  const std::vector<ClusterId>& by_age = judge_.clusters();
+  for (const HostId host : world_.hosts()) {
+    const Node* const node = world_.node(host);
+    if (node == nullptr) continue;
+    const ClusterId own = node->identity().cluster;
+    for (const auto& [other, contact] : node->other_clusters()) {
+      if (!contact.merges &&
+          absl::c_find(by_age, other) < absl::c_find(by_age, own))
+        world_.Dissolve(host, other);
+    }
+  }
+}
+
 bool Operator::CanRecover() const {
   // An uncommitted change of voters can block a cluster that seems able to go
   // on.

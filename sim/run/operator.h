@@ -43,6 +43,9 @@ class Operator {
   // Runs `cachalot recover` at each member that refuses to join a newcomer
   // although its own cluster is lost, as the member's message advises.
   void JoinNewcomers();
+  // Of two clusters that both report that neither ends by itself, runs
+  // `cachalot dissolve` at the later one.
+  void ResolveSplits();
   // Whether OrderRecovery() has a survivor to tell, now or soon.
   bool CanRecover() const;
   // If the only process that was to bootstrap has ended before its first

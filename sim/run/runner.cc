@@ -410,6 +410,7 @@ bool Runner::AwaitProgress() {
   while (judge_.violations().empty() && world_.now() < deadline) {
     if (LockEverywhere() && HasConverged()) return true;
     operator_.JoinNewcomers();
+    operator_.ResolveSplits();
     operator_.OrderRecovery(gone_);
     Wait(absl::Milliseconds(200));
     StartAll();  // including those that left before the world was healed

@@ -359,6 +359,9 @@ std::string Describer::Describe(const Event& event) const {
             return e.comes_back ? "is asked to pause" : "is asked to leave";
           },
           [](const WallClockRead&) -> std::string { return ""; },
+          [](const DissolutionOrdered&) -> std::string {
+            return "is told to dissolve its cluster";
+          },
           [](const RecoveryOrdered&) -> std::string {
             return "is told that its cluster is lost";
           },

@@ -33,7 +33,13 @@ std::string AsRelease0100(const std::string& bytes) {
   Envelope envelope = Decode(bytes).value();
   envelope.profile.release = 0;
   envelope.token_clock = FencingToken();
-  std::visit(Overloaded{[](PushPull& list) { list.is_newcomer = false; },
+  std::visit(Overloaded{[](PushPull& list) {
+                          list.is_newcomer = list.has_opened =
+                              list.is_protected = false;
+                        },
+                        [](ClusterMet& met) {
+                          met = {met.cluster, met.address};
+                        },
                         [](MergeQuestion& question) { question.use = {}; },
                         [](MergeAnswer& answer) { answer.use = {}; },
                         [](Forward& forward) {

@@ -214,6 +214,7 @@ void TraceHash::Add(const Event& event) {
           [this](const WallClockRead& read) {
             Add(static_cast<uint64_t>(read.nanoseconds));
           },
+          [](const DissolutionOrdered&) {},
           [](const RecoveryOrdered&) {},
       },
       event);

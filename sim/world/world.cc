@@ -174,6 +174,8 @@ NodeOptions World::OptionsOfNextProcess(HostId id) {
   if (host.options.is_old) {
     options.features = host.options.old_features;
     options.finalize_after = absl::ZeroDuration();
+    if (options.on_split == OnSplit::kProtect)
+      options.on_split = OnSplit::kMerge;
   }
   if (host.options.keeps_memory) {
     options.memory = host.disk.contents().memory.value_or(Memory{.starts = 0});

@@ -201,6 +201,9 @@ class World {
   void LeaveNow(HostId host, LeaveRequested how);
   // An administrator says that the cluster is lost (RecoveryOrdered).
   void Recover(HostId host);
+  void Dissolve(HostId host, ClusterId into) {
+    Enqueue(host, DissolutionOrdered{into});
+  }
   // What nodes told their callers since the last call, in order.
   std::vector<Notice> TakeNotices();
 

@@ -34,6 +34,18 @@ class ContinuityTest : public DurableClusterTest {
       return side.contains(from) == side.contains(to.ip[15]);
     };
   }
+  // Node 4 bootstraps a second cluster of `count` members behind a firewall.
+  void StartSecondCluster(int count) {
+    Isolate({4, 5, 6});
+    for (int node = 4; node < 4 + count; ++node) {
+      edits_[node] = [node](NodeOptions& options) {
+        options.bootstrap = node == 4;
+        if (node != 4) options.seeds = {TestCluster::AddressOf(4)};
+      };
+      StartEmpty(node);
+    }
+    cluster_.Run(absl::Seconds(15));
+  }
 };
 
 TEST_F(ContinuityTest, TokensRiseAfterAStartWithoutTheDirectories) {
@@ -119,6 +131,68 @@ TEST_F(ContinuityTest, ASoleVoterAndItsCloneReportEachOther) {
             std::vector{TestCluster::AddressOf(4)});
   EXPECT_EQ(cluster_.node(4).Diagnose().duplicates,
             std::vector{TestCluster::AddressOf(1)});
+}
+
+TEST_F(ContinuityTest, OfTwoClustersWithValuesTheAdministratorEndsEither) {
+  for (const int chosen : {1, 6}) {
+    cluster_ = TestCluster();
+    StartMembers(1);
+    Store(1, "k", "1");
+    StartSecondCluster(3);
+    Store(4, "k", "6");
+    Isolate({});
+    cluster_.Run(absl::Minutes(2));
+    for (const int node : {1, 4, 5, 6}) {
+      ASSERT_EQ(cluster_.node(node).other_clusters().size(), 1U) << node;
+      EXPECT_FALSE(cluster_.node(node).other_clusters().begin()->second.merges);
+    }
+    cluster_.Deliver(7 - chosen, DissolutionOrdered{ClusterOf(chosen)});
+    cluster_.Run(absl::Seconds(15));
+    for (const int node : {1, 4, 5, 6})
+      EXPECT_EQ(ValueOf(node, "k"), std::to_string(chosen));
+    EXPECT_TRUE(cluster_.node(chosen).other_clusters().empty());
+  }
+}
+
+TEST_F(ContinuityTest, OrdersAtBothClustersLeaveOne) {
+  StartMembers(3);
+  Store(1, "k", "v");
+  StartSecondCluster(3);
+  Store(4, "k", "v");
+  Isolate({});
+  cluster_.Run(absl::Seconds(10));
+  cluster_.Deliver(1, DissolutionOrdered{ClusterOf(4)});
+  cluster_.Deliver(4, DissolutionOrdered{ClusterOf(1)});
+  cluster_.Run(absl::Seconds(20));
+  EXPECT_EQ(ClusterOf(1), ClusterOf(4));
+  EXPECT_EQ(ValueOf(1, "k"), "v");
+}
+
+TEST_F(ContinuityTest, ALargerAndOlderClusterWithoutValuesJoinsOneWithValues) {
+  StartSecondCluster(3);
+  Take(4, "held", absl::Hours(1));
+  cluster_.Run(absl::Minutes(2));
+  StartMembers(1);
+  Store(1, "k", "v");
+  Isolate({});
+  cluster_.Run(absl::Seconds(15));
+  EXPECT_EQ(ValueOf(5, "k"), "v");
+}
+
+TEST_F(ContinuityTest, AVoterWithValuesWaitsForItsQuorumBesideAWorkingCluster) {
+  StartMembers(3);
+  Store(1, "k", "v");
+  const ClusterId own = ClusterOf(1);
+  StartSecondCluster(3);
+  Lose({1, 2, 3});
+  Isolate({});
+  Restart(1);
+  cluster_.Run(absl::Minutes(1));
+  ASSERT_EQ(ClusterOf(1), own);
+  cluster_.Deliver(1, DissolutionOrdered{ClusterOf(4)});
+  cluster_.Run(absl::Seconds(20));
+  EXPECT_EQ(ClusterOf(1), ClusterOf(4));
+  EXPECT_EQ(cluster_.OrphansOf(1).size(), 1U);
 }
 
 }  // namespace

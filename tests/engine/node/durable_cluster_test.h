@@ -25,6 +25,7 @@ class DurableClusterTest : public testing::Test {
     cluster_.Kill(node);
     cluster_.StartWithDisk(node, std::move(disk), [&](NodeOptions& options) {
       options.keeps_log = true;
+      options.on_split = on_split_;
       options.token_base =
           static_cast<uint64_t>(absl::ToUnixNanos(WallTime() + wall_error_));
       options.is_own_seed = node == 1;
@@ -64,6 +65,7 @@ class DurableClusterTest : public testing::Test {
 
   TestCluster cluster_;
   std::map<int, std::function<void(NodeOptions&)>> edits_;
+  OnSplit on_split_ = OnSplit::kProtect;
   absl::Duration wall_error_;  // of processes that start from now on
 };
 

@@ -54,6 +54,7 @@ class SalvageTest : public DurableClusterTest {
 };
 
 TEST_F(SalvageTest, ANewcomerJoinsWhateverItsIdAndKeepsItsValuesInAFile) {
+  on_split_ = OnSplit::kMerge;
   for (uint64_t seed = 1; seed <= 8; ++seed) {
     cluster_ = TestCluster(seed);
     StartMembers(seed <= 4 ? 1 : 2);
@@ -70,6 +71,7 @@ TEST_F(SalvageTest, ANewcomerJoinsWhateverItsIdAndKeepsItsValuesInAFile) {
 }
 
 TEST_F(SalvageTest, TwoMembersOutrankANewcomerThatHasRunLonger) {
+  on_split_ = OnSplit::kMerge;
   StartAlone(4);
   Store(4, "foreign", "theirs");
   cluster_.Run(absl::Minutes(5));

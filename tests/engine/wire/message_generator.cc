@@ -224,6 +224,8 @@ Message MessageGenerator::DrawMessage(size_t kind) {
                       .founds_by_order = DrawBool(),
                       .knows_predecessor = DrawBool(),
                       .is_newcomer = DrawBool(),
+                      .has_opened = DrawBool(),
+                      .is_protected = DrawBool(),
                       .members = DrawFacts(),
                       .cluster_name = DrawBytes(0, limits::kNameBytesMax)};
     case 6:
@@ -288,7 +290,10 @@ Message MessageGenerator::DrawMessage(size_t kind) {
           .quarantine = DrawDuration(absl::ZeroDuration(), limits::TtlMax()),
           .voters = DrawConfiguration().voters};
     case 20:
-      return ClusterMet{.cluster = DrawCluster(), .address = DrawAddress()};
+      return ClusterMet{.cluster = DrawCluster(),
+                        .address = DrawAddress(),
+                        .is_protected = DrawBool(),
+                        .is_chosen = DrawBool()};
     case 21:
       return MergeQuestion{
           .guest = DrawCluster(),
@@ -297,7 +302,8 @@ Message MessageGenerator::DrawMessage(size_t kind) {
           .voters = static_cast<uint32_t>(Below(limits::kVotersMax)),
           .welcome = DrawOrdinal(),
           .token_floor = DrawTokenUpTo(limits::kTokenFloorMax),
-          .use = {DrawBool(), static_cast<uint8_t>(DrawBits())}};
+          .use = {DrawBool(), static_cast<uint8_t>(DrawBits()),
+                  static_cast<ClusterUse::Stake>(Below(4))}};
     case 22:
       return MergeAnswer{
           .guest = DrawCluster(),
@@ -305,7 +311,8 @@ Message MessageGenerator::DrawMessage(size_t kind) {
           .number = DrawNumber(),
           .voters = static_cast<uint32_t>(Below(limits::kVotersMax)),
           .welcome = DrawOrdinal(),
-          .use = {DrawBool(), static_cast<uint8_t>(DrawBits())}};
+          .use = {DrawBool(), static_cast<uint8_t>(DrawBits()),
+                  static_cast<ClusterUse::Stake>(Below(4))}};
     case 23:
       return ClusterEnded{.successor = DrawCluster(),
                           .address = DrawAddress(),

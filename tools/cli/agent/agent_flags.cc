@@ -70,11 +70,13 @@ void AddMemberFlags(CLI::App& command, AgentOptions& options) {
   AddOption(command, "--leader-zone", "NAME", options.leader_zone,
             "the zone that should lead; give all agents the same")
       ->expected(0, 1);
-  AddChoice<OnSplit>(
-      command, "--on-split", options.on_split,
-      {{"merge", OnSplit::kMerge}, {"alarm", OnSplit::kAlarm}},
-      "if a second cluster has the same name: merge (the smaller one joins the "
-      "larger and loses its locks) or alarm (only report it) [merge]");
+  AddChoice<OnSplit>(command, "--on-split", options.on_split,
+                     {{"protect", OnSplit::kProtect},
+                      {"merge", OnSplit::kMerge},
+                      {"alarm", OnSplit::kAlarm}},
+                     "if a second cluster has the same name: protect (one "
+                     "joins the other, but none that has stored values), merge "
+                     "(even one that has) or alarm (only report it) [protect]");
   AddChoice<OnMajorityLoss>(
       command, "--on-majority-loss", options.on_majority_loss,
       {{"wait", OnMajorityLoss::kWait}, {"recover", OnMajorityLoss::kRecover}},

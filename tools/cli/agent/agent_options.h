@@ -47,7 +47,7 @@ struct AgentOptions {
   std::string zone;
   std::string leader_zone;
   VotePolicy vote = VotePolicy::kAuto;
-  OnSplit on_split = OnSplit::kMerge;
+  OnSplit on_split = OnSplit::kProtect;
   OnMajorityLoss on_majority_loss = OnMajorityLoss::kWait;
   absl::Duration birth_delay = CoordinatorOptions().birth_delay;
   MembershipOptions membership;
